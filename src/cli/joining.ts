@@ -27,7 +27,7 @@ export const joining = {
   ),
   name: Flag.String("name").pipe(Flag.withDescription("Unique name of this host (default: the machine's)"), Flag.optional),
   keys: Flag.String("keys").pipe(
-    Flag.withDescription(`Folder of proving keys; repeatable (default ${devnetKeysDirectory})`),
+    Flag.withDescription("Folder of proving keys; repeatable (default: the devnet's)"),
     Flag.atLeast(0)
   ),
   workers: Flag.Int("workers").pipe(Flag.withSchema(count), Flag.withDescription("Concurrent proofs (default 1)"), Flag.optional),

@@ -3,6 +3,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option } from "effect"
 import { CliOutput, Command, type HelpDoc } from "effect/cli"
+import { fileURLToPath } from "node:url"
 import { lignum } from "../../src/cli/lignum.ts"
 
 /** The help of a command and of all commands below it, by their paths. */
@@ -38,5 +39,12 @@ describe("lignum --help", () => {
         text.replace(/ \(choices: .*\)$/, "").split("\n").map((line) => [name, line.trim().replace(/^[a-z-]+: /, "")] as const)
       )
       assert.deepStrictEqual(lines.filter(([, line]) => line.length === 0 || line.length > 80 || line.endsWith(".")), [])
+    }).pipe(Effect.provide(NodeServices.layer)))
+
+  it.effect("does not depend on the folder that lignum is installed in", () =>
+    Effect.gen(function*() {
+      const root = fileURLToPath(new URL("../..", import.meta.url))
+      const all = yield* helpOf([])
+      assert.deepStrictEqual(all.filter(([, help]) => JSON.stringify(help).includes(root)).map(([path]) => path), [])
     }).pipe(Effect.provide(NodeServices.layer)))
 })
