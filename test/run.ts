@@ -6,6 +6,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
+import type { JsonTestResults } from "vitest/node"
 import { PostgresMissing, postgresPrograms } from "../src/devnet/PostgresServer.ts"
 import { chromiumMissing, chromiumProgram } from "./page/Chromium.ts"
 
@@ -35,17 +36,16 @@ const run = (command: string, args: ReadonlyArray<string>, { atEnd = false, env 
 const check = (command: string, ...args: ReadonlyArray<string>) => async (): Promise<Count> =>
   (await run(command, args, { atEnd: true })).succeeded ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 }
 
+const hasFailed = ({ status }: { readonly status: string }) => status === "failed"
+
 const vitest = async (name: string, args: ReadonlyArray<string>, atEnd = false): Promise<Count> => {
   const report = join(scratch, `${name}.json`)
   const { succeeded } = await run(binary("vitest"), ["run", "--reporter=default", "--reporter=json", `--outputFile.json=${report}`, ...args], { atEnd })
   try {
-    const { numFailedTests, numFailedTestSuites, numPassedTests } = JSON.parse(readFileSync(report, "utf8")) as {
-      readonly numPassedTests: number
-      readonly numFailedTests: number
-      readonly numFailedTestSuites: number
-    }
-    // A file that cannot be loaded has no tests to fail.
-    return { passed: numPassedTests, failed: Math.max(numFailedTests, numFailedTestSuites, succeeded ? 0 : 1) }
+    const { numFailedTests, numPassedTests, testResults } = JSON.parse(readFileSync(report, "utf8")) as JsonTestResults
+    // A file that cannot be loaded, or whose setup fails, has no failed test. It counts as one.
+    const broken = testResults.filter((file) => hasFailed(file) && !file.assertionResults.some(hasFailed))
+    return { passed: numPassedTests, failed: Math.max(numFailedTests + broken.length, succeeded ? 0 : 1) }
   } catch {
     return { passed: 0, failed: 1 }
   }
