@@ -6,4 +6,5 @@ scrape_configs:
   - job_name: lignum
     scrape_interval: 15s
     static_configs:
+      # If you use a host name here, add it to the node's `api.hostNames`.
       - targets: ["127.0.0.1:7710"]

@@ -163,11 +163,11 @@ const page = HttpRouter.use(Effect.fnUntraced(function*(router) {
 }))
 
 /** Refuses other sites' requests, and tells browsers to load nothing from elsewhere. */
-const guard = (listensAt: string) =>
+const guard = (hostNames: ReadonlyArray<string>) =>
   HttpRouter.middleware((answer) =>
     Effect.flatMap(HttpServerRequest.HttpServerRequest, ({ headers }) => {
-      const reason = refusalOf(headers, listensAt)
-      return reason === undefined
+      const refusal = refusalOf(headers, hostNames)
+      return refusal === undefined
         ? Effect.map(
           answer,
           HttpServerResponse.setHeaders({
@@ -178,21 +178,21 @@ const guard = (listensAt: string) =>
           })
         )
         : Effect.succeed(HttpServerResponse.jsonUnsafe(
-          { _tag: "Forbidden", message: `the request is refused, because ${reason}`, cure: "Open the node's page by the address that its log shows." },
+          { _tag: "Forbidden", message: `the request is refused, because ${refusal.reason}`, cure: refusal.cure },
           { status: 403 }
         ))
     }), { global: true })
 
-export interface ApiOptions {
-  /** Where to listen. Port 0 picks a free port. */
-  readonly at: Address
+export interface ApiOptions extends Address {
+  /** Further names under which clients reach the node, such as that of a proxy. */
+  readonly hostNames: ReadonlyArray<string>
   /** The token that actions need. */
   readonly token: Secret
 }
 
-/** Serves the API until the scope closes. Returns its address. */
+/** Serves the API until the scope closes. Returns its address. Port 0 picks a free port. */
 export const serveApi = Effect.fnUntraced(function*(
-  { at, token }: ApiOptions
+  { host, hostNames, port, token }: ApiOptions
 ): Effect.fn.Return<string, DoorNotOpened, Roles | NodeService | Jobs | LedgerSource | Scope.Scope> {
   const services = yield* Effect.context<Roles | NodeService | Jobs>()
   const log = yield* makeEventLog(nodeChanges)
@@ -207,7 +207,7 @@ export const serveApi = Effect.fnUntraced(function*(
     HttpRouter.add("GET", "/readyz", ready(log)),
     HttpRouter.add("GET", "/metrics", metrics(log)),
     page,
-    guard(at.host)
+    guard([host, ...hostNames])
   )
-  return yield* Effect.mapError(listenHttp(routes, at, limits), ({ reason }) => new DoorNotOpened({ port: at.port, reason, otherwise: "as `api.port`" }))
+  return yield* Effect.mapError(listenHttp(routes, { host, port }, limits), ({ reason }) => new DoorNotOpened({ port, reason, otherwise: "as `api.port`" }))
 })

@@ -3,20 +3,32 @@
  */
 import { isIP } from "node:net"
 
+export interface Refusal {
+  readonly reason: string
+  readonly cure: string
+}
+
 const hostnameOf = (authority: string): string => URL.canParse(`http://${authority}`) ? new URL(`http://${authority}`).hostname : ""
 
-const isLoopback = (host: string): boolean => host === "localhost" || host === "::1" || host.startsWith("127.")
+const isAddress = (hostname: string): boolean => isIP(hostname.replace(/^\[|\]$/g, "")) !== 0
+
+const fromPageOf = (site: string): Refusal => ({
+  reason: `it comes from a page of ${site}`,
+  cure: "Open the node's page by the address that its log shows. A proxy must pass on the browser's `Host` header."
+})
 
 /**
  * Says why a request is refused. Undefined if it is not.
  *
- * @param listensAt the host at which the server listens
+ * @param hostNames the names of the node beside `localhost`
  */
-export const refusalOf = (headers: Readonly<Record<string, string | undefined>>, listensAt: string): string | undefined => {
-  const { host = "", origin, "sec-fetch-mode": mode, "sec-fetch-site": site } = headers
-  const name = hostnameOf(host)
-  // A site can make its own name resolve to this machine, but it cannot do that with an address.
-  if (isLoopback(listensAt) && name !== "localhost" && isIP(name.replace(/^\[|\]$/g, "")) === 0) return `it is for the host ${JSON.stringify(host)}`
-  if (origin !== undefined && origin !== `http://${host}` && origin !== `https://${host}`) return `it comes from a page of ${origin}`
-  return (site === "cross-site" || site === "same-site") && mode !== "navigate" ? "it comes from a page of another site" : undefined
+export const refusalOf = (headers: Readonly<Record<string, string | undefined>>, hostNames: ReadonlyArray<string>): Refusal | undefined => {
+  const { host, origin, "sec-fetch-mode": mode, "sec-fetch-site": site } = headers
+  // Browsers always send `Host`. The health checks of some load balancers do not.
+  const name = hostnameOf(host ?? "localhost")
+  // A site can make its own name resolve to this machine (DNS rebinding), but it cannot do that with an address.
+  if (!isAddress(name) && !["localhost", ...hostNames].some((own) => own.toLowerCase() === name))
+    return { reason: `it is for the host ${JSON.stringify(name)}`, cure: "If this is the name of your node or of its proxy, add it to `api.hostNames`." }
+  if (origin !== undefined && origin !== `http://${host}` && origin !== `https://${host}`) return fromPageOf(origin)
+  return (site === "cross-site" || site === "same-site") && mode !== "navigate" ? fromPageOf("another site") : undefined
 }

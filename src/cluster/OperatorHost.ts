@@ -64,7 +64,7 @@ const nodeItself = (
     const reprice = (price: Parameters<typeof SharedConfig.reprice>[0]) => Effect.provideService(SharedConfig.reprice(price), Database, database)
     const service = yield* NodeService.make({ account: l1.prover?.account ?? account, chainId: BigInt(deployment.chainId) }, { changes }, reprice)
     yield* Effect.provideService(Layer.build(serveRole("node", NodeRpcs, NodeService)), NodeService, service)
-    const url = yield* Effect.provideService(serveApi({ at: api, token: Redacted.make(api.token) }), NodeService, service)
+    const url = yield* Effect.provideService(serveApi({ ...api, token: Redacted.make(api.token) }), NodeService, service)
     yield* announce(url)
     yield* Effect.logInfo(`the node can be watched at ${url}`)
     if (quotePort !== undefined)

@@ -26,7 +26,7 @@ export class SharedConfig extends Schema.Class<SharedConfig>("lignum/SharedConfi
   /** The operator's identity among peers. It does not depend on the host of the proof exchange. */
   peerKey: Bytes,
   /** Where the host that runs the node service serves the API, and the token for actions. */
-  api: Schema.Struct({ ...Struct.pick(ApiConfig.fields, ["host", "port"]), token: Bytes }),
+  api: Schema.Struct({ ...Struct.pick(ApiConfig.fields, ["host", "port", "hostNames"]), token: Bytes }),
   /** The secret with which hosts authenticate each other. */
   secret: Bytes,
   /** How often the first host has published its settings. */

@@ -116,7 +116,7 @@ const nodeConfig = (config: DevnetConfig, surroundings: Surroundings, index: num
       keyFile: key
     },
     ledger,
-    api: { host: "127.0.0.1", port: surroundings.api[index]! },
+    api: { host: "127.0.0.1", port: surroundings.api[index]!, hostNames: [] },
     proving: {
       ...proving,
       workers: workersOf(config),

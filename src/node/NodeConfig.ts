@@ -137,10 +137,15 @@ export const FlaggingConfig = Schema.Struct({
   flagAfter: field("Flag after the margin has been too small for this long", FiniteDuration)
 })
 
+const HostName = Schema.String.check(
+  Schema.makeFilter((text: string) => /^[\w.-]+$/.test(text) || "a host name like prover.example, without scheme and port")
+)
+
 /** Reading needs no token, so other machines should reach the API only through a proxy that asks for a password. */
 export const ApiConfig = Schema.Struct({
   host: field("Serve the page and the HTTP API at this address", defaulting(SocketAddress.fields.host, "127.0.0.1")),
   port: field("Serve them on this port; 0 picks a free one", defaulting(SocketAddress.fields.port, 7710)),
+  hostNames: field("Answer under these names, too, beside localhost and IP addresses", defaulting(Schema.Array(HostName), [])),
   tokenFile: file("Demand the token in this file for actions; the node makes it", Schema.optionalKey(Schema.String))
 })
 

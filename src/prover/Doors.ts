@@ -51,7 +51,7 @@ export const openDoors = Effect.fnUntraced(function*(
   secrets: Secrets,
   roles: Context.Context<Roles | NodeService | Jobs | LedgerSource>
 ) {
-  const page = yield* Effect.provideContext(serveApi({ at: api, token: secrets.token }), roles)
+  const page = yield* Effect.provideContext(serveApi({ ...api, token: secrets.token }), roles)
   yield* announceIn(join(data, apiFile), page)
   yield* Effect.logInfo(`the node can be watched at ${page}`)
   if (quotePort !== undefined) {

@@ -24,7 +24,7 @@ const serve = Effect.fnUntraced(function*(port = 0) {
   const reprice = (price: ProverPrice) => Effect.sync(() => void prices.push(price))
   const service = yield* Effect.provideContext(NodeService.make({ account: alice, chainId: 1n }, running, reprice), ports)
   const token = Redacted.make(new Uint8Array(32).fill(7))
-  const url = yield* serveApi({ at: { host: "127.0.0.1", port }, token }).pipe(
+  const url = yield* serveApi({ host: "127.0.0.1", port, hostNames: ["prover.example"], token }).pipe(
     Effect.provideContext(Context.add(Context.merge(ports, node.roles), NodeService, service))
   )
   return { node, url, prices, token: Buffer.from(Redacted.value(token)).toString("hex") }
@@ -132,6 +132,7 @@ describe("a node's API", () => {
       assert.strictEqual(yield* status({ "sec-fetch-site": "cross-site", "sec-fetch-mode": "no-cors" }), 403)
       assert.strictEqual(yield* status({ host: host.replace("127.0.0.1", "localhost") }), 200)
       assert.strictEqual(yield* status({ origin: `http://${host}` }), 200)
+      assert.strictEqual(yield* status({ host: "prover.example", origin: "https://prover.example" }), 200, "the page behind the operator's proxy")
       const { status: asked } = yield* Effect.promise(() =>
         ask(`${url}/api/v1/claim`, { method: "POST", headers: { authorization: `Bearer ${token}`, origin: "http://evil.example" } })
       )
