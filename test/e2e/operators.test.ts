@@ -91,7 +91,7 @@ describe("three operators in processes of their own", () => {
       const seen = yield* Effect.promise(() => readEvents(events, (all) => all.length >= 10 && all.some(isPaid)))
       const resumed = yield* Effect.promise(() => readEvents(events, (all) => all.length === seen.length - 5, seen[4]!.id))
       assert.deepStrictEqual(resumed, seen.slice(5))
-      if (chromiumProgram() !== undefined) yield* Effect.promise(() => checkLivePage(folders[0]!))
+      if (chromiumProgram() !== undefined) yield* Effect.promise(() => checkLivePage(folders))
       devnet.interrupt()
       let report = yield* reportOf(devnet)
       for (const pid of pids) assert.isFalse(exists(pid), "nothing is left behind")

@@ -4,6 +4,7 @@ import { afterAll, assert, beforeAll, describe, expect, it, onTestFinished } fro
 import { startChromium } from "./Chromium.ts"
 import { complaintsOf, violationsOn } from "./Complaints.ts"
 import { type Change, ModelRollup } from "./ModelRollup.ts"
+import { panel } from "./panel.ts"
 import { type ModelServer, serveModel } from "./serveModel.ts"
 
 const desktop = { width: 1_280, height: 1_000 }
@@ -73,8 +74,6 @@ describe("the page", () => {
     await page.getByRole("slider").waitFor()
     return { page, server }
   }
-
-  const panel = (page: Page, name: string) => page.locator(".panel", { has: page.getByRole("heading", { name, exact: true }) })
 
   it("says whether all is well, and shows each section of the state", async () => {
     const model = grown()
