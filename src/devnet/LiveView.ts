@@ -72,7 +72,7 @@ const moneyLines = (picture: Picture): ReadonlyArray<string> => {
   const accounts = earnings.filter(({ credited }) => credited > 0n).map(({ account, claimable }) => `${nameOf(picture, account)} ${bold(ether(claimable))}`)
   const { agrees, l1Block, reason } = first.audit
   return [
-    `${label("rewards")} ${accounts.join("  ") || dim("none yet")}  ${agrees ? green(`audited to L1 block ${l1Block}`) : yellow(`not audited: ${reason}`)}`,
+    `${label("rewards")} ${accounts.join("  ") || dim("none yet")}  ${agrees ? green(`audited to L1 block ${l1Block}`) : yellow(`audit failed: ${reason}`)}`,
     ...(price ? [`${label("price")} ${grouped(price.price)} wei per prover gas`] : [])
   ]
 }

@@ -99,6 +99,14 @@ describe("the page", () => {
     assert.match(await page.title(), /^\(!\)/)
   })
 
+  it("does not pass off a difference in L1's balances as a skipped audit", async () => {
+    const model = grown()
+    const audit = { l1Block: 20, agrees: false, reason: "the vault holds 1 wei and owes 2 wei" }
+    model.apply([{ event: "earnings", data: { ...model.state.earnings!, audit } }])
+    const { page } = await open(model)
+    assert.include(await panel(page, "Earnings").innerText(), `failed: ${audit.reason}`)
+  })
+
   it("tells the story of a block to the keyboard and to the pointer", async () => {
     const model = grown({ merges: true, blocksPerUpdate: 24 })
     const { page } = await open(model)

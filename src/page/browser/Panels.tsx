@@ -120,7 +120,7 @@ export const EarningsPanel = () => {
         <dt>For gas</dt>
         <dd>{now.balance === null ? "not known yet" : <Ether wei={now.balance} unit />}</dd>
         <dt>Audit</dt>
-        <dd>{now.audit.agrees ? `agrees with L1 block ${now.audit.l1Block}` : `not compared with L1: ${now.audit.reason ?? ""}`}</dd>
+        <dd>{now.audit.agrees ? `agrees with L1 block ${now.audit.l1Block}` : `failed: ${now.audit.reason ?? ""}`}</dd>
       </dl>
     </Panel>
   )
