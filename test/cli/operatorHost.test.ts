@@ -7,17 +7,22 @@ import { freshDatabase, Postgres } from "../postgres.ts"
 import { lignum, lignumHere } from "./lignum.ts"
 import { inFolder } from "./nodeProcess.ts"
 
-it("an operator's host says that L1 does not answer, also to `lignum status`", () =>
+it("an operator's host says that L1 does not answer, also to `lignum status`, and stops cleanly meanwhile", () =>
   inFolder((_, config) =>
     Effect.gen(function*() {
       const cluster = { database: Redacted.value(yield* freshDatabase), listen: { host: "127.0.0.1", port: 0 } }
       writeFileSync(config, JSON.stringify(complete({ cluster }, JSON.parse(readFileSync(config, "utf8")))))
-      const { seen } = yield* Effect.acquireRelease(Effect.sync(() => lignum(["node", "--config", config])), ({ killAll }) => Effect.sync(killAll))
+      const { ended, interrupt, seen } = yield* Effect.acquireRelease(
+        Effect.sync(() => lignum(["node", "--config", config])),
+        ({ killAll }) => Effect.sync(killAll)
+      )
       const schedule = Schedule.spaced("500 millis")
       yield* Effect.repeat(Effect.sync(seen), { schedule, until: (text) => text.includes("L1Unavailable") && text.includes("can be watched at") })
       // Hosts share their alarms through the database, which takes a moment.
       const status = Effect.promise(() => lignumHere(["status", "--config", config]))
       const { code } = yield* Effect.repeat(status, { schedule, until: ({ stdout }) => stdout.includes("Check the L1 provider") })
       assert.strictEqual(code, 0)
+      interrupt()
+      assert.strictEqual((yield* Effect.promise(() => ended)).code, 0, seen())
     }).pipe(Effect.scoped, Effect.provide(Postgres.layer), Effect.runPromise)
   ))
