@@ -52,18 +52,18 @@ export const providersCheck = (urls: Urls, { chainId: expected }: Deployment): C
   })
 })
 
-/** Compares this machine's clock with that of an L1 provider. */
+const unanswered = (reason: string): Condition => ({ _tag: "L1Unavailable", reason: `L1 does not answer: ${reason}` })
+
+/** Compares this machine's clock with that of the first L1 provider that answers. */
 export const clockCheck = (urls: Urls): Check => ({
   subject: "the clock",
   needs: "L1",
-  look: Effect.gen(function*(): Effect.fn.Return<Condition | undefined, unknown> {
-    const { time } = yield* introductionOf([urls].flat()[0]!)
+  look: Effect.gen(function*(): Effect.fn.Return<Condition | undefined, { readonly reason: string }> {
+    const { time } = yield* Effect.firstSuccessOf([urls].flat().map(introductionOf))
     const behind = time - (yield* Clock.currentTimeMillis)
     return Math.abs(behind) > clockTolerance ? { _tag: "ClockOff", behind: Math.round(behind / 1_000) } : undefined
-  }).pipe(Effect.orElseSucceed(() => undefined))
+  }).pipe(Effect.catch(({ reason }) => Effect.succeed(unanswered(reason))))
 })
-
-const unanswered = (reason: string): Condition => ({ _tag: "L1Unavailable", reason: `L1 does not answer: ${reason}` })
 
 /** Bounds the time for questions to L1. If it does not answer, that is the condition. */
 const answered = <E extends { readonly reason: string }, R>(look: Effect.Effect<Condition | undefined, E, R>): Effect.Effect<Condition | undefined, never, R> =>

@@ -29,12 +29,8 @@ const identityChecks = ({ l1, ledger, rollup }: Surroundings, deployment: Deploy
   ledgerCheck(ledger.url, deployment)
 ]
 
-/** Checks what can change while a node runs. */
-const surroundingsChecks = ({ data, gossip, l1 }: Surroundings): ReadonlyArray<Check<Files>> => [
-  clockCheck(l1.url),
-  peersCheck(gossip?.bootstrap ?? []),
-  ...(data === undefined ? [] : [diskCheck(data)])
-]
+/** Checks this machine. */
+const machineChecks = ({ data, l1 }: Surroundings): ReadonlyArray<Check<Files>> => [clockCheck(l1.url), ...(data === undefined ? [] : [diskCheck(data)])]
 
 /** Checks what L1 knows of the prover's account. A thief of its key can change that, too. */
 export const proverChecks = ({ earnings, url }: Surroundings["l1"], deployment: Deployment, account: Address): ReadonlyArray<Check> => [
@@ -54,7 +50,8 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     ...reading,
     ...fileChecks(config, contracts),
     ...identityChecks(config, contracts),
-    ...surroundingsChecks(config),
+    peersCheck(config.gossip?.bootstrap ?? []),
+    ...machineChecks(config),
     verifiersCheck(l1.url, contracts, proving),
     ...(Result.isSuccess(sender) ? [gasCheck(config, sender.success)] : []),
     ...(account === undefined ? [] : proverChecks(l1, contracts, account))
@@ -73,13 +70,16 @@ export const watchNode = (
   sender: Address,
   shared = false
 ): Effect.Effect<never, NodeUnfit, Files | Alarms | Scope.Scope> => {
-  const { l1 } = config
+  const { gossip, l1 } = config
   const [providers, contracts, ledger] = identityChecks(config, deployment)
-  const onL1 = [providers, ...(shared ? [] : [accountCheck(l1.url, sender)]), contracts]
-  const watched = (checks: ReadonlyArray<Check<Files>>) => Effect.forEach(checks, keepWatching, { concurrency: "unbounded", discard: true })
-  return Effect.all([
-    Effect.andThen(Effect.forEach(onL1, awaitSound, { discard: true }), watched(proverChecks(l1, deployment, l1.prover?.account ?? sender))),
-    awaitSound(ledger),
-    watched(surroundingsChecks(config))
-  ], { concurrency: "unbounded", discard: true }).pipe(Effect.andThen(Effect.never))
+  const together = { concurrency: "unbounded", discard: true } as const
+  const onL1 = Effect.gen(function*() {
+    // One provider of the right chain is enough to go on. The others are checked when they answer.
+    yield* awaitSound({ ...providers, look: Effect.map(providers.look, (found) => found?._tag === "ProviderFailing" ? undefined : found) })
+    if (!shared) yield* awaitSound(accountCheck(l1.url, sender))
+    const prover = Effect.forEach(proverChecks(l1, deployment, l1.prover?.account ?? sender), keepWatching, together)
+    yield* Effect.all([awaitSound(providers), Effect.andThen(awaitSound(contracts), prover)], together)
+  })
+  const peers = gossip === undefined ? Effect.void : Effect.delay(keepWatching(peersCheck(gossip.bootstrap)), gossip.startedWithin)
+  return Effect.andThen(Effect.all([onL1, awaitSound(ledger), peers, ...machineChecks(config).map(keepWatching)], together), Effect.never)
 }

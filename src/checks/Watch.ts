@@ -6,6 +6,8 @@ import { type Condition, NodeUnfit, severityOf, subjectOf } from "../domain/Cond
 import { Alarms } from "../roles/Alarms.ts"
 import type { Check } from "./Check.ts"
 
+const isSameAlarm = (one: Condition, other: Condition | undefined): boolean => one._tag === other?._tag && subjectOf(one) === subjectOf(other)
+
 /** Makes a check until it finds nothing. Fails if it finds what waiting cannot cure. */
 export const awaitSound = Effect.fnUntraced(function*<R>({ look, needs, subject }: Check<R>): Effect.fn.Return<void, NodeUnfit, R | Alarms> {
   const alarms = yield* Alarms
@@ -13,11 +15,11 @@ export const awaitSound = Effect.fnUntraced(function*<R>({ look, needs, subject 
   let raised: Condition | undefined
   while (true) {
     const condition = yield* look
-    if (raised !== undefined && raised._tag !== condition?._tag) yield* alarms.end(raised._tag, subjectOf(raised), finder)
-    if (condition === undefined) return
-    if (severityOf(condition) === "fatal") return yield* new NodeUnfit({ condition })
-    // The check of L1 itself says that it does not answer.
-    if (condition._tag !== "L1Unavailable" || needs === undefined) {
+    // A check that needs L1 learns nothing while L1 is down, so its alarm stays on. The outage has an alarm of its own.
+    if (condition?._tag !== "L1Unavailable" || needs === undefined) {
+      if (raised !== undefined && !isSameAlarm(raised, condition)) yield* alarms.end(raised._tag, subjectOf(raised), finder)
+      if (condition === undefined) return
+      if (severityOf(condition) === "fatal") return yield* new NodeUnfit({ condition })
       yield* alarms.raise(condition, finder)
       raised = condition
     }

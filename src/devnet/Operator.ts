@@ -105,6 +105,7 @@ const nodeConfig = (config: DevnetConfig, surroundings: Surroundings, index: num
   const { data, key, secret } = files(folder, index)
   const { bootstrap, l1, ledger, proving, rollup, settling } = commonSettings(config, surroundings)
   const own = gossipAddress(surroundings.gossip[index]!)
+  const gossip = { listen: [own] as const, bootstrap: bootstrap.filter((address) => address !== own), startedWithin: Duration.minutes(5), mdns: false }
   return new NodeConfig({
     data,
     rollup,
@@ -124,7 +125,7 @@ const nodeConfig = (config: DevnetConfig, surroundings: Surroundings, index: num
       ...(config.proverCommand === undefined ? {} : { command: config.proverCommand })
     },
     work: { reservationPrice: policy.reservationPrice, strategy: "rendezvous", peers: peersOf(config, index) },
-    ...(policy.exchangesProofs ? { gossip: { listen: [own] as const, bootstrap: bootstrap.filter((address) => address !== own), mdns: false } } : {}),
+    ...(policy.exchangesProofs ? { gossip } : {}),
     settling: {
       ...settling,
       when: policy.settling,

@@ -111,6 +111,7 @@ export const GossipConfig = Schema.Struct({
   listen: field("Listen on these multiaddresses, like /ip4/0.0.0.0/tcp/9000", Schema.NonEmptyArray(Multiaddress)),
   /** Without well-chosen ones, an attacker with many identities can surround the node. */
   bootstrap: field("Stay connected to the peers at these multiaddresses", defaulting(Schema.Array(Multiaddress), [])),
+  startedWithin: field("Give those peers this long to start before the first alarm", defaulting(FiniteDuration, Duration.zero)),
   mdns: field("Look for peers on the local network, too", defaulting(Schema.Boolean, false))
 })
 

@@ -183,6 +183,11 @@ describe("lignum node answers", () => {
       says: [/NotRegistered/, /0x7E5F4552091A69125d5DfCb7b8C2659029395Bdf/, /lignum register --config \S+node\.json/],
       passes: true
     },
+    "an account that is not registered, while one of two providers is down": {
+      config: () => ({ ...onL1(), l1: { ...real.l1, url: [real.l1.url, "http://127.0.0.1:9"] } }),
+      says: [/NotRegistered/],
+      passes: true
+    },
     "an account without ether": {
       config: onL1,
       says: [/AccountLow/, /0x7E5F4552091A69125d5DfCb7b8C2659029395Bdf/, /Send ether to/],

@@ -29,7 +29,7 @@ const patience = 60_000
 /** Tests that a node answers each mistake with a short message. */
 export const itAnswers = (mistakes: Readonly<Record<string, Mistake>>) => {
   for (const [name, { config = {}, hides, make, passes = false, possible = true, says, settings }] of Object.entries(mistakes)) {
-    it.runIf(possible)(name, () =>
+    it.runIf(possible)(name, { timeout: 2 * patience }, () =>
       inFolder(async (folder, file) => {
         const changes = typeof config === "function" ? config() as object : config
         writeFileSync(file, JSON.stringify(complete(changes, JSON.parse(readFileSync(file, "utf8")))))

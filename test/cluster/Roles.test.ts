@@ -71,7 +71,7 @@ const config = Effect.gen(function*() {
       settlementGas: { update: "340000", block: "57000", checkpoint: "196000", blocksPerUpdate: 3, blocksPerCheckpoint: 2 }
     }),
     work: WorkConfig.make({}),
-    api: { host: "127.0.0.1", port: 0, token: new Uint8Array(32) },
+    api: { host: "127.0.0.1", port: 0, hostNames: [], token: new Uint8Array(32) },
     settling: yield* Schema.decodeUnknownEffect(fields.settling)({ blocksPerUpdate: 3, maxBlocks: 16, patience: "2 minutes", maxFeePerGas: "500000000000" }),
     l1: { url: "http://127.0.0.1:8545", pollInterval: Duration.seconds(2), confirmations: 3 },
     proving: { bigFrom: ProverGas.make(7n), developmentKeys: false },

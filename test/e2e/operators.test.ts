@@ -66,6 +66,7 @@ describe("three operators in processes of their own", () => {
       const pids: Array<number> = []
 
       let settled = yield* nodes[0]!.hasSeen(1)
+      assert.notInclude(devnet.seen(), "PeersUnreachable", "nodes that start together wait for each other")
       for (let kill = 0; kill < Number(process.env.LIGNUM_TEST_KILLS ?? 1); kill++) {
         const [victim] = nodes.splice(random.integer(nodes.length), 1)
         yield* Effect.sleep(random.integer(8_000))
