@@ -114,7 +114,7 @@ export const price = Command.make(
         costPerHour,
         pay: { shares: rollup.parameters.shares, mergeWork: system.mergeWork, bonus: rollup.parameters }
       })
-      const { costPerProof, earnedPerHour, earnedPerProof, price, proofsPerHour, proverGas, reservationPrice } = outlook
+      const { breakEvenPrice, costPerProof, earnedPerHour, earnedPerProof, price, proofsPerHour, proverGas, reservationPrice } = outlook
       yield* print(json, { ...outlook, costPerHour }, [
         ...table([
           ["proofs", `${proofsPerHour} an hour, one in ${(proofTime / 1_000).toFixed(1)} s`],
@@ -123,7 +123,8 @@ export const price = Command.make(
             "earnings",
             `${ether(earnedPerProof)} for a proof at the present price of ${price} wei, and ${ether(earnedPerHour)} an hour if no other prover is faster`
           ],
-          ["your price", `${reservationPrice} wei per prover gas, as blocks have ${proverGas} prover gas`]
+          ["your price", `${reservationPrice} wei per prover gas, as blocks have ${proverGas} prover gas`],
+          ["break-even", `${breakEvenPrice} wei per prover gas, if you also pay for the machine while it waits for blocks`]
         ]),
         "",
         `next: add this to the configuration, and the node skips blocks that pay less:`,

@@ -26,6 +26,8 @@ export interface Outlook {
   readonly costPerProof: bigint
   /** The lowest price that pays for a proof. */
   readonly reservationPrice: bigint
+  /** The price that also pays for the time that the machine waits for blocks, if no other prover is faster. */
+  readonly breakEvenPrice: bigint
   /** Prover gas of a block. */
   readonly proverGas: bigint
   readonly price: ProverPrice
@@ -40,13 +42,15 @@ export const outlookOf = ({ blockGas, blockTime, costPerHour, headers, pay, proo
   const { number, proverPrice: price } = headers[headers.length - 1]!
   // Full blocks take hardly longer than others. Without any traffic, only full ones can be reckoned with.
   const proverGas = headers.reduce((sum, { proverGasUsed }) => sum + proverGasUsed, 0n) / BigInt(headers.length) || blockGas
-  const costPerProof = costPerHour * BigInt(Math.ceil(proofTime)) / BigInt(hour)
+  const costOf = (time: number) => costPerHour * BigInt(Math.ceil(time)) / BigInt(hour)
+  const priceOf = (time: number) => (costOf(time) + proverGas - 1n) / proverGas
   const block = { number, proverFees: Wei.make(price * proverGas), proverGas: ProverGas.make(proverGas) }
   const earnedPerProof = leafPay(block, undefined, { ...pay, reservationPrice: price })
   return {
     proofsPerHour: Math.floor(hour / proofTime),
-    costPerProof,
-    reservationPrice: (costPerProof + proverGas - 1n) / proverGas,
+    costPerProof: costOf(proofTime),
+    reservationPrice: priceOf(proofTime),
+    breakEvenPrice: priceOf(Math.max(blockTime, proofTime)),
     proverGas,
     price,
     earnedPerProof,
