@@ -104,10 +104,10 @@ const explained = HttpApiMiddleware.layerSchemaErrorTransform(Explained, (error)
     : Effect.fail(new RequestInvalid({ message: error.cause.message, cure: "See /api/v1/openapi.json for what the request must contain." })))
 
 const authorised = (token: Secret) => {
-  const right = Redacted.value(token)
+  const right = Buffer.from(Buffer.from(Redacted.value(token)).toString("hex"))
   return Layer.succeed(Authorised, {
     token: (effect, { credential }) => {
-      const given = Buffer.from(Redacted.value(credential), "hex")
+      const given = Buffer.from(Redacted.value(credential).toLowerCase())
       return given.length === right.length && timingSafeEqual(given, right) ? effect : Effect.fail(
         new TokenMissing({
           message: "the request lacks the right token",

@@ -133,6 +133,8 @@ describe("a node's API", () => {
       assert.strictEqual(yield* status({ host: host.replace("127.0.0.1", "localhost") }), 200)
       assert.strictEqual(yield* status({ origin: `http://${host}` }), 200)
       assert.strictEqual(yield* status({ host: "prover.example", origin: "https://prover.example" }), 200, "the page behind the operator's proxy")
+      const { status: longer } = yield* Effect.promise(() => ask(`${url}/api/v1/claim`, { method: "POST", headers: { authorization: `Bearer ${token}zz` } }))
+      assert.strictEqual(longer, 401)
       const { status: asked } = yield* Effect.promise(() =>
         ask(`${url}/api/v1/claim`, { method: "POST", headers: { authorization: `Bearer ${token}`, origin: "http://evil.example" } })
       )
