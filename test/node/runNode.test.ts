@@ -104,6 +104,7 @@ const settleAll = Effect.fnUntraced(
     const ledgerUrl = yield* serveLedger({ at: { host: "127.0.0.1", port: 0 } }).pipe(Effect.provide(ledger))
     const config = new NodeConfig({
       data: "data",
+      api: { host: "127.0.0.1", port: 0 },
       rollup: {
         parameters: defaultParameters,
         price: devnetPriceRule,
