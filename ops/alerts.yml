@@ -8,7 +8,7 @@ groups:
           severity: warning
         annotations:
           summary: "The prover is not registered on L1. It gets no turns (ST-6), and other provers ignore its hints (OC-3)."
-          description: "Run `lignum register --config CONFIG`. This locks a bond."
+          description: "Run `lignum register --config FILE`. This locks a bond."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumEarningsElsewhere
         expr: "lignum_condition{code=\"EarningsElsewhere\"} == 1"
@@ -217,6 +217,14 @@ groups:
         annotations:
           summary: "The database has a transaction that cannot be read. L1 may still include it, so the node signs nothing else until L1 has used its nonce."
           description: "Restore the row from a copy of the database. Or use up the nonce: send an empty transaction with it from the node's account, with any wallet."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumAccountEmpty
+        expr: "lignum_condition{code=\"AccountEmpty\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "The account cannot pay for the gas of the next transaction. The node keeps proving, and other provers may settle its proofs."
+          description: "Send ether to the node's account. `lignum balance` shows its address."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumAccountLow
         expr: "lignum_condition{code=\"AccountLow\"} == 1"

@@ -14,7 +14,7 @@ import { Deployment } from "../l1/Deployment.ts"
 import { requirementsOf } from "../l1/DeploymentCheck.ts"
 import { marketOf } from "../l1/Inclusion.ts"
 import { makeProviders, reasonOf } from "../l1/Providers.ts"
-import { ConfigName } from "../node/ConfigName.ts"
+import { ConfigFlags } from "../node/ConfigFlags.ts"
 import { keyFolders, type NodeConfig } from "../node/NodeConfig.ts"
 import { takeMachineLock } from "../process/MachineLock.ts"
 import { readKeyFolder } from "../proofs/KeyFolder.ts"
@@ -107,7 +107,7 @@ export const registrationCheck = (urls: Urls, { provers }: Deployment, account: 
   look: answered(Effect.gen(function*() {
     const client = yield* clientOf(urls)
     const registered = yield* ask(() => client.readContract({ address: provers, abi: proverRegistryAbi, functionName: "isRegistered", args: [account] }))
-    return registered ? undefined : { _tag: "NotRegistered", account, config: yield* ConfigName }
+    return registered ? undefined : { _tag: "NotRegistered", account, flags: yield* ConfigFlags }
   }))
 })
 
@@ -119,7 +119,7 @@ export const earningsCheck = (urls: Urls, { vault }: Deployment, account: Addres
     const client = yield* clientOf(urls)
     const named = toAddress(yield* ask(() => client.readContract({ address: vault, abi: rewardVaultAbi, functionName: "payoutOf", args: [account] })))
     const payee = named === zeroAddress ? account : named
-    return payee === earnings ? undefined : { _tag: "EarningsElsewhere", account, payee, earnings, config: yield* ConfigName }
+    return payee === earnings ? undefined : { _tag: "EarningsElsewhere", account, payee, earnings, flags: yield* ConfigFlags }
   }))
 })
 

@@ -1,14 +1,16 @@
 /**
- * Checks the ledger and the other provers.
+ * Checks the ledger, the other provers, and the node's own ports.
  */
 import { multiaddr } from "@multiformats/multiaddr"
 import { Effect, Schedule } from "effect"
 import { connect } from "node:net"
 import { genesisCheckpoint } from "../domain/Checkpoint.ts"
-import type { Condition } from "../domain/Condition.ts"
+import { type Condition, NodeUnfit } from "../domain/Condition.ts"
 import type { Deployment } from "../l1/Deployment.ts"
 import { LedgerSource } from "../ledger/LedgerSource.ts"
 import * as RemoteLedger from "../ledger/RemoteLedger.ts"
+import type { NodeConfig } from "../node/NodeConfig.ts"
+import { tryPort } from "../process/FreePorts.ts"
 import type { Address } from "../rpc/SecureSocket.ts"
 import { answerWithin, type Check } from "./Check.ts"
 
@@ -26,7 +28,7 @@ export const ledgerCheck = (url: string, deployment: Deployment): Check => ({
 })
 
 /** The host and the port in a multiaddress of TCP. Returns undefined for other ones. */
-export const tcpAddressOf = (address: string): Address | undefined => {
+const tcpAddressOf = (address: string): Address | undefined => {
   const components = multiaddr(address).getComponents()
   const valueOf = (...names: ReadonlyArray<string>) => components.find(({ name }) => names.includes(name))?.value
   const [host, port] = [valueOf("ip4", "ip6", "dns", "dns4", "dns6"), valueOf("tcp")]
@@ -54,4 +56,18 @@ export const peersCheck = (bootstrap: ReadonlyArray<string>): Check => ({
     Effect.forEach(bootstrap, isReachable, { concurrency: "unbounded" }),
     (reachable) => bootstrap.length === 0 || reachable.includes(true) ? undefined : { _tag: "PeersUnreachable", peers: bootstrap }
   )
+})
+
+const expectFree = (address: Address | undefined, field: string) =>
+  address === undefined ? Effect.void : Effect.tryPromise({
+    try: () => tryPort(address.port, address.host),
+    catch: (error) => new NodeUnfit({ condition: { _tag: "PortUnusable", port: address.port, field, reason: String(error) } })
+  })
+
+/** Fails if the node cannot listen on one of its ports. */
+export const expectFreePorts = Effect.fnUntraced(function*({ api, gossip, quotePort, rpc }: NodeConfig) {
+  yield* expectFree(api, "api.port")
+  yield* expectFree(rpc, "rpc.port")
+  yield* expectFree(quotePort === undefined ? undefined : { host: "127.0.0.1", port: quotePort }, "quotePort")
+  yield* Effect.forEach(gossip?.listen ?? [], (address) => expectFree(tcpAddressOf(address), "gossip.listen"))
 })

@@ -1,18 +1,22 @@
 /**
  * The checks of a node, in the order in which to correct what they find.
  */
-import { Effect, type FileSystem, Option, Result, type Scope } from "effect"
+import { Effect, FileSystem, Option, Result, type Scope } from "effect"
+import { join } from "node:path"
 import type { NodeUnfit } from "../domain/Condition.ts"
 import type { Address } from "../domain/Hash.ts"
 import { type Deployment, readDeployment } from "../l1/Deployment.ts"
 import { accountOf } from "../l1/Signer.ts"
-import type { NodeConfig } from "../node/NodeConfig.ts"
+import { type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
+import { apiFile } from "../node/NodeFiles.ts"
 import type { Alarms } from "../roles/Alarms.ts"
 import type { Check } from "./Check.ts"
-import { awaitSound, keepWatching } from "./Watch.ts"
+import { databaseCheck } from "./DatabaseCheck.ts"
 import { attemptCheck, diskCheck, fileChecks } from "./FileChecks.ts"
 import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, providersCheck, registrationCheck, verifiersCheck } from "./L1Checks.ts"
-import { ledgerCheck, peersCheck } from "./NetworkChecks.ts"
+import { expectFreePorts, ledgerCheck, peersCheck } from "./NetworkChecks.ts"
+import { signerChecks } from "./SignerChecks.ts"
+import { awaitSound, keepWatching } from "./Watch.ts"
 
 type Files = FileSystem.FileSystem
 
@@ -38,6 +42,16 @@ export const proverChecks = ({ earnings, url }: Surroundings["l1"], deployment: 
   earningsCheck(url, deployment, account, earnings ?? account)
 ]
 
+/** Checks the database of a cluster, or the ports of a single node. A running node holds its ports itself. */
+const hostChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect.fn.Return<ReadonlyArray<Check>, never, Files> {
+  if (config.cluster !== undefined) {
+    const url = yield* Effect.result(readDatabaseUrl(config.cluster.database))
+    return [Result.isSuccess(url) ? databaseCheck(url.success) : attemptCheck("the database", Effect.fromResult(url))]
+  }
+  const runs = yield* Effect.orElseSucceed((yield* FileSystem.FileSystem).exists(join(config.data, apiFile)), () => false)
+  return runs ? [] : [attemptCheck("the ports", expectFreePorts(config))]
+})
+
 /** Returns all checks of a node that may run or not. Without the contracts' addresses there are fewer. */
 export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect.fn.Return<ReadonlyArray<Check<Files>>, never, Files> {
   const { l1, proving } = config
@@ -48,7 +62,9 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
   const account = l1.prover?.account ?? Option.getOrUndefined(Result.getSuccess(sender))
   return [
     ...reading,
+    ...signerChecks(config, contracts),
     ...fileChecks(config, contracts),
+    ...yield* hostChecks(config),
     ...identityChecks(config, contracts),
     peersCheck(config.gossip?.bootstrap ?? []),
     ...machineChecks(config),

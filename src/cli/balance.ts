@@ -1,11 +1,13 @@
 /**
  * `lignum balance`: shows a prover's ether, bond and credit on L1.
  */
-import { Effect, Option } from "effect"
+import { Effect } from "effect"
 import { Command } from "effect/cli"
 import { ether, gwei } from "../domain/Ether.ts"
+import { shellCommand } from "../domain/ShellCommand.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
 import { type ProverFunds, readFunds } from "../rollup/ProverFunds.ts"
+import { flagsOf } from "./configuration.ts"
 import { json, print, table } from "./output.ts"
 import { watched, watchedProver } from "./proverAccount.ts"
 
@@ -27,12 +29,9 @@ const updateGasOf = ({ rollup: { settlementGas: { block, update } }, settling: {
   update + BigInt(blocksPerUpdate) * block
 
 /** What the operator should do next, if anything. */
-const nextStep = ({ bond: { state }, claimable }: ProverFunds, updates: bigint, payer: string, config: Option.Option<string>): ReadonlyArray<string> => {
-  const run = (command: string, why: string) => [
-    "",
-    `next: \`${["lignum", command, ...Option.match(config, { onNone: () => [], onSome: (file) => ["--config", file] })].join(" ")}\` ${why}`
-  ]
-  if (updates === 0n) return ["", `next: send ether to ${payer}, because it has too little for an update`]
+const nextStep = ({ bond: { state }, claimable }: ProverFunds, unaffordable: string | undefined, payer: string, flags: ReadonlyArray<string>) => {
+  const run = (command: string, why: string) => ["", `next: ${shellCommand("lignum", command, ...flags)} ${why}`]
+  if (unaffordable !== undefined) return ["", `next: send ether to ${payer}, because it has too little for ${unaffordable}`]
   if (state === "none") return run("register", "pays the bond, for turns and hints")
   if (state === "free") return run("withdraw", "returns the bond")
   return claimable > 0n ? run("claim", "draws the credit") : []
@@ -44,18 +43,20 @@ export const balance = Command.make(
   Effect.fn(function*({ json, ...given }) {
     const { contracts, node, payer, prover } = yield* watched(given)
     const funds = yield* readFunds(contracts, prover, payer)
-    const { account, balance, bond, claimable, gasPrice } = funds
+    const { account, balance, bond, claimable, gasPrice, payee } = funds
     const { dailyBudget } = node.settling
     const updates = (balance < dailyBudget ? balance : dailyBudget) / (updateGasOf(node) * gasPrice || 1n)
+    const lacksBond = bond.state === "none" && payer === prover && balance <= node.rollup.parameters.bond
+    const unaffordable = lacksBond ? `the bond of ${ether(node.rollup.parameters.bond)} and gas` : updates === 0n ? "an update" : undefined
     yield* print(json, { ...funds, payer, dailyBudget, updatesToday: updates }, [
       ...table([
         ["account", account],
         ["ether", payer === prover ? ether(balance) : `${ether(balance)} for gas, on ${payer}`],
         ["bond", bondText(bond)],
-        ["credit", ether(claimable)],
+        ["credit", payee === account ? ether(claimable) : `${ether(claimable)}, paid out to ${payee}`],
         ["budget", `${ether(dailyBudget)} a day for gas: some ${updates} updates at ${gwei(gasPrice)}`]
       ]),
-      ...nextStep(funds, updates, payer, given.config)
+      ...nextStep(funds, unaffordable, payer, flagsOf(given))
     ])
   })
 ).pipe(

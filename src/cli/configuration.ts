@@ -3,9 +3,10 @@
  */
 import { Effect, Option, Record } from "effect"
 import { Flag } from "effect/cli"
-import { ConfigName } from "../node/ConfigName.ts"
+import { ConfigFlags } from "../node/ConfigFlags.ts"
 import { nodeFields, readNodeConfig, readSources } from "../node/NodeConfig.ts"
 import { type Field, isSwitch } from "../process/ConfigurationFields.ts"
+import { maskUrl } from "../process/MaskedUrl.ts"
 import { isDatabaseUrl } from "../store/DatabaseUrl.ts"
 
 /** Fields whose flags the help of each command shows. `lignum config fields` lists all. */
@@ -44,9 +45,18 @@ export interface Configuration {
 export const splitJoin = ({ join = Option.none(), ...fields }: Configuration["fields"]) =>
   Option.exists(join, isDatabaseUrl) ? { database: join, fields } : { database: Option.none<string>(), fields: { join, ...fields } }
 
+/** The flags that name the configuration, for commands in messages. Those reach the log and the API, so URLs lose their secrets. */
+export const flagsOf = ({ config, fields }: Configuration): ReadonlyArray<string> => [
+  ...Option.toArray(config).flatMap((file) => ["--config", file]),
+  ...nodeFields.flatMap((field) =>
+    Option.toArray(fields[field.name] ?? Option.none()).flatMap((text) =>
+      isSwitch(field) ? [text === "true" ? `--${field.flag}` : `--no-${field.flag}`] : [`--${field.flag}`, maskUrl(text)]
+    )
+  )
+]
+
 /** Lets commands in messages name the configuration as the user did. */
-export const nameConfiguration = ({ config }: Pick<Configuration, "config">) =>
-  Effect.provideService(ConfigName, Option.getOrElse(config, ConfigName.defaultValue))
+export const nameConfiguration = (flags: Configuration) => Effect.provideService(ConfigFlags, flagsOf(flags))
 
 const given = ({ config, fields }: Configuration) => [Option.getOrUndefined(config), Record.getSomes(fields)] as const
 

@@ -3,16 +3,17 @@
  */
 import { Console, Effect, FileSystem, Option, Redacted, Schema } from "effect"
 import { Command, Flag, Prompt, TerminalCapabilities } from "effect/cli"
-import { dirname, relative, resolve } from "node:path"
+import { basename, dirname, relative, resolve } from "node:path"
 import { parseEther } from "viem"
 import { generatePrivateKey, privateKeyToAddress } from "viem/accounts"
 import { ether } from "../domain/Ether.ts"
+import { shellCommand } from "../domain/ShellCommand.ts"
 import { type KeyFile, readAccountKey } from "../l1/AccountKey.ts"
-import { encryptKey } from "../l1/Keystore.ts"
+import { encryptKey, isKeystore } from "../l1/Keystore.ts"
 import { HttpUrl, type JoinFile, readJoinFile, readNodeConfig } from "../node/NodeConfig.ts"
 import { ConfigurationUnusable, writeJson } from "../process/ConfigurationFile.ts"
 import { isDevelopmentChain } from "../proofs/DevelopmentKeys.ts"
-import { readPrivateFile, writePrivateFile } from "../rpc/PrivateFile.ts"
+import { PrivateFileUnusable, readPrivateFile, writePrivateFile } from "../rpc/PrivateFile.ts"
 import { askNewPassword } from "./passwords.ts"
 
 /** The node needs an L1 provider, and `join.json` cannot choose one. */
@@ -41,7 +42,13 @@ const askForProvider = Effect.fnUntraced(function*({ chainId, l1 }: JoinFile) {
  */
 const provideKey = Effect.fnUntraced(function*(files: KeyFile, worthless: boolean) {
   const { keyFile, passwordFile } = files
-  if (yield* (yield* FileSystem.FileSystem).exists(keyFile)) return privateKeyToAddress(Redacted.value(yield* readAccountKey(files)))
+  if (yield* (yield* FileSystem.FileSystem).exists(keyFile)) {
+    if (passwordFile !== undefined && !isKeystore(Redacted.value(yield* readPrivateFile(keyFile)))) {
+      const cure = "Omit --password-file to keep it so, or name a new file with --key-file."
+      return yield* new PrivateFileUnusable({ path: keyFile, reason: "it has a plain key, and init encrypts only keys that it makes", cure })
+    }
+    return privateKeyToAddress(Redacted.value(yield* readAccountKey(files)))
+  }
   const password = passwordFile !== undefined ? Option.some(yield* readPrivateFile(passwordFile)) : worthless ? Option.none() : yield* askNewPassword(keyFile)
   const key = Redacted.make(generatePrivateKey())
   yield* writePrivateFile(keyFile, Option.isSome(password) ? Redacted.make(yield* encryptKey(key, password.value)) : key)
@@ -75,7 +82,8 @@ export const init = Command.make(
     // Only its owner may read it, because the provider's address may contain a key.
     yield* writeJson(config, {
       join: from(join),
-      data: "prover",
+      // Two configurations in one folder must not share their data.
+      data: config.endsWith(".json") ? basename(config, ".json") : `${basename(config)}.data`,
       l1: {
         ...(url === undefined ? {} : { url }),
         keyFile: from(keyFile),
@@ -88,8 +96,8 @@ export const init = Command.make(
     yield* Console.log(
       `${config} is ready. The prover's account is ${address}.\n` +
         `1. Send it ${ether(rollup.rollup.parameters.bond)} for the bond, and ether for gas: the node spends at most ${ether(settling.dailyBudget)} a day.\n` +
-        `2. Run \`lignum register --config ${config}\`.\n` +
-        `3. Run \`lignum node --config ${config}\`.`
+        `2. Run ${shellCommand("lignum", "register", "--config", config)}.\n` +
+        `3. Run ${shellCommand("lignum", "node", "--config", config)}.`
     )
   })
 ).pipe(

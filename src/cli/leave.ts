@@ -4,6 +4,7 @@
 import { Effect } from "effect"
 import { Command } from "effect/cli"
 import { leaveRegistry } from "../rollup/Registration.ts"
+import { withPlainLog } from "./log.ts"
 import { json, print } from "./output.ts"
 import { contractsOf, proverAccount } from "./proverAccount.ts"
 
@@ -19,7 +20,7 @@ export const leave = Command.make(
         ? `prover ${address} is not registered, and has no bond`
         : `prover ${address} has left. From ${unlocks.toISOString()} on, \`lignum withdraw\` returns its bond`
     ])
-  })
+  }, withPlainLog)
 ).pipe(
   Command.withDescription("End a prover's registration on L1, which unlocks its bond later"),
   Command.withExamples([{ command: "lignum leave --config prover.json", description: "Give up the node's turns; it can still prove and settle" }])

@@ -44,3 +44,6 @@ export const withLog = (minimum: LogLevel.LogLevel, write: (line: LogLine) => vo
 export const toStderr = (line: string) => {
   process.stderr.write(`${line}\n`)
 }
+
+/** Runs a program and writes its log as text to standard error. */
+export const withPlainLog = withLog("Info", (line) => toStderr(plainLine(line)))

@@ -46,9 +46,10 @@ const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configur
   }
   const told = yield* readConfiguration({ config, fields })
   const [{ startFirstHost }, { startNode }] = yield* load
-  if (told.cluster === undefined) return (yield* startNode(told)).unfit
+  const named = nameConfiguration({ config, fields })
+  if (told.cluster === undefined) return (yield* named(startNode(told))).unfit
   yield* boundStop(told.cluster.drainWithin)
-  return yield* startFirstHost(told, told.cluster)
+  return yield* named(startFirstHost(told, told.cluster))
 })
 
 export const node = Command.make(
@@ -71,7 +72,7 @@ export const node = Command.make(
       const unfit = yield* start(given)
       yield* tellServiceManager
       yield* attached ? Effect.raceFirst(inputClosed, unfit) : unfit
-    }).pipe(Effect.scoped, nameConfiguration(given), withLog("Info", write ?? ((line) => toStderr(plainLine(line)))))
+    }).pipe(Effect.scoped, withLog("Info", write ?? ((line) => toStderr(plainLine(line)))))
   })
 ).pipe(
   Command.withDescription("Run a prover node, or one host of an operator, until it is stopped"),

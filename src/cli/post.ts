@@ -4,7 +4,7 @@
 import { Effect, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import { postRollup } from "../rollup/PostRollup.ts"
-import { plainLine, toStderr, withLog } from "./log.ts"
+import { withPlainLog } from "./log.ts"
 
 export const post = Command.make(
   "post",
@@ -21,7 +21,7 @@ export const post = Command.make(
         Stream.changes,
         Stream.runForEach((number) => Effect.logInfo(`the newest checkpoint on L1 is of block ${number}`))
       )
-    }).pipe(Effect.scoped, withLog("Info", (line) => toStderr(plainLine(line))))
+    }).pipe(Effect.scoped, withPlainLog)
   })
 ).pipe(
   Command.withDescription("Post the checkpoints of a ledger to L1, for sequencers in any language"),

@@ -1,12 +1,15 @@
 /**
  * The prover's account and the rollup's contracts, for commands that read L1 or send single transactions.
  */
-import { Effect, Option, Schema } from "effect"
+import { Effect, Option, Runtime, Schema } from "effect"
 import { Flag } from "effect/cli"
+import { resolve } from "node:path"
 import { isAddress } from "viem"
+import { providersCheck } from "../checks/L1Checks.ts"
+import { NodeUnfit } from "../domain/Condition.ts"
 import { Address, toAddress } from "../domain/Hash.ts"
 import { readDeployment } from "../l1/Deployment.ts"
-import { accountOf, openSigner } from "../l1/Signer.ts"
+import { accountOf, openSigner, type SignerConfig } from "../l1/Signer.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
 import type { PaidContracts, RollupContracts } from "../rollup/Registration.ts"
 import { type Configuration, configuration, readConfiguration } from "./configuration.ts"
@@ -15,6 +18,15 @@ import { type Configuration, configuration, readConfiguration } from "./configur
 class ProversKeyMissing extends Schema.TaggedError<ProversKeyMissing>()("ProversKeyMissing", { account: Address }) {
   override get message() {
     return `the node does not have the key of its prover's account ${this.account}: run this command with --key-file where that key is`
+  }
+}
+
+/** No L1 provider answers. Nothing was sent. */
+class ProvidersSilent extends Schema.TaggedError<ProvidersSilent>()("ProvidersSilent", { reasons: Schema.Array(Schema.String) }) {
+  override readonly [Runtime.errorExitCode] = 1
+
+  override get message() {
+    return `${this.reasons.join("; ")}. Run this again later, or name another provider with --l1-url`
   }
 }
 
@@ -34,13 +46,24 @@ export const proverAccount = {
   keyFile: Flag.String("key-file").pipe(
     Flag.withDescription("Use the account of the key in this file (default: the node's)"),
     Flag.optional
+  ),
+  replacePending: Flag.Boolean("replace-pending").pipe(
+    Flag.withDescription("Outbid a stuck transaction of the account, even one of its node"),
+    Flag.withDefault(false)
   )
 }
 
-/** Reads the rollup's contracts. */
-export const contractsIn = Effect.fnUntraced(function*({ l1: { addressesFile, url } }: NodeConfig) {
-  const contracts: RollupContracts = { deployment: yield* readDeployment(addressesFile), url: typeof url === "string" ? url : url[0] }
-  return contracts
+/** Reads the rollup's contracts, and chooses the first L1 provider that answers. */
+export const contractsIn = Effect.fnUntraced(function*({ l1: { addressesFile, url: urls } }: NodeConfig) {
+  const deployment = yield* readDeployment(addressesFile)
+  const reasons: Array<string> = []
+  for (const url of [urls].flat()) {
+    const condition = yield* providersCheck(url, deployment).look
+    if (condition === undefined) return { deployment, url } satisfies RollupContracts
+    if (condition._tag !== "L1Unavailable") return yield* new NodeUnfit({ condition })
+    reasons.push(condition.reason)
+  }
+  return yield* new ProvidersSilent({ reasons })
 })
 
 /** Reads a node's configuration, the rollup's contracts, the prover's account, and the account that pays for its gas. */
@@ -52,15 +75,22 @@ export const watched = Effect.fnUntraced(function*({ account, ...flags }: Config
 
 interface Given extends Configuration {
   readonly keyFile: Option.Option<string>
+  readonly replacePending: boolean
 }
 
+/** The key that signs. The configured password belongs to the node's key, so another key gets only that of `--l1-password-file`. */
+const keyOf = ({ l1 }: NodeConfig, { fields, keyFile }: Given): SignerConfig =>
+  Option.isNone(keyFile) || resolve(keyFile.value) === l1.keyFile
+    ? l1
+    : { keyFile: keyFile.value, passwordFile: Option.getOrUndefined(fields["l1.passwordFile"]!) }
+
 /** Reads the rollup's contracts with the account that pays for gas, and the prover's account, which may be another one. */
-export const paying = Effect.fnUntraced(function*({ keyFile, ...flags }: Given) {
-  const node = yield* readConfiguration(flags)
-  const { account } = yield* openSigner(Option.match(keyFile, { onNone: () => node.l1, onSome: (keyFile) => ({ keyFile }) }))
-  const contracts: PaidContracts = { ...yield* contractsIn(node), account, maxFeePerGas: node.settling.maxFeePerGas }
-  const named = Option.isSome(keyFile) ? undefined : node.l1.prover?.account
-  return { contracts, prover: named ?? toAddress(account.address) }
+export const paying = Effect.fnUntraced(function*(given: Given) {
+  const node = yield* readConfiguration(given)
+  const { account } = yield* openSigner(keyOf(node, given))
+  const contracts: PaidContracts = { ...yield* contractsIn(node), account, maxFeePerGas: node.settling.maxFeePerGas, shared: !given.replacePending }
+  const prover = (Option.isSome(given.keyFile) ? undefined : node.l1.prover?.account) ?? toAddress(account.address)
+  return { contracts, prover, earnings: node.l1.earnings ?? prover }
 })
 
 /** Reads the rollup's contracts and the prover's account, for transactions that L1 takes only from the account itself. */

@@ -4,9 +4,11 @@
 import { Effect } from "effect"
 import { Command, Flag } from "effect/cli"
 import { AmountWithUnit, ether } from "../domain/Ether.ts"
+import { toAddress } from "../domain/Hash.ts"
 import { defaultParameters } from "../domain/settlement/ProtocolParameters.ts"
-import { payEarningsTo, registerProver } from "../rollup/Registration.ts"
+import { expectRegistrable, payEarningsTo, registerProver } from "../rollup/Registration.ts"
 import { readConfiguration } from "./configuration.ts"
+import { withPlainLog } from "./log.ts"
 import { json, print } from "./output.ts"
 import { contractsOf, proverAccount } from "./proverAccount.ts"
 
@@ -25,14 +27,16 @@ export const register = Command.make(
     const contracts = yield* contractsOf(given)
     const { account: { address } } = contracts
     const { l1: { earnings } } = yield* readConfiguration(given)
+    // Naming the address cannot be undone, so a registration that would fail must fail before it.
+    yield* expectRegistrable(contracts, maxBond)
     // Before the bond is paid, because this fails if a thief of the key was faster.
-    if (earnings !== undefined) yield* payEarningsTo(contracts, earnings)
+    yield* payEarningsTo(contracts, earnings ?? toAddress(address))
     const bond = yield* registerProver(contracts, maxBond)
     yield* print(json, { prover: address, paid: bond, earnings: earnings ?? address }, [
       bond === 0n ? `prover ${address} was registered already` : `prover ${address} is registered with a bond of ${ether(bond)}`,
       ...(earnings === undefined ? [] : [`L1 pays out its rewards to ${earnings}, and only that address can change this`])
     ])
-  })
+  }, withPlainLog)
 ).pipe(
   Command.withDescription("Register a prover on L1 with its bond, for turns and hints"),
   Command.withExamples([{ command: "lignum register --config prover.json", description: "Register the node's account, unless it is registered" }])

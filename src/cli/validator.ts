@@ -6,7 +6,7 @@ import { Command, Flag } from "effect/cli"
 import { provePossession } from "../domain/QuorumCertificate.ts"
 import { checkpointSigner } from "../rollup/CheckpointSigner.ts"
 import { provideValidatorKey } from "../rollup/ValidatorKeyFile.ts"
-import { plainLine, toStderr, withLog } from "./log.ts"
+import { withPlainLog } from "./log.ts"
 
 const create = Command.make(
   "create",
@@ -38,7 +38,7 @@ const certify = Command.make(
       Stream.filter((line) => line.trim() !== ""),
       Stream.runForEach((line) => Effect.flatMap(sign(line), Console.log))
     )
-  }, withLog("Info", (line) => toStderr(plainLine(line))))
+  }, withPlainLog)
 ).pipe(
   Command.withDescription("Sign each checkpoint on standard input, one JSON object a line"),
   Command.withExamples([{

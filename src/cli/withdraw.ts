@@ -5,6 +5,7 @@ import { Effect } from "effect"
 import { Command } from "effect/cli"
 import { ether } from "../domain/Ether.ts"
 import { withdrawBond } from "../rollup/Registration.ts"
+import { withPlainLog } from "./log.ts"
 import { json, print } from "./output.ts"
 import { contractsOf, proverAccount } from "./proverAccount.ts"
 
@@ -18,7 +19,7 @@ export const withdraw = Command.make(
     yield* print(json, { prover: address, returned: bond }, [
       bond === 0n ? `prover ${address} has no bond to withdraw: it is registered, or never was` : `prover ${address} got ${ether(bond)} back`
     ])
-  })
+  }, withPlainLog)
 ).pipe(
   Command.withDescription("Return the bond of a prover that has left to its account"),
   Command.withExamples([{ command: "lignum withdraw --config prover.json", description: "Get the bond back, a day after `lignum leave`" }])

@@ -5,13 +5,15 @@ import { Context, Effect, Fiber, type FileSystem, Layer, Redacted, Schema, type 
 import { hostname } from "node:os"
 import { join } from "node:path"
 import { serveApi } from "../api/ApiServer.ts"
+import { databaseCheck } from "../checks/DatabaseCheck.ts"
 import { watchNode } from "../checks/NodeChecks.ts"
+import { awaitSound } from "../checks/Watch.ts"
 import { toAddress } from "../domain/Hash.ts"
 import { identityBytes, identityFrom, loadIdentity } from "../gossip/libp2p/Identity.ts"
 import { ProvingHost } from "../jobs/ProvingWorker.ts"
 import { openSigner, type Signer } from "../l1/Signer.ts"
 import * as RemoteLedger from "../ledger/RemoteLedger.ts"
-import { type ClusterConfig, type HostRole, type NodeConfig } from "../node/NodeConfig.ts"
+import { type ClusterConfig, type HostRole, type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
 import { apiFile, apiTokenFile, identityFile, makeDataFolder, RpcFile, rpcFile } from "../node/NodeFiles.ts"
 import { type Costs, NodeRpcs, NodeService, setCosts } from "../node/NodeService.ts"
 import { expectKeysOf, inRollupsOrder, l1Port, peersPort, provingSystems, roleOptions } from "../node/Ports.ts"
@@ -20,11 +22,9 @@ import { Alarms } from "../roles/Alarms.ts"
 import { FeeController, FeeControllerRpcs } from "../roles/FeeController.ts"
 import { announceIn } from "../rpc/Announcement.ts"
 import { openDoor } from "../rpc/HttpDoor.ts"
-import { readPrivateFile } from "../rpc/PrivateFile.ts"
 import { serveRole } from "../rpc/RoleService.ts"
 import { provideSecret } from "../rpc/SecureSocket.ts"
 import { Database } from "../store/Database.ts"
-import { isDatabaseUrl } from "../store/DatabaseUrl.ts"
 import * as PostgresDatabase from "../store/PostgresDatabase.ts"
 import { exportTraces } from "../telemetry/TraceExport.ts"
 import { type HostSettings, HostUnfit } from "./HostSettings.ts"
@@ -120,7 +120,9 @@ const start = Effect.fnUntraced(function*(settings: HostSettings, config: Shared
   return Fiber.join(yield* Effect.forkScoped(Effect.provideService(watch, Alarms, host.alarms)))
 })
 
-const withDatabase = <A, E, R>(settings: HostSettings, use: Effect.Effect<A, E, R | Database>) => Effect.provide(use, PostgresDatabase.layer(settings.database))
+/** Waits until the database answers, and uses it. A host may boot before its Postgres. */
+const withDatabase = <A, E, R>({ database }: HostSettings, use: Effect.Effect<A, E, R | Database>) =>
+  Effect.andThen(Effect.provide(awaitSound(databaseCheck(database)), Alarms.layer), Effect.provide(use, PostgresDatabase.layer(database)))
 
 /** Converts a configuration to a host's settings. */
 const settingsOf = Effect.fnUntraced(function*({ data, proving }: NodeConfig, { database, name = hostname(), ...cluster }: ClusterConfig) {
@@ -128,7 +130,7 @@ const settingsOf = Effect.fnUntraced(function*({ data, proving }: NodeConfig, { 
     ...cluster,
     name,
     data,
-    database: isDatabaseUrl(database) ? Redacted.make(database) : yield* readPrivateFile(database),
+    database: yield* readDatabaseUrl(database),
     proving
   } satisfies HostSettings
 })

@@ -8,6 +8,7 @@ import { ether } from "./Ether.ts"
 import { Address, TransactionHash } from "./Hash.ts"
 import { alarmingHolds, explainHold } from "./outbox/Activity.ts"
 import { Difference, explainDifference } from "./settlement/Audit.ts"
+import { shellCommand } from "./ShellCommand.ts"
 
 /**
  * What a condition does to the node:
@@ -35,6 +36,9 @@ interface Kind<Facts extends Schema.Struct.Fields = Schema.Struct.Fields> {
 }
 
 const kind = <const Facts extends Schema.Struct.Fields>(row: Kind<Facts> & { readonly about?: keyof Facts }): Kind<Facts> => row
+
+/** The flags that name the node's configuration, for the command in a cure. */
+const Flags = Schema.Array(Schema.String)
 
 /** The conditions by their codes. A code stays the same while the wording may change. */
 export const conditions = {
@@ -97,16 +101,16 @@ export const conditions = {
   HintsNotAuthorised: kind({
     severity: "fatal",
     meaning: "The prover's account has not authorised this node's hints, so other provers would refuse them.",
-    facts: { account: Address, config: Schema.String },
+    facts: { account: Address, flags: Flags },
     message: ({ account }) => `the account ${account} has not authorised this node's hints`,
-    cure: ({ config }) => `Run \`lignum authorise --config ${config}\`, and put the signature into \`l1.prover.authorisation\`.`
+    cure: ({ flags }) => `Run ${shellCommand("lignum", "authorise", ...flags)}, and put the signature into \`l1.prover.authorisation\`.`
   }),
   DataForeign: kind({
     severity: "fatal",
     meaning: "The data folder belongs to another rollup, such as one that was deployed before this one.",
     facts: { data: Schema.String },
     message: ({ data }) => `${data} has a prover's data of another rollup`,
-    cure: ({ data }) => `Run \`mv ${data} ${data}.old\`, or set \`data\` to a new folder.`
+    cure: ({ data }) => `Run ${shellCommand("mv", data, `${data}.old`)}, or set \`data\` to a new folder.`
   }),
   FileUnusable: kind({
     severity: "fatal",
@@ -117,22 +121,36 @@ export const conditions = {
     cure: ({ cure }) => cure,
     usualCure: "Do what the message says, such as `chmod 600 FILE`, or restore the file from a copy."
   }),
+  PortUnusable: kind({
+    severity: "fatal",
+    meaning: "The node cannot listen on one of its ports, usually because another program does.",
+    facts: { port: Schema.Int, field: Schema.String, reason: Schema.String },
+    message: ({ port, reason }) => reason.includes("EADDRINUSE") ? `port ${port} is in use` : `the node cannot listen on port ${port} (${reason})`,
+    cure: ({ field }) => `Stop any process that uses the port, or choose another one in \`${field}\` (0 picks a free one).`
+  }),
+  DatabaseRefuses: kind({
+    severity: "fatal",
+    meaning: "The hosts' Postgres refuses the user, or has no database of the configured name.",
+    facts: { url: Schema.String, reason: Schema.String },
+    message: ({ reason, url }) => `cannot use the database ${url}: ${reason}`,
+    cure: () => "Check the URL in `cluster.database` or `--join`."
+  }),
   NotRegistered: kind({
     severity: "warning",
     meaning: "The prover is not registered on L1. It gets no turns (ST-6), and other provers ignore its hints (OC-3).",
-    facts: { account: Address, config: Schema.String },
+    facts: { account: Address, flags: Flags },
     message: ({ account }) => `the prover ${account} is not registered on L1: it gets no turns, and other provers ignore its hints`,
-    cure: ({ config }) => `Run \`lignum register --config ${config}\`. This locks a bond.`
+    cure: ({ flags }) => `Run ${shellCommand("lignum", "register", ...flags)}. This locks a bond.`
   }),
   EarningsElsewhere: kind({
     severity: "warning",
     meaning: "L1 does not pay out the prover's rewards to the address in `l1.earnings`, by default the prover's account (RW-5).",
     /** `payee` is the address that L1 pays them out to. */
-    facts: { account: Address, payee: Address, earnings: Address, config: Schema.String },
+    facts: { account: Address, payee: Address, earnings: Address, flags: Flags },
     message: ({ earnings, payee }) => `L1 pays out the prover's rewards to ${payee}, and not to ${earnings}`,
-    cure: ({ account, config, payee }) =>
+    cure: ({ account, flags, payee }) =>
       payee === account
-        ? `Run \`lignum register --config ${config}\`, which names the address on L1.`
+        ? `Run ${shellCommand("lignum", "register", ...flags)}, which names the address on L1.`
         : `If ${payee} is yours, set \`l1.earnings\` to it: only it can name another address. Otherwise the prover's key was stolen: use a new one.`,
     usualCure: "Run `lignum register --config FILE`, which names the address on L1."
   }),
@@ -329,6 +347,13 @@ export const conditions = {
     message: (facts) => explainHold({ _tag: "StoredTransactionUnreadable", ...facts }),
     cure: () => "Restore the row from a copy of the database. Or use up the nonce: send an empty transaction with it from the node's account, with any wallet."
   }),
+  AccountEmpty: kind({
+    severity: "blocking",
+    meaning: "The account cannot pay for the gas of the next transaction. The node keeps proving, and other provers may settle its proofs.",
+    facts: alarmingHolds.AccountEmpty,
+    message: (facts) => `the next transaction waits: ${explainHold({ _tag: "AccountEmpty", ...facts })}`,
+    cure: () => "Send ether to the node's account. `lignum balance` shows its address."
+  }),
   AccountLow: kind({
     severity: "warning",
     meaning: "The account that pays for L1's gas can soon pay for no more updates.",
@@ -386,7 +411,7 @@ export const cureOf = (condition: Condition): string => kindOf(condition).cure(c
 /** The cure of a condition in general, with the names of its facts in capitals: "Send ether to ACCOUNT." */
 export const usualCureOf = (code: ConditionCode): string => {
   const { cure, facts, usualCure }: Kind = conditions[code]
-  return usualCure ?? cure(Record.map(facts, (_, name) => name.toUpperCase()))
+  return usualCure ?? cure(Record.map(facts, (fact, name) => fact === Flags ? ["--config", "FILE"] : name.toUpperCase()))
 }
 
 /** The node cannot run, and waiting does not help. */

@@ -2,9 +2,10 @@
  * The key of an L1 account, in a plain or an encrypted file.
  */
 import { Effect, Option, Redacted } from "effect"
+import { privateKeyToAddress } from "viem/accounts"
 import { AskPassword } from "../process/AskPassword.ts"
 import { PrivateFileUnusable, readPrivateFile, readPrivateKey } from "../rpc/PrivateFile.ts"
-import { decryptKey, isKeystore } from "./Keystore.ts"
+import { accountIn, decryptKey, isKeystore } from "./Keystore.ts"
 
 export interface KeyFile {
   readonly keyFile: string
@@ -19,9 +20,16 @@ export const readAccountKey = Effect.fnUntraced(function*({ keyFile, passwordFil
   const unusable = (reason: string) => new PrivateFileUnusable({ path: keyFile, reason })
   const password = passwordFile === undefined ? yield* (yield* AskPassword)(keyFile) : Option.some(yield* readPrivateFile(passwordFile))
   if (Option.isNone(password))
-    return yield* unusable("it is encrypted: name the file with its password in `l1.passwordFile`, or start lignum in a terminal, which asks for it")
-  return yield* Effect.mapError(
+    return yield* unusable(
+      "it is encrypted: name the file with its password in `l1.passwordFile` (--l1-password-file), or start lignum in a terminal, which asks for it"
+    )
+  const key = yield* Effect.mapError(
     decryptKey(Redacted.value(text), password.value),
     ({ reason }) => unusable(passwordFile === undefined ? reason : `${reason}; the password is that of ${passwordFile}`)
   )
+  // Commands that only read L1 trust this field, and tell the operator to send ether to it.
+  const address = privateKeyToAddress(Redacted.value(key))
+  if (Option.exists(accountIn(Redacted.value(text)), (named) => named !== address))
+    return yield* unusable(`its field \`address\` does not match its key: set the field to ${address}, or restore the file from a copy`)
+  return key
 })

@@ -2,7 +2,7 @@
  * Failures of a deployment, with the contracts' own errors where there are any.
  */
 import { Effect, Result, Schema } from "effect"
-import { BaseError, ContractFunctionExecutionError, ContractFunctionZeroDataError, decodeErrorResult, type Hex, isHex } from "viem"
+import { BaseError, ContractFunctionExecutionError, ContractFunctionZeroDataError, decodeErrorResult, type Hex, HttpRequestError, isHex } from "viem"
 import { defaulting } from "../domain/Defaulting.ts"
 import { excerpt } from "../process/Excerpt.ts"
 import { innermostReason } from "../process/InnermostReason.ts"
@@ -30,6 +30,9 @@ export const reasonOf = (error: unknown): string => {
     return `L1 has no contract at ${error.contractAddress} with the function ${error.functionName}. ` +
       "Either this is another chain than the one of the deployment, or a test chain that was started without its old state"
   }
+  // The body of an HTTP error may repeat the URL, with the provider's API key.
+  const refused = error.walk((each) => each instanceof HttpRequestError)
+  if (refused instanceof HttpRequestError && refused.status !== undefined) return `the provider answers with HTTP status ${refused.status}`
   const reverted = error.walk((each) => each !== null && typeof each === "object" && "data" in each && isHex(each.data))
   const data = reverted === null ? "0x" : (reverted as unknown as { readonly data: Hex }).data
   return Result.getOrElse(

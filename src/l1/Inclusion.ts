@@ -14,7 +14,7 @@ import { L1StepFailed, onL1Step } from "./AccountSteps.ts"
 import { reasonOf } from "./DeploymentFailed.ts"
 import { answerIn } from "./Providers.ts"
 
-/** An account that pays for transactions. No other program may send transactions from it meanwhile. */
+/** An account that pays for transactions. Unless it is `shared`, no other program may send transactions from it meanwhile. */
 export interface Payer {
   /** JSON-RPC address of L1. */
   readonly url: string
@@ -22,6 +22,8 @@ export interface Payer {
   readonly account: LocalAccount
   /** Highest fee per gas to offer, in wei. Default: 100 gwei, because a faulty provider may name any price. */
   readonly maxFeePerGas?: bigint | undefined
+  /** Whether a node may use the account, too. Then a pending transaction of another process is awaited, and never replaced. */
+  readonly shared?: boolean | undefined
 }
 
 /**
@@ -111,22 +113,30 @@ export const offerUntil = Effect.fnUntraced(function*<E>(by: Payer, step: string
   })
 
   let offered: Fees | undefined
-  let dueAt = (yield* Clock.currentTimeMillis) + ((yield* has("pending")) ? patience : 0)
+  /** Makes the first offer or a higher one. Returns whether to wait before the next. */
+  const bid = Effect.gen(function*() {
+    const defers = by.shared === true && offered === undefined
+    if (defers && (yield* has("pending"))) {
+      yield* Effect.logInfo(`${step} waits for the account's pending transaction with nonce ${nonce}. If that is stuck, run this again with --replace-pending`)
+      return true
+    }
+    const market = yield* onL1Step(step, () => marketOf(client))
+    const fees = offered === undefined ? offer(market, limit) : replacementOffer(offered, market, limit, limit.price)
+    if (Result.isFailure(fees)) {
+      const reason = explainTooDear(fees.failure)
+      if (offered === undefined) return yield* new L1StepFailed({ step, reason })
+      yield* Effect.logWarning(`${step} waits: ${reason}`)
+      return true
+    }
+    const taken = yield* send(fees.success)
+    if (taken || !defers) offered = fees.success
+    return taken
+  })
+
+  let dueAt = (yield* Clock.currentTimeMillis) + (by.shared !== true && (yield* has("pending")) ? patience : 0)
   for (let pause = shortestPause; !(yield* done); pause = Math.min(1.5 * pause, longestPause)) {
     const now = yield* Clock.currentTimeMillis
-    if (now >= dueAt && !(yield* has("latest"))) {
-      const market = yield* onL1Step(step, () => marketOf(client))
-      const fees = offered === undefined ? offer(market, limit) : replacementOffer(offered, market, limit, limit.price)
-      if (Result.isSuccess(fees)) {
-        if (yield* send(fees.success)) dueAt = now + patience
-        offered = fees.success
-      } else {
-        const reason = explainTooDear(fees.failure)
-        if (offered === undefined) return yield* new L1StepFailed({ step, reason })
-        yield* Effect.logWarning(`${step} waits: ${reason}`)
-        dueAt = now + patience
-      }
-    }
+    if (now >= dueAt && !(yield* has("latest")) && (yield* bid)) dueAt = now + patience
     yield* Effect.sleep(pause)
   }
   return offered !== undefined

@@ -53,15 +53,24 @@ const differenceOf = (asked: TransactionSerializableEIP1559, signed: ReturnType<
     : `it signed another transaction, with another ${differing.join(", ")}`
 }
 
+const refuse = (reason: string) => new SignatureMissing({ reason, answered: true })
+
+const request = (url: string, method: string, params: ReadonlyArray<unknown>): Promise<unknown> =>
+  createClient({ transport: http(url, { timeout, retryCount: 0 }) }).request({ method, params } as never).catch((error: unknown) => {
+    throw new SignatureMissing({ reason: reasonOf(error), answered: answerIn(error) !== undefined })
+  })
+
+/** Rejects with {@link SignatureMissing} unless the signer has the account's key. Signs nothing. */
+export const expectAccountAt = async ({ account, url }: RemoteSigner): Promise<void> => {
+  const accounts = await request(url, "eth_accounts", [])
+  if (!Schema.is(Schema.Array(Schema.String))(accounts) || !accounts.some((each) => each.toLowerCase() === account.toLowerCase()))
+    throw refuse(`it has no key of ${account}`)
+}
+
 /** An account that lets a remote signer sign. Its functions fail with {@link SignatureMissing}. */
 export const remoteAccount = ({ account, url }: RemoteSigner): LocalAccount => {
-  const client = createClient({ transport: http(url, { timeout, retryCount: 0 }) })
-  const refuse = (reason: string) => new SignatureMissing({ reason, answered: true })
-
   const ask = async (method: string, parameters: ReadonlyArray<unknown>): Promise<Hex> => {
-    const answer: unknown = await client.request({ method, params: parameters } as never).catch((error: unknown) => {
-      throw new SignatureMissing({ reason: reasonOf(error), answered: answerIn(error) !== undefined })
-    })
+    const answer = await request(url, method, parameters)
     if (!isAnswer(answer)) throw refuse("its answer is not a hexadecimal text")
     return answer
   }

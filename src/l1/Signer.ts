@@ -44,7 +44,7 @@ export const openSigner = Effect.fnUntraced(function*({ keyFile, passwordFile, s
 
 /** The address of the account that a configuration names. Needs no password if the key's file has the address. */
 export const accountOf = Effect.fnUntraced(function*(config: SignerConfig) {
-  const named = config.keyFile === undefined ? Option.none() : accountIn(Secret.value(yield* readPrivateFile(config.keyFile)))
+  const named = config.keyFile === undefined || config.signer !== undefined ? Option.none() : accountIn(Secret.value(yield* readPrivateFile(config.keyFile)))
   return Option.isSome(named) ? named.value : toAddress((yield* openSigner(config)).account.address)
 })
 

@@ -2,7 +2,8 @@
  * The configuration of a prover node: the file behind `lignum node --config FILE`. Amounts are wei as decimal strings, durations are texts
  * like "30 seconds", and paths are relative to the file's folder.
  */
-import { Duration, Effect, type FileSystem, Schema } from "effect"
+import { multiaddr } from "@multiformats/multiaddr"
+import { Duration, Effect, type FileSystem, Redacted, Result, Schema } from "effect"
 import { dirname, resolve } from "node:path"
 import { ProverGas, ProverPrice } from "../domain/Amount.ts"
 import { defaulting } from "../domain/Defaulting.ts"
@@ -19,6 +20,7 @@ import { complete, type Field, field, fieldsOf, file, isObject, readTexts, value
 import { ConfigurationUnusable, decodeConfiguration, readJson, writeJson } from "../process/ConfigurationFile.ts"
 import { nearest } from "../process/Nearest.ts"
 import { isDevelopmentChain } from "../proofs/DevelopmentKeys.ts"
+import { readPrivateFile } from "../rpc/PrivateFile.ts"
 import { Address as SocketAddress } from "../rpc/SecureSocket.ts"
 import { isDatabaseUrl } from "../store/DatabaseUrl.ts"
 
@@ -103,8 +105,10 @@ export const WorkConfig = Schema.Struct({
   )
 })
 
+const isMultiaddress = (text: string): boolean => /^\/\w+\/./.test(text) && Result.isSuccess(Result.try(() => multiaddr(text)))
+
 const Multiaddress = Schema.String.check(
-  Schema.makeFilter((text: string) => /^\/\w+\/./.test(text) || "a multiaddress like /ip4/0.0.0.0/tcp/9000")
+  Schema.makeFilter((text: string) => isMultiaddress(text) || "a multiaddress like /ip4/0.0.0.0/tcp/9000 or /dns4/peer.example/tcp/9000")
 )
 
 export const GossipConfig = Schema.Struct({
@@ -174,6 +178,9 @@ export const ClusterConfig = Schema.Struct({
   drainWithin: field("Finish running proofs within this time when told to stop", defaulting(FiniteDuration, Duration.seconds(30)))
 })
 export type ClusterConfig = typeof ClusterConfig.Type
+
+/** Reads the URL that `cluster.database` gives, by itself or in a file. */
+export const readDatabaseUrl = (database: string) => isDatabaseUrl(database) ? Effect.succeed(Redacted.make(database)) : readPrivateFile(database)
 
 export class NodeConfig extends Schema.Class<NodeConfig>("lignum/NodeConfig")({
   join: file("Take what all provers have in common from the rollup's join.json", Schema.optionalKey(Schema.String)),

@@ -26,7 +26,7 @@ import { Alarms } from "../roles/Alarms.ts"
 import { FeeOptions } from "../roles/FeeController.ts"
 import { SettlerOptions } from "../roles/Settler.ts"
 import { PlannerOptions } from "../roles/TreePlanner.ts"
-import { ConfigName } from "./ConfigName.ts"
+import { ConfigFlags } from "./ConfigFlags.ts"
 import { keyFolders, type L1Config, type NodeConfig, type ProvingConfig } from "./NodeConfig.ts"
 import type { Costs } from "./NodeService.ts"
 
@@ -134,11 +134,26 @@ export const hintSecretOf = ({ key }: Signer, identity: PrivateKey): Redacted.Re
 
 /** Lets the remote signer vouch for the hint key, once at the node's start. Waits until the signer answers. */
 const vouchRemotely = Effect.fnUntraced(function*(domain: HintDomain, secret: Redacted.Redacted<`0x${string}`>, { account }: Signer) {
+  const alarms = yield* Alarms
   const voucher = yield* signed(() => account.signTypedData(voucherData(domain, publicHintKey(secret)))).pipe(
-    Effect.tapError(({ answered, message }) => answered ? Effect.void : Effect.logWarning(`the node waits to start: ${message}`)),
+    Effect.tapError(({ answered, reason }) =>
+      answered ? Effect.void : alarms.raise({ _tag: "SignatureMissing", reason: `${reason}; the node waits to start` })
+    ),
     Effect.retry({ schedule: Schedule.spaced("5 seconds"), while: ({ answered }) => !answered })
   )
+  yield* alarms.end("SignatureMissing")
   return { prover: toAddress(account.address), voucher: HexBytes.make(voucher) }
+}, Effect.provide(Alarms.layer))
+
+/** Returns the prover's authorisation of the node's hints. Fails if it does not match the node's secret, or if the node has none yet. */
+export const authorisationOf = Effect.fnUntraced(function*(
+  { account, authorisation = HexBytes.make("0x") }: NonNullable<typeof L1Config.Type["prover"]>,
+  domain: HintDomain,
+  secret: Redacted.Redacted<`0x${string}`> | undefined
+) {
+  const vouched = { prover: account, voucher: authorisation }
+  if (secret !== undefined && isVouched(domain, secret, vouched)) return vouched
+  return yield* unfit({ _tag: "HintsNotAuthorised", account, flags: yield* ConfigFlags })
 })
 
 /** The network of the other provers, and the signer of this node's announcements. */
@@ -150,9 +165,7 @@ export const peersPort = Effect.fnUntraced(function*(
 ) {
   const domain = hintDomain(deployment)
   const secret = hintSecretOf(signer, identity)
-  const vouched = prover && { prover: prover.account, voucher: prover.authorisation ?? HexBytes.make("0x") }
-  if (vouched !== undefined && !isVouched(domain, secret, vouched))
-    return yield* unfit({ _tag: "HintsNotAuthorised", account: vouched.prover, config: yield* ConfigName })
+  const vouched = prover && (yield* authorisationOf(prover, domain, secret))
   const hintSigner = makeHintSigner(domain, secret, vouched ?? (signer.key === undefined ? yield* vouchRemotely(domain, secret, signer) : undefined))
   return Layer.merge(Libp2pGossip.layer({ domain, ...gossip, identity }), Layer.succeed(HintSigner, hintSigner))
 })

@@ -10,6 +10,7 @@ import path from "node:path"
 import { fileURLToPath } from "node:url"
 import { promisify } from "node:util"
 import { brotliCompress, brotliDecompress, constants } from "node:zlib"
+import { shellCommand } from "../domain/ShellCommand.ts"
 import { systemFault } from "../process/SystemFault.ts"
 import { sha256 } from "./CircuitCompiler.ts"
 import { type BlockParameters, type CircuitName, KeyParameters } from "./CircuitParameters.ts"
@@ -159,7 +160,7 @@ export const paymentParametersOf = ({ circuits: { block: { parameters } } }: Key
 /** How a key file is had again. Only the development keys come with lignum. */
 const restoring = (path: string): string =>
   path.startsWith(devnetKeysDirectory)
-    ? `Restore it with \`git checkout -- ${path}\`, or install lignum again.`
+    ? `Restore it with ${shellCommand("git", "checkout", "--", path)}, or install lignum again.`
     : "Copy it again from where this rollup publishes its keys, or build keys of your own with `lignum keys build`."
 
 /** A file of the key directory is not there or cannot be read. Check it out again, or build keys. */

@@ -4,19 +4,18 @@
 import { Context, Effect, Layer, Schema } from "effect"
 import { join } from "node:path"
 import { serveApi } from "../api/ApiServer.ts"
-import { tcpAddressOf } from "../checks/NetworkChecks.ts"
+import { expectFreePorts } from "../checks/NetworkChecks.ts"
 import type { Jobs } from "../jobs/Jobs.ts"
 import type { LedgerSource } from "../ledger/LedgerSource.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
 import { apiFile, apiTokenFile, RpcFile, rpcFile } from "../node/NodeFiles.ts"
 import type { NodeService } from "../node/NodeService.ts"
 import { type Roles, serveNode } from "../node/ProverNode.ts"
-import { tryPort } from "../process/FreePorts.ts"
 import { FeeController, FeeControllerRpcs } from "../roles/FeeController.ts"
 import { announceIn } from "../rpc/Announcement.ts"
-import { DoorNotOpened, openDoor } from "../rpc/HttpDoor.ts"
+import { openDoor } from "../rpc/HttpDoor.ts"
 import { RoleTransport } from "../rpc/RoleTransport.ts"
-import { type Address, provideSecret, readSecret, type Secret } from "../rpc/SecureSocket.ts"
+import { provideSecret, readSecret, type Secret } from "../rpc/SecureSocket.ts"
 import * as SocketTransport from "../rpc/SocketTransport.ts"
 
 interface Secrets {
@@ -25,23 +24,14 @@ interface Secrets {
   readonly rpc: Secret | undefined
 }
 
-/** Refuses a port that cannot be opened. `otherwise` names the field that chooses it. */
-const expectFree = (address: Address | undefined, otherwise: string) =>
-  address === undefined ? Effect.void : Effect.tryPromise({
-    try: () => tryPort(address.port, address.host),
-    catch: (error) => new DoorNotOpened({ port: address.port, reason: String(error), otherwise })
-  })
-
 /** Reads the secrets of the endpoints, and refuses ports that are taken. It takes a moment, so it comes before the proving keys are loaded. */
-export const prepareDoors = Effect.fnUntraced(function*({ api, data, gossip, quotePort, rpc }: NodeConfig) {
+export const prepareDoors = Effect.fnUntraced(function*(config: NodeConfig) {
+  const { api, data, rpc } = config
   const secrets: Secrets = {
     token: yield* provideSecret(api.tokenFile ?? join(data, apiTokenFile)),
     rpc: rpc && (yield* readSecret(rpc.secretFile))
   }
-  yield* expectFree(api, "as `api.port`")
-  yield* expectFree(rpc, "as `rpc.port`")
-  yield* expectFree(quotePort === undefined ? undefined : { host: "127.0.0.1", port: quotePort }, "as `quotePort`")
-  yield* Effect.forEach(gossip?.listen ?? [], (address) => expectFree(tcpAddressOf(address), "in `gossip.listen`"))
+  yield* expectFreePorts(config)
   return secrets
 })
 

@@ -12,6 +12,7 @@ const minute = 60_000
 /** How long each hold may last before it becomes an alarm. L1 usually includes the operator's own transfers within minutes. */
 const alarmAfter: Readonly<Record<AlarmingHold["_tag"], number>> = {
   BudgetSpent: 0,
+  AccountEmpty: 0,
   RepeatedReverts: 0,
   StoredTransactionUnreadable: 0,
   NonceUnexplained: minute,

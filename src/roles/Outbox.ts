@@ -119,7 +119,10 @@ export class Outbox extends Context.Service<Outbox, {
       /** The fees for a first offer. Fails with the reason if the transaction must wait. */
       const termsOf = Effect.fnUntraced(function*(facts: AccountFacts, weight: Weight, overdue: boolean) {
         const fees = firstOffer(policy, facts, weight, overdue)
-        return Result.isSuccess(fees) ? fees.success : yield* held(weight.subject, fees.failure)
+        if (Result.isSuccess(fees)) return fees.success
+        // The operator must not see an older, higher balance beside this hold.
+        if (fees.failure._tag === "AccountEmpty") balancedAt = Number.NEGATIVE_INFINITY
+        return yield* held(weight.subject, fees.failure)
       })
 
       const weigh = Effect.fn("Outbox.weigh")(function*(weight: Weight, overdue = false) {

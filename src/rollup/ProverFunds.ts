@@ -23,6 +23,8 @@ export interface ProverFunds {
   }
   /** Credit that can be claimed. */
   readonly claimable: bigint
+  /** The address that L1 pays out the credit to. */
+  readonly payee: Address
   /** Updates that included the prover's own work. */
   readonly updates: bigint
   /** What L1 takes for gas at the moment, in wei per gas. */
@@ -40,12 +42,13 @@ export const readFunds = ({ deployment: { chainId, provers, vault }, url }: Roll
     const { number: blockNumber, timestamp } = await client.getBlock()
     const registry = { address: provers, abi: proverRegistryAbi, blockNumber } as const
     const rewards = { address: vault, abi: rewardVaultAbi, args: [account], blockNumber } as const
-    const [balance, isRegistered, unlocksAt, bond, claimable, [, updates], { baseFee, priorityFee }] = await Promise.all([
+    const [balance, isRegistered, unlocksAt, bond, claimable, payee, [, updates], { baseFee, priorityFee }] = await Promise.all([
       client.getBalance({ address: payer, blockNumber }),
       client.readContract({ ...registry, functionName: "isRegistered", args: [account] }),
       client.readContract({ ...registry, functionName: "unlocksAt", args: [account] }),
       client.readContract({ ...registry, functionName: "bond" }),
       client.readContract({ ...rewards, functionName: "creditOf" }),
+      client.readContract({ ...rewards, functionName: "payoutOf" }),
       client.readContract({ ...rewards, functionName: "reputationOf" }),
       marketOf(client)
     ])
@@ -55,6 +58,7 @@ export const readFunds = ({ deployment: { chainId, provers, vault }, url }: Roll
       balance,
       bond: { state, amount: state === "none" ? 0n : bond, unlocksAt: unlocksAt === 0n ? null : new Date(Number(unlocksAt) * 1_000) },
       claimable,
+      payee: payee === zeroAddress ? account : toAddress(payee),
       updates,
       gasPrice: baseFee + priorityFee
     }

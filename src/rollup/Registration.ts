@@ -21,9 +21,15 @@ export interface RollupContracts {
 }
 
 /** The contracts, and the account that pays for the rollup's transactions. */
-export interface PaidContracts extends RollupContracts, Pick<Payer, "account" | "maxFeePerGas"> {}
+export interface PaidContracts extends RollupContracts, Pick<Payer, "account" | "maxFeePerGas" | "shared"> {}
 
-export const payerOf = ({ account, deployment: { chainId }, maxFeePerGas, url }: PaidContracts): Payer => ({ url, chainId, account, maxFeePerGas })
+export const payerOf = ({ account, deployment: { chainId }, maxFeePerGas, shared, url }: PaidContracts): Payer => ({
+  url,
+  chainId,
+  account,
+  maxFeePerGas,
+  shared
+})
 
 /**
  * Sends a transaction unless L1 shows that it is not needed. Returns what it paid.
@@ -59,22 +65,48 @@ const sendOnce = Effect.fnUntraced(function*(
 
 const registryOf = ({ deployment: { provers } }: PaidContracts) => ({ address: provers, abi: proverRegistryAbi }) as const
 
+/** When a prover that has left can withdraw its bond, in seconds since 1970. 0 if it has no bond to withdraw. */
+const unlocksAt = (contracts: PaidContracts, client: PublicClient, blockNumber?: bigint) =>
+  client.readContract({
+    ...registryOf(contracts),
+    functionName: "unlocksAt",
+    args: [contracts.account.address],
+    ...(blockNumber === undefined ? {} : { blockNumber })
+  })
+
+/** The bond that a registration costs as of an L1 block, or undefined if the prover is registered. Rejects if the prover cannot register. */
+const bondDue = (contracts: PaidContracts, maxBond: bigint) => async (client: PublicClient, blockNumber: bigint) => {
+  const { account: { address } } = contracts
+  const registry = registryOf(contracts)
+  if (await client.readContract({ ...registry, functionName: "isRegistered", args: [address], blockNumber })) return undefined
+  const [bond, unlocks, balance] = await Promise.all([
+    client.readContract({ ...registry, functionName: "bond", blockNumber }),
+    unlocksAt(contracts, client, blockNumber),
+    client.getBalance({ address, blockNumber })
+  ])
+  if (bond > maxBond)
+    throw new Error(`the rollup wants a bond of ${ether(bond)}, and the limit is ${ether(maxBond)}. If you trust its contracts, raise --max-bond`)
+  if (unlocks !== 0n)
+    throw new Error(`it has left, and L1 still holds its bond. First run \`lignum withdraw\`, from ${new Date(Number(unlocks) * 1_000).toISOString()} on`)
+  if (balance <= bond) throw new Error(`it has ${ether(balance)}, and needs ${ether(bond)} for the bond and more for gas. Send ether to it`)
+  return bond
+}
+
+/** Fails as {@link registerProver} would, and sends nothing. */
+export const expectRegistrable = (contracts: PaidContracts, maxBond: bigint) =>
+  onL1Step(`registering prover ${contracts.account.address}`, async () => {
+    const client = readerOf(payerOf(contracts))
+    await bondDue(contracts, maxBond)(client, await client.getBlockNumber())
+  })
+
 /**
  * Registers a prover for turns with its bond (ST-6), unless it is registered. Returns the bond that was paid now.
  *
  * @param maxBond the most that it pays, because the contracts may be hostile
  */
 export const registerProver = (contracts: PaidContracts, maxBond: bigint = defaultParameters.bond) => {
-  const { account: { address } } = contracts
-  const registry = registryOf(contracts)
-  const call = { to: registry.address, data: encodeFunctionData({ abi: proverRegistryAbi, functionName: "register" }) }
-  return sendOnce(contracts, `registering prover ${address}`, call, async (client, blockNumber) => {
-    if (await client.readContract({ ...registry, functionName: "isRegistered", args: [address], blockNumber })) return undefined
-    const bond = await client.readContract({ ...registry, functionName: "bond", blockNumber })
-    if (bond > maxBond)
-      throw new Error(`the rollup wants a bond of ${ether(bond)}, and the limit is ${ether(maxBond)}. If you trust its contracts, raise --max-bond`)
-    return bond
-  })
+  const call = { to: contracts.deployment.provers, data: encodeFunctionData({ abi: proverRegistryAbi, functionName: "register" }) }
+  return sendOnce(contracts, `registering prover ${contracts.account.address}`, call, bondDue(contracts, maxBond))
 }
 
 /**
@@ -85,8 +117,10 @@ export const payEarningsTo = (contracts: PaidContracts, receiver: Address) => {
   const call = { to: vault, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "payOutTo", args: [address, receiver] }) }
   return sendOnce(contracts, `naming the address for the rewards of prover ${address}`, call, async (client, blockNumber) => {
     const named = toAddress(await client.readContract({ address: vault, abi: rewardVaultAbi, functionName: "payoutOf", args: [address], blockNumber }))
-    if (named === receiver) return undefined
-    if (named !== zeroAddress) throw new Error(`L1 pays them out to ${named}, and only that address can change it. Set l1.earnings to that address`)
+    const payee = named === zeroAddress ? address : named
+    if (payee === receiver) return undefined
+    if (payee !== address)
+      throw new Error(`L1 pays them out to ${payee}, and only that address can change it. If it is yours, set l1.earnings to it. Otherwise use a new key`)
     await client.call({ account: address, to: receiver, value: 1n, blockNumber }).catch((error: unknown) => {
       const reason = answerIn(error)
       if (reason === undefined) throw error
@@ -95,15 +129,6 @@ export const payEarningsTo = (contracts: PaidContracts, receiver: Address) => {
     return 0n
   })
 }
-
-/** When a prover that has left can withdraw its bond, in seconds since 1970. 0 if it has no bond to withdraw. */
-const unlocksAt = (contracts: PaidContracts, client: PublicClient, blockNumber?: bigint) =>
-  client.readContract({
-    ...registryOf(contracts),
-    functionName: "unlocksAt",
-    args: [contracts.account.address],
-    ...(blockNumber === undefined ? {} : { blockNumber })
-  })
 
 /** Ends a prover's registration, unless it has none. Returns when its bond can be withdrawn, or undefined if it has none (ST-6). */
 export const leaveRegistry = Effect.fnUntraced(function*(contracts: PaidContracts) {

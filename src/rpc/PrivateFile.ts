@@ -3,6 +3,7 @@
  */
 import { Effect, FileSystem, type PlatformError, Redacted, Schema } from "effect"
 import { basename, dirname } from "node:path"
+import { shellCommand } from "../domain/ShellCommand.ts"
 import { systemFault } from "../process/SystemFault.ts"
 
 const octal = (mode: number): string => (mode & 0o777).toString(8).padStart(3, "0")
@@ -36,7 +37,8 @@ export const readPrivateFile = Effect.fnUntraced(function*(
     return yield* new PrivateFileUnusable({ path: "a key as the name of its file", reason: "write the key into a file of mode 600, and name that file" })
   const refused = (error: PlatformError.PlatformError) => unusable(systemFault(error)?.reason ?? error.message)
   const { mode } = yield* Effect.mapError(fs.stat(path), refused)
-  if ((mode & forbidden(path)) !== 0) return yield* unusable(`other users may read or write it (mode ${octal(mode)})`, `Run \`chmod 600 ${path}\`.`)
+  if ((mode & forbidden(path)) !== 0)
+    return yield* unusable(`other users may read or write it (mode ${octal(mode)})`, `Run ${shellCommand("chmod", "600", path)}.`)
   const text = yield* Effect.mapError(fs.readFileString(path), refused)
   return Redacted.make(text.trim())
 })

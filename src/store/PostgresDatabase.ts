@@ -2,9 +2,10 @@
  * The Postgres that an operator's hosts share. It may restart, and connections may break, at any time.
  */
 import { PgClient } from "@effect/sql-pg"
-import { Context, Effect, Layer, Queue, Redacted, Schema } from "effect"
+import { Context, type Duration, Effect, Layer, Queue, Redacted, Runtime, Schema } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { SqlClient, SqlError } from "effect/sql"
+import { maskDatabaseUrl } from "../process/MaskedUrl.ts"
 import { Database, type News, type Topic, topics } from "./Database.ts"
 import { isDatabaseUrl } from "./DatabaseUrl.ts"
 import { makeNewsDesk } from "./NewsDesk.ts"
@@ -15,8 +16,12 @@ import { makeUnreadableRows } from "./UnreadableRows.ts"
 export class DatabaseUnusable extends Schema.TaggedError<DatabaseUnusable>()("DatabaseUnusable", {
   /** Without the password. */
   url: Schema.String,
-  reason: Schema.String
+  reason: Schema.String,
+  /** Whether waiting may cure it. */
+  isTransient: Schema.Boolean
 }) {
+  override readonly [Runtime.errorExitCode]: number = this.isTransient ? 1 : 2
+
   override get message() {
     return `cannot use the database ${this.url}: ${this.reason}`
   }
@@ -59,18 +64,15 @@ const wayOut = (error: SqlError.SqlError): string => {
 const whyNow = (error: SqlError.SqlError): string | undefined =>
   error.reason._tag === "ConnectionError" || passing.test(codeOf(error.reason.cause) ?? "") ? wayOut(error) : undefined
 
-const silent = new SqlError.SqlError({ reason: new SqlError.ConnectionError({ message: `it has said nothing for ${patience}`, cause: undefined }) })
+const shown = (url: Redacted.Redacted<string>): string => maskDatabaseUrl(Redacted.value(url))
 
-/** The URL without its password. */
-const shown = (url: Redacted.Redacted<string>): string => {
-  try {
-    const parsed = new URL(Redacted.value(url))
-    if (parsed.password !== "") parsed.password = "…"
-    return decodeURI(parsed.href)
-  } catch {
-    return "(not a URL)"
-  }
-}
+/** Mistakes in the URL. The driver reports them as connection errors, and only its message tells them apart. */
+const mistakeInUrl = /\bURL\b|No username/
+
+const unusable = (url: Redacted.Redacted<string>, error: SqlError.SqlError) =>
+  new DatabaseUnusable({ url: shown(url), reason: wayOut(error), isTransient: whyNow(error) !== undefined && !mistakeInUrl.test(error.message) })
+
+const silent = new SqlError.SqlError({ reason: new SqlError.ConnectionError({ message: `it has said nothing for ${patience}`, cause: undefined }) })
 
 /**
  * Session settings. A host that stops or disconnects within a transaction must not block others for long. Statements are short and few, so
@@ -85,7 +87,7 @@ export const maxConnections = 6
 const connect = (url: Redacted.Redacted<string>) =>
   Effect.gen(function*() {
     if (!isDatabaseUrl(Redacted.value(url))) {
-      return yield* new DatabaseUnusable({ url: shown(url), reason: "it must be a URL like postgres://user:password@host:5432/name" })
+      return yield* new DatabaseUnusable({ url: shown(url), reason: "it must be a URL like postgres://user:password@host:5432/name", isTransient: false })
     }
     const client = yield* PgClient.make({
       url,
@@ -97,7 +99,23 @@ const connect = (url: Redacted.Redacted<string>) =>
     })
     yield* client`SELECT 1`
     return client
-  }).pipe(Effect.catchTag("SqlError", (error) => Effect.fail(new DatabaseUnusable({ url: shown(url), reason: wayOut(error) }))))
+  }).pipe(
+    Effect.catchTag(
+      "SqlError",
+      (error) => Effect.fail(unusable(url, error))
+    )
+  )
+
+/** Connects once, and disconnects again. */
+export const tryConnecting = (url: Redacted.Redacted<string>, within: Duration.Duration): Effect.Effect<void, DatabaseUnusable> =>
+  connect(url).pipe(
+    Effect.timeoutOrElse({
+      duration: within,
+      orElse: () => Effect.fail(new DatabaseUnusable({ url: shown(url), reason: "connecting timed out; check the address and the network", isTransient: true }))
+    }),
+    Effect.scoped,
+    Effect.provide(Reactivity.layer)
+  )
 
 /** Listens to the news of all hosts until the scope closes, and reconnects when the connection is lost. */
 const listen = Effect.fnUntraced(function*(client: PgClient.PgClient, desk: Effect.Success<typeof makeNewsDesk>) {

@@ -10,6 +10,7 @@ import { SqlClient, type SqlConnection, SqlError, Statement } from "effect/sql"
 import { accessSync, constants, existsSync, statSync } from "node:fs"
 import { dirname } from "node:path"
 import { DatabaseSync, type StatementSync } from "node:sqlite"
+import { shellCommand } from "../domain/ShellCommand.ts"
 
 /** Options for opening a database file. */
 export interface SqliteOptions {
@@ -28,10 +29,10 @@ export interface SqliteOptions {
 const explanations = {
   FolderMissing: ["its folder does not exist", () => "Create the folder or choose another."],
   CannotOpen: ["it cannot be opened", () => "Check that this user may read and write the file and its folder."],
-  NotADatabase: ["it is not an SQLite database", (file) => `Choose another file, or move it away with \`mv ${file} ${file}.old\`.`],
+  NotADatabase: ["it is not an SQLite database", (file) => `Choose another file, or move it away with ${shellCommand("mv", file, `${file}.old`)}.`],
   ReadOnly: ["it cannot be written", () => "Check the permissions of the file and its folder, and that their disk is mounted for writing."],
   InUse: ["another process uses it", () => "Stop that process or choose another file."],
-  Corrupt: ["it is damaged", (file) => `Restore it from a copy, or start anew after \`mv ${file} ${file}.old\`.`],
+  Corrupt: ["it is damaged", (file) => `Restore it from a copy, or start anew after ${shellCommand("mv", file, `${file}.old`)}.`],
   Newer: ["a newer version of lignum wrote it", () => "Install that version, or restore the copy from before the upgrade."],
   Full: ["its disk is full, or a quota is used up", () => "Free some space."],
   Failing: ["the disk does not read or write it", () => "See what the system's log says of the disk."],

@@ -65,7 +65,8 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
     assertPlainRefusal(await lignumHere(["devnet", "--hosts", "2", "--postgres", "localhost:5432"]), /postgres:\/\/user:password@host/)
     assertPlainRefusal(await lignumHere(["devnet", "--json", "--postgres", "postgres://me:secret@127.0.0.1:9/lignum"]), /--postgres/, /--hosts/)
     const ended = await lignumHere(["devnet", "--json", "--hosts", "2", "--postgres", "postgres://me:secret@127.0.0.1:9/lignum"])
-    assertPlainRefusal(ended, /127\.0\.0\.1:9/, /start the server/)
+    assert.strictEqual(ended.code, 1, "waiting may cure this one")
+    assert.match(ended.stderr, /^.*127\.0\.0\.1:9.*start the server.*\n$/)
     assert.notInclude(ended.stderr, "secret")
   })
 

@@ -20,6 +20,7 @@ import { devnetKeysDirectory } from "../../src/proofs/CircuitManifest.ts"
 import { Alarms } from "../../src/roles/Alarms.ts"
 import { serveLedger } from "../../src/rollup/LedgerServer.ts"
 import { Store } from "../../src/store/Store.ts"
+import { serveSigner } from "../l1/web3signer.ts"
 import { live } from "../rollup/deploying.ts"
 import { lignumHere } from "./lignum.ts"
 
@@ -91,9 +92,11 @@ describe("lignum doctor", () => {
         const pay = async () => {
           await chain.waitForTransactionReceipt({ hash: await wallet.sendTransaction({ to: address, value: parseEther("10") }) })
         }
-        const store = at("prover/node.db")
+        const store = at("my data/node.db")
         writeFileSync(at("rpc.secret"), "5".repeat(64), { mode: 0o600 })
         set("rpc", { host: "127.0.0.1", port: 0, secretFile: "rpc.secret" })
+        set("api.port", 0)
+        const signer = yield* Effect.promise(() => serveSigner({ eth_accounts: async () => [address] }))
 
         const faults: ReadonlyArray<Fault> = [
           { code: "AccountLow", plant: () => {}, cure: [new RegExp(`Send ether to ${address}`), pay] },
@@ -172,17 +175,39 @@ describe("lignum doctor", () => {
           },
           { code: "GasTooDear", plant: () => set("settling.maxFeePerGas", "1"), cure: [/raise settling\.maxFeePerGas/, () => set("settling.maxFeePerGas")] },
           { code: "BudgetSpent", plant: () => set("settling.dailyBudget", "1"), cure: [/raise settling\.dailyBudget/, () => set("settling.dailyBudget")] },
-          { code: "FileUnusable", plant: () => set("data", "join.json/data"), cure: [/name another file in the configuration/, () => set("data", "prover")] },
+          { code: "FileUnusable", plant: () => set("data", "join.json/data"), cure: [/name another file in the configuration/, () => set("data", "my data")] },
           {
             code: "FileUnusable",
             plant: () => {
-              mkdirSync(at("prover"))
+              mkdirSync(at("my data"))
               writeFileSync(store, "This is no database. ".repeat(100))
             }
           },
           {
             code: "DataForeign",
             plant: () => Effect.runPromise(Effect.provide(Effect.flatMap(Store, ({ putNote }) => putNote("rollup", "another")), storeOf(store)))
+          },
+          { code: "PortUnusable", plant: () => set("api.port", Number(new URL(url).port)), cure: [/another one in `api\.port`/, () => set("api.port", 0)] },
+          {
+            code: "DatabaseUnavailable",
+            plant: () => set("cluster", { database: "postgres://me@127.0.0.1:9/lignum", listen: { host: "127.0.0.1", port: 0 } }),
+            cure: [/Mend what the reason names/, () => set("cluster")]
+          },
+          {
+            code: "HintsNotAuthorised",
+            plant: () => set("l1.prover.account", address),
+            cure: [/lignum authorise/, async () => {
+              const { stdout } = await lignumHere(["authorise", "--config", config, "--key-file", at("l1.key")])
+              set("l1.prover.authorisation", stdout.trim())
+            }]
+          },
+          {
+            code: "SignatureMissing",
+            plant: () => {
+              for (const field of ["l1.prover", "l1.keyFile"]) set(field)
+              set("l1.signer", { url: nowhere, account: address })
+            },
+            cure: [/the remote signer in `l1\.signer` runs/, () => set("l1.signer.url", signer.url)]
           }
         ]
         let cured = ""

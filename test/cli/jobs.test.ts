@@ -129,7 +129,7 @@ describe("lignum jobs", () => {
       await refused(["list", "--config", config, "--state", "asleep"], 2, /state/)
       await refused(["list", "--config", config, "--most", "0"], 2, /most/)
       await refused(["show", "--config", config], 2, /job/)
-      await refused(["list", "--join", "postgres://127.0.0.1:9/none"], 2, /127\.0\.0\.1|refused|database/)
+      await refused(["list", "--join", "postgres://me@127.0.0.1:9/none"], 1, /127\.0\.0\.1|refused|database/)
       const file = join(folder, "url")
       writeFileSync(file, "postgres://127.0.0.1:9/none", { mode: 0o644 })
       await refused(["list", "--join-file", file], 2, /other users may read/, /chmod 600/)

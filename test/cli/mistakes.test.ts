@@ -102,7 +102,26 @@ describe("lignum node answers", () => {
     "a Postgres that does not answer": {
       config: { cluster: { database: "postgres://me:hidden@127.0.0.1:9/lignum", listen: { host: "127.0.0.1", port: 0 } } },
       hides: "hidden",
-      says: [/127\.0\.0\.1:9\/lignum/, /start the server, or correct the address/]
+      says: [/127\.0\.0\.1:9\/lignum/, /start the server, or correct the address/],
+      passes: true
+    },
+    "a Postgres address with an unknown sslmode": {
+      config: { cluster: { database: "postgres://me@127.0.0.1:9/lignum?sslmode=yes&password=hidden", listen: { host: "127.0.0.1", port: 0 } } },
+      hides: "hidden",
+      says: [/sslmode/, /`cluster\.database`/]
+    },
+    "a remote signer that does not answer": {
+      config: { l1: { signer: { url: "http://127.0.0.1:9", account: `0x${"11".repeat(20)}` } }, gossip: { listen: ["/ip4/127.0.0.1/tcp/0"] } },
+      make: (folder) => {
+        const file = join(folder, "node.json")
+        writeFileSync(file, JSON.stringify(JSON.parse(readFileSync(file, "utf8")), (name, value: unknown) => name === "keyFile" ? undefined : value))
+      },
+      says: [/SignatureMissing/, /the node waits to start/, /`l1\.signer`/],
+      passes: true
+    },
+    "a peer's name in the place of an IP address": {
+      config: { gossip: { listen: ["/ip4/127.0.0.1/tcp/0"], bootstrap: ["/ip4/peer.example/tcp/9000"] } },
+      says: [/gossip\.bootstrap/, /\/dns4\//]
     },
     "a database address that is not Postgres": {
       config: { cluster: { database: "http://127.0.0.1:5432/lignum", listen: { host: "127.0.0.1", port: 0 } } },

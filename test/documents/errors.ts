@@ -89,7 +89,7 @@ const table = (rows: ReadonlyArray<Row>): string =>
 
 export const errorsPage = (): string => `# Errors
 
-A command that fails prints one sentence: what failed, why, and what to do. Its exit code is 2 for an error that you can fix, and 1 for a defect in lignum, which you should report. Search this page for the
+A command that fails prints one sentence: what failed, why, and what to do. Its exit code is 2 for an error that you can fix, and 1 for an L1 or a database that does not answer, or for a defect in lignum, which you should report. Search this page for the
 words of the message. Capitals stand for its values.
 
 | message | means |

@@ -34,6 +34,7 @@ export const honest: Readonly<Record<string, Method>> = {
     if (toAddress(asked.from) !== account) throw new Error("Signing from is not an unlocked account")
     return await key.signTransaction(transactionIn(asked))
   },
+  eth_accounts: async () => [account.toLowerCase()],
   eth_sign: (_: Hex, message: Hex) => key.signMessage({ message: { raw: message } }),
   eth_signTypedData: (_: Hex, json: string) => key.sign({ hash: hashTypedData(JSON.parse(json)) })
 }

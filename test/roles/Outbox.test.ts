@@ -445,6 +445,7 @@ describe("ND-3: the hot account", () => {
       yield* Ref.set(funds, 1n)
       yield* pass(15)
       assertHeld(yield* Effect.flip(outbox.flag("1")), { _tag: "AccountEmpty", balance: 1n })
+      assert.deepStrictEqual(yield* outbox.alarms, ["AccountLow", "AccountEmpty"])
       yield* Ref.set(funds, 10n ** 18n)
       yield* pass("10 minutes")
       yield* mine

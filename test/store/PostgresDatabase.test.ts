@@ -35,6 +35,7 @@ describe("the shared database", () => {
       for (const [wrong, reason] of cases) {
         const error = yield* Effect.flip(open(wrong))
         assert.strictEqual(error.reason, reason)
+        assert.strictEqual(error.isTransient, reason.startsWith("nothing answers"))
         assert.notInclude(error.message, password)
         assert.notInclude(error.message, "wrong")
       }

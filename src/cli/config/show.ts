@@ -5,16 +5,12 @@ import { Effect, Schema } from "effect"
 import { Command } from "effect/cli"
 import { NodeConfig, nodeFields, type Source } from "../../node/NodeConfig.ts"
 import { isObject, textOf, valueAt } from "../../process/ConfigurationFields.ts"
+import { maskUrl } from "../../process/MaskedUrl.ts"
 import { configuration, readConfiguration, readConfigurationSources } from "../configuration.ts"
 import { json, print, table } from "../output.ts"
 
 /** Leaves out the parts of addresses that may hold passwords or API keys. */
-const mask = (value: unknown): unknown => {
-  if (Array.isArray(value)) return value.map(mask)
-  if (typeof value !== "string" || !value.includes("://") || !URL.canParse(value)) return value
-  const { hash, host, password, pathname, protocol, search, username } = new URL(value)
-  return `${protocol}//${username + password === "" ? "" : "…@"}${host}${(pathname + search + hash).length > 1 ? "/…" : ""}`
-}
+const mask = (value: unknown): unknown => Array.isArray(value) ? value.map(mask) : typeof value === "string" ? maskUrl(value) : value
 
 /** The values in a JSON object with their names, like `l1.url`. */
 const valuesIn = (value: unknown, name = ""): ReadonlyArray<{ readonly name: string; readonly value: unknown }> =>

@@ -17,6 +17,8 @@ export const alarmingHolds = {
    * than the whole budget.
    */
   BudgetSpent: { budget: amount, spent: amount, needed: amount, resumesAt: Schema.NullOr(moment) },
+  /** The account cannot pay for the gas. */
+  AccountEmpty: { balance: amount, needed: amount },
   /** L1 reverted several transactions of a kind in a row. */
   RepeatedReverts: { kind: OutgoingKind, reverts: Schema.Int, resumesAt: moment },
   /** The operator, or another program, has sent a transaction from the same account, and L1 has not included it. */
@@ -40,8 +42,6 @@ export const Hold = Schema.TaggedUnion({
   AnotherFirst: { subject: Schema.String },
   /** This was done already. */
   Done: {},
-  /** The account cannot pay for the gas. */
-  AccountEmpty: { balance: amount, needed: amount },
   /** A reorganisation removed the transaction with this nonce, which precedes the node's, and it was not sent again. */
   NonceMissing: { nonce: Schema.Int }
 })

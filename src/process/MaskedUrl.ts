@@ -1,0 +1,29 @@
+/**
+ * Shows URLs without the passwords and API keys in them.
+ */
+
+/** Parses a URL. Returns undefined if it is unclear where the password ends, as when it has a `/` or a `#`. */
+const parse = (text: string): URL | undefined => {
+  const url = URL.parse(text)
+  return url === null || (url.pathname + url.search + url.hash).includes("@") ? undefined : url
+}
+
+const hidden = "(hidden URL)"
+
+/** Keeps only the scheme and the host of a URL. Returns other texts unchanged. */
+export const maskUrl = (text: string): string => {
+  if (!text.includes("://")) return text
+  const url = parse(text)
+  if (url === undefined) return hidden
+  const { hash, host, password, pathname, protocol, search, username } = url
+  return `${protocol}//${username + password === "" ? "" : "…@"}${host}${(pathname + search + hash).length > 1 ? "/…" : ""}`
+}
+
+/** Keeps the user, the host and the name of a database. The query may hold a password, too. */
+export const maskDatabaseUrl = (text: string): string => {
+  const url = parse(text)
+  if (url === undefined) return hidden
+  const { host, password, pathname, protocol, username } = url
+  const user = password === "" ? username : `${username}:…`
+  return `${protocol}//${user === "" ? "" : `${user}@`}${host}${pathname}`
+}

@@ -1,0 +1,100 @@
+/** An operator's commands about its money, when something is in their way. */
+import { assert, describe } from "@effect/vitest"
+import { Context, Effect } from "effect"
+import { once } from "node:events"
+import { readFileSync, writeFileSync } from "node:fs"
+import { createServer, type RequestListener } from "node:http"
+import type { AddressInfo } from "node:net"
+import { createPublicClient, http, parseEther } from "viem"
+import { onTestFinished } from "vitest"
+import { toAddress } from "../../src/domain/Hash.ts"
+import { reasonOf } from "../../src/l1/DeploymentFailed.ts"
+import { ReplaceAfter } from "../../src/l1/Inclusion.ts"
+import { live, type setting } from "../rollup/deploying.ts"
+import { lastLine, lignumHere } from "./lignum.ts"
+
+const cold = toAddress(`0x${"c0".repeat(20)}`)
+const settings = Context.make(ReplaceAfter, "100 millis")
+
+interface Operator extends Effect.Success<typeof setting> {
+  readonly config: string
+  readonly run: (command: string, ...flags: ReadonlyArray<string>) => ReturnType<typeof lignumHere>
+}
+
+/** A test of an operator whose account is the one of the setting's wallet. */
+const operator = (name: string, test: (its: Operator) => Promise<void>) =>
+  live(name, (its) =>
+    Effect.andThen(
+      its.deploy,
+      Effect.promise(async () => {
+        const config = its.at("my prover.json")
+        const run: Operator["run"] = (command, ...flags) => lignumHere([command, "--config", config, ...flags], { settings })
+        await run("init", "--join", its.at("join.json"), "--key-file", its.at("deployer.key"), "--l1", its.url)
+        await test({ ...its, config, run })
+      })
+    ))
+
+/** Serves a faulty provider, whose URL has an API key. */
+const serveProvider = async (answer: RequestListener) => {
+  const server = createServer(answer).listen(0, "127.0.0.1")
+  await once(server, "listening")
+  onTestFinished(() => server.close().closeAllConnections())
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/v3/hidden`
+}
+
+describe("commands about a prover's money", () => {
+  operator("RW-5: change nothing if they refuse, and name the way out", async ({ chain, config, run, url, wallet: { account: { address } } }) => {
+    assert.include((await run("register", "--l1-earnings", cold, "--max-bond", "0.1 ETH")).stderr, "raise --max-bond")
+    await chain.setBalance({ address, value: parseEther("0.4") })
+    assert.include((await run("register", "--l1-earnings", cold)).stderr, "it has 0.4 ETH, and needs 0.5 ETH for the bond")
+    assert.include((await run("balance")).stdout, "too little for the bond")
+    assert.deepInclude(lastLine(await run("balance", "--json")), { payee: address })
+
+    const { stderr } = await run("claim", "--l1-earnings", cold, "--l1-url", `${url}/?key=hidden`)
+    assert.include(stderr, `Run \`lignum register --config '${config}' --l1-url '${url}/…' --l1-earnings ${cold}\``)
+
+    await chain.setBalance({ address, value: parseEther("2") })
+    await run("register", "--l1-earnings", cold)
+    assert.include((await run("register")).stderr, `L1 pays them out to ${cold}`)
+    await run("leave")
+    assert.include((await run("register")).stderr, "First run `lignum withdraw`")
+  })
+
+  operator("outbid the node's pending transaction only with --replace-pending", async ({ chain, config, run, wallet }) => {
+    await chain.setAutomine(false)
+    const hash = await wallet.sendTransaction({ to: cold, value: 1n })
+    const pending = async () => Object.values(Object.values((await chain.getTxpoolContent()).pending)[0] ?? {})[0]?.hash
+    await lignumHere(["register", "--config", config], { settings, until: (log) => log.split(" waits").length > 5 })
+    assert.strictEqual(await pending(), hash)
+
+    const replacing = run("register", "--replace-pending")
+    await Effect.runPromise(Effect.repeat(Effect.delay(Effect.promise(pending), "50 millis"), { until: (now) => now !== undefined && now !== hash }))
+    await chain.mine({ blocks: 1 })
+    assert.include((await replacing).stdout, "is registered")
+  })
+
+  operator("use the next provider if one fails, and keep its API key secret", async ({ run, url }) => {
+    const silent = await serveProvider(() => {})
+    assert.strictEqual((await run("balance", "--l1-url", `${silent},${url}`)).code, 0)
+
+    const echoing = await serveProvider((request, response) => response.writeHead(404).end(`Cannot POST ${request.url}`))
+    const { code, stderr } = await run("balance", "--l1-url", echoing)
+    assert.strictEqual(code, 1)
+    assert.match(stderr, /HTTP status 404\. Run this again later/)
+    assert.strictEqual(await createPublicClient({ transport: http(echoing) }).getChainId().catch(reasonOf), "the provider answers with HTTP status 404")
+  })
+
+  operator("open an encrypted key, and find a wrong password or address", async ({ at, url }) => {
+    const run = (...words: ReadonlyArray<string>) => lignumHere([...words, "--config", at("second.json")])
+    const init = (key: string) => run("init", "--join", at("join.json"), "--l1", url, "--key-file", at(key), "--password-file", at("password"))
+    writeFileSync(at("password"), "a long password", { mode: 0o600 })
+    assert.include((await init("deployer.key")).stderr, "it has a plain key")
+    await init("l1.key")
+    assert.include(JSON.parse(readFileSync(at("second.json"), "utf8")), { data: "second" })
+    assert.include((await run("claim", "--key-file", at("l1.key"))).stdout, "nothing to claim")
+    assert.match((await run("doctor", "--l1-password-file", at("deployer.key"))).stdout, /✗ the signing keys: .*password/)
+
+    writeFileSync(at("l1.key"), JSON.stringify({ ...JSON.parse(readFileSync(at("l1.key"), "utf8")), address: cold.slice(2) }))
+    assert.include((await run("claim")).stderr, "does not match its key")
+  })
+})
