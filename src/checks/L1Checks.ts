@@ -2,7 +2,7 @@
  * Checks L1: its providers, the rollup's contracts, and the prover's accounts there.
  */
 import { Array, Clock, Duration, Effect, type FileSystem, Record, Result, type Scope } from "effect"
-import { createPublicClient, http } from "viem"
+import { createPublicClient, http, type PublicClient } from "viem"
 import { clockTolerance } from "../domain/ClockError.ts"
 import type { Condition } from "../domain/Condition.ts"
 import { type Address, toAddress, zeroAddress } from "../domain/Hash.ts"
@@ -13,7 +13,7 @@ import { checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi } from "../l1/
 import { Deployment } from "../l1/Deployment.ts"
 import { requirementsOf } from "../l1/DeploymentCheck.ts"
 import { marketOf } from "../l1/Inclusion.ts"
-import { makeProviders, reasonOf } from "../l1/Providers.ts"
+import { reasonOf } from "../l1/Providers.ts"
 import { ConfigFlags } from "../node/ConfigFlags.ts"
 import { keyFolders, type NodeConfig } from "../node/NodeConfig.ts"
 import { takeMachineLock } from "../process/MachineLock.ts"
@@ -65,23 +65,27 @@ export const clockCheck = (urls: Urls): Check => ({
   }).pipe(Effect.catch(({ reason }) => Effect.succeed(unanswered(reason))))
 })
 
-/** Bounds the time for questions to L1. If it does not answer, that is the condition. */
-const answered = <E extends { readonly reason: string }, R>(look: Effect.Effect<Condition | undefined, E, R>): Effect.Effect<Condition | undefined, never, R> =>
-  look.pipe(
-    Effect.catch(({ reason }) => Effect.succeed(unanswered(reason))),
-    Effect.timeoutOrElse({ duration: answerWithin, orElse: () => Effect.succeed(unanswered("the request timed out")) })
+/** Asks one provider after the other, each within a time limit. If none answers, that is the condition. */
+const answered = <R>(
+  urls: Urls,
+  look: (client: PublicClient) => Effect.Effect<Condition | undefined, { readonly reason: string }, R>
+): Effect.Effect<Condition | undefined, never, R> => {
+  const attempts = [urls].flat().map((url) =>
+    look(createPublicClient({ transport: http(url, { timeout, retryCount: 0 }), cacheTime: 0 })).pipe(
+      Effect.timeoutOrElse({ duration: answerWithin, orElse: () => Effect.fail({ reason: "the request timed out" }) })
+    )
   )
+  return Effect.catch(Effect.firstSuccessOf(attempts), ({ reason }) => Effect.succeed(unanswered(reason)))
+}
 
 const ask = <A>(question: () => Promise<A>) => Effect.tryPromise({ try: question, catch: (error) => ({ reason: reasonOf(error) }) })
-
-const clientOf = (urls: Urls) => Effect.map(makeProviders([urls].flat()), ({ any }) => createPublicClient({ transport: any, cacheTime: 0 }))
 
 /** Compares the contracts with the configuration. */
 export const contractsCheck = (urls: Urls, deployment: Deployment, parameters: ProtocolParameters): Check => ({
   subject: "the contracts",
   needs: "L1",
-  look: answered(Effect.gen(function*() {
-    for (const { name, problem } of requirementsOf(yield* clientOf(urls), deployment, { parameters })) {
+  look: answered(urls, (client) => Effect.gen(function*() {
+    for (const { name, problem } of requirementsOf(client, deployment, { parameters })) {
       // The validators may have replaced the verifiers since the deployment (ST-11).
       const found = name === "verifiers" ? undefined : yield* problem
       if (found !== undefined) return name === "contracts" ? { _tag: "ContractsMissing", problem: found } : { _tag: "ContractsDiffer", difference: found }
@@ -104,8 +108,7 @@ export const accountCheck = (urls: Urls, account: Address): Check<Scope.Scope> =
 export const registrationCheck = (urls: Urls, { provers }: Deployment, account: Address): Check => ({
   subject: "the registration",
   needs: "the contracts",
-  look: answered(Effect.gen(function*() {
-    const client = yield* clientOf(urls)
+  look: answered(urls, (client) => Effect.gen(function*() {
     const registered = yield* ask(() => client.readContract({ address: provers, abi: proverRegistryAbi, functionName: "isRegistered", args: [account] }))
     return registered ? undefined : { _tag: "NotRegistered", account, flags: yield* ConfigFlags }
   }))
@@ -115,8 +118,7 @@ export const registrationCheck = (urls: Urls, { provers }: Deployment, account: 
 export const earningsCheck = (urls: Urls, { vault }: Deployment, account: Address, earnings: Address): Check => ({
   subject: "the address for rewards",
   needs: "the contracts",
-  look: answered(Effect.gen(function*() {
-    const client = yield* clientOf(urls)
+  look: answered(urls, (client) => Effect.gen(function*() {
     const named = toAddress(yield* ask(() => client.readContract({ address: vault, abi: rewardVaultAbi, functionName: "payoutOf", args: [account] })))
     const payee = named === zeroAddress ? account : named
     return payee === earnings ? undefined : { _tag: "EarningsElsewhere", account, payee, earnings, flags: yield* ConfigFlags }
@@ -127,8 +129,7 @@ export const earningsCheck = (urls: Urls, { vault }: Deployment, account: Addres
 export const gasCheck = ({ l1, settling }: Pick<NodeConfig, "l1" | "settling">, account: Address): Check => ({
   subject: "the gas of updates",
   needs: "L1",
-  look: answered(Effect.gen(function*() {
-    const client = yield* clientOf(l1.url)
+  look: answered(l1.url, (client) => Effect.gen(function*() {
     const [balance, market, block] = yield* ask(() => Promise.all([client.getBalance({ address: account }), marketOf(client), client.getBlock()]))
     const facts = { balance, market, block: { number: Number(block.number), timestamp: block.timestamp }, now: yield* Clock.currentTimeMillis }
     const policy = { ...settling, confirmations: l1.confirmations, replaceAfter: Duration.toMillis(settling.replaceAfter) }
@@ -143,8 +144,7 @@ export const gasCheck = ({ l1, settling }: Pick<NodeConfig, "l1" | "settling">, 
 export const verifiersCheck = (urls: Urls, deployment: Deployment, proving: NodeConfig["proving"]): Check<FileSystem.FileSystem> => ({
   subject: "the verifiers on L1",
   needs: "the contracts",
-  look: answered(Effect.gen(function*() {
-    const client = yield* clientOf(urls)
+  look: answered(urls, (client) => Effect.gen(function*() {
     const inOffice = yield* ask(() => client.readContract({ address: deployment.registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" }))
     const folders = Array.getSomes(yield* Effect.forEach(keyFolders(proving), (folder) => Effect.option(readKeyFolder(folder))))
     const problems = yield* Effect.forEach(folders, ({ system }) => {

@@ -10,7 +10,7 @@ import { accountOf } from "../l1/Signer.ts"
 import { type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
 import { apiFile } from "../node/NodeFiles.ts"
 import type { Alarms } from "../roles/Alarms.ts"
-import type { Check } from "./Check.ts"
+import { answerWithin, type Check } from "./Check.ts"
 import { databaseCheck } from "./DatabaseCheck.ts"
 import { attemptCheck, diskCheck, fileChecks } from "./FileChecks.ts"
 import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, providersCheck, registrationCheck, verifiersCheck } from "./L1Checks.ts"
@@ -42,14 +42,22 @@ export const proverChecks = ({ earnings, url }: Surroundings["l1"], deployment: 
   earningsCheck(url, deployment, account, earnings ?? account)
 ]
 
+/** Whether a node answers at the address in its data folder. The file outlives a crash. */
+const isRunning = (data: string) =>
+  Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(join(data, apiFile))).pipe(
+    Effect.flatMap((url) => Effect.tryPromise(async (signal) => await (await fetch(`${url}/livez`, { signal })).text() === "alive\n")),
+    // A busy node accepts the connection, and answers late.
+    Effect.timeoutOrElse({ duration: answerWithin, orElse: () => Effect.succeed(true) }),
+    Effect.orElseSucceed(() => false)
+  )
+
 /** Checks the database of a cluster, or the ports of a single node. A running node holds its ports itself. */
 const hostChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect.fn.Return<ReadonlyArray<Check>, never, Files> {
   if (config.cluster !== undefined) {
     const url = yield* Effect.result(readDatabaseUrl(config.cluster.database))
     return [Result.isSuccess(url) ? databaseCheck(url.success) : attemptCheck("the database", Effect.fromResult(url))]
   }
-  const runs = yield* Effect.orElseSucceed((yield* FileSystem.FileSystem).exists(join(config.data, apiFile)), () => false)
-  return runs ? [] : [attemptCheck("the ports", expectFreePorts(config))]
+  return (yield* isRunning(config.data)) ? [] : [attemptCheck("the ports", expectFreePorts(config))]
 })
 
 /** Returns all checks of a node that may run or not. Without the contracts' addresses there are fewer. */

@@ -1,7 +1,7 @@
 /**
  * `lignum balance`: shows a prover's ether, bond and credit on L1.
  */
-import { Effect } from "effect"
+import { Effect, Option } from "effect"
 import { Command } from "effect/cli"
 import { ether, gwei } from "../domain/Ether.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
@@ -56,7 +56,8 @@ export const balance = Command.make(
         ["credit", payee === account ? ether(claimable) : `${ether(claimable)}, paid out to ${payee}`],
         ["budget", `${ether(dailyBudget)} a day for gas: some ${updates} updates at ${gwei(gasPrice)}`]
       ]),
-      ...nextStep(funds, unaffordable, payer, flagsOf(given))
+      // The suggested commands act on the node's account, not on that of another prover.
+      ...(Option.isSome(given.account) ? [] : nextStep(funds, unaffordable, payer, flagsOf(given)))
     ])
   })
 ).pipe(

@@ -1,15 +1,24 @@
 /**
  * `lignum claim`: draws the credit that a prover has earned.
  */
-import { Effect } from "effect"
+import { Effect, Option, Schema } from "effect"
 import { Command } from "effect/cli"
-import { NodeUnfit } from "../domain/Condition.ts"
 import { ether } from "../domain/Ether.ts"
+import { Address } from "../domain/Hash.ts"
+import { shellCommand } from "../domain/ShellCommand.ts"
 import { claimCredit, readFunds } from "../rollup/ProverFunds.ts"
 import { flagsOf } from "./configuration.ts"
 import { withPlainLog } from "./log.ts"
 import { json, print } from "./output.ts"
 import { paying, proverAccount } from "./proverAccount.ts"
+
+/** L1 does not know the address in `l1.earnings` yet. Nothing was claimed. */
+class EarningsNotNamed extends Schema.TaggedError<EarningsNotNamed>()("EarningsNotNamed", { prover: Address, earnings: Address, register: Schema.String }) {
+  override get message() {
+    return `L1 would pay the credit to ${this.prover}, and not to ${this.earnings}. Run ${this.register} first, which also locks a bond if the prover ` +
+      `has none. Or claim to the prover's account with --l1-earnings ${this.prover}`
+  }
+}
 
 export const claim = Command.make(
   "claim",
@@ -17,9 +26,10 @@ export const claim = Command.make(
   Effect.fn(function*({ json, ...given }) {
     const { contracts, earnings, prover } = yield* paying(given)
     const { payee, updates } = yield* readFunds(contracts, prover)
-    // The credit would go to the key that the operator wants to keep it from.
-    if (payee === prover && earnings !== prover)
-      return yield* new NodeUnfit({ condition: { _tag: "EarningsElsewhere", account: prover, payee, earnings, flags: flagsOf(given) } })
+    if (payee === prover && earnings !== prover) {
+      const flags = [...flagsOf(given), ...Option.toArray(given.keyFile).flatMap((file) => ["--key-file", file])]
+      return yield* new EarningsNotNamed({ prover, earnings, register: shellCommand("lignum", "register", ...flags) })
+    }
     const drawn = yield* claimCredit(contracts, prover)
     if (drawn !== undefined) {
       const { claimed, receiver } = drawn

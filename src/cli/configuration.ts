@@ -6,7 +6,6 @@ import { Flag } from "effect/cli"
 import { ConfigFlags } from "../node/ConfigFlags.ts"
 import { nodeFields, readNodeConfig, readSources } from "../node/NodeConfig.ts"
 import { type Field, isSwitch } from "../process/ConfigurationFields.ts"
-import { maskUrl } from "../process/MaskedUrl.ts"
 import { isDatabaseUrl } from "../store/DatabaseUrl.ts"
 
 /** Fields whose flags the help of each command shows. `lignum config fields` lists all. */
@@ -45,12 +44,16 @@ export interface Configuration {
 export const splitJoin = ({ join = Option.none(), ...fields }: Configuration["fields"]) =>
   Option.exists(join, isDatabaseUrl) ? { database: join, fields } : { database: Option.none<string>(), fields: { join, ...fields } }
 
-/** The flags that name the configuration, for commands in messages. Those reach the log and the API, so URLs lose their secrets. */
+/** Whether a value is a URL with more than a host, or a password or private key in the place of a file's name. */
+const mayBeSecret = (text: string): boolean =>
+  /password=|^(0x)?[0-9a-f]{64}$/i.test(text) || (text.includes("://") && !text.split(",").every((url) => /^https?:\/\/[^/?#@]+\/?$/.test(url)))
+
+/** The flags that name the configuration, for commands in messages. Those reach the log and the API, so a placeholder stands for each secret. */
 export const flagsOf = ({ config, fields }: Configuration): ReadonlyArray<string> => [
   ...Option.toArray(config).flatMap((file) => ["--config", file]),
   ...nodeFields.flatMap((field) =>
     Option.toArray(fields[field.name] ?? Option.none()).flatMap((text) =>
-      isSwitch(field) ? [text === "true" ? `--${field.flag}` : `--no-${field.flag}`] : [`--${field.flag}`, maskUrl(text)]
+      isSwitch(field) ? [text === "true" ? `--${field.flag}` : `--no-${field.flag}`] : [`--${field.flag}`, mayBeSecret(text) ? "YOUR_VALUE" : text]
     )
   )
 ]

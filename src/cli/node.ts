@@ -16,10 +16,12 @@ const orphanTimeout = 10_000
 
 /** Completes when standard input closes, which also happens when the parent process dies. */
 const inputClosed = Effect.callback<void>((resume) => {
-  process.stdin.resume().once("close", () => {
+  const stop = () => {
     setTimeout(() => process.exit(1), orphanTimeout).unref()
     resume(Effect.void)
-  })
+  }
+  // A file ends without closing, and a broken pipe closes without ending.
+  process.stdin.resume().once("end", stop).once("close", stop)
 })
 
 /** Time that a stopping host has left after its proofs have been finished or returned. */
@@ -68,11 +70,9 @@ export const node = Command.make(
   },
   Effect.fn(function*({ attached, json, ...given }) {
     const write = json ? (line: object) => void process.stdout.write(`${JSON.stringify(line)}\n`) : undefined
-    yield* Effect.gen(function*() {
-      const unfit = yield* start(given)
-      yield* tellServiceManager
-      yield* attached ? Effect.raceFirst(inputClosed, unfit) : unfit
-    }).pipe(Effect.scoped, withLog("Info", write ?? ((line) => toStderr(plainLine(line)))))
+    const run = Effect.flatMap(start(given), (unfit) => Effect.andThen(tellServiceManager, unfit))
+    // The start may wait for a database or a signer without a limit, so the end of the input interrupts it, too.
+    yield* (attached ? Effect.raceFirst(inputClosed, run) : run).pipe(Effect.scoped, withLog("Info", write ?? ((line) => toStderr(plainLine(line)))))
   })
 ).pipe(
   Command.withDescription("Run a prover node, or one host of an operator, until it is stopped"),

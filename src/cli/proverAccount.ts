@@ -48,7 +48,7 @@ export const proverAccount = {
     Flag.optional
   ),
   replacePending: Flag.Boolean("replace-pending").pipe(
-    Flag.withDescription("Outbid a stuck transaction of the account, even one of its node"),
+    Flag.withDescription("Outbid the account's pending transaction after a minute, even the node's"),
     Flag.withDefault(false)
   )
 }

@@ -39,7 +39,8 @@ export class SharedConfig extends Schema.Class<SharedConfig>("lignum/SharedConfi
 
 /** No host has published a configuration yet, or this version cannot read it. */
 export class ConfigMissing extends Schema.TaggedError<ConfigMissing>()("ConfigMissing", { reason: Schema.String }) {
-  override readonly [Runtime.errorExitCode] = 2
+  // The first host may be starting at the same time, so a service manager should restart this one.
+  override readonly [Runtime.errorExitCode] = 1
 
   override get message() {
     return `${this.reason}: start the operator's first host with \`lignum node --config FILE\`, where \`cluster.database\` is this database`

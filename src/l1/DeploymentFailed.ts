@@ -7,6 +7,7 @@ import { defaulting } from "../domain/Defaulting.ts"
 import { excerpt } from "../process/Excerpt.ts"
 import { innermostReason } from "../process/InnermostReason.ts"
 import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, settlementErrorsAbi } from "./abi.ts"
+import { answerIn } from "./Providers.ts"
 
 /** The deployment failed. Contracts that were already deployed are harmless and stay unused. Fix the reason, then deploy again. */
 export class DeploymentFailed extends Schema.TaggedError<DeploymentFailed>()("DeploymentFailed", {
@@ -43,7 +44,7 @@ export const reasonOf = (error: unknown): string => {
     () => {
       // The innermost error of the network, such as a refused connection.
       const outside = error.walk((each) => !(each instanceof BaseError))
-      return excerpt(outside instanceof Error ? innermostReason(outside) : error.details || error.shortMessage)
+      return answerIn(error) ?? excerpt(outside instanceof Error ? innermostReason(outside) : error.details || error.shortMessage)
     }
   )
 }

@@ -8,6 +8,7 @@
 import { Clock, Context, Duration, Effect, Result, Schema } from "effect"
 import { BaseError, createTransport, http, HttpRequestError, LimitExceededRpcError, RpcRequestError, TimeoutError, type Transport } from "viem"
 import { excerpt } from "../process/Excerpt.ts"
+import { withoutKeysOf } from "../process/MaskedUrl.ts"
 
 /** Providers answered a request differently, so none of the answers is used. */
 export class ProvidersDisagree extends Schema.TaggedError<ProvidersDisagree>()("ProvidersDisagree", {
@@ -62,16 +63,18 @@ const isUnavailable = (error: unknown, method: string): boolean => {
     // The error code for too many requests is also used for too wide a range of logs. The HTTP status distinguishes them.
     if (each instanceof RpcRequestError) {
       const status = each.status ?? 200
-      return status === 429 || status >= 500 || (each.code === LimitExceededRpcError.code && method !== "eth_getLogs")
+      return status === 401 || status === 429 || status >= 500 || (each.code === LimitExceededRpcError.code && method !== "eth_getLogs")
     }
   }
   return false
 }
 
+const textOf = ({ details, url }: RpcRequestError): string => excerpt(withoutKeysOf(url, String(details)))
+
 /** The error that L1 returned. Undefined if L1 did not answer. */
 export const answerIn = (error: unknown): string | undefined => {
   const answer = error instanceof BaseError ? error.walk((each) => each instanceof RpcRequestError) : null
-  return answer instanceof RpcRequestError ? excerpt(answer.details) : undefined
+  return answer instanceof RpcRequestError ? textOf(answer) : undefined
 }
 
 /** A short reason for a failed request, without the URL. */
@@ -79,7 +82,7 @@ export const reasonOf = (error: unknown): string => {
   let reason = "no answer"
   for (let each = error; each instanceof Error; each = each.cause) {
     if (each instanceof ProvidersDisagree || each instanceof SecondProviderMissing) return each.message
-    if (each instanceof RpcRequestError) return excerpt(each.details)
+    if (each instanceof RpcRequestError) return textOf(each)
     if (each instanceof TimeoutError) return "the request timed out"
     if (each instanceof HttpRequestError) reason = each.status === undefined ? "it cannot be reached" : `HTTP status ${each.status}`
     else if ("code" in each && typeof each.code === "string") return `${reason} (${each.code})`

@@ -27,3 +27,9 @@ export const maskDatabaseUrl = (text: string): string => {
   const user = password === "" ? username : `${username}:…`
   return `${protocol}//${user === "" ? "" : `${user}@`}${host}${pathname}`
 }
+
+/** Removes what may be an API key of a URL from a server's answer, which may repeat the request. */
+export const withoutKeysOf = (url: string, answer: string): string => {
+  const { pathname = "", search = "" } = URL.parse(url) ?? {}
+  return (pathname + search).split(/[/?&=]/).filter((part) => part.length >= 8).reduce((text, key) => text.replaceAll(key, "…"), answer)
+}

@@ -43,6 +43,8 @@ export const makeHoldAlarms = Effect.gen(function*() {
       met.set(key, { code: hold._tag, subject, since, last: now })
       if (now - since >= alarmAfter[hold._tag]) yield* alarms.raise(hold)
     }),
+    /** Reports that the account could pay for a transaction. */
+    afforded: alarms.end("AccountEmpty"),
     /** Ends the alarms of holds that are over. */
     tidy: Effect.gen(function*() {
       const now = yield* Clock.currentTimeMillis

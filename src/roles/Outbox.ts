@@ -176,6 +176,7 @@ export class Outbox extends Context.Service<Outbox, {
         const { hash, nonce, raw } = yield* signed(subject, l1.sign(call, present.nextNonce, gasLimit(weight.gas), fees))
         const outgoing = new Outgoing({ ...about, kind, nonce, state: "pending", variants: [new Variant({ raw, hash, cancels: false })] })
         if (!(yield* store.putOutgoing(outgoing, expected))) return yield* behind("another transaction")
+        yield* holds.afforded
       })
 
       /** Finds the receipt of a transaction, in any of its variants. */

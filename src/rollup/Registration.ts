@@ -11,7 +11,7 @@ import { defaultParameters } from "../domain/settlement/ProtocolParameters.ts"
 import { proverRegistryAbi, rewardVaultAbi } from "../l1/abi.ts"
 import { L1StepFailed, onL1Step } from "../l1/AccountSteps.ts"
 import type { Deployment } from "../l1/Deployment.ts"
-import { type NumberedTransaction, offerNext, type Payer, readerOf } from "../l1/Inclusion.ts"
+import { marketOf, type NumberedTransaction, offerNext, type Payer, readerOf } from "../l1/Inclusion.ts"
 import { answerIn } from "../l1/Providers.ts"
 
 /** A deployment, and the URL of its L1. */
@@ -79,24 +79,29 @@ const bondDue = (contracts: PaidContracts, maxBond: bigint) => async (client: Pu
   const { account: { address } } = contracts
   const registry = registryOf(contracts)
   if (await client.readContract({ ...registry, functionName: "isRegistered", args: [address], blockNumber })) return undefined
-  const [bond, unlocks, balance] = await Promise.all([
+  const [bond, unlocks] = await Promise.all([
     client.readContract({ ...registry, functionName: "bond", blockNumber }),
-    unlocksAt(contracts, client, blockNumber),
-    client.getBalance({ address, blockNumber })
+    unlocksAt(contracts, client, blockNumber)
   ])
   if (bond > maxBond)
     throw new Error(`the rollup wants a bond of ${ether(bond)}, and the limit is ${ether(maxBond)}. If you trust its contracts, raise --max-bond`)
   if (unlocks !== 0n)
     throw new Error(`it has left, and L1 still holds its bond. First run \`lignum withdraw\`, from ${new Date(Number(unlocks) * 1_000).toISOString()} on`)
-  if (balance <= bond) throw new Error(`it has ${ether(balance)}, and needs ${ether(bond)} for the bond and more for gas. Send ether to it`)
   return bond
 }
+
+/** Gas for naming the payee and registering, doubled because an offer allows for a higher base fee. */
+const joiningGas = 400_000n
 
 /** Fails as {@link registerProver} would, and sends nothing. */
 export const expectRegistrable = (contracts: PaidContracts, maxBond: bigint) =>
   onL1Step(`registering prover ${contracts.account.address}`, async () => {
     const client = readerOf(payerOf(contracts))
-    await bondDue(contracts, maxBond)(client, await client.getBlockNumber())
+    const bond = await bondDue(contracts, maxBond)(client, await client.getBlockNumber())
+    if (bond === undefined) return
+    const [balance, { baseFee, priorityFee }] = await Promise.all([client.getBalance({ address: contracts.account.address }), marketOf(client)])
+    const gas = joiningGas * (baseFee + priorityFee)
+    if (balance < bond + gas) throw new Error(`it has ${ether(balance)}, and needs ${ether(bond)} for the bond and ${ether(gas)} for gas. Send ether to it`)
   })
 
 /**

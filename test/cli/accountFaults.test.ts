@@ -1,4 +1,5 @@
 /** An operator's commands about its money, when something is in their way. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe } from "@effect/vitest"
 import { Context, Effect } from "effect"
 import { once } from "node:events"
@@ -7,9 +8,12 @@ import { createServer, type RequestListener } from "node:http"
 import type { AddressInfo } from "node:net"
 import { createPublicClient, http, parseEther } from "viem"
 import { onTestFinished } from "vitest"
+import { registrationCheck } from "../../src/checks/L1Checks.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
+import { readDeployment } from "../../src/l1/Deployment.ts"
 import { reasonOf } from "../../src/l1/DeploymentFailed.ts"
 import { ReplaceAfter } from "../../src/l1/Inclusion.ts"
+import { makeProviders } from "../../src/l1/Providers.ts"
 import { live, type setting } from "../rollup/deploying.ts"
 import { lastLine, lignumHere } from "./lignum.ts"
 
@@ -39,19 +43,24 @@ const serveProvider = async (answer: RequestListener) => {
   const server = createServer(answer).listen(0, "127.0.0.1")
   await once(server, "listening")
   onTestFinished(() => server.close().closeAllConnections())
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/v3/hidden`
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/v3/hidden-key`
 }
 
 describe("commands about a prover's money", () => {
-  operator("RW-5: change nothing if they refuse, and name the way out", async ({ chain, config, run, url, wallet: { account: { address } } }) => {
+  operator("RW-5: change nothing if they refuse, and name the way out", async ({ at, chain, config, run, url, wallet: { account: { address } } }) => {
     assert.include((await run("register", "--l1-earnings", cold, "--max-bond", "0.1 ETH")).stderr, "raise --max-bond")
+    await chain.setBalance({ address, value: parseEther("0.50008") })
+    assert.include((await run("register", "--l1-earnings", cold)).stderr, "it has 0.50008 ETH, and needs 0.5 ETH for the bond")
     await chain.setBalance({ address, value: parseEther("0.4") })
-    assert.include((await run("register", "--l1-earnings", cold)).stderr, "it has 0.4 ETH, and needs 0.5 ETH for the bond")
     assert.include((await run("balance")).stdout, "too little for the bond")
     assert.deepInclude(lastLine(await run("balance", "--json")), { payee: address })
 
-    const { stderr } = await run("claim", "--l1-earnings", cold, "--l1-url", `${url}/?key=hidden`)
-    assert.include(stderr, `Run \`lignum register --config '${config}' --l1-url '${url}/…' --l1-earnings ${cold}\``)
+    const flags = ["--l1-earnings", cold, "--key-file", at("deployer.key")]
+    for (const [given, shown] of [[`${url}/?key=hidden`, "YOUR_VALUE"], [`${url},${url}`, `${url},${url}`]] as const) {
+      const { stderr } = await run("claim", "--l1-url", given, ...flags)
+      assert.include(stderr, `Run \`lignum register --config '${config}' --l1-url ${shown} ${flags.join(" ")}\``)
+    }
+    assert.notInclude((await run("balance", "--account", cold)).stdout, "next:")
 
     await chain.setBalance({ address, value: parseEther("2") })
     await run("register", "--l1-earnings", cold)
@@ -73,9 +82,18 @@ describe("commands about a prover's money", () => {
     assert.include((await replacing).stdout, "is registered")
   })
 
-  operator("use the next provider if one fails, and keep its API key secret", async ({ run, url }) => {
+  operator("use the next provider if one fails, and keep its API key secret", async ({ at, run, url }) => {
     const silent = await serveProvider(() => {})
     assert.strictEqual((await run("balance", "--l1-url", `${silent},${url}`)).code, 0)
+    const found = Effect.flatMap(readDeployment(at("join.json")), (deployment) => registrationCheck([silent, url], deployment, cold).look)
+    assert.include(await Effect.runPromise(Effect.provide(found, NodeServices.layer)), { _tag: "NotRegistered" })
+
+    const refusing = await serveProvider((request, response) =>
+      response.writeHead(401, { "content-type": "application/json" }).end(JSON.stringify({ error: { code: -32_000, message: `no quota for ${request.url}` } }))
+    )
+    assert.match((await run("doctor", "--l1-url", `${refusing},${url}`)).stdout, /no quota for \/v3\/…\n[^]*✓ the contracts\n/)
+    const { any } = await Effect.runPromise(makeProviders([refusing, url]))
+    assert.strictEqual(await createPublicClient({ transport: any }).getChainId(), 31_337)
 
     const echoing = await serveProvider((request, response) => response.writeHead(404).end(`Cannot POST ${request.url}`))
     const { code, stderr } = await run("balance", "--l1-url", echoing)

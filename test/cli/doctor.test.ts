@@ -187,7 +187,16 @@ describe("lignum doctor", () => {
             code: "DataForeign",
             plant: () => Effect.runPromise(Effect.provide(Effect.flatMap(Store, ({ putNote }) => putNote("rollup", "another")), storeOf(store)))
           },
-          { code: "PortUnusable", plant: () => set("api.port", Number(new URL(url).port)), cure: [/another one in `api\.port`/, () => set("api.port", 0)] },
+          {
+            code: "PortUnusable",
+            plant: () => {
+              // A node that crashed has left its address behind.
+              mkdirSync(at("my data"))
+              writeFileSync(at("my data/api.url"), nowhere)
+              set("api.port", Number(new URL(url).port))
+            },
+            cure: [/another one in `api\.port`/, () => set("api.port", 0)]
+          },
           {
             code: "DatabaseUnavailable",
             plant: () => set("cluster", { database: "postgres://me@127.0.0.1:9/lignum", listen: { host: "127.0.0.1", port: 0 } }),

@@ -2,6 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Redacted, Schedule } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
+import { onTestFinished } from "vitest"
 import { complete } from "../../src/process/ConfigurationFields.ts"
 import { freshDatabase, Postgres } from "../postgres.ts"
 import { lignum, lignumHere } from "./lignum.ts"
@@ -26,3 +27,9 @@ it("an operator's host says that L1 does not answer, also to `lignum status`, an
       assert.strictEqual((yield* Effect.promise(() => ended)).code, 0, seen())
     }).pipe(Effect.scoped, Effect.provide(Postgres.layer), Effect.runPromise)
   ))
+
+it("an attached host that waits for its database stops when its input closes", { timeout: 120_000 }, async () => {
+  const { ended, killAll } = lignum(["node", "--attached", "--join", "postgres://me@127.0.0.1:9/lignum"])
+  onTestFinished(killAll)
+  assert.strictEqual((await ended).code, 0)
+})

@@ -184,7 +184,7 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("an o
       }).pipe(Effect.provide(PostgresDatabase.layer(url)))
     }))
 
-  it.effect("a host that cannot join says why, and ends with 2", () =>
+  it.effect("a host that cannot join says why, and ends with 2 unless waiting may help", () =>
     Effect.gen(function*() {
       const url = Redacted.value(yield* freshDatabase)
       const refused = Effect.fnUntraced(function*(args: ReadonlyArray<string>, ...words: ReadonlyArray<RegExp>) {
@@ -192,7 +192,9 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("an o
         assert.strictEqual(code, 2, stderr)
         for (const word of words) assert.match(stderr, word)
       })
-      yield* refused(["--join", url], /no configuration for an operator/, /--config FILE/)
+      const early = yield* Effect.promise(() => lignum(["node", "--join", url]).ended)
+      assert.strictEqual(early.code, 1)
+      assert.match(early.stderr, /no configuration for an operator.*--config FILE/)
       yield* refused([], /--join/, /--config/)
       const decided = yield* config
       yield* Effect.provide(SharedConfig.publish(decided), PostgresDatabase.layer(Redacted.make(url)))

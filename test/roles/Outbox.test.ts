@@ -455,6 +455,18 @@ describe("ND-3: the hot account", () => {
       yield* outbox.flag("1")
     })))
 
+  virtual("the alarm of an empty account ends with the next transaction", () =>
+    inModel(Effect.gen(function*() {
+      const { funds } = yield* Knobs
+      const outbox = yield* flagging()
+      yield* Ref.set(funds, 1n)
+      yield* Effect.flip(outbox.flag("1"))
+      yield* Ref.set(funds, 10n ** 18n)
+      yield* pass(15)
+      yield* outbox.flag("1")
+      assert.deepStrictEqual(yield* outbox.alarms, [])
+    })))
+
   virtual("a remote signer that gives no signature is asked again, and the operator hears of it", () =>
     inModel(Effect.gen(function*() {
       const l1 = yield* L1

@@ -93,7 +93,10 @@ export const examineAll = Effect.fnUntraced(
   function*<R>(checks: ReadonlyArray<Check<R>>, onResult: (result: Result) => Effect.Effect<unknown, never, R> = () => Effect.void) {
     const results: Array<Result> = []
     for (const check of checks) {
-      const result = yield* examine(check, new Set(results.flatMap(({ result, subject }) => result === "ok" ? [subject] : [])))
+      const result = yield* examine(
+        check,
+        new Set(results.flatMap(({ result, severity, subject }) => result === "ok" || severity === "warning" ? [subject] : []))
+      )
       results.push(result)
       yield* onResult(result)
     }
