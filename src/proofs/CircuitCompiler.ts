@@ -56,6 +56,8 @@ export interface CompileOptions {
   readonly directory: string
   /** Whether to write the table of signal names too. */
   readonly sym?: boolean
+  /** Skips the removal of linear constraints, which takes most of the time. The circuit accepts the same inputs, but does not fit any keys. */
+  readonly unoptimised?: boolean
   /** Hears what circom prints, line by line. */
   readonly onLine?: (line: string) => void
 }
@@ -84,7 +86,7 @@ const runCircom = (task: CompilerTask, onLine: (line: string) => void) =>
   })
 
 /**
- * Compiles one circuit with all simplifications on. Takes seconds, on a thread of its own; interrupting it stops the thread.
+ * Compiles one circuit, by default with all simplifications on. Takes seconds, on a thread of its own; interrupting it stops the thread.
  *
  * The program sees three directories and no more: the circuits, circomlib, and the one of the main program. Its names for
  * them are the same on every machine, and links are resolved beforehand because circom's sandbox does not follow them.
@@ -112,7 +114,7 @@ export const compileCircuit = Effect.fn("compileCircuit")(function*(
     return {
       arguments: [
         ownCircuit ? `/circuits/${path.relative(circuits, main)}` : `/program/${path.basename(main)}`,
-        "--O2",
+        options.unoptimised === true ? "--O1" : "--O2",
         "--r1cs",
         "--wasm",
         ...(options.sym === true ? ["--sym"] : []),

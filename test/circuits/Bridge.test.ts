@@ -63,7 +63,7 @@ describe("the bridge's circuit", () => {
   beforeAll(async () => {
     const directory = path.join(defaultBuildDirectory, "bridge")
     const program = path.join(import.meta.dirname, "../../examples/bridge/bridge.circom")
-    const { wasm } = await Effect.runPromise(compileCircuit({ name: "bridge", program, directory }))
+    const { wasm } = await Effect.runPromise(compileCircuit({ name: "bridge", program, directory, unoptimised: true }))
     circuit = await fs.readFile(wasm)
   })
 

@@ -6,7 +6,8 @@ import { fileURLToPath } from "node:url"
 import { AccountIndex } from "../../src/payments/Account.ts"
 import { poseidon2Node } from "../../src/domain/Hash.ts"
 import { StateTree } from "../../src/payments/StateTree.ts"
-import { compileCircuit, compileSized, defaultBuildDirectory } from "../../src/proofs/CircuitCompiler.ts"
+import { compileCircuit, defaultBuildDirectory } from "../../src/proofs/CircuitCompiler.ts"
+import { mainProgram } from "../../src/proofs/CircuitParameters.ts"
 import { account } from "../payments/accounts.ts"
 import { readWitness } from "./ConstraintSystem.ts"
 import { buildBlock, CHAIN_ID, headerHash, Ledger, parentOf, sign, TRANSFER_GAS, wallet } from "./LedgerOracle.ts"
@@ -18,7 +19,8 @@ describe("trees of other sizes than the devnet's", () => {
     const { wasm: file } = await Effect.runPromise(Effect.scoped(compileCircuit({
       name: "merkle-test",
       program: fileURLToPath(new URL("./merkle-test.circom", import.meta.url)),
-      directory: path.join(defaultBuildDirectory, "merkle-test")
+      directory: path.join(defaultBuildDirectory, "merkle-test"),
+      unoptimised: true
     })))
     wasm = await fs.readFile(file)
   })
@@ -71,7 +73,11 @@ describe("trees of other sizes than the devnet's", () => {
 
 it("a block of one transfer over sixteen accounts is taken, and with another sibling refused", async () => {
   const parameters = { slots: 1, depth: 2, chainId: CHAIN_ID, transferGas: Number(TRANSFER_GAS) }
-  const { wasm: file } = await Effect.runPromise(Effect.scoped(compileSized("block", parameters)))
+  const directory = path.join(defaultBuildDirectory, "small-block-test")
+  const program = path.join(directory, "main.circom")
+  await fs.mkdir(directory, { recursive: true })
+  await fs.writeFile(program, mainProgram("block", parameters))
+  const { wasm: file } = await Effect.runPromise(compileCircuit({ name: "block", program, directory, unoptimised: true }))
   const wasm = await fs.readFile(file)
   const [alice, bob] = [wallet("alice"), wallet("bob")]
   const ledger = new Ledger([[15, { owner: alice.owner, balance: 10n ** 18n, nonce: 0n }]], 2)
