@@ -3,12 +3,13 @@
  *
  * The same computation as snarkjs' own `groth16.prove`, step by step. That one copies the key for every proof and evaluates
  * the constraints in JavaScript, one field operation a call: a tenth of the time and most of the garbage. Here the curve's
- * WebAssembly does it in one call.
+ * WebAssembly does it in one call. The multi-exponentiations are lignum's own.
  *
  * Loaded by worker threads.
  */
 import type { Curve, CurvePoint } from "snarkjs"
 import { encodePoints } from "./Groth16Encoding.ts"
+import { makeMultiExponentiation } from "./MultiExponentiation.ts"
 
 /** Hears which stage of a proof begins, and how much of the time is over by then. */
 export type OnStage = (fraction: number, stage: string) => void
@@ -86,6 +87,7 @@ export const makeProver = (curve: Curve, zkey: Uint8Array): Prover => {
   const power = Math.log2(key.domain)
   // To the points between those of the domain, where the quotient by the domain's polynomial is a division by a constant.
   const increment = power === Fr.s ? Fr.shift : Fr.w[power + 1]!
+  const [sumInG1, sumInG2] = [makeMultiExponentiation(curve, "G1"), makeMultiExponentiation(curve, "G2")]
 
   /** Values of the constraints' three sides over the domain. */
   const evaluate = (witness: Uint8Array) =>
@@ -141,16 +143,16 @@ export const makeProver = (curve: Curve, zkey: Uint8Array): Prover => {
       const [a, b, c] = await evaluate(witness)
       onStage(0.02, "polynomials")
       const quotient = await join(await toOddPoints(a!), await toOddPoints(b!), await toOddPoints(c!))
-      onStage(0.1, "multi-exponentiation A")
-      const sumA = await G1.multiExpAffine(section(5), witness)
-      onStage(0.2, "multi-exponentiation B in G1")
-      const sumB1 = await G1.multiExpAffine(section(6), witness)
-      onStage(0.31, "multi-exponentiation B in G2")
-      const sumB2 = await G2.multiExpAffine(section(7), witness)
-      onStage(0.71, "multi-exponentiation C")
-      const sumC = await G1.multiExpAffine(section(8), witness.subarray((key.publicSignals + 1) * scalarSize))
-      onStage(0.85, "multi-exponentiation H")
-      const sumH = await G1.multiExpAffine(section(9), quotient)
+      onStage(0.16, "multi-exponentiation A")
+      const sumA = sumInG1(section(5), witness)
+      onStage(0.28, "multi-exponentiation B in G1")
+      const sumB1 = sumInG1(section(6), witness)
+      onStage(0.38, "multi-exponentiation B in G2")
+      const sumB2 = sumInG2(section(7), witness)
+      onStage(0.65, "multi-exponentiation C")
+      const sumC = sumInG1(section(8), witness.subarray((key.publicSignals + 1) * scalarSize))
+      onStage(0.77, "multi-exponentiation H")
+      const sumH = sumInG1(section(9), quotient)
 
       // Fresh for every proof: they are what hides the witness.
       const r = Fr.random()

@@ -61,7 +61,7 @@ const portsOf = Effect.fnUntraced(function*<E>(
   yield* Effect.forEach(own, (system) => expectSystemOf(deployment, l1.addressesFile, system))
   const systems = yield* inRollupsOrder([...own, ...configured], deployment)
   if (proving.command === undefined && configured.some(({ id }) => id === "groth16") && !isDevelopmentChain(deployment.chainId)) {
-    yield* Effect.logInfo("Groth16 proofs would take about a third of the CPU time with rapidsnark: docs/node.md shows how to build it (proving.command)")
+    yield* Effect.logInfo("Groth16 proofs would take about half of the CPU time with rapidsnark: docs/node.md shows how to build it (proving.command)")
   }
   return Layer.mergeAll(
     l1Port(l1, deployment, signer.account),

@@ -186,7 +186,12 @@ declare module "snarkjs" {
     /** Order of the scalar field. */
     readonly r: bigint
     readonly Fr: ScalarField
-    readonly tm: { readonly queueAction: (commands: ReadonlyArray<CurveCommand>) => Promise<ReadonlyArray<Uint8Array>> }
+    readonly tm: {
+      readonly queueAction: (commands: ReadonlyArray<CurveCommand>) => Promise<ReadonlyArray<Uint8Array>>
+      /** The curve's WebAssembly module. Only a single-threaded curve keeps it. */
+      readonly code: Uint8Array<ArrayBuffer>
+      readonly memory: WebAssembly.Memory
+    }
     readonly G1: Group<bigint>
     readonly G2: Group<readonly [bigint, bigint]>
     /** Whether the product of the pairings of (G1, G2), (G1, G2), … is one. */
