@@ -115,6 +115,8 @@ const keptProof = ({ id, statement: { from, leaves, to }, system }: Proof): Kept
   provers: leaves.map(({ prover }) => prover)
 })
 
+const isSameView = Schema.toEquivalence(PlannerView)
+
 export const TreePlannerRpcs = RpcGroup.make(
   /**
    * Offers a proof from any source. It is verified before it is stored (OC-1), and accepted at any time (OC-5). Returns `false` if the
@@ -263,7 +265,9 @@ export class TreePlanner extends Context.Service<TreePlanner, RoleShape<typeof T
         pace.shown(now)
         const seen = planner.look(now)
         waits = seen.waits
-        yield* SubscriptionRef.set(view, seen.view)
+        // Most plans change nothing. A view holds whole proofs, and wakes the settler.
+        const shown = yield* SubscriptionRef.get(view)
+        if (shown === undefined || !isSameView(shown, seen.view)) yield* SubscriptionRef.set(view, seen.view)
       })
 
       /** Loads the proofs and blocks beyond a tip from the store and the ledger. */

@@ -85,6 +85,14 @@ describe("a node under a virtual clock", () => {
     }).pipe(Effect.provide(world), withLog("Info", (line) => void lines.push(line)))
   })
 
+  virtual("the planner publishes its view only when it has changed", () =>
+    Effect.gen(function*() {
+      yield* startRoles()
+      const views = yield* (yield* TreePlanner).changes().pipe(Stream.interruptWhen(pass(60)), Stream.runCollect)
+      assert.isAbove(views.length, 10)
+      for (const [i, view] of views.entries()) assert.notDeepEqual(view, views[i - 1])
+    }).pipe(Effect.provide(world)))
+
   virtual("ND-1: roles that fail are restarted, take up what they had, and settle on", () =>
     Effect.gen(function*() {
       const supervisor = yield* startRoles()
