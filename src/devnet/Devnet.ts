@@ -42,8 +42,6 @@ const processSupervision: SupervisorOptions = {
   restartLimit: 6
 }
 
-const portOf = ({ url }: { readonly url: string }): number => Number(new URL(url).port)
-
 /** Starts a devnet, which runs until the scope closes. */
 export const startDevnet = Effect.fnUntraced(function*(config: DevnetConfig) {
   const folder = yield* openDataFolder(config.data)
@@ -67,7 +65,7 @@ export const startDevnet = Effect.fnUntraced(function*(config: DevnetConfig) {
   const ports = yield* readPorts(folder, config)
   const l1 = yield* startL1(ports.l1, folder)
   const ledger = { url: yield* Effect.provideContext(serveLedger({ at: { host: "127.0.0.1", port: ports.ledger } }), consensus) }
-  yield* keepPorts(folder, { l1: portOf(l1), ledger: portOf(ledger), gossip: ports.gossip, api: ports.api })
+  yield* keepPorts(folder, ports)
   const surroundings = { l1, ledger, gossip: ports.gossip, api: ports.api, proofs }
   yield* Effect.forEach(config.operators, (_, index) => configureOperator(config, surroundings, index), { discard: true })
   // The processes start while the contracts are compiled and deployed. They send nothing before the first checkpoint.

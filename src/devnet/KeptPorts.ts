@@ -35,23 +35,23 @@ const awaitFree = (port: number, path: string) =>
 
 const fileIn = (folder: string) => join(folder, "ports.json")
 
-/** Reads the ports of the devnet in a data folder. 0 stands for a port that is not chosen yet. */
+/** Reads the ports of the devnet in a data folder. Chooses those that are missing. */
 export const readPorts = Effect.fnUntraced(function*(folder: string, { l1Port, operators }: Pick<DevnetConfig, "l1Port" | "operators">) {
   const fs = yield* FileSystem.FileSystem
   const path = fileIn(folder)
   const kept = (yield* fs.exists(path)) ? yield* Effect.flatMap(readJson(path), decodeConfiguration(KeptPorts, path)) : undefined
-  const { api, gossip, l1, ledger } = kept ?? { l1: 0, ledger: 0, gossip: [], api: [] }
+  const { api = [], gossip = [], l1, ledger } = kept ?? {}
   const count = operators.length
-  const used = [...(l1Port === 0 ? [l1] : []), ledger, ...gossip.slice(0, count), ...api.slice(0, count)].filter((port) => port !== 0)
+  const used = [l1Port === 0 ? l1 : undefined, ledger, ...gossip.slice(0, count), ...api.slice(0, count)].filter((port) => port !== undefined)
   yield* Effect.forEach(used, (port) => awaitFree(port, path), { concurrency: "unbounded", discard: true })
-  const missing = [Math.max(0, count - gossip.length), Math.max(0, count - api.length)] as const
-  const free = yield* freePorts(missing[0] + missing[1])
+  const free = yield* freePorts(2 + 2 * count, [l1Port, ...used, ...gossip, ...api])
+  const forAllOperators = (ports: ReadonlyArray<number>) => [...ports, ...free.splice(0, count - ports.length)]
   return {
-    l1: l1Port === 0 ? l1 : l1Port,
-    ledger,
+    l1: l1Port === 0 ? l1 ?? free.pop()! : l1Port,
+    ledger: ledger ?? free.pop()!,
     // Each operator must know the others' ports before any of them starts.
-    gossip: [...gossip, ...free.slice(0, missing[0])],
-    api: [...api, ...free.slice(missing[0])]
+    gossip: forAllOperators(gossip),
+    api: forAllOperators(api)
   }
 })
 

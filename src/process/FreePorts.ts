@@ -1,24 +1,32 @@
 /**
  * Finds out which ports are free.
  */
-import { Effect } from "effect"
+import { Effect, Random } from "effect"
 import { once } from "node:events"
-import { type AddressInfo, createServer } from "node:net"
-
-const listen = async (port: number, host = "127.0.0.1") => {
-  const server = createServer().listen(port, host)
-  await once(server, "listening")
-  return server
-}
+import { createServer } from "node:net"
 
 /** Listens at a port for a moment. Rejects if that fails, for instance because another program uses the port. */
-export const tryPort = async (port: number, host?: string) => void await once((await listen(port, host)).close(), "close")
+export const tryPort = async (port: number, host = "127.0.0.1"): Promise<void> => {
+  const server = createServer().listen(port, host)
+  await once(server, "listening")
+  await once(server.close(), "close")
+}
 
-/** Finds free loopback ports. Another program may take one before it is used. */
-export const freePorts = (count: number) =>
-  Effect.promise(async () => {
-    const servers = await Promise.all(Array.from({ length: count }, () => listen(0)))
-    const ports = servers.map((server) => (server.address() as AddressInfo).port)
-    await Promise.all(servers.map((server) => once(server.close(), "close")))
-    return ports
-  })
+/** Linux gives the ports from 32768 on to outgoing connections. A server that starts later, or restarts, could find such a port in use. */
+const unassignedPort = Random.nextIntBetween(12_000, 32_767)
+
+const freePort = unassignedPort.pipe(Effect.tap((port) => Effect.tryPromise(() => tryPort(port))), Effect.retry({ times: 100 }), Effect.orDie)
+
+/**
+ * Finds free loopback ports. They stay free unless another program asks for the same number.
+ *
+ * @param reserved ports that are free now, and that the caller will use for something else
+ */
+export const freePorts = Effect.fnUntraced(function*(count: number, reserved: ReadonlyArray<number> = []) {
+  const ports: Array<number> = []
+  while (ports.length < count) {
+    const port = yield* freePort
+    if (!ports.includes(port) && !reserved.includes(port)) ports.push(port)
+  }
+  return ports
+})
