@@ -15,7 +15,9 @@ const dist = join(packageRoot, "dist")
 rmSync(dist, { recursive: true, force: true })
 // Declarations are for what the package exports.
 for (const project of ["tsconfig.json", "declarations.json"]) {
-  execFileSync(join(packageRoot, "node_modules", ".bin", "tsc"), ["--project", join(packageRoot, "packaging", project)], { stdio: "inherit" })
+  execFileSync(join(packageRoot, "node_modules", ".bin", "tsc"), ["--checkers", "1", "--project", join(packageRoot, "packaging", project)], {
+    stdio: "inherit"
+  })
 }
 
 // It writes declarations for all that the exported modules use. Users need only those that the exported declarations name.

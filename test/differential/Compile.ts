@@ -41,7 +41,8 @@ const collect = (name: string, sources: Map<string, string>): Map<string, string
 }
 
 const run = (input: string): Output => {
-  const solc = createRequire(import.meta.url)("solc") as { readonly compile: (input: string) => string }
+  // Loaded only if the cache has nothing.
+  const { solc } = createRequire(import.meta.url)("../../src/l1/Solc.ts") as typeof import("../../src/l1/Solc.ts")
   const output = JSON.parse(solc.compile(input)) as Output
   const failures = (output.errors ?? []).filter(({ severity }) => severity === "error")
   if (failures.length > 0) throw new Error(failures.map(({ formattedMessage }) => formattedMessage).join("\n"))
