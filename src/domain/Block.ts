@@ -5,6 +5,7 @@
 import { Schema } from "effect"
 import { BlockNumber, ProverGas, ProverPrice, Uint64, Wei } from "./Amount.ts"
 import { BlockHash, InboxHash, poseidon2, StateRoot, toHex32, TransactionsRoot } from "./Hash.ts"
+import { remembered } from "./Remembered.ts"
 
 /** The multiplier 1.0 of the L1 signal (FM-3), as the fixed-point number that headers carry. */
 export const signalOne = 1_000_000n
@@ -17,6 +18,9 @@ export class BlockRef extends Schema.Class<BlockRef>("lignum/BlockRef")({
   number: BlockNumber,
   hash: BlockHash
 }) {}
+
+/** Each role decodes its own copy of a header, and one hash takes about a millisecond. */
+const hashOf = remembered((fields: ReadonlyArray<bigint>) => BlockHash.make(toHex32(poseidon2(...fields))), (fields) => fields.join())
 
 /**
  * A block's header; the order of the fields is the order in which they are hashed. Their widths make sure that no two headers have the
@@ -58,7 +62,7 @@ export class Header extends Schema.Class<Header>("lignum/Header")({
 
   /** The block's hash. It is computed once, because that takes much longer than reading the header. */
   get hash(): BlockHash {
-    return this.#hash ??= BlockHash.make(toHex32(poseidon2(...this.fields)))
+    return this.#hash ??= hashOf(this.fields)
   }
 
   get ref(): BlockRef {

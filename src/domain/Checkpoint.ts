@@ -30,9 +30,11 @@ export class Checkpoint extends Schema.Class<Checkpoint>("lignum/Checkpoint")({
   totalProverFees: ChainTotal,
   totalProverGas: ChainTotal
 }) {
+  #id: CheckpointId | undefined
+
   /** The registry's key: keccak256(abi.encode(the six fields in their order)). */
   get id(): CheckpointId {
-    return CheckpointId.make(keccak256(encodeAbiParameters([{ type: "tuple", components: checkpointAbi }], [encodeCheckpoint(this)])))
+    return this.#id ??= CheckpointId.make(keccak256(encodeAbiParameters([{ type: "tuple", components: checkpointAbi }], [encodeCheckpoint(this)])))
   }
 
   get block(): BlockRef {

@@ -6,7 +6,8 @@
  */
 import { permute, poseidon2Hash } from "@zkpassport/poseidon2"
 import { Schema } from "effect"
-import { getAddress, isAddress } from "viem/utils"
+import { getAddress } from "viem/utils"
+import { remembered } from "./Remembered.ts"
 
 /** Order of the BN254 scalar field: every Poseidon2 hash and every circuit signal lies below it. */
 export const fieldOrder = 21888242871839275222246405745257275088548364400416034343698204186575808495617n
@@ -62,9 +63,12 @@ export type ProofId = typeof ProofId.Type
 export const TransactionHash = Bytes32.pipe(Schema.brand("TransactionHash"))
 export type TransactionHash = typeof TransactionHash.Type
 
+/** The same few addresses are in most messages between roles. */
+const hasChecksum = remembered((address: string) => getAddress(address) === address, (address) => address)
+
 /** An L1 address in EIP-55 checksum form. */
 export const Address = Schema.TemplateLiteral(["0x", Schema.String]).check(
-  Schema.makeFilter((text: string) => (isAddress(text) && getAddress(text) === text) || "an L1 address in EIP-55 checksum form")
+  Schema.makeFilter((text: string) => (/^0x[0-9a-fA-F]{40}$/.test(text) && hasChecksum(text)) || "an L1 address in EIP-55 checksum form")
 ).pipe(Schema.brand("Address"))
 export type Address = typeof Address.Type
 

@@ -247,13 +247,15 @@ export const verifyCertificate = (
 /** The certificate of the given validators (index in the set to secret key) over a checkpoint or hand-over digest. */
 export const certifyDigest = (digest: Bytes32, signers: ReadonlyMap<number, Uint8Array>): QuorumCertificate => {
   const message = shortSignatures.hash(hexToBytes(digest), checkpointDst)
-  let signature = G1.ZERO
+  const { Fr } = bls12_381.fields
+  // The sum of the signatures is the signature by the sum of the keys.
+  let key = Fr.ZERO
   let bitmap = 0n
   for (const [index, secretKey] of signers) {
-    signature = signature.add(shortSignatures.sign(message, secretKey))
+    key = Fr.add(key, Fr.fromBytes(secretKey))
     bitmap |= 1n << BigInt(index)
   }
-  return new QuorumCertificate({ signature: encodeG1(signature), signers: bitmap })
+  return new QuorumCertificate({ signature: encodeG1(Fr.is0(key) ? G1.ZERO : message.multiply(key)), signers: bitmap })
 }
 
 /** Adds the signature of validator `index` to a certificate, which may still lack a quorum. */

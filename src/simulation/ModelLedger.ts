@@ -47,15 +47,6 @@ export const defaultModelLedger: ModelLedgerOptions = {
   isProvable: () => true
 }
 
-/** A header that knows its hash: Poseidon2 takes milliseconds, and every node asks again and again. */
-class KnownHeader extends Header {
-  #hash: BlockHash | undefined
-
-  override get hash(): BlockHash {
-    return this.#hash ??= super.hash
-  }
-}
-
 interface Made {
   readonly header: Header
   /** What the price after it comes from. */
@@ -96,7 +87,7 @@ const root = (seed: string, what: string, ...labels: ReadonlyArray<string | numb
 
 /** The rollup before its first block, at a time in seconds. */
 export const startRollup = ({ price, seed }: ModelLedgerOptions, timestamp: bigint): ModelRollup => {
-  const header = new KnownHeader({
+  const header = new Header({
     parentHash: BlockHash.make(toHex32(0n)),
     number: BlockNumber.make(0),
     stateRoot: StateRoot.make(root(seed, "state", 0)),
@@ -127,7 +118,7 @@ export const extendRollup = (options: ModelLedgerOptions, { blocks, rebuilds }: 
   const number = blocks.length
   const proverGasUsed = ProverGas.make(options.demand(number))
   const proverPrice = snapshotPrice(price, excess, signalMultiplier)
-  const header = new KnownHeader({
+  const header = new Header({
     parentHash: parent.hash,
     number: BlockNumber.make(number),
     stateRoot: StateRoot.make(root(seed, "state", number, rebuilds.length)),

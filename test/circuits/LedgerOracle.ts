@@ -7,6 +7,7 @@
 import { permute, poseidon2Hash } from "@zkpassport/poseidon2"
 import { createRequire } from "node:module"
 import type { CircuitInput } from "../../src/proofs/WitnessCalculator.ts"
+import { remembered } from "../../src/domain/Remembered.ts"
 
 // The ES module build of this package imports names that its CommonJS dependency does not export to Node.
 const { derivePublicKey, signMessage } = createRequire(import.meta.url)(
@@ -124,8 +125,11 @@ export const transferDigest = (transfer: Transfer, chainId: bigint = CHAIN_ID): 
 export const transactionsRoot = (...digests: ReadonlyArray<bigint>): bigint =>
   digests.length === 1 ? digests[0]! : node([0, 1, 2, 3].map((slot) => digests[slot] ?? 0n))
 
+/** The library takes a tenth of a second for a signature, and most tests need the same one. */
+const signOnce = remembered(signMessage, (key, message) => `${String(key)} ${String(message)}`)
+
 export const sign = (signer: Wallet, transfer: Transfer, chainId: bigint = CHAIN_ID): SignedTransfer => {
-  const { R8, S } = signMessage(signer.privateKey, transferDigest(transfer, chainId))
+  const { R8, S } = signOnce(signer.privateKey, transferDigest(transfer, chainId))
   return { ...transfer, publicKey: signer.publicKey, signatureR8: [R8[0], R8[1]], signatureS: S }
 }
 
