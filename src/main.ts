@@ -16,5 +16,6 @@ if (process.platform !== "linux") {
   console.error(`lignum runs on Linux (x64 or arm64), and this is ${process.platform} (${process.arch}): use a Linux machine, a virtual one or a container`)
   process.exit(2)
 }
-module.enableCompileCache(join(buildFolder, "node"))
+// Worker threads use the cache only if this variable names it.
+module.enableCompileCache(process.env["NODE_COMPILE_CACHE"] ??= join(buildFolder, "node"))
 await import("./cli/run.ts")

@@ -3,6 +3,7 @@
  *
  * Everything unexpected is left to crash the thread: the pool starts another one and the job may be tried again.
  */
+import { createRequire } from "node:module"
 import { setPriority } from "node:os"
 import { parentPort, workerData } from "node:worker_threads"
 import type { Groth16VerifyingKey } from "snarkjs"
@@ -34,7 +35,8 @@ export type WorkerRequest =
 export type WorkerReply = Uint8Array | string | undefined
 
 const start = async (port: NonNullable<typeof parentPort>, keys: WorkerKeys): Promise<void> => {
-  const { curves } = await import("snarkjs")
+  // Its CommonJS build is a single file, and loads in a third of the time.
+  const { curves } = createRequire(import.meta.url)("snarkjs") as typeof import("snarkjs")
   const curve = await curves.getCurveFromName("bn128", { singleThread: true })
   const verifiers = {
     block: makeVerifier(curve, keys.block.verifyingKey),
