@@ -1,6 +1,8 @@
+import { join } from "node:path"
 import { defineConfig } from "vitest/config"
 import { BaseSequencer, type TestSpecification } from "vitest/node"
 import { postgresPrograms } from "./src/devnet/PostgresServer.ts"
+import { buildFolder } from "./src/process/Folders.ts"
 import { chromiumProgram } from "./test/page/Chromium.ts"
 
 /** Folders whose tests take longest, mostly because they wait for processes and chains. They start first, so that no core is idle at the end. */
@@ -46,11 +48,14 @@ export default defineConfig({
     // Many tests run real processes, chains and networks in real time. A busy machine can delay one so long that the test fails; it is then
     // tried once more, and the report says so.
     retry: 1,
+    // The processes and threads that tests start share Node's compiled code.
+    env: { NODE_COMPILE_CACHE: join(buildFolder, "node") },
     pool: "forks",
     // Each process imports everything once, not once for every file: a fifth of the time.
     isolate: false,
-    // More than there are cores: most tests wait for chains, databases and processes half of the time.
-    maxWorkers: 4,
+    // More than there are cores: most tests wait for chains, databases and processes half of the time. Still more would slow the
+    // nodes that run in real time, and those would have more blocks to prove.
+    maxWorkers: 3,
     sequence: { sequencer: LongestFirst }
   }
 })

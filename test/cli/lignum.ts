@@ -1,7 +1,9 @@
 /** Runs the `lignum` command, in a process group of its own as a person would, or in this process. */
 import { Context, Effect } from "effect"
 import { spawn, spawnSync } from "node:child_process"
+import { existsSync } from "node:fs"
 import { join } from "node:path"
+import { setTimeout } from "node:timers/promises"
 import { fileURLToPath } from "node:url"
 import { setFlagsFromString } from "node:v8"
 import { vi } from "vitest"
@@ -67,6 +69,15 @@ export const lignum = (args: ReadonlyArray<string>, env: Record<string, string> 
     },
     seen: () => stderr
   }
+}
+
+/** Waits for something that needs a running command. Fails with the command's log if the command ends first. */
+export const whileRunning = <A>({ ended }: Running, awaited: Promise<A>): Promise<A> =>
+  Promise.race([awaited, ended.then(({ code, stderr }) => Promise.reject(new Error(`lignum ended early, with ${code}: ${stderr}`)))])
+
+/** Waits until a running command has written a file. */
+export const writtenBy = async (command: Running, file: string): Promise<void> => {
+  while (!existsSync(file)) await whileRunning(command, setTimeout(100))
 }
 
 /** The JSON object that a `--json` command prints as its last line. */

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises"
 import { DevnetReport, isSound } from "../../src/devnet/Report.ts"
 import { Quote } from "../../src/domain/fees/Quote.ts"
 import { seededRandom } from "../../src/ledger/SeededRandom.ts"
-import { type Ended, lastLine, lignum, lignumHere } from "../cli/lignum.ts"
+import { type Ended, lastLine, lignum, lignumHere, writtenBy } from "../cli/lignum.ts"
 
 const reportOf = (ended: Ended): DevnetReport => {
   assert.strictEqual(ended.code, 0, ended.stderr)
@@ -29,7 +29,7 @@ const askedAndStopped = async (devnet: ReadonlyArray<string>, data: string): Pro
   const file = join(data, "rpc.json")
   const run = lignum(devnet)
   try {
-    while (!existsSync(file)) await sleep(100)
+    await writtenBy(run, file)
     const { url } = JSON.parse(readFileSync(file, "utf8")) as { readonly url: string }
     const ask = async () => {
       const answer = await lignumHere(["quote", "--rpc", url, "--prover-gas", "11000", "--json"])

@@ -1,13 +1,12 @@
 /** A prover that the devnet does not know joins it, with the files and commands that any stranger would use. */
 import { assert, it } from "@effect/vitest"
 import { Redacted } from "effect"
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
+import { mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { setTimeout } from "node:timers/promises"
 import { onTestFinished, vi } from "vitest"
 import { l1Account } from "../../src/devnet/Chain.ts"
-import { lignumHere } from "../cli/lignum.ts"
+import { lignumHere, whileRunning, writtenBy } from "../cli/lignum.ts"
 import { assertHidden, reportingTo } from "../cli/secrets.ts"
 import { startDevnet, startJourney } from "./journey.ts"
 
@@ -26,13 +25,13 @@ it("a stranger joins a devnet of one operator by a few commands, is paid, stays 
   }
   const first = start()
   const joinFile = join(folder, "join.json")
-  while (!existsSync(joinFile)) await setTimeout(200)
+  await writtenBy(first, joinFile)
 
   const operator = l1Account(7)
   const journey = startJourney({ ...operator, joinFile, folder: temporaryFolder(), run: lignumHere })
   const reports = temporaryFolder()
   vi.stubEnv("NODE_OPTIONS", reportingTo(reports))
-  const node = await journey.earn()
+  const node = await whileRunning(first, journey.earn())
   vi.unstubAllEnvs()
   onTestFinished(() => void node.child.stdin.destroy())
   await journey.claim()
@@ -45,8 +44,7 @@ it("a stranger joins a devnet of one operator by a few commands, is paid, stays 
   assert.match(ended.stderr, /^mnemonic +test test .* junk$/m)
   assert.include(ended.stderr, joinFile)
   assert.include(ended.stdout, `${operator.account.address} was credited`)
-  start()
-  await journey.earnMore()
+  await whileRunning(start(), journey.earnMore())
   assert.strictEqual(readFileSync(joinFile, "utf8"), before, "ports and addresses stay the same")
   await journey.leave()
 })

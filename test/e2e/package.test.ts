@@ -92,7 +92,8 @@ console.log(header, typeof entry1.runNode, typeof entry2.serveLedger)
   it("settles an update in another project", () => {
     const cache = mkdtempSync(join(tmpdir(), "lignum-cache-"))
     onTestFinished(() => rmSync(cache, { recursive: true }))
-    const output = execFileSync(process.execPath, [join(installed, "dist", "main.js"), "devnet", "--operators", "1", "--until-updates", "1", "--json"], {
+    const devnet = ["devnet", "--operators", "1", "--workers", "1", "--blocks-per-update", "2", "--until-updates", "1", "--json"]
+    const output = execFileSync(process.execPath, [join(installed, "dist", "main.js"), ...devnet], {
       cwd: project,
       encoding: "utf8",
       env: { ...process.env, XDG_CACHE_HOME: cache },
@@ -116,8 +117,12 @@ console.log(header, typeof entry1.runNode, typeof entry2.serveLedger)
     let shown = ""
     await followGuide(join(installed, "docs", "your-own-rollup.md"), {
       folder: guide,
-      // The package is not published yet. It lies where npm would put it.
-      amend: (text) => move(text).replace("npm install lignum\n", "test -d node_modules/lignum\n")
+      amend: (text) =>
+        move(text)
+          // The package is not published yet. It lies where npm would put it.
+          .replace("npm install lignum\n", "test -d node_modules/lignum\n")
+          // Keys for short ancestry proofs are built in half of the time.
+          .replace("counter.circom --directory", "counter.circom --max-headers 1 --directory")
     }, (output) => {
       shown = output
       return (JSON.parse(output) as { readonly settled: number }).settled > 0

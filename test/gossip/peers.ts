@@ -51,6 +51,8 @@ export interface BarePeer {
   readonly dial: (to: Gossip) => Effect.Effect<void>
   /** The same by an address that ends with the node's peer id. */
   readonly dialAddress: (address: string) => Effect.Effect<Connection>
+  /** Tries once to connect to a node, which may refuse it. */
+  readonly knock: (to: Gossip) => Effect.Effect<void>
   readonly publish: (bytes: Uint8Array) => Effect.Effect<void>
 }
 
@@ -94,6 +96,7 @@ export const barePeerOf = Effect.fnUntraced(function*(rollup: HintDomain): Effec
     id: node.peerId.toString(),
     dial: (to) => Effect.asVoid(Effect.flatMap(addressOf(to), dialAddress)),
     dialAddress,
+    knock: (to) => Effect.flatMap(addressOf(to), (address) => Effect.ignore(Effect.tryPromise(() => node.dial(multiaddr(address))))),
     publish: (bytes) => Effect.promise(() => pubsub.publish(topic, bytes).then(() => undefined, () => undefined))
   }
 })
@@ -101,9 +104,9 @@ export const barePeerOf = Effect.fnUntraced(function*(rollup: HintDomain): Effec
 /** One in the rollup of the nodes of {@link startGossip}. */
 export const barePeer: Effect.Effect<BarePeer, never, Scope.Scope> = barePeerOf(domain)
 
-/** A test in real time. */
+/** A test in real time. A timeout interrupts it, so that its nodes do not run on beside later tests. */
 export const live = <A, E>(name: string, program: () => Effect.Effect<A, E, Scope.Scope>): void =>
-  test(name, async () => {
-    const exit = await Effect.runPromiseExit(Effect.scoped(program()).pipe(Effect.provide(quietly)))
+  test(name, async ({ signal }) => {
+    const exit = await Effect.runPromiseExit(Effect.scoped(program()).pipe(Effect.provide(quietly)), { signal })
     if (Exit.isFailure(exit)) throw Cause.squash(exit.cause)
   })

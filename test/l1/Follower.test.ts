@@ -18,7 +18,7 @@ const behind = (parent: Checkpoint, number: number) => checkpointOf(parent, bloc
 
 /** A chain, and a follower of it that lists the checkpoints it hears of. */
 const scene = Effect.fnUntraced(function*(remember?: number) {
-  const world = yield* freshWorld("follower", genesis, 4)
+  const world = yield* freshWorld("follower", genesis, 1)
   const ranges = yield* Ref.make<ReadonlyArray<number>>([])
   const published = yield* Ref.make<{ readonly numbers: ReadonlyArray<number>; readonly block: string }>({ numbers: [], block: "" })
   const watched = L1.of({

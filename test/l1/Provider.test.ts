@@ -42,7 +42,7 @@ const provider = Effect.fnUntraced(function*(l1: string) {
 })
 
 const scene = Effect.gen(function*() {
-  const world = yield* freshWorld("provider", fullBlocks("provider", 1).genesis, 4)
+  const world = yield* freshWorld("provider", fullBlocks("provider", 1).genesis, 1)
   const { seen, url } = yield* provider(world.url)
   const { block, ...contracts } = world.deployment
   const options = { ...contracts, url, chainId: l1ChainId, signer: operatorAccount(0).account, deployedAt: block }

@@ -3,7 +3,7 @@
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
-import { Effect, Layer } from "effect"
+import { Effect } from "effect"
 import { parseAbi, parseEther } from "viem"
 import { freshWorld, registerChain, settle, updateOf } from "../../bench/L1World.ts"
 import { l1Accounts } from "../../src/devnet/Chain.ts"
@@ -14,11 +14,10 @@ import { Owner, toAddress, toHex32 } from "../../src/domain/Hash.ts"
 import { signTransfer, Transfer } from "../../src/payments/Transfer.ts"
 import { DevnetLedgerConfig, devnetGenesis, devnetKey } from "../../src/ledger/DevnetLedgerConfig.ts"
 import { executeBlock } from "../../src/payments/Execution.ts"
-import { loadKeys } from "../../src/proofs/CircuitKeys.ts"
-import * as Groth16 from "../../src/proofs/Groth16.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
 import { compile } from "../differential/Compile.ts"
 import { deployOn } from "./onChain.ts"
+import { sharedProofs } from "../proofs/sharedProofs.ts"
 
 const abi = parseAbi([
   "struct Header { bytes32 parentHash; uint64 number; bytes32 stateRoot; bytes32 transactionsRoot; bytes32 inbox; uint64 proverGasUsed; uint64 proverPrice; uint96 proverFees; uint64 signalMultiplier; uint64 timestamp; }",
@@ -100,4 +99,4 @@ it.live("ST-9: a withdrawal is paid once, against the state root of a proven blo
     assert.isBelow(Number(gas), 300_000)
     assert.strictEqual(yield* Effect.promise(() => client.getBalance({ address: receiver })), amount)
     assert.strictEqual(yield* withdraw({}), "NothingToWithdraw")
-  }).pipe(Effect.provide(Layer.unwrap(Effect.map(loadKeys(), (keys) => Groth16.layer({ keys })))), Effect.scoped, Effect.provide(NodeServices.layer)))
+  }).pipe(Effect.provide(sharedProofs), Effect.scoped, Effect.provide(NodeServices.layer)))

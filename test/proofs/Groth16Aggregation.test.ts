@@ -12,7 +12,8 @@ import { groth16BatchVerifierAbi } from "../../src/l1/abi.ts"
 import { loadVerifyingKeys } from "../../src/proofs/CircuitKeys.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
 import { verifyingKeysHash } from "../../src/proofs/VerifierKeys.ts"
-import { flipBit, groth16, headers, Proved, quiet } from "./fixture.ts"
+import { flipBit, headers, Proved, quiet } from "./fixture.ts"
+import { sharedProofs } from "./sharedProofs.ts"
 
 const submitter = toAddress(`0x${"5b".repeat(20)}`)
 
@@ -67,7 +68,7 @@ class Scene extends Context.Service<Scene, {
 
 const services = Scene.layer.pipe(
   Layer.provideMerge(Proved.layer),
-  Layer.provideMerge(groth16({ workers: 2 })),
+  Layer.provideMerge(sharedProofs),
   Layer.provideMerge(NodeServices.layer)
 )
 

@@ -21,7 +21,7 @@ import { type Expected, isDoing } from "../roles/activity.ts"
 import { fixedLedger } from "./fixedLedger.ts"
 import { eventually, realNode, Scene } from "./realNode.ts"
 
-const ledger = fixedLedger("flag", 2)
+const ledger = fixedLedger("test", 2)
 
 /** One update makes a prover active here, and one prover is the quorum. No epoch ends by itself while the test runs. */
 const parameters = new ProtocolParameters({ ...defaultParameters, minUpdates: 1, signalCap: 10_000, signalEpoch: 10 * 24 * 3_600 })

@@ -15,22 +15,21 @@ import { redundantEarnings, Transition, transitionClaim } from "../../src/domain
 import { rewardVaultAbi, stateUpdateAbi } from "../../src/l1/abi.ts"
 import { encodeRedundant } from "../../src/l1/Calls.ts"
 import type { RedundancyOpened, RedundancyProven } from "../../src/l1/Events.ts"
-import { loadKeys } from "../../src/proofs/CircuitKeys.ts"
-import * as Groth16 from "../../src/proofs/Groth16.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
+import { sharedProofs } from "../proofs/sharedProofs.ts"
 
 const prover = toAddress(privateKeyToAddress(Redacted.value(l1Accounts.proverKey)))
 const holder = toAddress(l1Accounts.sequencer.address)
-const { blocks, genesis } = fullBlocks("redundancy", 2)
+const { blocks, genesis } = fullBlocks("test", 2)
 const headers = blocks.map(({ block }) => block.header)
 
-const services = Layer.unwrap(Effect.map(loadKeys(), (keys) => Groth16.layer({ keys }))).pipe(Layer.provideMerge(NodeServices.layer))
+const services = sharedProofs.pipe(Layer.provideMerge(NodeServices.layer))
 
 layer(services, { excludeTestServices: true })("redundancy on a real chain", (it) => {
   it.effect("RW-4: what L1 commits to is the transition that its events tell", () =>
     Effect.gen(function*() {
       const system = yield* ProofSystem
-      const world = yield* freshWorld("redundancy", genesis, 4)
+      const world = yield* freshWorld("redundancy", genesis, 1)
       const { l1 } = world
       assert.deepStrictEqual(yield* l1.turn, { inFallback: false, index: 0, holder: Option.none(), endsAt: Option.none() })
       yield* joinTurns(world)

@@ -18,13 +18,12 @@ import { checkpointRegistryAbi, settlementErrorsAbi, stateUpdateAbi } from "../.
 import type { Update } from "../../src/l1/L1.ts"
 import { encodeUpdate } from "../../src/l1/Calls.ts"
 import { devnetValidatorRegistration, devnetValidatorSet } from "../../src/ledger/Validators.ts"
-import { loadKeys } from "../../src/proofs/CircuitKeys.ts"
-import * as Groth16 from "../../src/proofs/Groth16.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
+import { sharedProofs } from "../proofs/sharedProofs.ts"
 
 const prover = toAddress(privateKeyToAddress(Redacted.value(l1Accounts.proverKey)))
 const stranger = toAddress(`0x${"77".repeat(20)}`)
-const { blocks, genesis } = fullBlocks("refusals", 4)
+const { blocks, genesis } = fullBlocks("test", 4)
 const headers = blocks.map(({ block }) => block.header)
 
 /** Blocks 1 to 3 proven, and checkpoints of blocks 2 and 4 on L1. */
@@ -47,7 +46,7 @@ class Scene extends Context.Service<Scene, {
 }
 
 const services = Scene.layer.pipe(
-  Layer.provideMerge(Layer.unwrap(Effect.map(loadKeys(), (keys) => Groth16.layer({ keys })))),
+  Layer.provideMerge(sharedProofs),
   Layer.provideMerge(NodeServices.layer)
 )
 

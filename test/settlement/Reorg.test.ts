@@ -14,7 +14,7 @@ import { reorg } from "../l1/reorg.ts"
 import { fixedLedger } from "./fixedLedger.ts"
 import { eventually, realNode, Scene } from "./realNode.ts"
 
-const ledger = fixedLedger("reorg", 2)
+const ledger = fixedLedger("test", 2)
 const checkpoint = ledger.checkpoint(2)
 
 /** The update that the chain has, once it has one and the node knows. */

@@ -12,12 +12,11 @@ import { L1 } from "../../src/l1/L1.ts"
 import { devnetPriceRule } from "../../src/ledger/DevnetLedgerConfig.ts"
 import { embeddedStore } from "../../src/node/EmbeddedStore.ts"
 import { connectRoles } from "../../src/node/ProverNode.ts"
-import { loadKeys } from "../../src/proofs/CircuitKeys.ts"
-import * as Groth16 from "../../src/proofs/Groth16.ts"
 import { FeeOptions } from "../../src/roles/FeeController.ts"
 import { SettlerOptions } from "../../src/roles/Settler.ts"
 import * as MemoryTransport from "../../src/rpc/MemoryTransport.ts"
 import type { fixedLedger } from "./fixedLedger.ts"
+import { sharedProofs } from "../proofs/sharedProofs.ts"
 
 /** The contracts on a fresh chain, with pots for all blocks. */
 export class Scene extends Context.Service<Scene, World>()("test/Scene") {}
@@ -29,7 +28,7 @@ export const realNode = (
   { fees, parameters = defaultParameters }: { readonly parameters?: ProtocolParameters; readonly fees?: Partial<FeeOptions> } = {}
 ) => {
   const scene = Layer.effectContext(Effect.gen(function*() {
-    const made = yield* freshWorld(seed, ledger.genesis, 4, undefined, parameters)
+    const made = yield* freshWorld(seed, ledger.genesis, 1, undefined, parameters)
     yield* send(made, { address: made.deployment.vault, abi: rewardVaultAbi, functionName: "fund", value: ledger.pots })
     return Context.make(Scene, made).pipe(Context.add(L1, made.l1))
   }))
@@ -38,7 +37,7 @@ export const realNode = (
       scene,
       ledger.layer,
       MemoryTransport.layer,
-      Layer.provideMerge(embeddedStore(":memory:"), Layer.unwrap(Effect.map(loadKeys(), (keys) => Groth16.layer({ keys })))),
+      Layer.provideMerge(embeddedStore(":memory:"), sharedProofs),
       Layer.succeed(SettlerOptions, {
         blocksPerUpdate: 2,
         maxBlocks: 2,

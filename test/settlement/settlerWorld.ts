@@ -111,7 +111,7 @@ const testClient = ({ url }: Pick<World, "url">) => createTestClient({ mode: "an
 
 /** The contracts on a fresh chain, with pots for all blocks. */
 export const settlerWorld = Effect.fnUntraced(function*(parameters: ProtocolParameters = defaultParameters) {
-  const world = yield* freshWorld("settler", genesis, 4, undefined, parameters)
+  const world = yield* freshWorld("settler", genesis, 1, undefined, parameters)
   yield* Effect.promise(() => testClient(world).setCode({ address: world.deployment.proofSystems.groth16!.verifier, bytecode: takesAnything }))
   yield* send(world, {
     address: world.deployment.vault,

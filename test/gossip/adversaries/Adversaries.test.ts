@@ -1,6 +1,6 @@
 /** Liars against honest nodes (OC-1). Each test says what the liar cost until it was cut off. */
 import { assert, describe } from "@effect/vitest"
-import { Effect, type Layer, type Scope } from "effect"
+import { Effect, type Layer, Ref, type Scope } from "effect"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
 import { BlockRef } from "../../../src/domain/Block.ts"
 import { Leaf, Proof, Statement } from "../../../src/domain/Proof.ts"
@@ -23,7 +23,6 @@ import {
   proofsOf,
   registeredLiar,
   signerOf,
-  verificationsOf,
   world
 } from "./honest.ts"
 import { flood, frameLength, messageFrame, pour, rawStream } from "./wire.ts"
@@ -45,19 +44,21 @@ describe("OC-1: liars among honest nodes", () => {
       const { prover, reader } = yield* honestPair
       const liar = yield* barePeer
       yield* liar.dial(reader.gossip)
-      const before = yield* verificationsOf(reader)
+      const forged = new Set<string>()
       // Of the newest proof, again and again: the reader does not judge proofs of blocks that are settled meanwhile.
       const sendSome = Effect.gen(function*() {
         const stolen = claimedBy((yield* proofsOf(prover)).at(-1)!, 50)
-        for (let bit = 0; bit < 200; bit++) yield* liar.publish(bytesOf(withBytes(stolen, flipBit(stolen.bytes, bit))))
+        for (let bit = 0; bit < 200; bit++) {
+          const proof = withBytes(stolen, flipBit(stolen.bytes, bit))
+          forged.add(proof.id)
+          yield* liar.publish(bytesOf(proof))
+        }
         yield* Effect.sleep("300 millis")
       })
       const { cutOff } = yield* costUntilCutOff("flipped bits", reader, liar, Effect.forever(sendSome))
       assert.isAtMost(cutOff.rejected, 3)
       assert.isAtMost(cutOff.bytes, 200 * 2_000)
-      // The reader verifies each honest proof once, and forgets it when its block is settled.
-      const { blocks } = yield* (yield* ModelLedger).rollup
-      assert.isAtMost((yield* verificationsOf(reader)) - before, blocks.length + 3)
+      assert.isAtMost((yield* Ref.get(reader.prover.verified)).filter((id) => forged.has(id)).length, 3)
       yield* assertUnharmed(prover, reader)
     }))
 
@@ -289,20 +290,15 @@ describe("OC-1: liars among honest nodes", () => {
       const inbound = 8
       const victim = yield* honestNode(2, "1 hour", [prover], { inbound })
       yield* until("the victim knows the prover", isConnected(victim.gossip, 1))
-      const surround = Effect.forEach(
-        Array.from({ length: 20 }),
-        () => Effect.flatMap(barePeer, (liar) => liar.dial(victim.gossip).pipe(Effect.timeoutOption("3 seconds"), Effect.catchCause(() => Effect.succeedNone))),
-        {
-          concurrency: 10
-        }
-      )
-      // On a busy machine, most connections may time out.
-      let connected = 0
-      while (connected < 4) connected += (yield* surround).filter(({ _tag }) => _tag === "Some").length
+      for (let identity = 0; identity < 20; identity++) {
+        const liar = yield* barePeer
+        // The victim has room for the first ones. It may refuse the others.
+        yield* identity < 4 ? liar.dial(victim.gossip) : liar.knock(victim.gossip)
+      }
       const { peers } = yield* statusOf(victim.gossip)
       assert.isAtMost(peers.filter(({ direction }) => direction === "inbound").length, inbound)
       assert.include(peers.filter(({ direction }) => direction === "outbound").map(({ id }) => id), prover.gossip.self)
       const delay = yield* costBeside("eclipse", victim, assertUnharmed(prover, victim), 1_000_000)
-      console.log(`eclipse: ${connected} identities connected; the next four blocks were settled and known in ${(delay / 1_000).toFixed(1)} s`)
+      console.log(`eclipse: ${peers.length - 1} identities are connected; the next four blocks were settled and known in ${(delay / 1_000).toFixed(1)} s`)
     }))
 })

@@ -6,9 +6,10 @@ import { messageCodec, proofMessage } from "../../../src/gossip/Messages.ts"
 import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
 import { makeProofJudge } from "../../../src/roles/ProofJudge.ts"
 import { TreePlanner } from "../../../src/roles/TreePlanner.ts"
-import { bob, flipBit, groth16, quiet, withBytes, witnesses, alice } from "../../proofs/fixture.ts"
+import { bob, flipBit, quiet, withBytes, witnesses, alice } from "../../proofs/fixture.ts"
 import { statusOf } from "../conformance.ts"
 import { barePeer, live, startGossip, until } from "../peers.ts"
+import { sharedProofs } from "../../proofs/sharedProofs.ts"
 
 describe("OC-1: false proofs of the real proof system", () => {
   live("OC-1: forged, stolen and damaged Groth16 proofs: three verifications, and what they cost", () =>
@@ -65,5 +66,5 @@ describe("OC-1: false proofs of the real proof system", () => {
       assert.isAtMost(verifications.length, 4)
       assert.isAtMost(cutOff!.rejected, 3)
       assert.strictEqual((yield* statusOf(node)).counters.accepted, 1, "nothing false is kept or relayed")
-    }).pipe(Effect.provide(groth16({ workers: 1 })), Effect.orDie))
+    }).pipe(Effect.provide(sharedProofs), Effect.orDie))
 })

@@ -79,7 +79,7 @@ export const proofsOf = ({ store }: Operator): Effect.Effect<ReadonlyArray<Proof
 
 export const exchangeOf = ({ roles }: Operator) => Effect.orDie(Effect.flatMap(Stream.runHead(Context.get(roles, ProofExchange).changes()), Effect.fromOption))
 
-export const verificationsOf = ({ prover }: Operator) => Effect.map(Ref.get(prover.verified), ({ length }) => length)
+const verificationsOf = ({ prover }: Operator) => Effect.map(Ref.get(prover.verified), ({ length }) => length)
 
 /** Blocks in a row that L1's tip must go on by, with their proofs in everybody's hands. */
 const row = 4
