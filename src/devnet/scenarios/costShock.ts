@@ -2,7 +2,7 @@
  * FM-2, FM-3, RW-6: the cost of proving rises to five times, and the price follows before any block is reverted.
  */
 import { Context, Duration, Effect } from "effect"
-import { ProverGas, ProverPrice, Wei } from "../../domain/Amount.ts"
+import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../domain/Amount.ts"
 import { signalOne } from "../../domain/Block.ts"
 import { PriceRule } from "../../domain/fees/ProverPrice.ts"
 import { DevnetLedger } from "../../ledger/DevnetLedger.ts"
@@ -75,12 +75,14 @@ export const costShock: Scenario = {
     const before = ProverPrice.make((calm * share) / 20_000n)
     const after = ProverPrice.make(5n * before)
     yield* Effect.forEach(operators, ({ reprice }) => reprice(after))
+    // A prover may have begun any block that exists now, and finishes it at the old price.
+    const { tip: lastBefore } = yield* Context.get(rollup, DevnetLedger).status
     const shocked = yield* see(
       "reservation prices rise to five times, and blocks are passed over",
       Effect.map(
         Effect.forEach(operators, ({ name, node }) =>
           Effect.map(
-            eventually(Context.get(node, TreePlanner).changes(), ({ passedOver }) => passedOver[0]),
+            eventually(Context.get(node, TreePlanner).changes(), ({ passedOver }) => passedOver.find(({ number }) => number > lastBefore.number)),
             (block) => ({ name, block })
           ), { concurrency: "unbounded" }),
         (found) =>
@@ -91,8 +93,7 @@ export const costShock: Scenario = {
           }] as const
       )
     )
-    const cheap = Math.min(...shocked.map(({ number }) => number))
-    const cheapHeader = yield* eventually(blocks(shocked[0]!.number), (header) => (header.number >= cheap ? header : undefined))
+    const cheap = BlockNumber.make(Math.min(...shocked.map(({ number }) => number)))
 
     yield* see(
       "two provers with reputation flag, and the multiplier rises on L1",
@@ -115,16 +116,16 @@ export const costShock: Scenario = {
     const dear = yield* see(
       "backlog and signal raise the price of new blocks until they pay",
       Effect.map(
-        eventually(blocks(cheapHeader.number), (header) => {
+        eventually(blocks(cheap), (header) => {
           const { proverPrice, signalMultiplier } = header
           const withoutSignal = (proverPrice * signalOne) / signalMultiplier
           const pays = (proverPrice * share) / 10_000n >= after
-          return pays && signalMultiplier > signalOne && withoutSignal > cheapHeader.proverPrice ? { header, withoutSignal } : undefined
+          return pays && signalMultiplier > signalOne && withoutSignal > calm ? { header, withoutSignal } : undefined
         }),
         ({ header, withoutSignal }) =>
           [header, {
             block: header.number,
-            before: cheapHeader.proverPrice,
+            before: calm,
             price: header.proverPrice,
             byBacklog: withoutSignal,
             signalMultiplier: header.signalMultiplier
