@@ -48,7 +48,7 @@ export const splitJoin = ({ join = Option.none(), ...fields }: Configuration["fi
 const mayBeSecret = (text: string): boolean =>
   /password=|^(0x)?[0-9a-f]{64}$/i.test(text) || (text.includes("://") && !text.split(",").every((url) => /^https?:\/\/[^/?#@]+\/?$/.test(url)))
 
-/** The flags that name the configuration, for commands in messages. Those reach the log and the API, so a placeholder stands for each secret. */
+/** The flags that name the configuration, for commands in messages. Those reach the log and the API, so secrets are masked. */
 export const flagsOf = ({ config, fields }: Configuration): ReadonlyArray<string> => [
   ...Option.toArray(config).flatMap((file) => ["--config", file]),
   ...nodeFields.flatMap((field) =>

@@ -24,7 +24,7 @@ const verdict = (): { readonly isWell: boolean; readonly text: string } => {
 const Alarms = () => (
   <ul class="alarms">
     {node.value?.alarms.map(({ code, cure, message, severity, since }) => (
-      <li key={code}>
+      <li key={`${code} ${message}`}>
         <strong>{sentence(message)}</strong>
         <p>{cure}</p>
         <span class="note">{severity === "warning" ? "Warning" : "The node is held up"} ({code}) since {clockTime(since)}</span>
