@@ -2,7 +2,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import { once } from "node:events"
-import { type AddressInfo, createServer } from "node:net"
+import { createServer } from "node:net"
 import { keepPorts, readPorts } from "../../src/devnet/KeptPorts.ts"
 import { defaultPolicy } from "../../src/devnet/DevnetConfig.ts"
 
@@ -12,22 +12,21 @@ describe("the ports of a devnet", () => {
   it.live("are the same at each start, and the devnet names the one that another program uses", () =>
     Effect.gen(function*() {
       const folder = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
-      const { api, gossip, ...unknown } = yield* readPorts(folder, devnetOf(2))
-      assert.deepStrictEqual(unknown, { l1: 0, ledger: 0 })
+      const { api, gossip, l1, ledger } = yield* readPorts(folder, devnetOf(2))
+      assert.strictEqual(new Set([l1, ledger, ...gossip, ...api]).size, 6)
 
-      const other = createServer().listen(0, "127.0.0.1")
+      const other = createServer().listen(l1, "127.0.0.1")
       yield* Effect.promise(() => once(other, "listening"))
-      const { port } = other.address() as AddressInfo
-      yield* keepPorts(folder, { l1: port, ledger: gossip[0]!, gossip, api })
+      yield* keepPorts(folder, { l1, ledger, gossip, api })
       assert.match(
         (yield* Effect.flip(readPorts(folder, devnetOf(2)))).message,
-        new RegExp(`port ${port} .* is in use by another program.* delete .*ports\\.json`)
+        new RegExp(`port ${l1} .* is in use by another program.* delete .*ports\\.json`)
       )
       assert.strictEqual((yield* readPorts(folder, { ...devnetOf(2), l1Port: 8_545 })).l1, 8_545)
 
       yield* Effect.promise(() => once(other.close(), "close"))
       const later = yield* readPorts(folder, devnetOf(3))
-      assert.strictEqual(later.l1, port)
+      assert.deepStrictEqual([later.l1, later.ledger], [l1, ledger])
       assert.deepStrictEqual(later.gossip.slice(0, 2), gossip)
       assert.deepStrictEqual(later.api.slice(0, 2), api)
       assert.strictEqual(new Set([...later.gossip, ...later.api]).size, 6)
