@@ -291,7 +291,7 @@ const refuseUnknownVariables = Effect.fnUntraced(function*() {
   const variables = nodeFields.map(({ variable }) => variable)
   for (const name of Object.keys(process.env)) {
     if (!name.startsWith("LIGNUM_") || otherVariables.test(name) || variables.includes(name)) continue
-    const meant = nearest(name, variables)
+    const meant = variables.find((variable) => variable === `${name}_FILE`) ?? nearest(name, variables)
     return yield* new ConfigurationUnusable({
       path: name,
       reason: `there is no such variable; ${meant === undefined ? "`lignum config fields` lists all" : `did you mean ${meant}?`}`

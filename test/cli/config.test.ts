@@ -26,6 +26,15 @@ describe("lignum config", () => {
       }
     }))
 
+  it("does not show a secret that was given in place of its file", () =>
+    inFolder(async (_, config) => {
+      writeFileSync(config, JSON.stringify(least))
+      const { stdout } = await lignumHere(["config", "show", "--config", config, "--l1-key-file", config, "--l1-password-file", "hidden"])
+      assert.match(stdout, /^l1\.keyFile +\/\S+\.json /m)
+      assert.match(stdout, /^l1\.passwordFile +\(no such file\) /m)
+      assert.notInclude(stdout, "hidden")
+    }))
+
   it("lists all fields, each with a help text for a terminal", async () => {
     const { fields } = lastLine(await lignumHere(["config", "fields", "--json"])) as {
       readonly fields: ReadonlyArray<{ readonly name: string; readonly description: string }>

@@ -111,6 +111,9 @@ describe("the configuration of a node", () => {
         assert.match(yield* refusal, /cannot use LIGNUM_PROVING_WORKERS: Expected/)
         set("LIGNUM_PROVING_WORKRES", "2")
         assert.match(yield* refusal, /cannot use LIGNUM_PROVING_WORKRES: there is no such variable; did you mean LIGNUM_PROVING_WORKERS\?/)
+        delete process.env["LIGNUM_PROVING_WORKRES"]
+        set("LIGNUM_L1_KEY", "0x01")
+        assert.match(yield* refusal, /did you mean LIGNUM_L1_KEY_FILE\?/)
       })
     ))
 
