@@ -5,6 +5,7 @@ import { keccak256, stringToHex } from "viem"
 import { BlockNumber, ProverGas, Wei } from "../../src/domain/Amount.ts"
 import type { Checkpoint, ProverTotals } from "../../src/domain/Checkpoint.ts"
 import { type Address, BlockHash, StateRoot, toAddress, toHex32, zeroAddress } from "../../src/domain/Hash.ts"
+import { remembered } from "../../src/domain/Remembered.ts"
 import { Leaf } from "../../src/domain/Proof.ts"
 import type { StatedTransition } from "../../src/domain/settlement/Transition.ts"
 import { isLive } from "../../src/domain/settlement/Registry.ts"
@@ -60,9 +61,7 @@ export const weighted = <A>(random: SeededRandom, choices: ReadonlyArray<readonl
 
 const fieldHash = (...labels: ReadonlyArray<string | number>) => toHex32(BigInt(keccak256(stringToHex(JSON.stringify(labels)))) >> 8n)
 
-/** The block at a height of the chain that consensus builds, which goes another way after each revert. */
-export const blockAt = ({ floors }: Pick<Draft, "floors">, number: number) => {
-  const branch = floors.filter((floor) => floor < number).length
+const blockOn = remembered((branch: number, number: number) => {
   const random = seededRandom("block", branch, number)
   return {
     hash: BlockHash.make(fieldHash("block", branch, number)),
@@ -70,7 +69,10 @@ export const blockAt = ({ floors }: Pick<Draft, "floors">, number: number) => {
     proverFees: Wei.make(drawFees(random)),
     proverGas: ProverGas.make(drawGas(random))
   }
-}
+}, (branch, number) => `${branch} ${number}`)
+
+/** The block at a height of the chain that consensus builds, which goes another way after each revert. */
+export const blockAt = ({ floors }: Pick<Draft, "floors">, number: number) => blockOn(floors.filter((floor) => floor < number).length, number)
 
 /**
  * What validators certify for the blocks up to a height (RW-8): what L1 knows to be claimed, and the blocks after it. So they make up for

@@ -59,7 +59,7 @@ describe("the devnet", () => {
     const data = mkdtempSync(join(tmpdir(), "lignum-kill-"))
     const random = seededRandom("kill", process.env.LIGNUM_TEST_SEED ?? "1")
     // Checkpoints have even numbers, so every other update ends at one.
-    const devnet = ["devnet", "--data", data, "--operators", "1", "--block-time", "4 seconds", "--blocks-per-update", "1", "--json"]
+    const devnet = ["devnet", "--data", data, "--operators", "1", "--workers", "1", "--block-time", "4 seconds", "--blocks-per-update", "1", "--json"]
     const untilUpdates = async (count: number) => {
       const report = reportOf(await lignum([...devnet, "--until-updates", String(count)]).ended)
       assertSound(report)
@@ -88,7 +88,7 @@ describe("the devnet", () => {
   })
 
   it("says in plain lines what happens; a second Ctrl-C ends it at once", async () => {
-    const run = lignum(["devnet", "--operators", "1", "--block-time", "500 millis", "--rpc-port", "0"])
+    const run = lignum(["devnet", "--operators", "1", "--workers", "1", "--block-time", "500 millis", "--rpc-port", "0"])
     const expected = [
       /L1 is listening at http:\/\/127\.0\.0\.1:\d+/,
       /the node answers quotes at http:\/\/127\.0\.0\.1:\d+/,

@@ -14,7 +14,7 @@ const mostCommands = 6
 
 /** A devnet that settles as fast as one prover can, on a busy machine too. */
 export const startDevnet = (folder: string) =>
-  lignumProcess(["devnet", "--data", folder, "--operators", "1", "--block-time", "4 seconds", "--blocks-per-update", "2"])
+  lignumProcess(["devnet", "--data", folder, "--operators", "1", "--workers", "1", "--block-time", "4 seconds", "--blocks-per-update", "2"])
 
 export interface JourneyOptions {
   readonly joinFile: string
