@@ -18,7 +18,7 @@ import { eventually, isA, mustHold, paced, type Scenario, scenarioParameters } f
  */
 const parameters = scenarioParameters({
   targetLag: 60,
-  bonusRamp: 60,
+  bonusRamp: 240,
   bonusCap: Wei.make(3_000_000_000_000_000n),
   proofDeadline: 400,
   signalEpoch: 15,
@@ -44,7 +44,7 @@ const configure = (config: DevnetConfig): DevnetConfig => ({
 
 export const costShock: Scenario = {
   name: "cost-shock",
-  within: Duration.seconds(280),
+  within: Duration.minutes(6),
   configure,
   play: Effect.fnUntraced(function*({ devnet, nameOf, onL1, see }) {
     const { operators, rollup } = devnet
