@@ -147,10 +147,10 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
   const config = scenario === undefined ? asked : scenario.configure(asked)
   if (config.postgres !== undefined && config.hosts === 1) return yield* new HostsMissing()
   if (proofSystems.includes("ultrahonk") && !given.developmentCrs) return yield* new SetupMissing()
-  yield* endAtSecondSignal(130)
   const live = !given.json && process.stdout.isTTY
   const log: Array<string> = []
   const write = live ? (line: string) => void log.push(line) : toStderr
+  yield* endAtSecondSignal(130, () => write("stopping: press Ctrl-C again to end at once, without a report"))
 
   const run = Effect.fnUntraced(function*(stopped: Effect.Effect<void>) {
     if (live) toStderr("starting the devnet: L1, contracts, proving keys …")

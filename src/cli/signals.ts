@@ -9,18 +9,21 @@ const echo = Duration.millis(250)
 /**
  * Exits the process at the second signal to stop.
  *
- * @param atFirst is called at the first signal
+ * @param afterFirst is called shortly after the first signal, as soon as another one counts as the second
  */
-export const endAtSecondSignal = (exitCode: number, atFirst: () => void = () => {}): Effect.Effect<void> =>
+export const endAtSecondSignal = (exitCode: number, afterFirst: () => void): Effect.Effect<void> =>
   Effect.sync(() => {
     let state: "running" | "ignoring copies" | "stopping" = "running"
+    const awaitSecond = () => {
+      state = "stopping"
+      afterFirst()
+    }
     const heard = () => {
       if (state === "stopping") process.exit(exitCode)
       if (state === "ignoring copies") return
       state = "ignoring copies"
       // A busy process reads its signals late. Node reads those that wait between the timer and the callback of `setImmediate`.
-      setTimeout(() => setImmediate(() => (state = "stopping")), Duration.toMillis(echo)).unref()
-      atFirst()
+      setTimeout(() => setImmediate(awaitSecond), Duration.toMillis(echo)).unref()
     }
     process.on("SIGTERM", heard).on("SIGINT", heard)
   })

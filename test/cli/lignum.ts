@@ -22,6 +22,8 @@ export interface Running {
   readonly ended: Promise<Ended>
   /** Kills the command and everything that it started, without a warning. */
   readonly killAll: () => void
+  /** Freezes everything that the command has started. Returns a function that kills those processes. */
+  readonly freezeChildren: () => () => void
   /** Asks it to stop, as Ctrl-C under npm does: the terminal tells all of its group, and npm tells the command once more. */
   readonly interrupt: () => void
   /** What it has written to stderr so far. */
@@ -63,6 +65,11 @@ export const lignum = (args: ReadonlyArray<string>, env: Record<string, string> 
     killAll: () => {
       for (const pid of [child.pid!, ...descendants(child.pid!)]) signal("SIGKILL", pid)
     },
+    freezeChildren: () => {
+      const frozen = descendants(child.pid!)
+      for (const pid of frozen) signal("SIGSTOP", pid)
+      return () => frozen.forEach((pid) => signal("SIGKILL", pid))
+    },
     interrupt: () => {
       signal("SIGINT", -child.pid!)
       signal("SIGINT", child.pid!)
@@ -78,6 +85,11 @@ export const whileRunning = <A>({ ended }: Running, awaited: Promise<A>): Promis
 /** Waits until a running command has written a file. */
 export const writtenBy = async (command: Running, file: string): Promise<void> => {
   while (!existsSync(file)) await whileRunning(command, setTimeout(100))
+}
+
+/** Waits until a running command has logged a line. */
+export const loggedBy = async (command: Running, line: RegExp): Promise<void> => {
+  while (!line.test(command.seen())) await whileRunning(command, setTimeout(100))
 }
 
 /** The JSON object that a `--json` command prints as its last line. */

@@ -22,9 +22,7 @@ describe("the second signal to stop", () => {
   it("ends the process at once", () => {
     assert.strictEqual(
       run(`
-      Effect.runSync(endAtSecondSignal(130))
-      interrupt()
-      await sleep(1_000)
+      Effect.runSync(endAtSecondSignal(130, interrupt))
       interrupt()
       await sleep(10_000)
     `),
@@ -35,7 +33,8 @@ describe("the second signal to stop", () => {
   it("is taken for npm's copy of the first if it comes right after it, even if the process reads it late", () => {
     assert.strictEqual(
       run(`
-      Effect.runSync(endAtSecondSignal(130, () => { interrupt(); work(600) }))
+      Effect.runSync(endAtSecondSignal(130, () => {}))
+      process.once("SIGINT", () => { interrupt(); work(600) })
       interrupt()
       await sleep(1_000)
     `),

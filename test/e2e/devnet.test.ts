@@ -4,10 +4,11 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
+import { onTestFinished } from "vitest"
 import { DevnetReport, isSound } from "../../src/devnet/Report.ts"
 import { Quote } from "../../src/domain/fees/Quote.ts"
 import { seededRandom } from "../../src/ledger/SeededRandom.ts"
-import { type Ended, lastLine, lignum, lignumHere, writtenBy } from "../cli/lignum.ts"
+import { type Ended, lastLine, lignum, lignumHere, loggedBy, writtenBy } from "../cli/lignum.ts"
 
 const reportOf = (ended: Ended): DevnetReport => {
   assert.strictEqual(ended.code, 0, ended.stderr)
@@ -89,19 +90,20 @@ describe("the devnet", () => {
 
   it("says in plain lines what happens; a second Ctrl-C ends it at once", async () => {
     const run = lignum(["devnet", "--operators", "1", "--workers", "1", "--block-time", "500 millis", "--rpc-port", "0"])
+    onTestFinished(run.killAll)
     const expected = [
       /L1 is listening at http:\/\/127\.0\.0\.1:\d+/,
       /the node answers quotes at http:\/\/127\.0\.0\.1:\d+/,
       /block 1: \d transfers, prover fees/,
       /checkpoint 2 is on L1, certified by [34] validators/
     ]
-    const deadline = Date.now() + 240_000
-    while (!expected.every((line) => line.test(run.seen())) && Date.now() < deadline) await sleep(250)
+    for (const line of expected) await loggedBy(run, line)
+    // The devnet cannot finish its report while L1 and the operator are frozen.
+    onTestFinished(run.freezeChildren())
     run.interrupt()
-    await sleep(400)
+    await loggedBy(run, /press Ctrl-C again/)
     run.interrupt()
-    const { code, stderr, stdout } = await run.ended
-    for (const line of expected) assert.match(stderr, line)
+    const { code, stdout } = await run.ended
     assert.deepStrictEqual([code, stdout], [130, ""])
   })
 })
