@@ -2,7 +2,7 @@
  * Serves a node over HTTP: the API, the page, the probes of service managers, and the metrics.
  */
 import { Effect, type FileSystem, Layer, Option, type Path, Redacted, type Scope, Stream } from "effect"
-import { type HttpPlatform, HttpRouter, HttpServerRequest, HttpServerResponse, HttpStaticServer } from "effect/http"
+import { type HttpPlatform, HttpRouter, HttpServerError, HttpServerRequest, HttpServerResponse, HttpStaticServer } from "effect/http"
 import { HttpApiBuilder, HttpApiMiddleware } from "effect/http-api"
 import { timingSafeEqual } from "node:crypto"
 import { JobsDesk } from "../jobs/JobsDesk.ts"
@@ -11,23 +11,24 @@ import type { LedgerSource } from "../ledger/LedgerSource.ts"
 import { NodeService } from "../node/NodeService.ts"
 import type { Roles } from "../node/ProverNode.ts"
 import { pageFolder } from "../page/PageBuild.ts"
+import { Alarms } from "../roles/Alarms.ts"
 import { RewardAuditor } from "../roles/RewardAuditor.ts"
 import { DoorNotOpened } from "../rpc/HttpDoor.ts"
-import { listenHttp } from "../rpc/HttpListener.ts"
+import { listenHttp, type RouteServices } from "../rpc/HttpListener.ts"
 import type { Address, Secret } from "../rpc/SecureSocket.ts"
-import { Api, Authorised, Explained, NotReady, RequestInvalid, TokenMissing, Unknown } from "./Api.ts"
+import { Api, Authorised, Explained, RequestInvalid, TokenMissing, Unknown } from "./Api.ts"
 import { type EventLog, makeEventLog } from "./EventLog.ts"
 import { metricsOf, metricsType } from "./Metrics.ts"
 import { nodeChanges } from "./nodeChanges.ts"
+import { type Health, probes, starting } from "./Probes.ts"
 import { refusalOf } from "./RequestGuard.ts"
+import { activeAlarm } from "./sections.ts"
 
 /** Time between the comments that keep an event stream's connection alive. */
 const heartbeat = "15 seconds"
 
 /** A client that stops reading is disconnected after a minute. It can resume. */
 const limits = { connections: 256, silence: 60_000 }
-
-const starting = new NotReady({ message: "the node is starting", cure: "Ask again in a few seconds." })
 
 const comment = new TextEncoder().encode(":\n\n")
 
@@ -118,20 +119,8 @@ const authorised = (token: Secret) => {
   })
 }
 
-/** Answers service managers. A node is ready unless a condition keeps it from proving or settling. */
-const ready = (log: EventLog) =>
-  Effect.gen(function*() {
-    const state = yield* log.state
-    const { accept = "" } = (yield* HttpServerRequest.HttpServerRequest).headers
-    const reasons = Option.match(state, {
-      onNone: () => [{ code: starting._tag, message: starting.message, cure: starting.cure }],
-      onSome: ({ node: { alarms } }) => alarms.flatMap(({ code, cure, message, severity }) => severity === "warning" ? [] : [{ code, message, cure }])
-    })
-    const status = reasons.length === 0 ? 200 : 503
-    return accept.includes("json")
-      ? HttpServerResponse.jsonUnsafe({ ready: status === 200, reasons }, { status })
-      : HttpServerResponse.text(status === 200 ? "ready\n" : reasons.map(({ message }) => `${message}\n`).join(""), { status })
-  })
+const healthOf = (log: EventLog) =>
+  Effect.map(log.state, (state): Health => ({ isStarting: Option.isNone(state), alarms: Option.isNone(state) ? [] : state.value.node.alarms }))
 
 const metrics = (log: EventLog) =>
   Effect.flatMap(
@@ -142,10 +131,23 @@ const metrics = (log: EventLog) =>
     })
   )
 
-const noSuchThing = HttpServerResponse.jsonUnsafe(
-  { _tag: "Unknown", message: "the node serves nothing at this address", cure: "See /api/v1/openapi.json for what it serves." },
-  { status: 404 }
-)
+const refuse = (status: number, { _tag, cure, message }: Record<"_tag" | "message" | "cure", string>) =>
+  HttpServerResponse.jsonUnsafe({ _tag, message, cure }, { status })
+
+const noSuchThing = refuse(404, {
+  _tag: "Unknown",
+  message: "the node serves nothing at this address with this method",
+  cure: "See /api/v1/openapi.json for what it serves."
+})
+
+const notJson = refuse(415, { _tag: "RequestInvalid", message: "the request's body is not JSON", cure: "Send the header `Content-Type: application/json`." })
+
+/** Replaces the refusals of Effect's router, which are plain text or empty. */
+const refusalsAsJson = HttpRouter.middleware((answer) =>
+  answer.pipe(
+    Effect.map((response) => response.status === notJson.status ? notJson : response),
+    Effect.catchIf((error) => HttpServerError.isHttpServerError(error) && error.reason._tag === "RouteNotFound", () => Effect.succeed(noSuchThing))
+  ), { global: true })
 
 /** The node's page. Its files are built at first need, unless they are installed. */
 const page = HttpRouter.use(Effect.fnUntraced(function*(router) {
@@ -177,22 +179,35 @@ const guard = (hostNames: ReadonlyArray<string>) =>
             "referrer-policy": "no-referrer"
           })
         )
-        : Effect.succeed(HttpServerResponse.jsonUnsafe(
-          { _tag: "Forbidden", message: `the request is refused, because ${refusal.reason}`, cure: refusal.cure },
-          { status: 403 }
-        ))
+        : Effect.succeed(refuse(403, { _tag: "Forbidden", message: `the request is refused, because ${refusal.reason}`, cure: refusal.cure }))
     }), { global: true })
 
-export interface ApiOptions extends Address {
+interface ApiAddress extends Address {
   /** Further names under which clients reach the node, such as that of a proxy. */
   readonly hostNames: ReadonlyArray<string>
+}
+
+export interface ApiOptions extends ApiAddress {
   /** The token that actions need. */
   readonly token: Secret
 }
 
+const listen = (routes: Layer.Layer<never, never, RouteServices>, { host, hostNames, port }: ApiAddress) =>
+  Effect.mapError(
+    listenHttp(Layer.merge(routes, guard([host, ...hostNames])), { host, port }, limits),
+    ({ reason }) => new DoorNotOpened({ port, reason, otherwise: "as `api.port`" })
+  )
+
+/** Serves the probes of a node whose roles do not run yet, until the scope closes. All other requests are told that the node is starting. */
+export const serveProbes = Effect.fnUntraced(function*(at: ApiAddress) {
+  const current = Effect.map(Stream.runHead((yield* Alarms).changes), Option.getOrThrow)
+  const health = Effect.map(current, (alarms): Health => ({ isStarting: true, alarms: alarms.map(activeAlarm) }))
+  yield* listen(Layer.merge(probes(health), HttpRouter.add("*", "/*", refuse(503, starting))), at)
+})
+
 /** Serves the API until the scope closes. Returns its address. Port 0 picks a free port. */
 export const serveApi = Effect.fnUntraced(function*(
-  { host, hostNames, port, token }: ApiOptions
+  { token, ...at }: ApiOptions
 ): Effect.fn.Return<string, DoorNotOpened, Roles | NodeService | Jobs | LedgerSource | Scope.Scope> {
   const services = yield* Effect.context<Roles | NodeService | Jobs>()
   const log = yield* makeEventLog(nodeChanges)
@@ -201,13 +216,5 @@ export const serveApi = Effect.fnUntraced(function*(
     Layer.provide([explained, authorised(token), JobsDesk.layer]),
     Layer.provide(Layer.succeedContext(services))
   )
-  const routes = Layer.mergeAll(
-    api,
-    HttpRouter.add("GET", "/livez", Effect.succeed(HttpServerResponse.text("alive\n"))),
-    HttpRouter.add("GET", "/readyz", ready(log)),
-    HttpRouter.add("GET", "/metrics", metrics(log)),
-    page,
-    guard([host, ...hostNames])
-  )
-  return yield* Effect.mapError(listenHttp(routes, { host, port }, limits), ({ reason }) => new DoorNotOpened({ port, reason, otherwise: "as `api.port`" }))
+  return yield* listen(Layer.mergeAll(api, probes(healthOf(log)), HttpRouter.add("GET", "/metrics", metrics(log)), page, refusalsAsJson), at)
 })

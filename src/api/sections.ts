@@ -1,6 +1,7 @@
 /**
  * Makes the sections of a node's state from the newest views of its roles.
  */
+import type { Alarm } from "../domain/Alarm.ts"
 import { explainDifference } from "../domain/settlement/Audit.ts"
 import { explainFlagging } from "../domain/fees/FlagPolicy.ts"
 import { explainIdle } from "../domain/planning/Idle.ts"
@@ -29,6 +30,9 @@ export interface Views {
   readonly audit?: AuditReport
 }
 
+/** Converts an alarm to its form in the API. */
+export const activeAlarm = ({ cause, cure, message, severity, since }: Alarm) => ({ code: cause._tag, severity, message, cure, since })
+
 /** The number of checkpoints in the state. */
 const shownCheckpoints = 32
 
@@ -46,7 +50,7 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
       chainId: node.chainId,
       startedAt: node.startedAt,
       roles: node.roles,
-      alarms: node.alarms.map(({ cause, cure, message, severity, since }) => ({ code: cause._tag, severity, message, cure, since }))
+      alarms: node.alarms.map(activeAlarm)
     },
 
   chain: ({ l1, planner }) =>

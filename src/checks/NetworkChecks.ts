@@ -58,7 +58,8 @@ export const peersCheck = (bootstrap: ReadonlyArray<string>): Check => ({
   )
 })
 
-const expectFree = (address: Address | undefined, field: string) =>
+/** Fails if the node cannot listen at an address, which the configuration names in `field`. */
+export const expectFree = (address: Address | undefined, field: string) =>
   address === undefined ? Effect.void : Effect.tryPromise({
     try: () => tryPort(address.port, address.host),
     catch: (error) => new NodeUnfit({ condition: { _tag: "PortUnusable", port: address.port, field, reason: String(error) } })

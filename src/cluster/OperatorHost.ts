@@ -109,7 +109,7 @@ const start = Effect.fnUntraced(function*(settings: HostSettings, config: Shared
         RemoteLedger.layer(ledger.url),
         optionsOf(config)
       ),
-      gossip: gossip === undefined ? undefined : yield* peersPort(gossip, identityFrom(peerKey), deployment, { signer, prover: l1.prover }),
+      gossip: gossip && (yield* Effect.provide(peersPort(gossip, identityFrom(peerKey), deployment, { signer, prover: l1.prover }), Alarms.layer)),
       beside: [nodeItself(config, announce)]
     },
     proving: proves ? { sizes: settings.sizes, cores: settings.cores ?? machine.cores, memory: settings.memory ?? machine.memory } : undefined

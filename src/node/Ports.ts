@@ -143,7 +143,7 @@ const vouchRemotely = Effect.fnUntraced(function*(domain: HintDomain, secret: Re
   )
   yield* alarms.end("SignatureMissing")
   return { prover: toAddress(account.address), voucher: HexBytes.make(voucher) }
-}, Effect.provide(Alarms.layer))
+})
 
 /** Returns the prover's authorisation of the node's hints. Fails if it does not match the node's secret, or if the node has none yet. */
 export const authorisationOf = Effect.fnUntraced(function*(

@@ -1,9 +1,9 @@
 /**
  * The endpoints of a node, through which others call it and its roles.
  */
-import { Context, Effect, Layer, Schema } from "effect"
+import { Context, Effect, Exit, Layer, Schema, Scope } from "effect"
 import { join } from "node:path"
-import { serveApi } from "../api/ApiServer.ts"
+import { serveApi, serveProbes } from "../api/ApiServer.ts"
 import { expectFreePorts } from "../checks/NetworkChecks.ts"
 import type { Jobs } from "../jobs/Jobs.ts"
 import type { LedgerSource } from "../ledger/LedgerSource.ts"
@@ -24,7 +24,11 @@ interface Secrets {
   readonly rpc: Secret | undefined
 }
 
-/** Reads the secrets of the endpoints, and refuses ports that are taken. It takes a moment, so it comes before the proving keys are loaded. */
+/**
+ * Reads the secrets of the endpoints, and refuses ports that are taken. It takes a moment, so it comes before the proving keys are loaded.
+ *
+ * The rest of the start may wait for the contracts or a signer. So the API's port answers probes from now on, until `closeProbes`.
+ */
 export const prepareDoors = Effect.fnUntraced(function*(config: NodeConfig) {
   const { api, data, rpc } = config
   const secrets: Secrets = {
@@ -32,7 +36,10 @@ export const prepareDoors = Effect.fnUntraced(function*(config: NodeConfig) {
     rpc: rpc && (yield* readSecret(rpc.secretFile))
   }
   yield* expectFreePorts(config)
-  return secrets
+  const probing = yield* Scope.fork(yield* Effect.scope)
+  // No caller knows the port that 0 would pick.
+  if (api.port !== 0) yield* Scope.provide(serveProbes(api), probing)
+  return { secrets, closeProbes: Scope.close(probing, Exit.void) }
 })
 
 /** Opens the endpoints that the configuration asks for. They serve the roles and the node itself. */

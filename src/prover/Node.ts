@@ -82,7 +82,7 @@ const build = Effect.fnUntraced(function*<E>(
   deploying: ReturnType<typeof awaitDeployment>,
   options: NodeOptions<E>
 ) {
-  const secrets = yield* prepareDoors(config)
+  const { closeProbes, secrets } = yield* prepareDoors(config)
   const costs: Costs = { reservationPrice: config.work.reservationPrice, provingCost: config.flagging?.provingCost ?? 0n }
   const [ports, decisions, roles] = yield* Effect.all([
     Effect.flatMap(portsOf(config, signer, deploying, options), Layer.build),
@@ -95,6 +95,7 @@ const build = Effect.fnUntraced(function*<E>(
   const node = roles.pipe(Context.merge(ports), Context.merge(decisions), Context.merge(traces))
   const supervisor = yield* Effect.provideContext(startRoles(), node)
   const service = yield* Effect.provideContext(NodeService.make(l1, supervisor, setCosts(costs)), node)
+  yield* closeProbes
   yield* openDoors(config, secrets, Context.add(node, NodeService, service))
   yield* logEvent("NodeRunning", `prover ${account} is running`)
   return { account, supervisor }

@@ -100,6 +100,9 @@ describe("a node's API", () => {
       assert.deepStrictEqual(prices, [])
       assert.strictEqual((yield* post("/price", { price: "7" }, right)).status, 204)
       assert.deepStrictEqual(prices, [7n])
+      const [form, misspelt] = [yield* post("/price", { price: "8" }, { ...right, "content-type": "text/plain" }), yield* post("/prize", {}, right)]
+      assert.deepStrictEqual([form.status, JSON.parse(form.text).cure], [415, "Send the header `Content-Type: application/json`."])
+      assert.deepStrictEqual([misspelt.status, JSON.parse(misspelt.text)._tag], [404, "Unknown"])
       const unknown = yield* post("/roles/nobody/restart", {}, right)
       assert.strictEqual(unknown.status, 404)
       assert.match(JSON.parse(unknown.text).cure, /settler/)

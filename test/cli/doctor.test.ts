@@ -198,10 +198,11 @@ describe("lignum doctor", () => {
             cure: [/another one in `api\.port`/, () => set("api.port", 0)]
           },
           {
-            code: "DatabaseUnavailable",
-            plant: () => set("cluster", { database: "postgres://me@127.0.0.1:9/lignum", listen: { host: "127.0.0.1", port: 0 } }),
-            cure: [/Mend what the reason names/, () => set("cluster")]
+            code: "PortUnusable",
+            plant: () => set("cluster", { database: "postgres://me@127.0.0.1:9/lignum", listen: { host: "127.0.0.1", port: Number(new URL(url).port) } }),
+            cure: [/another one in `cluster\.listen\.port`/, () => set("cluster.listen.port", 0)]
           },
+          { code: "DatabaseUnavailable", plant: () => {}, cure: [/Mend what the reason names/, () => set("cluster")] },
           {
             code: "HintsNotAuthorised",
             plant: () => set("l1.prover.account", address),

@@ -1,16 +1,21 @@
 /** `lignum node` as a process: how it starts, what it refuses, and how it ends. */
 import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { toHex } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { mainnet, sepolia } from "viem/chains"
 import { vi } from "vitest"
+import { freePorts } from "../../src/process/FreePorts.ts"
+import { ask } from "../api/http.ts"
 import { examples, key, password, textOf } from "../l1/keystores.ts"
 import { account, serveSigner } from "../l1/web3signer.ts"
 import { lignumHere } from "./lignum.ts"
 import { inFolder, running } from "./nodeProcess.ts"
 import { assertHidden, reportingTo } from "./secrets.ts"
+
+const patiently = { timeout: 120_000, interval: 200 }
 
 describe("lignum node", () => {
   it("runs without L1 and ledger, says where it can be asked, shows no secret, and stops in order at SIGTERM", () =>
@@ -116,5 +121,28 @@ describe("lignum node", () => {
       child.kill("SIGTERM")
       assert.deepStrictEqual(await ended, [0, null])
       assert.deepStrictEqual(asked, ["eth_signTypedData", "eth_signTypedData"], "one for each start")
+    }))
+
+  it("answers probes while its start waits for the remote signer, and says what it waits for", () =>
+    inFolder(async (folder, config) => {
+      const [port, signerPort] = await Effect.runPromise(freePorts(2))
+      const { l1: { keyFile: _, ...l1 }, ...rest } = JSON.parse(readFileSync(config, "utf8")) as { readonly l1: { readonly keyFile?: string } }
+      const signer = { url: `http://127.0.0.1:${signerPort}`, account }
+      writeFileSync(config, JSON.stringify({ ...rest, l1: { ...l1, signer }, gossip: { listen: ["/ip4/127.0.0.1/tcp/0"] }, api: { port } }))
+      const get = (path: string) => ask(`http://127.0.0.1:${port}${path}`)
+      const started = running(config, "--attached")
+
+      await vi.waitFor(async () => assert.match((await get("/readyz")).text, /^the node is starting$[^]*^the remote signer gives no signature/m), patiently)
+      assert.deepStrictEqual([(await get("/livez")).status, (await get("/readyz")).status], [200, 503])
+      assert.strictEqual(JSON.parse((await get("/api/v1/state")).text)._tag, "NotReady")
+      const { stdout } = await lignumHere(["doctor", "--config", config, "--json"])
+      assert.deepStrictEqual([stdout.includes("SignatureMissing"), stdout.includes("PortUnusable")], [true, false], "the node itself has the port")
+
+      await serveSigner({}, signerPort)
+      const { child, ended } = await started
+      assert.strictEqual(readFileSync(join(folder, "data", "api.url"), "utf8"), `http://127.0.0.1:${port}`)
+      await vi.waitFor(async () => assert.strictEqual((await get("/api/v1/state")).status, 200), patiently)
+      child.kill("SIGTERM")
+      assert.deepStrictEqual(await ended, [0, null])
     }))
 })

@@ -40,7 +40,7 @@ export const honest: Readonly<Record<string, Method>> = {
 }
 
 /** Serves a signer, with other methods in place of the honest ones. `asked` has the methods of all requests so far. */
-export const serveSigner = async (methods: Readonly<Record<string, Method>> = {}) => {
+export const serveSigner = async (methods: Readonly<Record<string, Method>> = {}, port = 0) => {
   const asked: Array<string> = []
   const server = createServer(async (request, response) => {
     const { id, method, params } = JSON.parse(await text(request))
@@ -51,7 +51,7 @@ export const serveSigner = async (methods: Readonly<Record<string, Method>> = {}
     )
     response.setHeader("content-type", "application/json").end(JSON.stringify({ jsonrpc: "2.0", id, ...answer }))
   })
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve))
+  await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve))
   onTestFinished(() => {
     server.close()
     server.closeAllConnections()
