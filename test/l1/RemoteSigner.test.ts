@@ -1,5 +1,7 @@
-/** A remote signer: one that behaves as web3signer does, and hostile ones. */
+/** A remote signer: one that behaves as web3signer does, anvil, and hostile ones. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
 import {
   fromHex,
   parseTransaction,
@@ -11,9 +13,11 @@ import {
   type TransactionSerializable
 } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
+import { l1Account } from "../../src/devnet/Chain.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
 import { voucherData } from "../../src/gossip/HintSignature.ts"
-import { remoteAccount } from "../../src/l1/RemoteSigner.ts"
+import * as Anvil from "../../src/l1/Anvil.ts"
+import { expectAccountAt, remoteAccount } from "../../src/l1/RemoteSigner.ts"
 import { account, type Asked, chainId, honest, key, type Method, serveSigner, transactionIn } from "./web3signer.ts"
 
 const stranger = privateKeyToAccount(toHex(8n, { size: 32 }))
@@ -51,6 +55,18 @@ describe("a remote signer", () => {
     assert.strictEqual(await recoverMessageAddress({ message: "hello", signature: await remote.signMessage({ message: "hello" }) }), key.address)
     assert.strictEqual(await recoverTypedDataAddress({ ...voucher, signature: await remote.signTypedData(voucher) }), key.address)
   })
+
+  it.live("may be anvil, which implements eth_signTransaction and eth_sign independently of these tests", () =>
+    Effect.gen(function*() {
+      const { url } = yield* Anvil.start({ port: 0, chainId })
+      const unlocked = l1Account(0).account
+      const remote = remoteAccount({ url, account: toAddress(unlocked.address) })
+      yield* Effect.promise(async () => {
+        await expectAccountAt({ url, account: toAddress(unlocked.address) })
+        assert.strictEqual(await remote.signTransaction(transaction), await unlocked.signTransaction(transaction))
+        assert.strictEqual(await remote.signMessage({ message: "hello" }), await unlocked.signMessage({ message: "hello" }))
+      })
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
   it("cannot slip in another transaction, whatever it changes", async () => {
     const changes: Readonly<Record<string, Partial<TransactionSerializable>>> = {
