@@ -17,5 +17,5 @@ if (process.platform !== "linux") {
   process.exit(2)
 }
 // Worker threads use the cache only if this variable names it.
-module.enableCompileCache(process.env["NODE_COMPILE_CACHE"] ??= join(buildFolder, "node"))
+module.enableCompileCache(process.env["NODE_COMPILE_CACHE"] ||= join(buildFolder, "node"))
 await import("./cli/run.ts")

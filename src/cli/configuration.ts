@@ -4,7 +4,7 @@
 import { Effect, Option, Record } from "effect"
 import { Flag } from "effect/cli"
 import { ConfigFlags } from "../node/ConfigFlags.ts"
-import { nodeFields, readNodeConfig, readSources } from "../node/NodeConfig.ts"
+import { lacksSecretFile, nodeFields, readNodeConfig, readSources } from "../node/NodeConfig.ts"
 import { type Field, isSwitch } from "../process/ConfigurationFields.ts"
 import { isDatabaseUrl } from "../store/DatabaseUrl.ts"
 
@@ -44,16 +44,16 @@ export interface Configuration {
 export const splitJoin = ({ join = Option.none(), ...fields }: Configuration["fields"]) =>
   Option.exists(join, isDatabaseUrl) ? { database: join, fields } : { database: Option.none<string>(), fields: { join, ...fields } }
 
-/** Whether a value is a URL with more than a host, or a password or private key in the place of a file's name. */
-const mayBeSecret = (text: string): boolean =>
-  /password=|^(0x)?[0-9a-f]{64}$/i.test(text) || (text.includes("://") && !text.split(",").every((url) => /^https?:\/\/[^/?#@]+\/?$/.test(url)))
+/** Whether a value is a URL with more than a host, or stands in the place of a secret's file. */
+const mayBeSecret = (field: Field, text: string): boolean =>
+  lacksSecretFile(field, text) || (text.includes("://") && !text.split(",").every((url) => /^https?:\/\/[^/?#@]+\/?$/.test(url)))
 
 /** The flags that name the configuration, for commands in messages. Those reach the log and the API, so secrets are masked. */
 export const flagsOf = ({ config, fields }: Configuration): ReadonlyArray<string> => [
   ...Option.toArray(config).flatMap((file) => ["--config", file]),
   ...nodeFields.flatMap((field) =>
     Option.toArray(fields[field.name] ?? Option.none()).flatMap((text) =>
-      isSwitch(field) ? [text === "true" ? `--${field.flag}` : `--no-${field.flag}`] : [`--${field.flag}`, mayBeSecret(text) ? "YOUR_VALUE" : text]
+      isSwitch(field) ? [text === "true" ? `--${field.flag}` : `--no-${field.flag}`] : [`--${field.flag}`, mayBeSecret(field, text) ? "YOUR_VALUE" : text]
     )
   )
 ]

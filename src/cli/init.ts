@@ -13,7 +13,7 @@ import { encryptKey, isKeystore } from "../l1/Keystore.ts"
 import { HttpUrl, type JoinFile, readJoinFile, readNodeConfig } from "../node/NodeConfig.ts"
 import { ConfigurationUnusable, writeJson } from "../process/ConfigurationFile.ts"
 import { isDevelopmentChain } from "../proofs/DevelopmentKeys.ts"
-import { PrivateFileUnusable, readPrivateFile, writePrivateFile } from "../rpc/PrivateFile.ts"
+import { PrivateFileUnusable, readPrivateFile, readSecretText, writePrivateFile } from "../rpc/PrivateFile.ts"
 import { askNewPassword } from "./passwords.ts"
 
 /** The node needs an L1 provider, and `join.json` cannot choose one. */
@@ -49,7 +49,7 @@ const provideKey = Effect.fnUntraced(function*(files: KeyFile, worthless: boolea
     }
     return privateKeyToAddress(Redacted.value(yield* readAccountKey(files)))
   }
-  const password = passwordFile !== undefined ? Option.some(yield* readPrivateFile(passwordFile)) : worthless ? Option.none() : yield* askNewPassword(keyFile)
+  const password = passwordFile !== undefined ? Option.some(yield* readSecretText("the password", passwordFile)) : worthless ? Option.none() : yield* askNewPassword(keyFile)
   const key = Redacted.make(generatePrivateKey())
   yield* writePrivateFile(keyFile, Option.isSome(password) ? Redacted.make(yield* encryptKey(key, password.value)) : key)
   return privateKeyToAddress(Redacted.value(key))

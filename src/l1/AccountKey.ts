@@ -4,7 +4,7 @@
 import { Effect, Option, Redacted } from "effect"
 import { privateKeyToAddress } from "viem/accounts"
 import { AskPassword } from "../process/AskPassword.ts"
-import { PrivateFileUnusable, readPrivateFile, readPrivateKey } from "../rpc/PrivateFile.ts"
+import { PrivateFileUnusable, readPrivateFile, readPrivateKey, readSecretText } from "../rpc/PrivateFile.ts"
 import { accountIn, decryptKey, isKeystore } from "./Keystore.ts"
 
 export interface KeyFile {
@@ -18,7 +18,7 @@ export const readAccountKey = Effect.fnUntraced(function*({ keyFile, passwordFil
   const text = yield* readPrivateFile(keyFile)
   if (!isKeystore(Redacted.value(text))) return yield* readPrivateKey(keyFile)
   const unusable = (reason: string) => new PrivateFileUnusable({ path: keyFile, reason })
-  const password = passwordFile === undefined ? yield* (yield* AskPassword)(keyFile) : Option.some(yield* readPrivateFile(passwordFile))
+  const password = passwordFile === undefined ? yield* (yield* AskPassword)(keyFile) : Option.some(yield* readSecretText("the password", passwordFile))
   if (Option.isNone(password))
     return yield* unusable(
       "it is encrypted: name the file with its password in `l1.passwordFile` (--l1-password-file), or start lignum in a terminal, which asks for it"

@@ -4,6 +4,7 @@
  */
 import { multiaddr } from "@multiformats/multiaddr"
 import { Duration, Effect, type FileSystem, Redacted, Result, Schema } from "effect"
+import { existsSync } from "node:fs"
 import { dirname, resolve } from "node:path"
 import { ProverGas, ProverPrice } from "../domain/Amount.ts"
 import { defaulting } from "../domain/Defaulting.ts"
@@ -16,11 +17,11 @@ import { usualMaxFeePerGas } from "../domain/outbox/GasPolicy.ts"
 import { Deployment } from "../l1/Deployment.ts"
 import { JobSize } from "../jobs/Jobs.ts"
 import { defaultBigFrom } from "../jobs/ProofJobs.ts"
-import { complete, type Field, field, fieldsOf, file, isObject, readTexts, valueAt, withPathsFrom } from "../process/ConfigurationFields.ts"
+import { complete, type Field, field, fieldsOf, file, isObject, readTexts, secretFile, valueAt, withPathsFrom } from "../process/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeConfiguration, readJson, writeJson } from "../process/ConfigurationFile.ts"
 import { nearest } from "../process/Nearest.ts"
 import { isDevelopmentChain } from "../proofs/DevelopmentKeys.ts"
-import { readPrivateFile } from "../rpc/PrivateFile.ts"
+import { readSecretText } from "../rpc/PrivateFile.ts"
 import { Address as SocketAddress } from "../rpc/SecureSocket.ts"
 import { isDatabaseUrl } from "../store/DatabaseUrl.ts"
 
@@ -57,9 +58,9 @@ export const L1Config = Schema.Struct({
   url: field("Use these JSON-RPC providers over HTTP: one address or a list", Schema.Union([HttpUrl, Schema.NonEmptyArray(HttpUrl)])),
   addressesFile: file("Read the chain id and the contracts from this output of the deployment", Schema.String),
   deployedWithin: field("Wait this long for that file, if the node starts first", defaulting(FiniteDuration, Duration.zero)),
-  keyFile: file("Send transactions with the private key in this file of mode 600", Schema.optionalKey(Schema.String)),
+  keyFile: secretFile("Send transactions with the private key in this file of mode 600", Schema.optionalKey(Schema.String)),
   /** By default, the node asks in the terminal. */
-  passwordFile: file("Decrypt the key with the password in this file of mode 600", Schema.optionalKey(Schema.String)),
+  passwordFile: secretFile("Decrypt the key with the password in this file of mode 600", Schema.optionalKey(Schema.String)),
   signer: Schema.optionalKey(Schema.Struct({
     url: field("Let this remote signer sign, a web3signer in `eth1` mode", HttpUrl),
     account: field("Send transactions from this account of the remote signer", Address)
@@ -151,7 +152,7 @@ export const ApiConfig = Schema.Struct({
   host: field("Serve the page and the HTTP API at this address", defaulting(SocketAddress.fields.host, "127.0.0.1")),
   port: field("Serve them on this port; 0 picks a free one", defaulting(SocketAddress.fields.port, 7710)),
   hostNames: field("Answer under these names, too, beside localhost and IP addresses", defaulting(Schema.Array(HostName), [])),
-  tokenFile: file("Demand the token in this file for actions; the node makes it", Schema.optionalKey(Schema.String))
+  tokenFile: secretFile("Demand the token in this file for actions; the node makes it", Schema.optionalKey(Schema.String))
 })
 
 /** A host's task for its operator: it runs control roles, or proves, or both. */
@@ -159,7 +160,7 @@ export const HostRole = Schema.Literals(["control", "prover"])
 export type HostRole = typeof HostRole.Type
 
 export const ClusterConfig = Schema.Struct({
-  database: file(
+  database: secretFile(
     "Share this Postgres: its postgres:// address, or a file of mode 600 with it",
     Schema.String.check(
       Schema.makeFilter((text: string) =>
@@ -180,7 +181,8 @@ export const ClusterConfig = Schema.Struct({
 export type ClusterConfig = typeof ClusterConfig.Type
 
 /** Reads the URL that `cluster.database` gives, by itself or in a file. */
-export const readDatabaseUrl = (database: string) => isDatabaseUrl(database) ? Effect.succeed(Redacted.make(database)) : readPrivateFile(database)
+export const readDatabaseUrl = (database: string) =>
+  isDatabaseUrl(database) ? Effect.succeed(Redacted.make(database)) : readSecretText("the database's address", database)
 
 export class NodeConfig extends Schema.Class<NodeConfig>("lignum/NodeConfig")({
   join: file("Take what all provers have in common from the rollup's join.json", Schema.optionalKey(Schema.String)),
@@ -198,7 +200,7 @@ export class NodeConfig extends Schema.Class<NodeConfig>("lignum/NodeConfig")({
   /** Where other processes call the node's roles. Without this section, nowhere. */
   rpc: Schema.optionalKey(Schema.Struct({
     ...SocketAddress.fields,
-    secretFile: file("Demand the secret in this file of mode 600 from callers", Schema.String)
+    secretFile: secretFile("Demand the secret in this file of mode 600 from callers", Schema.String)
   })),
   quotePort: field("Answer quotes without a secret on this port of the loopback interface", Schema.optionalKey(SocketAddress.fields.port)),
   api: defaulting(ApiConfig, ApiConfig.make({})),
@@ -284,6 +286,9 @@ export const NodeConfigJson = Schema.fromJsonString(NodeConfig)
 /** All fields of the configuration. */
 export const nodeFields = fieldsOf(NodeConfig)
 
+/** Whether a field should name the file of a secret, and no such file is found. The value may then be the secret itself. */
+export const lacksSecretFile = ({ isSecretFile }: Field, value: string): boolean => isSecretFile && !isDatabaseUrl(value) && !existsSync(value)
+
 /** Variables of lignum that are no fields: the devnet's anvil, and settings of tests. */
 const otherVariables = /^LIGNUM_(ANVIL$|TEST_)/
 
@@ -291,11 +296,13 @@ const refuseUnknownVariables = Effect.fnUntraced(function*() {
   const variables = nodeFields.map(({ variable }) => variable)
   for (const name of Object.keys(process.env)) {
     if (!name.startsWith("LIGNUM_") || otherVariables.test(name) || variables.includes(name)) continue
-    const meant = variables.find((variable) => variable === `${name}_FILE`) ?? nearest(name, variables)
-    return yield* new ConfigurationUnusable({
-      path: name,
-      reason: `there is no such variable; ${meant === undefined ? "`lignum config fields` lists all" : `did you mean ${meant}?`}`
-    })
+    const meant = nearest(name, variables)
+    const hint = variables.includes(`${name}_FILE`)
+      ? `write the value into a file of mode 600, and name that file in ${name}_FILE`
+      : meant === undefined
+      ? "`lignum config fields` lists all"
+      : `did you mean ${meant}?`
+    return yield* new ConfigurationUnusable({ path: name, reason: `there is no such variable; ${hint}` })
   }
 })
 

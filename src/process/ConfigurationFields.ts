@@ -12,6 +12,10 @@ export const field = <S extends Schema.Top>(description: string, schema: S): S["
 /** A field with the path of a file or folder. It is relative to the file that names it, or else to the working directory. */
 export const file = <S extends Schema.Top>(description: string, schema: S): S["Rebuild"] => schema.annotateKey({ description, isPath: true })
 
+/** A field with the path of a file that has a secret. */
+export const secretFile = <S extends Schema.Top>(description: string, schema: S): S["Rebuild"] =>
+  schema.annotateKey({ description, isPath: true, isSecretFile: true })
+
 export interface Field {
   /** Its name in a file, like `l1.keyFile`. */
   readonly name: string
@@ -21,6 +25,7 @@ export interface Field {
   readonly flag: string
   readonly description: string
   readonly isPath: boolean
+  readonly isSecretFile: boolean
   readonly schema: Schema.Codec<unknown, unknown>
 }
 
@@ -29,11 +34,12 @@ export const fieldsOf = (schema: Schema.Top): ReadonlyArray<Field> => {
   const below = (prefix: string, ast: SchemaAST.AST): ReadonlyArray<Field> =>
     (objectOf(ast)?.propertySignatures ?? []).flatMap(({ name: key, type }) => {
       const name = `${prefix}${String(key)}`
-      const { description, isPath = false } = type.context?.annotations ?? {}
+      const { description, isPath, isSecretFile } = type.context?.annotations ?? {}
       if (description === undefined) return below(`${name}.`, type)
       const flag = name.replace(/[A-Z]/g, (letter) => `-${letter}`).replaceAll(".", "-").toLowerCase()
       const variable = `LIGNUM_${flag.replaceAll("-", "_").toUpperCase()}`
-      return [{ name, variable, flag, description: String(description), isPath: isPath === true, schema: Schema.make<Field["schema"]>(type) }]
+      const kind = { isPath: isPath === true, isSecretFile: isSecretFile === true }
+      return [{ name, variable, flag, description: String(description), ...kind, schema: Schema.make<Field["schema"]>(type) }]
     })
   return below("", schema.ast)
 }

@@ -26,21 +26,40 @@ export class PrivateFileUnusable extends Schema.TaggedError<PrivateFileUnusable>
  */
 const forbidden = (path: string): number => dirname(path) === process.env["CREDENTIALS_DIRECTORY"] ? 0o037 : 0o077
 
+/** Refuses a key that was given in place of its file's name. The message does not repeat it. */
+const refuseKeyAsName = (path: string) =>
+  /^(0x)?[0-9a-f]{64}$/i.test(basename(path))
+    ? Effect.fail(new PrivateFileUnusable({ path: "a key as the name of its file", reason: "write the key into a file of mode 600, and name that file" }))
+    : Effect.void
+
 /** Reads a file's text without surrounding whitespace. Fails if other users may read or write the file. */
 export const readPrivateFile = Effect.fnUntraced(function*(
   path: string
 ): Effect.fn.Return<Redacted.Redacted<string>, PrivateFileUnusable, FileSystem.FileSystem> {
   const fs = yield* FileSystem.FileSystem
   const unusable = (reason: string, cure?: string) => new PrivateFileUnusable({ path, reason, ...(cure === undefined ? {} : { cure }) })
-  // The message must not have the key that is in the path's place.
-  if (/^(0x)?[0-9a-f]{64}$/i.test(basename(path)))
-    return yield* new PrivateFileUnusable({ path: "a key as the name of its file", reason: "write the key into a file of mode 600, and name that file" })
+  yield* refuseKeyAsName(path)
   const refused = (error: PlatformError.PlatformError) => unusable(systemFault(error)?.reason ?? error.message)
   const { mode } = yield* Effect.mapError(fs.stat(path), refused)
   if ((mode & forbidden(path)) !== 0)
     return yield* unusable(`other users may read or write it (mode ${octal(mode)})`, `Run ${shellCommand("chmod", "600", path)}.`)
   const text = yield* Effect.mapError(fs.readFileString(path), refused)
   return Redacted.make(text.trim())
+})
+
+/**
+ * Reads a private file whose secret can be any text, such as a password. The name of a missing file may be that secret, so no message has it.
+ *
+ * @param what the secret is, such as "the password"
+ */
+export const readSecretText = Effect.fnUntraced(function*(what: string, path: string) {
+  const fs = yield* FileSystem.FileSystem
+  if (yield* Effect.orElseSucceed(fs.exists(path), () => false)) return yield* readPrivateFile(path)
+  return yield* new PrivateFileUnusable({
+    path: `the file with ${what}`,
+    reason: "it does not exist, or this user may not enter its folder",
+    cure: `Write ${what} into a file of mode 600, and name that file.`
+  })
 })
 
 /** Reads a private key of 32 bytes: of an L1 account or of a validator. */
@@ -56,6 +75,7 @@ export const writePrivateFile = Effect.fnUntraced(function*(
   text: Redacted.Redacted<string>
 ): Effect.fn.Return<void, PrivateFileUnusable, FileSystem.FileSystem> {
   const fs = yield* FileSystem.FileSystem
+  yield* refuseKeyAsName(path)
   const temporary = `${path}.tmp`
   yield* fs.remove(temporary, { force: true }).pipe(
     Effect.andThen(fs.writeFileString(temporary, `${Redacted.value(text)}\n`, { mode: 0o600, flag: "wx" })),

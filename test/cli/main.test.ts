@@ -1,6 +1,8 @@
 /** What the command says on machines that it does not run on. */
 import { assert, describe, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"
+import { mkdtempSync, readdirSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { packageRoot } from "../../src/process/Folders.ts"
 
@@ -23,4 +25,11 @@ describe("lignum on another machine", () => {
     assert.strictEqual(status, 2)
     assert.match(stderr, /^lignum needs Node 22\.19 or newer/)
   })
+})
+
+it("writes no compiled code into the working directory if NODE_COMPILE_CACHE is empty", ({ onTestFinished }) => {
+  const cwd = mkdtempSync(join(tmpdir(), "lignum-cwd-"))
+  onTestFinished(() => rmSync(cwd, { recursive: true }))
+  const { status } = spawnSync(process.execPath, [join(packageRoot, "src", "main.ts"), "--version"], { cwd, env: { ...process.env, NODE_COMPILE_CACHE: "" } })
+  assert.deepStrictEqual([status, readdirSync(cwd)], [0, []])
 })

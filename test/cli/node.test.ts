@@ -38,6 +38,22 @@ describe("lignum node", () => {
       assert.isFalse(existsSync(file), "where nobody listens, no address stands")
     }))
 
+  it("refuses a secret in place of its file's name, and does not repeat it", () =>
+    inFolder(async (folder, config) => {
+      writeFileSync(join(folder, "encrypted.key"), textOf(Object.values(examples)[0]!), { mode: 0o600 })
+      const secret = "ab".repeat(32)
+      for (const flags of [
+        ["--l1-key-file", join(folder, "encrypted.key"), "--l1-password-file", `my ${secret}`],
+        ["--cluster-database", `host=db password=${secret}`, "--cluster-listen-host", "127.0.0.1", "--cluster-listen-port", "0"],
+        ["--api-token-file", join(folder, secret)]
+      ]) {
+        const { code, stderr } = await lignumHere(["node", "--config", config, ...flags], { until: (log) => log.includes("is running") })
+        assert.strictEqual(code, 2, stderr)
+        assert.match(stderr, /into a file of mode 600, and name that file/)
+        assert.notInclude(stderr, secret)
+      }
+    }))
+
   it("ND-1: stops when its parent process is gone, and releases its store", () =>
     inFolder(async (_, config) => {
       const { child, ended } = await running(config, "--attached")

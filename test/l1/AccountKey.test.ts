@@ -44,7 +44,7 @@ describe("the key of an L1 account", () => {
       const damaged = `{"key": "${key}"}`
       assert.match(yield* refused(damaged, passwordFile), /it is damaged, or no encrypted key of version 3/)
       assert.notInclude(yield* refused(damaged, passwordFile), key.slice(2, 10))
-      assert.match(yield* refused(text, join(folder, "none")), /none: .*does not exist/)
+      assert.match(yield* refused(text, join(folder, "none")), /^cannot use the file with the password: it does not exist/)
       const open = write("open", password)
       chmodSync(open, 0o640)
       assert.match(yield* refused(text, open), /open: other users may read or write it \(mode 640\)\. Run `chmod 600/)

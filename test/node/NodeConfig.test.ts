@@ -113,7 +113,7 @@ describe("the configuration of a node", () => {
         assert.match(yield* refusal, /cannot use LIGNUM_PROVING_WORKRES: there is no such variable; did you mean LIGNUM_PROVING_WORKERS\?/)
         delete process.env["LIGNUM_PROVING_WORKRES"]
         set("LIGNUM_L1_KEY", "0x01")
-        assert.match(yield* refusal, /did you mean LIGNUM_L1_KEY_FILE\?/)
+        assert.match(yield* refusal, /write the value into a file of mode 600, and name that file in LIGNUM_L1_KEY_FILE/)
       })
     ))
 

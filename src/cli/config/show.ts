@@ -3,8 +3,7 @@
  */
 import { Effect, Schema } from "effect"
 import { Command } from "effect/cli"
-import { existsSync } from "node:fs"
-import { NodeConfig, nodeFields, type Source } from "../../node/NodeConfig.ts"
+import { lacksSecretFile, NodeConfig, nodeFields, type Source } from "../../node/NodeConfig.ts"
 import { isObject, textOf, valueAt } from "../../process/ConfigurationFields.ts"
 import { maskUrl } from "../../process/MaskedUrl.ts"
 import { configuration, readConfiguration, readConfigurationSources } from "../configuration.ts"
@@ -13,16 +12,15 @@ import { json, print, table } from "../output.ts"
 /** Leaves out the parts of addresses that may hold passwords or API keys. */
 const mask = (value: unknown): unknown => Array.isArray(value) ? value.map(mask) : typeof value === "string" ? maskUrl(value) : value
 
-/** Whether a field names a file that the node reads a secret from, and there is none. The value may then be the secret itself. */
-const mayBeSecret = (name: string, value: unknown): boolean => /\.(key|password|secret)File$/.test(name) && !existsSync(String(value))
-
 /** The values in a JSON object with their names, like `l1.url`. */
 const valuesIn = (value: unknown, name = ""): ReadonlyArray<{ readonly name: string; readonly value: unknown }> =>
   isObject(value) ? Object.entries(value).flatMap(([key, inner]) => valuesIn(inner, name === "" ? key : `${name}.${key}`)) : [{ name, value }]
 
+const fieldOf = (name: string) => nodeFields.find((field) => name === field.name || name.startsWith(`${field.name}.`))!
+
 const originOf = (sources: ReadonlyArray<Source>, name: string): string => {
   const source = sources.find(({ json }) => valueAt(json, name) !== undefined)
-  return source === undefined ? "default" : source.nameOf(nodeFields.find((field) => name === field.name || name.startsWith(`${field.name}.`))!)
+  return source === undefined ? "default" : source.nameOf(fieldOf(name))
 }
 
 export const configShow = Command.make(
@@ -33,7 +31,7 @@ export const configShow = Command.make(
     const sources = yield* readConfigurationSources(flags)
     const fields = valuesIn(config).map(({ name, value }) => ({
       name,
-      value: mayBeSecret(name, value) ? "(no such file)" : mask(value),
+      value: lacksSecretFile(fieldOf(name), String(value)) ? "(file not found)" : mask(value),
       source: originOf(sources, name)
     }))
     yield* print(json, { fields }, table([["field", "value", "source"], ...fields.map(({ name, source, value }) => [name, textOf(value), source])]))
