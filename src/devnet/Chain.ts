@@ -2,9 +2,10 @@
  * The devnet's L1: anvil with the contracts. Every block is saved, so that the chain resumes after a restart.
  */
 import { Context, Effect, Exit, FileSystem, Redacted, Schedule, Scope } from "effect"
+import { pbkdf2Sync } from "node:crypto"
 import { join } from "node:path"
 import { type LocalAccount, toHex } from "viem"
-import { mnemonicToAccount } from "viem/accounts"
+import { HDKey, hdKeyToAccount } from "viem/accounts"
 import * as Anvil from "../l1/Anvil.ts"
 import { buildContracts } from "../l1/ContractBuild.ts"
 import { deploy } from "../l1/Deploy.ts"
@@ -20,9 +21,12 @@ import type { DevnetProofs } from "./DevnetProofs.ts"
 /** The words behind anvil's built-in accounts, whose keys are public. Each account has 10,000 ETH on a fresh chain. */
 export const mnemonic = "test test test test test test test test test test test junk"
 
+/** The key that all accounts derive from, by BIP-39. viem would stretch the words again for each account, in JavaScript. */
+const rootKey = HDKey.fromMasterSeed(pbkdf2Sync(mnemonic, "mnemonic", 2_048, 64, "sha512"))
+
 /** An account of the devnet's L1, by its index as anvil counts. */
 export const l1Account = (addressIndex: number) => {
-  const account = mnemonicToAccount(mnemonic, { addressIndex })
+  const account = hdKeyToAccount(rootKey, { addressIndex })
   return { account: account as LocalAccount, privateKey: Redacted.make(toHex(account.getHdKey().privateKey!)) }
 }
 
