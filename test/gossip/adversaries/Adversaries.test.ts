@@ -68,13 +68,24 @@ describe("OC-1: liars among honest nodes", () => {
       const liar = yield* barePeer
       yield* liar.dial(reader.gossip)
       const ledger = yield* ModelLedger
-      // Of the newest block, again and again: the reader blames no peer for a proof of a block that is settled meanwhile, or that the reader does not have yet.
+      // The reader blames no peer for a proof of a block that is settled, or that it does not have yet. So the ledger halts at a block
+      // that no checkpoint continues.
+      const newest = Effect.map(ledger.rollup, ({ blocks }) => blocks.length - 1)
+      yield* until(
+        "the ledger halts",
+        Effect.gen(function*() {
+          const isBeyondCheckpoint = (yield* newest) % 2 === 1
+          yield* Ref.set(ledger.halted, isBeyondCheckpoint)
+          return isBeyondCheckpoint
+        })
+      )
+      const head = yield* newest
       const sendSome = Effect.gen(function*() {
-        const head = (yield* ledger.rollup).blocks.length - 1
         for (let i = 0; i < 60; i++) yield* liar.publish(bytesOf(range(head - 1, head, 100 + i)))
         yield* Effect.sleep("300 millis")
       })
       const { cutOff } = yield* costUntilCutOff("foreign chain", reader, liar, Effect.forever(sendSome))
+      yield* Ref.set(ledger.halted, false)
       assert.strictEqual(cutOff.rejected, 0)
       assert.isAtMost((yield* exchangeOf(reader)).gossip.counters.useless, 60, "as many as it takes, and hardly any after")
       yield* assertUnharmed(prover, reader)
