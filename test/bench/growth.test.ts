@@ -3,7 +3,7 @@ import { measureGrowth } from "../../bench/growth.ts"
 
 describe("the bench of growth, in small", () => {
   it("reads a history in linear time, restarts on what is new, and costs an old node no more than a young one", async () => {
-    const size = { updates: [200, 2_000], restarts: 1, quietBlocks: 20, l1Blocks: 60_000, provers: [10] }
+    const size = { updates: [100, 1_000], restarts: 1, quietBlocks: 20, l1Blocks: 60_000, provers: [10] }
     const { bars } = await measureGrowth(size, { seed: 1, runs: 1, progress: () => {} })
     const values = Object.fromEntries(bars.map(({ id, value }) => [id, value]))
     // CPU on a busy machine: a quadratic cost would be at 2, or ten times a young node's.

@@ -60,7 +60,7 @@ describe("the devnet", () => {
     const data = mkdtempSync(join(tmpdir(), "lignum-kill-"))
     const random = seededRandom("kill", process.env.LIGNUM_TEST_SEED ?? "1")
     // Checkpoints have even numbers, so every other update ends at one.
-    const devnet = ["devnet", "--data", data, "--operators", "1", "--workers", "1", "--block-time", "4 seconds", "--blocks-per-update", "1", "--json"]
+    const devnet = ["devnet", "--data", data, "--operators", "1", "--workers", "1", "--block-time", "8 seconds", "--blocks-per-update", "1", "--json"]
     const untilUpdates = async (count: number) => {
       const report = reportOf(await lignum([...devnet, "--until-updates", String(count)]).ended)
       assertSound(report)

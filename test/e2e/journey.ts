@@ -12,9 +12,9 @@ import { running } from "../cli/nodeProcess.ts"
 /** The most commands from `join.json` to the first reward. */
 const mostCommands = 6
 
-/** A devnet that settles as fast as one prover can, on a busy machine too. */
+/** A devnet whose prover keeps up with the blocks, on a slow machine too. */
 export const startDevnet = (folder: string) =>
-  lignumProcess(["devnet", "--data", folder, "--operators", "1", "--workers", "1", "--block-time", "4 seconds", "--blocks-per-update", "2"])
+  lignumProcess(["devnet", "--data", folder, "--operators", "1", "--workers", "1", "--block-time", "10 seconds", "--blocks-per-update", "2"])
 
 export interface JourneyOptions {
   readonly joinFile: string

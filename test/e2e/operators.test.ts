@@ -51,7 +51,7 @@ describe("three operators in processes of their own", () => {
       const random = seededRandom("operators", process.env.LIGNUM_TEST_SEED ?? "1")
       const start = (...more: ReadonlyArray<string>) =>
         Effect.acquireRelease(
-          Effect.sync(() => lignum(["devnet", "--data", data, "--operators", "3", "--block-time", "5 seconds", "--blocks-per-update", "2", "--json", ...more])),
+          Effect.sync(() => lignum(["devnet", "--data", data, "--operators", "3", "--block-time", "9 seconds", "--blocks-per-update", "2", "--json", ...more])),
           (running) => Effect.sync(running.killAll)
         )
       const reportOf = Effect.fnUntraced(function*(running: Running) {

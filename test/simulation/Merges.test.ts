@@ -2,7 +2,7 @@
  * Provers whose proof system merges proofs: they share out the merges, settle one proof for many blocks, and are paid for both kinds of work.
  */
 import { assert, describe } from "@effect/vitest"
-import { Context, Duration, Effect, Layer, Redacted, Stream } from "effect"
+import { Clock, Context, Duration, Effect, Layer, Redacted, Stream } from "effect"
 import { pad } from "viem"
 import { privateKeyToAddress } from "viem/accounts"
 import { BlockNumber, ProverGas, Wei } from "../../src/domain/Amount.ts"
@@ -134,8 +134,8 @@ describe("merged proofs", () => {
       const other = yield* start(0, { proofs, settling: { blocksPerUpdate: 32, maxBlocks: 64, races: false } })
       yield* until("32 blocks are merged", Effect.map(rangesOf(other), (ranges) => ranges.includes("0-32")))
       yield* start(1, { proofs, settling: { blocksPerUpdate: 4, maxBlocks: 16 } })
-      yield* pass("2 hours")
-      assert.strictEqual((yield* said("StateUpdated")).at(-1)?.to.number, 40)
+      yield* until("all 40 blocks are settled", Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number === 40), 10)
+      assert.isBelow(yield* Clock.currentTimeMillis, Duration.toMillis("2 hours"))
     }).pipe(Effect.provide(Layer.merge(
       worldOf("too large", { provers: accounts, ledger: { blockTime: Duration.seconds(10), checkpointInterval: 20, length: 40 } }),
       layerNetwork()

@@ -5,6 +5,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Cause, Duration, Effect, Exit, Ref } from "effect"
 import { test } from "vitest"
+import { defaultParameters } from "../../src/domain/settlement/ProtocolParameters.ts"
 import { noReputation } from "../../src/domain/settlement/Reputation.ts"
 import { observe } from "../../src/domain/settlement/Settlement.ts"
 import { ProvingFailed } from "../../src/proofs/ProofSystem.ts"
@@ -181,10 +182,10 @@ const waits: ReadonlyArray<Wait> = [
   },
   {
     name: "CP-4: for the deadline of what it cannot prove",
-    world: twoBlocks,
+    world: { ...twoBlocks, parameters: { ...defaultParameters, proofDeadline: 8 * hour } },
     node: { settling: { blocksPerUpdate: 2, patience: "10 minutes" }, tick: "1 minute" },
     before: (node) => Ref.set(node.prover.failure, (block) => new ProvingFailed({ subject: `block ${block}`, reason: "never", retry: false })),
-    inTheMiddle: () => from(23 * hour),
+    inTheMiddle: () => from(7 * hour),
     after: () => Effect.flatMap(ModelLedger, ({ halted }) => Ref.set(halted, true)),
     horizon: 3 * hour,
     deeds: ["announce", "revert"]

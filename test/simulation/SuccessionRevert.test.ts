@@ -1,5 +1,6 @@
 import { assert, describe } from "@effect/vitest"
 import { Clock, Duration, Effect, Result } from "effect"
+import { defaultParameters } from "../../src/domain/settlement/ProtocolParameters.ts"
 import { step } from "../../src/domain/settlement/Settlement.ts"
 import { ModelChain } from "../../src/simulation/ModelChain.ts"
 import { makeOperator, simulatedAccount } from "../../src/simulation/Simulation.ts"
@@ -7,6 +8,8 @@ import { prover } from "../domain/builders.ts"
 import { pass, virtual } from "./virtual.ts"
 import { hour, said, until, worldOf } from "./world.ts"
 
+/** The usual deadline is a day, which the test would spend waiting. */
+const parameters = { ...defaultParameters, proofDeadline: 8 * hour }
 const successor = { stateUpdate: prover(0x51), systems: new Map([[1, { bindsMergers: false }]]) }
 
 describe("ST-10: a successor while a revert is announced", () => {
@@ -28,8 +31,8 @@ describe("ST-10: a successor while a revert is announced", () => {
           step({ ...state, office: { ...state.office, named: { ...successor, dueAt: at } } }, { _tag: "InstallSuccessor", sender: prover(8), at })
         )
       )
-      yield* pass(26 * hour)
+      yield* pass(10 * hour)
       assert.isAtLeast((yield* said("RevertAnnounced")).length, 2)
       assert.isAtLeast((yield* said("CheckpointsReverted")).length, 1)
-    }).pipe(Effect.provide(worldOf("succession", { ledger: { length: 2, isProvable: () => false } }))))
+    }).pipe(Effect.provide(worldOf("succession", { parameters, ledger: { length: 2, isProvable: () => false } }))))
 })
