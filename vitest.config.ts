@@ -40,8 +40,12 @@ export default defineConfig({
   resolve: { tsconfigPaths: true },
   test: {
     include: ["test/**/*.test.ts"],
-    // Files with the line `// @module-tag postgres` are skipped where PostgreSQL is not installed, and those with `browser` without Chromium.
-    tags: [{ name: "postgres", skip: postgresPrograms() === undefined }, { name: "browser", skip: chromiumProgram() === undefined }],
+    // A file gets a tag by a line like `// @module-tag postgres`, and a single test by its option `tags`.
+    tags: [
+      { name: "postgres", description: "needs PostgreSQL", skip: postgresPrograms() === undefined },
+      { name: "browser", description: "needs Chromium", skip: chromiumProgram() === undefined },
+      { name: "heavy", description: "runs only by `npm run heavy`", skip: process.env["LIGNUM_TEST_HEAVY"] === undefined, timeout: 1_800_000 }
+    ],
     // Proofs, compilers and chains run in these tests, and other programs may need the machine: only a test that hangs should ever reach this.
     testTimeout: 900_000,
     hookTimeout: 900_000,

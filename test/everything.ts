@@ -11,6 +11,8 @@ const root = fileURLToPath(new URL("..", import.meta.url))
 /** Arguments of `npm run` by the name of each part. */
 const parts: Readonly<Record<string, ReadonlyArray<string>>> = {
   test: ["test"],
+  heavy: ["heavy"],
+  contracts: ["contracts"],
   fuzz: ["fuzz", "--", "--cases", "100000"],
   attacks: ["attacks"],
   "mutants circuits": ["mutants", "--", "circuits"],
@@ -18,7 +20,6 @@ const parts: Readonly<Record<string, ReadonlyArray<string>>> = {
   differential: ["differential", "--", "--histories", "2000"],
   chaos: ["chaos"],
   kills: ["kills"],
-  ultrahonk: ["ultrahonk"],
   scenarios: ["scenarios"],
   coverage: ["coverage"],
   ...Object.fromEntries(Object.keys(benches).map((name) => [`bench ${name}`, ["bench", "--", name]]))

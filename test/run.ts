@@ -1,5 +1,5 @@
 /**
- * Everything that is tested, in the order from cheap to dear. The last line counts: `N passed, N failed`.
+ * `npm test`: all checks, and all tests but the heavy ones, from cheap to expensive. The last line counts: `N passed, N failed`.
  */
 import { spawn } from "node:child_process"
 import { mkdtempSync, readFileSync, rmSync } from "node:fs"
@@ -52,8 +52,14 @@ const vitest = async (name: string, args: ReadonlyArray<string>, atEnd = false):
 }
 
 const forge = async (): Promise<Count> => {
-  // A change of gas has to be meant: commit the new snapshots with it.
-  const { output, succeeded } = await run(binary("forge"), ["test"], { atEnd: true, env: { FORGE_SNAPSHOT_CHECK: "true" } })
+  const env = {
+    // A change of gas has to be meant: commit the new snapshots with it.
+    FORGE_SNAPSHOT_CHECK: "true",
+    // A quarter of the runs of `npm run contracts`.
+    FOUNDRY_FUZZ_RUNS: "64",
+    FOUNDRY_INVARIANT_RUNS: "16"
+  }
+  const { output, succeeded } = await run(binary("forge"), ["test"], { atEnd: true, env })
   const summary = /(\d+) tests passed, (\d+) failed/.exec(output)
   if (summary === null) return { passed: 0, failed: 1 }
   const failed = Number(summary[2])
@@ -82,7 +88,7 @@ const stages: ReadonlyArray<Readonly<Record<string, () => Promise<Count>>>> = [
   {
     units: () => vitest("units", ["--exclude", "test/e2e/**", ...Object.values(builds).flatMap((file) => ["--exclude", file])]),
     // A devnet waits for its blocks most of the time.
-    "end to end": () => vitest("end to end", ["--no-file-parallelism", "test/e2e"], true)
+    "end to end": () => vitest("end to end", ["--maxWorkers", "2", "test/e2e"], true)
   }
 ]
 
@@ -108,6 +114,7 @@ for (const stage of stages) {
   }))
 }
 rmSync(scratch, { recursive: true, force: true })
+console.log("\nThe heavy tests were skipped. `npm run heavy` runs them.")
 if (postgresPrograms() === undefined) console.log(`\nThe tests of several hosts were skipped. ${new PostgresMissing().message}`)
 if (chromiumProgram() === undefined) console.log(`\nThe tests of the node's page were skipped. ${chromiumMissing}`)
 console.log(`\n${passed} passed, ${failed} failed`)

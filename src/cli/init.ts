@@ -49,7 +49,11 @@ const provideKey = Effect.fnUntraced(function*(files: KeyFile, worthless: boolea
     }
     return privateKeyToAddress(Redacted.value(yield* readAccountKey(files)))
   }
-  const password = passwordFile !== undefined ? Option.some(yield* readSecretText("the password", passwordFile)) : worthless ? Option.none() : yield* askNewPassword(keyFile)
+  const password = passwordFile !== undefined
+    ? Option.some(yield* readSecretText("the password", passwordFile))
+    : worthless
+    ? Option.none()
+    : yield* askNewPassword(keyFile)
   const key = Redacted.make(generatePrivateKey())
   yield* writePrivateFile(keyFile, Option.isSome(password) ? Redacted.make(yield* encryptKey(key, password.value)) : key)
   return privateKeyToAddress(Redacted.value(key))

@@ -138,7 +138,7 @@ describe("a ceremony of three people, by its commands", () => {
     }))
 })
 
-it("a ceremony for a rollup's own circuit takes its file at each step", async () => {
+it("a ceremony for a rollup's own circuit takes its file at each step", { tags: "heavy" }, async () => {
   const circuit = at("own.circom")
   await fs.writeFile(circuit, ownCircuit("parentHash * blockHash === prover;"))
   const step = (verb: string, ...args: ReadonlyArray<string>) => done(keys(verb, ...args, "--circuit", circuit))

@@ -289,7 +289,7 @@ describe("building keys", () => {
       assert.instanceOf(error, KeyTooLarge)
       assert.match(error.message, /ancestry circuit would have [\d.]+ GiB.*--max-headers/)
       assert.deepStrictEqual(yield* Effect.promise(() => fs.readdir(scratch)), [])
-    }))
+    }), { tags: "heavy" })
 
   it.live("refuses unusable powers of tau and leaves nothing behind", () =>
     Effect.gen(function*() {

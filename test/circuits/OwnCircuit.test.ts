@@ -28,16 +28,19 @@ import { ownCircuit } from "./smallCircuits.ts"
 const counter = path.join(import.meta.dirname, "../../examples/counter/counter.circom")
 
 let folder: string
-let keys: string
-let built: Ended
 beforeAll(async () => {
   folder = await fs.mkdtemp(path.join(os.tmpdir(), "lignum-own-"))
-  keys = path.join(folder, "keys")
-  built = await lignumHere(["keys", "build", "--circuit", counter, "--max-headers", "1", "--directory", keys, "--json"])
 })
 afterAll(() => fs.rm(folder, { recursive: true }))
 
-describe("keys for a rollup's own circuit", () => {
+describe("keys for a rollup's own circuit", { tags: "heavy" }, () => {
+  let keys: string
+  let built: Ended
+  beforeAll(async () => {
+    keys = path.join(folder, "keys")
+    built = await lignumHere(["keys", "build", "--circuit", counter, "--max-headers", "1", "--directory", keys, "--json"])
+  })
+
   it("are built from its file, and the manifest names it", () => {
     assert.strictEqual(built.code, 0, built.stderr)
     const manifest = lastLine(built) as KeyManifest

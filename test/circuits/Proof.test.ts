@@ -1,3 +1,4 @@
+// @module-tag heavy
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { curves, groth16, type Groth16Proof, type ProofWithSignals } from "snarkjs"

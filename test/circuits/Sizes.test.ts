@@ -71,7 +71,7 @@ describe("trees of other sizes than the devnet's", () => {
   })
 })
 
-it("a block of one transfer over sixteen accounts is taken, and with another sibling refused", async () => {
+it("a block of one transfer over sixteen accounts is taken, and with another sibling refused", { tags: "heavy" }, async () => {
   const parameters = { slots: 1, depth: 2, chainId: CHAIN_ID, transferGas: Number(TRANSFER_GAS) }
   const directory = path.join(defaultBuildDirectory, "small-block-test")
   const program = path.join(directory, "main.circom")

@@ -16,34 +16,47 @@ const temporaryFolder = () => {
   return folder
 }
 
-it("a stranger joins a devnet of one operator by a few commands, is paid, stays when the devnet restarts, and gets its bond back", async () => {
+const operator = l1Account(7)
+
+/** Starts a devnet, and lets a stranger join it and claim its first reward. */
+const joinAndEarn = async () => {
   const folder = temporaryFolder()
   const start = () => {
     const devnet = startDevnet(folder)
     onTestFinished(devnet.killAll)
     return devnet
   }
-  const first = start()
+  const devnet = start()
   const joinFile = join(folder, "join.json")
-  await writtenBy(first, joinFile)
+  await writtenBy(devnet, joinFile)
 
-  const operator = l1Account(7)
   const journey = startJourney({ ...operator, joinFile, folder: temporaryFolder(), run: lignumHere })
   const reports = temporaryFolder()
   vi.stubEnv("NODE_OPTIONS", reportingTo(reports))
-  const node = await whileRunning(first, journey.earn())
+  const node = await whileRunning(devnet, journey.earn())
   vi.unstubAllEnvs()
   onTestFinished(() => void node.child.stdin.destroy())
   await journey.claim()
   await assertHidden({ "the key": Redacted.value(operator.privateKey) }, node, reports)
+  return { devnet, joinFile, journey, start }
+}
 
-  const before = readFileSync(joinFile, "utf8")
-  first.interrupt()
-  const ended = await first.ended
+it("a stranger joins a devnet of one operator by a few commands, is paid, and gets its bond back", async () => {
+  const { devnet, joinFile, journey } = await joinAndEarn()
+  await whileRunning(devnet, journey.leave())
+  devnet.interrupt()
+  const ended = await devnet.ended
   assert.strictEqual(ended.code, 0, ended.stderr)
   assert.match(ended.stderr, /^mnemonic +test test .* junk$/m)
   assert.include(ended.stderr, joinFile)
   assert.include(ended.stdout, `${operator.account.address} was credited`)
+})
+
+it("a stranger's node goes on earning when the devnet restarts", { tags: "heavy" }, async () => {
+  const { devnet, joinFile, journey, start } = await joinAndEarn()
+  const before = readFileSync(joinFile, "utf8")
+  devnet.interrupt()
+  await devnet.ended
   await whileRunning(start(), journey.earnMore())
   assert.strictEqual(readFileSync(joinFile, "utf8"), before, "ports and addresses stay the same")
   await journey.leave()

@@ -89,7 +89,7 @@ console.log(header, typeof entry1.runNode, typeof entry2.serveLedger)
     assert.strictEqual(execFileSync(process.execPath, [join(project, "main.mjs")], { encoding: "utf8" }), "1 function function\n")
   })
 
-  it("settles an update in another project", () => {
+  it("settles an update in another project", { tags: "heavy" }, () => {
     const cache = mkdtempSync(join(tmpdir(), "lignum-cache-"))
     onTestFinished(() => rmSync(cache, { recursive: true }))
     const devnet = ["devnet", "--operators", "1", "--workers", "1", "--blocks-per-update", "2", "--until-updates", "1", "--json"]

@@ -176,7 +176,7 @@ describe("deployment on a real chain", () => {
       const digest = checkpointDigest(domainOf(deployment), second.id)
       const receipt = yield* register(here, deployment, registerArguments(second, digest, pairs, all.slice(21)))
       assert.isBelow(Number(receipt.gasUsed), 300_000)
-    }).pipe(Effect.provide(NodeServices.layer)))
+    }).pipe(Effect.provide(NodeServices.layer)), { tags: "heavy" })
 
   it("RW-5: no contract takes orders from its deployer", () => {
     const callable = [...checkpointRegistryAbi, ...proverRegistryAbi, ...stateUpdateAbi, ...rewardVaultAbi, ...groth16BatchVerifierAbi, ...feeSignalAbi]

@@ -1,7 +1,5 @@
-/**
- * Merges of a proof that another circuit made, whose key is passed off as that of the block circuit. They take minutes of CPU time, so this runs
- * only by `npm run ultrahonk`.
- */
+// @module-tag heavy
+/** Merges of a proof that another circuit made, whose key is passed off as that of the block circuit. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Result } from "effect"
@@ -28,7 +26,7 @@ const statementOf = (index: number): Statement => {
   return blockStatement(parent, header, alice)
 }
 
-describe.skipIf(process.env["LIGNUM_TEST_ULTRAHONK"] === undefined)("a foreign key under the hash of an allowed one", () => {
+describe("a foreign key under the hash of an allowed one", () => {
   it.live("ST-3: gives no valid merge", () =>
     Effect.gen(function*() {
       const { keys: folder, setup } = yield* prepareUltraHonk(defaultDevnet.ledger)
@@ -54,5 +52,5 @@ describe.skipIf(process.env["LIGNUM_TEST_ULTRAHONK"] === undefined)("a foreign k
         const tree = yield* Effect.result(merge)
         assert.isTrue(Result.isFailure(tree) || !(yield* honest.verify({ statement, tree: tree.success })))
       }
-    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)), 900_000)
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 })

@@ -53,7 +53,7 @@ describe("a rollup's own rules", () => {
         yield* refusal(`${checking("assert(unsafe { half(self.counter) } != 7);")}\n${half}`),
         /^counting\.nr:19: no constraint ties this value to the inputs, so provers could choose it$/m
       )
-    }))
+    }), { tags: "heavy" })
 
   it.live("are refused if they lack what every block has", () =>
     Effect.gen(function*() {
@@ -61,5 +61,5 @@ describe("a rollup's own rules", () => {
         yield* refusal(rules.replace("fn check", "fn verify")),
         /^counting\.nr needs a `pub struct Block` .* `pub fn check\(self\)`: No method named 'check'/m
       )
-    }))
+    }), { tags: "heavy" })
 })

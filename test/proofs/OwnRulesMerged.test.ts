@@ -1,4 +1,5 @@
-/** The rules in `examples/counter` from their source to L1. Keys and merges take minutes of CPU time, so this runs only by `npm run ultrahonk`. */
+// @module-tag heavy
+/** The rules in `examples/counter` from their source to L1. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
@@ -27,7 +28,7 @@ impl Block {
 }
 `
 
-describe.skipIf(process.env["LIGNUM_TEST_ULTRAHONK"] === undefined)("keys for a rollup's own rules", () => {
+describe("keys for a rollup's own rules", () => {
   it.live("prove, merge and append its blocks, and L1 accepts the proof", () =>
     Effect.gen(function*() {
       const folder = yield* Effect.acquireRelease(
@@ -62,5 +63,5 @@ describe.skipIf(process.env["LIGNUM_TEST_ULTRAHONK"] === undefined)("keys for a 
         assert.isTrue(yield* isAccepted(submission, bytes))
         assert.isFalse(yield* isAccepted({ ...submission, submitter: bob }, bytes))
       }).pipe(Effect.provide(UltraHonk.layer({ keys, setup, workers: 1 })))
-    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)), 1_800_000)
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 })
