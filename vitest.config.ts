@@ -44,7 +44,7 @@ export default defineConfig({
     tags: [
       { name: "postgres", description: "needs PostgreSQL", skip: postgresPrograms() === undefined },
       { name: "browser", description: "needs Chromium", skip: chromiumProgram() === undefined },
-      { name: "heavy", description: "runs only by `npm run heavy`", skip: process.env["LIGNUM_TEST_HEAVY"] === undefined, timeout: 1_800_000 }
+      { name: "heavy", description: "runs only by `npm run heavy`", timeout: 1_800_000 }
     ],
     // Proofs, compilers and chains run in these tests, and other programs may need the machine: only a test that hangs should ever reach this.
     testTimeout: 900_000,

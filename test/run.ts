@@ -40,7 +40,8 @@ const hasFailed = ({ status }: { readonly status: string }) => status === "faile
 
 const vitest = async (name: string, args: ReadonlyArray<string>, atEnd = false): Promise<Count> => {
   const report = join(scratch, `${name}.json`)
-  const { succeeded } = await run(binary("vitest"), ["run", "--reporter=default", "--reporter=json", `--outputFile.json=${report}`, ...args], { atEnd })
+  const reporting = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`]
+  const { succeeded } = await run(binary("vitest"), ["run", "--tagsFilter=!heavy", ...reporting, ...args], { atEnd })
   try {
     const { numFailedTests, numPassedTests, testResults } = JSON.parse(readFileSync(report, "utf8")) as JsonTestResults
     // A file that cannot be loaded, or whose setup fails, has no failed test. It counts as one.
