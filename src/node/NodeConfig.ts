@@ -21,7 +21,7 @@ import { complete, type Field, field, fieldsOf, file, isObject, readTexts, secre
 import { ConfigurationUnusable, decodeConfiguration, readJson, writeJson } from "../process/ConfigurationFile.ts"
 import { nearest } from "../process/Nearest.ts"
 import { isDevelopmentChain } from "../proofs/DevelopmentKeys.ts"
-import { readSecretText } from "../rpc/PrivateFile.ts"
+import { isNamedLikeKey, readSecretText } from "../rpc/PrivateFile.ts"
 import { Address as SocketAddress } from "../rpc/SecureSocket.ts"
 import { isDatabaseUrl } from "../store/DatabaseUrl.ts"
 
@@ -287,7 +287,9 @@ export const NodeConfigJson = Schema.fromJsonString(NodeConfig)
 export const nodeFields = fieldsOf(NodeConfig)
 
 /** Whether a field should name the file of a secret, and no such file is found. The value may then be the secret itself. */
-export const lacksSecretFile = ({ isSecretFile }: Field, value: string): boolean => isSecretFile && !isDatabaseUrl(value) && !existsSync(value)
+export const lacksSecretFile = ({ isSecretFile, name }: Field, value: string): boolean =>
+  // The node makes the token's file at its first start.
+  name === "api.tokenFile" ? isNamedLikeKey(value) : isSecretFile && !isDatabaseUrl(value) && !existsSync(value)
 
 /** Variables of lignum that are no fields: the devnet's anvil, and settings of tests. */
 const otherVariables = /^LIGNUM_(ANVIL$|TEST_)/

@@ -26,9 +26,12 @@ export class PrivateFileUnusable extends Schema.TaggedError<PrivateFileUnusable>
  */
 const forbidden = (path: string): number => dirname(path) === process.env["CREDENTIALS_DIRECTORY"] ? 0o037 : 0o077
 
+/** Whether the name of a file looks like a key or token of 32 bytes, or like a mnemonic. */
+export const isNamedLikeKey = (path: string): boolean => /[0-9a-f]{64}|(\S+\s+){11}\S/i.test(basename(path))
+
 /** Refuses a key that was given in place of its file's name. The message does not repeat it. */
 const refuseKeyAsName = (path: string) =>
-  /^(0x)?[0-9a-f]{64}$/i.test(basename(path))
+  isNamedLikeKey(path)
     ? Effect.fail(new PrivateFileUnusable({ path: "a key as the name of its file", reason: "write the key into a file of mode 600, and name that file" }))
     : Effect.void
 

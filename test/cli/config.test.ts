@@ -29,7 +29,7 @@ describe("lignum config", () => {
   it("does not show a secret that was given in place of its file", () =>
     inFolder(async (_, config) => {
       writeFileSync(config, JSON.stringify(least))
-      const secrets = ["--l1-password-file", "hidden", "--api-token-file", "hidden", "--cluster-database", "host=db password=hidden"]
+      const secrets = ["--l1-password-file", "hidden", "--api-token-file", `hidden${"ab".repeat(32)}`, "--cluster-database", "host=db password=hidden"]
       const listen = ["--cluster-listen-host", "127.0.0.1", "--cluster-listen-port", "0"]
       const { stdout } = await lignumHere(["config", "show", "--config", config, "--l1-key-file", config, ...secrets, ...listen])
       assert.match(stdout, /^l1\.keyFile +\/\S+\.json /m)
