@@ -150,7 +150,7 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
   const live = !given.json && process.stdout.isTTY
   const log: Array<string> = []
   const write = live ? (line: string) => void log.push(line) : toStderr
-  yield* endAtSecondSignal(130, () => write("stopping: press Ctrl-C again to end at once, without a report"))
+  yield* endAtSecondSignal(130, () => (live ? logUpdate.persist : toStderr)("stopping: press Ctrl-C again to end at once, without a report"))
 
   const run = Effect.fnUntraced(function*(stopped: Effect.Effect<void>) {
     if (live) toStderr("starting the devnet: L1, contracts, proving keys …")
