@@ -57,7 +57,8 @@ const reading = HttpApiGroup.make("reading", { topLevel: true })
       .annotate(OpenApi.Description, "The state of the node, as one document."),
     HttpApiEndpoint.get("events", "/events", {
       headers: { "last-event-id": Schema.optional(Schema.String) },
-      success: HttpApiSchema.StreamSse({ events: StreamedChange })
+      success: HttpApiSchema.StreamSse({ events: StreamedChange }),
+      error: NotReady
     }).annotate(
       OpenApi.Description,
       "The changes of the state. The stream starts with the event `state`, unless `Last-Event-ID` names an event that the node still knows."

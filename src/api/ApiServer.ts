@@ -2,7 +2,7 @@
  * Serves a node over HTTP: the API, the page, the probes of service managers, and the metrics.
  */
 import { Effect, type FileSystem, Layer, Option, type Path, Redacted, type Scope, Stream } from "effect"
-import { type HttpPlatform, HttpRouter, HttpServerError, HttpServerRequest, HttpServerResponse, HttpStaticServer } from "effect/http"
+import { type HttpPlatform, HttpRouter, HttpServerResponse, HttpStaticServer } from "effect/http"
 import { HttpApiBuilder, HttpApiMiddleware } from "effect/http-api"
 import { timingSafeEqual } from "node:crypto"
 import { JobsDesk } from "../jobs/JobsDesk.ts"
@@ -11,24 +11,17 @@ import type { LedgerSource } from "../ledger/LedgerSource.ts"
 import { NodeService } from "../node/NodeService.ts"
 import type { Roles } from "../node/ProverNode.ts"
 import { pageFolder } from "../page/PageBuild.ts"
-import { Alarms } from "../roles/Alarms.ts"
 import { RewardAuditor } from "../roles/RewardAuditor.ts"
-import { DoorNotOpened } from "../rpc/HttpDoor.ts"
-import { listenHttp, type RouteServices } from "../rpc/HttpListener.ts"
-import type { Address, Secret } from "../rpc/SecureSocket.ts"
+import type { Secret } from "../rpc/SecureSocket.ts"
 import { Api, Authorised, Explained, RequestInvalid, TokenMissing, Unknown } from "./Api.ts"
+import type { ApiPort } from "./ApiPort.ts"
 import { type EventLog, makeEventLog } from "./EventLog.ts"
 import { metricsOf, metricsType } from "./Metrics.ts"
 import { nodeChanges } from "./nodeChanges.ts"
 import { type Health, probes, starting } from "./Probes.ts"
-import { refusalOf } from "./RequestGuard.ts"
-import { activeAlarm } from "./sections.ts"
 
 /** Time between the comments that keep an event stream's connection alive. */
 const heartbeat = "15 seconds"
-
-/** A client that stops reading is disconnected after a minute. It can resume. */
-const limits = { connections: 256, silence: 60_000 }
 
 const comment = new TextEncoder().encode(":\n\n")
 
@@ -131,24 +124,6 @@ const metrics = (log: EventLog) =>
     })
   )
 
-const refuse = (status: number, { _tag, cure, message }: Record<"_tag" | "message" | "cure", string>) =>
-  HttpServerResponse.jsonUnsafe({ _tag, message, cure }, { status })
-
-const noSuchThing = refuse(404, {
-  _tag: "Unknown",
-  message: "the node serves nothing at this address with this method",
-  cure: "See /api/v1/openapi.json for what it serves."
-})
-
-const notJson = refuse(415, { _tag: "RequestInvalid", message: "the request's body is not JSON", cure: "Send the header `Content-Type: application/json`." })
-
-/** Replaces the refusals of Effect's router, which are plain text or empty. */
-const refusalsAsJson = HttpRouter.middleware((answer) =>
-  answer.pipe(
-    Effect.map((response) => response.status === notJson.status ? notJson : response),
-    Effect.catchIf((error) => HttpServerError.isHttpServerError(error) && error.reason._tag === "RouteNotFound", () => Effect.succeed(noSuchThing))
-  ), { global: true })
-
 /** The node's page. Its files are built at first need, unless they are installed. */
 const page = HttpRouter.use(Effect.fnUntraced(function*(router) {
   const services = yield* Effect.context<FileSystem.FileSystem | Path.Path | HttpPlatform.HttpPlatform>()
@@ -159,56 +134,22 @@ const page = HttpRouter.use(Effect.fnUntraced(function*(router) {
     "GET",
     "/*",
     Effect.flatten(files).pipe(
-      Effect.catch((error) => Effect.succeed(error._tag === "HttpServerError" ? noSuchThing : HttpServerResponse.text(error.message, { status: 500 })))
+      Effect.catch((error) =>
+        Effect.succeed(error._tag === "HttpServerError" ? HttpServerResponse.empty({ status: 404 }) : HttpServerResponse.text(error.message, { status: 500 }))
+      )
     )
   )
 }))
 
-/** Refuses other sites' requests, and tells browsers to load nothing from elsewhere. */
-const guard = (hostNames: ReadonlyArray<string>) =>
-  HttpRouter.middleware((answer) =>
-    Effect.flatMap(HttpServerRequest.HttpServerRequest, ({ headers }) => {
-      const refusal = refusalOf(headers, hostNames)
-      return refusal === undefined
-        ? Effect.map(
-          answer,
-          HttpServerResponse.setHeaders({
-            "content-security-policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; " +
-              "form-action 'none'; frame-ancestors 'none'",
-            "x-content-type-options": "nosniff",
-            "referrer-policy": "no-referrer"
-          })
-        )
-        : Effect.succeed(refuse(403, { _tag: "Forbidden", message: `the request is refused, because ${refusal.reason}`, cure: refusal.cure }))
-    }), { global: true })
-
-interface ApiAddress extends Address {
-  /** Further names under which clients reach the node, such as that of a proxy. */
-  readonly hostNames: ReadonlyArray<string>
-}
-
-export interface ApiOptions extends ApiAddress {
-  /** The token that actions need. */
-  readonly token: Secret
-}
-
-const listen = (routes: Layer.Layer<never, never, RouteServices>, { host, hostNames, port }: ApiAddress) =>
-  Effect.mapError(
-    listenHttp(Layer.merge(routes, guard([host, ...hostNames])), { host, port }, limits),
-    ({ reason }) => new DoorNotOpened({ port, reason, otherwise: "as `api.port`" })
-  )
-
-/** Serves the probes of a node whose roles do not run yet, until the scope closes. All other requests are told that the node is starting. */
-export const serveProbes = Effect.fnUntraced(function*(at: ApiAddress) {
-  const current = Effect.map(Stream.runHead((yield* Alarms).changes), Option.getOrThrow)
-  const health = Effect.map(current, (alarms): Health => ({ isStarting: true, alarms: alarms.map(activeAlarm) }))
-  yield* listen(Layer.merge(probes(health), HttpRouter.add("*", "/*", refuse(503, starting))), at)
-})
-
-/** Serves the API until the scope closes. Returns its address. Port 0 picks a free port. */
+/**
+ * Serves the API at an open port until the scope closes.
+ *
+ * @param token that actions need
+ */
 export const serveApi = Effect.fnUntraced(function*(
-  { token, ...at }: ApiOptions
-): Effect.fn.Return<string, DoorNotOpened, Roles | NodeService | Jobs | LedgerSource | Scope.Scope> {
+  port: ApiPort,
+  token: Secret
+): Effect.fn.Return<void, never, Roles | NodeService | Jobs | LedgerSource | Scope.Scope> {
   const services = yield* Effect.context<Roles | NodeService | Jobs>()
   const log = yield* makeEventLog(nodeChanges)
   const api = HttpApiBuilder.layer(Api, { openapiPath: "/api/v1/openapi.json" }).pipe(
@@ -216,5 +157,5 @@ export const serveApi = Effect.fnUntraced(function*(
     Layer.provide([explained, authorised(token), JobsDesk.layer]),
     Layer.provide(Layer.succeedContext(services))
   )
-  return yield* listen(Layer.mergeAll(api, probes(healthOf(log)), HttpRouter.add("GET", "/metrics", metrics(log)), page, refusalsAsJson), at)
+  yield* port.serve(Layer.mergeAll(api, probes(healthOf(log)), HttpRouter.add("GET", "/metrics", metrics(log)), page))
 })

@@ -3,9 +3,7 @@
  */
 import { Effect, FileSystem, Option, Result, Schema, type Scope } from "effect"
 import { existsSync } from "node:fs"
-import { isIPv6 } from "node:net"
 import { join } from "node:path"
-import { starting } from "../api/Probes.ts"
 import type { NodeUnfit } from "../domain/Condition.ts"
 import type { Address } from "../domain/Hash.ts"
 import { type Deployment, readDeployment } from "../l1/Deployment.ts"
@@ -45,37 +43,33 @@ export const proverChecks = ({ earnings, url }: Surroundings["l1"], deployment: 
   earningsCheck(url, deployment, account, earnings ?? account)
 ]
 
-/** Whether the answer at an address begins with a text. Undefined if a program accepts the connection, but does not answer in time. */
-const answers = (url: string, text: string) =>
-  Effect.tryPromise(async (signal) => (await (await fetch(url, { signal })).text()).startsWith(text)).pipe(
-    Effect.timeoutOrElse({ duration: answerWithin, orElse: () => Effect.undefined }),
+const readIn = (data: string, file: string) => Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(join(data, file)))
+
+/** Whether a node answers at the address in its data folder. The file outlives a crash. */
+const isRunning = (data: string) =>
+  readIn(data, apiFile).pipe(
+    Effect.flatMap((url) => Effect.tryPromise(async (signal) => await (await fetch(`${url}/livez`, { signal })).text() === "alive\n")),
+    // A busy node accepts the connection, and answers late.
+    Effect.timeoutOrElse({ duration: answerWithin, orElse: () => Effect.succeed(true) }),
     Effect.orElseSucceed(() => false)
   )
 
-const readIn = (data: string, file: string) => Effect.option(Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(join(data, file))))
-
-/** Whether the node runs or starts. A running node has its address in its data folder, but the file outlives a crash. */
-const isUp = Effect.fnUntraced(function*({ api, data }: NodeConfig) {
-  const url = yield* readIn(data, apiFile)
-  // A busy node answers late.
-  if (Option.isSome(url) && (yield* answers(`${url.value}/livez`, "alive\n")) !== false) return true
-  return (yield* answers(`http://${isIPv6(api.host) ? `[${api.host}]` : api.host}:${api.port}/readyz`, starting.message)) === true
-})
-
-/** Whether the process exists that the data folder names as its host. */
-const isHostUp = Effect.fnUntraced(function*(data: string) {
-  const host = Option.flatMap(yield* readIn(data, rpcFile), Schema.decodeUnknownOption(RpcFile))
-  return Option.isSome(host) && existsSync(`/proc/${host.value.pid}`)
-})
+/** Whether the data folder names a host at this port, whose process exists. */
+const isHostAt = (data: string, port: number) =>
+  readIn(data, rpcFile).pipe(
+    Effect.flatMap(Schema.decodeUnknownEffect(RpcFile)),
+    Effect.map((host) => host.port === port && existsSync(`/proc/${host.pid}`)),
+    Effect.orElseSucceed(() => false)
+  )
 
 /** Checks the ports, and the database of a cluster. A running node holds its ports itself. */
 const hostChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect.fn.Return<ReadonlyArray<Check>, never, Files> {
   const { cluster, data } = config
-  if (cluster === undefined) return (yield* isUp(config)) ? [] : [attemptCheck("the ports", expectFreePorts(config))]
+  if (cluster === undefined) return (yield* isRunning(data)) ? [] : [attemptCheck("the ports", expectFreePorts(config))]
   const url = yield* Effect.result(readDatabaseUrl(cluster.database))
   return [
     // The other ports move between hosts with their roles, so another host on this machine may have them.
-    ...((yield* isHostUp(data)) ? [] : [attemptCheck("the ports", expectFree(cluster.listen, "cluster.listen.port"))]),
+    ...((yield* isHostAt(data, cluster.listen.port)) ? [] : [attemptCheck("the ports", expectFree(cluster.listen, "cluster.listen.port"))]),
     Result.isSuccess(url) ? databaseCheck(url.success) : attemptCheck("the database", Effect.fromResult(url))
   ]
 })

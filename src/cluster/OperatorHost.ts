@@ -4,6 +4,7 @@
 import { Context, Effect, Fiber, type FileSystem, Layer, Redacted, Schema, type Scope, Stream } from "effect"
 import { hostname } from "node:os"
 import { join } from "node:path"
+import { openApiPort } from "../api/ApiPort.ts"
 import { serveApi } from "../api/ApiServer.ts"
 import { databaseCheck } from "../checks/DatabaseCheck.ts"
 import { watchNode } from "../checks/NodeChecks.ts"
@@ -64,9 +65,10 @@ const nodeItself = (
     const reprice = (price: Parameters<typeof SharedConfig.reprice>[0]) => Effect.provideService(SharedConfig.reprice(price), Database, database)
     const service = yield* NodeService.make({ account: l1.prover?.account ?? account, chainId: BigInt(deployment.chainId) }, { changes }, reprice)
     yield* Effect.provideService(Layer.build(serveRole("node", NodeRpcs, NodeService)), NodeService, service)
-    const url = yield* Effect.provideService(serveApi({ ...api, token: Redacted.make(api.token) }), NodeService, service)
-    yield* announce(url)
-    yield* Effect.logInfo(`the node can be watched at ${url}`)
+    const port = yield* openApiPort(api)
+    yield* Effect.provideService(serveApi(port, Redacted.make(api.token)), NodeService, service)
+    yield* announce(port.url)
+    yield* Effect.logInfo(`the node can be watched at ${port.url}`)
     if (quotePort !== undefined)
       yield* Effect.logInfo(`the node answers quotes at ${yield* openDoor(FeeControllerRpcs, FeeController, quotePort, "as `quotePort`")}`)
     return Effect.never

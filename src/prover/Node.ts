@@ -13,13 +13,14 @@ import { openSigner, type Signer } from "../l1/Signer.ts"
 import * as RemoteLedger from "../ledger/RemoteLedger.ts"
 import { expectStoreOf, storeInFile } from "../node/EmbeddedStore.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
-import { identityFile, makeDataFolder, storeFile } from "../node/NodeFiles.ts"
+import { apiFile, identityFile, makeDataFolder, storeFile } from "../node/NodeFiles.ts"
 import { type Costs, NodeService, setCosts } from "../node/NodeService.ts"
 import { expectKeysOf, expectSystemOf, inRollupsOrder, l1Port, peersPort, provingSystems, roleOptions } from "../node/Ports.ts"
 import { connectRoles, startRoles } from "../node/ProverNode.ts"
 import { isDevelopmentChain } from "../proofs/DevelopmentKeys.ts"
 import { ProofSystem } from "../proofs/ProofSystem.ts"
 import { Alarms } from "../roles/Alarms.ts"
+import { announceIn } from "../rpc/Announcement.ts"
 import * as MemoryTransport from "../rpc/MemoryTransport.ts"
 import { layerSqlite } from "../store/Sqlite.ts"
 import { logEvent } from "../telemetry/Log.ts"
@@ -53,7 +54,6 @@ const portsOf = Effect.fnUntraced(function*<E>(
   { proofSystem }: NodeOptions<E>
 ) {
   const { gossip, l1, ledger, proving } = config
-  const file = yield* Layer.build(layerSqlite(join(config.data, storeFile), { exclusive: true, busyTimeout: "1 second" }))
   // The workers load the keys while the node waits for the deployment.
   const awaited = Effect.tap(deploying, (deployment) => expectKeysOf(deployment, l1.addressesFile, proving))
   const [configured, deployment] = yield* Effect.all([provingSystems(proving), awaited], { concurrency: 2 })
@@ -71,7 +71,7 @@ const portsOf = Effect.fnUntraced(function*<E>(
       : yield* peersPort(gossip, yield* loadIdentity(join(config.data, identityFile)), deployment, { signer, prover: l1.prover }),
     storeInFile.pipe(
       Layer.tap((store) => Effect.provideContext(expectStoreOf(deployment, config.data), store)),
-      Layer.provideMerge(Layer.succeedContext(Context.merge(file, systems)))
+      Layer.provideMerge(Layer.succeedContext(systems))
     )
   )
 })
@@ -82,10 +82,13 @@ const build = Effect.fnUntraced(function*<E>(
   deploying: ReturnType<typeof awaitDeployment>,
   options: NodeOptions<E>
 ) {
-  const { closeProbes, secrets } = yield* prepareDoors(config)
+  const doors = yield* prepareDoors(config)
+  const file = yield* Layer.build(layerSqlite(join(config.data, storeFile), { exclusive: true, busyTimeout: "1 second" }))
+  // The lock on the store shows that no other node has its address in this folder.
+  yield* announceIn(join(config.data, apiFile), doors.apiPort.url)
   const costs: Costs = { reservationPrice: config.work.reservationPrice, provingCost: config.flagging?.provingCost ?? 0n }
   const [ports, decisions, roles] = yield* Effect.all([
-    Effect.flatMap(portsOf(config, signer, deploying, options), Layer.build),
+    Effect.flatMap(portsOf(config, signer, deploying, options), (ports) => Layer.build(Layer.provideMerge(ports, Layer.succeedContext(file)))),
     roleOptions(config, costs),
     Layer.build(Layer.provideMerge(connectRoles, MemoryTransport.layer))
   ])
@@ -95,8 +98,7 @@ const build = Effect.fnUntraced(function*<E>(
   const node = roles.pipe(Context.merge(ports), Context.merge(decisions), Context.merge(traces))
   const supervisor = yield* Effect.provideContext(startRoles(), node)
   const service = yield* Effect.provideContext(NodeService.make(l1, supervisor, setCosts(costs)), node)
-  yield* closeProbes
-  yield* openDoors(config, secrets, Context.add(node, NodeService, service))
+  yield* openDoors(config, doors, Context.add(node, NodeService, service))
   yield* logEvent("NodeRunning", `prover ${account} is running`)
   return { account, supervisor }
 })

@@ -1,6 +1,7 @@
 /** The API of a node over HTTP. The node's roles run on models of L1 and the ledger. */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Redacted } from "effect"
+import { openApiPort } from "../../src/api/ApiPort.ts"
 import { serveApi } from "../../src/api/ApiServer.ts"
 import { metricsType } from "../../src/api/Metrics.ts"
 import { ProverPrice } from "../../src/domain/Amount.ts"
@@ -24,10 +25,11 @@ const serve = Effect.fnUntraced(function*(port = 0) {
   const reprice = (price: ProverPrice) => Effect.sync(() => void prices.push(price))
   const service = yield* Effect.provideContext(NodeService.make({ account: alice, chainId: 1n }, running, reprice), ports)
   const token = Redacted.make(new Uint8Array(32).fill(7))
-  const url = yield* serveApi({ host: "127.0.0.1", port, hostNames: ["prover.example"], token }).pipe(
+  const opened = yield* openApiPort({ host: "127.0.0.1", port, hostNames: ["prover.example"] })
+  yield* serveApi(opened, token).pipe(
     Effect.provideContext(Context.add(Context.merge(ports, node.roles), NodeService, service))
   )
-  return { node, url, prices, token: Buffer.from(Redacted.value(token)).toString("hex") }
+  return { node, url: opened.url, prices, token: Buffer.from(Redacted.value(token)).toString("hex") }
 })
 
 const quick = worldOf("api", {
@@ -100,9 +102,19 @@ describe("a node's API", () => {
       assert.deepStrictEqual(prices, [])
       assert.strictEqual((yield* post("/price", { price: "7" }, right)).status, 204)
       assert.deepStrictEqual(prices, [7n])
-      const [form, misspelt] = [yield* post("/price", { price: "8" }, { ...right, "content-type": "text/plain" }), yield* post("/prize", {}, right)]
-      assert.deepStrictEqual([form.status, JSON.parse(form.text).cure], [415, "Send the header `Content-Type: application/json`."])
-      assert.deepStrictEqual([misspelt.status, JSON.parse(misspelt.text)._tag], [404, "Unknown"])
+      const refusals = [
+        yield* post("/price", { price: "8" }, { ...right, "content-type": "text/plain" }),
+        yield* post("/price", { price: "8".repeat(70_000) }, right),
+        yield* post("/prize", {}, right),
+        yield* get("/%zz"),
+        yield* get("/nothing.js"),
+        yield* get("/", { host: "evil.example" })
+      ]
+      assert.deepStrictEqual(refusals.map(({ status }) => status), [415, 413, 404, 404, 404, 403])
+      for (const { headers, text } of refusals) {
+        assert.hasAllKeys(JSON.parse(text), ["_tag", "message", "cure"])
+        assert.containsAllKeys(headers, ["content-security-policy"])
+      }
       const unknown = yield* post("/roles/nobody/restart", {}, right)
       assert.strictEqual(unknown.status, 404)
       assert.match(JSON.parse(unknown.text).cure, /settler/)

@@ -1,10 +1,11 @@
 /** Requests to a node's API, as other programs make them. */
-import { request } from "node:http"
+import { type IncomingHttpHeaders, request } from "node:http"
 
 export interface Answer {
   readonly status: number
   readonly type: string
   readonly text: string
+  readonly headers: IncomingHttpHeaders
 }
 
 /** Sends a request with any headers, which `fetch` would not let a test do. */
@@ -14,7 +15,7 @@ export const ask = (url: string, { body, headers = {}, method = "GET" }: { metho
       let text = ""
       answer.setEncoding("utf8").on("data", (part: string) => (text += part)).once(
         "end",
-        () => resolve({ status: answer.statusCode!, type: answer.headers["content-type"] ?? "", text })
+        () => resolve({ status: answer.statusCode!, type: answer.headers["content-type"] ?? "", text, headers: answer.headers })
       )
     })
     sent.once("error", reject).end(body)

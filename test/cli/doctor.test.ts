@@ -199,7 +199,11 @@ describe("lignum doctor", () => {
           },
           {
             code: "PortUnusable",
-            plant: () => set("cluster", { database: "postgres://me@127.0.0.1:9/lignum", listen: { host: "127.0.0.1", port: Number(new URL(url).port) } }),
+            plant: () => {
+              // A host that crashed at another port has left its address behind.
+              writeFileSync(at("my data/rpc.json"), JSON.stringify({ host: "127.0.0.1", port: 9, pid: 1 }))
+              set("cluster", { database: "postgres://me@127.0.0.1:9/lignum", listen: { host: "127.0.0.1", port: Number(new URL(url).port) } })
+            },
             cure: [/another one in `cluster\.listen\.port`/, () => set("cluster.listen.port", 0)]
           },
           { code: "DatabaseUnavailable", plant: () => {}, cure: [/Mend what the reason names/, () => set("cluster")] },

@@ -45,13 +45,17 @@ describe("lignum node", () => {
       for (const flags of [
         ["--l1-key-file", join(folder, "encrypted.key"), "--l1-password-file", `my ${secret}`],
         ["--cluster-database", `host=db password=${secret}`, "--cluster-listen-host", "127.0.0.1", "--cluster-listen-port", "0"],
-        ["--api-token-file", join(folder, secret)]
+        ["--api-token-file", join(folder, secret)],
+        ["--l1-key-file", `0x${secret}\r`],
+        ["--l1-key-file", `${"test ".repeat(11)}junk`]
       ]) {
         const { code, stderr } = await lignumHere(["node", "--config", config, ...flags], { until: (log) => log.includes("is running") })
         assert.strictEqual(code, 2, stderr)
         assert.match(stderr, /into a file of mode 600, and name that file/)
-        assert.notInclude(stderr, secret)
+        assert.notMatch(stderr, /abab|junk/)
       }
+      const { stderr } = await lignumHere(["jobs", "list", "--join-file", "postgres://me:hidden@db/lignum"])
+      assert.match(stderr, /^lignum: cannot use the file with the database's address: /)
     }))
 
   it("ND-1: stops when its parent process is gone, and releases its store", () =>
@@ -151,12 +155,15 @@ describe("lignum node", () => {
       await vi.waitFor(async () => assert.match((await get("/readyz")).text, /^the node is starting$[^]*^the remote signer gives no signature/m), patiently)
       assert.deepStrictEqual([(await get("/livez")).status, (await get("/readyz")).status], [200, 503])
       assert.strictEqual(JSON.parse((await get("/api/v1/state")).text)._tag, "NotReady")
+      assert.strictEqual((await ask(`http://127.0.0.1:${port}/livez`, { method: "HEAD" })).status, 200)
+      const status = await lignumHere(["status", "--config", config])
+      assert.deepStrictEqual([status.code, /the node is starting: /.test(status.stderr)], [1, true], status.stderr)
+      assert.include((await lignumHere(["doctor", "--config", config, "--data", join(folder, "other"), "--json"])).stdout, "PortUnusable")
       const { stdout } = await lignumHere(["doctor", "--config", config, "--json"])
       assert.deepStrictEqual([stdout.includes("SignatureMissing"), stdout.includes("PortUnusable")], [true, false], "the node itself has the port")
 
       await serveSigner({}, signerPort)
       const { child, ended } = await started
-      assert.strictEqual(readFileSync(join(folder, "data", "api.url"), "utf8"), `http://127.0.0.1:${port}`)
       await vi.waitFor(async () => assert.strictEqual((await get("/api/v1/state")).status, 200), patiently)
       child.kill("SIGTERM")
       assert.deepStrictEqual(await ended, [0, null])
