@@ -106,7 +106,7 @@ const measure = async ({ progress, runs, seed }: BenchOptions): Promise<Measurem
       unit: "ms of CPU a frame",
       atMost: 10
     }],
-    details: { "99 of 100 frames, ms": median(slowest), "frames a second": median(counts) }
+    details: { "99 of 100 frames, ms": Number(median(slowest).toPrecision(3)), "frames a second": median(counts) }
   }
 }
 
