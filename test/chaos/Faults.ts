@@ -2,6 +2,7 @@
  * Faults, drawn by a seed: each strikes at a moment of its own, lasts, and is mended.
  */
 import { Effect } from "effect"
+import { JobState } from "../../src/jobs/Jobs.ts"
 import type { SeededRandom } from "../../src/ledger/SeededRandom.ts"
 import type { ChaosHost, World } from "./World.ts"
 
@@ -55,6 +56,19 @@ export const onHost = (name: HostFault, host: ChaosHost, at: number): Fault => (
   breaks: name === "out of disk" ? [host.name] : [],
   ofDatabase: false
 })
+
+/** Kills a host while it works on a job. On a busy machine, it may have none at a fixed time. */
+export const killedAtWork = (host: ChaosHost, { jobs }: World): Fault => {
+  const works = Effect.map(
+    jobs.list({ states: JobState.literals, most: 1_000 }),
+    (all) => all.some(({ attempts }) => attempts.some((attempt) => attempt.host === host.name && attempt.outcome === "running"))
+  )
+  // A frozen host cannot finish its job between the look and the kill.
+  const caught = host.signal("SIGSTOP").pipe(Effect.andThen(works), Effect.tap((isWorking) => isWorking ? Effect.void : host.signal("SIGCONT")))
+  const killed = onHost("killed", host, 0)
+  const catching = Effect.repeat(Effect.delay(caught, 200), { until: (isWorking) => isWorking, times: 300 })
+  return { ...killed, strike: Effect.andThen(catching, killed.strike) }
+}
 
 export const onDatabase = (name: "crashes" | "is restarted", { postgres }: World, at: number): Fault => ({
   what: `the database ${name}`,

@@ -2,7 +2,7 @@
 /** A small piece of `npm run chaos`: the faults that hosts and databases die of, one round of them. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { onDatabase, onHost } from "./Faults.ts"
+import { killedAtWork, onDatabase, onHost } from "./Faults.ts"
 import { playRound } from "./Round.ts"
 import { openWorld } from "./World.ts"
 
@@ -11,9 +11,8 @@ describe("chaos over real processes and a real Postgres", () => {
     Effect.gen(function*() {
       const world = yield* openWorld({ clockOffsets: [-4_000, 5_000, 0], proofTime: 400, slots: 2 })
       const [first, second, third] = world.hosts
-      // More work than there are hands for: whoever is struck has something in hand.
       const faults = [
-        onHost("killed", first!, 1_500),
+        killedAtWork(first!, world),
         onHost("frozen for longer than its leases last", second!, 300),
         onHost("out of disk", third!, 1_000),
         onDatabase("crashes", world, 6_500)
@@ -21,6 +20,6 @@ describe("chaos over real processes and a real Postgres", () => {
       const { attempts, jobs, violations } = yield* playRound(world, faults, { round: 0, trees: 8, every: 300, patience: 600_000 })
       assert.deepStrictEqual(violations, [])
       assert.strictEqual(jobs, 8 * 15)
-      assert.isAtLeast(attempts["lost"] ?? 0, 1, "somebody died over something")
+      assert.isAtLeast(attempts["lost"] ?? 0, 1, `the killed host loses its job: ${JSON.stringify(attempts)}`)
     }).pipe(Effect.scoped))
 })
