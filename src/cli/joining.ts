@@ -8,7 +8,7 @@ import { resolve } from "node:path"
 import { FiniteDuration } from "../domain/FiniteDuration.ts"
 import { HostUnfit, type HostSettings } from "../cluster/HostSettings.ts"
 import { devnetKeysDirectory } from "../proofs/CircuitManifest.ts"
-import { readSecretText } from "../rpc/PrivateFile.ts"
+import { readDatabaseFile } from "../store/DatabaseUrl.ts"
 import type { Address } from "../rpc/SecureSocket.ts"
 
 const count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
@@ -91,7 +91,7 @@ export const settingsOf = Effect.fnUntraced(function*(given: Joining) {
   const database = Option.isSome(join)
     ? Redacted.make(join.value)
     : Option.isSome(joinFile)
-    ? yield* readSecretText("the database's address", resolve(joinFile.value))
+    ? yield* readDatabaseFile(resolve(joinFile.value))
     : yield* unfit("no database given: pass --join or --join-file to join an operator, or --config to run a separate node")
   const [folder = devnetKeysDirectory, ...folders] = given.keys
   const [first = "prover", ...more] = new Set(given.role)

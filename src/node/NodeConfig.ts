@@ -21,9 +21,9 @@ import { complete, type Field, field, fieldsOf, file, isObject, readTexts, secre
 import { ConfigurationUnusable, decodeConfiguration, readJson, writeJson } from "../process/ConfigurationFile.ts"
 import { nearest } from "../process/Nearest.ts"
 import { isDevelopmentChain } from "../proofs/DevelopmentKeys.ts"
-import { isNamedLikeKey, readSecretText } from "../rpc/PrivateFile.ts"
+import { isNamedLikeKey } from "../rpc/PrivateFile.ts"
 import { Address as SocketAddress } from "../rpc/SecureSocket.ts"
-import { isDatabaseUrl } from "../store/DatabaseUrl.ts"
+import { isDatabaseUrl, readDatabaseFile } from "../store/DatabaseUrl.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 const amount = Schema.BigIntFromString.check(Schema.isGreaterThanOrEqualToBigInt(0n))
@@ -181,8 +181,7 @@ export const ClusterConfig = Schema.Struct({
 export type ClusterConfig = typeof ClusterConfig.Type
 
 /** Reads the URL that `cluster.database` gives, by itself or in a file. */
-export const readDatabaseUrl = (database: string) =>
-  isDatabaseUrl(database) ? Effect.succeed(Redacted.make(database)) : readSecretText("the database's address", database)
+export const readDatabaseUrl = (database: string) => isDatabaseUrl(database) ? Effect.succeed(Redacted.make(database)) : readDatabaseFile(database)
 
 export class NodeConfig extends Schema.Class<NodeConfig>("lignum/NodeConfig")({
   join: file("Take what all provers have in common from the rollup's join.json", Schema.optionalKey(Schema.String)),

@@ -10,7 +10,7 @@ import { JobsDesk } from "../../jobs/JobsDesk.ts"
 import * as SqlJobs from "../../jobs/SqlJobs.ts"
 import { RpcFile, rpcFile, storeFile } from "../../node/NodeFiles.ts"
 import type { NodeConfig } from "../../node/NodeConfig.ts"
-import { readSecretText } from "../../rpc/PrivateFile.ts"
+import { readDatabaseFile } from "../../store/DatabaseUrl.ts"
 import { RoleTransport } from "../../rpc/RoleTransport.ts"
 import { readSecret } from "../../rpc/SecureSocket.ts"
 import * as SocketTransport from "../../rpc/SocketTransport.ts"
@@ -88,6 +88,6 @@ export const openDesk = Effect.fnUntraced(function*({ config, fields, joinFile }
     const node = yield* readConfiguration({ config, fields })
     return { desk: Context.get(yield* deskOfNode(node), JobsDesk), node }
   }
-  const url = Option.isSome(database) ? Redacted.make(database.value) : yield* readSecretText("the database's address", Option.getOrThrow(joinFile))
+  const url = Option.isSome(database) ? Redacted.make(database.value) : yield* readDatabaseFile(Option.getOrThrow(joinFile))
   return { desk: Context.get(yield* deskOfHosts(url), JobsDesk), node: undefined }
 })
