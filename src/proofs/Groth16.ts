@@ -35,7 +35,7 @@ export interface Groth16Options {
   readonly externalProver?: ExternalProver.ExternalProverOptions
   /** Blocks that one update may hold: what L1 verifies in one transaction at 57,000 gas a block. The same for every node of a rollup. */
   readonly maxLeaves?: number
-  /** Bytes of heap and buffers above which a worker is replaced after its proof. A block of 2^15 constraints takes about 200 MB. */
+  /** Bytes of heap and buffers above which a worker is replaced after its proof. */
   readonly workerMemoryLimit?: number
 }
 
