@@ -102,7 +102,7 @@
               runHook preBuild
               node --eval '
                 import { Effect } from "effect"
-                import { buildContracts } from "./src/l1/ContractBuild.ts"
+                import { buildContracts } from "./src/chains/l1/contracts/ContractBuild.ts"
                 await Effect.runPromise(buildContracts())
               '
               runHook postBuild

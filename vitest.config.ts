@@ -2,7 +2,7 @@ import { join } from "node:path"
 import { defineConfig } from "vitest/config"
 import { BaseSequencer, type TestSpecification } from "vitest/node"
 import { postgresPrograms } from "./src/devnet/PostgresServer.ts"
-import { buildFolder } from "./src/process/Folders.ts"
+import { buildFolder } from "./src/platform/process/Folders.ts"
 import { chromiumProgram } from "./test/page/Chromium.ts"
 
 /** Folders whose tests take longest, mostly because they wait for processes and chains. They start first, so that no core is idle at the end. */

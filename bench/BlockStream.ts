@@ -1,7 +1,7 @@
 /**
  * Blocks that arrive one by one and cost very different amounts of proving, and what no scheduler can beat on them.
  */
-import { seededRandom } from "../src/ledger/SeededRandom.ts"
+import { seededRandom } from "../src/devnet/ledger/SeededRandom.ts"
 import type { BlockToProve } from "./RaceModel.ts"
 
 /**

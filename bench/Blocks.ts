@@ -1,8 +1,8 @@
 /**
  * Blocks to prove, made at once: every slot holds a transfer, so that no block is easier than another.
  */
-import { DevnetLedgerConfig } from "../src/ledger/DevnetLedgerConfig.ts"
-import { type SampleChain, sampleBlocks } from "../src/ledger/SampleBlocks.ts"
+import { DevnetLedgerConfig } from "../src/devnet/ledger/DevnetLedgerConfig.ts"
+import { type SampleChain, sampleBlocks } from "../src/devnet/ledger/SampleBlocks.ts"
 
 export type Chain = SampleChain
 

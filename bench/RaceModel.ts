@@ -11,7 +11,7 @@ import { type AtomKey, atomKey, blockAtom, type Range } from "../src/domain/plan
 import { defaultHintRules, type Hint } from "../src/domain/planning/Peers.ts"
 import { Planner, type RunningAtom } from "../src/domain/planning/Planner.ts"
 import type { StrategyName } from "../src/domain/planning/Strategy.ts"
-import { seededRandom } from "../src/ledger/SeededRandom.ts"
+import { seededRandom } from "../src/devnet/ledger/SeededRandom.ts"
 import { quantile } from "./BlockStream.ts"
 import { type Lie, lies, type Move } from "./Liars.ts"
 

@@ -4,8 +4,8 @@
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Option, Schedule } from "effect"
-import { seededRandom } from "../src/ledger/SeededRandom.ts"
-import type { RoleLeases } from "../src/store/RoleLeases.ts"
+import { seededRandom } from "../src/devnet/ledger/SeededRandom.ts"
+import type { RoleLeases } from "../src/prover/store/RoleLeases.ts"
 import { type BenchHost, type Cluster, startCluster } from "./cluster/Cluster.ts"
 import { type Bench, type BenchOptions, type Measurements, median } from "./Report.ts"
 

@@ -7,9 +7,9 @@ import { execFileSync } from "node:child_process"
 import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { brotliCompressSync } from "node:zlib"
-import { buildContracts, defaultBuildDirectory } from "../src/l1/ContractBuild.ts"
-import { bundlePage } from "../src/page/PageBuild.ts"
-import { packageRoot } from "../src/process/Folders.ts"
+import { buildContracts, defaultBuildDirectory } from "../src/chains/l1/contracts/ContractBuild.ts"
+import { bundlePage } from "../src/prover/api/page/PageBuild.ts"
+import { packageRoot } from "../src/platform/process/Folders.ts"
 
 const dist = join(packageRoot, "dist")
 rmSync(dist, { recursive: true, force: true })
@@ -37,5 +37,5 @@ for (const file of globSync(join(dist, "**", "*.js"))) {
 }
 
 const { hash } = await Effect.runPromise(buildContracts())
-writeFileSync(join(dist, "l1", "contracts.json.br"), brotliCompressSync(readFileSync(join(defaultBuildDirectory, `${hash}.json`))))
-await bundlePage(join(dist, "page", "built"))
+writeFileSync(join(dist, "chains", "l1", "contracts", "contracts.json.br"), brotliCompressSync(readFileSync(join(defaultBuildDirectory, `${hash}.json`))))
+await bundlePage(join(dist, "prover", "api", "page", "built"))

@@ -5,7 +5,7 @@
  */
 import module from "node:module"
 import { join } from "node:path"
-import { buildFolder } from "./process/Folders.ts"
+import { buildFolder } from "./platform/process/Folders.ts"
 
 const [major, minor] = process.versions.node.split(".").map(Number) as [number, number]
 if (major < 22 || (major === 22 && minor < 19)) {

@@ -10,7 +10,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
-import { contractNames } from "../src/l1/ContractBuild.ts"
+import { contractNames } from "../src/chains/l1/contracts/ContractBuild.ts"
 
 /** Least share of lines and branches that must be run through, in percent. */
 const bars = { lines: 98, branches: 95 }

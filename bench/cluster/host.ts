@@ -5,12 +5,12 @@
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
-import { defaultParameters } from "../../src/domain/settlement/ProtocolParameters.ts"
+import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { plainLine, toStderr, withLog } from "../../src/cli/log.ts"
-import { startHost } from "../../src/cluster/startHost.ts"
+import { startHost } from "../../src/prover/cluster/startHost.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
-import * as ModelProofs from "../../src/simulation/ModelProofs.ts"
-import { layer as modelRollup, operatorPorts, simulatedAccount } from "../../src/simulation/Simulation.ts"
+import * as ModelProofs from "../../src/laboratory/ModelProofs.ts"
+import { layer as modelRollup, operatorPorts, simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { HostOptions, HostSays } from "./HostProtocol.ts"
 
 const say = (line: typeof HostSays.Type) => Effect.sync(() => void process.stdout.write(`${Schema.encodeSync(HostSays)(line)}\n`))

@@ -6,14 +6,14 @@
 import { type AbiEvent, toEventSelector } from "viem"
 import { BlockNumber, Wei } from "../../src/domain/Amount.ts"
 import { BlockRef } from "../../src/domain/Block.ts"
-import type { VaultBalances } from "../../src/domain/settlement/Audit.ts"
+import type { VaultBalances } from "../../src/domain/contracts/Audit.ts"
 import { type Address, BlockHash, type Bytes32, toAddress, toHex32 } from "../../src/domain/Hash.ts"
-import { defaultParameters } from "../../src/domain/settlement/ProtocolParameters.ts"
-import { creditKinds, type CreditKind, reserves, splitPot } from "../../src/domain/settlement/Rewards.ts"
-import type { TimedLog } from "../../src/l1/EventDecoder.ts"
-import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../src/l1/abi.ts"
-import type { L1Block } from "../../src/l1/L1.ts"
-import { modelValidators } from "../../src/simulation/ModelConsensus.ts"
+import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
+import { creditKinds, type CreditKind, reserves, splitPot } from "../../src/domain/contracts/Rewards.ts"
+import type { TimedLog } from "../../src/chains/l1/EventDecoder.ts"
+import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../src/chains/l1/contracts/abi.ts"
+import type { L1Block } from "../../src/chains/l1/L1.ts"
+import { modelValidators } from "../../src/laboratory/ModelConsensus.ts"
 
 export const blocksPerUpdate = 8
 

@@ -4,8 +4,8 @@
 import { Clock, Effect, Option } from "effect"
 import { Wei } from "../../src/domain/Amount.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
-import { decodeInTurns } from "../../src/l1/EventDecoder.ts"
-import type { L1 } from "../../src/l1/L1.ts"
+import { decodeInTurns } from "../../src/chains/l1/EventDecoder.ts"
+import type { L1 } from "../../src/chains/l1/L1.ts"
 import { deployedAt, type HistoryOptions, historyOf, l1Block } from "./History.ts"
 
 type Port = typeof L1.Service

@@ -2,7 +2,7 @@
  * Starts a node in a process of its own, so that its memory can be measured. Takes the name of a function in `life.ts` and its options as JSON.
  * Prints the result.
  */
-import { useLittleMemory } from "../../src/process/Memory.ts"
+import { useLittleMemory } from "../../src/platform/process/Memory.ts"
 import * as starts from "./life.ts"
 
 useLittleMemory()

@@ -4,11 +4,11 @@
 import { Cause, Clock, Deferred, Effect, Exit, Logger, Option } from "effect"
 import { Wei } from "../../src/domain/Amount.ts"
 import { toAddress, toHex32, TransactionHash } from "../../src/domain/Hash.ts"
-import { Funded, L1Position } from "../../src/l1/Events.ts"
-import { followL1 } from "../../src/l1/Follower.ts"
-import { L1, L1Unavailable } from "../../src/l1/L1.ts"
-import { seededRandom } from "../../src/ledger/SeededRandom.ts"
-import { runVirtual } from "../../src/simulation/VirtualTime.ts"
+import { Funded, L1Position } from "../../src/chains/l1/Events.ts"
+import { followL1 } from "../../src/chains/l1/Follower.ts"
+import { L1, L1Unavailable } from "../../src/chains/l1/L1.ts"
+import { seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
+import { runVirtual } from "../../src/laboratory/VirtualTime.ts"
 import { l1Block } from "./History.ts"
 
 /** What a provider answers. */

@@ -2,9 +2,9 @@
  * Jobs that cost nothing to do, and a host that does them at once: what is left is what it costs to have them durable.
  */
 import { Context, Effect, Layer, type Scope } from "effect"
-import { type Capabilities, JobId, Jobs, JobSpec, OutputCheck } from "../../src/jobs/Jobs.ts"
-import * as SqlJobs from "../../src/jobs/SqlJobs.ts"
-import type { Database } from "../../src/store/Database.ts"
+import { type Capabilities, JobId, Jobs, JobSpec, OutputCheck } from "../../src/prover/jobs/Jobs.ts"
+import * as SqlJobs from "../../src/prover/jobs/SqlJobs.ts"
+import type { Database } from "../../src/prover/store/Database.ts"
 
 /** As many jobs as this at once, and some to spare. */
 export const slots = 1_024

@@ -2,7 +2,7 @@
  * The other process of the benches of jobs: a host that finishes every job at once. It ends with its standard input.
  */
 import { Effect, Redacted } from "effect"
-import * as PostgresDatabase from "../../src/store/PostgresDatabase.ts"
+import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
 import { doAtOnce, openJobs } from "./setting.ts"
 
 process.stdin.resume().once("close", () => process.exit(0))

@@ -5,9 +5,9 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Cause, Console, Effect, Exit, Layer } from "effect"
 import { CliError, CliOutput, Command, type HelpDoc } from "effect/cli"
 import packageJson from "../../package.json" with { type: "json" }
-import { AskPassword } from "../process/AskPassword.ts"
-import { nearest } from "../process/Nearest.ts"
-import { exitCode as exitCodeOf, reportFailure } from "../process/RunMain.ts"
+import { AskPassword } from "../platform/config/AskPassword.ts"
+import { nearest } from "../platform/config/Nearest.ts"
+import { exitCode as exitCodeOf, reportFailure } from "../platform/process/RunMain.ts"
 import { lignum } from "./lignum.ts"
 import { askPassword } from "./passwords.ts"
 
@@ -20,7 +20,7 @@ export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {
 /** The flag that was probably meant, if it is one of those for a node's configuration that no help lists. */
 const meantField = Effect.fnUntraced(function*(error: CliError.NonShowHelpErrors, { flags }: HelpDoc.HelpDoc) {
   if (error._tag !== "UnrecognizedOption" || error.suggestions.length > 0 || !flags.some(({ name }) => name === "l1-key-file")) return ""
-  const { nodeFields } = yield* Effect.promise(() => import("../node/NodeConfig.ts"))
+  const { nodeFields } = yield* Effect.promise(() => import("../prover/node/NodeConfig.ts"))
   const meant = nearest(error.option.replace(/^-+/, ""), nodeFields.map(({ flag }) => flag))
   return meant === undefined ? "" : ` Did you mean this? --${meant}`
 })

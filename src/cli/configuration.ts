@@ -3,10 +3,10 @@
  */
 import { Effect, Option, Record } from "effect"
 import { Flag } from "effect/cli"
-import { ConfigFlags } from "../node/ConfigFlags.ts"
-import { lacksSecretFile, nodeFields, readNodeConfig, readSources } from "../node/NodeConfig.ts"
-import { type Field, isSwitch } from "../process/ConfigurationFields.ts"
-import { isDatabaseUrl } from "../store/DatabaseUrl.ts"
+import { ConfigFlags } from "../prover/node/ConfigFlags.ts"
+import { lacksSecretFile, nodeFields, readNodeConfig, readSources } from "../prover/node/NodeConfig.ts"
+import { type Field, isSwitch } from "../platform/config/ConfigurationFields.ts"
+import { isDatabaseUrl } from "../prover/store/DatabaseUrl.ts"
 
 /** Fields whose flags the help of each command shows. `lignum config fields` lists all. */
 const usual: ReadonlyArray<string> = ["join", "data", "l1.url", "l1.keyFile"]

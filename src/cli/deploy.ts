@@ -3,8 +3,8 @@
  */
 import { Console, Effect, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
-import { JoinFile } from "../node/NodeConfig.ts"
-import { deployRollup } from "../rollup/DeployRollup.ts"
+import { JoinFile } from "../prover/node/NodeConfig.ts"
+import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
 import { toStderr, withLog } from "./log.ts"
 
 export const deploy = Command.make(

@@ -3,8 +3,8 @@
  */
 import { Effect } from "effect"
 import { Command, Flag } from "effect/cli"
-import type { Check } from "../checks/Check.ts"
-import { allChecks } from "../checks/NodeChecks.ts"
+import type { Check } from "../prover/checks/Check.ts"
+import { allChecks } from "../prover/checks/NodeChecks.ts"
 import { configuration, nameConfiguration, readConfiguration } from "./configuration.ts"
 import { findingOf, report } from "./check/Findings.ts"
 

@@ -6,10 +6,10 @@ import { Flag } from "effect/cli"
 import { hostname } from "node:os"
 import { resolve } from "node:path"
 import { FiniteDuration } from "../domain/FiniteDuration.ts"
-import { HostUnfit, type HostSettings } from "../cluster/HostSettings.ts"
-import { devnetKeysDirectory } from "../proofs/CircuitManifest.ts"
-import { readDatabaseFile } from "../store/DatabaseUrl.ts"
-import type { Address } from "../rpc/SecureSocket.ts"
+import { HostUnfit, type HostSettings } from "../prover/cluster/HostSettings.ts"
+import { devnetKeysDirectory } from "../proofs/keys/CircuitManifest.ts"
+import { readDatabaseFile } from "../prover/store/DatabaseUrl.ts"
+import type { Address } from "../platform/net/SecureSocket.ts"
 
 const count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 

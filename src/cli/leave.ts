@@ -3,7 +3,7 @@
  */
 import { Effect } from "effect"
 import { Command } from "effect/cli"
-import { leaveRegistry } from "../rollup/Registration.ts"
+import { leaveRegistry } from "../chains/l1/account/Registration.ts"
 import { withPlainLog } from "./log.ts"
 import { json, print } from "./output.ts"
 import { contractsOf, proverAccount } from "./proverAccount.ts"

@@ -3,9 +3,9 @@
  */
 import { Duration, Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
-import { HostUnfit } from "../cluster/HostSettings.ts"
-import { useLittleMemory } from "../process/Memory.ts"
-import { tellServiceManager } from "../process/ServiceManager.ts"
+import { HostUnfit } from "../prover/cluster/HostSettings.ts"
+import { useLittleMemory } from "../platform/process/Memory.ts"
+import { tellServiceManager } from "../platform/process/ServiceManager.ts"
 import { configurationOrOperator, nameConfiguration, readConfiguration, splitJoin, type Configuration } from "./configuration.ts"
 import { isJoining, type Joining, joining, settingsOf } from "./joining.ts"
 import { plainLine, toStderr, withLog } from "./log.ts"
@@ -34,7 +34,7 @@ const boundStop = (drainWithin: Duration.Duration) =>
 /** Starts the node or host, which runs until the scope closes. */
 const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configuration & Omit<Joining, "join" | "data">) {
   // Imported here, so that an invalid flag is refused before the node's code is loaded.
-  const load = Effect.promise(() => Promise.all([import("../cluster/OperatorHost.ts"), import("../prover/Node.ts")]).finally(useLittleMemory))
+  const load = Effect.promise(() => Promise.all([import("../prover/cluster/OperatorHost.ts"), import("../prover/Node.ts")]).finally(useLittleMemory))
   const { database, fields: { data = Option.none(), ...others } } = splitJoin(fields)
   const host = { ...flags, join: database }
   if (isJoining(host)) {

@@ -6,8 +6,8 @@ import { Command, Flag } from "effect/cli"
 import { ProverGas } from "../domain/Amount.ts"
 import { ether } from "../domain/Ether.ts"
 import { Quote } from "../domain/fees/Quote.ts"
-import { FeeControllerRpcs } from "../roles/FeeController.ts"
-import { knock } from "../rpc/HttpDoor.ts"
+import { FeeControllerRpcs } from "../prover/roles/FeeController.ts"
+import { knock } from "../prover/rpc/HttpDoor.ts"
 
 const isWebAddress = Schema.makeFilter((text: string) =>
   (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || "an address like http://127.0.0.1:8645"

@@ -4,10 +4,10 @@
 import { Effect, FileSystem, Option } from "effect"
 import { Flag } from "effect/cli"
 import { join } from "node:path"
-import { connectApi, NodeSilent } from "../api/ApiClient.ts"
-import { HttpUrl, merged } from "../node/NodeConfig.ts"
-import { apiFile } from "../node/NodeFiles.ts"
-import { valueAt } from "../process/ConfigurationFields.ts"
+import { connectApi, NodeSilent } from "../prover/api/ApiClient.ts"
+import { HttpUrl, merged } from "../prover/node/NodeConfig.ts"
+import { apiFile } from "../prover/node/NodeFiles.ts"
+import { valueAt } from "../platform/config/ConfigurationFields.ts"
 import { type Configuration, configuration, readConfigurationSources } from "./configuration.ts"
 
 /** Flags that select a running node. */

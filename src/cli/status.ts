@@ -4,7 +4,7 @@
 import { Clock, Console, Effect, Schedule, Schema, Stream } from "effect"
 import { Command } from "effect/cli"
 import logUpdate from "log-update"
-import { NodeState } from "../api/NodeState.ts"
+import { NodeState } from "../prover/api/NodeState.ts"
 import { json } from "./output.ts"
 import { askNode, runningNode } from "./runningNode.ts"
 import { statusLines } from "./statusLines.ts"

@@ -2,8 +2,8 @@
  * Shows the state of a node, so that one look says whether all is well.
  */
 import sliceAnsi from "slice-ansi"
-import type { NodeState } from "../api/NodeState.ts"
-import { bold, chainLine, childMark, dim, green, label, provingLine, red, yellow } from "../api/TerminalParts.ts"
+import type { NodeState } from "../prover/api/NodeState.ts"
+import { bold, chainLine, childMark, dim, green, label, provingLine, red, yellow } from "../prover/api/TerminalParts.ts"
 import { ether } from "../domain/Ether.ts"
 
 /** Labels the first of some lines. */

@@ -4,7 +4,7 @@
 import { Effect } from "effect"
 import { Command } from "effect/cli"
 import { ether } from "../domain/Ether.ts"
-import { withdrawBond } from "../rollup/Registration.ts"
+import { withdrawBond } from "../chains/l1/account/Registration.ts"
 import { withPlainLog } from "./log.ts"
 import { json, print } from "./output.ts"
 import { contractsOf, proverAccount } from "./proverAccount.ts"

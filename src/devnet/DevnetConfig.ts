@@ -4,9 +4,9 @@
 import { Duration, type Redacted, Schema } from "effect"
 import { ProverPrice, Wei } from "../domain/Amount.ts"
 import type { Header } from "../domain/Block.ts"
-import { defaultParameters, ProtocolParameters, scaleTime } from "../domain/settlement/ProtocolParameters.ts"
-import { DevnetLedgerConfig } from "../ledger/DevnetLedgerConfig.ts"
-import { devnetKeysDirectory } from "../proofs/CircuitManifest.ts"
+import { defaultParameters, ProtocolParameters, scaleTime } from "../domain/contracts/ProtocolParameters.ts"
+import { DevnetLedgerConfig } from "./ledger/DevnetLedgerConfig.ts"
+import { devnetKeysDirectory } from "../proofs/keys/CircuitManifest.ts"
 
 /** The settings of one operator. */
 export interface OperatorPolicy {

@@ -3,13 +3,13 @@
  */
 import { Array, Effect, Schema } from "effect"
 import { resolve } from "node:path"
-import { readVerifierCode } from "../l1/VerifierCode.ts"
+import { readVerifierCode } from "../rollup/deploy/VerifierCode.ts"
 import { makeBlockCheck } from "../proofs/BlockCheck.ts"
-import { loadKeys } from "../proofs/CircuitKeys.ts"
-import { parametersOf } from "../proofs/CircuitManifest.ts"
-import type { BlockParameters, KeyParameters } from "../proofs/CircuitParameters.ts"
-import type { DevnetLedgerConfig } from "../ledger/DevnetLedgerConfig.ts"
-import { devnetSchedule } from "../payments/ProverGasSchedule.ts"
+import { loadKeys } from "../proofs/keys/CircuitKeys.ts"
+import { parametersOf } from "../proofs/keys/CircuitManifest.ts"
+import type { BlockParameters, KeyParameters } from "../proofs/circom/CircuitParameters.ts"
+import type { DevnetLedgerConfig } from "./ledger/DevnetLedgerConfig.ts"
+import { devnetSchedule } from "./payments/ProverGasSchedule.ts"
 import type { DevnetConfig } from "./DevnetConfig.ts"
 
 /** The keys are for blocks of another size than this devnet's. */

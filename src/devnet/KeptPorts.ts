@@ -4,8 +4,8 @@
 import { Effect, FileSystem, Schedule, Schema } from "effect"
 import { join } from "node:path"
 import { defaulting } from "../domain/Defaulting.ts"
-import { decodeConfiguration, readJson, writeJson } from "../process/ConfigurationFile.ts"
-import { freePorts, tryPort } from "../process/FreePorts.ts"
+import { decodeConfiguration, readJson, writeJson } from "../platform/config/ConfigurationFile.ts"
+import { freePorts, tryPort } from "../platform/net/FreePorts.ts"
 import type { DevnetConfig } from "./DevnetConfig.ts"
 
 const Port = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 }))

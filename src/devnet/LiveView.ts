@@ -2,7 +2,7 @@
  * The devnet's live view for a terminal, which is redrawn in place.
  */
 import sliceAnsi from "slice-ansi"
-import { bold, chainLine, childMark, clock, dim, green, label, provingLine, red, yellow } from "../api/TerminalParts.ts"
+import { bold, chainLine, childMark, clock, dim, green, label, provingLine, red, yellow } from "../prover/api/TerminalParts.ts"
 import { ether } from "../domain/Ether.ts"
 import { furthestChain, leavesOf, nameOf, type OperatorPicture, type Picture, withNames } from "./Feed.ts"
 import { grouped } from "./PlainView.ts"

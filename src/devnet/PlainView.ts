@@ -2,7 +2,7 @@
  * The devnet's plain view for logs and pipes: one line per event.
  */
 import { ether } from "../domain/Ether.ts"
-import type { NodeState, StateChange } from "../api/NodeState.ts"
+import type { NodeState, StateChange } from "../prover/api/NodeState.ts"
 import { furthestChain, leavesOf, nameOf, type News, type OperatorPicture, type Picture } from "./Feed.ts"
 import type { SettledUpdate } from "./Report.ts"
 

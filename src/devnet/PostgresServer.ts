@@ -7,8 +7,8 @@ import { spawn } from "node:child_process"
 import { randomBytes } from "node:crypto"
 import { existsSync, readdirSync, realpathSync } from "node:fs"
 import { delimiter, dirname, join, resolve } from "node:path"
-import { freePorts } from "../process/FreePorts.ts"
-import { runWatched } from "../process/Watched.ts"
+import { freePorts } from "../platform/net/FreePorts.ts"
+import { runWatched } from "../platform/process/Watched.ts"
 
 /** Postgres did not start. The message includes its output. */
 export class PostgresFailed extends Schema.TaggedError<PostgresFailed>()("PostgresFailed", { folder: Schema.String, output: Schema.String }) {

@@ -3,9 +3,9 @@
  */
 import { Effect } from "effect"
 import { join } from "node:path"
-import { FeeController, FeeControllerRpcs } from "../roles/FeeController.ts"
-import { announceIn } from "../rpc/Announcement.ts"
-import { openDoor } from "../rpc/HttpDoor.ts"
+import { FeeController, FeeControllerRpcs } from "../prover/roles/FeeController.ts"
+import { announceIn } from "../prover/rpc/Announcement.ts"
+import { openDoor } from "../prover/rpc/HttpDoor.ts"
 
 /** Listens on a loopback port until the scope closes; 0 picks a free one. Calls wait until the node runs. */
 export const openRpcDoor = (port: number) => openDoor(FeeControllerRpcs, FeeController, port)

@@ -7,7 +7,7 @@ import { BlockNumber } from "./Amount.ts"
 import { ether } from "./Ether.ts"
 import { Address, TransactionHash } from "./Hash.ts"
 import { alarmingHolds, explainHold } from "./outbox/Activity.ts"
-import { Difference, explainDifference } from "./settlement/Audit.ts"
+import { Difference, explainDifference } from "./contracts/Audit.ts"
 import { shellCommand } from "./ShellCommand.ts"
 
 /**

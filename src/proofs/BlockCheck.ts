@@ -5,11 +5,11 @@
 import { Effect, Result } from "effect"
 import type { BlockWitness } from "../domain/BlockWitness.ts"
 import { zeroAddress } from "../domain/Hash.ts"
-import { blockInput } from "./CircuitInputs.ts"
-import { type KeyFileError, readKeyFile, readManifest } from "./CircuitManifest.ts"
+import { blockInput } from "./circom/CircuitInputs.ts"
+import { type KeyFileError, readKeyFile, readManifest } from "./keys/CircuitManifest.ts"
 import { readHonkManifest } from "./honk/HonkManifest.ts"
 import { readKeyFolder } from "./KeyFolder.ts"
-import { calculateWitness, WitnessError } from "./WitnessCalculator.ts"
+import { calculateWitness, WitnessError } from "./circom/WitnessCalculator.ts"
 
 /** Finds out whether a block can be proven. */
 export type BlockCheck = (witness: BlockWitness) => Effect.Effect<boolean>

@@ -6,11 +6,11 @@ import path from "node:path"
 import { defaulting } from "../domain/Defaulting.ts"
 import type { Bytes32 } from "../domain/Hash.ts"
 import { ProofSystemId } from "../domain/Proof.ts"
-import { loadVerifyingKeys } from "./CircuitKeys.ts"
-import { KeyFileDamaged, type KeyFileError, readKeyDirectoryFile } from "./CircuitManifest.ts"
+import { loadVerifyingKeys } from "./keys/CircuitKeys.ts"
+import { KeyFileDamaged, type KeyFileError, readKeyDirectoryFile } from "./keys/CircuitManifest.ts"
 import { readCommandManifest } from "./command/CommandManifest.ts"
 import { readHonkManifest } from "./honk/HonkManifest.ts"
-import { verifyingKeysHash } from "./VerifierKeys.ts"
+import { verifyingKeysHash } from "./keys/VerifierKeys.ts"
 
 /** The part that the manifests of all proof systems have in common. */
 const Kind = Schema.fromJsonString(Schema.Struct({

@@ -1,7 +1,7 @@
 /**
  * `lignum/prover`: runs a prover's node in a program of its own, which may bring its own proof system.
  */
-export { runMain } from "../process/RunMain.ts"
+export { runMain } from "../platform/process/RunMain.ts"
 export { type BlockClaim, type BlockProver, bundledProofs, type ProvenBlock } from "../proofs/BundledProofs.ts"
 export { type AppendedBlock, type OnProgress, ProofInvalid, ProofSystem, ProvingFailed, type Submission } from "../proofs/ProofSystem.ts"
 export type { NodeOptions } from "./Node.ts"

@@ -3,8 +3,8 @@
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
-import { readNodeConfig } from "../node/NodeConfig.ts"
-import { ConfigurationUnusable } from "../process/ConfigurationFile.ts"
+import { readNodeConfig } from "./node/NodeConfig.ts"
+import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { type NodeOptions, startNode } from "./Node.ts"
 
 /**

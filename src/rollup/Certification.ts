@@ -3,12 +3,12 @@
  */
 import { Effect } from "effect"
 import { dirname, join } from "node:path"
-import { checkpointRegistryAbi } from "../l1/abi.ts"
-import { onL1Step } from "../l1/AccountSteps.ts"
-import { certificateDomainOf, readDeployment } from "../l1/Deployment.ts"
-import { decodeValidators } from "../l1/EventDecoder.ts"
-import { readerOf } from "../l1/Inclusion.ts"
-import type { RollupContracts } from "./Registration.ts"
+import { checkpointRegistryAbi } from "../chains/l1/contracts/abi.ts"
+import { onL1Step } from "../chains/l1/account/AccountSteps.ts"
+import { certificateDomainOf, readDeployment } from "../chains/l1/contracts/Deployment.ts"
+import { decodeValidators } from "../chains/l1/EventDecoder.ts"
+import { readerOf } from "../chains/l1/account/Inclusion.ts"
+import type { RollupContracts } from "../chains/l1/account/Registration.ts"
 import { readRollupFile } from "./RollupFile.ts"
 
 /** Reads the validators that are in office on L1 (CP-3), and where their certificates are valid. */

@@ -4,10 +4,10 @@
 import { Effect, Redacted } from "effect"
 import { dirname, resolve } from "node:path"
 import { privateKeyToAccount } from "viem/accounts"
-import { readDeployment } from "../l1/Deployment.ts"
-import { readJoinFile } from "../node/NodeConfig.ts"
-import { ConfigurationUnusable } from "../process/ConfigurationFile.ts"
-import { readPrivateKey } from "../rpc/PrivateFile.ts"
+import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
+import { readJoinFile } from "../prover/node/NodeConfig.ts"
+import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
+import { readPrivateKey } from "../platform/config/PrivateFile.ts"
 import { readRollupFile } from "./RollupFile.ts"
 
 /** Reads a rollup that was deployed with `lignum deploy --config path`. */

@@ -2,12 +2,12 @@
  * Does on L1 what a rollup needs whose sequencer is a program in another language. It reads the sequencer's ledger over HTTP.
  */
 import { Context, Effect, Layer, SubscriptionRef } from "effect"
-import type { Reverted } from "../ledger/LedgerTables.ts"
-import * as RemoteLedger from "../ledger/RemoteLedger.ts"
-import { RollupMemory, RollupView } from "../roles/RollupView.ts"
-import { listenHttp } from "../rpc/HttpListener.ts"
-import { streamLimits } from "../rpc/JsonAnswers.ts"
-import type { Address } from "../rpc/SecureSocket.ts"
+import type { Reverted } from "./ledger/LedgerTables.ts"
+import * as RemoteLedger from "../chains/ledger/RemoteLedger.ts"
+import { RollupMemory, RollupView } from "../chains/l1/RollupView.ts"
+import { listenHttp } from "../platform/net/HttpListener.ts"
+import { streamLimits } from "../platform/net/JsonAnswers.ts"
+import type { Address } from "../platform/net/SecureSocket.ts"
 import { ledgerUrlOf, readDeployedRollup } from "./DeployedRollup.ts"
 import { connectToL1 } from "./L1Connection.ts"
 import { makePriceSignals } from "./PriceSignals.ts"

@@ -7,9 +7,9 @@ import { BlockNumber } from "../domain/Amount.ts"
 import { GasTotals, overdueGas } from "../domain/fees/Backlog.ts"
 import { epochOf, multiplierIn, quietSignal } from "../domain/fees/FeeSignal.ts"
 import type { PriceSignals } from "../domain/fees/NextHeader.ts"
-import type { ProtocolParameters } from "../domain/settlement/ProtocolParameters.ts"
-import { LedgerSource } from "../ledger/LedgerSource.ts"
-import { type Rollup, RollupView } from "../roles/RollupView.ts"
+import type { ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
+import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
+import { type Rollup, RollupView } from "../chains/l1/RollupView.ts"
 
 /** Answers at once, from what it read last. Nothing is overdue and the multiplier is unknown until {@link PriceSignalReader.follow} has read L1. */
 export interface PriceSignalReader extends PriceSignals {

@@ -3,10 +3,10 @@
  * and not through a prover's node.
  */
 import { Effect, Queue, Schedule, Stream } from "effect"
-import type { SeenRevert } from "../l1/RollupState.ts"
-import type { LedgerUnavailable } from "../ledger/LedgerSource.ts"
-import type { Reverted } from "../ledger/LedgerTables.ts"
-import { RollupView } from "../roles/RollupView.ts"
+import type { SeenRevert } from "../chains/l1/RollupState.ts"
+import type { LedgerUnavailable } from "../chains/ledger/LedgerSource.ts"
+import type { Reverted } from "./ledger/LedgerTables.ts"
+import { RollupView } from "../chains/l1/RollupView.ts"
 
 export interface RevertFollowerOptions {
   /**

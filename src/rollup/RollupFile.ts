@@ -10,10 +10,10 @@ import { AmountWithUnit } from "../domain/Ether.ts"
 import { FiniteDuration } from "../domain/FiniteDuration.ts"
 import { BlockHash, HexBytes, toHex32, TransactionsRoot } from "../domain/Hash.ts"
 import { maxValidators, ValidatorKey } from "../domain/QuorumCertificate.ts"
-import { defaultParameters, ProtocolParameters } from "../domain/settlement/ProtocolParameters.ts"
-import { RewardShares } from "../domain/settlement/Rewards.ts"
-import { HttpUrl, LedgerConfig } from "../node/NodeConfig.ts"
-import { decodeConfiguration, readJson } from "../process/ConfigurationFile.ts"
+import { defaultParameters, ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
+import { RewardShares } from "../domain/contracts/Rewards.ts"
+import { HttpUrl, LedgerConfig } from "../prover/node/NodeConfig.ts"
+import { decodeConfiguration, readJson } from "../platform/config/ConfigurationFile.ts"
 
 const { fields } = ProtocolParameters
 

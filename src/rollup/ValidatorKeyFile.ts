@@ -4,7 +4,7 @@
 import { Effect, FileSystem, Redacted } from "effect"
 import { bytesToHex, hexToBytes } from "viem/utils"
 import { newValidatorKeyPair, type ValidatorKeyPair, validatorKeyPairOf } from "../domain/QuorumCertificate.ts"
-import { PrivateFileUnusable, readPrivateKey, writePrivateFile } from "../rpc/PrivateFile.ts"
+import { PrivateFileUnusable, readPrivateKey, writePrivateFile } from "../platform/config/PrivateFile.ts"
 
 /** Reads a validator's key, to sign checkpoints with it. */
 export const readValidatorKey = Effect.fn("readValidatorKey")(function*(

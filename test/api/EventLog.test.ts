@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
-import { makeEventLog } from "../../src/api/EventLog.ts"
+import { makeEventLog } from "../../src/prover/api/EventLog.ts"
 import { state } from "./states.ts"
 
 describe("the event log", () => {

@@ -1,5 +1,5 @@
 /** States of a node, as its API tells them. */
-import type { NodeState } from "../../src/api/NodeState.ts"
+import type { NodeState } from "../../src/prover/api/NodeState.ts"
 import { BlockNumber, ProverGas, ProverPrice } from "../../src/domain/Amount.ts"
 import { prover, ref } from "../domain/builders.ts"
 

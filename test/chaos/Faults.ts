@@ -2,8 +2,8 @@
  * Faults, drawn by a seed: each strikes at a moment of its own, lasts, and is mended.
  */
 import { Effect } from "effect"
-import { JobState } from "../../src/jobs/Jobs.ts"
-import type { SeededRandom } from "../../src/ledger/SeededRandom.ts"
+import { JobState } from "../../src/prover/jobs/Jobs.ts"
+import type { SeededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 import type { ChaosHost, World } from "./World.ts"
 
 export interface Fault {

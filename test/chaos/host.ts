@@ -6,10 +6,10 @@ import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import { Clock, Duration, Effect, Layer, Logger, Redacted } from "effect"
 import { appendFileSync, writeSync } from "node:fs"
 import { join } from "node:path"
-import { startHost } from "../../src/cluster/startHost.ts"
-import { blockJobId } from "../../src/jobs/ProofJobs.ts"
+import { startHost } from "../../src/prover/cluster/startHost.ts"
+import { blockJobId } from "../../src/prover/jobs/ProofJobs.ts"
 import { ProofSystem, ProvingFailed } from "../../src/proofs/ProofSystem.ts"
-import * as ModelProofs from "../../src/simulation/ModelProofs.ts"
+import * as ModelProofs from "../../src/laboratory/ModelProofs.ts"
 
 export interface HostOptions {
   readonly name: string

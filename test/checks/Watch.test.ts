@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Stream } from "effect"
-import { clockCheck } from "../../src/checks/L1Checks.ts"
-import { keepWatching } from "../../src/checks/Watch.ts"
+import { clockCheck } from "../../src/prover/checks/L1Checks.ts"
+import { keepWatching } from "../../src/prover/checks/Watch.ts"
 import type { Condition } from "../../src/domain/Condition.ts"
-import { Alarms } from "../../src/roles/Alarms.ts"
+import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { pass, virtual } from "../simulation/virtual.ts"
 
 const codes = Effect.gen(function*() {

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { CircuitInput } from "../../src/proofs/WitnessCalculator.ts"
+import type { CircuitInput } from "../../src/proofs/circom/WitnessCalculator.ts"
 import {
   buildBlock,
   type BlockOptions,

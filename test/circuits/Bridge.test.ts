@@ -10,9 +10,9 @@ import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../src/domain/Amoun
 import { Header, noInbox, signalOne } from "../../src/domain/Block.ts"
 import { BlockWitness } from "../../src/domain/BlockWitness.ts"
 import { BlockHash, InboxHash, poseidon2, StateRoot, toAddress, toHex32, TransactionsRoot } from "../../src/domain/Hash.ts"
-import { compileCircuit, defaultBuildDirectory } from "../../src/proofs/CircuitCompiler.ts"
-import { blockInput } from "../../src/proofs/CircuitInputs.ts"
-import type { CircuitInput } from "../../src/proofs/WitnessCalculator.ts"
+import { compileCircuit, defaultBuildDirectory } from "../../src/proofs/circom/CircuitCompiler.ts"
+import { blockInput } from "../../src/proofs/circom/CircuitInputs.ts"
+import type { CircuitInput } from "../../src/proofs/circom/WitnessCalculator.ts"
 import { readWitness } from "./ConstraintSystem.ts"
 import { computeWitness, refusal } from "./Witness.ts"
 

@@ -3,8 +3,8 @@ import { Effect } from "effect"
 import fs from "node:fs/promises"
 import os from "node:os"
 import path from "node:path"
-import { compileSized } from "../../src/proofs/CircuitCompiler.ts"
-import { devnetParameters } from "../../src/proofs/CircuitParameters.ts"
+import { compileSized } from "../../src/proofs/circom/CircuitCompiler.ts"
+import { devnetParameters } from "../../src/proofs/circom/CircuitParameters.ts"
 import { smallCircuits } from "./smallCircuits.ts"
 
 it.live("a circuit is compiled once from the same sources, and again if a file is damaged", () =>

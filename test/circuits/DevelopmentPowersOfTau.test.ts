@@ -4,9 +4,9 @@ import fs from "node:fs/promises"
 import os from "node:os"
 import path from "node:path"
 import { type Curve, curves, powersOfTau } from "snarkjs"
-import { releasingCurve } from "../../src/proofs/CircuitPowersOfTau.ts"
-import { makePowersOfTau } from "../../src/proofs/DevelopmentPowersOfTau.ts"
-import { withSections } from "../../src/proofs/SectionedFile.ts"
+import { releasingCurve } from "../../src/proofs/keys/CircuitPowersOfTau.ts"
+import { makePowersOfTau } from "../../src/proofs/keys/DevelopmentPowersOfTau.ts"
+import { withSections } from "../../src/proofs/circom/SectionedFile.ts"
 
 const power = 3
 const size = 2 ** power

@@ -6,7 +6,7 @@
  */
 import { permute, poseidon2Hash } from "@zkpassport/poseidon2"
 import { createRequire } from "node:module"
-import type { CircuitInput } from "../../src/proofs/WitnessCalculator.ts"
+import type { CircuitInput } from "../../src/proofs/circom/WitnessCalculator.ts"
 import { remembered } from "../../src/domain/Remembered.ts"
 
 // The ES module build of this package imports names that its CommonJS dependency does not export to Node.

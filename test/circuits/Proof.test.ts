@@ -2,7 +2,7 @@
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { curves, groth16, type Groth16Proof, type ProofWithSignals } from "snarkjs"
-import { type CircuitKeys, loadKeys } from "../../src/proofs/CircuitKeys.ts"
+import { type CircuitKeys, loadKeys } from "../../src/proofs/keys/CircuitKeys.ts"
 import { buildBlock, FIELD, headerHash, Ledger, parentOf, PROVER, sign, wallet } from "./LedgerOracle.ts"
 import { computeWitness } from "./Witness.ts"
 

@@ -6,14 +6,14 @@
 import { Effect } from "effect"
 import fs from "node:fs"
 import path from "node:path"
-import { circuitsDirectory } from "../../src/proofs/CircuitCompiler.ts"
-import { devnetKeysDirectory, readKeyFile, readManifest } from "../../src/proofs/CircuitManifest.ts"
-import type { CircuitName } from "../../src/proofs/CircuitParameters.ts"
-import { devnetParameters } from "../../src/proofs/CircuitParameters.ts"
+import { circuitsDirectory } from "../../src/proofs/circom/CircuitCompiler.ts"
+import { devnetKeysDirectory, readKeyFile, readManifest } from "../../src/proofs/keys/CircuitManifest.ts"
+import type { CircuitName } from "../../src/proofs/circom/CircuitParameters.ts"
+import { devnetParameters } from "../../src/proofs/circom/CircuitParameters.ts"
 import { compileBlock } from "../../src/proofs/honk/NoirCompiler.ts"
 import { noirBlockInput } from "../../src/proofs/honk/NoirInputs.ts"
 import { loadProgram } from "../../src/proofs/honk/NoirProgram.ts"
-import { calculateWitness, type CircuitInput } from "../../src/proofs/WitnessCalculator.ts"
+import { calculateWitness, type CircuitInput } from "../../src/proofs/circom/WitnessCalculator.ts"
 
 const mutant = process.env["LIGNUM_TEST_CIRCUITS"]
 

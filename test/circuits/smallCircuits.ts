@@ -1,7 +1,7 @@
 /** Circuits with the public inputs of the real ones and a single constraint, so that a whole setup takes seconds. */
 import { Context } from "effect"
-import { MainProgram } from "../../src/proofs/CircuitCompiler.ts"
-import { type CircuitName, publicInputNames } from "../../src/proofs/CircuitParameters.ts"
+import { MainProgram } from "../../src/proofs/circom/CircuitCompiler.ts"
+import { type CircuitName, publicInputNames } from "../../src/proofs/circom/CircuitParameters.ts"
 
 const program = (factor: number) => (name: CircuitName): string => {
   const inputs = publicInputNames[name]

@@ -6,7 +6,7 @@ import { createWalletClient, http, parseEther } from "viem"
 import { anvil } from "viem/chains"
 import { l1Account } from "../../src/devnet/Chain.ts"
 import { toAddress, toHex32 } from "../../src/domain/Hash.ts"
-import { rewardVaultAbi } from "../../src/l1/abi.ts"
+import { rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { live } from "../rollup/deploying.ts"
 import { lastLine, lignumHere } from "./lignum.ts"
 

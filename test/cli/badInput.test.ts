@@ -4,9 +4,9 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writ
 import { createServer } from "node:net"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { DevnetLedger } from "../../src/ledger/DevnetLedger.ts"
-import { DevnetLedgerConfig } from "../../src/ledger/DevnetLedgerConfig.ts"
-import { devnetKeysDirectory } from "../../src/proofs/CircuitManifest.ts"
+import { DevnetLedger } from "../../src/devnet/ledger/DevnetLedger.ts"
+import { DevnetLedgerConfig } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
+import { devnetKeysDirectory } from "../../src/proofs/keys/CircuitManifest.ts"
 import { type Ended, lignum, lignumHere } from "./lignum.ts"
 
 /** Exit code 2, and one line that says what is wrong, where, and the way out. */

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { privateKeyToAddress } from "viem/accounts"
 import { onTestFinished } from "vitest"
-import { readAccountKey } from "../../src/l1/AccountKey.ts"
+import { readAccountKey } from "../../src/chains/l1/account/AccountKey.ts"
 import { leastJoin } from "../node/configurations.ts"
 import { lignumHere } from "./lignum.ts"
 

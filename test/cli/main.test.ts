@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process"
 import { mkdtempSync, readdirSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { packageRoot } from "../../src/process/Folders.ts"
+import { packageRoot } from "../../src/platform/process/Folders.ts"
 
 /** Runs `lignum --version` in a process that takes itself for another machine. */
 const pretending = (property: "platform" | "versions", value: unknown) => {

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import type { Context } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
-import { complete } from "../../src/process/ConfigurationFields.ts"
+import { complete } from "../../src/platform/config/ConfigurationFields.ts"
 import { lignumHere } from "./lignum.ts"
 import { inFolder } from "./nodeProcess.ts"
 

@@ -10,11 +10,11 @@ import { fileURLToPath } from "node:url"
 import { toHex } from "viem"
 import { ProverGas } from "../../src/domain/Amount.ts"
 import { devnetParameters } from "../../src/devnet/DevnetConfig.ts"
-import { DevnetLedgerConfig } from "../../src/ledger/DevnetLedgerConfig.ts"
-import { NodeConfig, NodeConfigJson } from "../../src/node/NodeConfig.ts"
-import { loadVerifyingKeys } from "../../src/proofs/CircuitKeys.ts"
-import { devnetKeysDirectory } from "../../src/proofs/CircuitManifest.ts"
-import { verifyingKeysHash } from "../../src/proofs/VerifierKeys.ts"
+import { DevnetLedgerConfig } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
+import { NodeConfig, NodeConfigJson } from "../../src/prover/node/NodeConfig.ts"
+import { loadVerifyingKeys } from "../../src/proofs/keys/CircuitKeys.ts"
+import { devnetKeysDirectory } from "../../src/proofs/keys/CircuitManifest.ts"
+import { verifyingKeysHash } from "../../src/proofs/keys/VerifierKeys.ts"
 
 const main = fileURLToPath(new URL("../../src/main.ts", import.meta.url))
 const ledger = new DevnetLedgerConfig({})

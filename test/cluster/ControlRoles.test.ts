@@ -5,7 +5,7 @@ import { Effect, Fiber, Layer, Option, Redacted, Stream } from "effect"
 import { Runners } from "effect/cluster"
 import { RpcClient } from "effect/rpc"
 import { type ChildProcess, spawn } from "node:child_process"
-import * as SocketTransport from "../../src/rpc/SocketTransport.ts"
+import * as SocketTransport from "../../src/prover/rpc/SocketTransport.ts"
 import { freshDatabase, Postgres } from "../postgres.ts"
 import { lookOn, placeHost, quietly, secret } from "./hosts.ts"
 

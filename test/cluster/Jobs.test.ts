@@ -2,9 +2,9 @@
 /** Commands on jobs, placed among real hosts on a real Postgres; proofs are models that take time. */
 import { assert, layer } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Option } from "effect"
-import type { Job, JobSpec, Jobs } from "../../src/jobs/Jobs.ts"
-import { Database } from "../../src/store/Database.ts"
-import * as PostgresDatabase from "../../src/store/PostgresDatabase.ts"
+import type { Job, JobSpec, Jobs } from "../../src/prover/jobs/Jobs.ts"
+import { Database } from "../../src/prover/store/Database.ts"
+import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
 import { freshDatabase, Postgres } from "../postgres.ts"
 import { connectJobs, jobSpecs, proverHost, quietly } from "./hosts.ts"
 

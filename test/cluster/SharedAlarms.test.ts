@@ -1,9 +1,9 @@
 // @module-tag postgres
 import { assert, layer } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Queue, Scope, Stream } from "effect"
-import * as SharedAlarms from "../../src/cluster/SharedAlarms.ts"
-import { Alarms } from "../../src/roles/Alarms.ts"
-import * as PostgresDatabase from "../../src/store/PostgresDatabase.ts"
+import * as SharedAlarms from "../../src/prover/cluster/SharedAlarms.ts"
+import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
+import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
 import { freshDatabase, Postgres } from "../postgres.ts"
 import { quietly } from "./hosts.ts"
 

@@ -4,7 +4,7 @@ import { Effect, FileSystem } from "effect"
 import { join } from "node:path"
 import { createPublicClient, createTestClient, http } from "viem"
 import { startL1 } from "../../src/devnet/Chain.ts"
-import { makeKeeper } from "../../src/l1/SavedChain.ts"
+import { makeKeeper } from "../../src/devnet/anvil/SavedChain.ts"
 
 describe("the devnet's L1", () => {
   it.live("is started anew at the same place, with the same chain", () =>

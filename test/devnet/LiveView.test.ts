@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { stripVTControlCharacters } from "node:util"
-import type { SettlingSection } from "../../src/api/NodeState.ts"
+import type { SettlingSection } from "../../src/prover/api/NodeState.ts"
 import { emptyPicture, type News, paint } from "../../src/devnet/Feed.ts"
 import { renderFrame } from "../../src/devnet/LiveView.ts"
 import { startingState, state } from "../api/states.ts"

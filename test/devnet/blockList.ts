@@ -2,10 +2,10 @@
  * L1 as a list of blocks with events, for what follows it: blocks can be replaced, and questions go unanswered.
  */
 import { Effect, Layer, Option, Result } from "effect"
-import type { L1Event } from "../../src/l1/Events.ts"
-import { L1, type L1Block, L1Unavailable } from "../../src/l1/L1.ts"
-import { Alarms } from "../../src/roles/Alarms.ts"
-import { CertificateCheck, RollupView } from "../../src/roles/RollupView.ts"
+import type { L1Event } from "../../src/chains/l1/Events.ts"
+import { L1, type L1Block, L1Unavailable } from "../../src/chains/l1/L1.ts"
+import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
+import { CertificateCheck, RollupView } from "../../src/chains/l1/RollupView.ts"
 
 /**
  * A chain with one block, which says who validates.

@@ -14,9 +14,9 @@ import {
   switchOffDigest,
   type ValidatorKeyPair
 } from "../../src/domain/QuorumCertificate.ts"
-import { encodeTransition } from "../../src/domain/settlement/Transition.ts"
-import type { Event, State } from "../../src/domain/settlement/Settlement.ts"
-import type { Candidate } from "../../src/domain/settlement/Succession.ts"
+import { encodeTransition } from "../../src/domain/contracts/Transition.ts"
+import type { Event, State } from "../../src/domain/contracts/Settlement.ts"
+import type { Candidate } from "../../src/domain/contracts/Succession.ts"
 import type { Compiled } from "./Compile.ts"
 import { type Scripted, signatureHolds, validatorsOf } from "./History.ts"
 

@@ -7,7 +7,7 @@ import { createRequire } from "node:module"
 import path from "node:path"
 import { fileURLToPath } from "node:url"
 import type { Abi, Hex } from "viem"
-import { compilerSettings, defaultBuildDirectory } from "../../src/l1/ContractBuild.ts"
+import { compilerSettings, defaultBuildDirectory } from "../../src/chains/l1/contracts/ContractBuild.ts"
 
 const packageRoot = fileURLToPath(new URL("../..", import.meta.url))
 
@@ -42,7 +42,7 @@ const collect = (name: string, sources: Map<string, string>): Map<string, string
 
 const run = (input: string): Output => {
   // Loaded only if the cache has nothing.
-  const { solc } = createRequire(import.meta.url)("../../src/l1/Solc.ts") as typeof import("../../src/l1/Solc.ts")
+  const { solc } = createRequire(import.meta.url)("../../src/chains/l1/contracts/Solc.ts") as typeof import("../../src/chains/l1/contracts/Solc.ts")
   const output = JSON.parse(solc.compile(input)) as Output
   const failures = (output.errors ?? []).filter(({ severity }) => severity === "error")
   if (failures.length > 0) throw new Error(failures.map(({ formattedMessage }) => formattedMessage).join("\n"))

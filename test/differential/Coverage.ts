@@ -1,7 +1,7 @@
 /**
  * How often calls of each kind succeeded, and how often they ended in each refusal: what a run of histories has really tried.
  */
-import type { Event } from "../../src/domain/settlement/Settlement.ts"
+import type { Event } from "../../src/domain/contracts/Settlement.ts"
 
 /** What every run of some hundred histories must have seen: a success of each kind of call, with all that it can come to. */
 export const successes: ReadonlyArray<string> = [

@@ -3,8 +3,8 @@
  */
 import { Effect } from "effect"
 import { l1ChainId } from "../../src/devnet/DevnetConfig.ts"
-import * as Anvil from "../../src/l1/Anvil.ts"
-import { buildContracts } from "../../src/l1/ContractBuild.ts"
+import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
+import { buildContracts } from "../../src/chains/l1/contracts/ContractBuild.ts"
 import { compile, type Compiled } from "./Compile.ts"
 import { Coverage } from "./Coverage.ts"
 import { drawHistory, type Scripted } from "./History.ts"

@@ -7,12 +7,12 @@ import type { Checkpoint, ProverTotals } from "../../src/domain/Checkpoint.ts"
 import { type Address, BlockHash, StateRoot, toAddress, toHex32, zeroAddress } from "../../src/domain/Hash.ts"
 import { remembered } from "../../src/domain/Remembered.ts"
 import { Leaf } from "../../src/domain/Proof.ts"
-import type { StatedTransition } from "../../src/domain/settlement/Transition.ts"
-import { isLive } from "../../src/domain/settlement/Registry.ts"
-import { idleClock, runningAt, revertDueAt, turnAt } from "../../src/domain/settlement/Turns.ts"
-import type { Event, State } from "../../src/domain/settlement/Settlement.ts"
-import type { Candidate } from "../../src/domain/settlement/Succession.ts"
-import { type SeededRandom, seededRandom } from "../../src/ledger/SeededRandom.ts"
+import type { StatedTransition } from "../../src/domain/contracts/Transition.ts"
+import { isLive } from "../../src/domain/contracts/Registry.ts"
+import { idleClock, runningAt, revertDueAt, turnAt } from "../../src/domain/contracts/Turns.ts"
+import type { Event, State } from "../../src/domain/contracts/Settlement.ts"
+import type { Candidate } from "../../src/domain/contracts/Succession.ts"
+import { type SeededRandom, seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 
 /** Accounts that act and are paid. */
 export const accounts: ReadonlyArray<Address> = Array.from({ length: 6 }, (_, i) => toAddress(`0x${keccak256(stringToHex(`differential/${i}`)).slice(26)}`))

@@ -2,8 +2,8 @@
  * The sets of parameters that histories run under: the protocol's own, and such as bring other rules to the fore.
  */
 import { Wei } from "../../src/domain/Amount.ts"
-import { defaultParameters, ProtocolParameters, scaleTime } from "../../src/domain/settlement/ProtocolParameters.ts"
-import { RewardShares } from "../../src/domain/settlement/Rewards.ts"
+import { defaultParameters, ProtocolParameters, scaleTime } from "../../src/domain/contracts/ProtocolParameters.ts"
+import { RewardShares } from "../../src/domain/contracts/Rewards.ts"
 
 export const parameterSets: ReadonlyArray<ProtocolParameters> = [
   defaultParameters,

@@ -6,9 +6,9 @@ import { Checkpoint } from "../../src/domain/Checkpoint.ts"
 import type { Address } from "../../src/domain/Hash.ts"
 import { zeroAddress } from "../../src/domain/Hash.ts"
 import { Leaf } from "../../src/domain/Proof.ts"
-import { runningAt, turnAt } from "../../src/domain/settlement/Turns.ts"
-import type { Update } from "../../src/domain/settlement/Update.ts"
-import type { Event } from "../../src/domain/settlement/Settlement.ts"
+import { runningAt, turnAt } from "../../src/domain/contracts/Turns.ts"
+import type { Update } from "../../src/domain/contracts/Update.ts"
+import type { Event } from "../../src/domain/contracts/Settlement.ts"
 import { anyone, blockAt, caller, type Draft, drawLeaves, highestBaseFee, number, passed, pick, provable, strangeHash, weighted } from "./Draws.ts"
 
 /** Blocks of one update at most. */

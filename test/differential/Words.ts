@@ -1,8 +1,8 @@
 /**
  * An observation as the row of words that `contracts/test/differential/Lens.sol` reads, in its order.
  */
-import type { ProtocolParameters } from "../../src/domain/settlement/ProtocolParameters.ts"
-import type { Observation } from "../../src/domain/settlement/Settlement.ts"
+import type { ProtocolParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
+import type { Observation } from "../../src/domain/contracts/Settlement.ts"
 
 /** A word and what it is. */
 export type Word = readonly [name: string, value: bigint]

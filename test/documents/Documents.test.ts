@@ -1,7 +1,7 @@
 /** Documents that are made from the code. `npm run -s units -- test/documents -u` writes them again. */
 import { describe, expect, it } from "@effect/vitest"
 import { OpenApi } from "effect/http-api"
-import { Api } from "../../src/api/Api.ts"
+import { Api } from "../../src/prover/api/Api.ts"
 import { alertRules } from "./alerts.ts"
 import { conditionsPage } from "./conditions.ts"
 import { errorsPage } from "./errors.ts"

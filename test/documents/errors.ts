@@ -4,7 +4,7 @@
 import { globSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { type ESTree, parseSync, Visitor } from "vite"
-import { packageRoot } from "../../src/process/Folders.ts"
+import { packageRoot } from "../../src/platform/process/Folders.ts"
 
 /** Errors that the code handles, so that no command ends with them. */
 const handled = new Set(

@@ -3,9 +3,9 @@
  */
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
-import { nodeFields } from "../../src/node/NodeConfig.ts"
-import { defaultOf, textOf } from "../../src/process/ConfigurationFields.ts"
-import { packageRoot } from "../../src/process/Folders.ts"
+import { nodeFields } from "../../src/prover/node/NodeConfig.ts"
+import { defaultOf, textOf } from "../../src/platform/config/ConfigurationFields.ts"
+import { packageRoot } from "../../src/platform/process/Folders.ts"
 
 const header = "| field | does | default |\n| --- | --- | --- |\n"
 

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { BinaryHeap } from "../../src/domain/BinaryHeap.ts"
-import { seededRandom } from "../../src/ledger/SeededRandom.ts"
+import { seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 
 describe("BinaryHeap", () => {
   it("gives the items in order, also when items are added meanwhile", () => {

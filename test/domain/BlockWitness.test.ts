@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result, Schema } from "effect"
 import { BlockWitness } from "../../src/domain/BlockWitness.ts"
-import { DevnetLedgerConfig } from "../../src/ledger/DevnetLedgerConfig.ts"
-import { sampleBlocks } from "../../src/ledger/SampleBlocks.ts"
+import { DevnetLedgerConfig } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
+import { sampleBlocks } from "../../src/devnet/ledger/SampleBlocks.ts"
 
 describe("BlockWitness", () => {
   it("takes any JSON as data, unless it is too deep to be written again", () => {

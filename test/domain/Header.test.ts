@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Header } from "../../src/domain/Block.ts"
-import { DevnetLedgerConfig, devnetGenesis } from "../../src/ledger/DevnetLedgerConfig.ts"
+import { DevnetLedgerConfig, devnetGenesis } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
 
 describe("Header", () => {
   it("computes its hash once, because readers of many blocks ask for it again and again", () => {

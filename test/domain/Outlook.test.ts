@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../src/domain/Amount.ts"
 import { outlookOf } from "../../src/domain/planning/Outlook.ts"
 import { passesOver } from "../../src/domain/planning/ReservationPrice.ts"
-import { defaultParameters } from "../../src/domain/settlement/ProtocolParameters.ts"
+import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 
 const pay = { shares: defaultParameters.shares, mergeWork: false, bonus: defaultParameters }
 const header = (gas: bigint) => ({ number: BlockNumber.make(7), proverGasUsed: ProverGas.make(gas), proverPrice: ProverPrice.make(1_000n) })

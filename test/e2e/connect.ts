@@ -2,13 +2,13 @@
 import { Context, Effect, Layer, Schedule, Schema, Stream } from "effect"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
-import { RpcFile, rpcFile } from "../../src/node/NodeFiles.ts"
-import { connectNode } from "../../src/node/ProverNode.ts"
-import { CheckpointWatcher } from "../../src/roles/CheckpointWatcher.ts"
-import { RewardAuditor } from "../../src/roles/RewardAuditor.ts"
-import { RoleTransport } from "../../src/rpc/RoleTransport.ts"
-import { readSecret } from "../../src/rpc/SecureSocket.ts"
-import * as SocketTransport from "../../src/rpc/SocketTransport.ts"
+import { RpcFile, rpcFile } from "../../src/prover/node/NodeFiles.ts"
+import { connectNode } from "../../src/prover/node/ProverNode.ts"
+import { CheckpointWatcher } from "../../src/prover/roles/CheckpointWatcher.ts"
+import { RewardAuditor } from "../../src/prover/roles/RewardAuditor.ts"
+import { RoleTransport } from "../../src/prover/rpc/RoleTransport.ts"
+import { readSecret } from "../../src/platform/net/SecureSocket.ts"
+import * as SocketTransport from "../../src/prover/rpc/SocketTransport.ts"
 
 export const soon = Schedule.spaced("200 millis")
 

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises"
 import { onTestFinished } from "vitest"
 import { DevnetReport, isSound } from "../../src/devnet/Report.ts"
 import { Quote } from "../../src/domain/fees/Quote.ts"
-import { seededRandom } from "../../src/ledger/SeededRandom.ts"
+import { seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 import { type Ended, lastLine, lignum, lignumHere, loggedBy, writtenBy } from "../cli/lignum.ts"
 
 const reportOf = (ended: Ended): DevnetReport => {

@@ -11,7 +11,7 @@ import { setTimeout } from "node:timers/promises"
 import { parseArgs } from "node:util"
 import { privateKeyToAccount } from "viem/accounts"
 import { l1Account } from "../../src/devnet/Chain.ts"
-import { readPrivateKey } from "../../src/rpc/PrivateFile.ts"
+import { readPrivateKey } from "../../src/platform/config/PrivateFile.ts"
 import { lignum } from "../cli/lignum.ts"
 import { startDevnet, startJourney } from "./journey.ts"
 

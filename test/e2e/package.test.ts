@@ -8,8 +8,8 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { onTestFinished } from "vitest"
 import { DevnetReport, isSound } from "../../src/devnet/Report.ts"
-import { packageRoot } from "../../src/process/Folders.ts"
-import { freePorts } from "../../src/process/FreePorts.ts"
+import { packageRoot } from "../../src/platform/process/Folders.ts"
+import { freePorts } from "../../src/platform/net/FreePorts.ts"
 import { followGuide } from "./guide.ts"
 
 interface Packed {

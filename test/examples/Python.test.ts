@@ -10,9 +10,9 @@ import { freshWorld, mergeAll, registerChain, settle, updateOf } from "../../ben
 import { l1Accounts } from "../../src/devnet/Chain.ts"
 import { BlockWitness } from "../../src/domain/BlockWitness.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
-import { stateUpdateAbi } from "../../src/l1/abi.ts"
-import { readVerifierCode } from "../../src/l1/VerifierCode.ts"
-import { provingSystem } from "../../src/node/Ports.ts"
+import { stateUpdateAbi } from "../../src/chains/l1/contracts/abi.ts"
+import { readVerifierCode } from "../../src/rollup/deploy/VerifierCode.ts"
+import { provingSystem } from "../../src/prover/node/Ports.ts"
 import { counterBlocks } from "../proofs/counter.ts"
 import { hasPython } from "./python.ts"
 

@@ -6,9 +6,9 @@ import { tmpdir } from "node:os"
 import { delimiter, join } from "node:path"
 import { fileURLToPath } from "node:url"
 import { promisify } from "node:util"
-import { packageRoot } from "../../src/process/Folders.ts"
-import { freePorts } from "../../src/process/FreePorts.ts"
-import { runWatched } from "../../src/process/Watched.ts"
+import { packageRoot } from "../../src/platform/process/Folders.ts"
+import { freePorts } from "../../src/platform/net/FreePorts.ts"
+import { runWatched } from "../../src/platform/process/Watched.ts"
 
 const entryPoints = fileURLToPath(new URL("entryPoints.ts", import.meta.url))
 

@@ -1,7 +1,7 @@
 /**
  * Cases of a decoder: each is named by seed, decoder and number, and is always the same.
  */
-import { type SeededRandom, seededRandom } from "../../src/ledger/SeededRandom.ts"
+import { type SeededRandom, seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 import type { Target } from "./Decoder.ts"
 import { type Json, jsonOf, print } from "./Json.ts"
 import { changeBytes, changeStructure, changeValue, pick, type Surroundings } from "./Mutations.ts"

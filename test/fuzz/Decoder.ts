@@ -2,7 +2,7 @@
  * Something that reads what comes from outside, with what the node does with it first.
  */
 import { Cause, Effect, Exit, Logger, type Scope } from "effect"
-import { runVirtual } from "../../src/simulation/VirtualTime.ts"
+import { runVirtual } from "../../src/laboratory/VirtualTime.ts"
 import type { Json } from "./Json.ts"
 
 export interface Decoder {

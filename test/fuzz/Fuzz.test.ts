@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { seededRandom } from "../../src/ledger/SeededRandom.ts"
+import { seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 import { casesOf } from "./Cases.ts"
 import { decoders } from "./decoders.ts"
 import { fuzz } from "./Fuzz.ts"

@@ -4,7 +4,7 @@
  */
 import { getAddress } from "viem/utils"
 import { fieldOrder } from "../../src/domain/Hash.ts"
-import type { SeededRandom } from "../../src/ledger/SeededRandom.ts"
+import type { SeededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 import { type Json, jsonOf, type Member, print, raw, string } from "./Json.ts"
 
 export const pick = <A>(random: SeededRandom, from: ReadonlyArray<A>): A => from[random.integer(from.length)]!

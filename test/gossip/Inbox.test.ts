@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Inbox } from "../../src/gossip/Inbox.ts"
-import { PeerId } from "../../src/gossip/ProofGossip.ts"
+import { Inbox } from "../../src/prover/gossip/Inbox.ts"
+import { PeerId } from "../../src/prover/gossip/ProofGossip.ts"
 
 const [alice, bob, liar] = ["alice", "bob", "liar"].map((name) => PeerId.make(name)) as [PeerId, PeerId, PeerId]
 const stranger = (n: number) => PeerId.make(`stranger-${n}`)

@@ -3,10 +3,19 @@ import { Redacted, Result } from "effect"
 import { pad, recoverTypedDataAddress } from "viem"
 import { BlockNumber } from "../../src/domain/Amount.ts"
 import { HexBytes } from "../../src/domain/Hash.ts"
-import { type HintDomain, isVouched, makeHintCheck, makeHintSigner, publicHintKey, vouch } from "../../src/gossip/HintSignature.ts"
+import { type HintDomain, isVouched, makeHintCheck, makeHintSigner, publicHintKey, vouch } from "../../src/prover/gossip/HintSignature.ts"
 import type { Leaf } from "../../src/domain/Proof.ts"
-import { readAnswer } from "../../src/gossip/Fetching.ts"
-import { answers, fetchAfter, fetchBeyond, HintMessage, maxMessageBytes, messageCodec, type ProofMessage, proofMessage } from "../../src/gossip/Messages.ts"
+import { readAnswer } from "../../src/prover/gossip/Fetching.ts"
+import {
+  answers,
+  fetchAfter,
+  fetchBeyond,
+  HintMessage,
+  maxMessageBytes,
+  messageCodec,
+  type ProofMessage,
+  proofMessage
+} from "../../src/prover/gossip/Messages.ts"
 import { prover, range } from "../domain/builders.ts"
 import { flipBit } from "../proofs/fixture.ts"
 

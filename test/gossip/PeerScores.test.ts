@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { defaultScores, PeerScores } from "../../src/gossip/PeerScores.ts"
-import { type CutOff, PeerId } from "../../src/gossip/ProofGossip.ts"
+import { defaultScores, PeerScores } from "../../src/prover/gossip/PeerScores.ts"
+import { type CutOff, PeerId } from "../../src/prover/gossip/ProofGossip.ts"
 
 const peer = PeerId.make("peer")
 const minute = 60_000

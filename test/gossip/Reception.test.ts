@@ -1,8 +1,8 @@
 /** What a peer may send depends on the time that passes, not on what the machine's clock says. */
 import { assert, describe } from "@effect/vitest"
 import { Clock, Effect } from "effect"
-import { PeerId } from "../../src/gossip/ProofGossip.ts"
-import { defaultReception, Reception } from "../../src/gossip/Reception.ts"
+import { PeerId } from "../../src/prover/gossip/ProofGossip.ts"
+import { defaultReception, Reception } from "../../src/prover/gossip/Reception.ts"
 import { virtual } from "../simulation/virtual.ts"
 
 const peer = PeerId.make("peer")

@@ -4,8 +4,8 @@ import { Effect, Ref, type Scope, Stream } from "effect"
 import { BlockNumber } from "../../src/domain/Amount.ts"
 import type { ProofId } from "../../src/domain/Hash.ts"
 import type { Proof } from "../../src/domain/Proof.ts"
-import { answers, fetchBeyond, type FetchRequest, type GossipMessage, messageCodec, proofMessage } from "../../src/gossip/Messages.ts"
-import type { GossipStatus, ProofGossip, Verdict } from "../../src/gossip/ProofGossip.ts"
+import { answers, fetchBeyond, type FetchRequest, type GossipMessage, messageCodec, proofMessage } from "../../src/prover/gossip/Messages.ts"
+import type { GossipStatus, ProofGossip, Verdict } from "../../src/prover/gossip/ProofGossip.ts"
 import { range } from "../domain/builders.ts"
 
 export type Gossip = typeof ProofGossip.Service

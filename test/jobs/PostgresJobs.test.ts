@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, ManagedRuntime } from "effect"
 import { afterAll } from "vitest"
-import * as PostgresDatabase from "../../src/store/PostgresDatabase.ts"
+import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
 import { freshDatabase, Postgres } from "../postgres.ts"
 import { conformance, openJobs, type Place, spec } from "./conformance.ts"
 

@@ -2,11 +2,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option, Ref } from "effect"
 import { TestClock } from "effect/testing"
-import { hostViews, register, sweep } from "../../src/jobs/Sessions.ts"
-import * as SqlJobs from "../../src/jobs/SqlJobs.ts"
-import { Database } from "../../src/store/Database.ts"
-import { layerSqlite } from "../../src/store/Sqlite.ts"
-import * as SqliteDatabase from "../../src/store/SqliteDatabase.ts"
+import { hostViews, register, sweep } from "../../src/prover/jobs/Sessions.ts"
+import * as SqlJobs from "../../src/prover/jobs/SqlJobs.ts"
+import { Database } from "../../src/prover/store/Database.ts"
+import { layerSqlite } from "../../src/platform/sql/Sqlite.ts"
+import * as SqliteDatabase from "../../src/prover/store/SqliteDatabase.ts"
 import { can, outputCheck } from "./conformance.ts"
 
 const world = Layer.provideMerge(SqlJobs.layer, Layer.merge(SqliteDatabase.layer.pipe(Layer.provide(layerSqlite(":memory:"))), outputCheck))

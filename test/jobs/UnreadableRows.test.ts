@@ -5,8 +5,8 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Option, Stream } from "effect"
-import { JobId, JobState } from "../../src/jobs/Jobs.ts"
-import { Database } from "../../src/store/Database.ts"
+import { JobId, JobState } from "../../src/prover/jobs/Jobs.ts"
+import { Database } from "../../src/prover/store/Database.ts"
 import { databases } from "../store/databases.ts"
 import { bytesOf, can, ids, openJobs, spec } from "./conformance.ts"
 

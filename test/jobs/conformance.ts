@@ -3,9 +3,20 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Deferred, Effect, Fiber, Layer, Option, Queue, type Scope, Stream } from "effect"
-import { type Capabilities, type Host, JobId, Jobs, JobSpec, type JobUnknown, LeaseTerms, OutputCheck, OutputInvalid, type Terms } from "../../src/jobs/Jobs.ts"
-import * as SqlJobs from "../../src/jobs/SqlJobs.ts"
-import type { Database } from "../../src/store/Database.ts"
+import {
+  type Capabilities,
+  type Host,
+  JobId,
+  Jobs,
+  JobSpec,
+  type JobUnknown,
+  LeaseTerms,
+  OutputCheck,
+  OutputInvalid,
+  type Terms
+} from "../../src/prover/jobs/Jobs.ts"
+import * as SqlJobs from "../../src/prover/jobs/SqlJobs.ts"
+import type { Database } from "../../src/prover/store/Database.ts"
 
 export const bytesOf = (text: string) => new TextEncoder().encode(text)
 export const textOf = (bytes: Uint8Array) => new TextDecoder().decode(bytes)

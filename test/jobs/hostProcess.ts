@@ -5,9 +5,9 @@
  */
 import { Effect, Layer, Redacted } from "effect"
 import { writeSync } from "node:fs"
-import * as PostgresDatabase from "../../src/store/PostgresDatabase.ts"
-import { layerSqlite } from "../../src/store/Sqlite.ts"
-import * as SqliteDatabase from "../../src/store/SqliteDatabase.ts"
+import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
+import { layerSqlite } from "../../src/platform/sql/Sqlite.ts"
+import * as SqliteDatabase from "../../src/prover/store/SqliteDatabase.ts"
 import { brisk, bytesOf, can, openJobs, specs } from "./conformance.ts"
 
 const [place, name, submitted] = process.argv.slice(2) as [string, string, string | undefined]

@@ -12,9 +12,9 @@ import {
   settlementErrorsAbi,
   stateUpdateAbi,
   ultraHonkVerifierAbi
-} from "../../src/l1/abi.ts"
-import { designations } from "../../src/domain/settlement/ProtocolParameters.ts"
-import { buildContracts, type ContractName } from "../../src/l1/ContractBuild.ts"
+} from "../../src/chains/l1/contracts/abi.ts"
+import { designations } from "../../src/domain/contracts/ProtocolParameters.ts"
+import { buildContracts, type ContractName } from "../../src/chains/l1/contracts/ContractBuild.ts"
 
 interface Parameter {
   readonly name?: string

@@ -6,8 +6,8 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { afterAll, vi } from "vitest"
-import { readAccountKey } from "../../src/l1/AccountKey.ts"
-import { AskPassword } from "../../src/process/AskPassword.ts"
+import { readAccountKey } from "../../src/chains/l1/account/AccountKey.ts"
+import { AskPassword } from "../../src/platform/config/AskPassword.ts"
 import { examples, key, password, textOf } from "./keystores.ts"
 
 const folder = mkdtempSync(join(tmpdir(), "lignum-key-"))

@@ -3,7 +3,14 @@ import { Cause, Effect, Exit } from "effect"
 import fs from "node:fs/promises"
 import os from "node:os"
 import path from "node:path"
-import { buildContracts, compileContract, compilerSettings, contractNames, ContractsDoNotCompile, defaultBuildDirectory } from "../../src/l1/ContractBuild.ts"
+import {
+  buildContracts,
+  compileContract,
+  compilerSettings,
+  contractNames,
+  ContractsDoNotCompile,
+  defaultBuildDirectory
+} from "../../src/chains/l1/contracts/ContractBuild.ts"
 
 const temporary = Effect.acquireRelease(
   Effect.promise(() => fs.mkdtemp(path.join(os.tmpdir(), "lignum-contracts-"))),

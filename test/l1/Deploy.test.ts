@@ -8,16 +8,23 @@ import { BlockNumber } from "../../src/domain/Amount.ts"
 import { Checkpoint, checkpointDigest, encodeCheckpoint } from "../../src/domain/Checkpoint.ts"
 import { BlockHash, type CheckpointId, StateRoot, toHex32 } from "../../src/domain/Hash.ts"
 import { certifyDigest, handOverDigest, provePossession, type ValidatorKeyPair, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
-import { defaultParameters, ProtocolParameters } from "../../src/domain/settlement/ProtocolParameters.ts"
-import { RewardShares } from "../../src/domain/settlement/Rewards.ts"
-import { checkpointRegistryAbi, feeSignalAbi, groth16BatchVerifierAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../src/l1/abi.ts"
-import * as Anvil from "../../src/l1/Anvil.ts"
-import { buildContracts } from "../../src/l1/ContractBuild.ts"
-import { deploy } from "../../src/l1/Deploy.ts"
-import { type Deployment, DeploymentUnreadable, readDeployment, writeDeployment } from "../../src/l1/Deployment.ts"
-import { DeploymentFailed } from "../../src/l1/DeploymentFailed.ts"
-import { groth16Verifier } from "../../src/l1/VerifierCode.ts"
-import { loadVerifyingKeys } from "../../src/proofs/CircuitKeys.ts"
+import { defaultParameters, ProtocolParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
+import { RewardShares } from "../../src/domain/contracts/Rewards.ts"
+import {
+  checkpointRegistryAbi,
+  feeSignalAbi,
+  groth16BatchVerifierAbi,
+  proverRegistryAbi,
+  rewardVaultAbi,
+  stateUpdateAbi
+} from "../../src/chains/l1/contracts/abi.ts"
+import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
+import { buildContracts } from "../../src/chains/l1/contracts/ContractBuild.ts"
+import { deploy } from "../../src/rollup/deploy/Deploy.ts"
+import { type Deployment, DeploymentUnreadable, readDeployment, writeDeployment } from "../../src/chains/l1/contracts/Deployment.ts"
+import { DeploymentFailed } from "../../src/chains/l1/contracts/DeploymentFailed.ts"
+import { groth16Verifier } from "../../src/rollup/deploy/VerifierCode.ts"
+import { loadVerifyingKeys } from "../../src/proofs/keys/CircuitKeys.ts"
 
 const chainId = anvil.id
 const account = mnemonicToAccount("test test test test test test test test test test test junk") as LocalAccount

@@ -6,7 +6,7 @@ import { assert, layer } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 import { parseAbi } from "viem"
 import { integerExponential } from "../../src/domain/fees/ProverPrice.ts"
-import { seededRandom } from "../../src/ledger/SeededRandom.ts"
+import { seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 import vectors from "../vectors/exponential.json" with { type: "json" }
 import { deployOnChain } from "./onChain.ts"
 

@@ -4,8 +4,8 @@ import { createTestClient, http, publicActions } from "viem"
 import { mnemonicToAccount } from "viem/accounts"
 import { anvil } from "viem/chains"
 import { toAddress } from "../../src/domain/Hash.ts"
-import * as Anvil from "../../src/l1/Anvil.ts"
-import { offerUntil, type Payer, ReplaceAfter, withAccount } from "../../src/l1/Inclusion.ts"
+import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
+import { offerUntil, type Payer, ReplaceAfter, withAccount } from "../../src/chains/l1/account/Inclusion.ts"
 
 const account = mnemonicToAccount("test test test test test test test test test test test junk")
 const recipient = toAddress(`0x${"12".repeat(20)}`)

@@ -7,9 +7,9 @@ import { freshWorld } from "../../bench/L1World.ts"
 import { operatorAccount } from "../../src/devnet/Chain.ts"
 import { l1ChainId } from "../../src/devnet/DevnetConfig.ts"
 import { type Address, toAddress } from "../../src/domain/Hash.ts"
-import { checkpointRegistryAbi } from "../../src/l1/abi.ts"
-import { L1 } from "../../src/l1/L1.ts"
-import * as ViemL1 from "../../src/l1/ViemL1.ts"
+import { checkpointRegistryAbi } from "../../src/chains/l1/contracts/abi.ts"
+import { L1 } from "../../src/chains/l1/L1.ts"
+import * as ViemL1 from "../../src/chains/l1/ViemL1.ts"
 import { startHostileProvider } from "../attacks/hostileProvider.ts"
 
 const abi = checkpointRegistryAbi

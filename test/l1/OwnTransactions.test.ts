@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { createPublicClient, custom } from "viem"
-import { findUse } from "../../src/l1/OwnTransactions.ts"
+import { findUse } from "../../src/chains/l1/OwnTransactions.ts"
 import { prover } from "../domain/builders.ts"
 
 describe("finding the transaction of a nonce", () => {

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { parseAbi } from "viem"
 import { fieldOrder, poseidon2 } from "../../src/domain/Hash.ts"
-import { seededRandom } from "../../src/ledger/SeededRandom.ts"
+import { seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 import { deployOnChain } from "./onChain.ts"
 
 const abi = parseAbi(["function hash(uint256[] inputs) pure returns (uint256)"])

@@ -10,9 +10,9 @@ import { type Question, requestsOf } from "../../bench/growth/LongL1.ts"
 import { freshWorld } from "../../bench/L1World.ts"
 import { l1Accounts, operatorAccount } from "../../src/devnet/Chain.ts"
 import { l1ChainId } from "../../src/devnet/DevnetConfig.ts"
-import { rewardVaultAbi } from "../../src/l1/abi.ts"
-import { L1 } from "../../src/l1/L1.ts"
-import * as ViemL1 from "../../src/l1/ViemL1.ts"
+import { rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
+import { L1 } from "../../src/chains/l1/L1.ts"
+import * as ViemL1 from "../../src/chains/l1/ViemL1.ts"
 
 const mostLogs = 10
 

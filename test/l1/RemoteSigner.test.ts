@@ -15,9 +15,9 @@ import {
 import { privateKeyToAccount } from "viem/accounts"
 import { l1Account } from "../../src/devnet/Chain.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
-import { voucherData } from "../../src/gossip/HintSignature.ts"
-import * as Anvil from "../../src/l1/Anvil.ts"
-import { expectAccountAt, remoteAccount } from "../../src/l1/RemoteSigner.ts"
+import { voucherData } from "../../src/prover/gossip/HintSignature.ts"
+import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
+import { expectAccountAt, remoteAccount } from "../../src/chains/l1/account/RemoteSigner.ts"
 import { account, type Asked, chainId, honest, key, type Method, serveSigner, transactionIn } from "./web3signer.ts"
 
 const stranger = privateKeyToAccount(toHex(8n, { size: 32 }))

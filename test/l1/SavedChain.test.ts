@@ -9,9 +9,9 @@ import { text } from "node:stream/consumers"
 import { createPublicClient, createTestClient, createWalletClient, http, parseEther } from "viem"
 import { mnemonicToAccount } from "viem/accounts"
 import { anvil } from "viem/chains"
-import * as Anvil from "../../src/l1/Anvil.ts"
-import { makeKeeper, replayJournal, withoutTraces } from "../../src/l1/SavedChain.ts"
-import { seededRandom } from "../../src/ledger/SeededRandom.ts"
+import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
+import { makeKeeper, replayJournal, withoutTraces } from "../../src/devnet/anvil/SavedChain.ts"
+import { seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 
 const account = mnemonicToAccount("test test test test test test test test test test test junk")
 

@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import { type Abi, createPublicClient, createWalletClient, type Hex, http } from "viem"
 import { anvil } from "viem/chains"
 import { l1Accounts } from "../../src/devnet/Chain.ts"
-import * as Anvil from "../../src/l1/Anvil.ts"
+import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
 import { compile } from "../differential/Compile.ts"
 
 /** Deploys a contract on a chain that runs. */

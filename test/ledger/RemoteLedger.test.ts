@@ -4,11 +4,11 @@ import { Context, type Duration, Effect, Exit, Fiber, Layer, Schema, Scope, Stre
 import { HttpClient, HttpRouter, type HttpServerRequest, HttpServerResponse } from "effect/http"
 import { TestClock } from "effect/testing"
 import { Header } from "../../src/domain/Block.ts"
-import { followBlocks } from "../../src/ledger/Follower.ts"
-import { LedgerSource } from "../../src/ledger/LedgerSource.ts"
-import * as RemoteLedger from "../../src/ledger/RemoteLedger.ts"
-import { serveLedger } from "../../src/rollup/LedgerServer.ts"
-import { listenHttp } from "../../src/rpc/HttpListener.ts"
+import { followBlocks } from "../../src/chains/ledger/Follower.ts"
+import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
+import * as RemoteLedger from "../../src/chains/ledger/RemoteLedger.ts"
+import { serveLedger } from "../../src/rollup/ledger/LedgerServer.ts"
+import { listenHttp } from "../../src/platform/net/HttpListener.ts"
 import { blocks, hasty, n, withLedger } from "./devnet.ts"
 
 const bytes = (text: string) => new TextEncoder().encode(text)

@@ -1,7 +1,7 @@
 /** A ledger's HTTP server without a network: its routes answer the client in the same process, also in virtual time. */
 import { Deferred, Effect, Stream } from "effect"
 import { HttpClient, HttpClientError, HttpClientRequest, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
-import { ledgerRoutes } from "../../src/rollup/LedgerServer.ts"
+import { ledgerRoutes } from "../../src/rollup/ledger/LedgerServer.ts"
 
 /** Serves the `LedgerSource` on a connection that can be lost. `change` may replace what the server answers. */
 export const inMemory = Effect.fnUntraced(function*(

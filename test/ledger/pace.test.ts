@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Deferred, Duration, Effect } from "effect"
-import { DevnetLedger } from "../../src/ledger/DevnetLedger.ts"
-import type { LedgerSource } from "../../src/ledger/LedgerSource.ts"
+import { DevnetLedger } from "../../src/devnet/ledger/DevnetLedger.ts"
+import type { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { blocks, withLedger } from "./devnet.ts"
 
 /** A clock that jumps: whoever sleeps wakes after the jump, not at its own time, as when a machine was suspended. */

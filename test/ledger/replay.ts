@@ -5,7 +5,7 @@ import { assert } from "@effect/vitest"
 import { Schema } from "effect"
 import type { BlockWitness } from "../../src/domain/BlockWitness.ts"
 import { poseidon2, poseidon2Node, poseidon2Tagged } from "../../src/domain/Hash.ts"
-import { verifyMessage } from "../../src/payments/EddsaPoseidon.ts"
+import { verifyMessage } from "../../src/devnet/payments/EddsaPoseidon.ts"
 
 export const transferGas = 11_000n
 

@@ -5,8 +5,8 @@
 import { Clock, Effect, Schedule, Stream } from "effect"
 import { writeSync } from "node:fs"
 import { genesisCheckpoint } from "../../src/domain/Checkpoint.ts"
-import { DevnetLedger } from "../../src/ledger/DevnetLedger.ts"
-import { LedgerSource } from "../../src/ledger/LedgerSource.ts"
+import { DevnetLedger } from "../../src/devnet/ledger/DevnetLedger.ts"
+import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { blocks, checkpoints, hasty, n, registered, withLedger } from "./devnet.ts"
 
 const say = (line: object) => Effect.sync(() => writeSync(1, `${JSON.stringify(line)}\n`))

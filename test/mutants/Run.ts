@@ -1,7 +1,7 @@
 /**
  * Judges mutants.
  */
-import { seededRandom } from "../../src/ledger/SeededRandom.ts"
+import { seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 import type { Kind, Mutant } from "./Kind.ts"
 
 /** So many of the mutants, drawn by a seed, in their order. */

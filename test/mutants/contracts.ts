@@ -72,7 +72,9 @@ const makeWorkshop = (number: number): string => {
   const folder = path.join(root, "build", "mutants", String(number))
   fs.rmSync(folder, { recursive: true, force: true })
   // With the cache, forge compiles only what an edit touches. It takes the cache only where the libraries lie inside the project, too.
-  for (const each of ["contracts", "foundry.toml", "package.json", "src/l1/Solc.ts", "build/forge", "build/forge-cache", "node_modules/solady"]) {
+  for (
+    const each of ["contracts", "foundry.toml", "package.json", "src/chains/l1/contracts/Solc.ts", "build/forge", "build/forge-cache", "node_modules/solady"]
+  ) {
     if (fs.existsSync(path.join(root, each))) fs.cpSync(path.join(root, each), path.join(folder, each), { recursive: true })
   }
   fs.symlinkSync(path.join(root, "node_modules", "solc"), path.join(folder, "node_modules", "solc"))

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { zeroAddress } from "../../src/domain/Hash.ts"
-import { NodeConfigJson, readNodeConfig } from "../../src/node/NodeConfig.ts"
+import { NodeConfigJson, readNodeConfig } from "../../src/prover/node/NodeConfig.ts"
 import { least, leastJoin } from "./configurations.ts"
 
 const inFolder = <A, E, R>(use: (folder: string, write: (config: unknown) => string) => Effect.Effect<A, E, R>) =>

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Exit, Fiber, Ref, type Scope, Stream } from "effect"
 import { TestClock } from "effect/testing"
-import { type Child, RestartLimitReached, supervise, type SupervisorOptions } from "../../src/node/Supervisor.ts"
+import { type Child, RestartLimitReached, supervise, type SupervisorOptions } from "../../src/prover/node/Supervisor.ts"
 
 const options: SupervisorOptions = {
   strategy: "one-for-one",

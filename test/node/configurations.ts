@@ -1,8 +1,8 @@
 /** The shortest configuration of a node, and the shortest `join.json`. */
 import { Schema } from "effect"
 import { devnetParameters } from "../../src/devnet/DevnetConfig.ts"
-import { DevnetLedgerConfig } from "../../src/ledger/DevnetLedgerConfig.ts"
-import { NodeConfig } from "../../src/node/NodeConfig.ts"
+import { DevnetLedgerConfig } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
+import { NodeConfig } from "../../src/prover/node/NodeConfig.ts"
 
 const ledger = new DevnetLedgerConfig({})
 

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
-import { metrics } from "../../src/api/Metrics.ts"
+import { metrics } from "../../src/prover/api/Metrics.ts"
 import { hasPromtool, promtool } from "../prometheus.ts"
 
 const at = (file: string) => fileURLToPath(new URL(`../../ops/${file}`, import.meta.url))

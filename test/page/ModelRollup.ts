@@ -3,9 +3,9 @@
  * told, and the same seed gives the same history.
  */
 import { keccak256, toHex } from "viem"
-import { afterChange } from "../../src/api/afterChange.ts"
-import type { NodeState, StateChange } from "../../src/api/NodeState.ts"
-import { type SeededRandom, seededRandom } from "../../src/ledger/SeededRandom.ts"
+import { afterChange } from "../../src/prover/api/afterChange.ts"
+import type { NodeState, StateChange } from "../../src/prover/api/NodeState.ts"
+import { type SeededRandom, seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
 
 /** The state and its changes, as they travel. */

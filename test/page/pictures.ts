@@ -2,7 +2,7 @@
  * Takes the pictures of the page in `docs/images/`: `node test/page/pictures.ts`.
  */
 import { join } from "node:path"
-import { packageRoot } from "../../src/process/Folders.ts"
+import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { startChromium } from "./Chromium.ts"
 import { ModelRollup } from "./ModelRollup.ts"
 import { serveModel } from "./serveModel.ts"

@@ -3,8 +3,8 @@
  */
 import { Effect, Exit, Layer, PubSub, Scope, Stream } from "effect"
 import { HttpRouter, HttpServerResponse, HttpStaticServer } from "effect/http"
-import { pageFolder } from "../../src/page/PageBuild.ts"
-import { listenHttp } from "../../src/rpc/HttpListener.ts"
+import { pageFolder } from "../../src/prover/api/page/PageBuild.ts"
+import { listenHttp } from "../../src/platform/net/HttpListener.ts"
 import type { Change, State } from "./ModelRollup.ts"
 
 export interface ModelServer {

@@ -2,7 +2,7 @@ import { babyjubjub } from "@noble/curves/misc.js"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { createRequire } from "node:module"
-import { signMessage, spendingKeyFrom, verifyMessage } from "../../src/payments/EddsaPoseidon.ts"
+import { signMessage, spendingKeyFrom, verifyMessage } from "../../src/devnet/payments/EddsaPoseidon.ts"
 import { fieldOrder } from "../../src/domain/Hash.ts"
 
 // Its ESM build cannot be loaded by Node (named imports from a CommonJS package), hence require.

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { BlockNumber, ProverPrice } from "../../src/domain/Amount.ts"
-import type { SignedTransfer } from "../../src/payments/Transfer.ts"
-import { executeBlock } from "../../src/payments/Execution.ts"
-import { accountAfter, admit, afterBlock, type Mempool, transferLifetime } from "../../src/payments/Mempool.ts"
+import type { SignedTransfer } from "../../src/devnet/payments/Transfer.ts"
+import { executeBlock } from "../../src/devnet/payments/Execution.ts"
+import { accountAfter, admit, afterBlock, type Mempool, transferLifetime } from "../../src/devnet/payments/Mempool.ts"
 import { account, conditions, fee, genesisOf, includes, rules, transfer, treeOf } from "./accounts.ts"
 
 const tree = treeOf(100n * fee, 100n * fee, 100n * fee)

@@ -3,13 +3,13 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Result, Schema } from "effect"
 import { readFileSync } from "node:fs"
 import { concat, keccak256, pad, stringToHex } from "viem"
-import { Account, AccountIndex, CurvePoint, Nonce, ownerOf } from "../../src/payments/Account.ts"
+import { Account, AccountIndex, CurvePoint, Nonce, ownerOf } from "../../src/devnet/payments/Account.ts"
 import { BlockNumber, ProverGas, ProverPrice, sumWei, Wei } from "../../src/domain/Amount.ts"
 import { Header } from "../../src/domain/Block.ts"
-import { PaymentBlock, transactionsRoot } from "../../src/payments/PaymentBlock.ts"
-import { PaymentWitness, LeafWitness, TransferWitness } from "../../src/payments/PaymentWitness.ts"
+import { PaymentBlock, transactionsRoot } from "../../src/devnet/payments/PaymentBlock.ts"
+import { PaymentWitness, LeafWitness, TransferWitness } from "../../src/devnet/payments/PaymentWitness.ts"
 import { Checkpoint, checkpointDigest, genesisCheckpoint, nextCheckpoint } from "../../src/domain/Checkpoint.ts"
-import { spendingKeyFrom } from "../../src/payments/EddsaPoseidon.ts"
+import { spendingKeyFrom } from "../../src/devnet/payments/EddsaPoseidon.ts"
 import {
   Address,
   BlockHash,
@@ -25,8 +25,8 @@ import {
   toHex32,
   TransactionsRoot
 } from "../../src/domain/Hash.ts"
-import { devnetSchedule, proverGasOf } from "../../src/payments/ProverGasSchedule.ts"
-import { SignedTransfer, signTransfer, Transfer } from "../../src/payments/Transfer.ts"
+import { devnetSchedule, proverGasOf } from "../../src/devnet/payments/ProverGasSchedule.ts"
+import { SignedTransfer, signTransfer, Transfer } from "../../src/devnet/payments/Transfer.ts"
 
 const Field = Schema.BigInt.check(Schema.isBetweenBigInt({ minimum: 0n, maximum: fieldOrder - 1n }))
 const chainId = 1_818_717_805n

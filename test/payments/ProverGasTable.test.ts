@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { ProverGas } from "../../src/domain/Amount.ts"
-import { devnetSchedule } from "../../src/payments/ProverGasSchedule.ts"
-import { decodeProverGasTable, deviationOf, encodeProverGasTable, scheduleOf, tableOf } from "../../src/payments/ProverGasTable.ts"
+import { devnetSchedule } from "../../src/devnet/payments/ProverGasSchedule.ts"
+import { decodeProverGasTable, deviationOf, encodeProverGasTable, scheduleOf, tableOf } from "../../src/devnet/payments/ProverGasTable.ts"
 
 const circuit = { r1csSha256: "ab".repeat(32), constraints: 21_658, slots: 2, depth: 4 }
 const machine = { cpu: "a processor", cores: 2, platform: "linux x64", node: "v24.0.0" }

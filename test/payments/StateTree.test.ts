@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import { AccountIndex } from "../../src/payments/Account.ts"
+import { AccountIndex } from "../../src/devnet/payments/Account.ts"
 import { poseidon2Node, toHex32 } from "../../src/domain/Hash.ts"
-import { emptySubtree, StateTree } from "../../src/payments/StateTree.ts"
+import { emptySubtree, StateTree } from "../../src/devnet/payments/StateTree.ts"
 import { account } from "./accounts.ts"
 import { climb } from "../ledger/replay.ts"
 

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { SqlClient } from "effect/sql"
-import { Account, AccountIndex } from "../../src/payments/Account.ts"
-import { StateTree } from "../../src/payments/StateTree.ts"
-import { type AccountRow, makeStoredTree } from "../../src/payments/StoredTree.ts"
-import { layerSqlite } from "../../src/store/Sqlite.ts"
+import { Account, AccountIndex } from "../../src/devnet/payments/Account.ts"
+import { StateTree } from "../../src/devnet/payments/StateTree.ts"
+import { type AccountRow, makeStoredTree } from "../../src/devnet/payments/StoredTree.ts"
+import { layerSqlite } from "../../src/platform/sql/Sqlite.ts"
 import { account } from "./accounts.ts"
 
 const depth = 5

@@ -1,13 +1,13 @@
 /** Accounts with known keys, and transfers between them. */
 import { assert } from "@effect/vitest"
-import { Account, AccountIndex, Nonce, ownerOf } from "../../src/payments/Account.ts"
+import { Account, AccountIndex, Nonce, ownerOf } from "../../src/devnet/payments/Account.ts"
 import { ProverPrice, Wei } from "../../src/domain/Amount.ts"
-import { type SpendingKey, spendingKeyFrom } from "../../src/payments/EddsaPoseidon.ts"
+import { type SpendingKey, spendingKeyFrom } from "../../src/devnet/payments/EddsaPoseidon.ts"
 import type { Owner } from "../../src/domain/Hash.ts"
-import { devnetSchedule } from "../../src/payments/ProverGasSchedule.ts"
-import { type SignedTransfer, signTransfer, Transfer } from "../../src/payments/Transfer.ts"
-import { type ExecutionRules, genesisBlock } from "../../src/payments/Execution.ts"
-import { StateTree } from "../../src/payments/StateTree.ts"
+import { devnetSchedule } from "../../src/devnet/payments/ProverGasSchedule.ts"
+import { type SignedTransfer, signTransfer, Transfer } from "../../src/devnet/payments/Transfer.ts"
+import { type ExecutionRules, genesisBlock } from "../../src/devnet/payments/Execution.ts"
+import { StateTree } from "../../src/devnet/payments/StateTree.ts"
 
 export const rules: ExecutionRules = { chainId: 1_818_717_805n, slots: 2, schedule: devnetSchedule }
 export const depth = 2

@@ -2,7 +2,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Random } from "effect"
 import { once } from "node:events"
 import { createServer } from "node:net"
-import { freePorts } from "../../src/process/FreePorts.ts"
+import { freePorts } from "../../src/platform/net/FreePorts.ts"
 
 it.live("free ports are different, and below those that Linux gives to connections", () =>
   Effect.gen(function*() {

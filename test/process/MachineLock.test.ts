@@ -3,7 +3,7 @@ import { Effect, Fiber } from "effect"
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { onceOnMachine, withMachineLock } from "../../src/process/MachineLock.ts"
+import { onceOnMachine, withMachineLock } from "../../src/platform/process/MachineLock.ts"
 
 /** Other runs of this test on the machine have locks of their own. */
 const name = `test-${process.pid}`

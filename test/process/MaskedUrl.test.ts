@@ -1,5 +1,5 @@
 import { assert, it } from "vitest"
-import { maskDatabaseUrl, maskUrl } from "../../src/process/MaskedUrl.ts"
+import { maskDatabaseUrl, maskUrl } from "../../src/platform/errors/MaskedUrl.ts"
 
 it.for([
   "postgres://me:4711@host/name",

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { isAbsolute } from "node:path"
 import { fileURLToPath } from "node:url"
-import { findProgram, runProgram } from "../../src/process/RunProgram.ts"
+import { findProgram, runProgram } from "../../src/platform/process/RunProgram.ts"
 import { isRunning } from "./isRunning.ts"
 
 const shell = (script: string, ...args: ReadonlyArray<string>) => ["sh", "-c", script, "sh", ...args] as const

@@ -4,7 +4,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { spawn, spawnSync } from "node:child_process"
 import { createInterface } from "node:readline"
 import { join } from "node:path"
-import { tellServiceManager } from "../../src/process/ServiceManager.ts"
+import { tellServiceManager } from "../../src/platform/process/ServiceManager.ts"
 import { hasPython } from "../examples/python.ts"
 
 const hasNotify = spawnSync("systemd-notify", ["--version"]).status === 0

@@ -2,10 +2,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Wei } from "../../src/domain/Amount.ts"
 import { Header } from "../../src/domain/Block.ts"
-import { PaymentBlock } from "../../src/payments/PaymentBlock.ts"
-import { PaymentWitness } from "../../src/payments/PaymentWitness.ts"
+import { PaymentBlock } from "../../src/devnet/payments/PaymentBlock.ts"
+import { PaymentWitness } from "../../src/devnet/payments/PaymentWitness.ts"
 import { makeBlockCheck } from "../../src/proofs/BlockCheck.ts"
-import { devnetKeysDirectory } from "../../src/proofs/CircuitManifest.ts"
+import { devnetKeysDirectory } from "../../src/proofs/keys/CircuitManifest.ts"
 import { payments } from "./fixture.ts"
 
 describe("CP-4: whether a block can be proven", () => {

@@ -6,7 +6,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { readProverGasTable } from "../../src/cli/prover-gas/tableFile.ts"
-import { loadKeys } from "../../src/proofs/CircuitKeys.ts"
+import { loadKeys } from "../../src/proofs/keys/CircuitKeys.ts"
 import { lastLine, lignum } from "../cli/lignum.ts"
 
 describe("FM-1: lignum prover-gas calibrate", () => {

@@ -1,12 +1,12 @@
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { type Curve, curves, groth16, type Groth16Proof } from "snarkjs"
-import { ancestryInput } from "../../src/proofs/CircuitInputs.ts"
-import { type CircuitKeys, loadKeys } from "../../src/proofs/CircuitKeys.ts"
-import { devnetParameters } from "../../src/proofs/CircuitParameters.ts"
-import { decodeProof } from "../../src/proofs/Groth16Encoding.ts"
-import { makeProver, type Prover } from "../../src/proofs/Groth16Prover.ts"
-import { calculateWitness } from "../../src/proofs/WitnessCalculator.ts"
+import { ancestryInput } from "../../src/proofs/circom/CircuitInputs.ts"
+import { type CircuitKeys, loadKeys } from "../../src/proofs/keys/CircuitKeys.ts"
+import { devnetParameters } from "../../src/proofs/circom/CircuitParameters.ts"
+import { decodeProof } from "../../src/proofs/groth16/Groth16Encoding.ts"
+import { makeProver, type Prover } from "../../src/proofs/groth16/Groth16Prover.ts"
+import { calculateWitness } from "../../src/proofs/circom/WitnessCalculator.ts"
 import { headers } from "./fixture.ts"
 
 let keys: CircuitKeys

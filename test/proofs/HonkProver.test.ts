@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Result } from "effect"
 import { spawnSync } from "node:child_process"
-import { blockInput } from "../../src/proofs/CircuitInputs.ts"
-import { devnetParameters } from "../../src/proofs/CircuitParameters.ts"
+import { blockInput } from "../../src/proofs/circom/CircuitInputs.ts"
+import { devnetParameters } from "../../src/proofs/circom/CircuitParameters.ts"
 import { makeBlockProver } from "../../src/proofs/honk/HonkProver.ts"
 import { alice, bob, witnesses } from "./fixture.ts"
 

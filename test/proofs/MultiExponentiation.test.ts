@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { type CurvePoint, curves } from "snarkjs"
 import { numberToBytes } from "viem/utils"
-import { seededRandom } from "../../src/ledger/SeededRandom.ts"
-import { makeMultiExponentiation } from "../../src/proofs/MultiExponentiation.ts"
+import { seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
+import { makeMultiExponentiation } from "../../src/proofs/groth16/MultiExponentiation.ts"
 
 const curve = await curves.getCurveFromName("bn128", { singleThread: true })
 

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { BlockWitness } from "../../src/domain/BlockWitness.ts"
-import { blockInput } from "../../src/proofs/CircuitInputs.ts"
+import { blockInput } from "../../src/proofs/circom/CircuitInputs.ts"
 import { makeBlockProver } from "../../src/proofs/honk/HonkProver.ts"
 import { compileBlock } from "../../src/proofs/honk/NoirCompiler.ts"
 import { counterBlocks, counterRules } from "./counter.ts"

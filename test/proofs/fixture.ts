@@ -4,8 +4,8 @@ import { fullBlocks } from "../../bench/Blocks.ts"
 import type { HexBytes } from "../../src/domain/Hash.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
 import { Proof, type Statement } from "../../src/domain/Proof.ts"
-import { loadKeys } from "../../src/proofs/CircuitKeys.ts"
-import * as Groth16 from "../../src/proofs/Groth16.ts"
+import { loadKeys } from "../../src/proofs/keys/CircuitKeys.ts"
+import * as Groth16 from "../../src/proofs/groth16/Groth16.ts"
 import { type OnProgress, ProofSystem } from "../../src/proofs/ProofSystem.ts"
 
 export const alice = toAddress("0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266")

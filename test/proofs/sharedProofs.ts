@@ -3,7 +3,7 @@ import { Effect, Layer, Schema } from "effect"
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { Proof } from "../../src/domain/Proof.ts"
-import { buildFolder } from "../../src/process/Folders.ts"
+import { buildFolder } from "../../src/platform/process/Folders.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
 import { groth16 } from "./fixture.ts"
 

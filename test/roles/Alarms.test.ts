@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Stream } from "effect"
 import { TestClock } from "effect/testing"
-import { Alarms } from "../../src/roles/Alarms.ts"
+import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 
 const present = Effect.gen(function*() {
   const { changes } = yield* Alarms

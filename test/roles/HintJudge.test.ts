@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Redacted } from "effect"
 import { TestClock } from "effect/testing"
 import { pad } from "viem"
-import { makeHintSigner } from "../../src/gossip/HintSignature.ts"
-import { makeHintJudge } from "../../src/roles/HintJudge.ts"
+import { makeHintSigner } from "../../src/prover/gossip/HintSignature.ts"
+import { makeHintJudge } from "../../src/prover/roles/HintJudge.ts"
 import { prover } from "../domain/builders.ts"
 
 const domain = { chainId: 31_337n, stateUpdate: prover(77) }

@@ -1,9 +1,9 @@
 import { assert, describe } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { existsSync, readFileSync } from "node:fs"
-import { readDeployment } from "../../src/l1/Deployment.ts"
-import { deployRollup } from "../../src/rollup/DeployRollup.ts"
-import { registerProver } from "../../src/rollup/Registration.ts"
+import { readDeployment } from "../../src/chains/l1/contracts/Deployment.ts"
+import { deployRollup } from "../../src/rollup/deploy/DeployRollup.ts"
+import { registerProver } from "../../src/chains/l1/account/Registration.ts"
 import { account, live, transactions } from "./deploying.ts"
 
 describe("lignum deploy", () => {

@@ -2,8 +2,8 @@ import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"
 import { numberToHex, parseEther } from "viem"
 import { toAddress } from "../../src/domain/Hash.ts"
-import { Deployment } from "../../src/l1/Deployment.ts"
-import { leaveRegistry, registerProver, withdrawBond } from "../../src/rollup/Registration.ts"
+import { Deployment } from "../../src/chains/l1/contracts/Deployment.ts"
+import { leaveRegistry, registerProver, withdrawBond } from "../../src/chains/l1/account/Registration.ts"
 import { account, live } from "./deploying.ts"
 
 const trap = toAddress(`0x${"7a".repeat(20)}`)

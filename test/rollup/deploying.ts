@@ -9,11 +9,11 @@ import { createTestClient, createWalletClient, http, publicActions, toHex } from
 import { mnemonicToAccount } from "viem/accounts"
 import { anvil } from "viem/chains"
 import { Header } from "../../src/domain/Block.ts"
-import * as Anvil from "../../src/l1/Anvil.ts"
-import { devnetGenesis, DevnetLedgerConfig } from "../../src/ledger/DevnetLedgerConfig.ts"
-import { devnetValidatorRegistration } from "../../src/ledger/Validators.ts"
-import { devnetKeysDirectory } from "../../src/proofs/CircuitManifest.ts"
-import { deployRollup } from "../../src/rollup/DeployRollup.ts"
+import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
+import { devnetGenesis, DevnetLedgerConfig } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
+import { devnetValidatorRegistration } from "../../src/devnet/ledger/Validators.ts"
+import { devnetKeysDirectory } from "../../src/proofs/keys/CircuitManifest.ts"
+import { deployRollup } from "../../src/rollup/deploy/DeployRollup.ts"
 
 const ledger = new DevnetLedgerConfig({})
 const { possessions, publicKeys } = devnetValidatorRegistration(ledger)

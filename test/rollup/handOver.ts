@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { type Account, type Chain, concat, type PublicActions, type Transport, type WalletClient } from "viem"
 import type { Address } from "../../src/domain/Hash.ts"
 import { certifyDigest, provePossession, type ValidatorKeyPair } from "../../src/domain/QuorumCertificate.ts"
-import { checkpointRegistryAbi } from "../../src/l1/abi.ts"
+import { checkpointRegistryAbi } from "../../src/chains/l1/contracts/abi.ts"
 
 /** Sends the transaction that replaces all validators. L1 has not included it yet if it makes blocks on demand. */
 export const handOver = (

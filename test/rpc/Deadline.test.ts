@@ -3,10 +3,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Fiber, Layer, Ref, Schema, Scope } from "effect"
 import { TestClock } from "effect/testing"
 import { Rpc, RpcClient, RpcGroup } from "effect/rpc"
-import { Deadline } from "../../src/rpc/Deadline.ts"
-import * as MemoryTransport from "../../src/rpc/MemoryTransport.ts"
-import { connectRole, type RoleShape, serveRole } from "../../src/rpc/RoleService.ts"
-import { RoleTransport } from "../../src/rpc/RoleTransport.ts"
+import { Deadline } from "../../src/prover/rpc/Deadline.ts"
+import * as MemoryTransport from "../../src/prover/rpc/MemoryTransport.ts"
+import { connectRole, type RoleShape, serveRole } from "../../src/prover/rpc/RoleService.ts"
+import { RoleTransport } from "../../src/prover/rpc/RoleTransport.ts"
 
 const WorkRpcs = RpcGroup.make(
   Rpc.make("work", { success: Schema.Int }),

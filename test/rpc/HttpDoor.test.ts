@@ -7,9 +7,9 @@ import { createServer } from "node:http"
 import { type AddressInfo, createConnection } from "node:net"
 import { BlockNumber, ProverGas } from "../../src/domain/Amount.ts"
 import { quote } from "../../src/domain/fees/Quote.ts"
-import { devnetPriceRule as rule } from "../../src/ledger/DevnetLedgerConfig.ts"
-import { FeeController, FeeControllerRpcs, PriceView } from "../../src/roles/FeeController.ts"
-import { knock, NodeUnreachable, openDoor } from "../../src/rpc/HttpDoor.ts"
+import { devnetPriceRule as rule } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
+import { FeeController, FeeControllerRpcs, PriceView } from "../../src/prover/roles/FeeController.ts"
+import { knock, NodeUnreachable, openDoor } from "../../src/prover/rpc/HttpDoor.ts"
 
 const header = { number: BlockNumber.make(7), proverPrice: rule.floor, signalMultiplier: 1_000_000n }
 const expected = quote(header, ProverGas.make(16_000n), { rule, blockGas: ProverGas.make(32_000n), blocks: 3 }, { execution: { gas: 21_000n, price: 7n } })

@@ -4,7 +4,7 @@ import { Effect, Stream } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import { once } from "node:events"
 import { createConnection } from "node:net"
-import { listenHttp } from "../../src/rpc/HttpListener.ts"
+import { listenHttp } from "../../src/platform/net/HttpListener.ts"
 
 describe("listenHttp", () => {
   it.live("drops a client that sends many requests without waiting for an answer", () =>

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
-import { answer, answerLines } from "../../src/rpc/JsonAnswers.ts"
+import { answer, answerLines } from "../../src/platform/net/JsonAnswers.ts"
 
 describe("an HTTP server's other work runs", () => {
   for (

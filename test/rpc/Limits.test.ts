@@ -4,12 +4,12 @@ import { Context, Deferred, Duration, Effect, Fiber, Layer, Logger, Redacted, Re
 import { Rpc, RpcGroup } from "effect/rpc"
 import { connect as connectTcp, type Socket } from "node:net"
 import { connect as connectTls, type TLSSocket } from "node:tls"
-import { Deadline } from "../../src/rpc/Deadline.ts"
-import { maxCalls, maxMessage } from "../../src/rpc/MessageLimits.ts"
-import { connectRole, type RoleShape, serveRole } from "../../src/rpc/RoleService.ts"
-import { RoleTransport } from "../../src/rpc/RoleTransport.ts"
-import { type Address, dial, type ListenLimits, protocolOf, type Secret } from "../../src/rpc/SecureSocket.ts"
-import * as SocketTransport from "../../src/rpc/SocketTransport.ts"
+import { Deadline } from "../../src/prover/rpc/Deadline.ts"
+import { maxCalls, maxMessage } from "../../src/prover/rpc/MessageLimits.ts"
+import { connectRole, type RoleShape, serveRole } from "../../src/prover/rpc/RoleService.ts"
+import { RoleTransport } from "../../src/prover/rpc/RoleTransport.ts"
+import { type Address, dial, type ListenLimits, protocolOf, type Secret } from "../../src/platform/net/SecureSocket.ts"
+import * as SocketTransport from "../../src/prover/rpc/SocketTransport.ts"
 
 const EchoRpcs = RpcGroup.make(
   Rpc.make("echo", { payload: { text: Schema.String }, success: Schema.String }),

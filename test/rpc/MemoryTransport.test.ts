@@ -2,9 +2,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber, Layer, Ref, Schema, Scope, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { Rpc, RpcGroup } from "effect/rpc"
-import * as MemoryTransport from "../../src/rpc/MemoryTransport.ts"
-import { connectRole, type RoleShape, serveRole } from "../../src/rpc/RoleService.ts"
-import { RoleTransport } from "../../src/rpc/RoleTransport.ts"
+import * as MemoryTransport from "../../src/prover/rpc/MemoryTransport.ts"
+import { connectRole, type RoleShape, serveRole } from "../../src/prover/rpc/RoleService.ts"
+import { RoleTransport } from "../../src/prover/rpc/RoleTransport.ts"
 
 class TooSmall extends Schema.TaggedError<TooSmall>()("TooSmall", { least: Schema.BigIntFromString }) {}
 

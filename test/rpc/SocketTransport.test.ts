@@ -7,10 +7,10 @@ import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs
 import { type AddressInfo, connect, createServer, type Socket } from "node:net"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { connectRole, type RoleShape, serveRole } from "../../src/rpc/RoleService.ts"
-import { RoleTransport } from "../../src/rpc/RoleTransport.ts"
-import { type Address, makeSecret, readSecret, type Secret } from "../../src/rpc/SecureSocket.ts"
-import * as SocketTransport from "../../src/rpc/SocketTransport.ts"
+import { connectRole, type RoleShape, serveRole } from "../../src/prover/rpc/RoleService.ts"
+import { RoleTransport } from "../../src/prover/rpc/RoleTransport.ts"
+import { type Address, makeSecret, readSecret, type Secret } from "../../src/platform/net/SecureSocket.ts"
+import * as SocketTransport from "../../src/prover/rpc/SocketTransport.ts"
 
 class TooSmall extends Schema.TaggedError<TooSmall>()("TooSmall", { least: Schema.BigIntFromString }) {}
 

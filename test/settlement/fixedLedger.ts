@@ -7,7 +7,7 @@ import { checkpointOf } from "../../bench/L1World.ts"
 import { BlockNumber, sumWei } from "../../src/domain/Amount.ts"
 import { BlockRef } from "../../src/domain/Block.ts"
 import { type Checkpoint, genesisCheckpoint } from "../../src/domain/Checkpoint.ts"
-import { LedgerSource, LedgerUnavailable } from "../../src/ledger/LedgerSource.ts"
+import { LedgerSource, LedgerUnavailable } from "../../src/chains/ledger/LedgerSource.ts"
 
 export const fixedLedger = (seed: string, count: number) => {
   const { blocks, genesis } = fullBlocks(seed, count)

@@ -2,7 +2,7 @@ import { assert, it } from "@effect/vitest"
 import { Result } from "effect"
 import { checkpointDigest, genesisCheckpoint, QuorumCertificate } from "../../src/domain/Checkpoint.ts"
 import { ValidatorSet, verifyCertificate } from "../../src/domain/QuorumCertificate.ts"
-import { certify, checkCertificate, validatorKeys } from "../../src/simulation/Certificates.ts"
+import { certify, checkCertificate, validatorKeys } from "../../src/laboratory/Certificates.ts"
 import { alice, headers } from "../proofs/fixture.ts"
 
 const setOf = (seed: string, epoch = 0n) => {

@@ -1,9 +1,9 @@
 /** A settler that dies between any two of its steps, and a node that does: nothing is lost, and nothing is done twice (ND-1, ND-3). */
 import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Ref } from "effect"
-import type { Fault, Question } from "../../src/simulation/ModelL1.ts"
-import { makeOperator, type Operator, simulatedAccount } from "../../src/simulation/Simulation.ts"
-import { ModelChain } from "../../src/simulation/ModelChain.ts"
+import type { Fault, Question } from "../../src/laboratory/ModelL1.ts"
+import { makeOperator, type Operator, simulatedAccount } from "../../src/laboratory/Simulation.ts"
+import { ModelChain } from "../../src/laboratory/ModelChain.ts"
 import { pass, virtual } from "./virtual.ts"
 import { assertSound, creditsOf, deedsOf, minute, said, until, worldOf } from "./world.ts"
 

@@ -1,10 +1,10 @@
 /** The proof deadline with whole nodes (CP-4): what was in flight when it came, and what becomes of it. */
 import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Ref } from "effect"
-import { JobState } from "../../src/jobs/Jobs.ts"
-import { defaultParameters } from "../../src/domain/settlement/ProtocolParameters.ts"
-import { blockIn, ModelLedger } from "../../src/simulation/ModelLedger.ts"
-import { makeOperator, simulatedAccount } from "../../src/simulation/Simulation.ts"
+import { JobState } from "../../src/prover/jobs/Jobs.ts"
+import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
+import { blockIn, ModelLedger } from "../../src/laboratory/ModelLedger.ts"
+import { makeOperator, simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"
 import { assertSound, deedsOf, hour, minute, said, until, worldOf } from "./world.ts"
 

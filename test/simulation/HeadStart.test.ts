@@ -5,7 +5,7 @@ import { assert, describe } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import type { Address } from "../../src/domain/Hash.ts"
 import { startsBehind } from "../../src/domain/settling/RaceOrder.ts"
-import { makeOperator, simulatedAccount } from "../../src/simulation/Simulation.ts"
+import { makeOperator, simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { virtual } from "./virtual.ts"
 import { assertSound, deedsOf, minute, said, until, worldOf } from "./world.ts"
 

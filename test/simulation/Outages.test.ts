@@ -5,9 +5,9 @@
 import { assert, describe } from "@effect/vitest"
 import { Clock, Context, Duration, Effect, Logger, Ref, Stream } from "effect"
 import type { ConditionCode } from "../../src/domain/Condition.ts"
-import { ModelLedger } from "../../src/simulation/ModelLedger.ts"
-import { makeOperator, type Operator, simulatedAccount } from "../../src/simulation/Simulation.ts"
-import { Database } from "../../src/store/Database.ts"
+import { ModelLedger } from "../../src/laboratory/ModelLedger.ts"
+import { makeOperator, type Operator, simulatedAccount } from "../../src/laboratory/Simulation.ts"
+import { Database } from "../../src/prover/store/Database.ts"
 import { virtual } from "./virtual.ts"
 import { assertSound, hour, minute, said, until, type World, worldOf } from "./world.ts"
 

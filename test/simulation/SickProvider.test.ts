@@ -4,8 +4,8 @@
 import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Option, Stream } from "effect"
 import type { ConditionCode } from "../../src/domain/Condition.ts"
-import { L1, type L1Block, L1Unavailable } from "../../src/l1/L1.ts"
-import { makeOperator, type Operator, simulatedAccount } from "../../src/simulation/Simulation.ts"
+import { L1, type L1Block, L1Unavailable } from "../../src/chains/l1/L1.ts"
+import { makeOperator, type Operator, simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { virtual } from "./virtual.ts"
 import { assertSound, minute, said, until, worldOf } from "./world.ts"
 

@@ -2,8 +2,8 @@
 import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Option, Stream } from "effect"
 import { Header } from "../../src/domain/Block.ts"
-import { LedgerSource, LedgerUnavailable } from "../../src/ledger/LedgerSource.ts"
-import { makeOperator, simulatedAccount } from "../../src/simulation/Simulation.ts"
+import { LedgerSource, LedgerUnavailable } from "../../src/chains/ledger/LedgerSource.ts"
+import { makeOperator, simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { virtual } from "./virtual.ts"
 import { minute, said, until, worldOf } from "./world.ts"
 

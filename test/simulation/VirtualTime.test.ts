@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Clock, Deferred, Duration, Effect, Exit, Fiber, Random } from "effect"
-import { quiet, runVirtual, VirtualDeadlock } from "../../src/simulation/VirtualTime.ts"
+import { quiet, runVirtual, VirtualDeadlock } from "../../src/laboratory/VirtualTime.ts"
 
 const run = <A, E>(program: Effect.Effect<A, E>, seed = "seed") => runVirtual(program, { seed })
 const success = async <A, E>(program: Effect.Effect<A, E>, seed?: string) => {

@@ -1,7 +1,7 @@
 /** Tests in virtual time. */
 import { Cause, Duration, Effect, Exit, Logger, type Scope } from "effect"
 import { test } from "vitest"
-import { quiet, runVirtual } from "../../src/simulation/VirtualTime.ts"
+import { quiet, runVirtual } from "../../src/laboratory/VirtualTime.ts"
 
 /** What nodes log is not what tests look at. */
 export const quietly = Logger.layer([])

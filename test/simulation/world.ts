@@ -2,12 +2,12 @@
 import { assert } from "@effect/vitest"
 import { type Context, Duration, Effect, type Layer, Stream } from "effect"
 import type { Address } from "../../src/domain/Hash.ts"
-import type { L1Event } from "../../src/l1/Events.ts"
-import type { Roles } from "../../src/node/ProverNode.ts"
-import { RewardAuditor } from "../../src/roles/RewardAuditor.ts"
-import { Settler } from "../../src/roles/Settler.ts"
-import { ModelChain, nonceIn } from "../../src/simulation/ModelChain.ts"
-import { layer, type Operator, type SimulationOptions } from "../../src/simulation/Simulation.ts"
+import type { L1Event } from "../../src/chains/l1/Events.ts"
+import type { Roles } from "../../src/prover/node/ProverNode.ts"
+import { RewardAuditor } from "../../src/prover/roles/RewardAuditor.ts"
+import { Settler } from "../../src/prover/roles/Settler.ts"
+import { ModelChain, nonceIn } from "../../src/laboratory/ModelChain.ts"
+import { layer, type Operator, type SimulationOptions } from "../../src/laboratory/Simulation.ts"
 
 export const minute = 60
 export const hour = 3_600

@@ -2,8 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, ManagedRuntime, Queue, Redacted, type Scope, Stream } from "effect"
 import { afterAll } from "vitest"
-import { Database, type News } from "../../src/store/Database.ts"
-import * as PostgresDatabase from "../../src/store/PostgresDatabase.ts"
+import { Database, type News } from "../../src/prover/store/Database.ts"
+import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
 import { freshDatabase, Postgres } from "../postgres.ts"
 
 const server = ManagedRuntime.make(Postgres.layer)

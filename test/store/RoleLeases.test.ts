@@ -4,11 +4,11 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Deferred, Effect, Exit, Fiber, Layer, Option, Stream } from "effect"
-import { Database } from "../../src/store/Database.ts"
-import { Fence, FencedOff } from "../../src/store/Fence.ts"
-import { type RoleLease, RoleLeases } from "../../src/store/RoleLeases.ts"
-import * as SqlStore from "../../src/store/SqlStore.ts"
-import { Store } from "../../src/store/Store.ts"
+import { Database } from "../../src/prover/store/Database.ts"
+import { Fence, FencedOff } from "../../src/prover/store/Fence.ts"
+import { type RoleLease, RoleLeases } from "../../src/prover/store/RoleLeases.ts"
+import * as SqlStore from "../../src/prover/store/SqlStore.ts"
+import { Store } from "../../src/prover/store/Store.ts"
 import { databases, type TestDatabase } from "./databases.ts"
 import { credit, first, second, variant } from "./outgoing.ts"
 

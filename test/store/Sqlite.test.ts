@@ -4,7 +4,7 @@ import { SqlClient } from "effect/sql"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { layerSqlite, type SqliteOptions } from "../../src/store/Sqlite.ts"
+import { layerSqlite, type SqliteOptions } from "../../src/platform/sql/Sqlite.ts"
 
 const folder = Effect.acquireRelease(
   Effect.sync(() => mkdtempSync(join(tmpdir(), "lignum-sqlite-"))),

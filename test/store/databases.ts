@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { afterAll, beforeAll } from "vitest"
-import type { Database } from "../../src/store/Database.ts"
+import type { Database } from "../../src/prover/store/Database.ts"
 import { freshDatabase, Postgres } from "../postgres.ts"
 import { connectionsTo } from "./connections.ts"
 

@@ -3,7 +3,7 @@ import { keccak256, stringToHex } from "viem"
 import { BlockNumber, Wei } from "../../src/domain/Amount.ts"
 import { TransactionHash, toHex32 } from "../../src/domain/Hash.ts"
 import { Outgoing, type OutgoingKind, Variant } from "../../src/domain/outbox/Outgoing.ts"
-import { ExpectedCredit } from "../../src/store/Store.ts"
+import { ExpectedCredit } from "../../src/prover/store/Store.ts"
 import { prover } from "../domain/builders.ts"
 
 export const hashOf = (n: number) => TransactionHash.make(toHex32(BigInt(n)))

@@ -1,8 +1,8 @@
 /** Stores a transaction in a database, says which, and lives on, to be killed. */
 import { Effect, Layer } from "effect"
 import { writeSync } from "node:fs"
-import * as SqlStore from "../../src/store/SqlStore.ts"
-import { Store } from "../../src/store/Store.ts"
+import * as SqlStore from "../../src/prover/store/SqlStore.ts"
+import { Store } from "../../src/prover/store/Store.ts"
 import { connectionsTo } from "./connections.ts"
 import { credit, first } from "./outgoing.ts"
 

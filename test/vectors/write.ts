@@ -5,8 +5,8 @@
 import { writeFileSync } from "node:fs"
 import { integerExponential, priceAt, PriceRule } from "../../src/domain/fees/ProverPrice.ts"
 import { ProverGas, ProverPrice } from "../../src/domain/Amount.ts"
-import { devnetPriceRule } from "../../src/ledger/DevnetLedgerConfig.ts"
-import { seededRandom } from "../../src/ledger/SeededRandom.ts"
+import { devnetPriceRule } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
+import { seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 
 const random = seededRandom("lignum", "exponential vectors")
 const bits = () => random.below(1n << BigInt(1 + random.integer(56)))

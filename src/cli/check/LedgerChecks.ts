@@ -9,7 +9,7 @@ import type { Header } from "../../domain/Block.ts"
 import { addBlocks, type CertifiedCheckpoint, genesisCheckpoint, nextCheckpoint, noTotals } from "../../domain/Checkpoint.ts"
 import type { BlockHash } from "../../domain/Hash.ts"
 import { verifyCertificate } from "../../domain/QuorumCertificate.ts"
-import * as RemoteLedger from "../../ledger/RemoteLedger.ts"
+import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import type { Certification } from "../../rollup/Certification.ts"
 import { type Check, Finding, Unchecked } from "./Findings.ts"
 

@@ -3,8 +3,8 @@
  */
 import { Effect } from "effect"
 import { Command } from "effect/cli"
-import { nodeFields } from "../../node/NodeConfig.ts"
-import { defaultOf, textOf } from "../../process/ConfigurationFields.ts"
+import { nodeFields } from "../../prover/node/NodeConfig.ts"
+import { defaultOf, textOf } from "../../platform/config/ConfigurationFields.ts"
 import { json, print, table } from "../output.ts"
 
 export const configFields = Command.make(

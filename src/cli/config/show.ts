@@ -3,9 +3,9 @@
  */
 import { Effect, Schema } from "effect"
 import { Command } from "effect/cli"
-import { lacksSecretFile, NodeConfig, nodeFields, type Source } from "../../node/NodeConfig.ts"
-import { isObject, textOf, valueAt } from "../../process/ConfigurationFields.ts"
-import { maskUrl } from "../../process/MaskedUrl.ts"
+import { lacksSecretFile, NodeConfig, nodeFields, type Source } from "../../prover/node/NodeConfig.ts"
+import { isObject, textOf, valueAt } from "../../platform/config/ConfigurationFields.ts"
+import { maskUrl } from "../../platform/errors/MaskedUrl.ts"
 import { configuration, readConfiguration, readConfigurationSources } from "../configuration.ts"
 import { json, print, table } from "../output.ts"
 

@@ -1,7 +1,7 @@
 /**
  * Formats jobs for the terminal.
  */
-import type { Job } from "../../jobs/Jobs.ts"
+import type { Job } from "../../prover/jobs/Jobs.ts"
 
 /** Formats a duration. */
 export const seconds = (milliseconds: number): string => `${(milliseconds / 1_000).toFixed(1)} s`

@@ -3,7 +3,7 @@
  */
 import { Console, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
-import { Job, JobState } from "../../jobs/Jobs.ts"
+import { Job, JobState } from "../../prover/jobs/Jobs.ts"
 import { configurationOrOperator } from "../configuration.ts"
 import { json, moment, table } from "../output.ts"
 import { openDesk } from "./desk.ts"

@@ -3,7 +3,7 @@
  */
 import { Console, Effect, Schema } from "effect"
 import { Command } from "effect/cli"
-import { JobId, JobState } from "../../jobs/Jobs.ts"
+import { JobId, JobState } from "../../prover/jobs/Jobs.ts"
 import { configurationOrOperator } from "../configuration.ts"
 import { json } from "../output.ts"
 import { job, openDesk } from "./desk.ts"

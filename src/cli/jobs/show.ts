@@ -3,8 +3,8 @@
  */
 import { Console, Effect, Schema } from "effect"
 import { Command } from "effect/cli"
-import { type Attempt } from "../../jobs/Jobs.ts"
-import { JobDetails } from "../../jobs/JobsDesk.ts"
+import { type Attempt } from "../../prover/jobs/Jobs.ts"
+import { JobDetails } from "../../prover/jobs/JobsDesk.ts"
 import { configurationOrOperator } from "../configuration.ts"
 import { json, moment, table } from "../output.ts"
 import { job, openDesk } from "./desk.ts"

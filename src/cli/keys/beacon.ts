@@ -3,7 +3,7 @@
  */
 import { Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
-import { drawBeacon } from "../../proofs/ceremony/Ceremony.ts"
+import { drawBeacon } from "../../proofs/keys/ceremony/Ceremony.ts"
 import { file, json, output, ptau, report } from "./proceedings.ts"
 import { keyProgress } from "./progress.ts"
 import { circuit } from "./sizes.ts"

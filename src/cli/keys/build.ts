@@ -3,9 +3,9 @@
  */
 import { Console, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
-import { buildKeys } from "../../proofs/CircuitKeyBuilder.ts"
-import { Beacon, encodeManifest } from "../../proofs/CircuitManifest.ts"
-import type { BlockProgram } from "../../proofs/CircuitParameters.ts"
+import { buildKeys } from "../../proofs/keys/CircuitKeyBuilder.ts"
+import { Beacon, encodeManifest } from "../../proofs/keys/CircuitManifest.ts"
+import type { BlockProgram } from "../../proofs/circom/CircuitParameters.ts"
 import { encodeHonkManifest } from "../../proofs/honk/HonkManifest.ts"
 import { keyProgress } from "./progress.ts"
 import { parametersFrom, size, sizes } from "./sizes.ts"

@@ -3,7 +3,7 @@
  */
 import { Effect, Option } from "effect"
 import { Command } from "effect/cli"
-import { check } from "../../proofs/ceremony/Ceremony.ts"
+import { check } from "../../proofs/keys/ceremony/Ceremony.ts"
 import { contribution, file, json, ptau, report } from "./proceedings.ts"
 import { keyProgress } from "./progress.ts"
 import { circuit } from "./sizes.ts"

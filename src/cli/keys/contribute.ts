@@ -3,7 +3,7 @@
  */
 import { Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
-import { contribute } from "../../proofs/ceremony/Ceremony.ts"
+import { contribute } from "../../proofs/keys/ceremony/Ceremony.ts"
 import { file, json, output, ptau, report } from "./proceedings.ts"
 import { keyProgress } from "./progress.ts"
 import { circuit } from "./sizes.ts"

@@ -3,8 +3,8 @@
  */
 import { Console, Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
-import { finish } from "../../proofs/ceremony/Ceremony.ts"
-import { encodeManifest } from "../../proofs/CircuitManifest.ts"
+import { finish } from "../../proofs/keys/ceremony/Ceremony.ts"
+import { encodeManifest } from "../../proofs/keys/CircuitManifest.ts"
 import { file, json, proceedings, ptau, sources } from "./proceedings.ts"
 import { keyProgress } from "./progress.ts"
 import { circuit } from "./sizes.ts"

@@ -3,9 +3,9 @@
  */
 import { Console, Effect, Schema } from "effect"
 import { Argument, Flag } from "effect/cli"
-import { type Ceremony, type KeyManifest, parametersOf } from "../../proofs/CircuitManifest.ts"
-import { circuitOptions } from "../../proofs/CircuitParameters.ts"
-import { CeremonyRecord, nextContributor } from "../../proofs/ceremony/CeremonyRecord.ts"
+import { type Ceremony, type KeyManifest, parametersOf } from "../../proofs/keys/CircuitManifest.ts"
+import { circuitOptions } from "../../proofs/circom/CircuitParameters.ts"
+import { CeremonyRecord, nextContributor } from "../../proofs/keys/ceremony/CeremonyRecord.ts"
 
 export const file = Argument.String("file").pipe(Argument.withDescription("The latest file of the ceremony"))
 export const output = Flag.String("output").pipe(Flag.withDescription("New file to write"))

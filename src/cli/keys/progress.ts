@@ -1,7 +1,7 @@
 /**
  * Prints the progress of long key commands to standard error.
  */
-import type { OnKeyProgress } from "../../proofs/KeyProgress.ts"
+import type { OnKeyProgress } from "../../proofs/keys/KeyProgress.ts"
 
 /** Prints each step on its own line. On a terminal, the latest detail of the step follows on the same line. */
 export const keyProgress = (quiet: boolean): OnKeyProgress => {

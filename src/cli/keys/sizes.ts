@@ -3,7 +3,7 @@
  */
 import { Effect, Option, Schema } from "effect"
 import { Flag } from "effect/cli"
-import { devnetParameters, KeyParameters } from "../../proofs/CircuitParameters.ts"
+import { devnetParameters, KeyParameters } from "../../proofs/circom/CircuitParameters.ts"
 
 const { ancestry, block } = devnetParameters
 

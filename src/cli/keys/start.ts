@@ -3,7 +3,7 @@
  */
 import { Effect } from "effect"
 import { Command, Flag } from "effect/cli"
-import { start } from "../../proofs/ceremony/Ceremony.ts"
+import { start } from "../../proofs/keys/ceremony/Ceremony.ts"
 import { json, output, report } from "./proceedings.ts"
 import { keyProgress } from "./progress.ts"
 import { parametersFrom, sizes } from "./sizes.ts"

@@ -3,9 +3,9 @@
  */
 import { Console, Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
-import { verifyKeys } from "../../proofs/CircuitKeys.ts"
-import { devnetKeysDirectory, encodeManifest } from "../../proofs/CircuitManifest.ts"
-import { expectContribution } from "../../proofs/ceremony/Ceremony.ts"
+import { verifyKeys } from "../../proofs/keys/CircuitKeys.ts"
+import { devnetKeysDirectory, encodeManifest } from "../../proofs/keys/CircuitManifest.ts"
+import { expectContribution } from "../../proofs/keys/ceremony/Ceremony.ts"
 import { contribution, json, proceedings } from "./proceedings.ts"
 import { keyProgress } from "./progress.ts"
 import { circuit } from "./sizes.ts"

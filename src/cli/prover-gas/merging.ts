@@ -2,10 +2,10 @@
  * The part of `lignum prover-gas calibrate` for keys of merged proofs: what an update takes, and the shares that pay for it (RW-2).
  */
 import { Console, Effect, Runtime, Schema } from "effect"
-import { adviceOnMerging, evenShares, workOf } from "../../domain/settlement/MergingPay.ts"
-import { defaultShares } from "../../domain/settlement/Rewards.ts"
-import { devnetSchedule } from "../../payments/ProverGasSchedule.ts"
-import { measureMerging } from "../../proofs/honk/MergingCosts.ts"
+import { adviceOnMerging, evenShares, workOf } from "../../domain/contracts/MergingPay.ts"
+import { defaultShares } from "../../domain/contracts/Rewards.ts"
+import { devnetSchedule } from "../../devnet/payments/ProverGasSchedule.ts"
+import { measureMerging } from "../../devnet/calibration/MergingCosts.ts"
 import { keyProgress } from "../keys/progress.ts"
 
 /** `--write` was given for UltraHonk keys. */

@@ -3,7 +3,7 @@
  */
 import { Effect, FileSystem, Schema } from "effect"
 import { dirname } from "node:path"
-import { decodeProverGasTable, encodeProverGasTable, type ProverGasTable, ProverGasTableUnusable } from "../../payments/ProverGasTable.ts"
+import { decodeProverGasTable, encodeProverGasTable, type ProverGasTable, ProverGasTableUnusable } from "../../devnet/payments/ProverGasTable.ts"
 
 /** The table cannot be written to this file. Nothing was changed. */
 export class TableNotWritable extends Schema.TaggedError<TableNotWritable>()("TableNotWritable", {

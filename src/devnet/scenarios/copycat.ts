@@ -4,11 +4,11 @@
 import { Duration, Effect, Schedule } from "effect"
 import { BaseError, ContractFunctionRevertedError, decodeFunctionData } from "viem"
 import { ProverPrice } from "../../domain/Amount.ts"
-import type { RedundancyOpened, StateUpdated } from "../../l1/Events.ts"
-import { rewardVaultAbi, settlementErrorsAbi, stateUpdateAbi } from "../../l1/abi.ts"
+import type { RedundancyOpened, StateUpdated } from "../../chains/l1/Events.ts"
+import { rewardVaultAbi, settlementErrorsAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import { l1Accounts, operatorAccount } from "../Chain.ts"
 import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"
-import { clientsOf, onL1Step } from "../../l1/AccountSteps.ts"
+import { clientsOf, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import { isA, mustHold, paced, type Scenario, scenarioParameters, type Stage } from "./Scenario.ts"
 
 const parameters = scenarioParameters({ redundancyWindow: 15 })

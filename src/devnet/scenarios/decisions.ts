@@ -3,11 +3,11 @@
  */
 import type { Bytes32 } from "../../domain/Hash.ts"
 import { certifyDigest } from "../../domain/QuorumCertificate.ts"
-import { checkpointRegistryAbi } from "../../l1/abi.ts"
-import { devnetValidatorKeys } from "../../ledger/Validators.ts"
+import { checkpointRegistryAbi } from "../../chains/l1/contracts/abi.ts"
+import { devnetValidatorKeys } from "../ledger/Validators.ts"
 import { l1Accounts } from "../Chain.ts"
 import type { DevnetProofSystem } from "../DevnetConfig.ts"
-import { clientsOf, onL1Step } from "../../l1/AccountSteps.ts"
+import { clientsOf, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { Stage } from "./Scenario.ts"
 
 /** The calls, each signed by all validators. */

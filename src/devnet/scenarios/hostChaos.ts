@@ -2,8 +2,8 @@
  * ND-1, ND-3, ND-4: the hosts of one operator and their database suffer all kinds of faults, one after the other.
  */
 import { Context, Duration, Effect } from "effect"
-import { L1 } from "../../l1/L1.ts"
-import { seededRandom } from "../../ledger/SeededRandom.ts"
+import { L1 } from "../../chains/l1/L1.ts"
+import { seededRandom } from "../ledger/SeededRandom.ts"
 import { followHosts, onThreeHosts, seeFirstUpdate, seeNothingLostOrTwice } from "./hosts.ts"
 import { eventually, isA, OutcomeContradicted, type Scenario } from "./Scenario.ts"
 

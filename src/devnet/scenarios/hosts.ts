@@ -3,15 +3,15 @@
  */
 import { Context, Duration, Effect, Stream } from "effect"
 import { createPublicClient, getAddress, http } from "viem"
-import type { Credited, L1Event } from "../../l1/Events.ts"
-import { L1 } from "../../l1/L1.ts"
-import { type Attempt, type AttemptOutcome, type Job, type JobId, type JobState, JobState as States } from "../../jobs/Jobs.ts"
-import { explainDifference } from "../../domain/settlement/Audit.ts"
-import { RewardAuditor } from "../../roles/RewardAuditor.ts"
-import { TreePlanner } from "../../roles/TreePlanner.ts"
+import type { Credited, L1Event } from "../../chains/l1/Events.ts"
+import { L1 } from "../../chains/l1/L1.ts"
+import { type Attempt, type AttemptOutcome, type Job, type JobId, type JobState, JobState as States } from "../../prover/jobs/Jobs.ts"
+import { explainDifference } from "../../domain/contracts/Audit.ts"
+import { RewardAuditor } from "../../prover/roles/RewardAuditor.ts"
+import { TreePlanner } from "../../prover/roles/TreePlanner.ts"
 import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"
 import type { HostProcess } from "../OperatorProcess.ts"
-import { onL1Step } from "../../l1/AccountSteps.ts"
+import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import { eventually, isA, mustHold, OutcomeContradicted, paced, scenarioParameters, type Stage } from "./Scenario.ts"
 
 /** One operator on three hosts, each of which proves one block at a time. */

@@ -4,8 +4,8 @@
 import { Duration, Effect } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
 import { PriceRule } from "../../domain/fees/ProverPrice.ts"
-import type { ProtocolParameters } from "../../domain/settlement/ProtocolParameters.ts"
-import { devnetPriceRule } from "../../ledger/DevnetLedgerConfig.ts"
+import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import { devnetPriceRule } from "../ledger/DevnetLedgerConfig.ts"
 import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"
 import { isA, mustHold, paced, type Scenario, scenarioParameters, splitOf } from "./Scenario.ts"
 

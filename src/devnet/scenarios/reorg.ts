@@ -3,11 +3,11 @@
  */
 import { Context, Duration, Effect, Fiber, Schedule } from "effect"
 import { createTestClient, http } from "viem"
-import type { CheckpointRegistered, L1Event, StateUpdated } from "../../l1/Events.ts"
-import { L1 } from "../../l1/L1.ts"
-import { CheckpointWatcher } from "../../roles/CheckpointWatcher.ts"
+import type { CheckpointRegistered, L1Event, StateUpdated } from "../../chains/l1/Events.ts"
+import { L1 } from "../../chains/l1/L1.ts"
+import { CheckpointWatcher } from "../../prover/roles/CheckpointWatcher.ts"
 import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"
-import { onL1Step } from "../../l1/AccountSteps.ts"
+import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import { eventually, isA, mustHold, paced, type Scenario, scenarioParameters, type Stage } from "./Scenario.ts"
 
 const depth = 5

@@ -7,7 +7,7 @@ import { Schema } from "effect"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../Amount.ts"
 import { type Header, signalOne } from "../Block.ts"
 import type { ProofSystemId } from "../Proof.ts"
-import type { ProtocolParameters } from "../settlement/ProtocolParameters.ts"
+import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 import { excessBehind, highestPrice, nextExcess, priceAt, type PriceRule, proverFee, snapshotPrice } from "./ProverPrice.ts"
 
 /** L1 gas that settling takes, by what it is paid for; measured, see `npm run -s bench -- gas`. */

@@ -1,6 +1,6 @@
 /**
  * What to do with this node's transactions (ND-3): facts go in, and out comes one step. Pure: no clock, no I/O. The outbox
- * (`roles/Outbox.ts`) reads the facts and does the step.
+ * (`prover/roles/Outbox.ts`) reads the facts and does the step.
  *
  * A transaction is on its way from its signature until L1 has used its nonce, and meanwhile nothing else is signed with another one. So
  * an L1 provider that withholds what this node signs holds one transaction at a time.

@@ -2,7 +2,7 @@
  * Decides whether proving a block pays at the operator's reservation price (OC-3). Pure: the tree planner acts on the result.
  */
 import { type BlockNumber, cappedWei, type ProverGas, type ProverPrice, Wei } from "../Amount.ts"
-import { ageBonus, type BonusRule, type RewardShares, splitPot } from "../settlement/Rewards.ts"
+import { ageBonus, type BonusRule, type RewardShares, splitPot } from "../contracts/Rewards.ts"
 
 /** The data of a block that determines its pay. */
 export interface PricedBlock {

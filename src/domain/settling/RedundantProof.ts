@@ -1,12 +1,12 @@
 /**
  * The decisions about a redundancy turn (RW-4): whether a second proof of an update's blocks earns anything, and of what it can be made.
- * Pure; `roles/RedundancyTurns.ts` acts on it.
+ * Pure; `prover/roles/RedundancyTurns.ts` acts on it.
  */
 import { Option, Result, Schema } from "effect"
 import { BlockNumber } from "../Amount.ts"
 import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
 import type { Proof } from "../Proof.ts"
-import { redundantEarnings, type Transition, transitionClaim } from "../settlement/Transition.ts"
+import { redundantEarnings, type Transition, transitionClaim } from "../contracts/Transition.ts"
 
 /** The blocks of the turn, both included. */
 export const TurnBlocks = Schema.Struct({ first: BlockNumber, last: BlockNumber })

@@ -8,7 +8,7 @@ import { defaulting } from "../../domain/Defaulting.ts"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import { Bytes32 } from "../../domain/Hash.ts"
 import { ProofSystemId } from "../../domain/Proof.ts"
-import { KeyFileDamaged, type KeyFileError, KeyFileMissing } from "../CircuitManifest.ts"
+import { KeyFileDamaged, type KeyFileError, KeyFileMissing } from "../keys/CircuitManifest.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 

@@ -10,8 +10,8 @@ import { createHash } from "node:crypto"
 import { chmod, mkdir, open, readFile, rename, rm, writeFile } from "node:fs/promises"
 import path from "node:path"
 import { curves } from "snarkjs"
-import { buildFolder } from "../../process/Folders.ts"
-import { onceOnMachine } from "../../process/MachineLock.ts"
+import { buildFolder } from "../../platform/process/Folders.ts"
+import { onceOnMachine } from "../../platform/process/MachineLock.ts"
 import { pointLength, setupFiles, trustedSetup } from "./Setup.ts"
 
 const secret = 2n

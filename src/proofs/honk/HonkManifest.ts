@@ -5,8 +5,8 @@ import { Effect, Schema } from "effect"
 import fs from "node:fs/promises"
 import path from "node:path"
 import { Bytes32 } from "../../domain/Hash.ts"
-import { KeyFile, KeyFileDamaged, KeyFileMissing, Sha256 } from "../CircuitManifest.ts"
-import { BlockProgram } from "../CircuitParameters.ts"
+import { KeyFile, KeyFileDamaged, KeyFileMissing, Sha256 } from "../keys/CircuitManifest.ts"
+import { BlockProgram } from "../circom/CircuitParameters.ts"
 
 export const manifestFile = "manifest.json"
 

@@ -11,9 +11,9 @@ import os from "node:os"
 import { bytesToHex, hexToBytes } from "viem/utils"
 import { type Address, type BlockHash, fieldOrder, type HexBytes } from "../../domain/Hash.ts"
 import type { Leaf, Statement } from "../../domain/Proof.ts"
-import { NotProved, notProved } from "../CircuitProver.ts"
-import type { BlockProgram } from "../CircuitParameters.ts"
-import type { CircuitInput } from "../WitnessCalculator.ts"
+import { NotProved, notProved } from "../groth16/CircuitProver.ts"
+import type { BlockProgram } from "../circom/CircuitParameters.ts"
+import type { CircuitInput } from "../circom/WitnessCalculator.ts"
 import * as WorkerPool from "../WorkerPool.ts"
 import {
   type Barretenberg,

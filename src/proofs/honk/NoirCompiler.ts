@@ -7,9 +7,9 @@ import fs from "node:fs/promises"
 import { createRequire, findPackageJSON } from "node:module"
 import path from "node:path"
 import { Worker } from "node:worker_threads"
-import { buildFolder, packageRoot } from "../../process/Folders.ts"
-import { systemFault } from "../../process/SystemFault.ts"
-import type { BlockParameters, BlockProgram } from "../CircuitParameters.ts"
+import { buildFolder, packageRoot } from "../../platform/process/Folders.ts"
+import { systemFault } from "../../platform/errors/SystemFault.ts"
+import type { BlockParameters, BlockProgram } from "../circom/CircuitParameters.ts"
 import type { NoirError, NoirOutcome, NoirSources } from "./NoirCompilerWorker.ts"
 
 /** Folder of the Noir sources. */

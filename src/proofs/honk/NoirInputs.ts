@@ -1,7 +1,7 @@
 /**
  * Inputs of the Noir circuits, made from those of the circom circuits: both prove the same statement from the same values.
  */
-import type { CircuitInput, Signal } from "../WitnessCalculator.ts"
+import type { CircuitInput, Signal } from "../circom/WitnessCalculator.ts"
 
 /** A value as noir_js takes it: numbers are decimal strings. */
 export type NoirValue = string | ReadonlyArray<NoirValue> | { readonly [name: string]: NoirValue }

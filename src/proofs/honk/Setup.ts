@@ -8,7 +8,7 @@ import { Effect, Schema } from "effect"
 import { open, readFile } from "node:fs/promises"
 import path from "node:path"
 import { fileURLToPath } from "node:url"
-import { systemFault } from "../../process/SystemFault.ts"
+import { systemFault } from "../../platform/errors/SystemFault.ts"
 
 /** Folder of the points that come with lignum. */
 export const trustedSetup = fileURLToPath(new URL("../../../circuits/crs", import.meta.url))

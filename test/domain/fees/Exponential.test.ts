@@ -3,7 +3,7 @@ import { Schema } from "effect"
 import vectors from "../../vectors/exponential.json" with { type: "json" }
 import { ProverGas, ProverPrice } from "../../../src/domain/Amount.ts"
 import { integerExponential, priceAt, PriceRule } from "../../../src/domain/fees/ProverPrice.ts"
-import { devnetPriceRule } from "../../../src/ledger/DevnetLedgerConfig.ts"
+import { devnetPriceRule } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 
 const between = (minimum: bigint, maximum: bigint) => Schema.BigInt.check(Schema.isBetweenBigInt({ minimum, maximum }))
 const Factor = between(0n, (1n << 64n) - 1n)

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result, Schema } from "effect"
 import { epochOf, type FeeSignal, flag, hasFlaggedIn, multiplierIn, quietSignal, weightIn } from "../../../src/domain/fees/FeeSignal.ts"
-import { defaultParameters } from "../../../src/domain/settlement/ProtocolParameters.ts"
+import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { prover } from "../builders.ts"
 
 const rule = defaultParameters

@@ -4,7 +4,7 @@ import { BlockNumber, ProverGas } from "../../../src/domain/Amount.ts"
 import { Header } from "../../../src/domain/Block.ts"
 import { nextHeader, type PriceSignals } from "../../../src/domain/fees/NextHeader.ts"
 import { nextExcess, priceAt } from "../../../src/domain/fees/ProverPrice.ts"
-import { DevnetLedgerConfig, devnetGenesis, devnetPriceRule as price } from "../../../src/ledger/DevnetLedgerConfig.ts"
+import { DevnetLedgerConfig, devnetGenesis, devnetPriceRule as price } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 
 const genesis = devnetGenesis(new DevnetLedgerConfig({ accounts: 1 })).block.header
 const rules = { price, checkpointInterval: 3 }

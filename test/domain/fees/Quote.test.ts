@@ -3,7 +3,7 @@ import { Schema } from "effect"
 import { BlockNumber, ProverGas, ProverPrice } from "../../../src/domain/Amount.ts"
 import { excessBehind, highestPrice, largestExcess, nextExcess, priceAt, PriceRule, snapshotPrice } from "../../../src/domain/fees/ProverPrice.ts"
 import { highestSignalWithin, priceBound, quote, settlementGasPerBlock, type SignalCourse } from "../../../src/domain/fees/Quote.ts"
-import { devnetPriceRule as rule } from "../../../src/ledger/DevnetLedgerConfig.ts"
+import { devnetPriceRule as rule } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 
 const between = (minimum: bigint, maximum: bigint) => Schema.BigInt.check(Schema.isBetweenBigInt({ minimum, maximum }))
 const Excess = between(0n, 1_300_000n)

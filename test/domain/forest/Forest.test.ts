@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Forest, type Piece } from "../../../src/domain/forest/Forest.ts"
 import { ProofId, toHex32 } from "../../../src/domain/Hash.ts"
-import { type SeededRandom, seededRandom } from "../../../src/ledger/SeededRandom.ts"
+import { type SeededRandom, seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 
 /** A piece whose id is a small number. */
 const piece = (from: number, to: number, id = 1000 * from + to): Piece => ({ from, to, id: ProofId.make(toHex32(BigInt(id))) })

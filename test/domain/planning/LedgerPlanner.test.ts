@@ -3,7 +3,7 @@ import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../../src/domain/Am
 import { blockAtom } from "../../../src/domain/planning/Atom.ts"
 import { LedgerPlanner, type LedgerPlannerSettings, type PlannedBlock } from "../../../src/domain/planning/LedgerPlanner.ts"
 import { defaultHintRules } from "../../../src/domain/planning/Peers.ts"
-import { defaultParameters } from "../../../src/domain/settlement/ProtocolParameters.ts"
+import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { prover, range, ref } from "../builders.ts"
 
 const me = prover(1)

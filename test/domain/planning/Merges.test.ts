@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import type { Piece } from "../../../src/domain/forest/Forest.ts"
 import { ProofId, toHex32 } from "../../../src/domain/Hash.ts"
 import { MergePieces, rulerRank, seamOf } from "../../../src/domain/planning/Merges.ts"
-import { seededRandom } from "../../../src/ledger/SeededRandom.ts"
+import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 
 const piece = (from: number, to: number, id = 1_000 * from + to): Piece => ({ id: ProofId.make(toHex32(BigInt(id))), from, to })
 const rangesOf = (atoms: ReadonlyArray<{ readonly from: number; readonly to: number }>) => atoms.map(({ from, to }) => [from, to])

@@ -6,7 +6,7 @@ import { atomKey, blockAtom, type Range } from "../../../src/domain/planning/Ato
 import { defaultHintRules, type Hint } from "../../../src/domain/planning/Peers.ts"
 import { Planner, type PlannerSettings } from "../../../src/domain/planning/Planner.ts"
 import { explain } from "../../../src/domain/planning/Strategy.ts"
-import { seededRandom } from "../../../src/ledger/SeededRandom.ts"
+import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 import { prover } from "../builders.ts"
 
 const piece = (from: number, to: number): Piece => ({ id: ProofId.make(toHex32(BigInt(1_000 * from + to))), from, to })

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../../src/domain/Amount.ts"
 import { leafPay, passesOver, type WorkPolicy } from "../../../src/domain/planning/ReservationPrice.ts"
-import { defaultShares } from "../../../src/domain/settlement/Rewards.ts"
+import { defaultShares } from "../../../src/domain/contracts/Rewards.ts"
 
 const policy = (reservationPrice: bigint, mergeWork = false): WorkPolicy => ({
   reservationPrice: ProverPrice.make(reservationPrice),

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { BlockNumber, Wei } from "../../../src/domain/Amount.ts"
 import type { Address } from "../../../src/domain/Hash.ts"
-import { evenShares, type ProofCosts } from "../../../src/domain/settlement/MergingPay.ts"
-import { defaultParameters, ProtocolParameters } from "../../../src/domain/settlement/ProtocolParameters.ts"
-import { raceTerms, updateCredits } from "../../../src/domain/settlement/UpdateRewards.ts"
-import { seededRandom } from "../../../src/ledger/SeededRandom.ts"
+import { evenShares, type ProofCosts } from "../../../src/domain/contracts/MergingPay.ts"
+import { defaultParameters, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
+import { raceTerms, updateCredits } from "../../../src/domain/contracts/UpdateRewards.ts"
+import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 import { prover } from "../builders.ts"
 
 const ether = 10n ** 18n

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Wei } from "../../../src/domain/Amount.ts"
-import { defaultParameters, ProtocolParameters, scaleTime } from "../../../src/domain/settlement/ProtocolParameters.ts"
+import { defaultParameters, ProtocolParameters, scaleTime } from "../../../src/domain/contracts/ProtocolParameters.ts"
 
 const durations = [
   "idleFallback",

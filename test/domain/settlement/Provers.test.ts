@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { zeroAddress } from "../../../src/domain/Hash.ts"
-import { proverAt } from "../../../src/domain/settlement/Provers.ts"
+import { proverAt } from "../../../src/domain/contracts/Provers.ts"
 import { prover } from "../builders.ts"
 import { begin, hour, Scenario } from "./scenario.ts"
 

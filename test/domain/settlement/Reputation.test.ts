@@ -11,7 +11,7 @@ import {
   type TotalReputation,
   totalAt,
   work
-} from "../../../src/domain/settlement/Reputation.ts"
+} from "../../../src/domain/contracts/Reputation.ts"
 
 const week = 7n * 86_400n
 const now = 1_800_000_000n

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import { Wei } from "../../../src/domain/Amount.ts"
-import { ageBonus, defaultShares, RewardShares, splitPot } from "../../../src/domain/settlement/Rewards.ts"
+import { ageBonus, defaultShares, RewardShares, splitPot } from "../../../src/domain/contracts/Rewards.ts"
 
 const Amount = Schema.BigInt.check(Schema.isBetweenBigInt({ minimum: 0n, maximum: 2n ** 96n - 1n }))
 const Cuts = Schema.Array(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 10_000 }))).check(Schema.isMinLength(4), Schema.isMaxLength(4))

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Wei } from "../../../src/domain/Amount.ts"
 import { Leaf } from "../../../src/domain/Proof.ts"
-import { redundantEarnings, Transition, transitionClaim } from "../../../src/domain/settlement/Transition.ts"
+import { redundantEarnings, Transition, transitionClaim } from "../../../src/domain/contracts/Transition.ts"
 import { prover, range } from "../builders.ts"
 
 const [holder, winner] = [prover(1), prover(2)]

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Wei } from "../../../src/domain/Amount.ts"
 import { type Address, zeroAddress } from "../../../src/domain/Hash.ts"
-import type { ProtocolParameters } from "../../../src/domain/settlement/ProtocolParameters.ts"
+import type { ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { prover } from "../builders.ts"
 import { begin, bystander, ether, hour, leaves, minute, only, Scenario } from "./scenario.ts"
 

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { BlockNumber, Wei } from "../../../src/domain/Amount.ts"
-import { defaultParameters, ProtocolParameters } from "../../../src/domain/settlement/ProtocolParameters.ts"
-import { ageBonus, splitPot } from "../../../src/domain/settlement/Rewards.ts"
-import { earningsOf, raceTerms, turnTerms, updateCredits, type UpdateFacts } from "../../../src/domain/settlement/UpdateRewards.ts"
+import { defaultParameters, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
+import { ageBonus, splitPot } from "../../../src/domain/contracts/Rewards.ts"
+import { earningsOf, raceTerms, turnTerms, updateCredits, type UpdateFacts } from "../../../src/domain/contracts/UpdateRewards.ts"
 import { prover } from "../builders.ts"
 
 const [self, other] = [prover(1), prover(2)]

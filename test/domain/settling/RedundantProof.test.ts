@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Option, Result } from "effect"
 import { BlockNumber, ProverGas, Wei } from "../../../src/domain/Amount.ts"
 import { Leaf } from "../../../src/domain/Proof.ts"
-import { Transition, transitionClaim } from "../../../src/domain/settlement/Transition.ts"
+import { Transition, transitionClaim } from "../../../src/domain/contracts/Transition.ts"
 import { explainTurn, isOver, mostOf, piecesOf, type TurnActivity } from "../../../src/domain/settling/RedundantProof.ts"
 import { prover, range, ref } from "../builders.ts"
 

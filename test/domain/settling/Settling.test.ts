@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Option } from "effect"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
-import { defaultParameters as defaults, ProtocolParameters } from "../../../src/domain/settlement/ProtocolParameters.ts"
+import { defaultParameters as defaults, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { startsBehind } from "../../../src/domain/settling/RaceOrder.ts"
 import {
   decideSettling,

@@ -5,8 +5,8 @@ import { Deferred, Effect, Queue, Schedule, type Scope } from "effect"
 import { NetAddress } from "effect/net"
 import { RpcClient, type RpcMessage, RpcSerialization, RpcServer } from "effect/rpc"
 import { Socket, SocketServer } from "effect/socket"
-import { limitedJson, limitMessages } from "../../../src/rpc/MessageLimits.ts"
-import { RoleTransport, type ServiceName } from "../../../src/rpc/RoleTransport.ts"
+import { limitedJson, limitMessages } from "../../../src/prover/rpc/MessageLimits.ts"
+import { RoleTransport, type ServiceName } from "../../../src/prover/rpc/RoleTransport.ts"
 
 type Frames = Queue.Queue<Uint8Array, Socket.SocketError>
 type Handler = (socket: Socket.Socket) => Effect.Effect<unknown, unknown, Scope.Scope>

@@ -15,9 +15,9 @@ import {
   rewardVaultAbi,
   settlementErrorsAbi,
   stateUpdateAbi
-} from "../../../src/l1/abi.ts"
-import { L1, type SignedTransaction } from "../../../src/l1/L1.ts"
-import * as ViemL1 from "../../../src/l1/ViemL1.ts"
+} from "../../../src/chains/l1/contracts/abi.ts"
+import { L1, type SignedTransaction } from "../../../src/chains/l1/L1.ts"
+import * as ViemL1 from "../../../src/chains/l1/ViemL1.ts"
 import { checkpoint, prover, range, ref } from "../../domain/builders.ts"
 import type { Decoder } from "../Decoder.ts"
 import { print } from "../Json.ts"

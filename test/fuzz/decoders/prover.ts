@@ -1,6 +1,6 @@
 /** What an external prover writes. */
 import { Effect } from "effect"
-import { readProofFile } from "../../../src/proofs/ExternalProver.ts"
+import { readProofFile } from "../../../src/proofs/groth16/ExternalProver.ts"
 import type { Decoder } from "../Decoder.ts"
 
 /** The curve's generators, as snarkjs and rapidsnark write points. */

@@ -5,7 +5,7 @@ import { type Multiaddr, multiaddr } from "@multiformats/multiaddr"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
 import type { Libp2p } from "libp2p"
-import { keepAcquaintances } from "../../../src/gossip/libp2p/Acquaintances.ts"
+import { keepAcquaintances } from "../../../src/prover/gossip/libp2p/Acquaintances.ts"
 
 interface Connected {
   readonly remotePeer: string

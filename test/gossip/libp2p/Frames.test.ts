@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FrameScanner, FrameTooLong } from "../../../src/gossip/libp2p/Frames.ts"
+import { FrameScanner, FrameTooLong } from "../../../src/prover/gossip/libp2p/Frames.ts"
 
 const frame = (length: number) => {
   const prefix: Array<number> = []

@@ -1,0 +1,130 @@
+/**
+ * Encodes the calls that a node makes on L1, and decodes the errors of refused calls.
+ */
+import { Result } from "effect"
+import {
+  BaseError,
+  decodeErrorResult,
+  decodeFunctionData,
+  encodeFunctionData,
+  ExecutionRevertedError,
+  getAbiItem,
+  type Hex,
+  isHex,
+  toFunctionSelector
+} from "viem"
+import { encodeCheckpoint } from "../../domain/Checkpoint.ts"
+import { type Address, type BlockHash, toAddress } from "../../domain/Hash.ts"
+import { encodeTransition } from "../../domain/contracts/Transition.ts"
+import { checkpointRegistryAbi, feeSignalAbi, rewardVaultAbi, settlementErrorsAbi, stateUpdateAbi } from "./contracts/abi.ts"
+import type { Call, RedundantProof, Update } from "./L1.ts"
+
+/** The contracts that a node calls. */
+export interface CallTargets {
+  readonly stateUpdate: Address
+  readonly vault: Address
+  readonly feeSignal: Address
+}
+
+/** The target and data of a transaction. */
+export interface EncodedCall {
+  readonly to: Address
+  readonly data: Hex
+}
+
+/** The argument of `StateUpdate.submit`. */
+export const encodeUpdate = (update: Update) => ({
+  system: update.system,
+  submitter: update.submitter,
+  tooFew: update.tooFew,
+  from: update.statement.from.hash,
+  leaves: update.statement.leaves,
+  mergers: update.mergers,
+  checkpoints: update.checkpoints.map(encodeCheckpoint),
+  ancestry: update.ancestry,
+  proof: update.proof
+})
+
+/** The argument of `StateUpdate.submitRedundant`. */
+export const encodeRedundant = ({ mergers, proof, provers, system, transition }: RedundantProof) => ({
+  transition: encodeTransition(transition),
+  system,
+  provers,
+  mergers,
+  proof
+})
+
+/** Encodes a call and adds its target. */
+export const encodeCall = ({ feeSignal, stateUpdate, vault }: CallTargets, call: Call): EncodedCall => {
+  switch (call.kind) {
+    case "update":
+      return { to: stateUpdate, data: encodeFunctionData({ abi: stateUpdateAbi, functionName: "submit", args: [encodeUpdate(call.update)] }) }
+    case "redundant":
+      return {
+        to: stateUpdate,
+        data: encodeFunctionData({ abi: stateUpdateAbi, functionName: "submitRedundant", args: [encodeRedundant(call.redundant)] })
+      }
+    case "announce":
+      return { to: stateUpdate, data: encodeFunctionData({ abi: stateUpdateAbi, functionName: "announceRevert" }) }
+    case "revert": {
+      const args = [encodeCheckpoint(call.fallback), encodeCheckpoint(call.oldest)] as const
+      return { to: stateUpdate, data: encodeFunctionData({ abi: stateUpdateAbi, functionName: "revertUnproven", args }) }
+    }
+    case "claim":
+      return { to: vault, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "claim", args: [call.account] }) }
+    case "flag":
+      return { to: feeSignal, data: encodeFunctionData({ abi: feeSignalAbi, functionName: "flag" }) }
+  }
+}
+
+/**
+ * Whether a node ever makes such a call, judged by the contract and the function.
+ *
+ * @param stateUpdates those that are or were in office (ST-10)
+ */
+export const isNodeCall = (
+  { feeSignal, stateUpdates, vault }: Omit<CallTargets, "stateUpdate"> & { readonly stateUpdates: ReadonlySet<Address> },
+  { data, to }: EncodedCall
+): boolean => {
+  const functions = [
+    ...(["submit", "submitRedundant", "announceRevert", "revertUnproven"] as const).map((name) =>
+      [stateUpdates, getAbiItem({ abi: stateUpdateAbi, name })] as const
+    ),
+    [new Set([vault]), getAbiItem({ abi: rewardVaultAbi, name: "claim" })],
+    [new Set([feeSignal]), getAbiItem({ abi: feeSignalAbi, name: "flag" })]
+  ] as const
+  return functions.some(([contracts, item]) => contracts.has(to) && data.startsWith(toFunctionSelector(item)))
+}
+
+const submit = [getAbiItem({ abi: stateUpdateAbi, name: "submit" })]
+
+const decodeSubmit = (data: Hex) => Result.getOrElse(Result.try(() => decodeFunctionData({ abi: submit, data }).args[0]), () => undefined)
+
+/** The start of an update, the number of its blocks, and how many new ones are too few. Undefined if the call is not an update. */
+export const updateRange = (data: Hex): { readonly from: BlockHash; readonly blocks: bigint; readonly tooFew: bigint } | undefined => {
+  const update = decodeSubmit(data)
+  return update && { from: update.from as BlockHash, blocks: BigInt(update.leaves.length), tooFew: BigInt(update.tooFew) }
+}
+
+/** The prover of each block of an update, oldest first, and the merger of each merge. Undefined if the call is not an update. */
+export const updateWork = (data: Hex): { readonly provers: ReadonlyArray<Address>; readonly mergers: ReadonlyArray<Address> } | undefined => {
+  const update = decodeSubmit(data)
+  return update && { provers: update.leaves.map(({ prover }) => toAddress(prover)), mergers: update.mergers.map(toAddress) }
+}
+
+const errorsAbi = [...[...checkpointRegistryAbi, ...feeSignalAbi].filter((item) => item.type === "error"), ...settlementErrorsAbi]
+
+/** A revert's custom error as `Name(arguments)`. Undefined if the error is not a revert. */
+export const revertOf = (error: unknown): string | undefined => {
+  if (!(error instanceof BaseError)) return undefined
+  const carrier = error.walk((each) => each !== null && typeof each === "object" && "data" in each && isHex(each.data))
+  const data = carrier === null ? "0x" : (carrier as unknown as { readonly data: Hex }).data
+  if (data === "0x") return error.walk((each) => each instanceof ExecutionRevertedError) === null ? undefined : "it reverted without a reason"
+  return Result.getOrElse(
+    Result.try(() => {
+      const { args, errorName } = decodeErrorResult({ abi: errorsAbi, data })
+      return `${errorName}(${((args ?? []) as ReadonlyArray<unknown>).join(", ")})`
+    }),
+    () => `it reverted with ${data}`
+  )
+}

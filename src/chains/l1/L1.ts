@@ -1,0 +1,244 @@
+/**
+ * The L1 port of a node: reads events, and signs and sends transactions.
+ */
+import { Context, Effect, type Option, Schema } from "effect"
+import type { Wei } from "../../domain/Amount.ts"
+import type { VaultBalances } from "../../domain/contracts/Audit.ts"
+import type { Checkpoint } from "../../domain/Checkpoint.ts"
+import type { SignalStanding } from "../../domain/fees/FlagPolicy.ts"
+import type { Fees, GasMarket } from "../../domain/outbox/GasPolicy.ts"
+import type { Address, BlockHash, Bytes32, HexBytes, TransactionHash } from "../../domain/Hash.ts"
+import type { ProofSystemId, Statement } from "../../domain/Proof.ts"
+import type { Transition } from "../../domain/contracts/Transition.ts"
+import type { Turn } from "../../domain/settling/Turn.ts"
+import type { L1Event } from "./Events.ts"
+
+/** L1 did not answer, or its answer was invalid. Nothing was changed. Try again later. */
+export class L1Unavailable extends Schema.TaggedError<L1Unavailable>()("L1Unavailable", {
+  operation: Schema.String,
+  reason: Schema.String
+}) {
+  override get message() {
+    return `L1 did not answer ${this.operation}: ${this.reason}`
+  }
+}
+
+/** A contract would refuse the call. `error` is its custom error, which names the rule. No gas was spent. */
+export class CallRefused extends Schema.TaggedError<CallRefused>()("CallRefused", {
+  error: Schema.String
+}) {
+  override get message() {
+    return `L1 would refuse the call: ${this.error}`
+  }
+}
+
+/** L1 does not accept a transaction. `reason` is only for people. To find the cause, check the nonces, the gas price and the balance. */
+export class TransactionRefused extends Schema.TaggedError<TransactionRefused>()("TransactionRefused", { reason: Schema.String }) {
+  override get message() {
+    return `L1 does not accept the transaction: ${this.reason}`
+  }
+}
+
+/** A stored transaction was not signed by this node. It is neither sent nor signed again. */
+export class TransactionForeign extends Schema.TaggedError<TransactionForeign>()("TransactionForeign", { reason: Schema.String }) {
+  override get message() {
+    return `this node did not sign the stored transaction: ${this.reason}`
+  }
+}
+
+/** The remote signer gave no valid signature. */
+export class SignatureMissing extends Schema.TaggedError<SignatureMissing>()("SignatureMissing", {
+  reason: Schema.String,
+  /** Whether it answered, so that only its operator or the configuration can help. */
+  answered: Schema.Boolean
+}) {
+  override get message() {
+    return `the remote signer gives no signature: ${this.reason}`
+  }
+}
+
+/** A block of L1. */
+export interface L1Block {
+  readonly number: number
+  readonly hash: Bytes32
+  readonly timestamp: bigint
+}
+
+/** The proof systems that the contracts were deployed with, by name, and their numbers in the contracts' calls (ST-3). */
+export type ProofSystems = Readonly<Record<ProofSystemId, { readonly id: number }>>
+
+/** The argument of the contract's state update. */
+export interface Update {
+  readonly statement: Statement
+  /** The account that is paid for the submission (ST-8). The proof is made for it. */
+  readonly submitter: Address
+  /** The proof system's id on L1 (ST-3). */
+  readonly system: number
+  /** The most new blocks that are not worth a verification, if an earlier update left no more than these to prove (ST-1). */
+  readonly tooFew: number
+  /** The provers that merged, one for each merge. Empty if the proof system does not merge (RW-3). */
+  readonly mergers: ReadonlyArray<Address>
+  /** The checkpoints beyond the tip, up to the one that continues the statement's end. */
+  readonly checkpoints: ReadonlyArray<Checkpoint>
+  /** The hashes between the links of the ancestry proof. */
+  readonly ancestry: ReadonlyArray<BlockHash>
+  readonly proof: HexBytes
+}
+
+/** A proof of a settled transition by its turn-holder (RW-4). */
+export interface RedundantProof {
+  readonly transition: Transition
+  /** The proof system's id on L1 (ST-3). */
+  readonly system: number
+  /** The leaf provers of this proof, one for each block. */
+  readonly provers: ReadonlyArray<Address>
+  /** The provers that merged, as in an update. */
+  readonly mergers: ReadonlyArray<Address>
+  readonly proof: HexBytes
+}
+
+/** The calls that a node makes on L1. */
+export type Call =
+  /** Moves the proven tip (ST-1). */
+  | { readonly kind: "update"; readonly update: Update }
+  /** Submits a redundant proof of a settled transition, in this node's turn (RW-4). */
+  | { readonly kind: "redundant"; readonly redundant: RedundantProof }
+  /** Announces the revert of all unproven checkpoints (CP-4). */
+  | { readonly kind: "announce" }
+  /** Reverts them, as it was announced. `oldest` is the oldest one, and `fallback` its parent. */
+  | { readonly kind: "revert"; readonly fallback: Checkpoint; readonly oldest: Checkpoint }
+  /** Pays out an account's credit from the vault (RW-5). */
+  | { readonly kind: "claim"; readonly account: Address }
+  /** Flags that the price of proving is too low (FM-3). */
+  | { readonly kind: "flag" }
+
+/** A signed transaction. If several have the same nonce, L1 executes at most one of them. */
+export interface SignedTransaction {
+  readonly nonce: number
+  readonly raw: HexBytes
+  readonly hash: TransactionHash
+}
+
+export interface Receipt {
+  readonly block: number
+  readonly succeeded: boolean
+  readonly gasUsed: bigint
+  /** The amount that L1 charged for the gas, in wei. */
+  readonly cost: bigint
+}
+
+/** A prover's weight in the fee signal (FM-3). */
+export interface Reputation {
+  /** Prover gas credited on L1, decayed to now. */
+  readonly reputation: bigint
+  /** Number of updates that included the prover's own work. */
+  readonly updates: bigint
+}
+
+export class L1 extends Context.Service<L1, {
+  /** The prover's account: it is registered, named in proofs and updates, and paid. */
+  readonly account: Address
+  /** The account that sends this node's transactions and pays their gas. Usually the same. */
+  readonly sender: Address
+  readonly chainId: bigint
+  readonly registry: Address
+  /** The provers' price signal (FM-3). */
+  readonly feeSignal: Address
+  /** The proof systems on L1, by name (ST-3). */
+  readonly proofSystems: ProofSystems
+  /** The L1 block in which the contracts were deployed. Events are read from here on. */
+  readonly deployedAt: number
+  readonly latest: Effect.Effect<L1Block, L1Unavailable>
+  /** The block with this number, or none if the chain is shorter. */
+  readonly block: (number: number) => Effect.Effect<Option.Option<L1Block>, L1Unavailable>
+  /** The contracts' events from block `from` to `to`, inclusive, in order. */
+  readonly events: (from: number, to: number) => Effect.Effect<ReadonlyArray<L1Event>, L1Unavailable>
+  /**
+   * Simulates a call against the pending state and estimates its gas. Also refuses an update that proves nothing new, although the contract
+   * would accept it and do nothing (ST-1).
+   */
+  readonly dryRun: (call: Call) => Effect.Effect<bigint, CallRefused | L1Unavailable>
+  /** Current gas prices on L1. */
+  readonly gasMarket: Effect.Effect<GasMarket, L1Unavailable>
+  /** The nonce of the account's next transaction, as of the latest block. */
+  readonly nextNonce: Effect.Effect<number, L1Unavailable>
+  /** The next nonce after all pending transactions, including those that this node did not send. */
+  readonly pendingNonce: Effect.Effect<number, L1Unavailable>
+  /** The account's balance in wei. */
+  readonly balance: Effect.Effect<bigint, L1Unavailable>
+  /**
+   * The transaction with which the account used a nonce, and its block. None if L1 does not show a transaction signed by the account's key.
+   * In that case only the provider's word says that the nonce was used.
+   */
+  readonly useOf: (nonce: number) => Effect.Effect<Option.Option<{ readonly hash: TransactionHash; readonly block: number }>, L1Unavailable>
+  /** Signs a call with a gas limit. */
+  readonly sign: (call: Call, nonce: number, gas: bigint, fees: Fees) => Effect.Effect<SignedTransaction, SignatureMissing>
+  /**
+   * Fails unless this node signed the transaction, and it either calls the rollup's contracts or is an empty transaction to the account
+   * itself.
+   */
+  readonly checkOwn: (transaction: SignedTransaction) => Effect.Effect<void, TransactionForeign>
+  /**
+   * Simulates the call of a signed transaction against the latest block and estimates its gas. The pending state may already contain this
+   * transaction, and would refuse it a second time.
+   */
+  readonly dryRunSigned: (transaction: SignedTransaction) => Effect.Effect<bigint, CallRefused | L1Unavailable>
+  /** The fees that a signed transaction offers. */
+  readonly feesOf: (transaction: SignedTransaction) => Fees
+  /** The highest possible cost of a signed transaction, in wei. */
+  readonly worstCost: (transaction: SignedTransaction) => bigint
+  /** Signs the same call again with the same nonce, but another gas limit and other fees. */
+  readonly resign: (transaction: SignedTransaction, gas: bigint, fees: Fees) => Effect.Effect<SignedTransaction, TransactionForeign | SignatureMissing>
+  /** Signs an empty transaction with the nonce of another one. L1 includes at most one of the two. */
+  readonly cancel: (transaction: Pick<SignedTransaction, "nonce">, fees: Fees) => Effect.Effect<SignedTransaction, SignatureMissing>
+  /** Whether L1 has the transaction, in a block or pending. */
+  readonly knows: (hash: TransactionHash) => Effect.Effect<boolean, L1Unavailable>
+  /** Sends a signed transaction. Succeeds if L1 already has it. */
+  readonly send: (transaction: SignedTransaction) => Effect.Effect<void, TransactionRefused | L1Unavailable>
+  readonly receipt: (hash: TransactionHash) => Effect.Effect<Option.Option<Receipt>, L1Unavailable>
+  /** An account's credit in the vault. */
+  readonly creditOf: (account: Address) => Effect.Effect<Wei, L1Unavailable>
+  /** The vault's balances and this account's credit, as of one L1 block. Providers have this state for recent blocks only. */
+  readonly balances: (block: L1Block) => Effect.Effect<VaultBalances, L1Unavailable>
+  /**
+   * Whether a state update verifies proofs that were made with these keys.
+   *
+   * @param stateUpdate a successor (ST-10). Default: the one in office.
+   */
+  readonly takesProofs: (system: number, verifyingKeys: Bytes32, stateUpdate?: Address) => Effect.Effect<boolean, L1Unavailable>
+  /** The current race or turn, as of the pending block. */
+  readonly turn: Effect.Effect<Turn, L1Unavailable>
+  /** The commitment that L1 compares a redundant proof with, by the update's last block. Zero if L1 accepts none (RW-4). */
+  readonly redundancyClaim: (to: BlockHash) => Effect.Effect<bigint, L1Unavailable>
+  readonly reputationOf: (account: Address) => Effect.Effect<Reputation, L1Unavailable>
+  readonly totalReputation: Effect.Effect<bigint, L1Unavailable>
+  /** The state of the fee signal and this node's position in it, as of one block (FM-3). */
+  readonly signal: Effect.Effect<SignalStanding, L1Unavailable>
+}>()("lignum/L1") {}
+
+/** A proof system's id on L1 (ST-3). Zero, which no verifier has, if the contracts were deployed without the system. */
+export const systemIdOf = ({ proofSystems }: Pick<L1["Service"], "proofSystems">, system: ProofSystemId): number => proofSystems[system]?.id ?? 0
+
+/** The name of a proof system by its id on L1. */
+export const systemNameOf = ({ proofSystems }: Pick<L1["Service"], "proofSystems">, id: number): string =>
+  Object.keys(proofSystems).find((name) => proofSystems[name]!.id === id) ?? `system ${id}`
+
+/** The members of the port that ask L1 nothing. */
+const local: ReadonlySet<string> = new Set(["feesOf", "worstCost", "sign", "checkOwn", "resign", "cancel"])
+
+type Request = Effect.Effect<unknown, unknown>
+
+/** Returns the port with every request to L1 changed. `name` is the member's name. */
+export const mapRequests = (l1: L1["Service"], change: (name: string, request: Request) => Request): L1["Service"] =>
+  Object.fromEntries(
+    Object.entries(l1).map(([name, member]) => [
+      name,
+      local.has(name) ?
+        member
+        : Effect.isEffect(member) ?
+        change(name, member as Request)
+        : typeof member === "function" ?
+        (...args: ReadonlyArray<never>) => change(name, (member as (...args: ReadonlyArray<never>) => Request)(...args))
+        : member
+    ])
+  ) as unknown as L1["Service"]

@@ -1,0 +1,77 @@
+/**
+ * Finds the state update in office. The validators can replace it (ST-10), and the node follows without a new configuration.
+ */
+import { Clock, Duration, Effect } from "effect"
+import type { PublicClient } from "viem"
+import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
+import { checkpointRegistryAbi } from "./contracts/abi.ts"
+import type { L1Event } from "./Events.ts"
+
+/** How long an answer is used. Events tell of a successor earlier. */
+const lifetime = Duration.toMillis("1 minute")
+
+/** The most successions that a node follows. A faulty provider could name predecessors without end. */
+const longestHistory = 1_000
+
+/**
+ * @param client compares the answers of all providers: one that lies must not choose the contract that this node pays for
+ * @param first the state update that the rollup was deployed with
+ */
+export const makeOffice = <E>(
+  client: PublicClient,
+  { registry, stateUpdate: first }: { readonly registry: Address; readonly stateUpdate: Address },
+  ask: <A>(operation: string, request: () => Promise<A>) => Effect.Effect<A, E>
+) => {
+  const contract = { address: registry, abi: checkpointRegistryAbi } as const
+  /** All state updates that are or were in office. Their events are one history. */
+  const known = new Set([first])
+  let current = first
+  let askedAt = Number.NEGATIVE_INFINITY
+
+  const find = ask("CheckpointRegistry.stateUpdate", async () => {
+    const found = toAddress(await client.readContract({ ...contract, functionName: "stateUpdate" }))
+    const history: Array<Address> = []
+    for (let at = found; at !== zeroAddress && !known.has(at) && !history.includes(at);) {
+      if (history.push(at) > longestHistory) throw new Error(`it names more than ${longestHistory} state updates`)
+      at = toAddress(await client.readContract({ ...contract, functionName: "predecessorOf", args: [at] }))
+    }
+    for (const each of history) known.add(each)
+    return found
+  })
+
+  /** The state update in office. */
+  const present = Effect.gen(function*() {
+    const now = yield* Clock.currentTimeMillis
+    if (Math.abs(now - askedAt) >= lifetime) {
+      current = yield* find
+      askedAt = now
+    }
+    return current
+  })
+
+  return {
+    present,
+    /** The last answer. */
+    last: (): Address => current,
+    known: known as ReadonlySet<Address>,
+    /** Makes the next question ask L1 again. */
+    forget: () => {
+      askedAt = Number.NEGATIVE_INFINITY
+    },
+    /**
+     * Asks again if events tell of a succession. Returns whether there are new state updates, whose events were not asked for. Fails while the
+     * providers do not know a successor yet.
+     */
+    learn: Effect.fnUntraced(function*(events: ReadonlyArray<L1Event>) {
+      const named = events.flatMap((event) => event._tag === "SuccessorInstalled" ? [event.predecessor, event.successor] : [])
+      if (named.length === 0) return false
+      const before = known.size
+      askedAt = Number.NEGATIVE_INFINITY
+      yield* present
+      if (!named.every((each) => known.has(each))) {
+        return yield* ask("CheckpointRegistry.stateUpdate", () => Promise.reject(new Error("the state update that events name is not in office yet")))
+      }
+      return known.size > before
+    })
+  }
+}

@@ -1,0 +1,317 @@
+/**
+ * The rollup's state on L1: a fold over the contracts' events, which all roles share.
+ *
+ * The state has a bounded size. It has counters instead of growing lists, and other lists keep only their newest entries. So it can be kept
+ * for each of the newest L1 blocks and written to the store.
+ */
+import { Schema } from "effect"
+import { BlockNumber } from "../../domain/Amount.ts"
+import { available, Books, emptyBooks, lapse, reserve } from "../../domain/contracts/Audit.ts"
+import { BlockRef } from "../../domain/Block.ts"
+import { Checkpoint, QuorumCertificate } from "../../domain/Checkpoint.ts"
+import { Address, TransactionHash, zeroAddress } from "../../domain/Hash.ts"
+import { ValidatorSet } from "../../domain/QuorumCertificate.ts"
+import { CheckpointsReverted, Credited, type L1Event, L1Position, RedundancyOpened, StateUpdated } from "./Events.ts"
+
+/** A registered checkpoint beyond the tip that no revert has removed (CP-4). */
+export const LiveCheckpoint = Schema.Struct({
+  checkpoint: Checkpoint,
+  certificate: QuorumCertificate,
+  /** The epoch of the validators that certified it (CP-3). */
+  epoch: Schema.BigIntFromString,
+  /** When L1 registered it, in seconds since 1970. The age of its blocks is counted from here (RW-6). */
+  registeredAt: Schema.BigIntFromString
+})
+export type LiveCheckpoint = typeof LiveCheckpoint.Type
+
+/** An update for which this node may submit a redundant proof (RW-4). */
+export const RedundancyTurn = Schema.Struct({ from: BlockRef, to: BlockRef, system: Schema.Int, opened: RedundancyOpened })
+export type RedundancyTurn = typeof RedundancyTurn.Type
+
+/** An update and the checkpoint that continues it (ST-2). */
+export const SeenUpdate = Schema.Struct({
+  event: StateUpdated,
+  continuedBy: Checkpoint,
+  /** The provers that were paid for proofs of its blocks, each once. */
+  provers: Schema.Array(Address)
+})
+export type SeenUpdate = typeof SeenUpdate.Type
+
+/** A revert and the tip at that time (CP-4). */
+export const SeenRevert = Schema.Struct({ event: CheckpointsReverted, tip: BlockRef })
+export type SeenRevert = typeof SeenRevert.Type
+
+/** The state that an update of this node found on L1. Its rewards follow from it (RW-1 to RW-3, RW-6, ST-6). */
+const UpdateFound = Schema.Struct({
+  /** The first block that the update is paid for. Blocks that were already proven are excluded (ST-1). */
+  first: BlockNumber,
+  /** The holder of the turn, or `null` in the race. */
+  holder: Schema.NullOr(Address),
+  /** The bounty that L1 offered for it, in wei. */
+  bounty: Schema.BigIntFromString,
+  /** The checkpoints that the update passed, oldest first. */
+  checkpoints: Schema.Array(Schema.Struct({ number: BlockNumber, registeredAt: Schema.BigIntFromString })),
+  /** L1's base fee in the block of the update (RW-10). */
+  baseFee: Schema.BigIntFromString,
+  /** What the vault had for new pots before they were split. */
+  unallocated: Schema.BigIntFromString,
+  protocolReserve: Schema.BigIntFromString
+})
+
+/** A transaction of this node that earned something. */
+export const Deed = Schema.Struct({
+  at: L1Position,
+  /** `null` for a redundant proof. */
+  update: Schema.NullOr(UpdateFound),
+  credits: Schema.Array(Credited)
+})
+export type Deed = typeof Deed.Type
+
+export const RollupState = Schema.Struct({
+  /** The last proven block, and the newest checkpoint that is not beyond it. `null` before the contracts are deployed. */
+  tip: Schema.NullOr(BlockRef),
+  behind: Schema.NullOr(Checkpoint),
+  /** The live checkpoints beyond the tip, oldest first. */
+  beyond: Schema.Array(LiveCheckpoint),
+  /** The current validators are last. Before them are earlier sets that certified a checkpoint of `beyond`. */
+  validators: Schema.Array(ValidatorSet),
+  /** L1 time of the last update, or of the deployment, in seconds. */
+  updatedAt: Schema.BigIntFromString,
+  /** L1 time in seconds after which the announced revert can be carried out. `null` if none is announced, or an update came since (CP-4). */
+  revertDueAt: Schema.NullOr(Schema.BigIntFromString),
+  /** The contract that the validators named to replace the state update, and the L1 time in seconds from which on it may (ST-10). */
+  successor: Schema.NullOr(Schema.Struct({ contract: Address, dueAt: Schema.BigIntFromString })),
+  /** How many state updates there were before the one in office. */
+  predecessors: Schema.Int,
+  /** Ids of the proof systems whose verifiers are switched off (ST-11). */
+  switchedOff: Schema.Array(Schema.Int),
+  /** The registry's generation: its own count of reverts (CP-4). */
+  generation: Schema.Int,
+  /** Totals since deployment. `dead` counts the reverted checkpoints. */
+  counts: Schema.Struct({ checkpoints: Schema.Int, dead: Schema.Int, updates: Schema.Int, reverts: Schema.Int }),
+  /** The newest updates and reverts, oldest first. */
+  updates: Schema.Array(SeenUpdate),
+  reverts: Schema.Array(SeenRevert),
+  /** Provers that are registered for turns (ST-6). */
+  provers: Schema.Array(Address),
+  /** The newest epoch whose flags reached the quorum, and the multiplier since then, in millionths (FM-3). */
+  raise: Schema.NullOr(Schema.Struct({ epoch: Schema.BigIntFromString, multiplier: Schema.BigIntFromString })),
+  books: Books,
+  /** The newest blocks that the vault could not pay in full. */
+  short: Schema.Array(BlockNumber),
+  /** About this node's own account. */
+  own: Schema.Struct({
+    /** What it paid to the vault for blocks, without its payments to the protocol reserve. */
+    funded: Schema.BigIntFromString,
+    /** The last transaction in which it paid. */
+    payment: Schema.NullOr(TransactionHash),
+    credited: Schema.BigIntFromString,
+    claimed: Schema.BigIntFromString,
+    /** Its unused redundancy turns, oldest first, including expired ones. */
+    turns: Schema.Array(RedundancyTurn),
+    /** Its newest transactions that earned something, oldest first. */
+    deeds: Schema.Array(Deed)
+  }),
+  /** The turn of the update whose events are being read (ST-6). */
+  turn: Schema.NullOr(Schema.Struct({ transaction: TransactionHash, holder: Address, bounty: Schema.BigIntFromString }))
+})
+export type RollupState = typeof RollupState.Type
+
+export const beforeDeployment: RollupState = {
+  tip: null,
+  behind: null,
+  beyond: [],
+  validators: [],
+  updatedAt: 0n,
+  revertDueAt: null,
+  successor: null,
+  predecessors: 0,
+  switchedOff: [],
+  generation: 0,
+  counts: { checkpoints: 0, dead: 0, updates: 0, reverts: 0 },
+  updates: [],
+  reverts: [],
+  provers: [],
+  raise: null,
+  books: emptyBooks,
+  short: [],
+  own: { funded: 0n, payment: null, credited: 0n, claimed: 0n, turns: [], deeds: [] },
+  turn: null
+}
+
+/** The most entries in a list of the newest. It exceeds the depth of any reorganisation, and the number of updates in a redundancy window. */
+const kept = 64
+
+const newest = <A>(list: ReadonlyArray<A>, one: A): ReadonlyArray<A> => [...list.slice(1 - kept), one]
+
+/** The validator sets that certified a checkpoint of `beyond`. */
+const certifiers = (validators: ReadonlyArray<ValidatorSet>, beyond: ReadonlyArray<LiveCheckpoint>): ReadonlyArray<ValidatorSet> =>
+  validators.filter(({ epoch }) => beyond.some((each) => each.epoch === epoch))
+
+/** Replaces the checkpoints beyond the tip, and drops validator sets that are no longer needed. */
+const withBeyond = (state: RollupState, beyond: ReadonlyArray<LiveCheckpoint>): RollupState => ({
+  ...state,
+  beyond,
+  validators: state.validators.length < 2 ? state.validators : [...certifiers(state.validators.slice(0, -1), beyond), ...state.validators.slice(-1)]
+})
+
+/** Changes this node's deed for an event's transaction. Adds a new deed unless the newest one is for the same transaction. */
+const withDeed = (state: RollupState, { at }: L1Event, change: (deed: Deed) => Deed): RollupState => {
+  const { deeds } = state.own
+  const last = deeds[deeds.length - 1]
+  const known = last?.at.transaction === at.transaction
+  const changed = change(known ? last! : { at, update: null, credits: [] })
+  return { ...state, own: { ...state.own, deeds: known ? [...deeds.slice(0, -1), changed] : newest(deeds, changed) } }
+}
+
+/** Adds a prover to the update that paid it for a proof. */
+const withProver = (updates: ReadonlyArray<SeenUpdate>, { account, at, kind }: Credited): ReadonlyArray<SeenUpdate> => {
+  const last = updates[updates.length - 1]
+  // The proof of a block without fees may still earn a bonus.
+  return (kind !== "leaf" && kind !== "bonus") || last?.event.at.transaction !== at.transaction || last.provers.includes(account)
+    ? updates
+    : [...updates.slice(0, -1), { ...last, provers: [...last.provers, account] }]
+}
+
+const isOwnDeed = ({ own: { deeds } }: RollupState, { at }: L1Event): boolean => deeds[deeds.length - 1]?.at.transaction === at.transaction
+
+const settled = (state: RollupState, event: StateUpdated, account: Address): RollupState => {
+  const passed = state.beyond.filter(({ checkpoint }) => checkpoint.number <= event.to.number)
+  const continuedBy = state.beyond.find(({ checkpoint }) => checkpoint.number >= event.to.number)?.checkpoint
+  const next: RollupState = {
+    ...withBeyond(state, state.beyond.slice(passed.length)),
+    tip: event.to,
+    updatedAt: event.at.timestamp,
+    revertDueAt: null,
+    behind: passed[passed.length - 1]?.checkpoint ?? state.behind,
+    counts: { ...state.counts, updates: state.counts.updates + 1 },
+    updates: continuedBy === undefined ? state.updates : newest(state.updates, { event, continuedBy, provers: [] })
+  }
+  if (event.submitter !== account) return next
+  const inTurn = state.turn?.transaction === event.at.transaction ? state.turn : undefined
+  return withDeed(next, event, (deed) => ({
+    ...deed,
+    update: {
+      first: BlockNumber.make(event.from.number + 1),
+      holder: inTurn?.holder ?? null,
+      bounty: inTurn?.bounty ?? 0n,
+      checkpoints: state.beyond.slice(0, passed.length + 1).map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })),
+      baseFee: event.baseFee,
+      unallocated: available(state.books),
+      protocolReserve: state.books.protocolReserve
+    }
+  }))
+}
+
+/**
+ * Another state update takes office (ST-10). The idle clock and the age bonuses start anew. An announced revert and this node's redundancy
+ * turns stay with the predecessor.
+ */
+const inNewOffice = (state: RollupState, since: bigint): RollupState => ({
+  ...state,
+  successor: null,
+  predecessors: state.predecessors + 1,
+  switchedOff: [],
+  updatedAt: since,
+  revertDueAt: null,
+  beyond: state.beyond.map((live) => ({ ...live, registeredAt: since })),
+  own: { ...state.own, turns: [] }
+})
+
+/** Returns the state after one more event. `account` is this node's account. */
+export const afterEvent = (state: RollupState, event: L1Event, account: Address): RollupState => {
+  const { books, own } = state
+  switch (event._tag) {
+    case "ValidatorSetChanged":
+      return { ...state, validators: [...certifiers(state.validators, state.beyond), event.validators] }
+    case "CheckpointRegistered": {
+      // The first checkpoint is genesis. The contracts were deployed with it, and it counts as proven.
+      if (state.tip === null) return { ...state, tip: event.checkpoint.block, behind: event.checkpoint, updatedAt: event.at.timestamp }
+      const { certificate, checkpoint } = event
+      const epoch = state.validators[state.validators.length - 1]?.epoch ?? 0n
+      return {
+        ...state,
+        beyond: [...state.beyond, { checkpoint, certificate, epoch, registeredAt: event.at.timestamp }],
+        counts: { ...state.counts, checkpoints: state.counts.checkpoints + 1 }
+      }
+    }
+    case "RevertAnnounced":
+      return { ...state, revertDueAt: event.dueAt }
+    case "CheckpointsReverted": {
+      const beyond = state.beyond.filter(({ checkpoint }) => checkpoint.number <= event.headNumber)
+      return {
+        ...withBeyond(state, beyond),
+        revertDueAt: null,
+        generation: event.generation,
+        counts: { ...state.counts, dead: state.counts.dead + state.beyond.length - beyond.length, reverts: state.counts.reverts + 1 },
+        reverts: state.tip === null ? state.reverts : newest(state.reverts, { event, tip: state.tip })
+      }
+    }
+    case "SuccessorNamed":
+      return { ...state, successor: event.successor === zeroAddress ? null : { contract: event.successor, dueAt: event.dueAt } }
+    case "SuccessorInstalled":
+      return inNewOffice(state, event.at.timestamp)
+    case "VerifierSwitchedOff":
+      return { ...state, switchedOff: [...state.switchedOff, event.system] }
+    case "UpdatedInTurn":
+      return { ...state, turn: { transaction: event.at.transaction, holder: event.holder, bounty: event.bounty } }
+    case "StateUpdated":
+      return settled(state, event, account)
+    case "RedundancyOpened": {
+      const last = state.updates[state.updates.length - 1]?.event
+      return event.holder === account && last?.to.hash === event.to
+        ? { ...state, own: { ...own, turns: newest(own.turns, { from: last.from, to: last.to, system: last.system, opened: event }) } }
+        : state
+    }
+    case "RedundancyProven": {
+      const rest = { ...state, own: { ...own, turns: own.turns.filter(({ to }) => to.hash !== event.to) } }
+      return event.holder === account ? withDeed(rest, event, (deed) => deed) : rest
+    }
+    case "ProverRegistered":
+      return { ...state, provers: [...state.provers, event.prover] }
+    case "ProverLeft":
+      return { ...state, provers: state.provers.filter((prover) => prover !== event.prover) }
+    case "MultiplierRaised":
+      return { ...state, raise: { epoch: event.epoch, multiplier: event.multiplier } }
+    case "Funded": {
+      const funded = { ...state, books: { ...books, funded: books.funded + event.amount } }
+      return event.by === account ? { ...funded, own: { ...own, funded: own.funded + event.amount, payment: event.at.transaction } } : funded
+    }
+    case "Credited": {
+      const credited: RollupState = { ...state, updates: withProver(state.updates, event), books: { ...books, credited: books.credited + event.amount } }
+      const mine: RollupState = event.account === account ? { ...credited, own: { ...own, credited: own.credited + event.amount } } : credited
+      return isOwnDeed(state, event) || (event.kind === "redundancy" && event.account === account)
+        ? withDeed(mine, event, (deed) => ({ ...deed, credits: [...deed.credits, event] }))
+        : mine
+    }
+    case "Claimed": {
+      const claimed = { ...state, books: { ...books, claimed: books.claimed + event.amount } }
+      return event.account === account ? { ...claimed, own: { ...own, claimed: own.claimed + event.amount } } : claimed
+    }
+    case "Reserved": {
+      const reserved = { ...state, books: reserve(books, event.reserve, event.amount) }
+      // A payment to the protocol reserve is no block's share.
+      return event.lastBlock === 0 && own.payment === event.at.transaction ? { ...reserved, own: { ...own, funded: own.funded - event.amount } } : reserved
+    }
+    case "Released":
+      return { ...state, books: reserve(books, event.reserve, -event.amount) }
+    case "Lapsed": {
+      const lapsed = { ...state, books: lapse(books, event.amount) }
+      // An update adds expired shares to the reserve before it splits the pots.
+      return isOwnDeed(state, event)
+        ? withDeed(lapsed, event, (deed) =>
+          deed.update === null
+            ? deed
+            : { ...deed, update: { ...deed.update, protocolReserve: deed.update.protocolReserve + event.amount } })
+        : lapsed
+    }
+    case "PotShort":
+      return { ...state, short: newest(state.short, event.block), books: { ...books, debts: books.debts + event.proverFees - event.pot } }
+    case "DebtPaid":
+      return { ...state, books: { ...books, debts: books.debts - event.amount } }
+    case "BondReturned":
+    case "Flagged":
+    case "TurnMissed":
+      return state
+  }
+}

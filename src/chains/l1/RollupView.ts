@@ -1,0 +1,181 @@
+/**
+ * The only reader of the rollup's state on L1 in a process. All roles use its view.
+ *
+ * It stores its state as of a final L1 block, so that a restart reads only newer blocks.
+ */
+import { Clock, Context, Duration, Effect, Layer, Option, Queue, Result, Schema, Stream, SubscriptionRef } from "effect"
+import type { Checkpoint } from "../../domain/Checkpoint.ts"
+import { verifyCertificate } from "../../domain/QuorumCertificate.ts"
+import { followL1, type Mark } from "./Follower.ts"
+import { L1, type L1Block } from "./L1.ts"
+import { afterEvent, beforeDeployment, type LiveCheckpoint, RollupState } from "./RollupState.ts"
+import { oneLine } from "../../platform/errors/Failure.ts"
+import { measureL1Delay } from "../../platform/telemetry/Measures.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
+
+/** The rollup's state as of one L1 block. */
+export interface Rollup extends RollupState {
+  readonly block: L1Block
+  readonly tip: NonNullable<RollupState["tip"]>
+  readonly behind: Checkpoint
+  /** The oldest checkpoints of `beyond` with valid certificates. One update never needs more. */
+  readonly checkpoints: ReadonlyArray<LiveCheckpoint>
+  /** Number of invalid certificates found since this process started. */
+  readonly disbelieved: number
+}
+
+/** Verifies a certificate. Simulations with many nodes in one process replace it, to verify each certificate only once. */
+export const CertificateCheck = Context.Reference<typeof verifyCertificate>("lignum/CertificateCheck", { defaultValue: () => verifyCertificate })
+
+/** Stores a view's state for the next process. */
+export interface RollupMemory {
+  readonly recall: (name: string) => Effect.Effect<Option.Option<string>>
+  readonly remember: (name: string, text: string) => Effect.Effect<void>
+}
+
+/** By default the state is not stored, and the next process reads L1 from deployment on. */
+export const RollupMemory = Context.Reference<RollupMemory | undefined>("lignum/RollupMemory", { defaultValue: () => undefined })
+
+/** Increase this number when the fold or its events change. Stored states of other versions are ignored. */
+const version = 7
+
+/** Number of checkpoints beyond the tip whose certificates are checked. */
+const checkedAhead = 256
+
+/** Number of L1 blocks between two stored states. */
+const rememberEvery = 64
+
+/** The minimum time between two doubts about the view. */
+const doubtPause = Duration.toMillis("1 hour")
+
+const MarkJson = Schema.fromJsonString(Schema.toCodecJson(Schema.Struct({
+  upTo: Schema.Int,
+  anchor: Schema.NullOr(Schema.Struct({ number: Schema.Int, hash: Schema.String })),
+  state: RollupState
+})))
+
+/** The newest state at a final block, loaded from an earlier process if there is one. */
+const finalState = Effect.gen(function*() {
+  const { account, chainId, deployedAt, registry } = yield* L1
+  const memory = yield* RollupMemory
+  const name = `rollup ${version} ${chainId} ${registry} ${deployedAt} ${account}`
+  let last = memory === undefined ? undefined : Option.getOrUndefined(Option.flatMap(yield* memory.recall(name), Schema.decodeUnknownOption(MarkJson)))
+  return {
+    resume: (): Mark<RollupState> | undefined => last,
+    forget: () => {
+      last = undefined
+    },
+    finalized: (mark: Mark<RollupState>) => {
+      if (last !== undefined && mark.upTo < last.upTo + rememberEvery) return Effect.void
+      last = mark
+      return memory === undefined ? Effect.void : Effect.flatMap(Effect.orDie(Schema.encodeEffect(MarkJson)(mark)), (text) => memory.remember(name, text))
+    }
+  }
+})
+
+export class RollupView extends Context.Service<RollupView, {
+  /** The current view, as soon as L1 has been read, then every change. */
+  readonly changes: Stream.Stream<Rollup>
+  /** The current view. Waits until L1 has been read. */
+  readonly present: Effect.Effect<Rollup>
+  /** Caches the answer to an L1 request until the next L1 block. */
+  readonly onceABlock: <A, E>(ask: Effect.Effect<A, E>) => Effect.Effect<A, E>
+  /**
+   * Reads L1 again, because the view contradicts the contracts: the provider may have left out events. Starts from the newest final state, and
+   * an hour later, if the view is still in doubt, from deployment. Returns false, and does nothing, within an hour of the last doubt.
+   */
+  readonly doubt: Effect.Effect<boolean>
+}>()("lignum/RollupView") {
+  static readonly layer: Layer.Layer<RollupView, never, L1 | Alarms> = Layer.effect(
+    RollupView,
+    Effect.gen(function*() {
+      const { account, chainId, deployedAt, registry } = yield* L1
+      const alarms = yield* Alarms
+      const check = yield* CertificateCheck
+      const { finalized, forget, resume } = yield* finalState
+      const view = yield* SubscriptionRef.make<Rollup | undefined>(undefined)
+
+      const verdicts = new WeakMap<LiveCheckpoint, boolean>()
+      let [checked, disbelieved] = [0, 0]
+      /** Whether a checkpoint's certificate is valid. L1 has checked it too, but this node checks it again (CP-2). */
+      const isCertified = Effect.fnUntraced(function*({ validators }: RollupState, live: LiveCheckpoint) {
+        const known = verdicts.get(live)
+        if (known !== undefined) return known
+        const set = validators.find(({ epoch }) => epoch === live.epoch)
+        const holds = set !== undefined && Result.isSuccess(check(set, { chainId, registry, epoch: live.epoch }, live.checkpoint, live.certificate))
+        verdicts.set(live, holds)
+        if (!holds) disbelieved++
+        // A check takes tens of milliseconds, and after a long stop there may be hundreds. Yield to other roles.
+        if (++checked % 4 === 0) yield* Effect.yieldNow
+        return holds
+      })
+
+      const publish = Effect.fnUntraced(function*(state: RollupState, block: L1Block) {
+        const { behind, beyond, tip } = state
+        if (tip === null || behind === null) {
+          return yield* alarms.raise({
+            _tag: "L1Unreadable",
+            failure: `there are none up to block ${block.number}, and the contracts should be there since block ${deployedAt}`
+          })
+        }
+        yield* alarms.end("L1Unreadable")
+        const oldest = beyond.slice(0, checkedAhead)
+        const checkpoints = yield* Effect.filter(oldest, (live) => isCertified(state, live))
+        const refused = oldest.filter((live) => !checkpoints.includes(live)).map(({ checkpoint }) => checkpoint.number)
+        yield* refused.length === 0 ? alarms.end("CertificateInvalid") : alarms.raise({ _tag: "CertificateInvalid", checkpoints: refused })
+        yield* measureL1Delay(block.timestamp)
+        yield* SubscriptionRef.set(view, { ...state, tip, behind, block, checkpoints, disbelieved })
+      })
+
+      const doubts = yield* Queue.sliding<void>(1)
+      let doubtedAt = Number.NEGATIVE_INFINITY
+      const doubt = Effect.gen(function*() {
+        const now = yield* Clock.currentTimeMillis
+        if (Math.abs(now - doubtedAt) < doubtPause) return false
+        if (now - doubtedAt < 2 * doubtPause) forget()
+        doubtedAt = now
+        yield* Effect.logWarning(`the events on L1 do not explain the contracts' state: reading them again from block ${resume()?.upTo ?? deployedAt}`)
+        return yield* Queue.offer(doubts, undefined)
+      })
+
+      yield* Effect.suspend(() =>
+        followL1<RollupState>({
+          initial: beforeDeployment,
+          step: (state, event) => afterEvent(state, event, account),
+          publish,
+          resume: resume(),
+          finalized
+        })
+      ).pipe(
+        Effect.raceFirst(Queue.take(doubts)),
+        // An unreadable event is a defect. The roles continue with the last view until L1 or the node is fixed.
+        Effect.catchCause((cause) => Effect.andThen(alarms.raise({ _tag: "L1Unreadable", failure: oneLine(cause) }), Effect.sleep("15 seconds"))),
+        Effect.forever,
+        Effect.forkScoped
+      )
+
+      const changes = SubscriptionRef.changes(view).pipe(Stream.filter((one) => one !== undefined))
+      return RollupView.of({
+        changes,
+        doubt,
+        present: Effect.flatMap(
+          SubscriptionRef.get(view),
+          (now) =>
+            now === undefined
+              ? Effect.flatMap(Stream.runHead(changes), Option.match({ onNone: () => Effect.never, onSome: Effect.succeed }))
+              : Effect.succeed(now)
+        ),
+        onceABlock: <A, E>(ask: Effect.Effect<A, E>) => {
+          let known: { readonly hash: string; readonly answer: A } | undefined
+          return Effect.gen(function*() {
+            const hash = (yield* SubscriptionRef.get(view))?.block.hash
+            if (known !== undefined && known.hash === hash) return known.answer
+            const answer = yield* ask
+            known = hash === undefined ? undefined : { hash, answer }
+            return answer
+          })
+        }
+      })
+    })
+  )
+}

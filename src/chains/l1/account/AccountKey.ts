@@ -1,0 +1,35 @@
+/**
+ * The key of an L1 account, in a plain or an encrypted file.
+ */
+import { Effect, Option, Redacted } from "effect"
+import { privateKeyToAddress } from "viem/accounts"
+import { AskPassword } from "../../../platform/config/AskPassword.ts"
+import { PrivateFileUnusable, readPrivateFile, readPrivateKey, readSecretText } from "../../../platform/config/PrivateFile.ts"
+import { accountIn, decryptKey, isKeystore } from "./Keystore.ts"
+
+export interface KeyFile {
+  readonly keyFile: string
+  /** File with the password of an encrypted key. */
+  readonly passwordFile?: string | undefined
+}
+
+/** Reads the key of an L1 account. Decrypting it takes a second or two. */
+export const readAccountKey = Effect.fnUntraced(function*({ keyFile, passwordFile }: KeyFile) {
+  const text = yield* readPrivateFile(keyFile)
+  if (!isKeystore(Redacted.value(text))) return yield* readPrivateKey(keyFile)
+  const unusable = (reason: string) => new PrivateFileUnusable({ path: keyFile, reason })
+  const password = passwordFile === undefined ? yield* (yield* AskPassword)(keyFile) : Option.some(yield* readSecretText("the password", passwordFile))
+  if (Option.isNone(password))
+    return yield* unusable(
+      "it is encrypted: name the file with its password in `l1.passwordFile` (--l1-password-file), or start lignum in a terminal, which asks for it"
+    )
+  const key = yield* Effect.mapError(
+    decryptKey(Redacted.value(text), password.value),
+    ({ reason }) => unusable(passwordFile === undefined ? reason : `${reason}; the password is that of ${passwordFile}`)
+  )
+  // Commands that only read L1 trust this field, and tell the operator to send ether to it.
+  const address = privateKeyToAddress(Redacted.value(key))
+  if (Option.exists(accountIn(Redacted.value(text)), (named) => named !== address))
+    return yield* unusable(`its field \`address\` does not match its key: set the field to ${address}, or restore the file from a copy`)
+  return key
+})

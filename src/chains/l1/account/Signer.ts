@@ -1,0 +1,55 @@
+/**
+ * The account that signs a node's L1 transactions. Its key is in a file, or behind a remote signer.
+ */
+import { Effect, Option, type Redacted, Redacted as Secret, Schema } from "effect"
+import type { LocalAccount } from "viem"
+import { privateKeyToAccount } from "viem/accounts"
+import { toAddress } from "../../../domain/Hash.ts"
+import { readPrivateFile } from "../../../platform/config/PrivateFile.ts"
+import { readAccountKey } from "./AccountKey.ts"
+import { accountIn } from "./Keystore.ts"
+import { SignatureMissing } from "../L1.ts"
+import { type RemoteSigner, remoteAccount } from "./RemoteSigner.ts"
+
+/** The part of a configuration that names the account. */
+export interface SignerConfig {
+  readonly keyFile?: string | undefined
+  readonly passwordFile?: string | undefined
+  readonly signer?: RemoteSigner | undefined
+}
+
+/** The configuration does not say which account signs. */
+export class SignerUnclear extends Schema.TaggedError<SignerUnclear>()("SignerUnclear", { reason: Schema.String }) {
+  override get message() {
+    return this.reason
+  }
+}
+
+export interface Signer {
+  readonly account: LocalAccount
+  /** The account's key, unless it is behind a remote signer. */
+  readonly key: Redacted.Redacted<`0x${string}`> | undefined
+}
+
+/** Opens the account that a configuration names. */
+export const openSigner = Effect.fnUntraced(function*({ keyFile, passwordFile, signer }: SignerConfig) {
+  if (signer !== undefined && keyFile !== undefined)
+    return yield* new SignerUnclear({ reason: "both `l1.keyFile` and `l1.signer` name the account that sends transactions: remove one of them" })
+  if (signer !== undefined) return { account: remoteAccount(signer), key: undefined } satisfies Signer as Signer
+  if (keyFile === undefined)
+    return yield* new SignerUnclear({ reason: "no account can send transactions: name the file of its key in `l1.keyFile`, or a remote signer in `l1.signer`" })
+  const key = yield* readAccountKey({ keyFile, passwordFile })
+  return { account: privateKeyToAccount(Secret.value(key)), key } satisfies Signer as Signer
+})
+
+/** The address of the account that a configuration names. Needs no password if the key's file has the address. */
+export const accountOf = Effect.fnUntraced(function*(config: SignerConfig) {
+  const named = config.keyFile === undefined || config.signer !== undefined ? Option.none() : accountIn(Secret.value(yield* readPrivateFile(config.keyFile)))
+  return Option.isSome(named) ? named.value : toAddress((yield* openSigner(config)).account.address)
+})
+
+/** Lets an account sign. Only a remote signer can fail. */
+export const signed = <A>(sign: () => Promise<A>): Effect.Effect<A, SignatureMissing> =>
+  Effect.tryPromise({ try: sign, catch: (error) => error }).pipe(
+    Effect.catch((error) => error instanceof SignatureMissing ? Effect.fail(error) : Effect.die(error))
+  )

@@ -1,0 +1,264 @@
+/**
+ * Compiles the L1 contracts with npm's solc, and caches the result on disk.
+ */
+import { Effect, Schema } from "effect"
+import { createHash } from "node:crypto"
+import { once } from "node:events"
+import { existsSync } from "node:fs"
+import fs from "node:fs/promises"
+import { createRequire } from "node:module"
+import { availableParallelism } from "node:os"
+import path from "node:path"
+import { Worker } from "node:worker_threads"
+import { brotliDecompressSync } from "node:zlib"
+import { HexBytes } from "../../../domain/Hash.ts"
+import { buildFolder, packageRoot } from "../../../platform/process/Folders.ts"
+
+/** The default folder for compiled contracts. */
+export const defaultBuildDirectory = path.join(buildFolder, "contracts")
+
+/** The compiled contracts of an installed package. A checkout has no such file, and compiles its sources. */
+const packaged = new URL("./contracts.json.br", import.meta.url)
+
+/** The contracts of a deployment, in the order in which they are deployed. */
+export const contractNames = [
+  "CheckpointRegistry",
+  "Groth16BatchVerifier",
+  "UltraHonkVerifier",
+  "ProverRegistry",
+  "RewardVault",
+  "StateUpdate",
+  "FeeSignal"
+] as const
+export type ContractName = typeof contractNames[number]
+
+/** The compiler's settings. They equal those of `foundry.toml`, so that the tested code is the deployed code. */
+export const compilerSettings = {
+  evmVersion: "osaka",
+  viaIR: true,
+  optimizer: { enabled: true, runs: 10_000 },
+  metadata: { bytecodeHash: "none", appendCBOR: false }
+} as const
+
+/** The contracts do not compile. Fix the source that the message names. If a file is missing, run `npm ci`. */
+export class ContractsDoNotCompile extends Schema.TaggedError<ContractsDoNotCompile>()("ContractsDoNotCompile", {
+  /** The output of the compiler, or the error of the file system. */
+  output: Schema.String
+}) {
+  override get message() {
+    return `the contracts do not compile:\n${this.output.trim()}\nFix the source that this names; if a file is missing, run \`npm ci\`.`
+  }
+}
+
+const Contract = Schema.Struct({
+  /** JSON ABI from the compiler. */
+  abi: Schema.Array(Schema.Unknown),
+  /** Creation code, without the constructor's arguments. */
+  bytecode: HexBytes
+})
+
+/** The compiled contracts of a deployment. */
+export class ContractBuild extends Schema.Class<ContractBuild>("lignum/ContractBuild")({
+  /** SHA-256 over the sources, settings and compiler version. It is the key of the cache. */
+  hash: Schema.String,
+  contracts: Schema.Struct({
+    CheckpointRegistry: Contract,
+    Groth16BatchVerifier: Contract,
+    UltraHonkVerifier: Contract,
+    ProverRegistry: Contract,
+    RewardVault: Contract,
+    StateUpdate: Contract,
+    FeeSignal: Contract
+  })
+}) {}
+
+/** Sources by the names that the compiler uses. */
+type Sources = Record<string, { readonly content: string }>
+
+const require = createRequire(import.meta.url)
+
+/** The file of a source. Contracts of other projects import those of this package as `lignum/contracts/src/…`. */
+const remapped = (name: string): string =>
+  name.startsWith("solady/") ? require.resolve(`solady/src/${name.slice("solady/".length)}`) : path.resolve(packageRoot, name.replace(/^lignum\//, ""))
+
+/** The file of a deployment's contract. */
+const sourceOf = (name: ContractName) => `contracts/src/${name}.sol`
+
+/** Collects sources and all their direct and indirect imports. */
+const collectSources = async (files: ReadonlyArray<string>): Promise<Sources> => {
+  const sources: Sources = {}
+  const collect = async (name: string): Promise<void> => {
+    if (name in sources) return
+    const content = await fs.readFile(remapped(name), "utf8")
+    sources[name] = { content }
+    for (const [, imported] of content.matchAll(/^\s*import\s[^;]*?"([^"]+)";/gms)) {
+      await collect(imported!.startsWith(".") ? path.posix.join(path.posix.dirname(name), imported!) : imported!)
+    }
+  }
+  for (const file of files) await collect(file)
+  return sources
+}
+
+/**
+ * solc's standard JSON input for the contracts of some files, which have the files' names. The code of a contract does not depend on which others
+ * are requested.
+ */
+const standardInput = (sources: Sources, files: ReadonlyArray<string>): string =>
+  JSON.stringify({
+    language: "Solidity",
+    sources: Object.fromEntries(Object.entries(sources).sort(([a], [b]) => (a < b ? -1 : 1))),
+    settings: {
+      ...compilerSettings,
+      outputSelection: Object.fromEntries(files.map((file) => [file, { [path.basename(file, ".sol")]: ["abi", "evm.bytecode.object"] }]))
+    }
+  })
+
+/** The parts of solc's standard JSON output that are used. */
+const CompilerOutput = Schema.Struct({
+  errors: Schema.optionalKey(Schema.Array(Schema.Struct({ severity: Schema.String, formattedMessage: Schema.String }))),
+  contracts: Schema.optionalKey(
+    Schema.Record(
+      Schema.String,
+      Schema.Record(
+        Schema.String,
+        Schema.Struct({ abi: Schema.Array(Schema.Unknown), evm: Schema.Struct({ bytecode: Schema.Struct({ object: Schema.String }) }) })
+      )
+    )
+  )
+})
+
+const Code = Schema.Struct({ object: Schema.String })
+
+/** The same for a generated contract. */
+const GeneratedOutput = Schema.fromJsonString(Schema.Struct({
+  errors: CompilerOutput.fields.errors,
+  contracts: Schema.optionalKey(
+    Schema.Record(Schema.String, Schema.Record(Schema.String, Schema.Struct({ evm: Schema.Struct({ bytecode: Code, deployedBytecode: Code }) })))
+  )
+}))
+
+const failed = (output: string) => new ContractsDoNotCompile({ output })
+
+// The compiler runs for seconds without yielding, so it gets its own thread.
+const startCompiler = Effect.acquireRelease(
+  Effect.sync(() => new Worker(new URL("./ContractBuildWorker.ts", import.meta.url))),
+  (compiler) => Effect.promise(() => compiler.terminate())
+)
+
+const ask = (compiler: Worker, input: string) =>
+  Effect.tryPromise({
+    try: async (signal) => {
+      const answer = once(compiler, "message", { signal }) as Promise<[string]>
+      const end = once(compiler, "exit", { signal }).then(([code]) => Promise.reject(new Error(`the compiler ended with code ${code}`)))
+      compiler.postMessage(input)
+      return (await Promise.race([answer, end]))[0]
+    },
+    catch: (error) => failed(String(error))
+  })
+
+const compileOne = Effect.fnUntraced(function*(compiler: Worker, sources: Sources, file: string) {
+  const output = yield* Schema.decodeUnknownEffect(Schema.fromJsonString(CompilerOutput))(yield* ask(compiler, standardInput(sources, [file]))).pipe(
+    Effect.mapError((error) => failed(error.message))
+  )
+  const errors = (output.errors ?? []).filter(({ severity }) => severity === "error")
+  if (errors.length > 0) return yield* failed(errors.map(({ formattedMessage }) => formattedMessage).join("\n"))
+  const name = path.basename(file, ".sol")
+  const contract = output.contracts?.[file]?.[name]
+  if (contract === undefined) return yield* failed(`${file} has no contract ${name}`)
+  return { abi: contract.abi, bytecode: `0x${contract.evm.bytecode.object}` } as const
+})
+
+/** The most concurrent compilers. Each needs half a gigabyte. */
+const mostCompilers = 4
+
+/** Compiles the contracts on one thread per core, at most `mostCompilers`. */
+const compile = Effect.fnUntraced(function*(hash: string, sources: Sources) {
+  const left = [...contractNames]
+  const contracts: Partial<Record<ContractName, unknown>> = {}
+  const work = Effect.gen(function*() {
+    const compiler = yield* startCompiler
+    for (let name = left.shift(); name !== undefined; name = left.shift()) contracts[name] = yield* compileOne(compiler, sources, sourceOf(name))
+  })
+  yield* Effect.all(Array.from({ length: Math.min(availableParallelism(), mostCompilers) }, () => Effect.scoped(work)), { concurrency: "unbounded" })
+  return yield* Schema.decodeUnknownEffect(ContractBuild)({ hash, contracts }).pipe(Effect.mapError((error) => failed(error.message)))
+})
+
+/**
+ * Compiles a contract that belongs to a rollup. It has the name of its file, and may import files beside it, solady, and this package's contracts
+ * as `lignum/contracts/src/…`. It is not cached.
+ *
+ * @param file absolute path, or `lignum/contracts/src/…`
+ * @returns its creation code
+ */
+export const compileContract = Effect.fn("compileContract")(function*(file: string) {
+  const sources = yield* Effect.tryPromise({ try: () => collectSources([file]), catch: (error) => failed(String(error)) })
+  const { bytecode } = yield* compileOne(yield* startCompiler, sources, file)
+  return bytecode
+}, Effect.scoped)
+
+/**
+ * Compiles a contract whose source another program generated. It is not cached.
+ *
+ * @returns its creation code, and its code on L1
+ */
+export const compileGenerated = Effect.fn("compileGenerated")(function*(content: string, name: string) {
+  const compiler = yield* startCompiler
+  const input = JSON.stringify({
+    language: "Solidity",
+    sources: { generated: { content } },
+    settings: {
+      ...compilerSettings,
+      // Its author measured it this way, and most of it is assembly.
+      viaIR: false,
+      outputSelection: { generated: { [name]: ["evm.bytecode.object", "evm.deployedBytecode.object"] } }
+    }
+  })
+  const output = yield* Effect.mapError(Schema.decodeUnknownEffect(GeneratedOutput)(yield* ask(compiler, input)), (error) => failed(error.message))
+  const code = output.contracts?.generated?.[name]?.evm
+  if (code === undefined) return yield* failed((output.errors ?? []).map(({ formattedMessage }) => formattedMessage).join("\n"))
+  return { bytecode: `0x${code.bytecode.object}`, deployed: `0x${code.deployedBytecode.object}` } as const
+}, Effect.scoped)
+
+const ContractBuildJson = Schema.fromJsonString(ContractBuild)
+
+/**
+ * Returns the compiled contracts. Compiles them only if sources, settings or compiler have changed since the cached build.
+ *
+ * @param options.directory the folder of the cache
+ * @param options.onCompile runs before a compilation, which takes seconds
+ */
+export const buildContracts = Effect.fn("buildContracts")(function*(
+  options: { readonly directory?: string; readonly onCompile?: Effect.Effect<void> } = {}
+): Effect.fn.Return<ContractBuild, ContractsDoNotCompile> {
+  const attempt = <A>(task: () => Promise<A>) => Effect.tryPromise({ try: task, catch: (error) => failed(String(error)) })
+  const directory = options.directory ?? defaultBuildDirectory
+  if (existsSync(packaged)) {
+    const read = attempt(async () => brotliDecompressSync(await fs.readFile(packaged)).toString())
+    return yield* Effect.mapError(Effect.flatMap(read, Schema.decodeUnknownEffect(ContractBuildJson)), ({ message }) => failed(message))
+  }
+  const { version } = require("solc/package.json") as { readonly version: string }
+  const files = contractNames.map(sourceOf)
+  const sources = yield* attempt(() => collectSources(files))
+  const hash = createHash("sha256").update(`solc ${version}\n${standardInput(sources, files)}`).digest("hex")
+  const file = path.join(directory, `${hash}.json`)
+
+  // A damaged cache file is ignored and replaced.
+  const kept = yield* attempt(() => fs.readFile(file, "utf8")).pipe(
+    Effect.flatMap(Schema.decodeUnknownEffect(ContractBuildJson)),
+    Effect.option
+  )
+  if (kept._tag === "Some" && kept.value.hash === hash) return kept.value
+
+  // Create the folder first, so that an unwritable one fails before the compilation.
+  yield* attempt(() => fs.mkdir(directory, { recursive: true }))
+  yield* options.onCompile ?? Effect.void
+  const build = yield* compile(hash, sources)
+  const text = yield* Effect.orDie(Schema.encodeEffect(ContractBuildJson)(build))
+  // Write to a temporary file and rename it, so that parallel or killed processes leave no incomplete file.
+  yield* attempt(async () => {
+    const temporary = `${file}.${process.pid}.tmp`
+    await fs.writeFile(temporary, text)
+    await fs.rename(temporary, file)
+  })
+  return build
+})

@@ -1,0 +1,72 @@
+/**
+ * The addresses file of a deployment, which every node reads.
+ */
+import { Effect, FileSystem, Schema } from "effect"
+import type { CertificateDomain } from "../../../domain/Checkpoint.ts"
+import { defaulting } from "../../../domain/Defaulting.ts"
+import { Address, Bytes32, CheckpointId } from "../../../domain/Hash.ts"
+import { ProofSystemId } from "../../../domain/Proof.ts"
+import { writeJson } from "../../../platform/config/ConfigurationFile.ts"
+import { systemFault } from "../../../platform/errors/SystemFault.ts"
+
+/** The addresses file is missing, damaged or of another version. Restore the file that the deployment wrote, or deploy again. */
+export class DeploymentUnreadable extends Schema.TaggedError<DeploymentUnreadable>()("DeploymentUnreadable", {
+  path: Schema.String,
+  reason: Schema.String
+}) {
+  readonly cure = "Restore the file that the deployment wrote, or deploy again."
+
+  override get message() {
+    return `${this.path} is not a valid addresses file: ${this.reason}. ${this.cure}`
+  }
+}
+
+/** The addresses file: the contracts of a deployment. */
+export class Deployment extends Schema.Class<Deployment>("lignum/Deployment")({
+  chainId: Schema.Int,
+  /** The L1 block of the first contract. Events are read from here on. */
+  block: Schema.Int,
+  registry: Address,
+  /** The registry of provers that take turns. */
+  provers: Address,
+  stateUpdate: Address,
+  vault: Address,
+  /** The provers' price signal. */
+  feeSignal: Address,
+  /** The proof systems that the state update was deployed with, by name (ST-3). */
+  proofSystems: Schema.Record(
+    ProofSystemId,
+    Schema.Struct({
+      /** The system's number in the contracts' calls. */
+      id: Schema.Int,
+      verifier: Address,
+      /** keccak256 over the verifier's keys. Proofs made with other keys are refused. */
+      verifyingKeys: Bytes32
+    })
+  ),
+  /** Id of the genesis checkpoint, the first checkpoint's parent. */
+  genesis: CheckpointId,
+  /** Whether the deployment allowed development keys on a testnet. Each node must allow them, too. */
+  developmentKeys: defaulting(Schema.Boolean, false)
+}) {}
+
+/** The registry of a deployment, with its first validators, for their certificates (CP-2). */
+export const certificateDomainOf = ({ chainId, registry }: Deployment): CertificateDomain => ({ chainId: BigInt(chainId), registry, epoch: 0n })
+
+const DeploymentJson = Schema.fromJsonString(Deployment)
+
+/** Reads an addresses file. */
+export const readDeployment = Effect.fn("readDeployment")(function*(
+  path: string
+): Effect.fn.Return<Deployment, DeploymentUnreadable, FileSystem.FileSystem> {
+  const fs = yield* FileSystem.FileSystem
+  return yield* fs.readFileString(path).pipe(
+    Effect.flatMap(Schema.decodeUnknownEffect(DeploymentJson)),
+    Effect.mapError((error) => new DeploymentUnreadable({ path, reason: systemFault(error)?.reason ?? error.message }))
+  )
+})
+
+/** Writes an addresses file. */
+export const writeDeployment = Effect.fn("writeDeployment")(function*(path: string, deployment: Deployment) {
+  yield* writeJson(path, yield* Effect.orDie(Schema.encodeEffect(Deployment)(deployment)))
+})

@@ -1,0 +1,282 @@
+/**
+ * Compares deployed contracts with what they should be. The rollup may already run, and have new validators or a new state update.
+ */
+import { Effect } from "effect"
+import type { Abi, Hex, PublicClient } from "viem"
+import type { BlockNumber } from "../../../domain/Amount.ts"
+import { ether } from "../../../domain/Ether.ts"
+import { type Address, type BlockHash, type StateRoot, toAddress, zeroAddress } from "../../../domain/Hash.ts"
+import { designations, type ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
+import { checkpointRegistryAbi, feeSignalAbi, groth16BatchVerifierAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "./abi.ts"
+import type { ContractBuild, ContractName } from "./ContractBuild.ts"
+import type { Deployment } from "./Deployment.ts"
+import { attempt, DeploymentFailed } from "./DeploymentFailed.ts"
+
+/** The genesis block, which is the first proven tip. */
+export interface Genesis {
+  readonly number: BlockNumber
+  readonly hash: BlockHash
+  readonly stateRoot: StateRoot
+}
+
+/** What the contracts should be, beside what their addresses file says. */
+export interface Expected {
+  readonly contracts: ContractBuild
+  /** The first validators' keys, one after the other. */
+  readonly validators?: Hex | undefined
+  readonly parameters?: ProtocolParameters | undefined
+}
+
+/** The sentences of `docs/deployment.md` that a deployment can break. */
+export const deploymentRules = {
+  chain: "The chain id of L1 is the one in the file.",
+  contracts: "Each address in the file has a contract.",
+  code: "The contracts have the code of this version of lignum.",
+  creation: "The contracts were created with this code, and with no other verifiers and first validators than those in the files.",
+  links: "The contracts know each other by the addresses in the file.",
+  genesis: "The registry began with the hash and the state root of the rollup's first block.",
+  validators: "The first validators are those of `rollup.json`, in the same order.",
+  verifiers: "The state update accepts the verifiers in the file, and they have the provers' verifying keys.",
+  parameters: "The contracts have the parameters in `join.json` and `rollup.json`.",
+  funds: "The protocol reserve has at least one `fallbackBounty`, and the vault owes nothing to provers."
+} as const
+
+/** Something that must hold for a deployment. */
+export interface Requirement {
+  readonly name: keyof typeof deploymentRules
+  readonly subject: string
+  /** The subject of an earlier requirement without which this one cannot hold. */
+  readonly needs?: string
+  /** What is wrong, or undefined. */
+  readonly problem: Effect.Effect<string | undefined, DeploymentFailed>
+}
+
+/** Contracts with fixed addresses in the file, except for the verifiers. */
+const coreContracts = [
+  ["registry", "CheckpointRegistry"],
+  ["provers", "ProverRegistry"],
+  ["vault", "RewardVault"],
+  ["stateUpdate", "StateUpdate"],
+  ["feeSignal", "FeeSignal"]
+] as const
+
+/** The verifiers that lignum has the code of. */
+const knownVerifiers: Readonly<Record<string, ContractName>> = { groth16: "Groth16BatchVerifier", ultrahonk: "UltraHonkVerifier" }
+
+/** The contracts of a deployment that lignum has the code of. */
+export const knownContracts = (deployment: Deployment): ReadonlyArray<readonly [ContractName, Address]> => [
+  ...coreContracts.map(([field, name]) => [name, deployment[field]] as const),
+  ...Object.entries(deployment.proofSystems).flatMap(([system, { verifier }]) =>
+    knownVerifiers[system] === undefined ? [] : [[knownVerifiers[system], verifier] as const]
+  )
+]
+
+/** Where L1 has each parameter. */
+const parameterSources = [
+  ["stateUpdate", stateUpdateAbi, [
+    "idleFallback",
+    "turnLength",
+    "designation",
+    "fallbackBounty",
+    "redundancyWindow",
+    "crossSystemRedundancy",
+    "proofDeadline",
+    "targetLag",
+    "bonusRamp",
+    "bonusCap",
+    "submissionGas"
+  ]],
+  ["provers", proverRegistryAbi, ["bond", "leaveDelay"]],
+  ["vault", rewardVaultAbi, ["redundancyWindow", "reputationHalfLife", "shares"]],
+  ["registry", checkpointRegistryAbi, ["successionDelay"]],
+  ["feeSignal", feeSignalAbi, ["signalEpoch", "minUpdates", "signalQuorum", "signalCap", "signalStep", "signalMax", "signalDecay"]]
+] as const satisfies ReadonlyArray<readonly [keyof Deployment, Abi, ReadonlyArray<keyof ProtocolParameters>]>
+
+/** A parameter as text, so that L1's types and those of the configuration can be compared. */
+const textOf = (value: unknown): string =>
+  typeof value === "object" && value !== null ? Object.entries(value).map(([name, part]) => `${name} ${part}`).join(", ") : String(value)
+
+/** The places of a program that are filled when the contract is created: 32 zeros after the instruction PUSH32. */
+const immutable = `7f${"00".repeat(32)}`
+
+/**
+ * Whether a contract's code came from this creation code. The compiler puts the contract's code at the end of the creation code. Only immutable
+ * values differ.
+ */
+const isCreatedBy = (creation: Hex, code: Hex): boolean => {
+  const compiled = creation.slice(2).slice(2 - code.length)
+  if (compiled.length !== code.length - 2) return false
+  for (let i = 0; i < compiled.length; i += 2) {
+    if (compiled.slice(i, i + 2) !== code.slice(i + 2, i + 4)) return false
+    if (compiled.startsWith(immutable, i)) i += immutable.length - 2
+  }
+  return true
+}
+
+/** Lists differences between what L1 has and what it should have. Returns undefined if there are none. */
+const differences = (compared: ReadonlyArray<readonly [name: string, found: unknown, expected: unknown]>): string | undefined => {
+  const wrong = compared.flatMap(([name, found, expected]) => found === expected ? [] : [`${name} is ${found} instead of ${expected}`])
+  return wrong.length === 0 ? undefined : wrong.join("; ")
+}
+
+/** Lists what must hold for a deployment, in the order in which to correct it. Only what is expected is compared. */
+export const requirementsOf = (client: PublicClient, deployment: Deployment, expected: Partial<Expected>): ReadonlyArray<Requirement> => {
+  const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
+  const state = { address: deployment.stateUpdate, abi: stateUpdateAbi } as const
+  const systems = Object.entries(deployment.proofSystems)
+
+  const codeOf = async (address: Address) => (await client.getCode({ address })) ?? "0x"
+
+  const requirement = (name: Requirement["name"], subject: string, look: () => Promise<string | undefined>, needs?: string): Requirement => ({
+    name,
+    subject,
+    ...(needs === undefined ? {} : { needs }),
+    problem: attempt(`checking ${subject}`, look)
+  })
+
+  const chain = async () => {
+    const found = await client.getChainId()
+    return found === deployment.chainId ? undefined : `L1 is chain ${found}, and the contracts are on chain ${deployment.chainId}`
+  }
+
+  const existence = async () => {
+    const missing = await Promise.all(
+      coreContracts.map(async ([field, name]) => (await codeOf(deployment[field])) === "0x" ? [`${name} (${deployment[field]})`] : [])
+    )
+    return missing.flat().length === 0 ? undefined : `L1 has no contract at the address of ${missing.flat().join(", ")}`
+  }
+
+  const code = async ({ contracts }: ContractBuild) => {
+    const other = await Promise.all(
+      knownContracts(deployment).map(async ([name, address]) => {
+        const found = await codeOf(address)
+        return found === "0x" || isCreatedBy(contracts[name].bytecode, found) ? [] : [`${name} (${address})`]
+      })
+    )
+    return other.flat().length === 0 ? undefined : `another version of lignum deployed ${other.flat().join(", ")}, or it is another contract`
+  }
+
+  /** Whether the state update in the file is or was in office: the validators can replace it (ST-10). */
+  const everInOffice = async (inOffice: Address): Promise<boolean> => {
+    for (let at = inOffice, left = 100; at !== zeroAddress && left > 0; left--) {
+      if (at === deployment.stateUpdate) return true
+      at = toAddress(await client.readContract({ ...registry, functionName: "predecessorOf", args: [at] }))
+    }
+    return false
+  }
+
+  const links = async () => {
+    const [inOffice, ...found] = await Promise.all([
+      client.readContract({ ...registry, functionName: "stateUpdate" }),
+      client.readContract({ ...registry, functionName: "provers" }),
+      client.readContract({ ...state, functionName: "registry" }),
+      client.readContract({ ...state, functionName: "vault" }),
+      client.readContract({ ...state, functionName: "provers" }),
+      client.readContract({ address: deployment.vault, abi: rewardVaultAbi, functionName: "registry" }),
+      client.readContract({ address: deployment.feeSignal, abi: feeSignalAbi, functionName: "reputation" }),
+      client.readContract({ address: deployment.feeSignal, abi: feeSignalAbi, functionName: "provers" })
+    ])
+    return differences([
+      ["the registry's state update", (await everInOffice(toAddress(inOffice))) ? deployment.stateUpdate : inOffice, deployment.stateUpdate],
+      ["the registry's prover registry", found[0], deployment.provers],
+      ["the state update's registry", found[1], deployment.registry],
+      ["the state update's vault", found[2], deployment.vault],
+      ["the state update's prover registry", found[3], deployment.provers],
+      ["the vault's registry", found[4], deployment.registry],
+      ["the fee signal's vault", found[5], deployment.vault],
+      ["the fee signal's prover registry", found[6], deployment.provers]
+    ])
+  }
+
+  const genesis = async () => {
+    const found = await client.readContract({ ...registry, functionName: "genesisId" })
+    return found === deployment.genesis
+      ? undefined
+      : `the registry's first checkpoint is ${found} instead of ${deployment.genesis}, so the first block had another hash or state root`
+  }
+
+  const validators = async () => {
+    const [[epoch], keys] = await Promise.all([
+      client.readContract({ ...registry, functionName: "validatorSet" }),
+      client.readContract({ ...registry, functionName: "validatorKeys" })
+    ])
+    return epoch > 0n || expected.validators === undefined || keys === expected.validators
+      ? undefined
+      : "the registry has other validators, or the same in another order"
+  }
+
+  const verifiers = async () => {
+    for (const [system, { id, verifier, verifyingKeys }] of systems) {
+      const accepted = await client.readContract({ ...state, functionName: "verifierOf", args: [id] })
+      if (accepted === zeroAddress) return `the state update has no verifier for ${system}, or the validators have switched it off`
+      if (accepted !== verifier) return `the state update's verifier for ${system} is ${accepted} instead of ${verifier}`
+      if ((await codeOf(verifier)) === "0x") return `L1 has no contract at the address of the verifier for ${system} (${verifier})`
+      // Every verifier has this function.
+      const keys = await client.readContract({ address: verifier, abi: groth16BatchVerifierAbi, functionName: "verifyingKeysHash" })
+      if (keys !== verifyingKeys) return `the verifier for ${system} has the verifying keys ${keys}, and the provers have ${verifyingKeys}`
+    }
+    return undefined
+  }
+
+  const parameters = async (due: ProtocolParameters) => {
+    const found = await Promise.all(parameterSources.flatMap(([field, abi, names]) =>
+      names.map(async (name) => {
+        const value: unknown = await client.readContract({ address: deployment[field], abi: abi as Abi, functionName: name })
+        return [name, textOf(name === "designation" ? designations[Number(value)] : value), textOf(due[name])] as const
+      })
+    ))
+    return differences(found)
+  }
+
+  return [
+    requirement("chain", "the chain", chain),
+    requirement("contracts", "the contracts", existence, "the chain"),
+    ...(expected.contracts === undefined ? [] : [requirement("code", "their code", () => code(expected.contracts!), "the contracts")]),
+    requirement("links", "their links", links, "the contracts"),
+    requirement("genesis", "the first block", genesis, "the contracts"),
+    ...(expected.validators === undefined ? [] : [requirement("validators", "the validators", validators, "the contracts")]),
+    requirement("verifiers", "the verifiers", verifiers, "the contracts"),
+    ...(expected.parameters === undefined ? [] : [requirement("parameters", "the parameters", () => parameters(expected.parameters!), "the contracts")])
+  ]
+}
+
+/** The vault's money. Only a rollup that runs needs it, and not a deployment that has just begun. */
+export const fundsOf = (client: PublicClient, { stateUpdate, vault }: Deployment): Requirement => ({
+  name: "funds",
+  subject: "the vault's money",
+  needs: "the contracts",
+  problem: attempt("checking the vault's money", async () => {
+    const contract = { address: vault, abi: rewardVaultAbi } as const
+    const [owed, reserve, bounty] = await Promise.all([
+      client.readContract({ ...contract, functionName: "owed" }),
+      client.readContract({ ...contract, functionName: "protocolReserve" }),
+      client.readContract({ address: stateUpdate, abi: stateUpdateAbi, functionName: "fallbackBounty" })
+    ])
+    if (owed > 0n) return `the vault owes ${ether(owed)} to provers: pay the blocks' prover fees with its function \`fund\``
+    return reserve >= bounty
+      ? undefined
+      : `the protocol reserve has ${ether(reserve)}, and a bounty is ${ether(bounty)}: run \`lignum deploy\` again, or pay with the vault's function \`endow\``
+  })
+})
+
+interface Problem {
+  readonly subject: string
+  readonly reason: string
+}
+
+/** Returns the first requirement that does not hold, and what is wrong. */
+export const findProblem = (client: PublicClient, deployment: Deployment, expected: Expected): Effect.Effect<Problem | undefined, DeploymentFailed> =>
+  Effect.gen(function*() {
+    for (const { problem, subject } of requirementsOf(client, deployment, expected)) {
+      const reason = yield* problem
+      if (reason !== undefined) return { subject, reason }
+    }
+    return undefined
+  })
+
+/** Fails if the contracts are not as expected, because a wrong deployment must not be used. */
+export const checkDeployment = (client: PublicClient, deployment: Deployment, expected: Expected): Effect.Effect<void, DeploymentFailed> =>
+  Effect.flatMap(
+    findProblem(client, deployment, expected),
+    (found) => found === undefined ? Effect.void : Effect.fail(new DeploymentFailed({ step: `checking ${found.subject}`, reason: found.reason }))
+  )

@@ -1,0 +1,57 @@
+/**
+ * Reads the ledger's blocks without an end, and asks again when the ledger fails or its connection breaks.
+ */
+import { Effect, Schedule, Stream } from "effect"
+import type { BlockNumber } from "../../domain/Amount.ts"
+import type { Header } from "../../domain/Block.ts"
+import type { BlockHash } from "../../domain/Hash.ts"
+import { type LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"
+
+/** Delays between questions to a ledger that has no answer. */
+export const askAgain = Schedule.min([Schedule.exponential("100 millis"), Schedule.spaced("2 seconds")])
+
+export interface FollowOptions {
+  /** Returns where to begin a new stream: at the first block that may still be replaced. */
+  readonly from: () => BlockNumber
+  /** Is called with the reason when the ledger fails, and with `null` for every new block. */
+  readonly onTrouble?: (reason: string | null) => Effect.Effect<void>
+}
+
+/**
+ * Returns the ledger's blocks in order, replacements included (CP-4). Each stream of the ledger begins at a block that may have been replaced
+ * since the last one broke. Blocks before it, and blocks that were returned before, are left out.
+ */
+export const followBlocks = (ledger: LedgerSource["Service"], { from, onTrouble = () => Effect.void }: FollowOptions): Stream.Stream<Header> =>
+  Stream.suspend(() => {
+    /** Blocks that were returned and may still be replaced. */
+    const known = new Map<number, BlockHash>()
+
+    /** Whether a block is new. Fails if it does not continue the blocks before it. */
+    const isNew = (header: Header): Effect.Effect<boolean, LedgerUnavailable> => {
+      const { number, parentHash } = header
+      const first = from()
+      if (number < first) return Effect.succeed(false)
+      for (const settled of known.keys()) {
+        if (settled >= first) break
+        known.delete(settled)
+      }
+      if (known.get(number) === header.hash) return Effect.succeed(false)
+      const parent = known.get(number - 1)
+      if (parent === undefined ? number > first : parent !== parentHash) {
+        return Effect.fail(new LedgerUnavailable({ number, reason: `it returned block ${number}, which does not continue the blocks before it` }))
+      }
+      for (let replaced = number; known.delete(replaced); replaced++);
+      known.set(number, header.hash)
+      return Effect.succeed(true)
+    }
+
+    return Stream.suspend(() => ledger.blocks(from())).pipe(
+      Stream.filterEffect(isNew),
+      // Known blocks do not show that the trouble is over: the ledger may fail again at the same place.
+      Stream.tap(() => onTrouble(null)),
+      Stream.tapError(({ reason }) => onTrouble(reason)),
+      Stream.retry(askAgain),
+      // The schedule never ends, so no error remains.
+      Stream.orDie
+    )
+  })

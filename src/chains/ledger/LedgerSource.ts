@@ -1,0 +1,72 @@
+/**
+ * The rollup's ledger as provers see it. Consensus is a black box behind this port.
+ */
+import { Context, Effect, Option, Schema, Stream } from "effect"
+import { BlockNumber } from "../../domain/Amount.ts"
+import type { BlockRef, Header } from "../../domain/Block.ts"
+import type { BlockWitness } from "../../domain/BlockWitness.ts"
+import type { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
+
+/** The ledger cannot answer: the block is not made yet, or its storage failed. Ask again later. */
+export class LedgerUnavailable extends Schema.TaggedError<LedgerUnavailable>()("LedgerUnavailable", {
+  number: BlockNumber,
+  reason: Schema.String
+}) {
+  override get message() {
+    return `the ledger has no answer for block ${this.number}: ${this.reason}`
+  }
+}
+
+/**
+ * A ledger may replace its newest blocks: after a revert on L1 (CP-4) consensus replaces those that cannot be proven, so that blocks beyond
+ * the tip are never final. Both streams tell it the same way: **an item whose number is not above the last one's replaces it and
+ * everything after it.** So a stream goes on with the first block that was replaced, wherever it was:
+ *
+ * - ahead of the last block that stays, it goes back to the one after it, even below the number that it was started at;
+ * - at that block or behind it, it just goes on, and never gives a block that is gone.
+ *
+ * What is not replaced is never given twice, and apart from replacements numbers have no gap. A stream tells of rebuilds since it
+ * was started. A reader that goes on in a new stream begins it at a block that cannot be replaced: the one after the proven tip.
+ */
+export class LedgerSource extends Context.Service<LedgerSource, {
+  /** The header of the block that everything starts from. */
+  readonly genesis: Effect.Effect<Header, LedgerUnavailable>
+  /** The header of every block from `number` on, in order, without an end: those made already and then each as it is made, replacements included. */
+  readonly blocks: (from: BlockNumber) => Stream.Stream<Header, LedgerUnavailable>
+  /**
+   * The witness of the block that has the number now. A caller that wants a certain block compares hashes, because the block may have
+   * been replaced.
+   */
+  readonly witness: (number: BlockNumber) => Effect.Effect<BlockWitness, LedgerUnavailable>
+  /**
+   * Every certified checkpoint of a block after `number`, in order, without an end, replacements included. The parent of each is the
+   * checkpoint before it. The parent of the first replacement is the newest checkpoint that stayed: all later ones are replaced.
+   */
+  readonly checkpoints: (after: BlockNumber) => Stream.Stream<CertifiedCheckpoint, LedgerUnavailable>
+}>()("lignum/LedgerSource") {}
+
+/** Holds for as long as numbers rise one by one, from this one on. */
+const inOrderFrom = (first: number) => {
+  let next = first
+  return ({ number }: { readonly number: number }) => number === next++
+}
+
+/**
+ * The headers from the block with a number up to a certain block, both included; none if the ledger has another block in its place
+ * (CP-4). It waits for no block: where a revert removed the last one and nothing has replaced it yet, the ledger has no answer.
+ */
+export const headersUpTo = (
+  ledger: typeof LedgerSource.Service,
+  first: number,
+  last: BlockRef
+): Effect.Effect<Option.Option<ReadonlyArray<Header>>, LedgerUnavailable> =>
+  Effect.gen(function*() {
+    const { header } = yield* ledger.witness(last.number)
+    if (header.hash !== last.hash) return Option.none()
+    const headers = yield* ledger.blocks(BlockNumber.make(first)).pipe(
+      Stream.take(last.number - first + 1),
+      Stream.takeWhile(inOrderFrom(first)),
+      Stream.runCollect
+    )
+    return headers[headers.length - 1]?.hash === last.hash ? Option.some(headers) : Option.none()
+  })

@@ -1,0 +1,139 @@
+/**
+ * The ledger of a rollup behind a URL, by the protocol of `docs/ledger.md`. The server may be written in any language, so every answer is
+ * decoded, and its length and time are limited.
+ *
+ * A stream fails when its connection breaks. The blocks that were replaced meanwhile (CP-4) are found by reading again from a block that
+ * cannot be replaced, as `Follower.ts` does.
+ */
+import { Duration, Effect, Layer, Option, Schema, Stream } from "effect"
+import { FetchHttpClient, HttpClient, type HttpClientError, HttpClientRequest } from "effect/http"
+import { BlockNumber } from "../../domain/Amount.ts"
+import { Header } from "../../domain/Block.ts"
+import { BlockWitness } from "../../domain/BlockWitness.ts"
+import { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
+import { excerpt } from "../../platform/errors/Excerpt.ts"
+import { innermostReason } from "../../platform/errors/InnermostReason.ts"
+import * as PasswordClient from "../../platform/net/PasswordClient.ts"
+import { LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"
+
+/** The longest answer, in bytes. Witnesses of full blocks are the longest. */
+const maxAnswer = 16 * 1024 * 1024
+
+/** The longest line of a stream. Headers and checkpoints have less than 2 KiB. */
+const maxLine = 64 * 1024
+
+/** Time limit for a whole answer. */
+const answerWithin = Duration.minutes(1)
+
+/** A connection without a byte for this long counts as broken. Servers send an empty line at least every ten seconds. */
+const silentFor = Duration.seconds(30)
+
+/** Why the ledger has no answer. */
+class NoAnswer extends Schema.TaggedError<NoAnswer>()("NoAnswer", { reason: Schema.String }) {}
+
+const decodeRefusal = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({ reason: Schema.String })))
+
+/** The ledger's own reason, if it sent one. */
+const refusalIn = (text: string): Option.Option<string> => Option.map(decodeRefusal(text), ({ reason }) => excerpt(reason))
+
+/** Makes a decoder of answers or lines. The ledger may send a reason in their place. */
+const decoderOf = <A, I>(schema: Schema.Codec<A, I>) => {
+  const decode = Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.toCodecJson(schema)))
+  return (text: string): Effect.Effect<A, NoAnswer> =>
+    Effect.mapError(
+      decode(text),
+      ({ message }) => new NoAnswer({ reason: Option.getOrElse(refusalIn(text), () => `its answer does not follow the protocol: ${excerpt(message)}`) })
+    )
+}
+
+const decodeHeader = decoderOf(Header)
+const decodeWitness = decoderOf(BlockWitness)
+const decodeCheckpoint = decoderOf(CertifiedCheckpoint)
+
+/** Collects a whole answer as text. */
+const collect = (bytes: Stream.Stream<Uint8Array, NoAnswer>): Effect.Effect<string, NoAnswer> =>
+  Stream.runFoldEffect(bytes, () => ({ chunks: [] as Array<Uint8Array>, length: 0 }), ({ chunks, length }, chunk) => {
+    chunks.push(chunk)
+    return length + chunk.length > maxAnswer
+      ? new NoAnswer({ reason: `its answer has more than ${maxAnswer} bytes` })
+      : Effect.succeed({ chunks, length: length + chunk.length })
+  }).pipe(Effect.map(({ chunks }) => Buffer.concat(chunks).toString()))
+
+/** Splits a stream into lines without the empty ones. */
+const linesOf = (bytes: Stream.Stream<Uint8Array, NoAnswer>): Stream.Stream<string, NoAnswer> =>
+  Stream.suspend(() => {
+    const decoder = new TextDecoder()
+    let begun = ""
+    return Stream.mapEffect(bytes, (chunk) => {
+      const lines = (begun + decoder.decode(chunk, { stream: true })).split("\n")
+      begun = lines.pop()!
+      return [...lines, begun].some(({ length }) => length > maxLine)
+        ? new NoAnswer({ reason: `it sent a line of more than ${maxLine} characters` })
+        : Effect.succeed(lines)
+    }).pipe(
+      Stream.concat(Stream.sync(() => [begun])),
+      Stream.flattenIterable,
+      Stream.filter((line) => line.trim() !== "")
+    )
+  })
+
+const broken = (error: HttpClientError.HttpClientError) => new NoAnswer({ reason: excerpt(innermostReason(error)) })
+
+/** A client for the paths under a ledger's URL. */
+export const clientOf = (url: string): Effect.Effect<HttpClient.HttpClient, never, HttpClient.HttpClient> =>
+  Effect.map(HttpClient.HttpClient, HttpClient.mapRequest(HttpClientRequest.prependUrl(url)))
+
+/** The bytes of an answer. Fails if its status is not 200. The request ends with the stream. */
+export const request = (client: HttpClient.HttpClient, question: string): Stream.Stream<Uint8Array, NoAnswer> =>
+  Stream.unwrap(Effect.gen(function*() {
+    const response = yield* Effect.mapError(HttpClient.withScope(client).get(question), broken)
+    const bytes = Stream.mapError(response.stream, broken)
+    if (response.status === 200) return bytes
+    const text = yield* Effect.orElseSucceed(collect(bytes), () => "")
+    return yield* new NoAnswer({ reason: Option.getOrElse(refusalIn(text), () => `it answered with status ${response.status}: ${excerpt(text)}`) })
+  }))
+
+/** Fails if a stream sends nothing for some time. */
+export const notSilent = (duration: Duration.Duration) => <A>(stream: Stream.Stream<A, NoAnswer>): Stream.Stream<A, NoAnswer> =>
+  Stream.timeoutOrElse(stream, { duration, orElse: () => Stream.fail(new NoAnswer({ reason: `it sent nothing for ${Duration.format(duration)}` })) })
+
+/** Makes the ledger behind a URL. Each question has a request of its own. */
+export const make = Effect.fnUntraced(function*(url: string) {
+  const client = yield* clientOf(url)
+  // The rest of the URL may contain a key and must not be logged.
+  const { host } = new URL(url)
+
+  const unavailable = (number: BlockNumber) => ({ reason }: NoAnswer) => new LedgerUnavailable({ number, reason: `${host}: ${reason}` })
+
+  const ask = <A>(question: string, about: BlockNumber, decode: (text: string) => Effect.Effect<A, NoAnswer>) =>
+    Effect.flatMap(collect(request(client, question)), decode).pipe(
+      Effect.timeoutOrElse({
+        duration: answerWithin,
+        orElse: () => Effect.fail(new NoAnswer({ reason: `it did not answer within ${Duration.format(answerWithin)}` }))
+      }),
+      Effect.mapError(unavailable(about))
+    )
+
+  const listen = <A>(question: string, from: BlockNumber, decode: (line: string) => Effect.Effect<A, NoAnswer>) =>
+    linesOf(notSilent(silentFor)(request(client, question))).pipe(
+      Stream.mapEffect(decode),
+      Stream.concat(Stream.fail(new NoAnswer({ reason: "it closed the connection" }))),
+      Stream.mapError(unavailable(from))
+    )
+
+  return LedgerSource.of({
+    genesis: ask("genesis", BlockNumber.make(0), decodeHeader),
+    blocks: (from) => listen(`blocks?from=${from}`, from, decodeHeader),
+    witness: (number) => ask(`witness?block=${number}`, number, decodeWitness),
+    checkpoints: (after) => listen(`checkpoints?after=${after}`, after, decodeCheckpoint)
+  })
+})
+
+/** Follows no redirects. Otherwise a ledger could make the node send requests to services in the operator's own network. */
+export const layerHttp: Layer.Layer<HttpClient.HttpClient> = Layer.provide(
+  PasswordClient.layer,
+  Layer.succeed(FetchHttpClient.RequestInit, { redirect: "manual" })
+)
+
+/** The ledger behind a URL, over the network. */
+export const layer = (url: string): Layer.Layer<LedgerSource> => Layer.provide(Layer.effect(LedgerSource, make(url)), layerHttp)

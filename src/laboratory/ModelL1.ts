@@ -1,0 +1,183 @@
+/**
+ * The L1 port over the model's chain: one for each account, all on the same chain.
+ */
+import { Context, Effect, Layer, Option, Ref, Result } from "effect"
+import { Wei } from "../domain/Amount.ts"
+import type { Fees } from "../domain/outbox/GasPolicy.ts"
+import { type Address, type TransactionHash, zeroAddress } from "../domain/Hash.ts"
+import { observe } from "../domain/contracts/Settlement.ts"
+import { CallRefused, L1, type L1Block, L1Unavailable, mapRequests, type SignedTransaction, TransactionForeign, TransactionRefused } from "../chains/l1/L1.ts"
+import { deploymentBlock, type ModelBlock, ModelChain, modelContracts, nonceIn } from "./ModelChain.ts"
+import { modelProofSystems } from "./ModelProofs.ts"
+import { baseFeeOf, errorOf } from "./ModelExecution.ts"
+import { hashOf, type ModelCall, modelGas, ModelTransaction, rawOf, transactionOf } from "./ModelTransaction.ts"
+
+/**
+ * How a request to L1 fails: it gets no answer, or it ends the caller with a defect. A new transaction does not reach L1 in either case.
+ * L1 still acknowledges transactions that it already has.
+ */
+export type Fault = "silent" | "deadly"
+
+export type Question = "send" | "receipt" | "latest" | "events" | "sign"
+
+/** A node's line to L1: what it sent, and how to disturb it. */
+export class ModelLine extends Context.Service<ModelLine, {
+  readonly faults: Ref.Ref<ReadonlyMap<Question, Fault>>
+  /** Whether L1 loses the transactions that it is sent, without a word. */
+  readonly loses: Ref.Ref<boolean>
+  /** Whether L1 cannot be reached, and every question to it fails. */
+  readonly cut: Ref.Ref<boolean>
+  /** Every transaction that was sent and acknowledged, as often as it was sent. */
+  readonly sent: Ref.Ref<ReadonlyArray<TransactionHash>>
+  /** What the account had before it paid for any gas, in wei. */
+  readonly funds: Ref.Ref<bigint>
+}>()("lignum/simulation/ModelLine") {}
+
+const headerOf = ({ hash, number, timestamp }: ModelBlock): L1Block => ({ number, hash, timestamp })
+
+/** The port, whose questions fail while the line is cut. What it does without L1 it still does. */
+const over = (cut: Ref.Ref<boolean>, l1: L1["Service"]): L1["Service"] =>
+  mapRequests(
+    l1,
+    (operation, question) =>
+      Effect.flatMap(Ref.get(cut), (away): typeof question => away ? Effect.fail(new L1Unavailable({ operation, reason: "the line is cut" })) : question)
+  )
+
+const make = Effect.fnUntraced(function*(account: Address) {
+  const chain = yield* ModelChain
+  const line = ModelLine.of({
+    faults: yield* Ref.make<ReadonlyMap<Question, Fault>>(new Map()),
+    loses: yield* Ref.make(false),
+    cut: yield* Ref.make(false),
+    sent: yield* Ref.make<ReadonlyArray<TransactionHash>>([]),
+    funds: yield* Ref.make(10n ** 24n)
+  })
+
+  const disturbed = (question: Question): Effect.Effect<void> =>
+    Effect.flatMap(Ref.get(line.faults), (faults) => {
+      const fault = faults.get(question)
+      return fault === undefined ? Effect.void : fault === "silent" ? Effect.never : Effect.die(new Error(`the answer to ${question} was deadly`))
+    })
+  const behind = <A, E>(question: Question, answer: Effect.Effect<A, E>) => Effect.andThen(disturbed(question), answer)
+
+  /** What the contracts say in the block that is being made, with what waits. */
+  const pendingView = Effect.map(chain.pending, ({ state, timestamp }) => observe(state, timestamp, [account]))
+  /** What they say as of the latest block. */
+  const view = Effect.fnUntraced(function*(about: Address) {
+    const { state, timestamp } = yield* chain.head
+    const seen = observe(state, timestamp, [about])
+    return { ...seen, account: seen.accounts[0]! }
+  })
+
+  const dryRun = Effect.fnUntraced(function*(call: ModelCall, behind: "pending" | "latest") {
+    const done = yield* chain.attempt(call, account, behind)
+    if (Result.isFailure(done)) return yield* new CallRefused({ error: errorOf(done.failure) })
+    const { effects, gas } = done.success
+    const useless = effects.find((effect) => effect._tag === "AlreadyProven")
+    if (useless !== undefined) return yield* new CallRefused({ error: `AlreadyProven(${useless.toNumber}, ${useless.tipNumber})` })
+    return gas
+  })
+
+  const sign = (call: ModelCall, nonce: number, gas: bigint, fees: Fees): SignedTransaction => {
+    const raw = rawOf(new ModelTransaction({ sender: account, nonce, gas, ...fees, call }))
+    return { nonce, raw, hash: hashOf(raw) }
+  }
+  const ownCalls: ReadonlyArray<ModelCall["kind"]> = ["update", "redundant", "announce", "revert", "claim", "flag", "nothing"]
+  const checkOwn = ({ hash, nonce, raw }: SignedTransaction) => {
+    const { call, nonce: signed, sender } = transactionOf(raw)
+    return sender === account && signed === nonce && hashOf(raw) === hash && ownCalls.includes(call.kind)
+      ? Effect.void
+      : Effect.fail(new TransactionForeign({ reason: `it is ${call.kind} by ${sender} with nonce ${signed}` }))
+  }
+  const nextNonce = Effect.map(chain.head, (head) => nonceIn(head, account))
+
+  const l1 = L1.of({
+    account,
+    sender: account,
+    chainId: chain.chainId,
+    registry: modelContracts.registry,
+    feeSignal: modelContracts.feeSignal,
+    proofSystems: modelProofSystems,
+    deployedAt: deploymentBlock,
+    latest: behind("latest", Effect.map(chain.head, headerOf)),
+    block: (number) => Effect.map(chain.blocks, (blocks) => Option.map(Option.fromUndefinedOr(blocks[number]), headerOf)),
+    events: (from, to) => behind("events", Effect.map(chain.blocks, (blocks) => blocks.slice(from, to + 1).flatMap(({ events }) => events))),
+    dryRun: (call) => dryRun(call, "pending"),
+    // Half of it is the builders'.
+    gasMarket: Effect.map(Ref.get(chain.gasPrice), (price) => ({ baseFee: baseFeeOf(price), priorityFee: price - baseFeeOf(price) })),
+    nextNonce,
+    pendingNonce: chain.pendingNonce(account),
+    balance: Effect.zipWith(Ref.get(line.funds), chain.head, (funds, { paid }) => funds - (paid.get(account) ?? 0n)),
+    useOf: (nonce) =>
+      Effect.map(
+        chain.blocks,
+        (blocks) =>
+          Option.fromUndefinedOr(
+            blocks.flatMap(({ number, transactions }) =>
+              transactions.filter(({ transaction }) => transaction.sender === account && transaction.nonce === nonce).map(({ hash }) => ({
+                hash,
+                block: number
+              }))
+            )[0]
+          )
+      ),
+    sign: (call, nonce, gas, fees) => behind("sign", Effect.sync(() => sign(call, nonce, gas, fees))),
+    checkOwn,
+    dryRunSigned: ({ raw }) => dryRun(transactionOf(raw).call, "latest"),
+    feesOf: ({ raw }) => {
+      const { maxFeePerGas, maxPriorityFeePerGas } = transactionOf(raw)
+      return { maxFeePerGas, maxPriorityFeePerGas }
+    },
+    worstCost: ({ raw }) => {
+      const { gas, maxFeePerGas } = transactionOf(raw)
+      return gas * maxFeePerGas
+    },
+    resign: (transaction, gas, fees) => Effect.map(checkOwn(transaction), () => sign(transactionOf(transaction.raw).call, transaction.nonce, gas, fees)),
+    cancel: ({ nonce }, fees) => Effect.sync(() => sign({ kind: "nothing" }, nonce, modelGas({ kind: "nothing" }), fees)),
+    knows: (hash) => Effect.zipWith(chain.waits(hash), chain.find(hash), (waits, found) => waits || found !== undefined),
+    send: Effect.fnUntraced(function*({ hash, raw }) {
+      const known = (yield* chain.waits(hash)) || (yield* chain.find(hash)) !== undefined
+      if (!known) yield* disturbed("send")
+      yield* Ref.update(line.sent, (all) => [...all, hash])
+      if (known || !(yield* Ref.get(line.loses))) return yield* chain.send(raw)
+      const { nonce } = transactionOf(raw)
+      if (nonce < (yield* nextNonce)) return yield* new TransactionRefused({ reason: "nonce too low" })
+    }),
+    receipt: (hash) =>
+      behind(
+        "receipt",
+        Effect.map(chain.find(hash), (found) =>
+          found === undefined
+            ? Option.none()
+            : Option.some({ block: found.block, succeeded: found.mined.error === undefined, gasUsed: found.mined.gasUsed, cost: found.mined.paid }))
+      ),
+    creditOf: (owner) => Effect.map(view(owner), ({ account: { credit } }) => Wei.make(credit)),
+    balances: (block) =>
+      Effect.flatMap(chain.blocks, (blocks) => {
+        const { hash, state, timestamp } = blocks[block.number] ?? {}
+        if (hash !== block.hash || state === undefined || timestamp === undefined)
+          return Effect.fail(new L1Unavailable({ operation: "balances", reason: "the block was replaced" }))
+        const { accounts: [own], balance, protocolReserve, redundancyReserve, unallocated } = observe(state, timestamp, [account])
+        return Effect.succeed({ credit: own!.credit, unallocated, redundancyReserve, protocolReserve, balance })
+      }),
+    takesProofs: (system) => Effect.map(chain.head, ({ state }) => state.systems.has(system)),
+    turn: Effect.map(pendingView, ({ turn: { endsAt, holder, inFallback, index } }) => ({
+      inFallback,
+      index,
+      holder: holder === zeroAddress ? Option.none() : Option.some(holder),
+      endsAt: endsAt === 0n ? Option.none() : Option.some(endsAt)
+    })),
+    redundancyClaim: (to) => Effect.map(chain.head, ({ state }) => state.boundaries.get(to)?.claim ?? 0n),
+    reputationOf: (owner) => Effect.map(view(owner), ({ account: { reputation, updates } }) => ({ reputation, updates: BigInt(updates) })),
+    totalReputation: Effect.map(view(account), ({ totalReputation }) => totalReputation),
+    signal: Effect.gen(function*() {
+      const { account: { hasFlagged, registered, reputation, updates }, signal: { epoch, multiplier } } = yield* view(account)
+      const { state } = yield* chain.head
+      return { epoch, multiplier, flagged: hasFlagged, registered, reputation, updates: BigInt(updates), minUpdates: BigInt(state.parameters.minUpdates) }
+    })
+  })
+  return Context.make(L1, over(line.cut, l1)).pipe(Context.add(ModelLine, line))
+})
+
+/** L1 as one account sees it. */
+export const layer = (account: Address): Layer.Layer<L1 | ModelLine, never, ModelChain> => Layer.effectContext(make(account))

@@ -1,0 +1,221 @@
+/**
+ * A proof system for simulations: proving takes virtual time and no work.
+ *
+ * A proof's bytes are 32 per leaf, a keccak256 over what a block proof would bind: the block before, the block, its prover, fees and
+ * gas. So a proof is valid for one statement only, and every node can check it and detects changed bytes (ST-3, OC-1). A cheater could
+ * make one without proving: the model covers honest work and wrong bytes, not forgery.
+ *
+ * By default, neighbours are put together byte to byte, which is no work. With `mergeTime` merging takes time, and the bytes also name the
+ * mergers.
+ */
+import { Context, Duration, Effect, Layer, Ref, Semaphore } from "effect"
+import { concatHex, encodeAbiParameters, keccak256, size, slice, stringToHex } from "viem/utils"
+import { BlockRef, type Header } from "../domain/Block.ts"
+import type { BlockWitness } from "../domain/BlockWitness.ts"
+import { type Address, type BlockHash, type HexBytes, type ProofId, toAddress } from "../domain/Hash.ts"
+import { AncestryProof, blockStatement, concatStatements, Leaf, Proof, Statement } from "../domain/Proof.ts"
+import { seededRandom } from "../devnet/ledger/SeededRandom.ts"
+import { ProofInvalid, ProofSystem, type ProvingFailed, type Submission } from "../proofs/ProofSystem.ts"
+
+/** The model's proof systems, by name, with their ids on L1. Each accepts only its own proofs. */
+export const modelProofSystems = { groth16: { id: 1 }, ultrahonk: { id: 2 } } as const
+type ModelSystem = keyof typeof modelProofSystems
+
+const leafTag = (system: string) => keccak256(stringToHex(`lignum.model.leaf ${system}`))
+const linkTag = keccak256(stringToHex("lignum.model.link"))
+
+/** The proof of one block. */
+const leafProof = (system: ModelSystem, parent: BlockHash, { blockHash, prover, proverFees, proverGas }: Leaf): HexBytes =>
+  keccak256(encodeAbiParameters(
+    [{ type: "bytes32" }, { type: "bytes32" }, { type: "bytes32" }, { type: "address" }, { type: "uint96" }, { type: "uint64" }],
+    [leafTag(system), parent, blockHash, prover, proverFees, proverGas]
+  ))
+
+const leavesProof = (system: ModelSystem, from: BlockHash, leaves: ReadonlyArray<Leaf>): HexBytes =>
+  concatHex(leaves.map((leaf, i) => leafProof(system, leaves[i - 1]?.blockHash ?? from, leaf)))
+
+/** The proof of a chain of links; each is from one of the hashes to the next. */
+const linksProof = (path: ReadonlyArray<BlockHash>): HexBytes => concatHex(path.slice(1).map((hash, i) => keccak256(concatHex([linkTag, path[i]!, hash]))))
+
+const mergersProof = (mergers: ReadonlyArray<Address>): HexBytes => concatHex(mergers).toLowerCase() as HexBytes
+
+/** Lengths of a leaf's and of a merger's part in a proof. */
+const [leafLength, mergerLength] = [32, 20]
+
+const mergersOf = ({ bytes, statement: { leaves } }: Proof): ReadonlyArray<Address> =>
+  Array.from({ length: (size(bytes) - leafLength * leaves.length) / mergerLength }, (_, i) => {
+    const start = leafLength * leaves.length + mergerLength * i
+    return toAddress(slice(bytes, start, start + mergerLength))
+  })
+
+/** What L1 holds a proof against. */
+export interface ModelClaim {
+  /** Id of the proof system. */
+  readonly system: number
+  readonly from: BlockHash
+  readonly leaves: ReadonlyArray<Leaf>
+  readonly mergers: ReadonlyArray<Address>
+  /** The blocks at which the links of the ancestry proof begin and end: END, those between, the checkpoint's; empty without one. */
+  readonly path: ReadonlyArray<BlockHash>
+}
+
+/** What the model's verifier on L1 answers (ST-3). */
+export const modelProofHolds = ({ from, leaves, mergers, path, system: id }: ModelClaim, proof: HexBytes): boolean => {
+  const system = id === modelProofSystems.ultrahonk.id ? "ultrahonk" : "groth16"
+  return proof === concatHex([leavesProof(system, from, leaves), mergersProof(mergers), linksProof(path)])
+}
+
+/** The `proof` bytes of an update, where one link leads from its end to the checkpoint's block. */
+export const modelProofOnL1 = ({ from, leaves, to }: Statement, checkpoint: BlockRef): HexBytes =>
+  concatHex([leavesProof("groth16", from.hash, leaves), to.hash === checkpoint.hash ? "0x" : linksProof([to.hash, checkpoint.hash])])
+
+/** A proof of a block by another prover, for proofs that come from outside the simulation. */
+export const modelBlockProof = (parent: BlockRef, header: Header, prover: Address, system: ModelSystem = "groth16"): Proof => {
+  const leaf = new Leaf({ blockHash: header.hash, prover, proverFees: header.proverFees, proverGas: header.proverGasUsed })
+  return new Proof({ statement: new Statement({ from: parent, leaves: [leaf] }), system, bytes: leafProof(system, parent.hash, leaf) })
+}
+
+/** A prover's machines. */
+export interface ModelProofsOptions {
+  readonly seed: string
+  readonly system: ModelSystem
+  /** How many proofs run at once. */
+  readonly capacity: number
+  /** How long a block takes by itself. */
+  readonly blockTime: (witness: BlockWitness) => Duration.Duration
+  /** How long a merge takes, and the proof for L1. Undefined: proofs are put together at no cost. */
+  readonly mergeTime?: Duration.Duration
+  /** The most blocks that one merge adds to a proof. Undefined: it only merges two proofs. */
+  readonly maxAppended?: number
+  /** How long one link of an ancestry proof takes. */
+  readonly linkTime: Duration.Duration
+  /** By how much a proof may take longer, by chance: 0.1 for up to a tenth. */
+  readonly jitter: number
+  /** Blocks of one update at most. */
+  readonly maxLeaves: number
+  /** Headers that one link of an ancestry proof covers, both ends included. */
+  readonly linkHeaders: number
+}
+
+export const defaultModelProofs: ModelProofsOptions = {
+  seed: "model",
+  system: "groth16",
+  capacity: 2,
+  blockTime: () => Duration.seconds(4),
+  linkTime: Duration.seconds(1),
+  jitter: 0,
+  maxLeaves: 16,
+  linkHeaders: 33
+}
+
+const forL1 = ({ ancestry, proof }: Submission): HexBytes => ancestry === undefined ? proof.bytes : concatHex([proof.bytes, ancestry.bytes])
+
+/** What went on in a prover's machines, and how to break them. */
+export class ModelProver extends Context.Service<ModelProver, {
+  /** Block proofs that were begun, by block number, as often as they were. */
+  readonly begun: Ref.Ref<ReadonlyArray<number>>
+  /** Block proofs that were interrupted, by block number. */
+  readonly interrupted: Ref.Ref<ReadonlyArray<number>>
+  /** Proofs that were verified, valid or not, as often as they were. */
+  readonly verified: Ref.Ref<ReadonlyArray<ProofId>>
+  /** How long a block takes; a test may change it. */
+  readonly blockTime: Ref.Ref<(witness: BlockWitness) => Duration.Duration>
+  /** How proving a block ends instead of with a proof. */
+  readonly failure: Ref.Ref<(block: number) => ProvingFailed | undefined>
+}>()("lignum/simulation/ModelProver") {}
+
+const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
+  const { mergeTime, system: id } = options
+  // The planner leaves one machine to proofs for L1, if these take time.
+  const capacity = options.capacity + (mergeTime === undefined ? 0 : 1)
+  const machines = yield* Semaphore.make(capacity)
+  const prover = ModelProver.of({
+    begun: yield* Ref.make<ReadonlyArray<number>>([]),
+    interrupted: yield* Ref.make<ReadonlyArray<number>>([]),
+    verified: yield* Ref.make<ReadonlyArray<ProofId>>([]),
+    blockTime: yield* Ref.make(options.blockTime),
+    failure: yield* Ref.make<(block: number) => ProvingFailed | undefined>(() => undefined)
+  })
+
+  /** With its jitter, drawn by what is proven and for whom. */
+  const stretched = (time: Duration.Duration, ...what: ReadonlyArray<string | number>) => {
+    const thousandth = seededRandom(options.seed, "proving", ...what).integer(1_001)
+    return Duration.millis(Math.round(Duration.toMillis(time) * (1 + (options.jitter * thousandth) / 1_000)))
+  }
+
+  /** The time that a proof of proofs takes. */
+  const recursively = (...what: ReadonlyArray<string>) =>
+    mergeTime === undefined ? Effect.void : machines.withPermits(1)(Effect.sleep(stretched(mergeTime, ...what)))
+
+  /**
+   * Makes one proof of neighbours.
+   *
+   * @param parts the proofs that it contains
+   * @param statements those of the parts, then those of the blocks that it adds
+   */
+  const merged = Effect.fnUntraced(function*(parts: ReadonlyArray<Proof>, statements: readonly [Statement, ...ReadonlyArray<Statement>], merger: Address) {
+    // Callers put verified neighbours together.
+    const statement = yield* Effect.orDie(Effect.fromOption(concatStatements(...statements)))
+    const mergers = mergeTime === undefined ? [] : [...parts.flatMap(mergersOf), ...statements.slice(1).map(() => merger)]
+    yield* recursively(...statements.map(({ to }) => to.hash))
+    return new Proof({ statement, system: id, bytes: concatHex([leavesProof(id, statement.from.hash, statement.leaves), mergersProof(mergers)]) })
+  })
+
+  const system = ProofSystem.of({
+    id,
+    verifyingKeys: leafTag(id),
+    capacity,
+    mergeWork: mergeTime !== undefined,
+    updateWork: mergeTime !== undefined,
+    maxLeaves: options.maxLeaves,
+    ...(mergeTime === undefined ? {} : { maxHeaders: 256 }),
+    proveBlock: Effect.fnUntraced(function*(witness, account, onProgress) {
+      const { header, parent } = witness
+      yield* onProgress({ fraction: 0, stage: "proving" })
+      yield* Ref.update(prover.begun, (all) => [...all, header.number])
+      const time = (yield* Ref.get(prover.blockTime))(witness)
+      yield* Effect.sleep(stretched(time, account, header.number)).pipe(
+        Effect.onInterrupt(() => Ref.update(prover.interrupted, (all) => [...all, header.number]))
+      )
+      const failed = (yield* Ref.get(prover.failure))(header.number)
+      if (failed !== undefined) return yield* failed
+      return modelBlockProof(new BlockRef({ number: parent.number, hash: parent.hash }), header, account, id)
+    }, machines.withPermits(1)),
+    proveAncestry: Effect.fnUntraced(function*(headers, onProgress) {
+      yield* onProgress({ fraction: 0, stage: "proving" })
+      const meets = headers.filter((_, i) => i % (options.linkHeaders - 1) === 0 && i > 0 && i < headers.length - 1).map(({ hash }) => hash)
+      const [end, checkpointBlock] = [headers[0]!.hash, headers[headers.length - 1]!.hash]
+      yield* Effect.sleep(stretched(Duration.times(options.linkTime, meets.length + 1), "ancestry", end))
+      return new AncestryProof({ system: id, end, via: meets, checkpointBlock, bytes: linksProof([end, ...meets, checkpointBlock]) })
+    }, machines.withPermits(1)),
+    merge: (left, right, merger) => merged([left, right], [left.statement, right.statement], merger),
+    ...(options.maxAppended === undefined ? {} : {
+      append: {
+        maxAppended: options.maxAppended,
+        prove: (before, blocks, merger) =>
+          merged([before], [before.statement, ...blocks.map(({ prover, witness: { header, parent } }) => blockStatement(parent, header, prover))], merger)
+      }
+    }),
+    verify: ({ bytes, id: proof, statement }) =>
+      Effect.andThen(
+        Ref.update(prover.verified, (all) => [...all, proof]),
+        bytes.startsWith(leavesProof(id, statement.from.hash, statement.leaves)) &&
+          size(bytes) === leafLength * statement.leaves.length + (mergeTime === undefined ? 0 : mergerLength * (statement.leaves.length - 1))
+          ? Effect.void
+          : Effect.fail(new ProofInvalid({ reason: "its bytes are not those of its statement" }))
+      ),
+    verifyAncestry: ({ bytes, checkpointBlock, end, via }) =>
+      bytes === linksProof([end, ...via, checkpointBlock])
+        ? Effect.void
+        : Effect.fail(new ProofInvalid({ reason: "its bytes are not those of its chain" })),
+    mergersOf,
+    proveForL1: (submission) => Effect.as(recursively(submission.proof.id), forL1(submission)),
+    verifyForL1: (submission, bytes) =>
+      bytes === forL1(submission) ? Effect.void : Effect.fail(new ProofInvalid({ reason: "its bytes are not those of its proofs" }))
+  })
+  return Context.make(ProofSystem, system).pipe(Context.add(ModelProver, prover))
+})
+
+/** A prover of the model's proofs. */
+export const layer = (options: Partial<ModelProofsOptions> = {}): Layer.Layer<ProofSystem | ModelProver> =>
+  Layer.effectContext(make({ ...defaultModelProofs, ...options }))

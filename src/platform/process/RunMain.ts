@@ -1,0 +1,55 @@
+/**
+ * Runs a program as a process. If it fails for a reason that its user can fix, it says so in one sentence.
+ */
+import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { Cause, Console, Effect, Exit, PlatformError, Runtime, type Scope } from "effect"
+import { innermostReason } from "../errors/InnermostReason.ts"
+import { causesOf, systemFault } from "../errors/SystemFault.ts"
+
+/**
+ * Describes a system fault that the user can fix, such as an unusable file or a full disk, in one sentence. Returns undefined for other
+ * failures.
+ */
+const fixableFault = (cause: Cause.Cause<unknown>): string | undefined => {
+  const error = Cause.squash(cause)
+  if (!Cause.hasDies(cause) && !(error instanceof PlatformError.PlatformError)) return undefined
+  // Compared by tag, so that commands without a database do not load its module.
+  const database = [...causesOf(error)].find((each): each is Error => "_tag" in each && each._tag === "SqliteOpenError")
+  if (database !== undefined) return database.message
+  const fault = systemFault(error)
+  return fault && `cannot use ${fault.path ?? "a file"}: ${fault.reason}`
+}
+
+/**
+ * The exit code of the process:
+ * - 0 for success and an interrupt (Ctrl-C)
+ * - 2 for an error that the user can fix
+ * - 1 for a defect, or an error that carries this code itself
+ */
+export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {
+  if (Exit.isSuccess(exit) || Cause.hasInterruptsOnly(exit.cause)) return 0
+  if (fixableFault(exit.cause) !== undefined) return 2
+  if (Cause.hasDies(exit.cause)) return 1
+  const error = Cause.squash(exit.cause)
+  return typeof error === "object" && error !== null && Runtime.errorExitCode in error ? Number(error[Runtime.errorExitCode]) : 2
+}
+
+/** Prints a text of several lines. It may quote foreign files, whose control characters could hide a part of it from the user. */
+const complain = (text: string) => Console.error(text.replace(/[^\n\P{Cc}]/gu, " "))
+
+/** Prints to standard error why a program failed. */
+export const reportFailure = (program: string) => (cause: Cause.Cause<unknown>) => {
+  if (Cause.hasInterruptsOnly(cause)) return Effect.void
+  const fault = fixableFault(cause)
+  if (fault === undefined && Cause.hasDies(cause)) return complain(`${program} failed because of a defect. Please report it:\n${Cause.pretty(cause)}`)
+  const error = Cause.squash(cause)
+  return complain(`${program}: ${fault ?? (error instanceof Error && error.message !== "" ? error.message : innermostReason(error))}`)
+}
+
+/** Runs a program until it ends or is told to stop. Ends the process with an exit code that says whether its user can fix the error. */
+export const runMain = <E>(program: Effect.Effect<unknown, E, NodeServices.NodeServices | Scope.Scope>): void =>
+  NodeRuntime.runMain(program.pipe(Effect.tapCause(reportFailure("this program")), Effect.scoped, Effect.provide(NodeServices.layer)), {
+    disableErrorReporting: true,
+    teardown: (exit, onExit) => onExit(exitCode(exit))
+  })

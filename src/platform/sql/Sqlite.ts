@@ -1,0 +1,243 @@
+/**
+ * Effect's `SqlClient` on Node's built-in SQLite.
+ *
+ * It has one connection and one writer. Statements run synchronously on the event loop, so keep them short. A statement is prepared once
+ * and cached by its text. Only the first statement in a text runs, so send several separately.
+ */
+import { Duration, Effect, Layer, Schema, type Scope, Semaphore, Stream } from "effect"
+import { Reactivity } from "effect/reactivity"
+import { SqlClient, type SqlConnection, SqlError, Statement } from "effect/sql"
+import { accessSync, constants, existsSync, statSync } from "node:fs"
+import { dirname } from "node:path"
+import { DatabaseSync, type StatementSync } from "node:sqlite"
+import { shellCommand } from "../../domain/ShellCommand.ts"
+
+/** Options for opening a database file. */
+export interface SqliteOptions {
+  /**
+   * Durability of commits. `NORMAL` (default) survives the death of the process; a power failure may lose the newest commits, but never
+   * damages the database. `FULL` also survives a power failure, at one disk flush per commit. `OFF` guarantees neither.
+   */
+  readonly synchronous?: "OFF" | "NORMAL" | "FULL"
+  /** Whether to lock out other processes. The lock ends with the process, even if it is killed. Default: false. */
+  readonly exclusive?: boolean
+  /** How long to wait for another process's lock, which blocks the event loop. Default: 5 seconds. */
+  readonly busyTimeout?: Duration.Input
+}
+
+/** What is wrong with the file, and what to do. */
+const explanations = {
+  FolderMissing: ["its folder does not exist", () => "Create the folder or choose another."],
+  CannotOpen: ["it cannot be opened", () => "Check that this user may read and write the file and its folder."],
+  NotADatabase: ["it is not an SQLite database", (file) => `Choose another file, or move it away with ${shellCommand("mv", file, `${file}.old`)}.`],
+  ReadOnly: ["it cannot be written", () => "Check the permissions of the file and its folder, and that their disk is mounted for writing."],
+  InUse: ["another process uses it", () => "Stop that process or choose another file."],
+  Corrupt: ["it is damaged", (file) => `Restore it from a copy, or start anew after ${shellCommand("mv", file, `${file}.old`)}.`],
+  Newer: ["a newer version of lignum wrote it", () => "Install that version, or restore the copy from before the upgrade."],
+  Full: ["its disk is full, or a quota is used up", () => "Free some space."],
+  Failing: ["the disk does not read or write it", () => "See what the system's log says of the disk."],
+  Unknown: ["SQLite refused it", () => "See the cause."]
+} as const satisfies Readonly<Record<string, readonly [problem: string, cure: (file: string) => string]>>
+
+/** By SQLite's result codes. */
+const reasons: Readonly<Record<number, keyof typeof explanations>> = {
+  5: "InUse",
+  6: "InUse",
+  8: "ReadOnly",
+  10: "Failing",
+  11: "Corrupt",
+  13: "Full",
+  14: "CannotOpen",
+  26: "NotADatabase"
+}
+
+/** The database file cannot be used. Nothing was changed. The message says how to fix it. */
+export class SqliteOpenError extends Schema.TaggedError<SqliteOpenError>()("SqliteOpenError", {
+  filename: Schema.String,
+  reason: Schema.Literals(["FolderMissing", "CannotOpen", "NotADatabase", "ReadOnly", "InUse", "Corrupt", "Newer", "Full", "Failing", "Unknown"]),
+  cause: Schema.Defect()
+}) {
+  get cure() {
+    return explanations[this.reason][1](this.filename)
+  }
+
+  override get message() {
+    return `cannot use the database file ${this.filename}: ${explanations[this.reason][0]}. ${this.cure}`
+  }
+}
+
+/** SQLite's result code of an error, if it has one. */
+const resultCode = (cause: unknown): number | undefined =>
+  typeof cause === "object" && cause !== null && "errcode" in cause && typeof cause.errcode === "number" ? cause.errcode : undefined
+
+/** SQLite reports a read-only file system as a broken disk. */
+const isReadOnly = (folder: string): boolean => {
+  try {
+    accessSync(folder, constants.W_OK)
+    return false
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "EROFS"
+  }
+}
+
+const openError = (filename: string, cause: unknown): SqliteOpenError => {
+  const folder = dirname(filename)
+  const reason = filename === ":memory:" ? undefined : !existsSync(folder) ? "FolderMissing" : isReadOnly(folder) ? "ReadOnly" : undefined
+  return new SqliteOpenError({ filename, reason: reason ?? reasons[(resultCode(cause) ?? 0) & 0xff] ?? "Unknown", cause })
+}
+
+/** The largest file to check at the start, because a larger one would take minutes. */
+const lookedThrough = 2 ** 30
+
+/** Finds damaged pages at the start. Otherwise a role would find them later. */
+const requireWhole = (db: DatabaseSync, filename: string): void => {
+  if (filename === ":memory:" || statSync(filename).size > lookedThrough) return
+  const { quick_check: found } = db.prepare("PRAGMA quick_check(1)").get() as { readonly quick_check: string }
+  if (found !== "ok") throw Object.assign(new Error(found), { errcode: 11 })
+}
+
+const open = (filename: string, options: SqliteOptions): DatabaseSync => {
+  const db = new DatabaseSync(filename, { timeout: Duration.toMillis(Duration.fromInputUnsafe(options.busyTimeout ?? "5 seconds")) })
+  try {
+    if (options.exclusive === true) db.exec("PRAGMA locking_mode = EXCLUSIVE")
+    db.exec("PRAGMA journal_mode = WAL")
+    // Reduces how often a page that changes often is written to the file and read back.
+    db.exec("PRAGMA wal_autocheckpoint = 4000")
+    db.exec("PRAGMA cache_size = -32000")
+    db.exec(`PRAGMA synchronous = ${options.synchronous ?? "NORMAL"}`)
+    // Write at once, so that a read-only or locked file, or a full disk, is found now and not later.
+    const { user_version } = db.prepare("PRAGMA user_version").get() as { readonly user_version: number }
+    db.exec(`PRAGMA user_version = ${user_version}`)
+    requireWhole(db, filename)
+    return db
+  } catch (cause) {
+    db.close()
+    throw cause
+  }
+}
+
+const cachedStatements = 256
+
+/** A cache of prepared statements by their text, which drops the least recently used one first. */
+const statementCache = (db: DatabaseSync) => {
+  const statements = new Map<string, StatementSync>()
+  return (sql: string): StatementSync => {
+    const known = statements.get(sql)
+    const statement = known ?? db.prepare(sql)
+    if (known !== undefined) statements.delete(sql)
+    statements.set(sql, statement)
+    if (statements.size > cachedStatements) {
+      for (const oldest of statements.keys()) {
+        statements.delete(oldest)
+        break
+      }
+    }
+    return statement
+  }
+}
+
+type Bindable = null | number | bigint | string | NodeJS.ArrayBufferView
+
+// node:sqlite silently binds every number as floating point and a Date as NULL. SQLite has no booleans.
+const bindable = (value: unknown): Bindable => {
+  if (value === undefined) return null
+  if (typeof value === "boolean" || (typeof value === "number" && Number.isSafeInteger(value))) return BigInt(value)
+  return value instanceof Date ? value.toISOString() : value as Bindable
+}
+
+/** Converts integers to numbers if they fit. Otherwise node:sqlite would fail for the whole row. */
+const withNumbers = <Row extends object>(row: Row): Row => {
+  const values = row as Record<string, unknown>
+  for (const name in values) {
+    const value = values[name]
+    if (typeof value === "bigint" && Number.isSafeInteger(Number(value))) values[name] = Number(value)
+  }
+  return row
+}
+
+const sqlError = (filename: string) => (failure: unknown): SqlError.SqlError => {
+  const reason = reasons[(resultCode(failure) ?? 0) & 0xff]
+  const cause = reason === undefined ? failure : new SqliteOpenError({ filename, reason, cause: failure })
+  const message = cause instanceof Error ? cause.message : "SQLite failed"
+  // The classifier reads `code`, but node:sqlite has SQLite's extended code in `errcode`.
+  const coded = Object.assign(new Error(message, { cause }), { code: resultCode(failure) })
+  return new SqlError.SqlError({ reason: SqlError.classifySqliteError(coded, { message, operation: "execute" }) })
+}
+
+const make = (
+  filename: string,
+  options: SqliteOptions
+): Effect.Effect<SqlClient.SqlClient, SqliteOpenError, Scope.Scope | Reactivity.Reactivity> =>
+  Effect.gen(function*() {
+    const db = yield* Effect.acquireRelease(
+      Effect.try({ try: () => open(filename, options), catch: (cause) => openError(filename, cause) }),
+      (db) => Effect.sync(() => db.close())
+    )
+    const prepare = statementCache(db)
+
+    const run = (sql: string, params: ReadonlyArray<unknown>, shape: "rows" | "arrays" | "raw") =>
+      Effect.flatMap(SqlClient.SafeIntegers, (safeIntegers) =>
+        Effect.try({
+          try: (): any => {
+            const statement = prepare(sql)
+            const answers = statement.columns().length > 0
+            statement.setReadBigInts(safeIntegers || answers)
+            statement.setReturnArrays(shape === "arrays")
+            const values = params.map(bindable)
+            if (answers) return safeIntegers ? statement.all(...values) : statement.all(...values).map(withNumbers)
+            const done = statement.run(...values)
+            return shape === "raw" ? done : []
+          },
+          catch: sqlError(filename)
+        }))
+
+    const rows: SqlConnection.Connection["execute"] = (sql, params, transformRows) => {
+      const result = run(sql, params, "rows")
+      return transformRows === undefined ? result : Effect.map(result, transformRows)
+    }
+
+    const connection: SqlConnection.Connection = {
+      execute: rows,
+      executeUnprepared: rows,
+      executeRaw: (sql, params) => run(sql, params, "raw"),
+      executeValues: (sql, params) => run(sql, params, "arrays"),
+      executeValuesUnprepared: (sql, params) => run(sql, params, "arrays"),
+      // Reads all rows at once, because an open cursor would make a later ROLLBACK fail on the only connection.
+      executeStream: (sql, params, transformRows) => Stream.unwrap(Effect.map(rows(sql, params, transformRows), Stream.fromIterable))
+    }
+
+    const acquirers = SqlClient.makeSqliteAcquirers({
+      connection: Effect.succeed(connection),
+      semaphore: yield* Semaphore.make(1),
+      isTransaction: () => db.isTransaction
+    })
+    return yield* SqlClient.make({
+      ...acquirers,
+      // IMMEDIATE, because a transaction that starts with a read and then writes could fail on a lock without a chance to retry.
+      beginTransaction: "BEGIN IMMEDIATE",
+      prepareTransactionControls: true,
+      compiler: Statement.makeCompilerSqlite(),
+      driver: "sqlite",
+      spanAttributes: [["db.system.name", "sqlite"]]
+    })
+  })
+
+/** Why the file cannot be used now, if that may pass by itself. Undefined for other errors. */
+export const whyNow = (error: SqlError.SqlError): string | undefined => {
+  const fault = error.reason.cause instanceof Error ? error.reason.cause.cause : undefined
+  return fault instanceof SqliteOpenError && fault.reason !== "Corrupt" && fault.reason !== "NotADatabase" ? error.message : undefined
+}
+
+/**
+ * The `SqlClient` for one database file. The file is created if necessary, but its folder must exist. `:memory:` keeps the data in memory.
+ *
+ * @example
+ * ```ts
+ * const users = Effect.gen(function*() {
+ *   const sql = yield* SqlClient.SqlClient
+ *   return yield* sql`SELECT 1 AS one`
+ * }).pipe(Effect.provide(layerSqlite("users.db")))
+ * ```
+ */
+export const layerSqlite = (filename: string, options: SqliteOptions = {}): Layer.Layer<SqlClient.SqlClient, SqliteOpenError> =>
+  Layer.effect(SqlClient.SqlClient, make(filename, options)).pipe(Layer.provide(Reactivity.layer))

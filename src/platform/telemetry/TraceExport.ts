@@ -1,0 +1,100 @@
+/**
+ * Exports the traces of blocks by OTLP over HTTP.
+ *
+ * An operator's hosts share the parent of their spans: the span of the stage "seen", whose id follows from the block and the operator. Spans wait
+ * in memory for a few seconds at most. If the receiver does not take them, they are lost, and no role waits.
+ */
+import { Config, Context, Effect, Layer, Option, Schema } from "effect"
+import { HttpClient } from "effect/http"
+import { OtlpExporter, OtlpResource, OtlpSerialization } from "effect/observability"
+import { createHash } from "node:crypto"
+import type { Address } from "../../domain/Hash.ts"
+import { ConfigurationUnusable } from "../config/ConfigurationFile.ts"
+import * as PasswordClient from "../net/PasswordClient.ts"
+import { type Span, SpanSink } from "./Traces.ts"
+
+/** OTLP's number for a span within a process. */
+const internalKind = 1
+
+const idOf = (...parts: ReadonlyArray<string | number>): string => createHash("sha256").update(parts.join(" ")).digest("hex").slice(0, 16)
+
+const nanos = (milliseconds: number): string => `${BigInt(Math.round(milliseconds * 1_000)) * 1_000n}`
+
+/** A span as OTLP writes it. */
+const encode = (operator: Address, host: string) => ({ block, end, facts, stage, start }: Span) => {
+  const root = idOf(block, operator)
+  return {
+    traceId: block.slice(-32),
+    spanId: stage === "seen" ? root : idOf(block, operator, host, stage, start, ...Object.values(facts)),
+    parentSpanId: stage === "seen" ? undefined : root,
+    name: stage,
+    kind: internalKind,
+    startTimeUnixNano: nanos(start),
+    endTimeUnixNano: nanos(end),
+    attributes: OtlpResource.entriesToAttributes(Object.entries({ "lignum.block": block, ...facts })),
+    droppedAttributesCount: 0,
+    events: [],
+    droppedEventsCount: 0,
+    status: { code: 0 as const },
+    links: [],
+    droppedLinksCount: 0
+  }
+}
+
+/** The standard variables of OpenTelemetry. */
+const environment = Config.all({
+  disabled: Config.withDefault(Config.Boolean("OTEL_SDK_DISABLED"), false),
+  base: Config.option(Config.String("OTEL_EXPORTER_OTLP_ENDPOINT")),
+  traces: Config.option(Config.String("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT")),
+  headers: Config.withDefault(Config.Record(Schema.String, Schema.StringFromUriComponent, "OTEL_EXPORTER_OTLP_HEADERS", { trim: true }), {}),
+  serviceName: Config.withDefault(Config.String("OTEL_SERVICE_NAME"), "lignum")
+})
+
+const tracesBelow = (url: string) => `${url.replace(/\/+$/, "")}/v1/traces`
+
+/** Gives a request up after ten seconds, so that spans do not pile up. */
+const patientClient = Layer.effect(
+  HttpClient.HttpClient,
+  Effect.map(
+    HttpClient.HttpClient,
+    HttpClient.transformResponse(Effect.timeoutOrElse({ duration: "10 seconds", orElse: () => Effect.die("the receiver of traces does not answer") }))
+  )
+)
+
+export interface TraceOptions {
+  /** Where to send traces: the receiver's address, without `/v1/traces`. Default: as OpenTelemetry's variables say, or nowhere. */
+  readonly url: string | undefined
+  /** The operator's account. */
+  readonly operator: Address
+  readonly host: string
+}
+
+/** Starts to export, if it is configured. The spans that are left are sent when the scope closes. */
+export const exportTraces = Effect.fnUntraced(
+  function*({ host, operator, url }: TraceOptions) {
+    const { base, disabled, headers, serviceName, traces } = yield* Effect.mapError(
+      environment,
+      ({ message }) => new ConfigurationUnusable({ path: "of OpenTelemetry's variables", reason: message })
+    )
+    const configured = url === undefined ? Option.orElse(traces, () => Option.map(base, tracesBelow)) : Option.some(tracesBelow(url))
+    if (disabled || Option.isNone(configured)) return Context.make(SpanSink, undefined)
+    const resource = yield* OtlpResource.fromConfig({ serviceName, attributes: { "host.name": host, "lignum.operator": operator } })
+    const { traces: bodyOf } = yield* OtlpSerialization.OtlpSerialization
+    const { push } = yield* OtlpExporter.make({
+      label: "lignum",
+      url: configured.value,
+      headers,
+      exportInterval: "5 seconds",
+      maxBatchSize: 1_000,
+      shutdownTimeout: "3 seconds",
+      body: (spans) => [bodyOf({ resourceSpans: [{ resource, scopeSpans: [{ scope: { name: "lignum" }, spans }] }] }), Effect.void]
+    })
+    const encoded = encode(operator, host)
+    return Context.make(SpanSink, (span: Span) => push(encoded(span)))
+  },
+  Effect.provide(Layer.mergeAll(
+    OtlpSerialization.layerJson,
+    OtlpExporter.layerFlusher,
+    Layer.provide(patientClient, PasswordClient.layer)
+  ))
+)

@@ -1,0 +1,97 @@
+/**
+ * The port of a node's API. It opens before the node's roles run, because a start may wait for the contracts or a signer without a limit.
+ */
+import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
+import { Effect, Layer, Scope } from "effect"
+import { HttpRouter, HttpServerError, HttpServerRequest, HttpServerResponse } from "effect/http"
+import type { Alarm } from "../../domain/Alarm.ts"
+import { DoorNotOpened } from "../rpc/HttpDoor.ts"
+import { listenHttp, type RouteServices } from "../../platform/net/HttpListener.ts"
+import type { Address } from "../../platform/net/SecureSocket.ts"
+import { probes, starting } from "./Probes.ts"
+import { refusalOf } from "./RequestGuard.ts"
+import { activeAlarm } from "./sections.ts"
+
+/** A client that stops reading is disconnected after a minute. It can resume. */
+const limits = { connections: 256, silence: 60_000 }
+
+/** Headers that tell browsers to load nothing from elsewhere. */
+const securityHeaders = {
+  "content-security-policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; " +
+    "form-action 'none'; frame-ancestors 'none'",
+  "x-content-type-options": "nosniff",
+  "referrer-policy": "no-referrer"
+}
+
+const refuse = (status: number, { _tag, cure, message }: Record<"_tag" | "message" | "cure", string>) =>
+  HttpServerResponse.jsonUnsafe({ _tag, message, cure }, { status })
+
+/** Refusals in place of those of Effect's router, which are empty or plain text. */
+const explained = new Map([
+  refuse(404, { _tag: "Unknown", message: "the node serves nothing at this address with this method", cure: "See /api/v1/openapi.json for what it serves." }),
+  refuse(413, { _tag: "RequestInvalid", message: "the request's body is too large", cure: "See /api/v1/openapi.json for what the request must contain." }),
+  refuse(415, { _tag: "RequestInvalid", message: "the request's body is not JSON", cure: "Send the header `Content-Type: application/json`." })
+].map((refusal) => [refusal.status, refusal]))
+
+const explain = (response: HttpServerResponse.HttpServerResponse) =>
+  response.headers["content-type"] === "application/json" ? response : explained.get(response.status) ?? response
+
+/** Refuses the requests of other sites, explains all refusals, and adds the security headers. */
+const guard = (hostNames: ReadonlyArray<string>) =>
+  HttpRouter.middleware((answer) =>
+    Effect.flatMap(HttpServerRequest.HttpServerRequest, ({ headers }) => {
+      const refusal = refusalOf(headers, hostNames)
+      return refusal === undefined
+        ? Effect.catchCause(
+          answer,
+          (cause) =>
+            Effect.flatMap(
+              HttpServerError.causeResponse(cause),
+              ([response]) => explained.has(response.status) ? Effect.succeed(response) : Effect.failCause(cause)
+            )
+        )
+        : Effect.succeed(refuse(403, { _tag: "Forbidden", message: `the request is refused, because ${refusal.reason}`, cure: refusal.cure }))
+    }).pipe(Effect.map((response) => HttpServerResponse.setHeaders(explain(response), securityHeaders))), { global: true })
+
+type Routes = Layer.Layer<never, never, RouteServices>
+
+const handlerOf = (routes: Routes) => HttpRouter.toHttpEffect(Layer.provide(routes, NodeHttpServer.layerHttpServices))
+
+export interface ApiAddress extends Address {
+  /** Further names under which clients reach the node, such as that of a proxy. */
+  readonly hostNames: ReadonlyArray<string>
+}
+
+export interface ApiPort {
+  readonly url: string
+  /** Answers with these routes from now on. The port closes with the caller's scope. */
+  readonly serve: (routes: Routes) => Effect.Effect<void, never, Scope.Scope>
+}
+
+/**
+ * Opens the port until the scope closes. Port 0 picks a free one. Until `serve`, it answers the probes, and tells all other callers that the
+ * node is starting.
+ *
+ * @param alarms say what the start waits for
+ */
+export const openApiPort = Effect.fnUntraced(function*(
+  { host, hostNames, port }: ApiAddress,
+  alarms: Effect.Effect<ReadonlyArray<Alarm>> = Effect.succeed([])
+): Effect.fn.Return<ApiPort, DoorNotOpened, Scope.Scope> {
+  const onlyProbes = yield* handlerOf(probes(Effect.map(alarms, (all) => ({ isStarting: true, alarms: all.map(activeAlarm) }))))
+  let handler: typeof onlyProbes = Effect.orElseSucceed(onlyProbes, () => refuse(503, starting))
+  const routes = Layer.merge(HttpRouter.add("*", "/*", Effect.orDie(Effect.suspend(() => handler))), guard([host, ...hostNames]))
+  const listening = yield* Scope.fork(yield* Effect.scope)
+  const url = yield* listenHttp(routes, { host, port }, limits).pipe(
+    Scope.provide(listening),
+    Effect.mapError(({ reason }) => new DoorNotOpened({ port, reason, otherwise: "as `api.port`" }))
+  )
+  return {
+    url,
+    serve: Effect.fnUntraced(function*(routes) {
+      handler = yield* handlerOf(routes)
+      // The port closes before the roles behind its routes stop.
+      yield* Effect.addFinalizer((exit) => Scope.close(listening, exit))
+    })
+  }
+})

@@ -1,0 +1,161 @@
+/**
+ * Serves a node over HTTP: the API, the page, the probes of service managers, and the metrics.
+ */
+import { Effect, type FileSystem, Layer, Option, type Path, Redacted, type Scope, Stream } from "effect"
+import { type HttpPlatform, HttpRouter, HttpServerResponse, HttpStaticServer } from "effect/http"
+import { HttpApiBuilder, HttpApiMiddleware } from "effect/http-api"
+import { timingSafeEqual } from "node:crypto"
+import { JobsDesk } from "../jobs/JobsDesk.ts"
+import { Jobs, JobState } from "../jobs/Jobs.ts"
+import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { NodeService } from "../node/NodeService.ts"
+import type { Roles } from "../node/ProverNode.ts"
+import { pageFolder } from "./page/PageBuild.ts"
+import { RewardAuditor } from "../roles/RewardAuditor.ts"
+import type { Secret } from "../../platform/net/SecureSocket.ts"
+import { Api, Authorised, Explained, RequestInvalid, TokenMissing, Unknown } from "./Api.ts"
+import type { ApiPort } from "./ApiPort.ts"
+import { type EventLog, makeEventLog } from "./EventLog.ts"
+import { metricsOf, metricsType } from "./Metrics.ts"
+import { nodeChanges } from "./nodeChanges.ts"
+import { type Health, probes, starting } from "./Probes.ts"
+
+/** Time between the comments that keep an event stream's connection alive. */
+const heartbeat = "15 seconds"
+
+const comment = new TextEncoder().encode(":\n\n")
+
+const eventStream = (events: Stream.Stream<Uint8Array>) =>
+  HttpServerResponse.stream(
+    Stream.merge(events, Stream.map(Stream.tick(heartbeat), () => comment), { haltStrategy: "left" }),
+    { contentType: "text/event-stream", headers: { "cache-control": "no-store", "x-accel-buffering": "no" } }
+  )
+
+const noBlock = (block: number) =>
+  new Unknown({
+    message: `the node knows no update that proved block ${block}`,
+    cure: "Ask for a block that is settled. The node knows the newest updates, and its own once their reward is final."
+  })
+
+const reading = (log: EventLog) =>
+  HttpApiBuilder.group(
+    Api,
+    "reading",
+    Effect.fnUntraced(function*(handlers) {
+      const node = yield* NodeService
+      const jobs = yield* JobsDesk
+      const state = Effect.flatMap(log.state, Option.match({ onNone: () => Effect.fail(starting), onSome: Effect.succeed }))
+      return handlers
+        .handle("state", () =>
+          Effect.flatMap(
+            log.stateJson,
+            Option.match({
+              onNone: () => Effect.fail(starting),
+              onSome: (json) => Effect.succeed(HttpServerResponse.uint8Array(json, { contentType: "application/json" }))
+            })
+          ))
+        .handle("events", ({ headers }) => Effect.succeed(eventStream(log.follow(headers["last-event-id"]))))
+        .handle("update", ({ params: { block } }) =>
+          Effect.gen(function*() {
+            const { forest: { updates } } = yield* state
+            const update = updates.find(({ from, to }) => from < block && block <= to) ?? null
+            const own = Option.getOrNull(yield* node.updateOf({ block }))
+            return update === null && own === null ? yield* noBlock(block) : { update, own }
+          }))
+        .handle("rewards", ({ query: { belowNonce, most = 100 } }) => node.earnings({ most, ...(belowNonce === undefined ? {} : { belowNonce }) }))
+        .handle("jobs", ({ query: { most = 100, state } }) => jobs.list({ states: state === undefined ? JobState.literals : [state], most }))
+    })
+  )
+
+const acting = (log: EventLog) =>
+  HttpApiBuilder.group(
+    Api,
+    "acting",
+    Effect.fnUntraced(function*(handlers) {
+      const node = yield* NodeService
+      const jobs = yield* JobsDesk
+      const auditor = yield* RewardAuditor
+      return handlers
+        .handle("reprice", ({ payload }) => node.reprice(payload))
+        .handle(
+          "retry",
+          ({ params }) => Effect.mapError(jobs.retry(params), ({ message }) => new Unknown({ message, cure: "Look up the job's id: `lignum jobs list`." }))
+        )
+        .handle("restart", ({ params: { role } }) =>
+          Effect.gen(function*() {
+            const { node: { roles } } = yield* Effect.flatMap(log.state, Option.match({ onNone: () => Effect.fail(starting), onSome: Effect.succeed }))
+            const names = roles.map(({ name }) => name)
+            if (names.includes(role)) return yield* node.restart({ role })
+            return yield* new Unknown({ message: `the node has no role ${JSON.stringify(role)}`, cure: `Name one of ${names.join(", ")}.` })
+          }))
+        .handle("claim", () => auditor.claim())
+    })
+  )
+
+const explained = HttpApiMiddleware.layerSchemaErrorTransform(Explained, (error) =>
+  error.kind === "Body" || error.kind === "ResponseHeaders"
+    ? Effect.die(error.cause)
+    : Effect.fail(new RequestInvalid({ message: error.cause.message, cure: "See /api/v1/openapi.json for what the request must contain." })))
+
+const authorised = (token: Secret) => {
+  const right = Buffer.from(Buffer.from(Redacted.value(token)).toString("hex"))
+  return Layer.succeed(Authorised, {
+    token: (effect, { credential }) => {
+      const given = Buffer.from(Redacted.value(credential).toLowerCase())
+      return given.length === right.length && timingSafeEqual(given, right) ? effect : Effect.fail(
+        new TokenMissing({
+          message: "the request lacks the right token",
+          cure: "Send the header `Authorization: Bearer TOKEN` with the token of `api.tokenFile`, by default `api.token` in the node's data folder."
+        })
+      )
+    }
+  })
+}
+
+const healthOf = (log: EventLog) =>
+  Effect.map(log.state, (state): Health => ({ isStarting: Option.isNone(state), alarms: Option.isNone(state) ? [] : state.value.node.alarms }))
+
+const metrics = (log: EventLog) =>
+  Effect.flatMap(
+    log.state,
+    Option.match({
+      onNone: () => Effect.succeed(HttpServerResponse.text("", { status: 503 })),
+      onSome: (state) => Effect.map(metricsOf(state), (text) => HttpServerResponse.text(text, { contentType: metricsType }))
+    })
+  )
+
+/** The node's page. Its files are built at first need, unless they are installed. */
+const page = HttpRouter.use(Effect.fnUntraced(function*(router) {
+  const services = yield* Effect.context<FileSystem.FileSystem | Path.Path | HttpPlatform.HttpPlatform>()
+  const files = yield* Effect.cached(
+    Effect.provideContext(Effect.flatMap(pageFolder, (root) => HttpStaticServer.make({ root, cacheControl: "no-cache" })), services)
+  )
+  yield* router.add(
+    "GET",
+    "/*",
+    Effect.flatten(files).pipe(
+      Effect.catch((error) =>
+        Effect.succeed(error._tag === "HttpServerError" ? HttpServerResponse.empty({ status: 404 }) : HttpServerResponse.text(error.message, { status: 500 }))
+      )
+    )
+  )
+}))
+
+/**
+ * Serves the API at an open port until the scope closes.
+ *
+ * @param token that actions need
+ */
+export const serveApi = Effect.fnUntraced(function*(
+  port: ApiPort,
+  token: Secret
+): Effect.fn.Return<void, never, Roles | NodeService | Jobs | LedgerSource | Scope.Scope> {
+  const services = yield* Effect.context<Roles | NodeService | Jobs>()
+  const log = yield* makeEventLog(nodeChanges)
+  const api = HttpApiBuilder.layer(Api, { openapiPath: "/api/v1/openapi.json" }).pipe(
+    Layer.provide([reading(log), acting(log)]),
+    Layer.provide([explained, authorised(token), JobsDesk.layer]),
+    Layer.provide(Layer.succeedContext(services))
+  )
+  yield* port.serve(Layer.mergeAll(api, probes(healthOf(log)), HttpRouter.add("GET", "/metrics", metrics(log)), page))
+})

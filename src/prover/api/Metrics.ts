@@ -1,0 +1,134 @@
+/**
+ * The node's metrics in Prometheus' text format. Most are read from the node's state, and `platform/telemetry/Measures.ts` has the rest.
+ *
+ * Names that begin with `prover_` mean the same for every prover of every project: docs/metrics.md defines them.
+ */
+import { Clock, Context, Effect, Metric } from "effect"
+import { PrometheusMetrics } from "effect/observability"
+import { conditions } from "../../domain/Condition.ts"
+import { countFromZero, measures } from "../../platform/telemetry/Measures.ts"
+import type { NodeState } from "./NodeState.ts"
+
+type Value = number | bigint
+type Labels = Readonly<Record<string, string>>
+
+interface Family {
+  readonly type: "gauge" | "counter"
+  readonly help: string
+  /** Returns a value, or one for each set of labels. Returns `undefined` while the state does not tell it. `now` is in milliseconds. */
+  readonly read: (state: NodeState, now: number) => Value | ReadonlyArray<readonly [Labels, Value]> | undefined
+}
+
+const gauge = (help: string, read: Family["read"]): Family => ({ type: "gauge", help, read })
+const counter = (help: string, read: Family["read"]): Family => ({ type: "counter", help, read })
+
+/** Age in seconds of the oldest block after a number, or 0 if there is none. */
+const ageAfter = (number: number | undefined, { forest: { blocks } }: NodeState, now: number): number | undefined => {
+  if (number === undefined) return undefined
+  const oldest = blocks.reduce((least, block) => block.number > number ? Math.min(least, block.at) : least, now)
+  return (now - oldest) / 1_000
+}
+
+const countBy = <A>(items: ReadonlyArray<A>, label: string, values: ReadonlyArray<string>, of: (item: A) => string): ReadonlyArray<readonly [Labels, number]> =>
+  values.map((value) => [{ [label]: value }, items.filter((item) => of(item) === value).length])
+
+/** What the state tells, by name. */
+const families: Readonly<Record<string, Family>> = {
+  prover_info: gauge("The prover's software. The value is always 1.", ({ node: { version } }) => [[{ software: "lignum", version }, 1]]),
+  prover_head_block: gauge("Number of the newest block to prove.", ({ chain }) => chain?.head.number),
+  prover_proven_block: gauge("Last block up to which this prover has proofs of all blocks, its own or others'.", ({ chain }) => chain?.provenTo.number),
+  prover_settled_block: gauge("Last block whose proof the settlement layer has accepted.", ({ chain }) => chain?.tip.number),
+  prover_proven_lag_seconds: gauge(
+    "Age of the oldest block without a proof. 0 if there is none.",
+    (state, now) => ageAfter(state.chain?.provenTo.number, state, now)
+  ),
+  prover_settled_lag_seconds: gauge(
+    "Age of the oldest block whose proof the settlement layer has not accepted. 0 if there is none.",
+    (state, now) => ageAfter(state.chain?.tip.number, state, now)
+  ),
+  prover_earned_wei_total: counter("Wei that the settlement layer has credited to this prover.", ({ earnings }) => earnings?.credited),
+  prover_claimable_wei: gauge("Credited wei that this prover has not claimed.", ({ earnings }) => earnings?.claimable),
+
+  lignum_condition: gauge(
+    "Whether a condition that needs the operator is on, by code and severity.",
+    ({ node: { alarms } }) =>
+      Object.entries(conditions).map(([code, { severity }]) => [{ code, severity }, Number(alarms.some((alarm) => alarm.code === code))])
+  ),
+  lignum_role_running: gauge(
+    "Whether a role or worker runs.",
+    ({ node: { roles } }) => roles.map(({ name, state }) => [{ role: name }, Number(state === "running")])
+  ),
+  lignum_role_restarts_total: counter("Restarts of a role or worker.", ({ node: { roles } }) => roles.map(({ name, restarts }) => [{ role: name }, restarts])),
+
+  lignum_l1_block: gauge("Newest L1 block that the node has read.", ({ chain }) => chain?.l1Block),
+  lignum_open_checkpoints: gauge("Registered checkpoints beyond the last settled block.", ({ chain }) => chain?.waiting),
+
+  lignum_hosts: gauge("Hosts that prove for this operator.", ({ work }) => work?.hosts.length),
+  lignum_slots: gauge("Proofs that all hosts can make at once.", ({ work }) => work?.hosts.reduce((sum, { slots }) => sum + slots, 0)),
+  lignum_jobs: gauge(
+    "Proving jobs: running, waiting for a host, and quarantined until the operator decides.",
+    ({ work }) =>
+      work === null ? undefined : [
+        [{ state: "running" }, work.running.length],
+        [{ state: "waiting" }, work.waiting],
+        [{ state: "quarantined" }, work.quarantined]
+      ]
+  ),
+  lignum_hinted_proofs: gauge("Proofs that other provers say they are making.", ({ work }) => work?.elsewhere.length),
+
+  lignum_settling_phase: gauge(
+    "What L1 allows: race, turn or idle. The present phase has the value 1.",
+    ({ settling }) => settling === null ? undefined : countBy([settling.phase], "phase", ["idle", "race", "turn"], (phase) => phase)
+  ),
+
+  lignum_price_wei: gauge("Price of one unit of prover gas in the newest block.", ({ price }) => price?.price),
+  lignum_reservation_price_wei: gauge("Lowest price of one unit of prover gas for which this node proves.", ({ price }) => price?.reservationPrice),
+  lignum_price_signal_ratio: gauge("Factor by which the provers' signal on L1 raises the price.", ({ price }) => price?.signal),
+  lignum_unproven_gas: gauge("Prover gas of all blocks that are not settled.", ({ price }) => price?.unproven),
+
+  lignum_expected_wei: gauge("Credit that the pending transaction should bring.", ({ earnings }) => earnings?.expected),
+  lignum_claimed_wei_total: counter("Wei that this prover has claimed.", ({ earnings }) => earnings?.claimed),
+  lignum_balance_wei: gauge("Balance of the account that pays for L1's gas.", ({ earnings }) => earnings?.balance ?? undefined),
+  lignum_audit_agrees: gauge("Whether L1's balances agree with the rules.", ({ earnings }) => earnings === null ? undefined : Number(earnings.audit.agrees)),
+
+  lignum_peers: gauge(
+    "Connected provers, by who opened the connection.",
+    ({ peers }) => peers === null ? undefined : countBy(peers.connected, "direction", ["inbound", "outbound"], ({ direction }) => direction)
+  ),
+  lignum_registered_provers: gauge("Provers that are registered on L1.", ({ peers }) => peers?.registered.length),
+  lignum_fetched_proofs_total: counter("Proofs that this node fetched from its peers.", ({ peers }) => peers?.fetched),
+  lignum_given_proofs_total: counter("Proofs that this node gave to its peers on request.", ({ peers }) => peers?.given),
+
+  process_start_time_seconds: gauge("Start of this process, in seconds since 1970.", () => performance.timeOrigin / 1_000),
+  process_cpu_seconds_total: counter("CPU time of this process.", () => {
+    const { system, user } = process.cpuUsage()
+    return (system + user) / 1e6
+  }),
+  process_resident_memory_bytes: gauge("Memory of this process.", () => process.memoryUsage.rss())
+}
+
+/** The type and the meaning of each metric, by name. */
+export const metrics: ReadonlyMap<string, { readonly type: string; readonly help: string | undefined }> = new Map([
+  ...Object.entries(families),
+  ...Object.values(measures).map(({ description, id, type }) => [id, { type: type.toLowerCase(), help: description }] as const)
+])
+
+/** The node's metrics as text, for the content type {@link metricsType}. */
+export const metricsOf = (state: NodeState): Effect.Effect<string> =>
+  Effect.gen(function*() {
+    yield* countFromZero
+    const measured = yield* Metric.MetricRegistry
+    const now = yield* Clock.currentTimeMillis
+    // Values of the state get a registry of their own, so that no series outlives its subject.
+    const registry: Metric.MetricRegistry = new Map([...measured].filter(([, { id }]) => metrics.has(id)))
+    const page = Context.make(Metric.MetricRegistry, registry)
+    for (const [name, { help, read, type }] of Object.entries(families)) {
+      const found = read(state, now) ?? []
+      for (const [attributes, value] of typeof found === "object" ? found : [[{}, found] as const]) {
+        Metric[type](name, { description: help, attributes }).updateUnsafe(Number(value), page)
+      }
+    }
+    return PrometheusMetrics.formatUnsafe(page)
+  })
+
+export const metricsType = "text/plain; version=0.0.4; charset=utf-8"

@@ -1,0 +1,86 @@
+/**
+ * Follows a node through the clients of its roles, wherever they run.
+ */
+import { Clock, Effect, Equal, Queue, Schedule, Stream } from "effect"
+import { BlockNumber } from "../../domain/Amount.ts"
+import { followBlocks } from "../../chains/ledger/Follower.ts"
+import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { NodeService } from "../node/NodeService.ts"
+import type { Roles } from "../node/ProverNode.ts"
+import { CheckpointWatcher } from "../roles/CheckpointWatcher.ts"
+import { FeeController } from "../roles/FeeController.ts"
+import { ProofExchange } from "../roles/ProofExchange.ts"
+import { ProverPool } from "../roles/ProverPool.ts"
+import { RewardAuditor } from "../roles/RewardAuditor.ts"
+import { Settler } from "../roles/Settler.ts"
+import { TreePlanner } from "../roles/TreePlanner.ts"
+import { ForestHistory, shown } from "./ForestHistory.ts"
+import type { NodeState, StateChange } from "./NodeState.ts"
+import { sections, type Views } from "./sections.ts"
+
+/** The minimum time between two changes of a section, in milliseconds. Proofs report their progress more often. */
+const pause = 250
+
+const names = Object.keys(sections) as ReadonlyArray<keyof typeof sections>
+
+/** The state of a node as soon as its node service has answered, then every change. A section is sent again only if it changed. */
+export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService | LedgerSource> = Stream.unwrap(Effect.gen(function*() {
+  const ledger = yield* LedgerSource
+  const planner = yield* TreePlanner
+  const watcher = yield* CheckpointWatcher
+  const heard = yield* Queue.sliding<void>(1)
+  const forest = new ForestHistory()
+  let views: Views = {}
+  let state: NodeState | undefined
+  const tipNow = () => views.l1?.tip.number ?? 0
+
+  const follow = <A>(news: Stream.Stream<A>, take: (news: A) => void) =>
+    Effect.forkScoped(Stream.runForEach(news, (item) => {
+      take(item)
+      return Queue.offer(heard, undefined)
+    }))
+  const see = <Name extends keyof Views>(name: Name, changes: Stream.Stream<NonNullable<Views[Name]>>) =>
+    follow(changes, (view) => {
+      views = { ...views, [name]: view }
+    })
+  yield* see("node", (yield* NodeService).changes())
+  yield* see("l1", watcher.changes())
+  yield* see("planner", planner.changes())
+  yield* see("pool", (yield* ProverPool).changes())
+  yield* see("exchange", (yield* ProofExchange).changes())
+  yield* see("price", (yield* FeeController).changes())
+  yield* see("settler", (yield* Settler).changes())
+  yield* see("audit", (yield* RewardAuditor).changes())
+
+  yield* Effect.forkScoped(Effect.gen(function*() {
+    const { tip } = yield* Effect.orDie(Effect.flatMap(Stream.runHead(watcher.changes()), Effect.fromOption))
+    const before = BlockNumber.make(Math.max(tip.number - shown.settled, 0))
+    yield* follow(planner.forest({ beyond: before }), (proofs) => forest.add(proofs))
+    const blocks = followBlocks(ledger, { from: () => forest.shown.blocks[0]?.number ?? before }).pipe(
+      // After a long stop there may be thousands. They are read as the tip comes closer.
+      Stream.tap(({ number }) => Effect.repeat(Effect.void, { while: () => number > tipNow() + shown.open, schedule: Schedule.spaced("1 second") }))
+    )
+    yield* follow(blocks, (header) => forest.grow(header))
+  }))
+
+  const look = (): ReadonlyArray<StateChange> => {
+    const grown = forest.look(tipNow(), views.planner?.heaviest.map(({ id }) => id) ?? [], views.l1?.newestUpdates ?? [])
+    const node = sections.node(views)
+    if (node === undefined) return []
+    const before = state
+    const now = { ...Object.fromEntries(names.map((name) => [name, sections[name](views) ?? null])), forest: forest.shown } as NodeState
+    state = now
+    if (before === undefined) return [{ event: "state", data: now }]
+    const changed = names.flatMap((event) => now[event] === null || Equal.equals(now[event], before[event]) ? [] : [{ event, data: now[event] } as StateChange])
+    return grown === undefined ? changed : [...changed, { event: "forest", data: grown }]
+  }
+
+  let next = 0
+  return Stream.fromEffectRepeat(Effect.gen(function*() {
+    yield* Queue.take(heard)
+    const wait = next - (yield* Clock.currentTimeMillis)
+    if (wait > 0) yield* Effect.sleep(wait)
+    next = (yield* Clock.currentTimeMillis) + pause
+    return look()
+  })).pipe(Stream.flattenIterable)
+}))

@@ -1,0 +1,134 @@
+/**
+ * Makes the sections of a node's state from the newest views of its roles.
+ */
+import type { Alarm } from "../../domain/Alarm.ts"
+import { explainDifference } from "../../domain/contracts/Audit.ts"
+import { explainFlagging } from "../../domain/fees/FlagPolicy.ts"
+import { explainIdle } from "../../domain/planning/Idle.ts"
+import type { PlannerView } from "../../domain/planning/PlannerView.ts"
+import { explainActivity, isWaiting } from "../../domain/settling/Activity.ts"
+import { explainClaiming } from "../../domain/settling/Claiming.ts"
+import { explainTurn } from "../../domain/settling/RedundantProof.ts"
+import type { NodeView } from "../node/NodeService.ts"
+import type { L1View } from "../roles/CheckpointWatcher.ts"
+import type { PriceView } from "../roles/FeeController.ts"
+import type { ExchangeView } from "../roles/ProofExchange.ts"
+import type { PoolStatus } from "../roles/ProverPool.ts"
+import type { AuditReport } from "../roles/RewardAuditor.ts"
+import type { SettlerStatus, TurnStatus } from "../roles/Settler.ts"
+import type { NodeState } from "./NodeState.ts"
+
+/** The newest view of each role. A role that has not answered yet is absent. */
+export interface Views {
+  readonly node?: NodeView
+  readonly l1?: L1View
+  readonly planner?: PlannerView
+  readonly pool?: PoolStatus
+  readonly exchange?: ExchangeView
+  readonly price?: PriceView
+  readonly settler?: SettlerStatus
+  readonly audit?: AuditReport
+}
+
+/** Converts an alarm to its form in the API. */
+export const activeAlarm = ({ cause, cure, message, severity, since }: Alarm) => ({ code: cause._tag, severity, message, cure, since })
+
+/** The number of checkpoints in the state. */
+const shownCheckpoints = 32
+
+/** Converts L1 time in seconds to milliseconds. */
+const milliseconds = (seconds: bigint | null): number | null => seconds === null ? null : 1_000 * Number(seconds)
+
+const phaseOf = (turn: TurnStatus | null) => turn === null || turn.endsAt === null ? "idle" : turn.inFallback ? "turn" : "race"
+
+/** Each section, as soon as all of its roles have answered. */
+export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: (views: Views) => NonNullable<NodeState[Name]> | undefined } = {
+  node: ({ node }) =>
+    node && {
+      account: node.account,
+      version: node.version,
+      chainId: node.chainId,
+      startedAt: node.startedAt,
+      roles: node.roles,
+      alarms: node.alarms.map(activeAlarm)
+    },
+
+  chain: ({ l1, planner }) =>
+    l1 && planner && {
+      head: planner.head,
+      // The planner may hear of a new tip later.
+      provenTo: planner.provenTo.number < l1.tip.number ? l1.tip : planner.provenTo,
+      tip: l1.tip,
+      l1Block: l1.l1Block,
+      checkpoints: l1.checkpoints.slice(0, shownCheckpoints).map(({ checkpoint, registeredAt }) => ({
+        number: checkpoint.number,
+        registeredAt: 1_000 * Number(registeredAt)
+      })),
+      waiting: l1.waiting
+    },
+
+  work: ({ planner, pool }) => {
+    if (pool === undefined || planner === undefined) return undefined
+    const { hosts, idle, quarantined, running, waiting } = pool
+    return {
+      hosts: hosts.map((host) => ({ ...host, busy: running.filter((proof) => proof.host === host.name).length })),
+      running,
+      elsewhere: planner.elsewhere,
+      waiting,
+      quarantined,
+      // The planner knows why it requests no work, and the pool only that nothing was requested.
+      idle: idle === null ? null : explainIdle(planner.idle ?? idle)
+    }
+  },
+
+  settling: ({ settler }) => {
+    if (settler === undefined) return undefined
+    const { activity, inFlight, redundancy, turn } = settler
+    const phase = phaseOf(turn)
+    const phaseEndsAt = milliseconds(turn?.endsAt ?? null)
+    return {
+      activity: explainActivity(activity),
+      waits: isWaiting(activity),
+      until: activity._tag === "OthersGoFirst" ? activity.until : activity._tag === "AnotherProversTurn" ? phaseEndsAt : null,
+      phase,
+      phaseEndsAt,
+      holder: phase === "turn" ? turn?.holder ?? null : null,
+      redundancy: redundancy && { activity: explainTurn(redundancy.activity), endsAt: milliseconds(redundancy.closesAt) },
+      sending: inFlight && { subject: inFlight.subject, transaction: inFlight.hash }
+    }
+  },
+
+  price: ({ planner, price }) =>
+    price && planner && {
+      block: price.block,
+      price: price.price,
+      reservationPrice: planner.reservationPrice,
+      signal: Number(price.signalMultiplier) / 1_000_000,
+      unproven: price.unproven,
+      flagging: price.flagging && explainFlagging(price.flagging)
+    },
+
+  earnings: ({ audit, settler }) => {
+    if (audit === undefined) return undefined
+    const { claiming, differences, l1Block, notCompared, own: { account: _, ...own } } = audit
+    return {
+      ...own,
+      claiming: explainClaiming(claiming),
+      balance: settler?.balance ?? null,
+      audit: {
+        l1Block,
+        agrees: notCompared === null && differences.length === 0,
+        reason: differences.length === 0 ? notCompared : differences.map(explainDifference).join("; ")
+      }
+    }
+  },
+
+  peers: ({ exchange }) =>
+    exchange && {
+      // Scores fade all the time.
+      connected: exchange.gossip.peers.map((peer) => ({ ...peer, score: Math.round(peer.score) })),
+      registered: exchange.registered,
+      fetched: exchange.fetched,
+      given: exchange.given
+    }
+}

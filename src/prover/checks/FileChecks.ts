@@ -1,0 +1,87 @@
+/**
+ * Checks the files of a node. A node that starts meets the same faults itself.
+ */
+import { Effect, FileSystem, Layer } from "effect"
+import { statfs } from "node:fs/promises"
+import { dirname, join } from "node:path"
+import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
+import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { expectStoreOf } from "../node/EmbeddedStore.ts"
+import type { NodeConfig } from "../node/NodeConfig.ts"
+import { storeFile } from "../node/NodeFiles.ts"
+import { expectKeysOf } from "../node/Ports.ts"
+import { systemFault } from "../../platform/errors/SystemFault.ts"
+import { find as findProver } from "../../proofs/groth16/ExternalProver.ts"
+import { readSecret } from "../../platform/net/SecureSocket.ts"
+import { layerSqlite, SqliteOpenError } from "../../platform/sql/Sqlite.ts"
+import * as SqliteDatabase from "../store/SqliteDatabase.ts"
+import * as SqlStore from "../store/SqlStore.ts"
+import type { Check } from "./Check.ts"
+
+/** An error whose message may end with a cure. */
+interface Failure {
+  readonly message: string
+  readonly cure?: string | undefined
+}
+
+/** The condition behind an error with which a node refuses to start. */
+const conditionOf = (error: Failure): Condition => {
+  if (error instanceof NodeUnfit) return error.condition
+  const { cure = "Mend that, or name another file in the configuration.", message } = error
+  return { _tag: "FileUnusable", problem: message.endsWith(`. ${cure}`) ? message.slice(0, -2 - cure.length) : message, cure }
+}
+
+/** A check that does what a starting node does, and finds the condition with which that fails. */
+export const attemptCheck = <R>(subject: string, attempt: Effect.Effect<unknown, Failure, R>, needs?: string): Check<R> => ({
+  subject,
+  ...(needs === undefined ? {} : { needs }),
+  look: Effect.match(attempt, { onSuccess: () => undefined, onFailure: conditionOf })
+})
+
+/** The folder itself, or the nearest one above it that exists. */
+const existing = Effect.fnUntraced(function*(folder: string) {
+  const fs = yield* FileSystem.FileSystem
+  let found = folder
+  while (!(yield* Effect.orElseSucceed(fs.exists(found), () => false)) && dirname(found) !== found) found = dirname(found)
+  return found
+})
+
+const mostlyFull = 1e9
+
+/** Checks whether the disk of the data folder has room left. */
+export const diskCheck = (data: string): Check<FileSystem.FileSystem> => ({
+  subject: "the disk",
+  look: Effect.gen(function*(): Effect.fn.Return<Condition | undefined, unknown, FileSystem.FileSystem> {
+    const folder = yield* existing(data)
+    const { bavail, bsize } = yield* Effect.tryPromise(() => statfs(folder))
+    return bavail * bsize < mostlyFull ? { _tag: "DiskLow", folder, free: bavail * bsize } : undefined
+  }).pipe(Effect.orElseSucceed(() => undefined))
+})
+
+/** Opens the store of a node that does not run. */
+export const storeOf = (file: string) =>
+  SqlStore.layer.pipe(Layer.provide(SqliteDatabase.layer), Layer.provide(layerSqlite(file, { exclusive: true, busyTimeout: "0 millis" })))
+
+/** Opens the node's database, unless a running node uses it. Creates nothing. */
+const openStore = Effect.fnUntraced(function*(data: string, deployment: Deployment) {
+  const fs = yield* FileSystem.FileSystem
+  const file = join(data, storeFile)
+  if (!(yield* Effect.orElseSucceed(fs.exists(file), () => false))) {
+    const folder = yield* existing(data)
+    const unusable = (error: unknown) => ({ message: `cannot use the data folder ${data}: ${systemFault(error)?.reason ?? String(error)}` })
+    // A file has no entries to read.
+    return yield* Effect.mapError(Effect.andThen(fs.readDirectory(folder), fs.access(folder, { writable: true })), unusable)
+  }
+  yield* expectStoreOf(deployment, data).pipe(
+    Effect.provide(storeOf(file)),
+    Effect.catchIf((error) => error instanceof SqliteOpenError && error.reason === "InUse", () => Effect.void)
+  )
+})
+
+/** Checks the files that the configuration names, except for the L1 key. */
+export const fileChecks = ({ data, l1, proving, rpc }: NodeConfig, deployment: Deployment): ReadonlyArray<Check<FileSystem.FileSystem>> => [
+  attemptCheck("the proving keys", expectKeysOf(deployment, l1.addressesFile, proving)),
+  ...(proving.command === undefined ? [] : [attemptCheck("the external prover", findProver(proving.command))]),
+  attemptCheck("the data folder", openStore(data, deployment)),
+  ...(rpc === undefined ? [] : [attemptCheck("the secret of `rpc`", readSecret(rpc.secretFile))])
+]

@@ -1,0 +1,74 @@
+/**
+ * Checks the ledger, the other provers, and the node's own ports.
+ */
+import { multiaddr } from "@multiformats/multiaddr"
+import { Effect, Schedule } from "effect"
+import { connect } from "node:net"
+import { genesisCheckpoint } from "../../domain/Checkpoint.ts"
+import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
+import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
+import type { NodeConfig } from "../node/NodeConfig.ts"
+import { tryPort } from "../../platform/net/FreePorts.ts"
+import type { Address } from "../../platform/net/SecureSocket.ts"
+import { answerWithin, type Check } from "./Check.ts"
+
+/** Checks whether the ledger answers, and begins with the same block as the contracts. */
+export const ledgerCheck = (url: string, deployment: Deployment): Check => ({
+  subject: "the ledger",
+  look: Effect.gen(function*(): Effect.fn.Return<Condition | undefined, { readonly reason: string }, LedgerSource> {
+    const { ref, stateRoot } = yield* (yield* LedgerSource).genesis
+    return genesisCheckpoint(ref, stateRoot).id === deployment.genesis ? undefined : { _tag: "LedgerForeign", ledger: new URL(url).host }
+  }).pipe(
+    Effect.timeoutOrElse({ duration: answerWithin, orElse: () => Effect.fail({ reason: `${new URL(url).host} took too long` }) }),
+    Effect.catch(({ reason }) => Effect.succeed<Condition>({ _tag: "LedgerUnavailable", reason })),
+    Effect.provide(RemoteLedger.layer(url))
+  )
+})
+
+/** The host and the port in a multiaddress of TCP. Returns undefined for other ones. */
+const tcpAddressOf = (address: string): Address | undefined => {
+  const components = multiaddr(address).getComponents()
+  const valueOf = (...names: ReadonlyArray<string>) => components.find(({ name }) => names.includes(name))?.value
+  const [host, port] = [valueOf("ip4", "ip6", "dns", "dns4", "dns6"), valueOf("tcp")]
+  return host === undefined || port === undefined ? undefined : { host, port: Number(port) }
+}
+
+/** Whether a peer takes a connection. Addresses other than those of TCP cannot be tried, and count as reachable. */
+const isReachable = (address: string) =>
+  Effect.callback<boolean>((resume) => {
+    const at = tcpAddressOf(address)
+    if (at === undefined) return resume(Effect.succeed(true))
+    const socket = connect(at)
+    socket.once("connect", () => resume(Effect.succeed(true))).once("error", () => resume(Effect.succeed(false)))
+    return Effect.sync(() => socket.destroy())
+  }).pipe(
+    // It may be starting at the same time as this node.
+    Effect.repeat({ until: (reachable) => reachable, schedule: Schedule.spaced("1 second") }),
+    Effect.timeoutOrElse({ duration: "3 seconds", orElse: () => Effect.succeed(false) })
+  )
+
+/** Checks whether at least one of the peers can be reached that the node should stay connected to. */
+export const peersCheck = (bootstrap: ReadonlyArray<string>): Check => ({
+  subject: "the other provers",
+  look: Effect.map(
+    Effect.forEach(bootstrap, isReachable, { concurrency: "unbounded" }),
+    (reachable) => bootstrap.length === 0 || reachable.includes(true) ? undefined : { _tag: "PeersUnreachable", peers: bootstrap }
+  )
+})
+
+/** Fails if the node cannot listen at an address, which the configuration names in `field`. */
+export const expectFree = (address: Address | undefined, field: string) =>
+  address === undefined ? Effect.void : Effect.tryPromise({
+    try: () => tryPort(address.port, address.host),
+    catch: (error) => new NodeUnfit({ condition: { _tag: "PortUnusable", port: address.port, field, reason: String(error) } })
+  })
+
+/** Fails if the node cannot listen on one of its ports. */
+export const expectFreePorts = Effect.fnUntraced(function*({ api, gossip, quotePort, rpc }: NodeConfig) {
+  yield* expectFree(api, "api.port")
+  yield* expectFree(rpc, "rpc.port")
+  yield* expectFree(quotePort === undefined ? undefined : { host: "127.0.0.1", port: quotePort }, "quotePort")
+  yield* Effect.forEach(gossip?.listen ?? [], (address) => expectFree(tcpAddressOf(address), "gossip.listen"))
+})

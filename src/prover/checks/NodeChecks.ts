@@ -1,0 +1,123 @@
+/**
+ * The checks of a node, in the order in which to correct what they find.
+ */
+import { Effect, FileSystem, Option, Result, Schema, type Scope } from "effect"
+import { existsSync } from "node:fs"
+import { join } from "node:path"
+import type { NodeUnfit } from "../../domain/Condition.ts"
+import type { Address } from "../../domain/Hash.ts"
+import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
+import { accountOf } from "../../chains/l1/account/Signer.ts"
+import { type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
+import { apiFile, RpcFile, rpcFile } from "../node/NodeFiles.ts"
+import type { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { answerWithin, type Check } from "./Check.ts"
+import { databaseCheck } from "./DatabaseCheck.ts"
+import { attemptCheck, diskCheck, fileChecks } from "./FileChecks.ts"
+import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, providersCheck, registrationCheck, verifiersCheck } from "./L1Checks.ts"
+import { expectFree, expectFreePorts, ledgerCheck, peersCheck } from "./NetworkChecks.ts"
+import { signerChecks } from "./SignerChecks.ts"
+import { awaitSound, keepWatching } from "./Watch.ts"
+
+type Files = FileSystem.FileSystem
+
+/** The part of a configuration that says what is around the node. */
+interface Surroundings extends Pick<NodeConfig, "gossip" | "ledger" | "rollup"> {
+  readonly data?: string | undefined
+  readonly l1: Pick<NodeConfig["l1"], "url" | "prover" | "earnings">
+}
+
+/** Checks whether L1, the contracts and the ledger are those of the configuration. */
+const identityChecks = ({ l1, ledger, rollup }: Surroundings, deployment: Deployment): readonly [providers: Check, contracts: Check, ledger: Check] => [
+  providersCheck(l1.url, deployment),
+  contractsCheck(l1.url, deployment, rollup.parameters),
+  ledgerCheck(ledger.url, deployment)
+]
+
+/** Checks this machine. */
+const machineChecks = ({ data, l1 }: Surroundings): ReadonlyArray<Check<Files>> => [clockCheck(l1.url), ...(data === undefined ? [] : [diskCheck(data)])]
+
+/** Checks what L1 knows of the prover's account. A thief of its key can change that, too. */
+export const proverChecks = ({ earnings, url }: Surroundings["l1"], deployment: Deployment, account: Address): ReadonlyArray<Check> => [
+  registrationCheck(url, deployment, account),
+  earningsCheck(url, deployment, account, earnings ?? account)
+]
+
+const readIn = (data: string, file: string) => Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(join(data, file)))
+
+/** Whether a node answers at the address in its data folder. The file outlives a crash. */
+const isRunning = (data: string) =>
+  readIn(data, apiFile).pipe(
+    Effect.flatMap((url) => Effect.tryPromise(async (signal) => await (await fetch(`${url}/livez`, { signal })).text() === "alive\n")),
+    // A busy node accepts the connection, and answers late.
+    Effect.timeoutOrElse({ duration: answerWithin, orElse: () => Effect.succeed(true) }),
+    Effect.orElseSucceed(() => false)
+  )
+
+/** Whether the data folder names a host at this port, whose process exists. */
+const isHostAt = (data: string, port: number) =>
+  readIn(data, rpcFile).pipe(
+    Effect.flatMap(Schema.decodeUnknownEffect(RpcFile)),
+    Effect.map((host) => host.port === port && existsSync(`/proc/${host.pid}`)),
+    Effect.orElseSucceed(() => false)
+  )
+
+/** Checks the ports, and the database of a cluster. A running node holds its ports itself. */
+const hostChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect.fn.Return<ReadonlyArray<Check>, never, Files> {
+  const { cluster, data } = config
+  if (cluster === undefined) return (yield* isRunning(data)) ? [] : [attemptCheck("the ports", expectFreePorts(config))]
+  const url = yield* Effect.result(readDatabaseUrl(cluster.database))
+  return [
+    // The other ports move between hosts with their roles, so another host on this machine may have them.
+    ...((yield* isHostAt(data, cluster.listen.port)) ? [] : [attemptCheck("the ports", expectFree(cluster.listen, "cluster.listen.port"))]),
+    Result.isSuccess(url) ? databaseCheck(url.success) : attemptCheck("the database", Effect.fromResult(url))
+  ]
+})
+
+/** Returns all checks of a node that may run or not. Without the contracts' addresses there are fewer. */
+export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect.fn.Return<ReadonlyArray<Check<Files>>, never, Files> {
+  const { l1, proving } = config
+  const [sender, deployment] = yield* Effect.all([Effect.result(accountOf(l1)), Effect.result(readDeployment(l1.addressesFile))])
+  const reading = [attemptCheck("the L1 account", Effect.fromResult(sender)), attemptCheck("the contracts' addresses", Effect.fromResult(deployment))]
+  if (Result.isFailure(deployment)) return reading
+  const contracts = deployment.success
+  const account = l1.prover?.account ?? Option.getOrUndefined(Result.getSuccess(sender))
+  return [
+    ...reading,
+    ...signerChecks(config, contracts),
+    ...fileChecks(config, contracts),
+    ...yield* hostChecks(config),
+    ...identityChecks(config, contracts),
+    peersCheck(config.gossip?.bootstrap ?? []),
+    ...machineChecks(config),
+    verifiersCheck(l1.url, contracts, proving),
+    ...(Result.isSuccess(sender) ? [gasCheck(config, sender.success)] : []),
+    ...(account === undefined ? [] : proverChecks(l1, contracts, account))
+  ]
+})
+
+/**
+ * Makes the checks that a starting node does not make by itself, beside it. Fails if waiting cannot cure what they find.
+ *
+ * @param sender the account that sends the node's transactions
+ * @param shared whether other hosts use the account, too
+ */
+export const watchNode = (
+  config: Surroundings,
+  deployment: Deployment,
+  sender: Address,
+  shared = false
+): Effect.Effect<never, NodeUnfit, Files | Alarms | Scope.Scope> => {
+  const { gossip, l1 } = config
+  const [providers, contracts, ledger] = identityChecks(config, deployment)
+  const together = { concurrency: "unbounded", discard: true } as const
+  const onL1 = Effect.gen(function*() {
+    // One provider of the right chain is enough to go on. The others are checked when they answer.
+    yield* awaitSound({ ...providers, look: Effect.map(providers.look, (found) => found?._tag === "ProviderFailing" ? undefined : found) })
+    if (!shared) yield* awaitSound(accountCheck(l1.url, sender))
+    const prover = Effect.forEach(proverChecks(l1, deployment, l1.prover?.account ?? sender), keepWatching, together)
+    yield* Effect.all([awaitSound(providers), Effect.andThen(awaitSound(contracts), prover)], together)
+  })
+  const peers = gossip === undefined ? Effect.void : Effect.delay(keepWatching(peersCheck(gossip.bootstrap)), gossip.startedWithin)
+  return Effect.andThen(Effect.all([onL1, awaitSound(ledger), peers, ...machineChecks(config).map(keepWatching)], together), Effect.never)
+}

@@ -1,0 +1,77 @@
+/**
+ * Connects to roles that move between an operator's hosts. The lease on a role (`prover/store/RoleLeases.ts`) names the host that serves it. When
+ * a role moves, its connections are closed, and new ones go to the new host.
+ */
+import { Context, Effect, Layer, Option, Stream, SubscriptionRef } from "effect"
+import { RoleTransport, type ServiceName, serviceNames } from "../rpc/RoleTransport.ts"
+import type { Address, Located, Secret } from "../../platform/net/SecureSocket.ts"
+import * as SocketTransport from "../rpc/SocketTransport.ts"
+import { Database } from "../store/Database.ts"
+import { type Holder, RoleLeases } from "../store/RoleLeases.ts"
+
+/** The current holder of each role, as far as this process knows. */
+export class RoleHolders extends Context.Service<RoleHolders, {
+  /** Returns a role's address. Waits while no host has the role. */
+  readonly locate: (service: ServiceName) => Effect.Effect<Located>
+  /** Completes when a host has taken the role in an epoch later than `after`. */
+  readonly taken: (service: ServiceName, after: number) => Effect.Effect<Holder>
+}>()("lignum/RoleHolders") {
+  static readonly layer: Layer.Layer<RoleHolders, never, Database | RoleLeases> = Layer.effect(
+    RoleHolders,
+    Effect.gen(function*() {
+      const { news } = yield* Database
+      const leases = yield* RoleLeases
+      const holders = yield* SubscriptionRef.make<ReadonlyMap<string, Holder>>(new Map())
+
+      const look = Effect.fnUntraced(function*(service: string) {
+        const holder = yield* leases.holder(service)
+        yield* SubscriptionRef.update(holders, (known) => {
+          const now = new Map(known)
+          if (Option.isSome(holder)) now.set(service, holder.value)
+          else now.delete(service)
+          return now
+        })
+        return holder
+      })
+
+      const heard = yield* news("roles")
+      yield* heard.pipe(
+        Stream.runForEach((service) => service === undefined ? Effect.forEach(serviceNames, look, { discard: true }) : look(service)),
+        Effect.forkScoped
+      )
+
+      const next = (service: string, differs: (holder: Holder | undefined) => boolean) =>
+        SubscriptionRef.changes(holders).pipe(
+          Stream.map((all) => all.get(service)),
+          Stream.filter(differs),
+          Stream.runHead,
+          Effect.map(Option.getOrUndefined)
+        )
+
+      const taken = (service: ServiceName, after: number) =>
+        Effect.map(next(service, (present) => present !== undefined && present.epoch > after), (holder) => holder!)
+
+      return RoleHolders.of({
+        locate: Effect.fnUntraced(function*(service) {
+          const { address, epoch } = Option.getOrUndefined(yield* look(service)) ?? (yield* taken(service, 0))
+          return { ...address, left: Effect.asVoid(next(service, (present) => present?.epoch !== epoch)) }
+        }),
+        taken
+      })
+    })
+  )
+}
+
+/** A transport that connects to the roles of a cluster, on whichever hosts they are. It cannot serve any. */
+export const connecting = (secret: Secret): Effect.Effect<RoleTransport["Service"], never, RoleHolders> =>
+  Effect.map(RoleHolders, ({ locate }) => {
+    const to = (service: ServiceName) => SocketTransport.connecting({ secret, locate: locate(service) })
+    return { serve: to("node").serve, connect: (service) => to(service).connect(service) }
+  })
+
+/** A host's transport. It serves on the host's own port, and connects to roles on whichever hosts they are. */
+export const listening = Effect.fnUntraced(function*(options: { readonly secret: Secret; readonly at: Address }) {
+  const { address, transport } = yield* SocketTransport.listening(options)
+  const { connect } = yield* connecting(options.secret)
+  return { address, transport: RoleTransport.of({ serve: transport.serve, connect }) }
+})

@@ -1,0 +1,102 @@
+/**
+ * Runs each control role on one host of an operator at a time. A role is a singleton of the cluster: it takes the lease on the role, and
+ * then runs it under supervision, as a single node does.
+ *
+ * For a moment, two hosts may run the same role. All its writes that lead to external effects are fenced by its lease. So the earlier host
+ * can write nothing more, and stops (ND-3).
+ */
+import { Context, Duration, Effect, FiberHandle, Layer, Stream } from "effect"
+import { EntityId, Sharding } from "effect/cluster"
+import { alarmed, heedRestarts } from "../node/ProverNode.ts"
+import { type Child, supervise, type SupervisorOptions } from "../node/Supervisor.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import type { ServiceName } from "../rpc/RoleTransport.ts"
+import type { Address } from "../../platform/net/SecureSocket.ts"
+import { Fence } from "../store/Fence.ts"
+import { RoleLeases } from "../store/RoleLeases.ts"
+import { RoleHolders } from "./ClusterTransport.ts"
+import { RoleStatus } from "./RoleStatus.ts"
+
+/** This host, as leases show it. */
+export class ControlHost extends Context.Service<ControlHost, {
+  readonly name: string
+  readonly address: Address
+  readonly supervision: SupervisorOptions
+}>()("lignum/ControlHost") {}
+
+/**
+ * How long a host that lost a role waits before it takes the role again, if the cluster still assigns the role to it. This exceeds the
+ * lifetime of the locks on shards, so by then only one host is assigned.
+ */
+const retakeDelay = Duration.seconds(6)
+
+/** From this number of failures within the supervision's window on, a host tries to hand the role over after each failure. */
+const failuresToHandOver = 8
+
+const group = "control"
+
+/** The name of a role's singleton. It determines the host, so each hand-over changes it. */
+const nameAt = (role: string, place: number): string => place === 0 ? role : `${role}/${place}`
+
+/** Number of names to try for a hand-over. If there is another host, one of them is assigned to it. */
+const placesAhead = 64
+
+/**
+ * Hands a role over to another host. If this host has all shards, for instance as the only host, nothing happens, and the next failure
+ * tries again.
+ */
+const handOver = Effect.fnUntraced(function*(role: string, place: number) {
+  const { getShardId, hasShardId } = yield* Sharding.Sharding
+  const leases = yield* RoleLeases
+  for (let next = place + 1; next <= place + placesAhead; next++) {
+    if (hasShardId(getShardId(EntityId.make(nameAt(role, next)), group))) continue
+    yield* Effect.logWarning(`handing the ${role} over to another host, because it keeps failing here`)
+    return yield* leases.handOver(role, place, next)
+  }
+})
+
+/** Takes the role, and runs it until another host takes it. */
+const hold = Effect.fnUntraced(function*<R>(child: Child<R>, place: number) {
+  const alarms = yield* Alarms
+  const leases = yield* RoleLeases
+  const { taken } = yield* RoleHolders
+  const { address, name, supervision } = yield* ControlHost
+  const { show } = yield* RoleStatus
+  const surroundings = yield* Effect.context<RoleLeases | Sharding.Sharding>()
+  const role = child.name as ServiceName
+  const lease = yield* leases.take(role, name, address)
+  // The next holder need not wait for work that is in progress here, and raises its own alarms.
+  yield* Effect.addFinalizer(() => Effect.andThen(leases.release(lease), alarms.end("RoleFailing", role)))
+  const options = alarmed(alarms, supervision)
+  const supervisor = yield* supervise([child], {
+    ...options,
+    onUnhealthy: (_, failure, times) =>
+      Effect.andThen(
+        options.onUnhealthy!(role, failure, times),
+        times >= failuresToHandOver ? Effect.provideContext(handOver(role, place), surroundings) : Effect.void
+      )
+  }).pipe(Effect.provideService(Fence, lease.fence))
+  yield* heedRestarts(supervisor)
+  yield* Effect.forkScoped(Stream.runForEach(supervisor.changes, ([present]) => show(lease.epoch, present!)))
+  const holder = yield* taken(role, lease.epoch)
+  yield* Effect.logWarning(`${holder.host} took the ${role} over (epoch ${holder.epoch}): stopping it here`)
+}, Effect.scoped)
+
+/** Registers a role as a singleton among the control hosts. */
+export const controlRole = <R>(child: Child<R>) =>
+  Layer.effectDiscard(Effect.gen(function*() {
+    const { places } = yield* RoleLeases
+    const { registerSingleton } = yield* Sharding.Sharding
+    const run = (place: number) =>
+      Effect.gen(function*() {
+        yield* Effect.logInfo(`taking the ${child.name}`)
+        return yield* Effect.forever(Effect.andThen(hold(child, place), Effect.sleep(retakeDelay)))
+      })
+    const present = yield* FiberHandle.make()
+    yield* places(child.name).pipe(
+      Stream.runForEach((place) =>
+        FiberHandle.run(present, Effect.scoped(Effect.andThen(registerSingleton(nameAt(child.name, place), run(place), { shardGroup: group }), Effect.never)))
+      ),
+      Effect.forkScoped
+    )
+  }))

@@ -1,0 +1,112 @@
+/**
+ * Makes a host a runner of effect/cluster. The list of hosts, the assignment of shards and the messages are stored in the operator's
+ * Postgres. Hosts communicate on the port of their roles, with the cluster's secret (`prover/rpc/SocketTransport.ts`).
+ *
+ * Shards decide where things run. They do not guarantee that something runs only once, because for a moment two hosts may both consider
+ * themselves the owner of a shard. So the database guards everything that runs on a shard (ND-3).
+ */
+import * as NodeCrypto from "@effect/platform-node/NodeCrypto"
+import { Duration, Effect, Layer, Option } from "effect"
+import {
+  type MessageStorage,
+  RunnerAddress,
+  RunnerHealth,
+  RunnerServer,
+  Runners,
+  ShardingConfig,
+  type Sharding,
+  SqlMessageStorage,
+  SqlRunnerStorage
+} from "effect/cluster"
+import { RpcSerialization, RpcServer } from "effect/rpc"
+import { SqlClient } from "effect/sql"
+import type { JobSize } from "../jobs/Jobs.ts"
+import { RoleTransport } from "../rpc/RoleTransport.ts"
+import type { Address, Secret } from "../../platform/net/SecureSocket.ts"
+import * as SocketTransport from "../rpc/SocketTransport.ts"
+import { Database } from "../store/Database.ts"
+
+/**
+ * Groups of shards: for the control roles, and for the commands on jobs of either size. effect/cluster itself uses `default`, on every
+ * host.
+ */
+export type ShardGroup = "control" | JobSize
+
+const groups: ReadonlyArray<ShardGroup | "default"> = ["default", "control", "small", "big"]
+
+/** These settings must be the same on all hosts of a cluster. */
+const knobs: Partial<ShardingConfig.ShardingConfig["Service"]> = {
+  availableShardGroups: groups,
+  // Enough to distribute a handful of roles and hosts. Each shard is a lock that is renewed every second.
+  shardsPerGroup: 16,
+  // The time after which others take over the shards of a killed host; the default is 35 s. Jobs do not depend on it, because they have
+  // leases of their own. A host that cannot renew its locks within the interval releases all its roles at once, so the interval must
+  // exceed the time for which a busy machine may block a process.
+  shardLockExpiration: Duration.seconds(8),
+  shardLockRefreshInterval: Duration.millis(2_500),
+  // How quickly the other hosts notice a host that joins or stops cleanly.
+  refreshAssignmentsInterval: Duration.millis(250),
+  runnerHealthCheckInterval: Duration.seconds(5),
+  // Hosts notify each other of new messages. Only messages that were stored while their shard had no owner wait for this poll.
+  entityMessagePollInterval: Duration.seconds(1),
+  entityReplyPollInterval: Duration.millis(50),
+  sendRetryInterval: Duration.millis(50),
+  // A command on a job takes milliseconds, so none is worth a long wait.
+  entityTerminationTimeout: Duration.seconds(1),
+  entityMaxIdleTime: Duration.seconds(5),
+  // Messages from other hosts are already encoded, and local ones need no encoding.
+  simulateRemoteSerialization: false
+}
+
+export interface RunnerOptions {
+  /** Address at which the other hosts reach this one. */
+  readonly address: Address
+  readonly secret: Secret
+  /** The groups whose shards this host accepts. */
+  readonly groups: ReadonlyArray<ShardGroup>
+  /** This host's share of the shards, relative to the other hosts. */
+  readonly weight: number
+}
+
+const clients = (secret: Secret) =>
+  Layer.succeed(Runners.RpcClientProtocol, {
+    codecFor: RpcSerialization.ndjson.codecFor,
+    make: (address) => SocketTransport.connecting({ secret, locate: Effect.succeed(address) }).connect("cluster")
+  })
+
+/** The first host creates the tables. Retried if the connection breaks. */
+const tables = Layer.effectDiscard(Effect.gen(function*() {
+  const { read, sql } = yield* Database
+  const migrations = Layer.merge(SqlMessageStorage.layerMigrations({}), SqlRunnerStorage.layerMigrations({}))
+  yield* read(Effect.scoped(Layer.build(Layer.provide(migrations, Layer.succeed(SqlClient.SqlClient, sql)))))
+}))
+
+const storage = Layer.mergeAll(
+  SqlMessageStorage.layerStorage({}).pipe(Layer.provide(NodeCrypto.layerDigest)),
+  SqlRunnerStorage.layerStorage({})
+).pipe(Layer.provide(tables))
+
+/** Runs until the scope closes. Then its shards move to other hosts at once. */
+export const layer = (
+  { address: { host, port }, groups: mine, secret, weight }: RunnerOptions
+): Layer.Layer<Sharding.Sharding | MessageStorage.MessageStorage, never, RoleTransport | Database | SqlClient.SqlClient> =>
+  RunnerServer.layerWithClients.pipe(
+    Layer.provide(Layer.effect(RpcServer.Protocol, Effect.flatMap(RoleTransport, (transport) => transport.serve("cluster")))),
+    Layer.provide(RunnerHealth.layerPing.pipe(Layer.provide(Runners.layerRpc))),
+    Layer.provide(clients(secret)),
+    Layer.provideMerge(storage),
+    Layer.provide(ShardingConfig.layer({
+      ...knobs,
+      runnerAddress: Option.some(RunnerAddress.make(host, port)),
+      assignedShardGroups: ["default", ...mine],
+      runnerShardWeight: weight
+    }))
+  )
+
+/** For an operator's tools. Sends commands, but runs no entities. */
+export const layerClient = (secret: Secret): Layer.Layer<Sharding.Sharding | MessageStorage.MessageStorage, never, Database | SqlClient.SqlClient> =>
+  RunnerServer.layerClientOnly.pipe(
+    Layer.provide(clients(secret)),
+    Layer.provideMerge(storage),
+    Layer.provide(ShardingConfig.layer(knobs))
+  )

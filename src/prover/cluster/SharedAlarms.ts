@@ -1,0 +1,53 @@
+/**
+ * Shares the alarms of an operator's hosts. Each host raises its own alarms and sees those of all. The alarms of a host that stays silent
+ * for a while are dropped.
+ */
+import { Context, Duration, Effect, Layer, Option, Schedule, Schema, Stream } from "effect"
+import { Alarm } from "../../domain/Alarm.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { Database } from "../store/Database.ts"
+
+const Body = Schema.fromJsonString(Schema.toCodecJson(Schema.Array(Alarm)))
+const decode = Schema.decodeUnknownOption(Body)
+
+const sameAlarms = (left: ReadonlyArray<Alarm>, right: ReadonlyArray<Alarm>): boolean =>
+  left.length === right.length && left.every(({ message }, i) => message === right[i]!.message)
+
+/** @param interval how often a host repeats its alarms. They are dropped after three intervals of silence. */
+export const layer = (host: string, interval: Duration.Duration = Duration.seconds(10)): Layer.Layer<Alarms, never, Database> =>
+  Layer.effect(
+    Alarms,
+    Effect.gen(function*() {
+      const { commit, news, now, read, sql } = yield* Database
+      const own = Context.get(yield* Layer.build(Layer.fresh(Alarms.layer)), Alarms)
+      yield* Effect.orDie(read(Effect.retry(
+        sql`CREATE TABLE IF NOT EXISTS host_alarms (host TEXT PRIMARY KEY, body TEXT NOT NULL, said_at FLOAT8 NOT NULL)`,
+        // Another host may create the table at the same moment.
+        { times: 3 }
+      )))
+
+      const say = Effect.fnUntraced(function*(alarms: ReadonlyArray<Alarm>) {
+        const body = yield* Effect.orDie(Schema.encodeEffect(Body)(alarms))
+        const at = yield* now
+        yield* Effect.orDie(commit(Effect.as(
+          sql`INSERT INTO host_alarms (host, body, said_at) VALUES (${host}, ${body}, ${at})
+            ON CONFLICT (host) DO UPDATE SET body = excluded.body, said_at = excluded.said_at`,
+          { result: undefined, news: [["alarms", host]] as const }
+        )))
+      })
+      yield* Stream.zipLatest(own.changes, Stream.fromSchedule(Schedule.spaced(interval))).pipe(
+        Stream.runForEach(([alarms]) => say(alarms)),
+        Effect.forkScoped
+      )
+
+      const all = Effect.gen(function*() {
+        const rows = yield* Effect.orDie(read(sql<{ body: string }>`SELECT body FROM host_alarms
+          WHERE said_at > ${yield* now} - ${3 * Duration.toMillis(interval)} ORDER BY host`))
+        // The same alarm from several hosts counts as one, which began with the earliest.
+        const alarms = rows.flatMap(({ body }) => Option.getOrElse(decode(body), () => [])).sort((left, right) => left.since - right.since)
+        return [...new Map(alarms.toReversed().map((alarm) => [alarm.message, alarm])).values()].reverse()
+      })
+      const changes = Stream.unwrap(Effect.map(news("alarms"), (heard) => Stream.mapEffect(heard, () => all))).pipe(Stream.changesWith(sameAlarms))
+      return Alarms.of({ ...own, changes })
+    })
+  )

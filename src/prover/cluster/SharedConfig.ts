@@ -1,0 +1,116 @@
+/**
+ * The settings that all hosts of an operator share, in their database. The host that is started with `--config` writes them, and joining
+ * hosts read them. They do not include the key of the L1 account: each control host has it in a file.
+ *
+ * Anyone who can read the database can read the secrets in it. That adds little risk, because anyone who can write to the database already
+ * controls what the hosts do.
+ */
+import { Effect, Option, Redacted, Runtime, Schema, Struct } from "effect"
+import { randomBytes } from "node:crypto"
+import type { ProverPrice } from "../../domain/Amount.ts"
+import { Address } from "../../domain/Hash.ts"
+import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { ApiConfig, L1Config, NodeConfig, ProvingConfig } from "../node/NodeConfig.ts"
+import type { Secret } from "../../platform/net/SecureSocket.ts"
+import { Database } from "../store/Database.ts"
+
+const Bytes = Schema.Uint8ArrayFromHex
+
+export class SharedConfig extends Schema.Class<SharedConfig>("lignum/SharedConfig")({
+  /** The account that sends the operator's transactions. */
+  account: Address,
+  ...Struct.pick(NodeConfig.fields, ["rollup", "ledger", "work", "gossip", "settling", "flagging", "quotePort", "telemetry"]),
+  l1: Schema.Struct(Struct.pick(L1Config.fields, ["url", "prover", "earnings", "signer", "pollInterval", "confirmations"])),
+  proving: Schema.Struct(Struct.pick(ProvingConfig.fields, ["bigFrom", "developmentKeys"])),
+  deployment: Deployment,
+  /** The operator's identity among peers. It does not depend on the host of the proof exchange. */
+  peerKey: Bytes,
+  /** Where the host that runs the node service serves the API, and the token for actions. */
+  api: Schema.Struct({ ...Struct.pick(ApiConfig.fields, ["host", "port", "hostNames"]), token: Bytes }),
+  /** The secret with which hosts authenticate each other. */
+  secret: Bytes,
+  /** How often the first host has published its settings. */
+  publications: Schema.Int
+}) {
+  get clusterSecret(): Secret {
+    return Redacted.make(this.secret)
+  }
+}
+
+/** No host has published a configuration yet, or this version cannot read it. */
+export class ConfigMissing extends Schema.TaggedError<ConfigMissing>()("ConfigMissing", { reason: Schema.String }) {
+  // The first host may be starting at the same time, so a service manager should restart this one.
+  override readonly [Runtime.errorExitCode] = 1
+
+  override get message() {
+    return `${this.reason}: start the operator's first host with \`lignum node --config FILE\`, where \`cluster.database\` is this database`
+  }
+}
+
+const Body = Schema.fromJsonString(Schema.toCodecJson(SharedConfig))
+
+const table = Effect.fnUntraced(function*() {
+  const { read, sql } = yield* Database
+  yield* read(Effect.retry(
+    sql`CREATE TABLE IF NOT EXISTS operator_config (one BOOLEAN PRIMARY KEY CHECK (one), body TEXT NOT NULL)`,
+    // Another host may create the table at the same moment.
+    { times: 3 }
+  ))
+  return sql
+})
+
+const present = Effect.gen(function*() {
+  const sql = yield* table()
+  const [row] = yield* sql<{ body: string }>`SELECT body FROM operator_config`
+  return row === undefined ? Option.none() : yield* Effect.option(Schema.decodeEffect(Body)(row.body))
+}).pipe(Effect.orDie)
+
+/** Replaces the configuration, based on the current one. Concurrent changes run one after the other. */
+const change = (next: (before: Option.Option<SharedConfig>) => SharedConfig) =>
+  Effect.gen(function*() {
+    const { commit } = yield* Database
+    const sql = yield* table()
+    return yield* commit(Effect.gen(function*() {
+      yield* sql`LOCK TABLE operator_config IN EXCLUSIVE MODE`
+      const config = next(yield* present)
+      const body = yield* Schema.encodeEffect(Body)(config)
+      yield* sql`INSERT INTO operator_config (one, body) VALUES (TRUE, ${body}) ON CONFLICT (one) DO UPDATE SET body = excluded.body`
+      return { result: config, news: [["operator", ""]] }
+    }))
+  }).pipe(Effect.orDie)
+
+/**
+ * Publishes the operator's settings. The identity among peers and the cluster's secret do not change. Other hosts use the new settings
+ * after a restart.
+ */
+export const publish = Effect.fn("SharedConfig.publish")((decided: Omit<typeof SharedConfig.Type, "secret" | "clusterSecret" | "publications">) =>
+  change((before) => new SharedConfig({
+    ...decided,
+    secret: new Uint8Array(randomBytes(32)),
+    publications: 1,
+    ...Option.match(before, { onNone: () => ({}), onSome: ({ peerKey, publications, secret }) => ({ peerKey, secret, publications: publications + 1 }) })
+  }))
+)
+
+/** Reads the shared configuration. */
+export const read: Effect.Effect<SharedConfig, ConfigMissing, Database> = Effect.flatMap(
+  present,
+  Option.match({
+    onNone: () => Effect.fail(new ConfigMissing({ reason: "the database has no configuration for an operator" })),
+    onSome: Effect.succeed
+  })
+)
+
+/** Changes the prices. Control hosts apply them at once. */
+export const reprice = (price: ProverPrice): Effect.Effect<void, never, Database> =>
+  Effect.asVoid(change(Option.match({
+    onNone: () => {
+      throw new Error("the operator's configuration is missing from the database")
+    },
+    onSome: (config) =>
+      new SharedConfig({
+        ...config,
+        work: { ...config.work, reservationPrice: price },
+        ...(config.flagging === undefined ? {} : { flagging: { ...config.flagging, provingCost: price } })
+      })
+  })))

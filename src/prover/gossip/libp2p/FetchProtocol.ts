@@ -1,0 +1,153 @@
+/**
+ * `/lignum/fetch/1`: fetches missed proofs, one stream per page. The client sends its request and closes its side. The answer consists of
+ * proof messages, each preceded by its length in four bytes. Both sides have a size limit and must keep up a minimum rate.
+ */
+import type { Stream } from "@libp2p/interface"
+import { Clock, Duration, Effect, Result } from "effect"
+import type { Proof } from "../../../domain/Proof.ts"
+import { AnswerFailed, boundedAnswer, frameHeader, maxAnswerBytes } from "../Fetching.ts"
+import { type FetchRequest, requestCodec } from "../Messages.ts"
+
+export const fetchProtocol = "/lignum/fetch/1"
+
+/** The largest request, in bytes. */
+export const maxRequestBytes = 1_024
+
+export interface FetchTimes {
+  /** Time during which no data is required. */
+  readonly grace: Duration.Input
+  /** The minimum rate after the grace period, in bytes per second. */
+  readonly bytesPerSecond: number
+}
+
+export const defaultFetchTimes: FetchTimes = { grace: "5 seconds", bytesPerSecond: 20_000 }
+
+const failedStream = (cause: unknown) => new AnswerFailed({ reason: cause instanceof Error ? cause.message : String(cause) })
+
+/** Reads until the other side has closed. */
+const readToEnd = (stream: Stream, most: number, { bytesPerSecond, grace }: FetchTimes, onBytes: (bytes: number) => void) =>
+  Effect.gen(function*() {
+    let arrived = 0
+    // Counted on arrival, because a lot of data may arrive before the reader runs.
+    stream.addEventListener("message", ({ data }) => {
+      onBytes(data.byteLength)
+      arrived += data.byteLength
+      if (arrived > most) stream.abort(new Error(`received more than ${most} bytes`))
+    })
+    const chunks = stream[Symbol.asyncIterator]()
+    const read: Array<Uint8Array> = []
+    const begun = yield* Clock.currentTimeMillis
+    const graceMillis = Duration.toMillis(Duration.fromInputUnsafe(grace))
+    for (let bytes = 0;;) {
+      const due = begun + graceMillis + (bytes / bytesPerSecond) * 1_000
+      const chunk = yield* Effect.tryPromise({
+        try: () => chunks.next(),
+        catch: (cause) => arrived > most ? new AnswerFailed({ reason: `received more than ${most} bytes`, fault: "oversize" }) : failedStream(cause)
+      }).pipe(
+        Effect.timeoutOrElse({
+          duration: Duration.millis(Math.max(due - (yield* Clock.currentTimeMillis), 0)),
+          // If no data arrived at all, the peer may be busy or under attack.
+          orElse: () =>
+            Effect.fail(
+              bytes === 0
+                ? new AnswerFailed({ reason: "no data arrived in time" })
+                : new AnswerFailed({ reason: `only ${bytes} bytes arrived in time`, fault: "slow" })
+            )
+        })
+      )
+      if (chunk.done === true) return Buffer.concat(read)
+      bytes += chunk.value.byteLength
+      read.push(chunk.value.subarray())
+    }
+  })
+
+/**
+ * Writes the last bytes and closes this side. Waits a limited time for a slow reader.
+ *
+ * @param late the failure if the reader is too slow
+ */
+const writeAll = (stream: Stream, bytes: Uint8Array, { bytesPerSecond, grace }: FetchTimes, late: ConstructorParameters<typeof AnswerFailed>[0]) =>
+  Effect.tryPromise({
+    try: async (signal) => {
+      if (!stream.send(bytes)) await stream.onDrain({ signal })
+      await stream.close({ signal })
+    },
+    catch: failedStream
+  }).pipe(
+    Effect.timeoutOrElse({
+      duration: Duration.sum(Duration.fromInputUnsafe(grace), Duration.seconds(bytes.length / bytesPerSecond)),
+      orElse: () => Effect.fail(new AnswerFailed(late))
+    })
+  )
+
+export const framed = (messages: ReadonlyArray<Uint8Array>): Uint8Array =>
+  Buffer.concat(messages.flatMap((message) => {
+    const header = Buffer.alloc(frameHeader)
+    header.writeUInt32BE(message.length)
+    return [header, message]
+  }))
+
+export const unframed = (bytes: Buffer): Result.Result<ReadonlyArray<Uint8Array>, AnswerFailed> => {
+  const messages: Array<Uint8Array> = []
+  for (let at = 0; at < bytes.length;) {
+    const end = at + frameHeader <= bytes.length ? at + frameHeader + bytes.readUInt32BE(at) : Infinity
+    if (end > bytes.length) return Result.fail(new AnswerFailed({ reason: "it ends within a message", fault: "malformed" }))
+    messages.push(bytes.subarray(at + frameHeader, end))
+    at = end
+  }
+  return Result.succeed(messages)
+}
+
+/** Runs work for the other side, and stops if that side closes the stream. */
+const whileOpen = <A, E>(stream: Stream, work: Effect.Effect<A, E>) =>
+  Effect.raceFirst(
+    work,
+    Effect.callback<never, AnswerFailed>((resume) => {
+      const left = () => resume(Effect.fail(new AnswerFailed({ reason: "it closed the stream before the answer" })))
+      if (stream.status === "open" || stream.status === "closing") stream.addEventListener("close", left)
+      else left()
+      return Effect.sync(() => stream.removeEventListener("close", left))
+    })
+  )
+
+/** Releases the stream in every case. */
+const released = (stream: Stream) => Effect.sync(() => stream.abort(new Error("done")))
+
+/** The client's side. */
+export const ask = (
+  open: (signal: AbortSignal) => Promise<Stream>,
+  request: FetchRequest,
+  times: FetchTimes,
+  onBytes: (bytes: number) => void
+): Effect.Effect<ReadonlyArray<Uint8Array>, AnswerFailed> =>
+  Effect.acquireUseRelease(
+    Effect.tryPromise({ try: open, catch: failedStream }).pipe(
+      Effect.timeoutOrElse({ duration: times.grace, orElse: () => Effect.fail(new AnswerFailed({ reason: "it did not open a stream in time" })) })
+    ),
+    (stream) =>
+      writeAll(stream, requestCodec.encode(request), times, { reason: "it did not read the request in time" }).pipe(
+        Effect.andThen(readToEnd(stream, maxAnswerBytes, times, onBytes)),
+        Effect.flatMap((bytes) => Effect.fromResult(unframed(bytes)))
+      ),
+    released
+  )
+
+/** The server's side. */
+export const answerOn = (
+  stream: Stream,
+  answer: (request: FetchRequest) => Effect.Effect<ReadonlyArray<Proof>>,
+  times: FetchTimes,
+  onBytes: (bytes: number) => void
+): Effect.Effect<void, AnswerFailed> =>
+  Effect.gen(function*() {
+    const bytes = yield* readToEnd(stream, maxRequestBytes, times, onBytes)
+    const request = requestCodec.decode(bytes)
+    if (Result.isFailure(request)) {
+      const { failure } = request
+      return yield* failure._tag === "UnknownVersion"
+        ? new AnswerFailed({ reason: `it speaks version ${failure.version}` })
+        : new AnswerFailed({ reason: failure.reason, fault: "malformed" })
+    }
+    const page = framed(boundedAnswer(yield* whileOpen(stream, answer(request.success))))
+    yield* writeAll(stream, page, times, { reason: "it did not read its answer in time", fault: "slow" })
+  }).pipe(Effect.ensuring(released(stream)))

@@ -1,0 +1,147 @@
+/**
+ * The proving worker of a host. It takes jobs that the host can do, runs as many at once as it has slots, and reports the results (ND-4).
+ * It keeps no important state. When it stops, it returns its jobs. When it is killed, its leases expire.
+ */
+import { Clock, Context, Duration, Effect, FiberHandle, FiberMap, FiberSet, Layer, Option, Queue, Stream, SubscriptionRef } from "effect"
+import os from "node:os"
+import { RoleFibers } from "../../platform/process/RoleFibers.ts"
+import { allSystems, ProvingFailed } from "../../proofs/ProofSystem.ts"
+import { logEvent } from "../../platform/telemetry/Log.ts"
+import { measureProof } from "../../platform/telemetry/Measures.ts"
+import { reached } from "../../platform/telemetry/Traces.ts"
+import { type Capabilities, Jobs, type Lease } from "./Jobs.ts"
+import { aboutOf, perform, proofSystemOf } from "./ProofJobs.ts"
+
+/** This process as a proving host. Its proof systems determine what it can prove, and how many proofs at once. */
+export interface ProvingHost extends Pick<Capabilities, "sizes" | "cores" | "memory"> {
+  /** Name of this host for the operator's other hosts. */
+  readonly name: string
+}
+
+/** By default, a host accepts jobs of any size and may use the whole machine. */
+export const ProvingHost = Context.Reference<ProvingHost>("lignum/ProvingHost", {
+  defaultValue: () => ({
+    name: os.hostname(),
+    sizes: ["small", "big"],
+    cores: os.availableParallelism(),
+    memory: Math.floor(os.totalmem() / 2 ** 20)
+  })
+})
+
+/** The state of a worker's slots. */
+export interface WorkerStatus {
+  /** Number of concurrent jobs. */
+  readonly slots: number
+  readonly running: number
+  /** Slots that back off after a failure. */
+  readonly resting: number
+  /** Failures since the last success. After many in a row, the cause is the host and not the jobs. */
+  readonly failures: number
+  readonly lastFailure: string
+  /** Whether it accepts no more jobs, because the host is about to stop. */
+  readonly draining: boolean
+}
+
+/** The longest back-off of a slot after a failure, in seconds. */
+const longestRest = 60
+
+const keyOf = ({ attempt, job }: Pick<Lease, "attempt" | "job">) => `${job}#${attempt}`
+
+export class ProvingWorker extends Context.Service<ProvingWorker, {
+  /** The current status, then every change. */
+  readonly changes: Stream.Stream<WorkerStatus>
+  /** Accepts no more jobs, and waits up to `within` for the running ones. Then returns the rest, so that other hosts can do them at once. */
+  readonly drain: (within: Duration.Input) => Effect.Effect<void>
+}>()("lignum/ProvingWorker") {
+  static readonly layer = Layer.effect(
+    ProvingWorker,
+    Effect.gen(function*() {
+      const jobs = yield* Jobs
+      const systems = yield* allSystems
+      const fibers = yield* RoleFibers
+      const { name, ...machine } = yield* ProvingHost
+      const slots = Math.max(...systems.map(({ capacity }) => capacity))
+      const host = yield* jobs.host({
+        name,
+        can: { ...machine, proofSystems: systems.map(proofSystemOf), slots, forUpdates: systems.some(({ updateWork }) => updateWork) ? 1 : 0 }
+      })
+      const inHand = yield* FiberMap.make<string, void, never>()
+      const rests = yield* FiberSet.make()
+      const intake = yield* FiberHandle.make()
+      const changed = yield* Queue.sliding<void>(1)
+      const status = yield* SubscriptionRef.make<WorkerStatus>({ slots, running: 0, resting: 0, failures: 0, lastFailure: "", draining: false })
+      const change = (next: (now: WorkerStatus) => Partial<WorkerStatus>) =>
+        Effect.tap(SubscriptionRef.updateAndGet(status, (now) => ({ ...now, ...next(now) })), Queue.offer(changed, undefined))
+
+      /** Makes a slot back off, longer with every failure until the next success. Another host may do the job meanwhile. */
+      const rest = Effect.fnUntraced(function*(lastFailure: string) {
+        const { failures } = yield* change((now) => ({ resting: now.resting + 1, failures: now.failures + 1, lastFailure }))
+        const pause = Duration.seconds(Math.min(2 ** (failures - 1), longestRest))
+        yield* FiberSet.run(rests, Effect.andThen(Effect.sleep(pause), change(({ resting }) => ({ resting: resting - 1 }))))
+      })
+
+      const work = Effect.fnUntraced(
+        function*(lease: Lease) {
+          const { attempt, job, spec } = lease
+          const since = yield* Clock.currentTimeMillis
+          const onProgress = (at: { readonly fraction: number; readonly stage: string }) => host.progress({ job, attempt, since, ...at })
+          yield* onProgress({ fraction: 0, stage: "starting" })
+          const output = yield* perform(systems, spec, onProgress).pipe(
+            Effect.catchDefect((defect) => Effect.fail(new ProvingFailed({ subject: spec.subject, reason: String(defect), retry: true }))),
+            measureProof(spec.kind)
+          )
+          yield* host.done(lease, output)
+          const seconds = ((yield* Clock.currentTimeMillis) - since) / 1_000
+          const { subject } = spec
+          yield* logEvent("ProofMade", "job is done", { subject, seconds, attempt })
+          yield* reached("proven", Option.toArray(aboutOf(job)).map(({ block }) => block.hash), since, { subject, attempt })
+          yield* change(() => ({ failures: 0 }))
+        },
+        (proving, lease) =>
+          proving.pipe(
+            Effect.catchTags({
+              ProvingFailed: ({ message, reason, retry }) =>
+                Effect.andThen(
+                  Effect.andThen(Effect.logWarning(message), host.failed(lease, reason, retry)),
+                  // If the inputs cannot succeed, the host is not at fault.
+                  retry ? rest(message) : Effect.void
+                ),
+              OutputInvalid: ({ message }) => Effect.andThen(Effect.logWarning(message), rest(message))
+            }),
+            Effect.onInterrupt(() => host.giveBack([lease])),
+            Effect.ensuring(change(({ running }) => ({ running: running - 1 })))
+          )
+      )
+
+      const begin = Effect.fnUntraced(function*(leases: ReadonlyArray<Lease>) {
+        yield* change(({ running }) => ({ running: running + leases.length }))
+        for (const lease of leases) yield* FiberMap.run(inHand, keyOf(lease), work(lease))
+      })
+
+      const takeMore = Effect.gen(function*() {
+        const { resting, running } = yield* SubscriptionRef.get(status)
+        const free = slots - running - resting
+        if (free <= 0) return yield* Queue.take(changed)
+        // Jobs that were taken must be started, even after an interrupt.
+        return yield* Effect.uninterruptibleMask((restore) => Effect.flatMap(restore(host.take(free)), begin))
+      })
+
+      yield* fibers.fork(
+        Stream.runForEach(host.revoked, (lease) => Effect.andThen(Effect.logDebug(`stops ${lease.job}: ${lease.why}`), FiberMap.remove(inHand, keyOf(lease))))
+      )
+      yield* FiberHandle.run(intake, Effect.forever(takeMore))
+      yield* fibers.fork(FiberHandle.join(intake))
+      yield* fibers.fork(FiberMap.join(inHand))
+
+      const drain = Effect.fn("ProvingWorker.drain")(function*(within: Duration.Input) {
+        yield* change(() => ({ draining: true }))
+        yield* FiberHandle.clear(intake)
+        yield* host.drain
+        yield* Effect.timeoutOption(FiberMap.awaitEmpty(inHand), within)
+        yield* FiberMap.clear(inHand)
+      })
+
+      return ProvingWorker.of({ changes: SubscriptionRef.changes(status), drain })
+    })
+  )
+}

@@ -1,0 +1,131 @@
+/**
+ * The hosts' sessions in the database. A host's leases end with its session.
+ */
+import { Data, Effect, Option, Schema } from "effect"
+import type { Database, News } from "../store/Database.ts"
+import { jsonRows } from "../../platform/sql/JsonRows.ts"
+import { fromRow } from "./JobRows.ts"
+import { Capabilities, HostView, Progress } from "./Jobs.ts"
+import { Transaction } from "./Transaction.ts"
+
+const CapabilitiesJson = Schema.fromJsonString(Capabilities)
+const ProgressJson = Schema.fromJsonString(Schema.Array(Progress))
+const encodeCapabilities = Schema.encodeSync(CapabilitiesJson)
+const encodeProgress = Schema.encodeSync(ProgressJson)
+const decodeCapabilities = Schema.decodeSync(CapabilitiesJson)
+const decodeProgress = Schema.decodeSync(ProgressJson)
+
+export interface Session {
+  readonly name: string
+  readonly session: string
+  readonly can: Capabilities
+  readonly draining: boolean
+  /** Silence after which the host counts as dead, in milliseconds. */
+  readonly expiry: number
+}
+
+/** Ends all leases of some sessions as lost, so that other hosts can take the jobs. */
+export const loseLeases = Effect.fnUntraced(function*(database: Database["Service"], sessions: ReadonlyArray<string>, reason: string) {
+  const { sql } = database
+  const transaction = new Transaction(database)
+  const held = yield* sql<{ id: string }>`SELECT id FROM jobs WHERE state = 'running' AND ${sql.in("session", sessions)}`
+  yield* transaction.hold(held.map(({ id }) => id))
+  for (const row of transaction.rows.values()) {
+    if (row.state !== "running" || row.session === null || !sessions.includes(row.session)) continue
+    transaction.revoke(row)
+    transaction.endAttempt(row, "lost", reason, { state: "ready" })
+  }
+  yield* transaction.flush()
+  return transaction.news
+})
+
+/** Registers a host. It replaces an earlier one with the same name, whose leases are lost unless the session is the same. */
+export const register = (database: Database["Service"], { can, draining, expiry, name, session }: Session) =>
+  database.commit(Effect.gen(function*() {
+    const { now, sql } = database
+    const earlier = yield* sql<{ session: string }>`SELECT session FROM job_hosts WHERE name = ${name} AND session <> ${session}`
+    const news = earlier.length === 0 ? [] : yield* loseLeases(database, earlier.map((each) => each.session), "another process took its host's place")
+    yield* sql`INSERT INTO job_hosts (name, session, can, draining, seen_at, expiry, running)
+      VALUES (${name}, ${session}, ${encodeCapabilities(can)}, ${draining ? 1 : 0}, ${yield* now}, ${expiry}, '[]')
+      ON CONFLICT (name) DO UPDATE SET session = excluded.session, can = excluded.can, draining = excluded.draining,
+        seen_at = excluded.seen_at, expiry = excluded.expiry, running = excluded.running`
+    return { result: undefined, news: [...news, ["hosts", name] as const] }
+  })).pipe(Effect.orDie)
+
+/** The state of a session at its heartbeat: it is registered, it has expired, or another host has taken its name. */
+export type Standing = "alive" | "expired" | "superseded"
+
+/** Sends a heartbeat. Other hosts are notified only if there is something new. */
+export const beat = (
+  database: Database["Service"],
+  { name, session }: Session,
+  { draining, running, tell }: { readonly draining: boolean; readonly running: ReadonlyArray<Progress>; readonly tell: boolean }
+): Effect.Effect<Standing> =>
+  database.commit(Effect.gen(function*() {
+    const { now, sql } = database
+    const alive = yield* sql`UPDATE job_hosts SET seen_at = ${yield* now}, draining = ${draining ? 1 : 0}, running = ${encodeProgress(running)}
+      WHERE session = ${session} RETURNING name`
+    const news: ReadonlyArray<News> = tell ? [["hosts", name]] : []
+    if (alive.length > 0) return { result: "alive" as const, news }
+    const other = yield* sql`SELECT name FROM job_hosts WHERE name = ${name}`
+    return { result: other.length > 0 ? "superseded" as const : "expired" as const, news: [] }
+  })).pipe(Effect.orDie)
+
+/** Removes a host. Jobs that it did not return are lost. */
+export const unregister = (database: Database["Service"], { name, session }: Session) =>
+  database.commit(Effect.gen(function*() {
+    const news = yield* loseLeases(database, [session], "its host went away")
+    yield* database.sql`DELETE FROM job_hosts WHERE session = ${session}`
+    return { result: undefined, news: [...news, ["hosts", name] as const] }
+  })).pipe(Effect.orDie)
+
+/** Skips the expiry of hosts in this sweep. */
+class OutOfTouch extends Data.TaggedError("OutOfTouch") {}
+
+/**
+ * Expires hosts that were silent for too long. Returns the milliseconds until the next one may expire, or `undefined` if there are no
+ * hosts.
+ *
+ * @param mayExpire is asked again after the query. If the query had to wait for the server, or the process was frozen, all hosts seem to be
+ * silent.
+ */
+export const sweep = (database: Database["Service"], mayExpire: Effect.Effect<boolean>): Effect.Effect<number | undefined> =>
+  database.commit(Effect.gen(function*() {
+    const { now, sql } = database
+    const dead = (yield* mayExpire)
+      ? yield* sql<{ name: string; session: string }>`DELETE FROM job_hosts WHERE seen_at + expiry <= ${yield* now} RETURNING name, session`
+      : []
+    if (dead.length > 0 && !(yield* mayExpire)) return yield* new OutOfTouch()
+    const news = dead.length === 0 ? [] : yield* loseLeases(database, dead.map(({ session }) => session), "its host was silent for too long")
+    // A host that died within a transaction may have locked jobs, so other hosts must look again.
+    const told: ReadonlyArray<News> = dead.length === 0 ? [] : [...news, ["jobs-ready", ""], ...dead.map(({ name }) => ["hosts", name] as const)]
+    const [next] = yield* sql<{ left: number | null }>`SELECT CAST(min(seen_at + expiry) - ${yield* now} AS float8) AS "left" FROM job_hosts`
+    return { result: next?.left ?? undefined, news: told }
+  })).pipe(Effect.catchTag("OutOfTouch", () => Effect.succeed(undefined)), Effect.orDie)
+
+/** All hosts that have not expired. */
+export const hostViews = (database: Database["Service"]) =>
+  database.sql<{ name: string; session: string; can: string; draining: number; seen_at: number; running: string }>`
+    SELECT name, session, can, draining, seen_at, running FROM job_hosts ORDER BY name`.pipe(
+    Effect.flatMap(Effect.forEach((row) =>
+      fromRow(database, "job_hosts", row.name, () => ({
+        session: row.session,
+        view: new HostView({
+          name: row.name,
+          can: decodeCapabilities(row.can),
+          draining: row.draining === 1,
+          seenAt: row.seen_at,
+          running: decodeProgress(row.running)
+        })
+      }))
+    )),
+    Effect.map((found) => found.flatMap(Option.toArray))
+  )
+
+/** The leases, among those that a host believes to hold, that have ended. */
+export const endedLeases = (
+  { sql }: Database["Service"],
+  leases: ReadonlyArray<{ readonly job: string; readonly attempt: number }>
+) => sql<{ job: string; attempt: number; outcome: string; reason: string }>`SELECT a.job, a.number AS attempt, a.outcome, a.reason
+    FROM ${jsonRows(sql, { job: "text", attempt: "int4" }, leases.map(({ attempt, job }) => ({ job, attempt })))}
+    JOIN job_attempts a ON a.job = given.job AND a.number = given.attempt WHERE a.outcome <> 'running'`

@@ -1,0 +1,376 @@
+/**
+ * The configuration of a prover node: the file behind `lignum node --config FILE`. Amounts are wei as decimal strings, durations are texts
+ * like "30 seconds", and paths are relative to the file's folder.
+ */
+import { multiaddr } from "@multiformats/multiaddr"
+import { Duration, Effect, type FileSystem, Redacted, Result, Schema } from "effect"
+import { existsSync } from "node:fs"
+import { dirname, resolve } from "node:path"
+import { ProverGas, ProverPrice } from "../../domain/Amount.ts"
+import { defaulting } from "../../domain/Defaulting.ts"
+import { Address, HexBytes, zeroAddress } from "../../domain/Hash.ts"
+import { StrategyName } from "../../domain/planning/Strategy.ts"
+import { FiniteDuration } from "../../domain/FiniteDuration.ts"
+import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import { PriceRule } from "../../domain/fees/ProverPrice.ts"
+import { usualMaxFeePerGas } from "../../domain/outbox/GasPolicy.ts"
+import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { JobSize } from "../jobs/Jobs.ts"
+import { defaultBigFrom } from "../jobs/ProofJobs.ts"
+import {
+  complete,
+  type Field,
+  field,
+  fieldsOf,
+  file,
+  isObject,
+  readTexts,
+  secretFile,
+  valueAt,
+  withPathsFrom
+} from "../../platform/config/ConfigurationFields.ts"
+import { ConfigurationUnusable, decodeConfiguration, readJson, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { nearest } from "../../platform/config/Nearest.ts"
+import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
+import { isNamedLikeKey } from "../../platform/config/PrivateFile.ts"
+import { Address as SocketAddress } from "../../platform/net/SecureSocket.ts"
+import { isDatabaseUrl, readDatabaseFile } from "../store/DatabaseUrl.ts"
+
+const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
+const amount = Schema.BigIntFromString.check(Schema.isGreaterThanOrEqualToBigInt(0n))
+
+/** Parameters of the rollup. They must be the same for all of its provers. */
+export const RollupConfig = Schema.Struct({
+  /** The parameters that the contracts were deployed with. */
+  parameters: ProtocolParameters,
+  /** The price rule, which is consensus (FM-2). */
+  price: PriceRule,
+  /** Prover gas of a full block. */
+  blockGas: ProverGas.check(Schema.isGreaterThanBigInt(0n)),
+  /** The planned time between blocks. */
+  blockTime: FiniteDuration,
+  /** Blocks between checkpoints. */
+  checkpointInterval: natural,
+  /** L1 gas of settlement, for quotes (FM-5). */
+  settlementGas: Schema.Struct({ update: amount, block: amount, checkpoint: amount, blocksPerUpdate: natural, blocksPerCheckpoint: natural })
+})
+export type RollupConfig = typeof RollupConfig.Type
+
+export const HttpUrl = Schema.String.check(
+  Schema.makeFilter((text: string) => (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || "an address like http://127.0.0.1:8545")
+)
+
+export const LedgerConfig = Schema.Struct({
+  url: field("Read the rollup's ledger from this HTTP address", HttpUrl)
+})
+
+export const L1Config = Schema.Struct({
+  /** Most questions go to the first provider that works, questions about money to all of them. */
+  url: field("Use these JSON-RPC providers over HTTP: one address or a list", Schema.Union([HttpUrl, Schema.NonEmptyArray(HttpUrl)])),
+  addressesFile: file("Read the chain id and the contracts from this output of the deployment", Schema.String),
+  deployedWithin: field("Wait this long for that file, if the node starts first", defaulting(FiniteDuration, Duration.zero)),
+  keyFile: secretFile("Send transactions with the private key in this file of mode 600", Schema.optionalKey(Schema.String)),
+  /** By default, the node asks in the terminal. */
+  passwordFile: secretFile("Decrypt the key with the password in this file of mode 600", Schema.optionalKey(Schema.String)),
+  signer: Schema.optionalKey(Schema.Struct({
+    url: field("Let this remote signer sign, a web3signer in `eth1` mode", HttpUrl),
+    account: field("Send transactions from this account of the remote signer", Address)
+  })),
+  /** `lignum register` names it on L1 (RW-5). */
+  earnings: field(
+    "Pay out rewards to this address, which alone can change it later",
+    Schema.optionalKey(Address.check(Schema.makeFilter((address: Address) => address !== zeroAddress || "an address that has an owner")))
+  ),
+  /** Such a node does not flag, and does not use redundancy turns, because L1 takes both only from the account itself. */
+  prover: Schema.optionalKey(Schema.Struct({
+    account: field("Work for this registered account, whose key is on another machine", Address),
+    authorisation: field("Give hints in its name by this signature from `lignum authorise`", Schema.optionalKey(HexBytes))
+  })),
+  pollInterval: field("Ask L1 for a new block this often", defaulting(FiniteDuration, Duration.seconds(2))),
+  /** One confirmation means that a transaction is in the newest block. */
+  confirmations: field("Wait for this many confirmations, more than L1 ever reorganises", defaulting(natural, 3))
+})
+
+export const ProvingConfig = Schema.Struct({
+  /** Only a node that is started with a proof system of its own needs none. */
+  keys: file(
+    "Prove with the keys in this folder, or in a list of folders, one for each system",
+    defaulting(Schema.Union([Schema.String, Schema.Array(Schema.String)]), [])
+  ),
+  setup: file("Read UltraHonk's points from this folder (default: CRS_PATH)", Schema.optionalKey(Schema.String)),
+  developmentKeys: field("Accept development keys on a testnet whose deployment does, too", defaulting(Schema.Boolean, false)),
+  workers: field("Make this many proofs at once", defaulting(natural, 1)),
+  niceness: field("Leave CPU time to other programs: 0 to 19", defaulting(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 19 })), 0)),
+  /** Only hosts that accept big jobs get them. */
+  bigFrom: field("Count a block's job as big from this much prover gas on", defaulting(ProverGas, defaultBigFrom)),
+  command: field("Prove with this program, which takes rapidsnark's arguments", Schema.optionalKey(Schema.String))
+})
+
+export const keyFolders = ({ keys }: Pick<typeof ProvingConfig.Type, "keys">): ReadonlyArray<string> => typeof keys === "string" ? [keys] : keys
+
+export const WorkConfig = Schema.Struct({
+  reservationPrice: field("Skip work that pays less wei per prover gas (OC-3)", defaulting(ProverPrice, ProverPrice.make(0n))),
+  strategy: field("Choose work by this strategy: rendezvous, critical-path or greedy (OC-3)", defaulting(StrategyName, "rendezvous")),
+  peers: field(
+    "Expect these provers before they are heard from: [{prover, capacity}]",
+    defaulting(Schema.Array(Schema.Struct({ prover: Address, capacity: natural })), [])
+  )
+})
+
+const isMultiaddress = (text: string): boolean => /^\/\w+\/./.test(text) && Result.isSuccess(Result.try(() => multiaddr(text)))
+
+const Multiaddress = Schema.String.check(
+  Schema.makeFilter((text: string) => isMultiaddress(text) || "a multiaddress like /ip4/0.0.0.0/tcp/9000 or /dns4/peer.example/tcp/9000")
+)
+
+export const GossipConfig = Schema.Struct({
+  listen: field("Listen on these multiaddresses, like /ip4/0.0.0.0/tcp/9000", Schema.NonEmptyArray(Multiaddress)),
+  /** Without well-chosen ones, an attacker with many identities can surround the node. */
+  bootstrap: field("Stay connected to the peers at these multiaddresses", defaulting(Schema.Array(Multiaddress), [])),
+  startedWithin: field("Give those peers this long to start before the first alarm", defaulting(FiniteDuration, Duration.zero)),
+  mdns: field("Look for peers on the local network, too", defaulting(Schema.Boolean, false))
+})
+
+export const SettlingConfig = Schema.Struct({
+  when: field("Settle in the race, or only in the node's own turns (ST-5, ST-6)", defaulting(Schema.Literals(["race", "turns"]), "race")),
+  blocksPerUpdate: field("Cover this many blocks by an update, or a multiple of it", natural),
+  maxBlocks: field("Cover at most this many blocks by an update", natural),
+  patience: field("Wait this long to settle an incomplete or unprofitable update", defaulting(FiniteDuration, Duration.minutes(2))),
+  profitableOnly: field("Settle only updates that earn their gas, until `patience` has passed", defaulting(Schema.Boolean, true)),
+  maxFeePerGas: field("Offer at most this fee per gas in any transaction, in wei", defaulting(amount, usualMaxFeePerGas)),
+  maxPriorityFeePerGas: field("Offer at most this priority fee per gas, in wei", defaulting(amount, 5n * 10n ** 9n)),
+  /** The default pays for some sixty updates at 2 gwei. */
+  dailyBudget: field("Spend at most this much wei on L1 gas in 24 hours", defaulting(amount, 10n ** 17n)),
+  replaceAfter: field("Replace a pending transaction after this time, at a higher fee", defaulting(FiniteDuration, Duration.minutes(1))),
+  /** In an order drawn for every update. It saves gas, because a losing transaction costs gas too. */
+  headStart: field("Let the provers of a race start this far apart (ST-5)", defaulting(FiniteDuration, Duration.seconds(3))),
+  redundancy: field("Use redundancy turns (RW-4)", defaulting(Schema.Boolean, true)),
+  revertUnproven: field("Revert blocks that are not proven in time, at the node's own cost (CP-4)", defaulting(Schema.Boolean, true))
+})
+
+export const FlaggingConfig = Schema.Struct({
+  provingCost: field("Flag on L1 if prices do not cover this cost in wei per prover gas (FM-3)", amount),
+  minMargin: field("Demand this margin over that cost, in wei per prover gas", defaulting(amount, 0n)),
+  flagAfter: field("Flag after the margin has been too small for this long", FiniteDuration)
+})
+
+const HostName = Schema.String.check(
+  Schema.makeFilter((text: string) => /^[\w.-]+$/.test(text) || "a host name like prover.example, without scheme and port")
+)
+
+/** Reading needs no token, so other machines should reach the API only through a proxy that asks for a password. */
+export const ApiConfig = Schema.Struct({
+  host: field("Serve the page and the HTTP API at this address", defaulting(SocketAddress.fields.host, "127.0.0.1")),
+  port: field("Serve them on this port; 0 picks a free one", defaulting(SocketAddress.fields.port, 7710)),
+  hostNames: field("Answer under these names, too, beside localhost and IP addresses", defaulting(Schema.Array(HostName), [])),
+  tokenFile: secretFile("Demand the token in this file for actions; the node makes it", Schema.optionalKey(Schema.String))
+})
+
+/** A host's task for its operator: it runs control roles, or proves, or both. */
+export const HostRole = Schema.Literals(["control", "prover"])
+export type HostRole = typeof HostRole.Type
+
+export const ClusterConfig = Schema.Struct({
+  database: secretFile(
+    "Share this Postgres: its postgres:// address, or a file of mode 600 with it",
+    Schema.String.check(
+      Schema.makeFilter((text: string) =>
+        !text.includes("://") || isDatabaseUrl(text) || "an address like postgres://user:password@host/name, or a file with one"
+      )
+    )
+  ),
+  name: field("Call this host by this unique name (default: the machine's)", Schema.optionalKey(Schema.NonEmptyString)),
+  listen: SocketAddress,
+  advertise: field("Let the other hosts connect to this host name (default: listen.host)", Schema.optionalKey(Schema.NonEmptyString)),
+  roles: field("Take these roles: control, prover or both", defaulting(Schema.NonEmptyArray(HostRole), ["control", "prover"])),
+  cores: field("Use at most this many cores for proofs (default: all)", Schema.optionalKey(natural)),
+  memory: field("Use at most this much memory for proofs, in MiB (default: all)", Schema.optionalKey(natural)),
+  sizes: field("Accept jobs of these sizes: small, big or both", defaulting(Schema.NonEmptyArray(JobSize), ["small", "big"])),
+  /** Other hosts then start the unfinished ones again. */
+  drainWithin: field("Finish running proofs within this time when told to stop", defaulting(FiniteDuration, Duration.seconds(30)))
+})
+export type ClusterConfig = typeof ClusterConfig.Type
+
+/** Reads the URL that `cluster.database` gives, by itself or in a file. */
+export const readDatabaseUrl = (database: string) => isDatabaseUrl(database) ? Effect.succeed(Redacted.make(database)) : readDatabaseFile(database)
+
+export class NodeConfig extends Schema.Class<NodeConfig>("lignum/NodeConfig")({
+  join: file("Take what all provers have in common from the rollup's join.json", Schema.optionalKey(Schema.String)),
+  data: file("Keep all persistent data in this folder", Schema.String),
+  rollup: field("Use the values that all provers of the rollup share; join.json has them", RollupConfig),
+  l1: L1Config,
+  ledger: LedgerConfig,
+  proving: ProvingConfig,
+  work: defaulting(WorkConfig, WorkConfig.make({})),
+  /** The network of the other provers. Without it, the node works alone. */
+  gossip: Schema.optionalKey(GossipConfig),
+  settling: SettlingConfig,
+  /** Without this section, the node never flags. */
+  flagging: Schema.optionalKey(FlaggingConfig),
+  /** Where other processes call the node's roles. Without this section, nowhere. */
+  rpc: Schema.optionalKey(Schema.Struct({
+    ...SocketAddress.fields,
+    secretFile: secretFile("Demand the secret in this file of mode 600 from callers", Schema.String)
+  })),
+  quotePort: field("Answer quotes without a secret on this port of the loopback interface", Schema.optionalKey(SocketAddress.fields.port)),
+  api: defaulting(ApiConfig, ApiConfig.make({})),
+  telemetry: Schema.optionalKey(Schema.Struct({
+    otlp: field("Send blocks' traces by OTLP over HTTP to this URL, like http://127.0.0.1:4318", Schema.optionalKey(HttpUrl))
+  })),
+  /** Makes the node the first host of a cluster. `lignum node --join` adds the others. */
+  cluster: Schema.optionalKey(ClusterConfig)
+}) {}
+
+/**
+ * `join.json`: what all provers of a rollup have in common. It contains the fields of an addresses file, so that it can be used as one.
+ */
+export class JoinFile extends Schema.Class<JoinFile>("lignum/JoinFile")({
+  ...Deployment.fields,
+  rollup: RollupConfig,
+  /** Absent if each prover has a ledger of its own. */
+  ledger: Schema.optionalKey(LedgerConfig),
+  /** Multiaddresses of provers to connect to first. */
+  bootstrap: defaulting(Schema.Array(Schema.String), []),
+  /** Settings that suit this L1. Only a development chain has a URL for all provers. */
+  l1: Schema.Struct({
+    url: Schema.optionalKey(HttpUrl),
+    confirmations: Schema.optionalKey(natural),
+    pollInterval: Schema.optionalKey(FiniteDuration)
+  }),
+  /** Folders of the proving keys, and of the setup's points for UltraHonk. Relative paths start at this file's folder. */
+  proving: Schema.Struct({ keys: Schema.Array(Schema.String), setup: Schema.optionalKey(Schema.String) }),
+  /** Settings that suit the rollup's blocks. */
+  settling: Schema.Struct({
+    blocksPerUpdate: natural,
+    maxBlocks: natural,
+    patience: Schema.optionalKey(FiniteDuration),
+    profitableOnly: Schema.optionalKey(Schema.Boolean),
+    headStart: Schema.optionalKey(FiniteDuration)
+  })
+}) {}
+
+/** Writes a `join.json`. */
+export const writeJoinFile = Effect.fn("writeJoinFile")(function*(path: string, join: JoinFile) {
+  yield* writeJson(path, yield* Effect.orDie(Schema.encodeEffect(JoinFile)(join)))
+})
+
+/** Reads a `join.json`. */
+export const readJoinFile = (path: string) => Effect.flatMap(readJson(path, "lignum deploy --config rollup.json"), decodeConfiguration(JoinFile, path))
+
+/** Reads a `join.json` as the part of a node's configuration that it replaces. */
+const readCommonPart = Effect.fnUntraced(function*(path: string) {
+  const join = yield* readJoinFile(path)
+  const { l1: { url, ...l1 }, ledger, rollup, settling } = yield* Effect.orDie(Schema.encodeEffect(JoinFile)(join))
+  const { keys, setup } = join.proving
+  const at = (folder: string) => resolve(dirname(path), folder)
+  return {
+    rollup,
+    // Where ether has a value, a prover must trust its L1 provider, so it chooses one itself.
+    l1: { ...l1, ...(url !== undefined && isDevelopmentChain(join.chainId) ? { url } : {}), addressesFile: path },
+    ...(ledger === undefined ? {} : { ledger }),
+    proving: { keys: keys.map(at), ...(setup === undefined ? {} : { setup: at(setup) }) },
+    ...(join.bootstrap.length === 0 ? {} : { gossip: { listen: ["/ip4/0.0.0.0/tcp/0"], bootstrap: join.bootstrap } }),
+    settling
+  }
+})
+
+const WithProgram = Schema.Struct({ command: Schema.NonEmptyArray(Schema.String) })
+const WithKeys = Schema.Struct({ proving: Schema.Struct({ keys: Schema.Unknown }) })
+
+/** Refuses key folders that start a program, unless the prover itself names them: others may have written the program, as they have `join.json`. */
+const refusePrograms = Effect.fnUntraced(function*(path: string, folders: ReadonlyArray<string>) {
+  for (const folder of folders) {
+    const manifest = yield* Effect.orElseSucceed(readJson(resolve(folder, "manifest.json")), () => undefined)
+    if (Schema.is(WithProgram)(manifest)) {
+      const reason = `${folder} starts the program \`${
+        manifest.command.join(" ")
+      }\`, which can read your keys. If you trust it, set \`proving.keys\` to this folder`
+      return yield* new ConfigurationUnusable({ path, reason })
+    }
+  }
+})
+
+/** The configuration as JSON text. */
+export const NodeConfigJson = Schema.fromJsonString(NodeConfig)
+
+/** All fields of the configuration. */
+export const nodeFields = fieldsOf(NodeConfig)
+
+/** Whether a field should name the file of a secret, and no such file is found. The value may then be the secret itself. */
+export const lacksSecretFile = ({ isSecretFile, name }: Field, value: string): boolean =>
+  // The node makes the token's file at its first start.
+  name === "api.tokenFile" ? isNamedLikeKey(value) : isSecretFile && !isDatabaseUrl(value) && !existsSync(value)
+
+/** Variables of lignum that are no fields: the devnet's anvil, and settings of tests. */
+const otherVariables = /^LIGNUM_(ANVIL$|TEST_)/
+
+const refuseUnknownVariables = Effect.fnUntraced(function*() {
+  const variables = nodeFields.map(({ variable }) => variable)
+  for (const name of Object.keys(process.env)) {
+    if (!name.startsWith("LIGNUM_") || otherVariables.test(name) || variables.includes(name)) continue
+    const meant = nearest(name, variables)
+    const hint = variables.includes(`${name}_FILE`)
+      ? `write the value into a file of mode 600, and name that file in ${name}_FILE`
+      : meant === undefined
+      ? "`lignum config fields` lists all"
+      : `did you mean ${meant}?`
+    return yield* new ConfigurationUnusable({ path: name, reason: `there is no such variable; ${hint}` })
+  }
+})
+
+/** Values of fields as texts, by the fields' names. */
+export type Texts = Readonly<Record<string, string>>
+
+/** A place that a node's fields come from. */
+export interface Source {
+  /** The place's name for a field, like `--l1-url` or `node.json`. */
+  readonly nameOf: (field: Field) => string
+  /** Its fields, with absolute paths. */
+  readonly json: unknown
+}
+
+/**
+ * Reads all places that a node's fields come from: flags, variables, the configuration file and the rollup's `join.json`. Earlier ones take
+ * precedence.
+ */
+export const readSources = Effect.fnUntraced(function*(
+  path: string | undefined,
+  flags: Texts = {}
+): Effect.fn.Return<ReadonlyArray<Source>, ConfigurationUnusable, FileSystem.FileSystem> {
+  yield* refuseUnknownVariables()
+  const texts = Effect.fnUntraced(function*(textOf: (field: Field) => string | undefined, nameOf: (field: Field) => string) {
+    return { nameOf, json: withPathsFrom(process.cwd(), nodeFields, yield* readTexts(nodeFields, textOf, nameOf)) }
+  })
+  const own: ReadonlyArray<Source> = [
+    yield* texts(({ name }) => flags[name], ({ flag }) => `--${flag}`),
+    yield* texts(({ variable }) => process.env[variable], ({ variable }) => variable),
+    ...(path === undefined ? [] : [{ nameOf: () => path, json: withPathsFrom(dirname(resolve(path)), nodeFields, yield* readJson(path)) }])
+  ]
+  const join = valueAt(merged(own), "join")
+  return typeof join === "string" ? [...own, { nameOf: () => join, json: yield* readCommonPart(join) }] : own
+})
+
+/** All fields of several sources. */
+export const merged = (sources: ReadonlyArray<Source>): unknown => sources.reduceRight<unknown>((rest, { json }) => complete(json, rest), {})
+
+/**
+ * Reads a node's configuration.
+ *
+ * @param path of the configuration file, if there is one
+ * @param flags from the command line
+ */
+export const readNodeConfig = Effect.fnUntraced(function*(
+  path: string | undefined,
+  flags?: Texts
+): Effect.fn.Return<NodeConfig, ConfigurationUnusable, FileSystem.FileSystem> {
+  const sources = yield* readSources(path, flags)
+  const place = path ?? "the configuration"
+  const json = merged(sources)
+  const wayOut = path === undefined ? "name its file with --config, or the rollup's join.json with --join" : "`lignum init --join join.json` writes a whole one"
+  const config = yield* decodeConfiguration(NodeConfig, place)(json).pipe(
+    Effect.mapError((error) => isObject(json) && "rollup" in json ? error : new ConfigurationUnusable({ path: place, reason: `${error.reason}; ${wayOut}` }))
+  )
+  const own = sources.slice(0, -1)
+  if (config.join !== undefined && !Schema.is(WithKeys)(merged(own))) yield* refusePrograms(place, keyFolders(config.proving))
+  return config
+})

@@ -1,0 +1,222 @@
+/**
+ * Builds the ports below a node's roles from its configuration. A single node and a host of a cluster use the same ones.
+ */
+import type { PrivateKey } from "@libp2p/interface"
+import { Array, Context, Duration, Effect, Layer, Order, Redacted, Schedule } from "effect"
+import { type LocalAccount, toHex } from "viem"
+import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
+import { HexBytes, toAddress } from "../../domain/Hash.ts"
+import { defaultHintRules } from "../../domain/planning/Peers.ts"
+import { type HintDomain, HintSigner, isVouched, makeHintSigner, publicHintKey, voucherData } from "../gossip/HintSignature.ts"
+import * as Libp2pGossip from "../gossip/Libp2pGossip.ts"
+import { BigFrom } from "../jobs/ProofJobs.ts"
+import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { L1PollInterval } from "../../chains/l1/Follower.ts"
+import { makeL1GasPrice } from "../../chains/l1/L1GasPrice.ts"
+import { ProvidersWatch } from "../../chains/l1/Providers.ts"
+import { type Signer, signed } from "../../chains/l1/account/Signer.ts"
+import * as ViemL1 from "../../chains/l1/ViemL1.ts"
+import { loadKeys } from "../../proofs/keys/CircuitKeys.ts"
+import * as CommandProofs from "../../proofs/command/CommandProofs.ts"
+import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
+import * as Groth16 from "../../proofs/groth16/Groth16.ts"
+import { readKeyFolder } from "../../proofs/KeyFolder.ts"
+import { ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { FeeOptions } from "../roles/FeeController.ts"
+import { SettlerOptions } from "../roles/Settler.ts"
+import { PlannerOptions } from "../roles/TreePlanner.ts"
+import { ConfigFlags } from "./ConfigFlags.ts"
+import { keyFolders, type L1Config, type NodeConfig, type ProvingConfig } from "./NodeConfig.ts"
+import type { Costs } from "./NodeService.ts"
+
+const unfit = (condition: Condition) => new NodeUnfit({ condition })
+
+/**
+ * Refuses keys that the deployed contracts do not verify, and development keys unless deployment and node both allow them.
+ *
+ * @param contracts where the deployment comes from
+ */
+export const expectKeysOf = Effect.fnUntraced(function*(
+  { chainId, developmentKeys, proofSystems }: Deployment,
+  contracts: string,
+  proving: Pick<typeof ProvingConfig.Type, "keys" | "developmentKeys">
+) {
+  for (const keys of keyFolders(proving)) {
+    const { developmentOnly, system, verifyingKeys } = yield* readKeyFolder(keys)
+    if (proofSystems[system]?.verifyingKeys !== verifyingKeys) return yield* unfit({ _tag: "KeysForeign", keys: `the keys in ${keys}`, contracts })
+    const reason = yield* unfitKeys(
+      { developmentOnly },
+      {
+        chainId,
+        allowed: developmentKeys && proving.developmentKeys,
+        option: developmentKeys
+          ? "set `proving.developmentKeys` in the node's configuration"
+          : "deploy with `developmentKeys` and set `proving.developmentKeys`"
+      }
+    )
+    if (reason !== undefined) return yield* unfit({ _tag: "KeysUnfit", keys, reason })
+  }
+})
+
+/** Refuses a proof system that the deployed contracts do not verify. */
+export const expectSystemOf = ({ proofSystems }: Deployment, contracts: string, { id, verifyingKeys }: ProofSystem["Service"]) =>
+  proofSystems[id]?.verifyingKeys === verifyingKeys
+    ? Effect.void
+    : unfit({ _tag: "KeysForeign", keys: `the verifying keys of the proof system ${id}`, contracts })
+
+type ProvingSettings = Omit<typeof ProvingConfig.Type, "bigFrom" | "developmentKeys">
+
+/** Builds the proof system of a key folder. */
+export const provingSystem = Effect.fnUntraced(function*(
+  folder: string,
+  { command, niceness, setup = process.env["CRS_PATH"], workers }: Omit<ProvingSettings, "keys">
+) {
+  const build = <E>(layer: Layer.Layer<ProofSystem, E>) => Effect.map(Layer.build(layer), Context.get(ProofSystem))
+  switch ((yield* readKeyFolder(folder)).system) {
+    case "groth16": {
+      const keys = yield* loadKeys(folder)
+      return yield* build(Groth16.layer({ keys, workers, niceness, ...(command === undefined ? {} : { externalProver: { command } }) }))
+    }
+    case "ultrahonk": {
+      const UltraHonk = yield* Effect.promise(() => import("../../proofs/honk/UltraHonk.ts"))
+      return yield* build(UltraHonk.layer({ keys: folder, workers, niceness, ...(setup === undefined ? {} : { setup }) }))
+    }
+    default:
+      return yield* build(CommandProofs.layer({ keys: folder, workers, niceness }))
+  }
+})
+
+/** Builds the node's proof systems. `expectKeysOf` compares their keys with the contracts'. */
+export const provingSystems = (settings: ProvingSettings) => Effect.forEach(keyFolders(settings), (folder) => provingSystem(folder, settings))
+
+/** Sorts proof systems in the order in which the rollup prefers them, which is that of their ids on L1 (ST-3). */
+export const inRollupsOrder = Effect.fnUntraced(function*(systems: ReadonlyArray<ProofSystem["Service"]>, { proofSystems }: Deployment) {
+  const sorted = Array.sortWith(systems, ({ id }) => proofSystems[id]?.id ?? Number.POSITIVE_INFINITY, Order.Number)
+  return Array.isReadonlyArrayNonEmpty(sorted) ? systemsContext(sorted) : yield* unfit({ _tag: "KeysMissing" })
+})
+
+/** Raises alarms for L1 providers that fail or disagree. */
+const watchProviders = Layer.effect(
+  ProvidersWatch,
+  Effect.map(Alarms, ({ end, raise }) => ({
+    fails: (provider, reason) => raise({ _tag: "ProviderFailing", provider, reason }),
+    answers: (provider) => end("ProviderFailing", provider),
+    disagree: ({ providers, question }) => raise({ _tag: "ProvidersDisagree", providers, question }),
+    agree: (question) => end("ProvidersDisagree", question)
+  }))
+)
+
+/** L1, as the operator's account. */
+export const l1Port = (
+  { prover, url }: Pick<typeof L1Config.Type, "url" | "prover">,
+  { block, ...contracts }: Deployment,
+  signer: LocalAccount
+) => {
+  const options: ViemL1.ViemL1Options = {
+    ...contracts,
+    url,
+    signer,
+    deployedAt: block,
+    ...(prover === undefined ? {} : { prover: prover.account })
+  }
+  return ViemL1.layer.pipe(Layer.provide([Layer.succeed(ViemL1.ViemL1Options, options), watchProviders]))
+}
+
+/** The rollup that hints refer to. Its first state update names it, also after a successor took office (ST-10). */
+export const hintDomain = ({ chainId, stateUpdate }: Deployment): HintDomain => ({ chainId: BigInt(chainId), stateUpdate })
+
+/**
+ * The secret from which the key of a node's hints is derived. It is the same on all hosts of an operator and after each restart: the L1 key,
+ * or the peer key if the L1 key is behind a remote signer.
+ */
+export const hintSecretOf = ({ key }: Signer, identity: PrivateKey): Redacted.Redacted<`0x${string}`> => key ?? Redacted.make(toHex(identity.raw))
+
+/** Lets the remote signer vouch for the hint key, once at the node's start. Waits until the signer answers. */
+const vouchRemotely = Effect.fnUntraced(function*(domain: HintDomain, secret: Redacted.Redacted<`0x${string}`>, { account }: Signer) {
+  const alarms = yield* Alarms
+  const voucher = yield* signed(() => account.signTypedData(voucherData(domain, publicHintKey(secret)))).pipe(
+    Effect.tapError(({ answered, reason }) =>
+      answered ? Effect.void : alarms.raise({ _tag: "SignatureMissing", reason: `${reason}; the node waits to start` })
+    ),
+    Effect.retry({ schedule: Schedule.spaced("5 seconds"), while: ({ answered }) => !answered })
+  )
+  yield* alarms.end("SignatureMissing")
+  return { prover: toAddress(account.address), voucher: HexBytes.make(voucher) }
+})
+
+/** Returns the prover's authorisation of the node's hints. Fails if it does not match the node's secret, or if the node has none yet. */
+export const authorisationOf = Effect.fnUntraced(function*(
+  { account, authorisation = HexBytes.make("0x") }: NonNullable<typeof L1Config.Type["prover"]>,
+  domain: HintDomain,
+  secret: Redacted.Redacted<`0x${string}`> | undefined
+) {
+  const vouched = { prover: account, voucher: authorisation }
+  if (secret !== undefined && isVouched(domain, secret, vouched)) return vouched
+  return yield* unfit({ _tag: "HintsNotAuthorised", account, flags: yield* ConfigFlags })
+})
+
+/** The network of the other provers, and the signer of this node's announcements. */
+export const peersPort = Effect.fnUntraced(function*(
+  gossip: NonNullable<NodeConfig["gossip"]>,
+  identity: PrivateKey,
+  deployment: Deployment,
+  { prover, signer }: { readonly signer: Signer; readonly prover: typeof L1Config.Type["prover"] }
+) {
+  const domain = hintDomain(deployment)
+  const secret = hintSecretOf(signer, identity)
+  const vouched = prover && (yield* authorisationOf(prover, domain, secret))
+  const hintSigner = makeHintSigner(domain, secret, vouched ?? (signer.key === undefined ? yield* vouchRemotely(domain, secret, signer) : undefined))
+  return Layer.merge(Libp2pGossip.layer({ domain, ...gossip, identity }), Layer.succeed(HintSigner, hintSigner))
+})
+
+/** The operator's settings for its roles. */
+export interface Decisions extends Pick<NodeConfig, "rollup" | "work" | "settling" | "flagging"> {
+  readonly l1: Pick<typeof L1Config.Type, "url" | "pollInterval" | "confirmations">
+  readonly proving: Pick<typeof ProvingConfig.Type, "bigFrom">
+}
+
+/** Converts the operator's settings into the options of the roles. */
+export const roleOptions = Effect.fnUntraced(function*({ flagging, l1, proving, rollup, settling, work }: Decisions, costs: Costs) {
+  const { parameters } = rollup
+  return Context.make(L1PollInterval, l1.pollInterval).pipe(
+    Context.add(PlannerOptions, {
+      reservationPrice: Effect.sync(() => costs.reservationPrice),
+      shares: parameters.shares,
+      bonus: parameters,
+      strategy: work.strategy,
+      peers: work.peers,
+      hints: defaultHintRules,
+      mergeUpTo: settling.blocksPerUpdate,
+      maxBlocks: settling.maxBlocks
+    }),
+    Context.add(BigFrom, proving.bigFrom),
+    Context.add(SettlerOptions, {
+      ...settling,
+      parameters,
+      races: settling.when === "race",
+      confirmations: l1.confirmations
+    }),
+    Context.add(FeeOptions, {
+      rule: rollup.price,
+      blockGas: rollup.blockGas,
+      settlement: { gas: rollup.settlementGas, l1GasPrice: yield* makeL1GasPrice(l1.url) },
+      signal: {
+        ...parameters,
+        blockTime: Duration.toSeconds(rollup.blockTime),
+        checkpointInterval: rollup.checkpointInterval
+      },
+      ...(flagging === undefined ? {} : {
+        flagging: {
+          get costPerGas() {
+            return costs.provingCost
+          },
+          minMargin: flagging.minMargin,
+          // Provers earn the merge share as well: for merges, or with the block where proofs have none (RW-2).
+          leafShare: parameters.shares.leaf + parameters.shares.merge,
+          flagAfter: BigInt(Math.ceil(Duration.toSeconds(flagging.flagAfter)))
+        }
+      })
+    })
+  )
+})

@@ -1,0 +1,186 @@
+/**
+ * One supervised node. Its seven roles run in one process and communicate through typed RPC (ND-1, ND-2).
+ */
+import { Context, Effect, Layer, Option, type Scope, Stream } from "effect"
+import { lonely, ProofGossip } from "../gossip/ProofGossip.ts"
+import { JobsDesk, JobsRpcs } from "../jobs/JobsDesk.ts"
+import { Jobs, OutputCheck } from "../jobs/Jobs.ts"
+import { ProvingWorker } from "../jobs/ProvingWorker.ts"
+import { L1 } from "../../chains/l1/L1.ts"
+import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { RoleFibers } from "../../platform/process/RoleFibers.ts"
+import { ProofSystem } from "../../proofs/ProofSystem.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { CheckpointWatcher, CheckpointWatcherRpcs } from "../roles/CheckpointWatcher.ts"
+import { FeeController, FeeControllerRpcs, type FeeOptions } from "../roles/FeeController.ts"
+import { watchedL1 } from "../roles/L1Watch.ts"
+import { Outbox, OutboxOptions } from "../roles/Outbox.ts"
+import { watchDatabase, watchRows } from "../roles/Outages.ts"
+import { ProofExchange, ProofExchangeRpcs } from "../roles/ProofExchange.ts"
+import { ProverPool, ProverPoolRpcs } from "../roles/ProverPool.ts"
+import { RewardAuditor, RewardAuditorRpcs } from "../roles/RewardAuditor.ts"
+import { RollupMemory, RollupView } from "../../chains/l1/RollupView.ts"
+import { Settler, SettlerOptions, SettlerRpcs } from "../roles/Settler.ts"
+import { SystemsInUse } from "../roles/SystemsInUse.ts"
+import { TreePlanner, TreePlannerRpcs } from "../roles/TreePlanner.ts"
+import { serveRole } from "../rpc/RoleService.ts"
+import { type RoleName, RoleTransport } from "../rpc/RoleTransport.ts"
+import { Database } from "../store/Database.ts"
+import { Store } from "../store/Store.ts"
+import { NodeRpcs, NodeService } from "./NodeService.ts"
+import { type Child, supervise, type Supervisor, type SupervisorOptions } from "./Supervisor.ts"
+
+/** The services that the roles need. */
+export type NodePorts = L1 | LedgerSource | ProofSystem | Database | Store | Jobs | OutputCheck | SettlerOptions | FeeOptions
+
+/** Clients of all roles. */
+export type Roles = CheckpointWatcher | TreePlanner | ProverPool | ProofExchange | FeeController | Settler | RewardAuditor
+
+/** Connects to the roles through the transport, wherever they are served. */
+export const connectRoles: Layer.Layer<Roles, never, RoleTransport> = Layer.mergeAll(
+  CheckpointWatcher.layerRemote,
+  TreePlanner.layerRemote,
+  ProverPool.layerRemote,
+  ProofExchange.layerRemote,
+  FeeController.layerRemote,
+  Settler.layerRemote,
+  RewardAuditor.layerRemote
+)
+
+/** Connects to a node in another process: its roles and the node service. */
+export const connectNode: Layer.Layer<Roles | NodeService, never, RoleTransport> = Layer.merge(connectRoles, NodeService.layerRemote)
+
+const servers = {
+  "checkpoint-watcher": serveRole("checkpoint-watcher", CheckpointWatcherRpcs, CheckpointWatcher),
+  "tree-planner": serveRole("tree-planner", TreePlannerRpcs, TreePlanner),
+  "prover-pool": serveRole("prover-pool", ProverPoolRpcs, ProverPool),
+  "proof-exchange": serveRole("proof-exchange", ProofExchangeRpcs, ProofExchange),
+  "fee-controller": serveRole("fee-controller", FeeControllerRpcs, FeeController),
+  settler: serveRole("settler", SettlerRpcs, Settler),
+  "reward-auditor": serveRole("reward-auditor", RewardAuditorRpcs, RewardAuditor)
+}
+
+/** Serves all roles and the node service to other processes. */
+export const serveNode: Layer.Layer<never, never, Roles | NodeService | Jobs | RoleTransport> = Layer.mergeAll(
+  servers["checkpoint-watcher"],
+  servers["tree-planner"],
+  servers["prover-pool"],
+  servers["proof-exchange"],
+  servers["fee-controller"],
+  servers.settler,
+  servers["reward-auditor"],
+  serveRole("node", NodeRpcs, NodeService),
+  Layer.provide(serveRole("jobs", JobsRpcs, JobsDesk), JobsDesk.layer)
+)
+
+/** Makes a role a supervised child. Its service, its server and its loops start and fail together. */
+const child = <Self, R>(
+  name: RoleName,
+  server: Layer.Layer<never, never, Self | RoleTransport>,
+  layer: Layer.Layer<Self, never, R>
+): Child<Exclude<R, RoleFibers> | RoleTransport> => ({
+  name,
+  start: Layer.build(server.pipe(Layer.provide(layer), Layer.provideMerge(RoleFibers.layer))).pipe(
+    Effect.map((built) => Context.get(built, RoleFibers).failure)
+  ) as Child<Exclude<R, RoleFibers> | RoleTransport>["start"]
+})
+
+/** Failures in a row after which the operator is told that this host cannot prove. */
+const failuresToAlarm = 5
+
+/**
+ * The host's proving worker as a supervised child. It is not a role; it executes the jobs of the prover pool.
+ *
+ * @param onStart receives the worker each time that it starts
+ */
+export const provingWorker = (onStart: (worker: ProvingWorker["Service"]) => void = () => {}): Child<Jobs | ProofSystem | Alarms> => ({
+  name: "proving-worker",
+  start: Effect.gen(function*() {
+    const built = yield* Layer.build(Layer.provideMerge(ProvingWorker.layer, RoleFibers.layer))
+    const alarms = yield* Alarms
+    const worker = Context.get(built, ProvingWorker)
+    const fibers = Context.get(built, RoleFibers)
+    yield* fibers.fork(Stream.runForEach(worker.changes, ({ failures, lastFailure }) => {
+      if (failures >= failuresToAlarm) return alarms.raise({ _tag: "ProverFailing", failures, failure: lastFailure })
+      return failures === 0 ? alarms.end("ProverFailing") : Effect.void
+    }))
+    onStart(worker)
+    return fibers.failure
+  })
+})
+
+/** Runs below the roles, so that a failing role does not restart it. Its state is in the store. */
+const outbox: Layer.Layer<Outbox, never, L1 | RollupView | Store | SettlerOptions | Alarms> = Outbox.layer.pipe(
+  Layer.provide(Layer.effect(OutboxOptions, SettlerOptions))
+)
+
+/** Restarts a failed role alone, after 250 ms at first and without a limit. Other roles keep running. */
+export const supervision: SupervisorOptions = { strategy: "one-for-one", backoff: "250 millis", maxBackoff: "15 seconds", window: "5 minutes" }
+
+/** Restarts children when the operator asks for it, on any host. */
+export const heedRestarts = Effect.fnUntraced(function*({ restart }: Pick<Supervisor, "restart">) {
+  const heard = yield* (yield* Database).news("restarts")
+  yield* Effect.forkScoped(Stream.runForEach(heard, (name) => name === undefined ? Effect.void : restart(name)))
+})
+
+/** Raises an alarm for as long as a child is unhealthy. */
+export const alarmed = (alarms: Alarms["Service"], options: SupervisorOptions = supervision): SupervisorOptions => ({
+  ...options,
+  onUnhealthy: (role, failure) => failure === null ? alarms.end("RoleFailing", role) : alarms.raise({ _tag: "RoleFailing", role, failure })
+})
+
+/** The services that the children need beside the ports. */
+export type RoleSurroundings = Roles | RollupView | Outbox | Alarms | ProofGossip | L1 | SystemsInUse
+
+/** The seven roles as supervised children, in the order in which they are started. */
+export const roleChildren: ReadonlyArray<Child<NodePorts | RoleSurroundings | RoleTransport>> = [
+  child("checkpoint-watcher", servers["checkpoint-watcher"], CheckpointWatcher.layer),
+  child("prover-pool", servers["prover-pool"], Layer.provide(ProverPool.layer, SystemsInUse.forRole)),
+  child("tree-planner", servers["tree-planner"], Layer.provide(TreePlanner.layer, SystemsInUse.forRole)),
+  child("proof-exchange", servers["proof-exchange"], Layer.provide(ProofExchange.layer, SystemsInUse.forRole)),
+  child("fee-controller", servers["fee-controller"], FeeController.layer),
+  child("settler", servers.settler, Layer.provide(Settler.layer, SystemsInUse.forRole)),
+  child("reward-auditor", servers["reward-auditor"], RewardAuditor.layer)
+]
+
+/**
+ * Builds what the roles share: clients of each other, L1 and its view, the outbox, the alarms, a watch over the database, and the
+ * network of other provers. Without `ProofGossip`, that network is empty. `Alarms` from the context are reused, because the node serves
+ * them.
+ */
+export const roleSurroundings: Effect.Effect<Context.Context<RoleSurroundings>, never, NodePorts | RoleTransport | Scope.Scope> = Effect.gen(function*() {
+  const alarms = Option.match(yield* Effect.serviceOption(Alarms), { onNone: () => Alarms.layer, onSome: Layer.succeed(Alarms) })
+  const { note, putNote } = yield* Store
+  const roles = yield* Layer.build(
+    Layer.merge(
+      connectRoles,
+      Layer.merge(outbox, SystemsInUse.layer).pipe(Layer.provideMerge(RollupView.layer), Layer.provideMerge(watchedL1), Layer.provideMerge(alarms))
+    )
+  ).pipe(
+    Effect.provideService(RollupMemory, { recall: note, remember: putNote })
+  )
+  const gossip = Option.getOrElse(yield* Effect.serviceOption(ProofGossip), () => lonely)
+  yield* Effect.forkScoped(Effect.provideContext(watchDatabase, roles))
+  return Context.add(roles, ProofGossip, gossip)
+})
+
+/** A child of a single node. */
+export type NodeChild = Child<NodePorts | RoleSurroundings | RoleTransport>
+
+/**
+ * Starts the proving worker and the seven roles, and keeps them running until the scope closes.
+ *
+ * @param change changes each child before it is started
+ */
+export const startRoles = (
+  options: SupervisorOptions = supervision,
+  change: (child: NodeChild) => NodeChild = (child) => child
+): Effect.Effect<Supervisor, never, NodePorts | RoleTransport | Scope.Scope> =>
+  Effect.flatMap(
+    Effect.tap(roleSurroundings, (surroundings) => Effect.forkScoped(Effect.provideContext(watchRows, surroundings))),
+    (surroundings) =>
+      supervise([provingWorker(), ...roleChildren].map(change), alarmed(Context.get(surroundings, Alarms), options)).pipe(
+        Effect.tap(heedRestarts),
+        Effect.provideContext(surroundings)
+      )
+  )

@@ -1,0 +1,56 @@
+/**
+ * Compares the credits from this node's transactions with the rules (RW-1 to RW-4, RW-6, ST-6).
+ */
+import { Result } from "effect"
+import type { Difference } from "../../domain/contracts/Audit.ts"
+import type { Address } from "../../domain/Hash.ts"
+import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import { type CreditLine, raceTerms, turnTerms, updateCredits } from "../../domain/contracts/UpdateRewards.ts"
+import type { Deed } from "../../chains/l1/RollupState.ts"
+import type { ExpectedCredit } from "../store/Store.ts"
+
+export interface DeedRules {
+  readonly parameters: ProtocolParameters
+  readonly account: Address
+}
+
+/** The blocks for which the transaction should be paid. Blocks that an earlier update had proven are excluded (ST-1). */
+export const paidBlocks = ({ update }: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlySet<number> =>
+  new Set(expected.flatMap(({ block }) => update === null || block >= update.first ? [block] : []))
+
+/** The credits that the rules demand for a transaction, given L1's state when it was executed. */
+const dueOf = ({ account, parameters }: DeedRules, { at, update }: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlyArray<CreditLine> => {
+  if (update === null) return expected
+  const terms = update.holder === null
+    ? raceTerms
+    // The zero address means that no prover holds the turn.
+    : Result.getOrElse(turnTerms(parameters, /^0x0+$/.test(update.holder) ? undefined : update.holder, account, update.bounty), () => raceTerms)
+  return updateCredits(parameters, {
+    submitter: account,
+    terms,
+    blocks: expected.flatMap(({ account: prover, block, kind, proverFees }) =>
+      kind === "leaf" && proverFees !== undefined && block >= update.first ? [{ number: block, prover, proverFees }] : []
+    ),
+    mergers: expected.flatMap(({ account: merger, kind }) => kind === "merge" ? [merger] : []),
+    settledAt: at.timestamp,
+    baseFee: update.baseFee,
+    checkpoints: update.checkpoints,
+    unallocated: update.unallocated,
+    protocolReserve: update.protocolReserve
+  })
+}
+
+const lineOf = ({ account, block, kind }: Omit<CreditLine, "amount">): string => `${block} ${kind} ${account}`
+
+const sums = (lines: ReadonlyArray<CreditLine>): ReadonlyMap<string, CreditLine & { readonly sum: bigint }> =>
+  lines.reduce((all, line) => all.set(lineOf(line), { ...line, sum: (all.get(lineOf(line))?.sum ?? 0n) + line.amount }), new Map())
+
+/** All credits of a transaction that differ from the rules. */
+export const auditDeed = (rules: DeedRules, deed: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlyArray<Difference> => {
+  const due = sums(dueOf(rules, deed, expected))
+  const credited = sums(deed.credits)
+  return [...new Map([...due, ...credited])].flatMap(([line, { account, block, kind }]) => {
+    const [is, must] = [credited.get(line)?.sum ?? 0n, due.get(line)?.sum ?? 0n]
+    return is === must ? [] : [{ _tag: "Reward" as const, transaction: deed.at.transaction, block, account, kind, credited: is, due: must }]
+  })
+}

@@ -1,0 +1,57 @@
+/**
+ * Flags on L1 that the price of proving is too low, according to the operator's policy (FM-3). It flags once per epoch of the signal and
+ * never twice (ND-3).
+ */
+import { Effect, Option, Result } from "effect"
+import { type Flagging, type FlagPolicy, flagIn, type LowMargin, wantsFlag } from "../../domain/fees/FlagPolicy.ts"
+import { L1 } from "../../chains/l1/L1.ts"
+import { Store } from "../store/Store.ts"
+import { makeObstacleOf } from "./obstacleOf.ts"
+import { Outbox } from "./Outbox.ts"
+
+/** The operator's flagging policy. */
+export interface FlagOptions extends FlagPolicy {
+  /** The most wei that a flag's gas may cost. Without it, only the stop-loss limits the cost. */
+  readonly maxCost?: bigint
+}
+
+/**
+ * Makes the step that the fee controller repeats. It offers a flag to the outbox if the policy and the signal both demand one, and returns
+ * the state of flagging.
+ *
+ * The signal's address and epoch identify a flag. So despite crashes and parallel copies of the role, this node has at most one pending
+ * flag per epoch, and sends none after one was counted. If L1 drops a flag in a reorganisation, the same transaction is sent again while
+ * its epoch lasts.
+ */
+export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions) {
+  const l1 = yield* L1
+  const store = yield* Store
+  const outbox = yield* Outbox
+
+  const obstacleOf = makeObstacleOf()
+  const look = Effect.fnUntraced(function*(low: LowMargin | undefined) {
+    // 1. Does the operator's policy want a flag?
+    const wanted = wantsFlag(low, options)
+    if (Result.isFailure(wanted)) return wanted.failure
+
+    // 2. Was a flag sent in this epoch that L1 has not counted?
+    const standing = yield* l1.signal
+    const key = `${l1.feeSignal}/${standing.epoch}`
+    const sent = yield* store.outgoing("flag", key)
+    if (Option.isSome(sent) && !standing.flagged) {
+      return { _tag: "FlagSent", epoch: standing.epoch, again: sent.value.state !== "pending" } satisfies Flagging
+    }
+
+    // 3. Would the signal count a flag now?
+    const epoch = flagIn(standing)
+    if (Result.isFailure(epoch)) return epoch.failure
+    const subject = `the flag of epoch ${epoch.success}`
+    yield* outbox.offer({ call: { kind: "flag" }, key, subject, block: null, worth: options.maxCost ?? null, expiresAt: null, expected: [] })
+    yield* Effect.logInfo(
+      `flagging in epoch ${epoch.success}: the price leaves a margin of ${wanted.success.margin} wei per prover gas, below ${options.minMargin}`
+    )
+    return { _tag: "FlagSent", epoch: epoch.success, again: false } satisfies Flagging
+  })
+
+  return (low: LowMargin | undefined): Effect.Effect<Flagging> => Effect.catch(look(low), obstacleOf)
+})

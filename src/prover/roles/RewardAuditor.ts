@@ -1,0 +1,228 @@
+/**
+ * The reward auditor: compares the vault's balances with its events, and this node's credits with the rules (RW-5, RW-7). It also claims
+ * this node's credit when that is worth the gas.
+ */
+import { Context, Duration, Effect, Equal, Layer, Option, Schedule, Schema, Stream, SubscriptionRef } from "effect"
+import { Rpc, RpcGroup } from "effect/rpc"
+import { BlockNumber, Wei } from "../../domain/Amount.ts"
+import { Books, compareBooks, Difference, unallocated } from "../../domain/contracts/Audit.ts"
+import { ether } from "../../domain/Ether.ts"
+import { Address } from "../../domain/Hash.ts"
+import { Claiming } from "../../domain/settling/Claiming.ts"
+import { replaceable } from "../../chains/l1/Follower.ts"
+import { L1 } from "../../chains/l1/L1.ts"
+import { RoleFibers } from "../../platform/process/RoleFibers.ts"
+import { connectRole, type RoleShape } from "../rpc/RoleService.ts"
+import type { RoleTransport } from "../rpc/RoleTransport.ts"
+import { type ExpectedCredit, Store } from "../store/Store.ts"
+import { logEvent } from "../../platform/telemetry/Log.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { auditDeed, paidBlocks } from "./DeedAudit.ts"
+import { makeObstacleOf } from "./obstacleOf.ts"
+import { Outbox } from "./Outbox.ts"
+import { pruneBehind } from "./Retention.ts"
+import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
+import { SettlerOptions } from "./Settler.ts"
+
+/** The operator's settings for claims. */
+export interface AuditorOptions {
+  /** The smallest amount to claim, in wei. */
+  readonly claimAtLeast: bigint
+  /** A credit must be at least this many times the gas cost of claiming it. */
+  readonly claimGasShare: bigint
+}
+
+export const AuditorOptions = Context.Reference<AuditorOptions>("lignum/AuditorOptions", {
+  defaultValue: () => ({ claimAtLeast: 5n * 10n ** 16n, claimGasShare: 20n })
+})
+
+/** How often to check whether a claim is worth sending. Gas prices fall, and other transactions finish. */
+const claimInterval = Duration.seconds(2)
+
+const WeiSum = Schema.BigIntFromString
+
+/** The audit as of one L1 block. */
+export class AuditReport extends Schema.Class<AuditReport>("lignum/AuditReport")({
+  l1Block: Schema.Int,
+  /** Whether L1's balances at this block were compared with the events. If not, `differences` does not cover them. */
+  compared: Schema.Boolean,
+  /** Why they were not compared, or `null` if they were. */
+  notCompared: Schema.NullOr(Schema.String),
+  differences: Schema.Array(Difference),
+  /** The blocks of this node's newest transactions whose credits were compared with the rules. */
+  checkedBlocks: Schema.Int,
+  /** The vault's balances according to its events, in wei. */
+  books: Books,
+  unallocated: WeiSum,
+  /** This node's account, in wei. */
+  own: Schema.Struct({
+    account: Address,
+    /** Credit that the pending transaction should bring. */
+    expected: WeiSum,
+    /** Total credit since deployment. */
+    credited: WeiSum,
+    /** Credit that has not been claimed yet. */
+    claimable: WeiSum,
+    claimed: WeiSum
+  }),
+  /** The newest blocks that the vault could not pay in full. */
+  short: Schema.Array(BlockNumber),
+  claiming: Claiming
+}) {}
+
+export const RewardAuditorRpcs = RpcGroup.make(
+  /** Claims this node's credit as soon as L1 allows it, however small it is. */
+  Rpc.make("claim"),
+  /** The current report, then every change. */
+  Rpc.make("changes", { success: AuditReport, stream: true })
+)
+
+export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<typeof RewardAuditorRpcs>>()(
+  "lignum/RewardAuditor"
+) {
+  /** Client of the role through the transport, in this or another process. */
+  static readonly layerRemote: Layer.Layer<RewardAuditor, never, RoleTransport> = connectRole("reward-auditor", RewardAuditorRpcs, RewardAuditor)
+
+  static readonly layer = Layer.effect(
+    RewardAuditor,
+    Effect.gen(function*() {
+      const { claimAtLeast, claimGasShare } = yield* AuditorOptions
+      const { parameters } = yield* SettlerOptions
+      const l1 = yield* L1
+      const store = yield* Store
+      const outbox = yield* Outbox
+      const alarms = yield* Alarms
+      const rollup = yield* RollupView
+      const fibers = yield* RoleFibers
+      const report = yield* SubscriptionRef.make<AuditReport | undefined>(undefined)
+      const rules = { parameters, account: l1.account }
+
+      /** Compares L1's balances with the events, both as of the same block. */
+      const compare = Effect.fnUntraced(function*({ block, books, own }: Rollup) {
+        const differences = compareBooks(books, own.credited - own.claimed, yield* l1.balances(block))
+        if (differences.length === 0) return { notCompared: null, differences }
+        // L1 is asked by block number. After a reorganisation, the answer is for another block with that number.
+        const onChain = Option.exists(yield* l1.block(block.number), ({ hash }) => hash === block.hash)
+        return onChain ? { notCompared: null, differences } : { notCompared: `L1 replaced block ${block.number}`, differences: [] }
+      }, Effect.catch(({ message }) => Effect.succeed({ notCompared: message, differences: [] as ReadonlyArray<Difference> })))
+
+      /** Compares the credits of this node's transactions with the rules, and finishes the audit of transactions that L1 can no longer drop. */
+      const auditDeeds = Effect.fnUntraced(function*({ block, own: { deeds } }: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
+        let checkedBlocks = 0
+        const all: Array<Difference> = []
+        for (const deed of deeds) {
+          const credits = expected.get(deed.at.transaction)
+          if (credits === undefined) continue
+          const differences = auditDeed(rules, deed, credits)
+          checkedBlocks += paidBlocks(deed, credits).size
+          all.push(...differences)
+          if (differences.length === 0 && deed.at.block <= block.number - replaceable) {
+            const earned = deed.credits.reduce((sum, { account, amount }) => account === l1.account ? sum + amount : sum, 0n)
+            yield* store.putAudited(deed.at.transaction, { earned: Wei.make(earned), includedAt: 1_000 * Number(deed.at.timestamp) })
+            yield* logEvent("RewardFinal", "reward is final", { earned: ether(earned), transaction: deed.at.transaction })
+          }
+        }
+        return { checkedBlocks, differences: all }
+      })
+
+      /** Credit that the pending transaction should bring this node, unless L1 has already executed it. */
+      const expectedOf = Effect.fnUntraced(function*({ own: { deeds } }: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
+        const pending = Option.getOrUndefined(yield* Effect.orElseSucceed(store.inFlight, Option.none))
+        if (pending === undefined || pending.variants.some(({ hash }) => deeds.some(({ at }) => at.transaction === hash))) return 0n
+        return (expected.get(pending.id) ?? []).reduce((sum, { account, amount }) => account === l1.account ? sum + amount : sum, 0n)
+      })
+
+      let claiming: Claiming = { _tag: "ReadingL1" }
+
+      /** Credit as of the last audit. */
+      let credited: bigint | undefined
+      const tellReward = ({ own }: Rollup) =>
+        Effect.suspend(() => {
+          const earned = own.credited - (credited ?? own.credited)
+          credited = own.credited
+          return earned > 0n
+            ? logEvent("RewardCredited", "reward is credited", { earned: ether(earned), claimable: ether(own.credited - own.claimed) })
+            : Effect.void
+        })
+
+      const audit = Effect.fnUntraced(function*(seen: Rollup) {
+        yield* tellReward(seen)
+        const expected = Map.groupBy(yield* store.unauditedCredits, ({ transaction }) => transaction)
+        const vault = yield* compare(seen)
+        // The provider may have left out events. Then the next view is complete.
+        const readsAgain = vault.differences.length > 0 && (yield* rollup.doubt)
+        const deeds = yield* auditDeeds(seen, expected)
+        const differences = [...vault.differences, ...deeds.differences]
+        if (differences.length === 0) {
+          // The alarm stays on if L1 did not answer.
+          if (vault.notCompared === null) yield* alarms.end("MoneyDiffers")
+        } else if (!readsAgain) yield* alarms.raise({ _tag: "MoneyDiffers", differences })
+        const { books, own: { claimed, credited }, short } = seen
+        yield* SubscriptionRef.set(
+          report,
+          new AuditReport({
+            l1Block: seen.block.number,
+            compared: vault.notCompared === null,
+            notCompared: vault.notCompared,
+            differences,
+            checkedBlocks: deeds.checkedBlocks,
+            books,
+            unallocated: unallocated(books),
+            own: { account: l1.account, expected: yield* expectedOf(seen, expected), credited, claimable: credited - claimed, claimed },
+            short,
+            claiming
+          })
+        )
+      })
+
+      const obstacleOf = makeObstacleOf()
+      /** Whether the operator has asked for a claim that is not sent yet. */
+      let isAsked = false
+      /** Claims this node's credit if it is worth the gas or the operator asked for it, and returns the state of the claim. */
+      const claim = Effect.fnUntraced(function*({ block, own }: Rollup): Effect.fn.Return<Claiming> {
+        const claimable = own.credited - own.claimed
+        if (claimable === 0n) isAsked = false
+        if (claimable < claimAtLeast && !isAsked) return { _tag: "TooLittle", claimable, claimAtLeast }
+        const subject = `the claim of ${claimable} wei`
+        return yield* outbox.offer({
+          call: { kind: "claim", account: l1.account },
+          key: `${l1.account} ${block.number}`,
+          subject,
+          block: null,
+          worth: isAsked ? null : claimable / claimGasShare,
+          expiresAt: null,
+          expected: []
+        }).pipe(
+          Effect.map((): Claiming => {
+            isAsked = false
+            return { _tag: "Drawing", claimable }
+          }),
+          Effect.catch(obstacleOf)
+        )
+      })
+
+      // An audit waits for L1, which may make many blocks meanwhile. Skip to the newest.
+      yield* fibers.fork(Stream.runForEach(Stream.buffer(rollup.changes, { capacity: 1, strategy: "sliding" }), audit))
+
+      // Settled and audited data is no longer needed.
+      yield* fibers.fork(pruneBehind(parameters.redundancyWindow))
+
+      yield* fibers.fork(
+        Effect.gen(function*() {
+          const state = yield* claim(yield* rollup.present)
+          if (Equal.equals(state, claiming)) return
+          claiming = state
+          yield* SubscriptionRef.update(report, (found) => found && new AuditReport({ ...found, claiming }))
+        }).pipe(Effect.repeat(Schedule.spaced(claimInterval)))
+      )
+
+      return RewardAuditor.of({
+        claim: () =>
+          Effect.sync(() => {
+            isAsked = true
+          }),
+        changes: () => SubscriptionRef.changes(report).pipe(Stream.filter((one) => one !== undefined))
+      })
+    })
+  )
+}

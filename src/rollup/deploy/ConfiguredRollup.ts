@@ -1,0 +1,48 @@
+/**
+ * Reads what a rollup's configuration says about its contracts.
+ */
+import { Effect } from "effect"
+import { dirname, resolve } from "node:path"
+import { zeroAddress } from "../../domain/Hash.ts"
+import { buildContracts } from "../../chains/l1/contracts/ContractBuild.ts"
+import type { Creator } from "./ContractCreation.ts"
+import { type DeployOptions, expectedOf, rootOf } from "./Deploy.ts"
+import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { readVerifierCode } from "./VerifierCode.ts"
+import { readRollupFile } from "../RollupFile.ts"
+
+/** The contracts to check others against. */
+export const compiledContracts = buildContracts({ onCompile: Effect.logInfo("compiling the contracts, which takes a minute") })
+
+/** Reads a configuration and the verifiers and contracts that it needs, but not the deployer's key. */
+export const readRollup = Effect.fn("readRollup")(function*(path: string) {
+  const file = yield* readRollupFile(path)
+  /** Where a file is that the configuration names. */
+  const at = (name: string) => resolve(dirname(resolve(path)), name)
+  const [first, ...others] = yield* Effect.forEach(file.proofSystems, ({ keys }) => readVerifierCode(at(keys)))
+  const contracts = {
+    contracts: yield* compiledContracts,
+    genesis: file.genesis,
+    validators: { publicKeys: file.validators.map(({ publicKey }) => publicKey), possessions: file.validators.map(({ possession }) => possession) },
+    verifiers: [first!, ...others],
+    developmentKeys: file.developmentKeys,
+    parameters: file.parameters
+  } satisfies Omit<DeployOptions, keyof Creator>
+  return { at, file, contracts }
+})
+export type ConfiguredRollup = Effect.Success<ReturnType<typeof readRollup>>
+
+/** What deployed contracts should be by the configuration. Only their addresses are taken from the addresses file. */
+export const configuredDeployment = ({ contracts }: ConfiguredRollup, deployed: Deployment) => ({
+  deployment: new Deployment({
+    ...deployed,
+    genesis: rootOf(contracts.genesis).id,
+    proofSystems: Object.fromEntries(
+      contracts.verifiers.map((
+        { system, verifyingKeys },
+        i
+      ) => [system, { id: i + 1, verifier: deployed.proofSystems[system]?.verifier ?? zeroAddress, verifyingKeys }])
+    )
+  }),
+  expected: expectedOf(contracts)
+})

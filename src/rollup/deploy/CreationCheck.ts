@@ -1,0 +1,58 @@
+/**
+ * Checks the transactions that created a rollup's contracts. A contract's code does not show what was written into its storage when it was
+ * created, such as one more verifier, with which false blocks could be proven.
+ */
+import { decodeDeployData, getContractAddress, type Hex, type PublicClient } from "viem"
+import { type Address, toAddress } from "../../domain/Hash.ts"
+import { checkpointRegistryAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
+import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { type Expected, knownContracts, type Requirement } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { attempt } from "../../chains/l1/contracts/DeploymentFailed.ts"
+
+/** The most blocks that are searched for a deployment's transactions. */
+const searched = 1_000
+
+/** Returns the data of the transactions that created contracts, by the contracts' addresses. */
+const findCreations = async (client: PublicClient, firstBlock: number, addresses: ReadonlySet<Address>): Promise<ReadonlyMap<Address, Hex>> => {
+  const end = Math.min(firstBlock + searched, Number(await client.getBlockNumber()) + 1)
+  const found = new Map<Address, Hex>()
+  for (let number = firstBlock; number < end && found.size < addresses.size; number++) {
+    const { transactions } = await client.getBlock({ blockNumber: BigInt(number), includeTransactions: true })
+    for (const { from, input, nonce, to } of transactions) {
+      const address = to === null ? toAddress(getContractAddress({ from, nonce: BigInt(nonce) })) : undefined
+      if (address !== undefined && addresses.has(address)) found.set(address, input)
+    }
+  }
+  return found
+}
+
+/** What was deployed. It needs an L1 provider that still has the deployment's blocks. */
+export const creationOf = (client: PublicClient, deployment: Deployment, { contracts: { contracts }, validators }: Expected): Requirement => ({
+  name: "creation",
+  subject: "their creation",
+  needs: "their code",
+  problem: attempt("checking their creation", async () => {
+    const known = knownContracts(deployment)
+    const creations = await findCreations(client, deployment.block, new Set(known.map(([, address]) => address)))
+    for (const [name, address] of known) {
+      const data = creations.get(address)
+      if (data === undefined) return `no transaction in the ${searched} blocks from block ${deployment.block} on created ${name} (${address})`
+      if (!data.startsWith(contracts[name].bytecode)) return `${name} (${address}) was created by other code, which can have written anything into its storage`
+    }
+    const { args: [, , , , verifiers] } = decodeDeployData({
+      abi: stateUpdateAbi,
+      bytecode: contracts.StateUpdate.bytecode,
+      data: creations.get(deployment.stateUpdate)!
+    })
+    const listed = new Set(Object.values(deployment.proofSystems).map(({ verifier }) => verifier))
+    const hidden = verifiers.filter((verifier) => !listed.has(toAddress(verifier)))
+    if (hidden.length > 0)
+      return `the state update was created with the verifier ${hidden.join(", ")}, which the file does not have. Its maker may be able to prove false blocks`
+    const { args: [, keys] } = decodeDeployData({
+      abi: checkpointRegistryAbi,
+      bytecode: contracts.CheckpointRegistry.bytecode,
+      data: creations.get(deployment.registry)!
+    })
+    return validators === undefined || keys === validators ? undefined : "the registry was created with other validators"
+  })
+})

@@ -1,0 +1,243 @@
+/**
+ * Deploys the contracts to L1 and checks them.
+ */
+import { Effect, Result } from "effect"
+import { concat, encodeDeployData } from "viem"
+import { BlockRef } from "../../domain/Block.ts"
+import { type Checkpoint, encodeCheckpoint, genesisCheckpoint } from "../../domain/Checkpoint.ts"
+import { type Address, type HexBytes, toAddress } from "../../domain/Hash.ts"
+import { type ValidatorKey, verifyPossession } from "../../domain/QuorumCertificate.ts"
+import { designations, type ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
+import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
+import type { ContractBuild } from "../../chains/l1/contracts/ContractBuild.ts"
+import { createContracts, type Creation, type Creator, listCreations } from "./ContractCreation.ts"
+import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { checkDeployment, type Expected, type Genesis } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { attempt, DeploymentFailed, expect } from "../../chains/l1/contracts/DeploymentFailed.ts"
+import { readerOf } from "../../chains/l1/account/Inclusion.ts"
+import type { VerifierCode } from "./VerifierCode.ts"
+
+/** Options of a deployment. Its account pays for it and has no rights afterwards. */
+export interface DeployOptions extends Creator {
+  readonly contracts: ContractBuild
+  readonly genesis: Genesis
+  /** The first validator set, in the order of the signer bitmap, with a proof of possession for each key (CP-2). */
+  readonly validators: { readonly publicKeys: ReadonlyArray<ValidatorKey>; readonly possessions: ReadonlyArray<HexBytes> }
+  /** The proof systems that updates may use, the one that provers use first at the front (ST-3, ST-7). */
+  readonly verifiers: readonly [VerifierCode, ...Array<VerifierCode>]
+  /** Allows development keys on a testnet. Default: they are refused on every chain but a developer's own. */
+  readonly developmentKeys?: boolean
+  readonly parameters: ProtocolParameters
+}
+
+/**
+ * Checks the validators' keys. The registry would refuse an invalid set too, but only after the gas was spent, and with a less helpful
+ * error.
+ */
+const checkValidators = Effect.fnUntraced(function*({ possessions, publicKeys }: DeployOptions["validators"]) {
+  const step = "checking the validators' keys"
+  yield* expect(step, publicKeys.length === possessions.length, `${publicKeys.length} keys but ${possessions.length} proofs of possession`)
+  for (const [index, key] of publicKeys.entries()) {
+    const checked = verifyPossession(key, possessions[index]!)
+    if (Result.isFailure(checked)) {
+      return yield* new DeploymentFailed({
+        step,
+        reason: `validator ${index} does not prove that it holds its key: ${checked.failure.message}`
+      })
+    }
+  }
+})
+
+/**
+ * Refuses keys with which anyone can forge proofs, and development keys on chains that are not for development. Also refuses two verifiers of
+ * one proof system, because the files would have only the second.
+ */
+const checkKeys = Effect.fnUntraced(
+  function*({ chainId, developmentKeys = false, verifiers }: Pick<DeployOptions, "chainId" | "developmentKeys" | "verifiers">) {
+    for (const [index, verifier] of verifiers.entries()) {
+      const { system } = verifier
+      yield* expect(
+        "checking the proving keys",
+        verifiers.findIndex((each) => each.system === system) === index,
+        `two folders have keys of the proof system ${system}`
+      )
+      const unfit = verifier.forgeable ?? (yield* unfitKeys(verifier, { chainId, allowed: developmentKeys, option: "deploy with `developmentKeys`" }))
+      if (unfit !== undefined) return yield* new DeploymentFailed({ step: "checking the proving keys", reason: unfit })
+      if (verifier.advice !== undefined) yield* Effect.logWarning(verifier.advice)
+    }
+  }
+)
+
+/** The protocol's parameters as the constructors take them. */
+const encodeParameters = (parameters: ProtocolParameters) => ({ ...parameters, designation: designations.indexOf(parameters.designation) })
+
+/** The checkpoint with which a registry begins. */
+export const rootOf = ({ hash, number, stateRoot }: Genesis): Checkpoint => genesisCheckpoint(new BlockRef({ number, hash }), stateRoot)
+
+/** What contracts with these options should be. */
+export const expectedOf = ({ contracts, parameters, validators }: Pick<DeployOptions, "contracts" | "parameters" | "validators">): Expected => ({
+  contracts,
+  validators: concat(validators.publicKeys),
+  parameters
+})
+
+/** Where the account and L1 were when a deployment was planned. Together with the options, it gives all transactions of the deployment. */
+export interface Start {
+  /** The account's first nonce for the deployment. */
+  readonly nonce: number
+  /** The first L1 block that may contain one of the contracts. */
+  readonly block: number
+}
+
+/** All transactions of a deployment, and what it will be. */
+export interface DeploymentPlan {
+  readonly creations: ReadonlyArray<Creation>
+  readonly deployment: Deployment
+}
+
+/** Adds the contracts of each verifier. Returns the address of each verifier. */
+const addVerifiers = ({ contracts: build, verifiers }: Pick<DeployOptions, "contracts" | "verifiers">, add: ReturnType<typeof listCreations>["add"]) =>
+  verifiers.map(({ contracts }) => {
+    let address: Address | undefined
+    for (const { data, name } of contracts) address = add(name, data(build, address))
+    return address!
+  })
+
+/** Checks that L1 is the intended chain. */
+export const expectChain = Effect.fnUntraced(function*(l1: Pick<Creator, "chainId" | "url">) {
+  const step = "asking L1 for its chain id"
+  const found = yield* attempt(step, () => readerOf(l1).getChainId())
+  yield* expect(step, found === l1.chainId, `${new URL(l1.url).host} is chain ${found}, not ${l1.chainId}`)
+})
+
+/** The precompile that adds two points of G1 (EIP-2537). */
+const addsPoints = "0x000000000000000000000000000000000000000b"
+
+/** Checks that L1 can verify certificates (CP-2). */
+const expectBls = Effect.fnUntraced(function*(l1: Creator) {
+  const step = "checking that L1 can verify certificates"
+  const { data } = yield* attempt(step, () => readerOf(l1).call({ to: addsPoints, data: `0x${"0".repeat(512)}` }))
+  yield* expect(
+    step,
+    data !== undefined,
+    `chain ${l1.chainId} does not have the precompiles for BLS12-381 (EIP-2537), which Ethereum has since its upgrade Prague`
+  )
+})
+
+/** Checks the chain, the proving keys and the validators' keys. Returns where the deployment starts. */
+export const startDeployment = Effect.fn("startDeployment")(function*(options: DeployOptions): Effect.fn.Return<Start, DeploymentFailed> {
+  const { account } = options
+  const client = readerOf(options)
+  yield* checkKeys(options)
+  yield* checkValidators(options.validators)
+  yield* expectChain(options)
+  yield* expectBls(options)
+  const [nonce, newest] = yield* attempt(
+    "asking L1 for the account's nonce",
+    () => Promise.all([client.getTransactionCount({ address: account.address, blockTag: "pending" }), client.getBlockNumber()])
+  )
+  return { nonce, block: Number(newest) + 1 }
+})
+
+/**
+ * Lists the transactions of a deployment.
+ *
+ * The checkpoint registry, the vault and the state update need each other's addresses in their constructors. The addresses follow from the
+ * account and its nonces, so no owner has to link the contracts afterwards.
+ */
+export const planDeployment = (options: DeployOptions, { block, nonce }: Start): DeploymentPlan => {
+  const { chainId, contracts: { contracts }, genesis, parameters, validators } = options
+  const { add, addressAt, creations } = listCreations(toAddress(options.account.address), nonce)
+  const afterVerifiers = 2 + options.verifiers.reduce((count, { contracts }) => count + contracts.length, 0)
+  const [vault, stateUpdate] = [addressAt(afterVerifiers), addressAt(afterVerifiers + 1)]
+  const checkpoint = rootOf(genesis)
+  const root = encodeCheckpoint(checkpoint)
+  const given = encodeParameters(parameters)
+
+  const provers = add("ProverRegistry", encodeDeployData({ abi: proverRegistryAbi, bytecode: contracts.ProverRegistry.bytecode, args: [given] }))
+  const registry = add(
+    "CheckpointRegistry",
+    encodeDeployData({
+      abi: checkpointRegistryAbi,
+      bytecode: contracts.CheckpointRegistry.bytecode,
+      args: [root, concat(validators.publicKeys), concat(validators.possessions), provers, stateUpdate, given]
+    })
+  )
+  const verifiers = addVerifiers(options, add)
+  add("RewardVault", encodeDeployData({ abi: rewardVaultAbi, bytecode: contracts.RewardVault.bytecode, args: [registry, parameters.shares, given] }))
+  add(
+    "StateUpdate",
+    encodeDeployData({ abi: stateUpdateAbi, bytecode: contracts.StateUpdate.bytecode, args: [registry, vault, provers, root, verifiers, given] })
+  )
+  const feeSignal = add("FeeSignal", encodeDeployData({ abi: feeSignalAbi, bytecode: contracts.FeeSignal.bytecode, args: [vault, provers, given] }))
+
+  const deployment = new Deployment({
+    chainId,
+    block,
+    registry,
+    provers,
+    stateUpdate,
+    vault,
+    feeSignal,
+    proofSystems: Object.fromEntries(options.verifiers.map(({ system, verifyingKeys }, i) => [system, { id: i + 1, verifier: verifiers[i]!, verifyingKeys }])),
+    genesis: checkpoint.id,
+    developmentKeys: options.developmentKeys ?? false
+  })
+  return { creations, deployment }
+}
+
+/** Creates the contracts of a plan that L1 does not have yet, and checks all of them. */
+export const carryOut = Effect.fn("carryOut")(function*(
+  options: DeployOptions,
+  { creations, deployment }: DeploymentPlan,
+  onCreated?: (creation: Creation) => Effect.Effect<void>
+) {
+  yield* createContracts(options, creations, onCreated)
+  yield* checkDeployment(readerOf(options), deployment, expectedOf(options))
+})
+
+/**
+ * Deploys all contracts, one transaction each, and checks that they refer to each other and have the given keys, parameters and genesis. No
+ * account has any rights over them afterwards.
+ */
+export const deploy = Effect.fn("deploy")(function*(options: DeployOptions): Effect.fn.Return<Deployment, DeploymentFailed> {
+  const plan = planDeployment(options, yield* startDeployment(options))
+  yield* carryOut(options, plan)
+  return plan.deployment
+})
+
+/** Options of a successor's deployment. */
+export interface SuccessorOptions extends Creator, Pick<DeployOptions, "contracts" | "genesis" | "verifiers" | "developmentKeys" | "parameters"> {
+  /** The contracts that stay. */
+  readonly deployment: Deployment
+}
+
+/**
+ * Deploys a state update that can replace the one in office, with verifiers of its own (ST-10). It does nothing until the validators name it
+ * and the succession delay is over.
+ *
+ * @returns its address
+ */
+export const deploySuccessor = Effect.fn("deploySuccessor")(function*(options: SuccessorOptions): Effect.fn.Return<Address, DeploymentFailed> {
+  const { account, contracts: { contracts }, deployment: { provers, registry, vault }, genesis, parameters } = options
+  yield* checkKeys(options)
+  const nonce = yield* attempt(
+    "asking L1 for the account's nonce",
+    () => readerOf(options).getTransactionCount({ address: account.address, blockTag: "pending" })
+  )
+  const { add, creations } = listCreations(toAddress(account.address), nonce)
+  const verifiers = addVerifiers(options, add)
+  const root = encodeCheckpoint(rootOf(genesis))
+  // Its constructor checks that the contracts belong together.
+  const address = add(
+    "StateUpdate",
+    encodeDeployData({
+      abi: stateUpdateAbi,
+      bytecode: contracts.StateUpdate.bytecode,
+      args: [registry, vault, provers, root, verifiers, encodeParameters(parameters)]
+    })
+  )
+  yield* createContracts(options, creations)
+  return address
+})

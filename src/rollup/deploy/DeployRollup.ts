@@ -1,0 +1,185 @@
+/**
+ * Deploys a rollup as its configuration says, and writes the files that its provers need. The process can be killed at any moment: the next run
+ * completes the same deployment.
+ */
+import { Duration, Effect, FileSystem, Redacted, Schema } from "effect"
+import { dirname, join, resolve } from "node:path"
+import { concat, keccak256 } from "viem"
+import { privateKeyToAccount } from "viem/accounts"
+import { ProverGas, type Wei } from "../../domain/Amount.ts"
+import { ether, roughEther } from "../../domain/Ether.ts"
+import { settlementGasOf } from "../../domain/fees/Quote.ts"
+import { usualRule } from "../../domain/fees/ProverPrice.ts"
+import { Address, Bytes32, toAddress } from "../../domain/Hash.ts"
+import { rehearse } from "./ContractCreation.ts"
+import { carryOut, type DeployOptions, expectChain, planDeployment, startDeployment } from "./Deploy.ts"
+import { Deployment, readDeployment, writeDeployment } from "../../chains/l1/contracts/Deployment.ts"
+import { findProblem } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
+import { readerOf, withAccount } from "../../chains/l1/account/Inclusion.ts"
+import { JoinFile, writeJoinFile } from "../../prover/node/NodeConfig.ts"
+import { decodeConfiguration, readJson, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
+import { readPrivateKey } from "../../platform/config/PrivateFile.ts"
+import { configuredDeployment, readRollup } from "./ConfiguredRollup.ts"
+import { fillReserve } from "../../chains/l1/account/Registration.ts"
+
+/** A deployment that has begun. With the configuration, it determines every transaction. */
+const Started = Schema.Struct({
+  account: Address,
+  nonce: Schema.Int,
+  block: Schema.Int,
+  /** keccak256 over the data of all transactions. */
+  contracts: Bytes32
+})
+
+/** A deployment has begun that cannot be completed as the configuration says now. Nothing was sent. */
+export class DeploymentStuck extends Schema.TaggedError<DeploymentStuck>()("DeploymentStuck", { path: Schema.String, reason: Schema.String }) {
+  override get message() {
+    return `${this.reason}. To begin a new deployment, which costs the whole gas again, delete ${this.path}.`
+  }
+}
+
+/** The addresses file is of other contracts than the configuration. Nothing was sent. */
+export class DeploymentDiffers extends Schema.TaggedError<DeploymentDiffers>()("DeploymentDiffers", { path: Schema.String, reason: Schema.String }) {
+  override get message() {
+    return `the contracts in ${this.path} are not those of this configuration: ${this.reason}. Deployed contracts cannot be changed. ` +
+      "Correct the configuration, or move this file away to deploy another rollup."
+  }
+}
+
+/** Reads a configuration and the deployer's key. */
+const readDeployable = Effect.fnUntraced(function*(path: string) {
+  const rollup = yield* readRollup(path)
+  const { chainId, confirmations = isDevelopmentChain(chainId) ? 1 : 3, keyFile, maxFeePerGas, url } = rollup.file.l1
+  const options = {
+    ...rollup.contracts,
+    url,
+    chainId,
+    confirmations,
+    ...(maxFeePerGas === undefined ? {} : { maxFeePerGas }),
+    account: privateKeyToAccount(Redacted.value(yield* readPrivateKey(rollup.at(keyFile))))
+  } satisfies DeployOptions
+  return { ...rollup, options }
+})
+type Deployable = Effect.Success<ReturnType<typeof readDeployable>>
+
+/** What all provers of the rollup have in common. */
+const joinFileOf = ({ file, options }: Deployable, deployment: Deployment): JoinFile => {
+  const { blockTime, bootstrap, checkpointInterval, ledger, parameters, price, settling } = file
+  const blockGas = ProverGas.make(BigInt(file.blockGas))
+  const pace = { blockTime: BigInt(Math.round(Duration.toMillis(blockTime))), targetLag: 1_000n * BigInt(parameters.targetLag) }
+  return new JoinFile({
+    ...deployment,
+    rollup: {
+      parameters,
+      price: usualRule(price.floor, blockGas, pace),
+      blockGas,
+      blockTime,
+      checkpointInterval,
+      settlementGas: settlementGasOf(options.verifiers[0].system, { blocksPerUpdate: settling.blocksPerUpdate, blocksPerCheckpoint: checkpointInterval })
+    },
+    ...(ledger === undefined ? {} : { ledger }),
+    bootstrap,
+    l1: { confirmations: options.confirmations },
+    proving: { keys: file.proofSystems.map(({ keys }) => keys) },
+    settling
+  })
+}
+
+/** Checks that deployed contracts are those of the configured rollup. */
+const checkDeployed = Effect.fnUntraced(function*(rollup: Deployable, deployed: Deployment, path: string) {
+  yield* expectChain(rollup.options)
+  const { deployment, expected } = configuredDeployment(rollup, deployed)
+  const found = yield* findProblem(readerOf(rollup.options), deployment, expected)
+  if (found !== undefined) return yield* new DeploymentDiffers({ path, reason: found.reason })
+})
+
+/** Plans the deployment, or returns the plan of a deployment that an earlier run has started. */
+const planOrResume = Effect.fnUntraced(function*({ options }: Deployable, path: string) {
+  const fs = yield* FileSystem.FileSystem
+  const start = yield* startDeployment(options)
+  const started = (yield* fs.exists(path)) ? yield* Effect.flatMap(readJson(path), decodeConfiguration(Started, path)) : undefined
+  const plan = planDeployment(options, started ?? start)
+  const account = toAddress(options.account.address)
+  const contracts = keccak256(concat(plan.creations.map(({ data }) => data)))
+  if (started !== undefined && (started.account !== account || started.contracts !== contracts)) {
+    return yield* new DeploymentStuck({
+      path,
+      reason: "a deployment has begun with another account, configuration, proving keys or version of lignum. Restore them to complete it"
+    })
+  }
+  if (started !== undefined && (started.nonce > start.nonce || started.block > start.block)) {
+    return yield* new DeploymentStuck({ path, reason: "a deployment has begun on another chain, or L1 has lost its newest blocks" })
+  }
+  return { plan, started: started ?? { ...start, account, contracts } }
+})
+
+interface Files {
+  readonly addresses: string
+  readonly join: string
+  readonly started: string
+}
+
+/** What the protocol reserve should have. */
+const reserveOf = ({ file }: Deployable): Wei => file.reserve ?? file.parameters.fallbackBounty
+
+/** Deploys the contracts unless they exist. Returns undefined after a dry run. */
+const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addresses, started: path }: Files, dryRun: boolean) {
+  const fs = yield* FileSystem.FileSystem
+  const { options } = rollup
+  if (yield* fs.exists(addresses)) {
+    const deployment = yield* readDeployment(addresses)
+    yield* checkDeployed(rollup, deployment, addresses)
+    yield* Effect.logInfo(`the contracts in ${addresses} are deployed already`)
+    return dryRun ? undefined : deployment
+  }
+  const { plan, started } = yield* planOrResume(rollup, path)
+  const { contracts, gas, maxFeePerGas, wei } = yield* rehearse(options, plan.creations, reserveOf(rollup))
+  const all = plan.creations.length
+  if (contracts < all) yield* Effect.logInfo(`going on with the deployment that has begun: L1 has ${all - contracts} of ${all} contracts`)
+  if (contracts > 0) {
+    yield* Effect.logInfo(
+      `${contracts === 1 ? "1 contract" : `${contracts} contracts`} on chain ${options.chainId}: ${started.account} pays some ${roughEther(wei)} ` +
+        `for ${gas.toLocaleString("en")} gas (at most ${roughEther(gas * maxFeePerGas)}, if gas becomes dearer), and ${
+          ether(reserveOf(rollup))
+        } into the protocol reserve`
+    )
+  }
+  if (dryRun) return undefined
+  // From here on, L1 may include transactions of this deployment.
+  yield* writeJson(path, started)
+  yield* carryOut({ ...options, maxFeePerGas }, plan, ({ address, name }) => Effect.logInfo(`${name} is at ${address}`)).pipe(
+    Effect.mapError(({ isFinal, reason, step }) =>
+      isFinal
+        ? new DeploymentStuck({ path, reason })
+        : new DeploymentFailed({ step, reason: `${reason}. The contracts that exist stay, and the next run goes on from there` })
+    )
+  )
+  yield* writeDeployment(addresses, plan.deployment)
+  return plan.deployment
+})
+
+/**
+ * Deploys the rollup that a configuration describes, writes `addresses.json` and `join.json` beside it, and fills the protocol reserve. If the
+ * contracts exist, they stay, and the rest is done again.
+ *
+ * @param dryRun whether to stop before anything is spent or written
+ */
+export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dryRun = false) {
+  const fs = yield* FileSystem.FileSystem
+  const rollup = yield* readDeployable(path)
+  const folder = dirname(resolve(path))
+  const files: Files = { addresses: join(folder, "addresses.json"), join: join(folder, "join.json"), started: join(folder, "deployment.json") }
+  return yield* Effect.gen(function*() {
+    const deployment = yield* deployContracts(rollup, files, dryRun)
+    if (deployment === undefined) return undefined
+    const joinFile = joinFileOf(rollup, deployment)
+    yield* writeJoinFile(files.join, joinFile)
+    yield* fs.remove(files.started, { force: true })
+    const paid = yield* fillReserve({ ...rollup.options, deployment }, reserveOf(rollup))
+    if (paid > 0n) yield* Effect.logInfo(`the protocol reserve got ${ether(paid)}`)
+    yield* Effect.logInfo(`provers need ${files.join}, and the proving keys at the places that it names`)
+    return joinFile
+  }).pipe(withAccount(rollup.options, true))
+})

@@ -1,0 +1,114 @@
+/**
+ * The verifiers of proof systems as they are deployed (ST-3).
+ */
+import { Effect, Schema } from "effect"
+import { resolve } from "node:path"
+import { bytesToHex, encodeDeployData, type Hex } from "viem"
+import { type Address, type Bytes32, HexBytes } from "../../domain/Hash.ts"
+import type { ProofSystemId } from "../../domain/Proof.ts"
+import { adviceOnMerging } from "../../domain/contracts/MergingPay.ts"
+import { loadVerifyingKeys } from "../../proofs/keys/CircuitKeys.ts"
+import { KeyFileDamaged, type KeyFileError, type KeyManifest, readKeyFile } from "../../proofs/keys/CircuitManifest.ts"
+import { readCommandManifest, readKeyText } from "../../proofs/command/CommandManifest.ts"
+import { type HonkManifest, readHonkManifest } from "../../proofs/honk/HonkManifest.ts"
+import { readKeyFolder } from "../../proofs/KeyFolder.ts"
+import { forgeable, type VerifyingKeys, verifyingKeysHash, verifyingKeyWords } from "../../proofs/keys/VerifierKeys.ts"
+import { groth16BatchVerifierAbi, ultraHonkVerifierAbi } from "../../chains/l1/contracts/abi.ts"
+import { compileContract, type ContractBuild, type ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBuild.ts"
+
+/** One contract of a verifier. */
+export interface VerifierContract {
+  readonly name: string
+  /** The transaction's data, given the address of the contract before it. */
+  readonly data: (build: ContractBuild, before: Address | undefined) => Hex
+}
+
+/** A proof system's verifier. */
+export interface VerifierCode {
+  readonly system: ProofSystemId
+  /** The name that the verifier gives to its keys. Provers with other keys are refused. */
+  readonly verifyingKeys: Bytes32
+  /** Whether the maker of the keys can forge proofs. */
+  readonly developmentOnly: boolean
+  /** Why anyone can forge proofs, as the end of a sentence, or undefined. */
+  readonly forgeable: string | undefined
+  /** What the deployer should know of these keys, or undefined. */
+  readonly advice: string | undefined
+  /** The contracts in the order of their deployment. The last one is the verifier. */
+  readonly contracts: ReadonlyArray<VerifierContract>
+}
+
+/** The verifier of Groth16 proofs. */
+export const groth16Verifier = (keys: VerifyingKeys & { readonly manifest: Pick<KeyManifest, "developmentOnly"> }): VerifierCode => ({
+  system: "groth16",
+  verifyingKeys: verifyingKeysHash(keys),
+  developmentOnly: keys.manifest.developmentOnly,
+  forgeable: forgeable(keys),
+  advice: undefined,
+  contracts: [{
+    name: "Groth16BatchVerifier",
+    data: ({ contracts }) =>
+      encodeDeployData({
+        abi: groth16BatchVerifierAbi,
+        bytecode: contracts.Groth16BatchVerifier.bytecode,
+        args: [verifyingKeyWords(keys.block), verifyingKeyWords(keys.ancestry)]
+      })
+  }]
+})
+
+/**
+ * The verifier of UltraHonk proofs.
+ *
+ * @param code creation code of the generated contract, from the folder of the keys
+ */
+export const ultraHonkVerifier = ({ blockGates, developmentOnly, verifyingKeysHash }: HonkManifest, code: HexBytes): VerifierCode => ({
+  system: "ultrahonk",
+  verifyingKeys: verifyingKeysHash,
+  developmentOnly,
+  forgeable: undefined,
+  advice: adviceOnMerging(blockGates),
+  contracts: [
+    { name: "HonkVerifier", data: () => code },
+    {
+      name: "UltraHonkVerifier",
+      data: ({ contracts }, before) => encodeDeployData({ abi: ultraHonkVerifierAbi, bytecode: contracts.UltraHonkVerifier.bytecode, args: [before!] })
+    }
+  ]
+})
+
+const decodeCode = Schema.decodeUnknownEffect(HexBytes)
+
+/** Reads the creation code of a contract from its Solidity source, or from a file in hexadecimal. */
+const readCreationCode = Effect.fnUntraced(function*(file: string): Effect.fn.Return<HexBytes, KeyFileError | ContractsDoNotCompile> {
+  if (file.endsWith(".sol")) return yield* compileContract(file)
+  const text = (yield* readKeyText(file)).trim().toLowerCase()
+  return yield* Effect.mapError(
+    decodeCode(text.startsWith("0x") ? text : `0x${text}`),
+    () => new KeyFileDamaged({ path: file, expected: "a contract in Solidity (.sol), or its creation code in hexadecimal", found: "other text" })
+  )
+})
+
+/** Reads the verifier that belongs to a key folder. The folder's manifest says of which proof system it is. */
+export const readVerifierCode = Effect.fn("readVerifierCode")(function*(folder: string): Effect.fn.Return<VerifierCode, KeyFileError | ContractsDoNotCompile> {
+  const { system } = yield* readKeyFolder(folder)
+  switch (system) {
+    case "groth16":
+      return groth16Verifier(yield* loadVerifyingKeys(folder))
+    case "ultrahonk": {
+      const manifest = yield* readHonkManifest(folder)
+      return ultraHonkVerifier(manifest, bytesToHex(yield* readKeyFile(folder, manifest.verifier)))
+    }
+    default: {
+      const { developmentOnly, verifier, verifyingKeys } = yield* readCommandManifest(folder)
+      const code = yield* readCreationCode(resolve(folder, verifier))
+      return {
+        system,
+        verifyingKeys,
+        developmentOnly,
+        forgeable: undefined,
+        advice: undefined,
+        contracts: [{ name: `the verifier of ${system}`, data: () => code }]
+      }
+    }
+  }
+})
