@@ -24,6 +24,8 @@ export interface BenchOptions {
   readonly seed: number
   /** How often everything is measured. */
   readonly runs: number
+  /** The values of the bench's own flags that the caller gave, by name. */
+  readonly flags: Readonly<Record<string, string | undefined>>
   /** Prints progress to standard error. */
   readonly progress: (line: string) => void
 }
@@ -32,8 +34,13 @@ export interface BenchOptions {
 export interface Bench {
   /** Runs unless the caller asks for another number. */
   readonly runs: number
+  /** Flags of this bench alone, each with a line of help. Each takes a value. */
+  readonly flags?: Readonly<Record<string, string>>
   readonly measure: (options: BenchOptions) => Promise<Measurements>
 }
+
+/** A bench cannot use a flag's value, or a file that it names. The command prints the message and ends with 2. */
+export class BadInput extends Error {}
 
 /** The middle value; of two middle ones, their mean. */
 export const median = (values: ReadonlyArray<number>): number => {
