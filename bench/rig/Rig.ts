@@ -1,0 +1,164 @@
+/**
+ * A whole rollup on this machine, for benches and heavy tests: anvil, the contracts, a synthetic ledger,
+ * and real processes of `lignum node`. Everything listens on loopback, and ends with the scope.
+ *
+ * With the variable `RIG_KEEP` set, the rig's folder stays, with each node's configuration and log.
+ *
+ * @example
+ * ```ts
+ * const rig = yield* startRig({ prover: { proofBytes: 300_000, seconds: { prove: 1 } } })
+ * const nodes = yield* rig.startNodes(3)
+ * yield* rig.addBlocks(16)
+ * yield* rig.settled(16)
+ * ```
+ */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { type Duration, Effect, FileSystem, Schedule, Scope } from "effect"
+import { join, resolve } from "node:path"
+import { createTestClient, http, parseEther } from "viem"
+import { plainLine } from "../../src/cli/log.ts"
+import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
+import { l1Account, operatorAccount } from "../../src/devnet/Chain.ts"
+import { toHex32 } from "../../src/domain/Hash.ts"
+import { provePossession, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
+import { complete } from "../../src/platform/config/ConfigurationFields.ts"
+import { writeJson } from "../../src/platform/config/ConfigurationFile.ts"
+import { writePrivateFile } from "../../src/platform/config/PrivateFile.ts"
+import { freePorts } from "../../src/platform/net/FreePorts.ts"
+import { type DeployedRollup, deployRollup, readDeployedRollup } from "../../src/rollup/index.ts"
+import { type NodeOptions, prepareProver, type Prover, type RigNode, type Surroundings } from "./RigNode.ts"
+import { readSettlements, type Settlements } from "./Settlements.ts"
+import { type LoggedRequest, readRequests, type StandInOptions, writeStandIn } from "./StandIn.ts"
+import { startLedger, type SyntheticLedger } from "./SyntheticLedger.ts"
+
+export interface RigOptions {
+  /** The path of a key folder, or the settings of the stand-in prover, which is the default. */
+  readonly prover?: string | StandInOptions
+  /** Fields of `rollup.json`. By default, a checkpoint and an update cover 8 blocks. */
+  readonly rollup?: object
+  /** False if the caller serves a ledger of its own at `rollup.ledger.url`, and posts its checkpoints. */
+  readonly hasLedger?: boolean
+}
+
+export interface Rig extends Surroundings, SyntheticLedger, Settlements {
+  /** The deployed rollup. Its configuration is `rollup.json` in the rig's folder. */
+  readonly rollup: DeployedRollup
+  /** Registers and starts more nodes. Each connects to all earlier ones. Waits until they run. */
+  readonly startNodes: (count: number, options?: NodeOptions) => Effect.Effect<ReadonlyArray<RigNode>>
+  /** Starts a node again after its `stop`, with the same data. */
+  readonly restart: (node: RigNode) => Effect.Effect<RigNode>
+  /** Waits until a condition holds. Dies after `within` (default 5 minutes), with the nodes' last warnings. */
+  readonly until: (what: string, holds: Effect.Effect<boolean>, within?: Duration.Input) => Effect.Effect<void>
+  /** Waits like `until` for L1 to settle a block. */
+  readonly settled: (block: number, within?: Duration.Input) => Effect.Effect<void>
+  /** The log of the stand-in prover. */
+  readonly requests: Effect.Effect<ReadonlyArray<LoggedRequest>>
+}
+
+const chainId = 31_337
+
+/** The rollup's only validator. */
+export const rigValidator = validatorKeyPairFrom("rig")
+
+const makeFolder = Effect.gen(function*() {
+  const fs = yield* FileSystem.FileSystem
+  const isKept = process.env["RIG_KEEP"] !== undefined
+  const folder = yield* (isKept ? fs.makeTempDirectory : fs.makeTempDirectoryScoped)({ prefix: "lignum-rig-" })
+  if (isKept) process.stderr.write(`the rig's folder is ${folder}\n`)
+  // Postgres may run as another user.
+  yield* fs.chmod(folder, 0o711)
+  return folder
+})
+
+const deployIn = Effect.fnUntraced(function*({ folder, keys, url }: Omit<Surroundings, "deployment">, fields: object) {
+  const path = join(folder, "rollup.json")
+  yield* writePrivateFile(join(folder, "rollup.key"), l1Account(0).privateKey)
+  yield* writeJson(
+    path,
+    complete(fields, {
+      l1: { url, chainId, keyFile: "rollup.key" },
+      genesis: { stateRoot: toHex32(0n), proverPrice: "1000000000" },
+      validators: [{ publicKey: rigValidator.publicKey, possession: provePossession(rigValidator) }],
+      proofSystems: [{ keys }],
+      price: { floor: "1 gwei" },
+      blockGas: 60_000_000,
+      blockTime: "12 seconds",
+      checkpointInterval: 8,
+      ledger: { url: `http://127.0.0.1:${(yield* freePorts(1))[0]}` }
+    })
+  )
+  yield* deployRollup(path)
+  return yield* readDeployedRollup(path)
+})
+
+const lastWarnings = ({ hasEnded, log, name }: RigNode): string =>
+  [
+    `${name} ${hasEnded() ? "has ended" : "runs"}`,
+    ...log.filter(({ level }) => level !== "INFO").slice(-5).map((line) => `  ${plainLine(line).slice(0, 500)}`)
+  ].join("\n")
+
+const noLedger = () => Effect.die(new Error("this rig has no ledger of its own"))
+
+/** Starts L1 and the ledger, and deploys the rollup. It has no blocks and no nodes yet. */
+export const startRig = Effect.fnUntraced(
+  function*({ hasLedger = true, prover = {}, rollup: fields = {} }: RigOptions = {}) {
+    const scope = yield* Effect.scope
+    const folder = yield* makeFolder
+    const keys = typeof prover === "string" ? resolve(prover) : join(folder, "keys")
+    if (typeof prover !== "string") writeStandIn(keys, prover)
+    const { url } = yield* Anvil.start({ port: 0, chainId })
+    const anvil = createTestClient({ mode: "anvil", transport: http(url, { timeout: 60_000 }) })
+    const rollup = yield* deployIn({ folder, keys, url }, fields)
+    // Each transaction gets a block at once. Empty blocks move L1's time on.
+    yield* Effect.forkScoped(Effect.schedule(Effect.promise(() => anvil.mine({ blocks: 1 })), Schedule.spaced("12 seconds")))
+    const ledger = hasLedger ? yield* startLedger(rollup, rigValidator) : { addBlock: noLedger, addBlocks: noLedger }
+    const surroundings: Surroundings = { folder, keys, url, deployment: rollup.deployment }
+    const settlements = readSettlements(rollup)
+    const provers: Array<Prover> = []
+    const nodes = new Map<string, RigNode>()
+
+    const giveUp = (what: string) => Effect.die(new Error([what, ...[...nodes.values()].map(lastWarnings)].join("\n")))
+
+    const until: Rig["until"] = (what, holds, within = "5 minutes") =>
+      Effect.repeat(holds, { until: (isSo) => isSo, schedule: Schedule.spaced("250 millis") }).pipe(
+        Effect.timeoutOrElse({ duration: within, orElse: () => giveUp(`waited in vain until ${what}`) }),
+        Effect.asVoid
+      )
+
+    const launch = Effect.fnUntraced(function*(prover: Prover) {
+      const node = yield* Scope.provide(prover.launch, scope)
+      nodes.set(node.name, node)
+      const isWatchable = () => node.log.some(({ message }) => message.startsWith("the node can be watched"))
+      yield* until(`${node.name} runs`, Effect.sync(() => isWatchable() || node.hasEnded()))
+      return node.hasEnded() ? yield* giveUp(`${node.name} did not start`) : node
+    })
+
+    const addProver = Effect.fnUntraced(function*(options: NodeOptions) {
+      const { address } = operatorAccount(provers.length).account
+      yield* Effect.promise(() => anvil.setBalance({ address, value: parseEther("10000") }))
+      const bootstrap = provers.map(({ multiaddress }) => multiaddress)
+      const prover = yield* Scope.provide(prepareProver(surroundings, provers.length, bootstrap, options), scope)
+      provers.push(prover)
+      return prover
+    })
+
+    const rig: Rig = {
+      ...surroundings,
+      ...ledger,
+      ...settlements,
+      rollup,
+      startNodes: (count, options = {}) =>
+        Effect.flatMap(
+          Effect.replicateEffect(addProver(options), count),
+          (added) => Effect.forEach(added, launch, { concurrency: "unbounded" })
+        ),
+      restart: (node) => launch(provers.find(({ multiaddress }) => multiaddress === node.multiaddress)!),
+      until,
+      settled: (block, within) => until(`L1 has block ${block}`, Effect.map(settlements.tip, (tip) => tip >= block), within),
+      requests: Effect.sync(() => readRequests(keys))
+    }
+    return rig
+  },
+  Effect.provide(NodeServices.layer),
+  Effect.orDie
+)

@@ -1,0 +1,146 @@
+/**
+ * A prover of a rig: its account, its configuration, and its running node.
+ */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { Effect, Layer, Option, Redacted, type Scope, Stream } from "effect"
+import { readFileSync } from "node:fs"
+import { join } from "node:path"
+import { registerProver, type RollupContracts } from "../../src/chains/l1/account/Registration.ts"
+import { operatorAccount } from "../../src/devnet/Chain.ts"
+import { startPostgres } from "../../src/devnet/PostgresServer.ts"
+import { type Address, toAddress } from "../../src/domain/Hash.ts"
+import { complete } from "../../src/platform/config/ConfigurationFields.ts"
+import { writeJson } from "../../src/platform/config/ConfigurationFile.ts"
+import { writePrivateFile } from "../../src/platform/config/PrivateFile.ts"
+import { freePorts } from "../../src/platform/net/FreePorts.ts"
+import { provideSecret, type Secret } from "../../src/platform/net/SecureSocket.ts"
+import { packageRoot } from "../../src/platform/process/Folders.ts"
+import { connectApi } from "../../src/prover/api/ApiClient.ts"
+import type { NodeState } from "../../src/prover/api/NodeState.ts"
+import * as ClusterClient from "../../src/prover/cluster/ClusterClient.ts"
+import * as SharedConfig from "../../src/prover/cluster/SharedConfig.ts"
+import type { GossipStatus } from "../../src/prover/gossip/ProofGossip.ts"
+import { apiFile, rpcFile } from "../../src/prover/node/NodeFiles.ts"
+import { ProofExchange } from "../../src/prover/roles/ProofExchange.ts"
+import { RoleTransport } from "../../src/prover/rpc/RoleTransport.ts"
+import * as SocketTransport from "../../src/prover/rpc/SocketTransport.ts"
+import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
+import { type NodeProcess, startProcess } from "./NodeProcess.ts"
+
+export interface NodeOptions {
+  /** With Postgres, the node is the first host of a cluster, and has a server of its own. Default: SQLite. */
+  readonly database?: "sqlite" | "postgres"
+  /** Fields of the configuration file. All others have the product's defaults. */
+  readonly config?: object
+  /** Another checkout of lignum to run, with its packages installed. */
+  readonly checkout?: string
+  /** Flags of Node itself, such as `--cpu-prof`. */
+  readonly nodeFlags?: ReadonlyArray<string>
+}
+
+export interface RigNode extends NodeProcess {
+  /** `node-1` for the first one. */
+  readonly name: string
+  readonly account: Address
+  /** Its data folder. */
+  readonly data: string
+  /** The multiaddress at which it listens for peers. */
+  readonly multiaddress: string
+  /** The URL of its Postgres, which further hosts can join. */
+  readonly database: Redacted.Redacted<string> | undefined
+  /** The URL of its HTTP API. */
+  readonly url: Effect.Effect<string>
+  /** Its alarms, work, forest, earnings, and peers with their scores. */
+  readonly state: Effect.Effect<NodeState>
+  /** Its counters of messages and bytes, and the peers that it has cut off. Only for a node of this checkout. */
+  readonly gossip: Effect.Effect<GossipStatus>
+}
+
+/** What a node needs to know of its rig. */
+export interface Surroundings extends RollupContracts {
+  readonly folder: string
+  readonly keys: string
+}
+
+/** A prover that is registered and configured. */
+export interface Prover {
+  readonly multiaddress: string
+  /** Starts its process. After that has ended, this starts another one with the same data. */
+  readonly launch: Effect.Effect<RigNode, never, Scope.Scope>
+}
+
+const loneTransport = (data: string, secret: Secret) =>
+  Layer.succeed(
+    RoleTransport,
+    SocketTransport.connecting({ secret, locate: Effect.sync(() => JSON.parse(readFileSync(join(data, rpcFile), "utf8"))) })
+  )
+
+const clusterTransport = (database: Redacted.Redacted<string>) =>
+  SharedConfig.read.pipe(
+    Effect.provide(PostgresDatabase.layer(database)),
+    Effect.map(({ clusterSecret }) => ClusterClient.layer(database, clusterSecret)),
+    Layer.unwrap
+  )
+
+const readGossip = <E>(transport: Layer.Layer<RoleTransport, E>): Effect.Effect<GossipStatus> =>
+  Effect.flatMap(ProofExchange, (exchange) => Stream.runHead(exchange.changes())).pipe(
+    Effect.map((view) => Option.getOrThrow(view).gossip),
+    Effect.provide(Layer.provide(ProofExchange.layerRemote, transport)),
+    Effect.orDie
+  )
+
+/**
+ * Registers a prover on L1, and writes its configuration. Its account must have ether.
+ *
+ * @param bootstrap the multiaddresses of the peers that it connects to
+ */
+export const prepareProver = Effect.fnUntraced(function*(
+  rig: Surroundings,
+  index: number,
+  bootstrap: ReadonlyArray<string>,
+  options: NodeOptions
+) {
+  const name = `node-${index + 1}`
+  const at = (ending: string) => join(rig.folder, `${name}${ending}`)
+  const data = at("")
+  const { account, privateKey } = operatorAccount(index)
+  yield* registerProver({ ...rig, account })
+  yield* writePrivateFile(at(".key"), privateKey)
+  const secret = yield* provideSecret(at(".secret"))
+  const database = options.database === "postgres" ? (yield* startPostgres({ folder: at(".postgres") })).url : undefined
+  const multiaddress = `/ip4/127.0.0.1/tcp/${(yield* freePorts(1))[0]}`
+  const anyPort = { host: "127.0.0.1", port: 0 }
+  yield* writeJson(
+    at(".json"),
+    complete(options.config ?? {}, {
+      join: "join.json",
+      data,
+      l1: { url: rig.url, keyFile: at(".key") },
+      proving: { keys: rig.keys },
+      gossip: { listen: [multiaddress], bootstrap, startedWithin: "2 minutes" },
+      api: anyPort,
+      ...(database === undefined
+        ? { rpc: { ...anyPort, secretFile: at(".secret") } }
+        : { cluster: { name, database: Redacted.value(database), listen: anyPort } })
+    }),
+    0o600
+  )
+
+  const { checkout = packageRoot, nodeFlags = [] } = options
+  const url = Effect.sync(() => readFileSync(join(data, apiFile), "utf8"))
+  const prover: Prover = {
+    multiaddress,
+    launch: Effect.map(startProcess({ name, checkout, nodeFlags, config: at(".json"), logFile: at(".log") }), (process) => ({
+      ...process,
+      name,
+      account: toAddress(account.address),
+      data,
+      multiaddress,
+      database,
+      url,
+      state: url.pipe(Effect.flatMap(connectApi), Effect.flatMap(({ state }) => state), Effect.orDie),
+      gossip: database === undefined ? readGossip(loneTransport(data, secret)) : readGossip(clusterTransport(database))
+    }))
+  }
+  return prover
+}, Effect.provide(NodeServices.layer), Effect.orDie)
