@@ -43,7 +43,13 @@ library ProvenHeader {
     /// @param header The block's header.
     /// @param registry The rollup's checkpoint registry.
     function requireProven(Header memory header, ICheckpointRegistry registry) internal view {
-        bytes32 blockHash = hash(header);
+        requireProvenHash(hash(header), registry);
+    }
+
+    /// @notice The check of `requireProven` for any kind of header.
+    /// @param blockHash The header's hash.
+    /// @param registry The rollup's checkpoint registry.
+    function requireProvenHash(bytes32 blockHash, ICheckpointRegistry registry) internal view {
         (bool proven,,) = IStateUpdate(registry.stateUpdate()).boundary(blockHash);
         if (!proven) revert ST9_NotProven(blockHash);
     }

@@ -35,7 +35,7 @@ export const cappedWei = (value: bigint): Wei => Wei.make(capped(value, 96))
 /** The amount, or the largest that {@link ProverGas} holds. */
 export const cappedGas = (value: bigint): ProverGas => ProverGas.make(capped(value, 64))
 
-/** A block's height; the genesis block is 0. */
+/** A block's height. The genesis block may have any. */
 export const BlockNumber = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)).pipe(Schema.brand("BlockNumber"))
 export type BlockNumber = typeof BlockNumber.Type
 

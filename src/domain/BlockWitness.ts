@@ -2,7 +2,7 @@
  * What a prover needs to prove a block.
  */
 import { Schema } from "effect"
-import { Header } from "./Block.ts"
+import { hashingChange, Header } from "./Block.ts"
 
 /** The deepest nesting of a witness's data. Far deeper JSON can be read, but not be written again. */
 const maxDepth = 64
@@ -19,5 +19,8 @@ export class BlockWitness extends Schema.Class<BlockWitness>("lignum/BlockWitnes
     parent: Header,
     header: Header,
     data: Schema.Json.check(Schema.makeFilter((data) => isWithin(maxDepth, data) || `JSON with at most ${maxDepth} levels`))
-  }).check(Schema.makeFilter(({ header, parent }) => header.number === parent.number + 1 || "the block after its parent"))
+  }).check(
+    Schema.makeFilter(({ header, parent }) => header.number === parent.number + 1 || "the block after its parent"),
+    Schema.makeFilter(({ header, parent }) => hashingChange(parent, header) ?? true)
+  )
 ) {}

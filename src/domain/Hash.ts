@@ -1,8 +1,8 @@
 /**
  * Hashes and L1 addresses, branded by what they name.
  *
- * Everything inside the rollup hashes with Poseidon2 over the BN254 scalar field, so that a circuit opens it cheaply;
- * everything that L1 recomputes hashes with keccak256.
+ * What a circuit opens hashes with Poseidon2 over the BN254 scalar field; everything that L1 recomputes hashes with
+ * keccak256. A rollup chooses one of the two for its headers.
  */
 import { permute, poseidon2Hash } from "@zkpassport/poseidon2"
 import { Schema } from "effect"
@@ -26,25 +26,25 @@ export const Bytes32 = Schema.TemplateLiteral(["0x", Schema.String]).check(
 )
 export type Bytes32 = typeof Bytes32.Type
 
-/** A Poseidon2 hash: 32 bytes below {@link fieldOrder}. */
+/** 32 bytes below {@link fieldOrder}. */
 const FieldHash = Bytes32.check(
   Schema.makeFilter((hex: string) => BigInt(hex) < fieldOrder || "a hash below the BN254 scalar field's order")
 )
 
-/** Poseidon2 over a header's nine fields. */
+/** A header's hash: Poseidon2, or keccak256 with the top three bits cleared. */
 export const BlockHash = FieldHash.pipe(Schema.brand("BlockHash"))
 export type BlockHash = typeof BlockHash.Type
 
-/** Root of the account tree after a block. */
-export const StateRoot = FieldHash.pipe(Schema.brand("StateRoot"))
+/** Commitment to the rollup's state after a block. Only a keccak header may use all 256 bits of its three roots. */
+export const StateRoot = Bytes32.pipe(Schema.brand("StateRoot"))
 export type StateRoot = typeof StateRoot.Type
 
-/** Root of the tree over a block's transfer digests. */
-export const TransactionsRoot = FieldHash.pipe(Schema.brand("TransactionsRoot"))
+/** Commitment to a block's transactions. */
+export const TransactionsRoot = Bytes32.pipe(Schema.brand("TransactionsRoot"))
 export type TransactionsRoot = typeof TransactionsRoot.Type
 
 /** Commitment to the messages from L1 that a rollup has taken in. */
-export const InboxHash = FieldHash.pipe(Schema.brand("InboxHash"))
+export const InboxHash = Bytes32.pipe(Schema.brand("InboxHash"))
 export type InboxHash = typeof InboxHash.Type
 
 /** Who may spend an account: Poseidon2 of the Baby Jubjub public key. */

@@ -4,7 +4,7 @@
 import { Duration, Effect, Schema, SchemaTransformation } from "effect"
 import { dirname, resolve } from "node:path"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../domain/Amount.ts"
-import { Header, noInbox, signalOne } from "../domain/Block.ts"
+import { Header, noInbox, rootsFitHashing, signalOne } from "../domain/Block.ts"
 import { defaulting } from "../domain/Defaulting.ts"
 import { AmountWithUnit } from "../domain/Ether.ts"
 import { FiniteDuration } from "../domain/FiniteDuration.ts"
@@ -102,12 +102,12 @@ const Genesis = Schema.Struct({
   proverFees: defaulting(header.proverFees, Wei.make(0n)),
   signalMultiplier: defaulting(header.signalMultiplier, signalOne),
   timestamp: defaulting(header.timestamp, 0n)
-}).pipe(
+}).check(rootsFitHashing).pipe(
   Schema.decodeTo(Schema.toType(Header), SchemaTransformation.transform({ decode: (fields) => new Header(fields), encode: (fields) => ({ ...fields }) })),
   Schema.check(
-    Schema.makeFilter(({ number, parentHash, proverFees, proverGasUsed }: Header) =>
-      (number === 0 && parentHash === noHash && proverFees === 0n && proverGasUsed === 0n) ||
-      "a genesis header: its number, parent hash, prover gas and prover fees are 0"
+    Schema.makeFilter(({ parentHash, proverFees, proverGasUsed }: Header) =>
+      (parentHash === noHash && proverFees === 0n && proverGasUsed === 0n) ||
+      "a genesis header: its parent hash, prover gas and prover fees are 0"
     )
   )
 )

@@ -15,7 +15,7 @@ export interface SequencerAnswers extends HeaderRules {
   readonly reverts: SubscriptionRef.SubscriptionRef<ReadonlyArray<Reverted>>
 }
 
-const NextHeaderFields = Schema.Struct(Struct.pick(Header.fields, ["number", "parentHash", "proverPrice", "signalMultiplier", "timestamp"]))
+const NextHeaderFields = Schema.Struct(Struct.pick(Header.fields, ["number", "parentHash", "proverPrice", "signalMultiplier", "timestamp", "hashing"]))
 const encodeNext = encoderOf(NextHeaderFields)
 
 /** The routes of `docs/sequencer.md`. */

@@ -136,7 +136,7 @@ describe("lignum deploy", () => {
         /blockgas: there is no such field.*blockGas[^]*parameters\.idleFallback: Expected a finite duration[^]*parameters\.bond: Expected an amount with its unit[^]*parameters\.signalCap: Expected a percentage/
       )
       assert.match(yield* refused({ parameters: { turnLength: "2 days" } }), /parameters: .*a leave delay of at least one turn/)
-      assert.match(yield* refused({ genesis: { ...configuration.genesis, number: 7 } }), /genesis: Expected a genesis header/)
+      assert.match(yield* refused({ genesis: { ...configuration.genesis, proverFees: "7" } }), /genesis: Expected a genesis header/)
       assert.match(
         yield* refused({ validators: configuration.validators.map(({ publicKey }) => ({ publicKey, possession: configuration.validators[1]!.possession })) }),
         /validator 0 does not prove/

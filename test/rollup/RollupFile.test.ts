@@ -22,6 +22,9 @@ it("rollup.json needs only the state root of the first block, and takes its whol
   assert.strictEqual(genesis.stateRoot, stateRoot)
   assert.strictEqual(genesis.number, 0)
   assert.strictEqual(genesisOf(Schema.encodeSync(Header)(genesis)).hash, genesis.hash)
-  assert.throws(() => genesisOf({ stateRoot, number: 1 }), /a genesis header/)
+  assert.throws(() => genesisOf({ stateRoot, proverFees: "1" }), /a genesis header/)
+  const batches = { hashing: "keccak256", number: 24_628_606, stateRoot: `0x${"f".repeat(64)}` }
+  assert.include(genesisOf(batches), batches)
+  assert.throws(() => genesisOf({ stateRoot: batches.stateRoot }), /need "hashing": "keccak256"/)
   assert.throws(() => genesisOf({ stateRoot: "0x7" }), /Expected 0x and 64 lower-case hexadecimal digits/)
 })

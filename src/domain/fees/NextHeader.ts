@@ -21,7 +21,7 @@ export interface HeaderRules {
 }
 
 /** The fields of a header that do not depend on the block's transactions. */
-export type NextHeader = Pick<Header, "number" | "parentHash" | "proverPrice" | "signalMultiplier" | "timestamp">
+export type NextHeader = Pick<Header, "number" | "parentHash" | "proverPrice" | "signalMultiplier" | "timestamp" | "hashing">
 
 /**
  * Returns these fields for the block after `parent`. The multiplier changes only in the first block after each checkpoint.
@@ -39,6 +39,7 @@ export const nextHeader = ({ checkpointInterval, price }: HeaderRules, parent: H
     parentHash: parent.hash,
     proverPrice: snapshotPrice(price, excess, signalMultiplier),
     signalMultiplier,
-    timestamp
+    timestamp,
+    ...(parent.hashing !== undefined && { hashing: parent.hashing })
   }
 }
