@@ -14,6 +14,7 @@ import { readerOf } from "../chains/l1/account/Inclusion.ts"
 import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../chains/ledger/RemoteLedger.ts"
 import { inRollupsOrder, provingSystems } from "../prover/node/Ports.ts"
+import { fetchOnce, witnessFilesFrom } from "../prover/witnesses/LedgerFiles.ts"
 import { ProofSystem } from "../proofs/ProofSystem.ts"
 import type { RollupContracts } from "../chains/l1/account/Registration.ts"
 import { configuration, readConfiguration } from "./configuration.ts"
@@ -130,7 +131,7 @@ export const price = Command.make(
         `next: add this to the configuration, and the node skips blocks that pay less:`,
         `  "work": { "reservationPrice": "${reservationPrice}" }`
       ])
-    }).pipe(Effect.provide(RemoteLedger.layer(node.ledger.url)))
+    }).pipe(Effect.provide(RemoteLedger.layer(node.ledger.url)), Effect.provideContext(yield* witnessFilesFrom({ ledger: node.ledger }, fetchOnce)))
   }, Effect.scoped)
 ).pipe(
   Command.withDescription("Measure a proof, and derive the lowest price that pays for it"),

@@ -4,6 +4,7 @@
  */
 import { Record, Schema } from "effect"
 import { BlockNumber } from "./Amount.ts"
+import { WitnessFileRef } from "./BlockWitness.ts"
 import { ether } from "./Ether.ts"
 import { Address, TransactionHash } from "./Hash.ts"
 import { alarmingHolds, explainHold } from "./outbox/Activity.ts"
@@ -198,6 +199,31 @@ export const conditions = {
     facts: { reason: Schema.String },
     message: ({ reason }) => `the ledger does not answer: ${reason}`,
     cure: () => "See that consensus runs, and that `ledger` in the configuration names it. The node goes on by itself once it answers."
+  }),
+  WitnessTooLarge: kind({
+    severity: "blocking",
+    meaning: "The ledger's answer with a block's witness has more than 16 MiB. The node cannot prove that block, and asks again every five minutes.",
+    /** `limit` is in bytes. */
+    facts: { block: BlockNumber, limit: Schema.Int },
+    message: ({ block, limit }) => `the ledger's answer with the witness of block ${block} has more than ${limit} bytes`,
+    cure: () => "Ask the rollup's team to serve the large part of the witness as a file, at `GET /witness-file`: docs/ledger.md shows how."
+  }),
+  WitnessFileTooLarge: kind({
+    severity: "blocking",
+    meaning: "A block's witness file is larger than the node's limit. The node does not download it, and quarantines the job.",
+    /** `size` is in bytes, `limit` in MiB. */
+    facts: { block: BlockNumber, size: Schema.Int, limit: Schema.Int },
+    message: ({ block, limit, size }) => `the witness file of block ${block} has ${size} bytes, and \`ledger.maxWitnessFile\` allows ${limit} MiB`,
+    cure: () => "Raise `ledger.maxWitnessFile` if the disk has room, restart the node, and run `lignum jobs retry` for the block's job."
+  }),
+  WitnessFileDiffers: kind({
+    severity: "blocking",
+    meaning: "The ledger sent a witness file with another size or hash than the witness names. The node refuses the file, and the job's attempt fails.",
+    facts: { block: BlockNumber, expected: WitnessFileRef, found: WitnessFileRef },
+    message: ({ block, expected, found }) =>
+      `the witness file of block ${block} must have ${expected.size} bytes with the SHA-256 ${expected.sha256}, ` +
+      `but the ledger sent ${found.size > expected.size ? "at least " : ""}${found.size} bytes with ${found.sha256}`,
+    cure: () => "Tell the rollup's team, and check any proxy in front of the ledger. If the job is quarantined by then, run `lignum jobs retry`."
   }),
   DatabaseUnavailable: kind({
     severity: "blocking",

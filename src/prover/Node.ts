@@ -25,6 +25,7 @@ import * as MemoryTransport from "./rpc/MemoryTransport.ts"
 import { layerSqlite } from "../platform/sql/Sqlite.ts"
 import { logEvent } from "../platform/telemetry/Log.ts"
 import { exportTraces } from "../platform/telemetry/TraceExport.ts"
+import { fetchPatiently, witnessFilesFrom } from "./witnesses/LedgerFiles.ts"
 import { openDoors, prepareDoors } from "./Doors.ts"
 
 /** Reads the deployment's addresses. Waits for the file for up to `deployedWithin`. */
@@ -95,7 +96,8 @@ const build = Effect.fnUntraced(function*<E>(
   const l1 = Context.get(ports, L1)
   const { account } = l1
   const traces = yield* exportTraces({ url: config.telemetry?.otlp, operator: account, host: hostname() })
-  const node = roles.pipe(Context.merge(ports), Context.merge(decisions), Context.merge(traces))
+  const files = yield* witnessFilesFrom(config, fetchPatiently)
+  const node = roles.pipe(Context.merge(files), Context.merge(ports), Context.merge(decisions), Context.merge(traces))
   const supervisor = yield* Effect.provideContext(startRoles(), node)
   const service = yield* Effect.provideContext(NodeService.make(l1, supervisor, setCosts(costs)), node)
   yield* openDoors(config, doors, Context.add(node, NodeService, service))

@@ -4,5 +4,6 @@
 export { runMain } from "../platform/process/RunMain.ts"
 export { type BlockClaim, type BlockProver, bundledProofs, type ProvenBlock } from "../proofs/BundledProofs.ts"
 export { type AppendedBlock, type OnProgress, ProofInvalid, ProofSystem, ProvingFailed, type Submission } from "../proofs/ProofSystem.ts"
+export { witnessFile } from "../proofs/WitnessFile.ts"
 export type { NodeOptions } from "./Node.ts"
 export { runNode } from "./runNode.ts"

@@ -14,6 +14,7 @@ import { certifyDigest, quorumOf, type ValidatorKeyPair } from "../domain/Quorum
 import { LedgerSource, type LedgerUnavailable } from "../chains/ledger/LedgerSource.ts"
 import { headerTime, inEverySlot } from "./ledger/Slots.ts"
 import { layerLedgerFile, openLedger } from "./ledger/StoredLedger.ts"
+import type { WitnessBytes } from "./ledger/WitnessFolder.ts"
 import { makeBlockCheck } from "../proofs/BlockCheck.ts"
 import { RollupMemory, RollupView } from "../chains/l1/RollupView.ts"
 import type { Address } from "../platform/net/SecureSocket.ts"
@@ -35,6 +36,8 @@ export interface ExecutedBlock<State> {
   readonly proverGas: bigint
   /** What the proof needs beside the headers. For a circuit, its private inputs by name. */
   readonly data: Schema.Json
+  /** The part of the witness that is too large for `data`. The sequencer stores these bytes, and provers get them as a file. */
+  readonly file?: WitnessBytes
   /** Number of inputs that the block used up, from the first one on. The next block is offered the others again. Default: all. */
   readonly used?: number
   /** Commitment to the block's transactions, if the rollup's circuit proves one. */
@@ -58,6 +61,8 @@ export interface SequencerOptions<State, Input, E, R> extends StoredTypes<State,
   readonly validators: ReadonlyArray<ValidatorKeyPair>
   /** Where to serve the ledger to provers. Default: on loopback, at the port of the ledger's URL in the configuration. */
   readonly listen?: Address
+  /** Number of proven blocks whose witness files are kept, for L1's reorganisations and for redundant proofs (RW-4). Default: 1,000. */
+  readonly keptFiles?: number
 }
 
 /** A running sequencer. */
@@ -159,9 +164,10 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
 
   const database = yield* Layer.build(layerLedgerFile(rollup.at("ledger.db")))
   const stored = yield* Effect.provideContext(openSequencerTables(options), database)
-  const { append, present, rebuild, source, update } = yield* openLedger({
+  const { append, forgetFilesBefore, present, rebuild, source, update } = yield* openLedger({
     genesis,
     tables: stored.tables,
+    files: rollup.at("witnesses"),
     checkpointInterval: rollup.checkpointInterval,
     domain,
     certify,
@@ -182,7 +188,7 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
       Effect.catch(
         stored.forgetBefore(tip.number - kept),
         ({ message }) => Effect.logWarning(`cannot delete old states, the next L1 block tries again: ${message}`)
-      )
+      ).pipe(Effect.andThen(forgetFilesBefore(tip.number + 1 - (options.keptFiles ?? kept))))
     ),
     Effect.forkScoped
   )
@@ -200,7 +206,7 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
       proverGasUsed,
       proverFees: proverFee(proverGasUsed, next.proverPrice)
     })
-    return { header, data, state, store: stored.putBlock(header.number, state, waiting.slice(0, made.used)) }
+    return { header, data, file: made.file, state, store: stored.putBlock(header.number, state, waiting.slice(0, made.used)) }
   }))
   yield* Effect.forkScoped(inEverySlot(blockTime, produce))
 

@@ -160,7 +160,7 @@ describe("CP-4: a node whose checkpoints are reverted", () => {
       assert.strictEqual(replaced._tag, "BlockReplaced")
       assert.match(replaced.message, /the ledger has replaced block 2/)
       assert.strictEqual((yield* Effect.flip(pool.proveAncestry({ end: refOf(1), checkpoint: refOf(2) })))._tag, "BlockReplaced")
-      // It is not made yet, and was not waited for.
+      // It is not made yet, and is waited for only for seconds.
       assert.strictEqual((yield* Effect.flip(pool.proveAncestry({ end: refOf(3), checkpoint: refOf(40) })))._tag, "ProvingFailed")
       const ended = (yield* attempts).filter(({ job }) => job.includes(refOf(2).hash)).map(({ outcome }) => outcome)
       assert.isTrue(ended.every((outcome) => outcome === "cancelled"), ended.join())

@@ -45,12 +45,18 @@ describe("docs/ledger.openapi.json", () => {
       Effect.scoped(Effect.gen(function*() {
         const { answer } = yield* inMemory()
         yield* produce(3)
-        for (const { path, url } of requests) {
+        for (const { path, url } of requests.filter(({ path }) => path !== "/witness-file")) {
           const given = yield* answer(url)
           assert.strictEqual(given.status, 200, url)
           yield* assertDocumented(path, given)
         }
-        const errors = [["/witness", "?block=99"], ["/witness", ""], ["/blocks", "?from=-1"], ["/checkpoints", "?after=x"]] as const
+        const errors = [
+          ["/witness", "?block=99"],
+          ["/witness", ""],
+          ["/witness-file", "?block=1"],
+          ["/blocks", "?from=-1"],
+          ["/checkpoints", "?after=x"]
+        ] as const
         for (const [path, query] of errors) {
           const given = yield* answer(`${path}${query}`)
           assert.include(Object.keys(document.paths[path].get.responses), String(given.status))
@@ -64,6 +70,6 @@ describe("docs/ledger.openapi.json", () => {
     withLedger(Effect.scoped(Effect.gen(function*() {
       const { answer } = yield* inMemory()
       const { reason } = yield* Effect.flatMap(answer("/"), bodyOf)
-      assert.deepStrictEqual(reason.match(/\/\w+(\?\w+=)?/g), requests.map(({ shape }) => shape))
+      assert.deepStrictEqual(reason.match(/\/[\w-]+(\?\w+=)?/g), requests.map(({ shape }) => shape))
     }))))
 })

@@ -1,7 +1,7 @@
 /**
  * The rollup's ledger as provers see it. Consensus is a black box behind this port.
  */
-import { Context, Effect, Option, Schema, Stream } from "effect"
+import { Context, Duration, Effect, Option, Schema, Stream } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
 import type { BlockRef, Header } from "../../domain/Block.ts"
 import type { BlockWitness } from "../../domain/BlockWitness.ts"
@@ -10,7 +10,9 @@ import type { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
 /** The ledger cannot answer: the block is not made yet, or its storage failed. Ask again later. */
 export class LedgerUnavailable extends Schema.TaggedError<LedgerUnavailable>()("LedgerUnavailable", {
   number: BlockNumber,
-  reason: Schema.String
+  reason: Schema.String,
+  /** The limit in bytes, if the answer was too long. Asking again soon does not help then. */
+  exceededLimit: Schema.optionalKey(Schema.Int)
 }) {
   override get message() {
     return `the ledger has no answer for block ${this.number}: ${this.reason}`
@@ -38,12 +40,27 @@ export class LedgerSource extends Context.Service<LedgerSource, {
    * been replaced.
    */
   readonly witness: (number: BlockNumber) => Effect.Effect<BlockWitness, LedgerUnavailable>
+  /** The bytes that a witness names as its `file`. A ledger whose witnesses have no files can leave this out. */
+  readonly witnessFile?: (number: BlockNumber) => Stream.Stream<Uint8Array, LedgerUnavailable>
   /**
    * Every certified checkpoint of a block after `number`, in order, without an end, replacements included. The parent of each is the
    * checkpoint before it. The parent of the first replacement is the newest checkpoint that stayed: all later ones are replaced.
    */
   readonly checkpoints: (after: BlockNumber) => Stream.Stream<CertifiedCheckpoint, LedgerUnavailable>
 }>()("lignum/LedgerSource") {}
+
+/** How long to wait for the header of a block that should exist. */
+const headerWithin = Duration.seconds(10)
+
+/** The header of the block that has the number now. Fails unless the block exists or is made within seconds. */
+export const headerAt = (ledger: typeof LedgerSource.Service, number: BlockNumber): Effect.Effect<Header, LedgerUnavailable> =>
+  ledger.blocks(number).pipe(
+    Stream.filter((header) => header.number === number),
+    Stream.runHead,
+    Effect.timeoutOption(headerWithin),
+    Effect.flatMap((header) => Effect.fromOption(Option.flatten(header))),
+    Effect.catchTag("NoSuchElementError", () => new LedgerUnavailable({ number, reason: `it sent no such block within ${Duration.format(headerWithin)}` }))
+  )
 
 /** Holds for as long as numbers rise one by one, from this one on. */
 const inOrderFrom = (first: number) => {
@@ -53,7 +70,7 @@ const inOrderFrom = (first: number) => {
 
 /**
  * The headers from the block with a number up to a certain block, both included; none if the ledger has another block in its place
- * (CP-4). It waits for no block: where a revert removed the last one and nothing has replaced it yet, the ledger has no answer.
+ * (CP-4). Where a revert removed the last one and nothing replaces it soon, the ledger has no answer.
  */
 export const headersUpTo = (
   ledger: typeof LedgerSource.Service,
@@ -61,8 +78,7 @@ export const headersUpTo = (
   last: BlockRef
 ): Effect.Effect<Option.Option<ReadonlyArray<Header>>, LedgerUnavailable> =>
   Effect.gen(function*() {
-    const { header } = yield* ledger.witness(last.number)
-    if (header.hash !== last.hash) return Option.none()
+    if ((yield* headerAt(ledger, last.number)).hash !== last.hash) return Option.none()
     const headers = yield* ledger.blocks(BlockNumber.make(first)).pipe(
       Stream.take(last.number - first + 1),
       Stream.takeWhile(inOrderFrom(first)),

@@ -16,7 +16,7 @@ import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import * as PasswordClient from "../../platform/net/PasswordClient.ts"
 import { LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"
 
-/** The longest answer, in bytes. Witnesses of full blocks are the longest. */
+/** The longest answer, in bytes. Witnesses of full blocks are the longest. Their files do not count. */
 const maxAnswer = 16 * 1024 * 1024
 
 /** The longest line of a stream. Headers and checkpoints have less than 2 KiB. */
@@ -29,7 +29,7 @@ const answerWithin = Duration.minutes(1)
 const silentFor = Duration.seconds(30)
 
 /** Why the ledger has no answer. */
-class NoAnswer extends Schema.TaggedError<NoAnswer>()("NoAnswer", { reason: Schema.String }) {}
+class NoAnswer extends Schema.TaggedError<NoAnswer>()("NoAnswer", { reason: Schema.String, exceededLimit: Schema.optionalKey(Schema.Int) }) {}
 
 const decodeRefusal = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({ reason: Schema.String })))
 
@@ -55,7 +55,7 @@ const collect = (bytes: Stream.Stream<Uint8Array, NoAnswer>): Effect.Effect<stri
   Stream.runFoldEffect(bytes, () => ({ chunks: [] as Array<Uint8Array>, length: 0 }), ({ chunks, length }, chunk) => {
     chunks.push(chunk)
     return length + chunk.length > maxAnswer
-      ? new NoAnswer({ reason: `its answer has more than ${maxAnswer} bytes` })
+      ? new NoAnswer({ reason: `its answer has more than ${maxAnswer} bytes`, exceededLimit: maxAnswer })
       : Effect.succeed({ chunks, length: length + chunk.length })
   }).pipe(Effect.map(({ chunks }) => Buffer.concat(chunks).toString()))
 
@@ -103,7 +103,8 @@ export const make = Effect.fnUntraced(function*(url: string) {
   // The rest of the URL may contain a key and must not be logged.
   const { host } = new URL(url)
 
-  const unavailable = (number: BlockNumber) => ({ reason }: NoAnswer) => new LedgerUnavailable({ number, reason: `${host}: ${reason}` })
+  const unavailable = (number: BlockNumber) => ({ exceededLimit, reason }: NoAnswer) =>
+    new LedgerUnavailable({ number, reason: `${host}: ${reason}`, ...(exceededLimit === undefined ? {} : { exceededLimit }) })
 
   const ask = <A>(question: string, about: BlockNumber, decode: (text: string) => Effect.Effect<A, NoAnswer>) =>
     Effect.flatMap(collect(request(client, question)), decode).pipe(
@@ -125,6 +126,7 @@ export const make = Effect.fnUntraced(function*(url: string) {
     genesis: ask("genesis", BlockNumber.make(0), decodeHeader),
     blocks: (from) => listen(`blocks?from=${from}`, from, decodeHeader),
     witness: (number) => ask(`witness?block=${number}`, number, decodeWitness),
+    witnessFile: (number) => Stream.mapError(notSilent(silentFor)(request(client, `witness-file?block=${number}`)), unavailable(number)),
     checkpoints: (after) => listen(`checkpoints?after=${after}`, after, decodeCheckpoint)
   })
 })

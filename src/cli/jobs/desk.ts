@@ -5,6 +5,7 @@
 import { Context, Effect, FileSystem, Layer, Option, Redacted, Schema } from "effect"
 import { Argument } from "effect/cli"
 import { join } from "node:path"
+import * as SharedConfig from "../../prover/cluster/SharedConfig.ts"
 import { JobId, Jobs, OutputCheck, OutputInvalid } from "../../prover/jobs/Jobs.ts"
 import { JobsDesk } from "../../prover/jobs/JobsDesk.ts"
 import * as SqlJobs from "../../prover/jobs/SqlJobs.ts"
@@ -76,7 +77,7 @@ const deskOfNode = Effect.fnUntraced(function*(config: NodeConfig) {
 
 const deskOfHosts = (url: Redacted.Redacted<string>) => deskOf(SqlJobs.layer.pipe(Layer.provide([acceptsNothing, PostgresDatabase.layer(url)])))
 
-/** Opens the jobs that the flags select. `node` is the node's configuration if `--config` was given. */
+/** Opens the jobs that the flags select. `node` is the node's configuration if `--config` was given. `ledger` reads the ledger's settings. */
 export const openDesk = Effect.fnUntraced(function*({ config, fields, joinFile }: Selection) {
   const { database } = splitJoin(fields)
   if ([config, database, joinFile].filter(Option.isSome).length > 1) {
@@ -86,8 +87,9 @@ export const openDesk = Effect.fnUntraced(function*({ config, fields, joinFile }
   }
   if (Option.isNone(database) && Option.isNone(joinFile)) {
     const node = yield* readConfiguration({ config, fields })
-    return { desk: Context.get(yield* deskOfNode(node), JobsDesk), node }
+    return { desk: Context.get(yield* deskOfNode(node), JobsDesk), node, ledger: Effect.succeedSome(node.ledger) }
   }
   const url = Option.isSome(database) ? Redacted.make(database.value) : yield* readDatabaseFile(Option.getOrThrow(joinFile))
-  return { desk: Context.get(yield* deskOfHosts(url), JobsDesk), node: undefined }
+  const ledger = SharedConfig.read.pipe(Effect.map(({ ledger }) => ledger), Effect.provide(PostgresDatabase.layer(url)), Effect.option)
+  return { desk: Context.get(yield* deskOfHosts(url), JobsDesk), node: undefined, ledger }
 })

@@ -1,12 +1,13 @@
 /**
  * `lignum jobs replay`: runs a job again on this machine and reports the result. It changes nothing.
  */
-import { Array, Clock, Console, Effect, Layer, Option, Runtime, Schema } from "effect"
+import { Array, Clock, Console, Context, Effect, Layer, Option, Runtime, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { JobId, OutputCheck } from "../../prover/jobs/Jobs.ts"
 import { perform, proofCheck, proofSystemOf } from "../../prover/jobs/ProofJobs.ts"
 import { keyFolders } from "../../prover/node/NodeConfig.ts"
 import { provingSystem } from "../../prover/node/Ports.ts"
+import { fetchOnce, witnessFilesFrom } from "../../prover/witnesses/LedgerFiles.ts"
 import { systemsContext } from "../../proofs/ProofSystem.ts"
 import { configurationOrOperator } from "../configuration.ts"
 import { json } from "../output.ts"
@@ -38,13 +39,17 @@ export const jobsReplay = Command.make(
     json
   },
   Effect.fn(function*({ job, json, keys, ...given }) {
-    const { desk, node } = yield* openDesk(given)
+    const { desk, ledger, node } = yield* openDesk(given)
     const spec = yield* desk.spec({ job })
     const impossible = (reason: string) => new ReplayImpossible({ job, reason })
     const folders = Option.match(keys, { onNone: () => node && keyFolders(node.proving), onSome: Array.of })
     if (folders === undefined || !Array.isReadonlyArrayNonEmpty(folders)) return yield* impossible("give the folder of the proving keys with --keys DIR")
     const settings = { niceness: 0, ...node?.proving, workers: 1 }
     const systems = yield* Effect.forEach(folders, (folder) => provingSystem(folder, settings))
+    const files = yield* Option.match(yield* ledger, {
+      onNone: () => Effect.succeed(Context.empty()),
+      onSome: (ledger) => witnessFilesFrom({ ledger, data: node?.data }, fetchOnce)
+    })
     const failure = yield* Effect.gen(function*() {
       if (!systems.some((system) => proofSystemOf(system) === spec.requires.proofSystem)) {
         const found = systems.map(proofSystemOf).join(" and ")
@@ -60,7 +65,7 @@ export const jobsReplay = Command.make(
       if (json) yield* Console.log(JSON.stringify({ job, succeeds, milliseconds, ...facts }))
       else if (succeeds) yield* Console.log(`${spec.subject} succeeded here in ${seconds(milliseconds)} and is valid; nothing was changed`)
       return result._tag === "Failure" ? new ReplayFailed({ subject: spec.subject, reason: result.failure.reason }) : undefined
-    }).pipe(Effect.provide(Layer.provide(proofCheck, Layer.succeedContext(systemsContext(systems)))))
+    }).pipe(Effect.provide(Layer.provide(proofCheck, Layer.succeedContext(systemsContext(systems)))), Effect.provideContext(files))
     if (failure !== undefined) return yield* failure
   }, Effect.scoped)
 ).pipe(

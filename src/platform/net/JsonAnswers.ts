@@ -1,8 +1,9 @@
 /**
- * Answers of the HTTP servers for programs in any language: JSON, and streams with one JSON value per line.
+ * Answers of the HTTP servers for programs in any language: JSON, streams with one JSON value per line, and files.
  */
 import { Effect, Schema, Semaphore, Stream } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
+import { IncomingMessage } from "node:http"
 
 /** Why there is no answer. Programs can ask again later. */
 interface Unavailable {
@@ -53,8 +54,20 @@ export const answerLines = <A>(items: Stream.Stream<A, Unavailable>, encode: (it
   )
 }
 
+/** Sends bytes as fast as the client reads them. It reads their start twice, so that a missing file gets a refusal with its reason. */
+export const answerBytes = Effect.fnUntraced(function*(bytes: Stream.Stream<Uint8Array, Unavailable>) {
+  const { source } = yield* HttpServerRequest.HttpServerRequest
+  // After a failure, an orderly end would pass for the end of the file.
+  const breakOff = Effect.sync(() => source instanceof IncomingMessage && source.socket.destroy())
+  const body = Stream.tapError(bytes, ({ reason }) => Effect.andThen(Effect.logWarning(reason), breakOff))
+  return yield* Effect.match(Stream.runHead(bytes), {
+    onSuccess: () => HttpServerResponse.stream(body, { contentType: "application/octet-stream", headers: { "cache-control": "no-store" } }),
+    onFailure: ({ reason }) => refuse(503, reason)
+  })
+})
+
 /** Reads a whole number from the URL. */
-export const withNumber = (name: string, use: (number: number) => Effect.Effect<HttpServerResponse.HttpServerResponse>) =>
+export const withNumber = <R>(name: string, use: (number: number) => Effect.Effect<HttpServerResponse.HttpServerResponse, never, R>) =>
   Effect.flatMap(
     HttpServerRequest.ParsedSearchParams,
     ({ [name]: given }) =>

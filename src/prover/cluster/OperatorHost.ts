@@ -105,6 +105,7 @@ const start = Effect.fnUntraced(function*(settings: HostSettings, config: Shared
   const host = yield* startHost({
     ...settings,
     secret: config.clusterSecret,
+    witnessFiles: { ledger, data },
     control: signer === undefined ? undefined : {
       ports: Layer.mergeAll(
         l1Port(l1, deployment, signer.account),

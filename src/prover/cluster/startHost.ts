@@ -31,6 +31,7 @@ import { Database } from "../store/Database.ts"
 import * as PostgresDatabase from "../store/PostgresDatabase.ts"
 import { RoleLeases } from "../store/RoleLeases.ts"
 import * as SqlStore from "../store/SqlStore.ts"
+import { fetchPatiently, type FileSettings, witnessFilesFrom } from "../witnesses/LedgerFiles.ts"
 import { ControlHost, controlRole } from "./ControlRoles.ts"
 import { joinCluster } from "./Membership.ts"
 import type { RoleStatus } from "./RoleStatus.ts"
@@ -61,6 +62,8 @@ export interface HostOptions<E = never> {
   } | undefined
   /** Resources for proving with its `ProofSystem`. Without them, the host does not prove. */
   readonly proving?: Omit<ProvingHost, "name"> | undefined
+  /** Where a host that proves gets witness files, and where it keeps them meanwhile. */
+  readonly witnessFiles?: FileSettings | undefined
   /** How long to finish running proofs when the host is told to stop. Then it returns the others. */
   readonly drainWithin: Duration.Input
 }
@@ -125,8 +128,9 @@ export const startHost = Effect.fnUntraced(function*<E = never>(
   const database = yield* openDatabase(options.database)
   const own = Context.merge(database, yield* Layer.build(SharedAlarms.layer(name)).pipe(Effect.provideContext(database)))
   yield* Effect.forkScoped(Effect.provideContext(watchRows, own))
+  const files = options.witnessFiles && (yield* Effect.provideContext(witnessFilesFrom(options.witnessFiles, fetchPatiently), own))
   const worker = proving === undefined ? undefined : yield* startWorker(drainWithin).pipe(
-    Effect.provideContext(Context.add(own, ProvingHost, { ...proving, name }))
+    Effect.provideContext(Context.add(Context.merge(own, files ?? Context.empty()), ProvingHost, { ...proving, name }))
   )
   let draining: Fiber.Fiber<void> | undefined
   yield* Effect.addFinalizer(() => draining === undefined ? Effect.void : Fiber.await(draining))

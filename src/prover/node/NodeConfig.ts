@@ -60,8 +60,12 @@ export const HttpUrl = Schema.String.check(
   Schema.makeFilter((text: string) => (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || "an address like http://127.0.0.1:8545")
 )
 
+/** The largest witness file, in MiB, unless the configuration names another limit. */
+export const defaultMaxWitnessFile = 4_096
+
 export const LedgerConfig = Schema.Struct({
-  url: field("Read the rollup's ledger from this HTTP address", HttpUrl)
+  url: field("Read the rollup's ledger from this HTTP address", HttpUrl),
+  maxWitnessFile: field(`Download witness files of at most this many MiB (default: ${defaultMaxWitnessFile})`, Schema.optionalKey(natural))
 })
 
 export const L1Config = Schema.Struct({

@@ -30,7 +30,6 @@ import {
   submissionJob
 } from "../jobs/ProofJobs.ts"
 import { L1 } from "../../chains/l1/L1.ts"
-import { askAgain } from "../../chains/ledger/Follower.ts"
 import { headersUpTo, LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { allSystems, type ProofInvalid, type ProofSystem, ProvingFailed } from "../../proofs/ProofSystem.ts"
@@ -39,7 +38,7 @@ import { connectRole, type RoleShape } from "../rpc/RoleService.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
 import { Store } from "../store/Store.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
-import { makeOutage } from "./Outages.ts"
+import { makeWitnessReader } from "../witnesses/WitnessReader.ts"
 
 /** A proof that is being made. */
 export const RunningProof = Schema.Struct({
@@ -164,9 +163,7 @@ export class ProverPool extends Context.Service<ProverPool, RoleShape<typeof Pro
       const fibers = yield* RoleFibers
       /** Delays the alarm about jobs that no host can do. */
       const stuck = yield* FiberHandle.make()
-      const outage = yield* makeOutage("LedgerUnavailable", "witnesses")
-      /** Jobs that wait for a witness because the ledger has not given it at once. */
-      const lacking = new Set<JobId>()
+      const readWitness = yield* makeWitnessReader
       /** Jobs that a caller here waits for. */
       const awaited = new Set<JobId>()
 
@@ -200,15 +197,7 @@ export class ProverPool extends Context.Service<ProverPool, RoleShape<typeof Pro
 
       /** Asks the ledger for a block's witness until it answers. If the ledger has replaced the block (CP-4), cancels the job and fails. */
       const witnessOf = Effect.fnUntraced(function*(block: BlockRef, job: JobId) {
-        const witness = yield* ledger.witness(block.number).pipe(
-          Effect.tapError(({ number, reason }) => {
-            lacking.add(job)
-            return outage.goesOn(`it gives no witness of block ${number}: ${reason}`)
-          }),
-          Effect.retry(askAgain),
-          Effect.orDie,
-          Effect.ensuring(Effect.suspend(() => lacking.delete(job) && lacking.size === 0 ? outage.over : Effect.void))
-        )
+        const witness = yield* readWitness(block.number)
         return witness.header.hash === block.hash ? witness : yield* replaced(block, job)
       })
 

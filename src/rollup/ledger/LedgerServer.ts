@@ -9,7 +9,7 @@ import { BlockWitness } from "../../domain/BlockWitness.ts"
 import { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { listenHttp } from "../../platform/net/HttpListener.ts"
-import { answer, answerLines, encoderOf, refuse, streamLimits, withNumber } from "../../platform/net/JsonAnswers.ts"
+import { answer, answerBytes, answerLines, encoderOf, refuse, streamLimits, withNumber } from "../../platform/net/JsonAnswers.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"
 
 export interface LedgerServerOptions {
@@ -22,13 +22,20 @@ const encodeWitness = encoderOf(BlockWitness)
 const encodeCheckpoint = encoderOf(CertifiedCheckpoint)
 
 /** The routes of the protocol. They answer from the `LedgerSource`. */
-export const ledgerRoutes = Layer.unwrap(Effect.map(LedgerSource, ({ blocks, checkpoints, genesis, witness }) =>
+export const ledgerRoutes = Layer.unwrap(Effect.map(LedgerSource, ({ blocks, checkpoints, genesis, witness, witnessFile }) =>
   Layer.mergeAll(
     HttpRouter.add("GET", "/genesis", answer(genesis, encodeHeader)),
     HttpRouter.add("GET", "/blocks", withNumber("from", (from) => answerLines(blocks(BlockNumber.make(from)), encodeHeader))),
     HttpRouter.add("GET", "/witness", withNumber("block", (block) => answer(witness(BlockNumber.make(block)), encodeWitness))),
+    HttpRouter.add(
+      "GET",
+      "/witness-file",
+      witnessFile === undefined
+        ? refuse(404, "this ledger has no witness files")
+        : withNumber("block", (block) => answerBytes(witnessFile(BlockNumber.make(block))))
+    ),
     HttpRouter.add("GET", "/checkpoints", withNumber("after", (after) => answerLines(checkpoints(BlockNumber.make(after)), encodeCheckpoint))),
-    HttpRouter.add("*", "*", refuse(404, "a ledger answers GET /genesis, /blocks?from=N, /witness?block=N and /checkpoints?after=N"))
+    HttpRouter.add("*", "*", refuse(404, "a ledger answers GET /genesis, /blocks?from=N, /witness?block=N, /witness-file?block=N and /checkpoints?after=N"))
   )))
 
 /** Serves the `LedgerSource` until the scope closes. Returns the URL for the nodes' `ledger` setting. */

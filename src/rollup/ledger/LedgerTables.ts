@@ -4,7 +4,7 @@
 import { Effect, Schema } from "effect"
 import { Migrator, SqlClient, type SqlError } from "effect/sql"
 import { BlockRef, Header } from "../../domain/Block.ts"
-import { BlockWitness } from "../../domain/BlockWitness.ts"
+import { BlockWitness, WitnessFileRef } from "../../domain/BlockWitness.ts"
 import { type CertificateDomain, CertifiedCheckpoint, genesisCheckpoint } from "../../domain/Checkpoint.ts"
 import { CheckpointId } from "../../domain/Hash.ts"
 
@@ -64,7 +64,8 @@ const migrations = Migrator.fromRecord({
     yield* sql`CREATE TABLE rebuild (
       sequence INTEGER PRIMARY KEY AUTOINCREMENT, domain TEXT NOT NULL, generation INTEGER NOT NULL, tip INTEGER NOT NULL,
       hash TEXT NOT NULL, head TEXT NOT NULL, kept INTEGER NOT NULL, floor INTEGER NOT NULL)`
-  })
+  }),
+  "2_witness_files": Effect.flatMap(SqlClient.SqlClient, (sql) => sql`ALTER TABLE block ADD COLUMN file TEXT`)
 })
 
 const json = <S extends Schema.Codec<any, any>>(schema: S) => {
@@ -73,6 +74,7 @@ const json = <S extends Schema.Codec<any, any>>(schema: S) => {
 }
 const headerJson = json(Header)
 const dataJson = json(Schema.Json)
+const fileJson = json(WitnessFileRef)
 const certifiedJson = json(CertifiedCheckpoint)
 
 const domainKey = ({ chainId, epoch, registry }: CertificateDomain) => `${chainId}/${registry}/${epoch}`
@@ -93,8 +95,15 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
   const sql = yield* SqlClient.SqlClient
   const genesisId = genesisCheckpoint(genesis.ref, genesis.stateRoot).id
 
-  const insertBlock = ({ data, header }: StoredBlock) =>
-    sql`INSERT INTO block ${sql.insert({ number: header.number, header: headerJson.encode(header), data: dataJson.encode(data) })}`
+  const insertBlock = ({ data, header }: StoredBlock, file?: WitnessFileRef) =>
+    sql`INSERT INTO block ${
+      sql.insert({
+        number: header.number,
+        header: headerJson.encode(header),
+        data: dataJson.encode(data),
+        file: file === undefined ? null : fileJson.encode(file)
+      })
+    }`
 
   const headersOf = (rows: ReadonlyArray<{ readonly header: string }>) => decoded(() => rows.map(({ header }) => headerJson.decode(header)))
 
@@ -151,17 +160,19 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
       Effect.flatMap(sql<{ header: string; data: string }>`SELECT header, data FROM block WHERE number >= ${from} ORDER BY number LIMIT ${limit}`, blocksOf),
 
     /** Stores a block, and in the same transaction what else the rollup keeps of it. */
-    append: <E>(block: StoredBlock, store: Effect.Effect<unknown, E>) => sql.withTransaction(Effect.andThen(insertBlock(block), store)),
+    append: <E>(block: StoredBlock, file: WitnessFileRef | undefined, store: Effect.Effect<unknown, E>) =>
+      sql.withTransaction(Effect.andThen(insertBlock(block, file), store)),
 
     /** A block's witness. Undefined for the genesis block and for blocks that do not exist yet. */
     witness: Effect.fnUntraced(function*(number: number) {
-      const [row] = yield* sql<{ header: string; data: string; parent: string }>`
-        SELECT b.header, b.data, p.header AS parent FROM block b JOIN block p ON p.number = b.number - 1 WHERE b.number = ${number}`
+      const [row] = yield* sql<{ header: string; data: string; file: string | null; parent: string }>`
+        SELECT b.header, b.data, b.file, p.header AS parent FROM block b JOIN block p ON p.number = b.number - 1 WHERE b.number = ${number}`
       return yield* decoded(() =>
         row === undefined ? undefined : new BlockWitness({
           parent: headerJson.decode(row.parent),
           header: headerJson.decode(row.header),
-          data: dataJson.decode(row.data)
+          data: dataJson.decode(row.data),
+          ...(row.file === null ? {} : { file: fileJson.decode(row.file) })
         })
       )
     }),

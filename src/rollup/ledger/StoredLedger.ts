@@ -24,6 +24,7 @@ import { layerSqlite, type SqliteOpenError } from "../../platform/sql/Sqlite.ts"
 import { type ChainOptions, news, type Reached, streamChain } from "./ChainStream.ts"
 import { LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import { damaged, type LedgerDamaged, openLedgerTables, type RebuildRefused, type Reverted, type StoredBlock } from "./LedgerTables.ts"
+import { type WitnessBytes, witnessFolder } from "./WitnessFolder.ts"
 
 /** How a rollup keeps the state that its next block is made from, in the ledger's database. */
 export interface StateTables<State> {
@@ -50,6 +51,14 @@ export interface StoredLedgerOptions<State> {
    * Without it, the ledger keeps none.
    */
   readonly isProvable?: BlockCheck | undefined
+  /** The folder for the blocks' witness files. Only a ledger whose blocks have files needs one. */
+  readonly files?: string | undefined
+}
+
+/** A block to append. */
+export interface NewBlock extends StoredBlock {
+  /** The part of its witness that is too large for `data`. The ledger stores these bytes, and provers get them as a file. */
+  readonly file?: WitnessBytes | undefined
 }
 
 /** A change of the rollup's state. */
@@ -67,7 +76,7 @@ export interface StoredLedger<State> {
   readonly present: Effect.Effect<{ readonly header: Header; readonly state: State }>
   /** Appends the block that `make` returns. No other change happens meanwhile. */
   readonly append: <E, R>(
-    make: (parent: Header, state: State) => Effect.Effect<StoredBlock & StateChange<State>, E, R>
+    make: (parent: Header, state: State) => Effect.Effect<NewBlock & StateChange<State>, E, R>
   ) => Effect.Effect<void, E | LedgerUnavailable, R>
   /** Changes the state between two blocks. */
   readonly update: <E, R>(
@@ -78,6 +87,8 @@ export interface StoredLedger<State> {
    * every block after it. Returns `false` if the ledger has already followed this revert. Waits until the registry is known.
    */
   readonly rebuild: (revert: Reverted) => Effect.Effect<boolean, RebuildRefused | LedgerUnavailable>
+  /** Deletes the witness files of the blocks before a number. Provers need a file until its block's proof is final on L1. */
+  readonly forgetFilesBefore: (number: number) => Effect.Effect<void>
 }
 
 /**
@@ -95,6 +106,7 @@ const blocksAtOnce = 4
 export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedgerOptions<State>) {
   const { checkpointInterval, genesis } = options
   const tables = yield* openLedgerTables(genesis)
+  const files = options.files === undefined ? undefined : witnessFolder(options.files)
   const writer = yield* Semaphore.make(1)
   const rebuilder = yield* Semaphore.make(1)
 
@@ -216,6 +228,7 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
       const reason = number === 0 ? "the genesis block is not proven" : `the newest block is ${now.header.number}`
       return yield* new LedgerUnavailable({ number, reason })
     }),
+    ...(files === undefined ? {} : { witnessFile: files.read }),
     checkpoints: (after) => stream(after + 1, { reached: certified, page: checkpointsFrom, numberOf: ({ checkpoint }) => checkpoint.number })
   })
 
@@ -226,12 +239,17 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
     append: (make) =>
       writer.withPermit(Effect.gen(function*() {
         const before = yield* current
-        const { data, header, state, store } = yield* make(before.header, before.state)
+        const { data, file: bytes, header, state, store } = yield* make(before.header, before.state)
         if (header.parentHash !== before.header.hash || header.number !== before.header.number + 1) {
           return yield* Effect.die(new Error(`the new block ${header.number} does not continue block ${before.header.number}`))
         }
-        yield* advance({ ...before, header, state }, tables.append({ header, data }, store))
+        if (bytes !== undefined && files === undefined) {
+          return yield* Effect.die(new Error(`block ${header.number} has a witness file: give \`openLedger\` a folder for it, as \`files\``))
+        }
+        const file = bytes && files && (yield* files.put(header.number, bytes))
+        yield* advance({ ...before, header, state }, tables.append({ header, data }, file, store))
       })),
+    forgetFilesBefore: (number) => files?.forgetBefore(number) ?? Effect.void,
     update: (change) =>
       writer.withPermit(Effect.gen(function*() {
         const before = yield* current

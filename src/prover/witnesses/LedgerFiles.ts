@@ -1,0 +1,108 @@
+/**
+ * Gives a process's proof systems their witness files, from the rollup's ledger.
+ */
+import { Context, Duration, Effect, Equal, Exit, FiberMap, Layer, Schedule, Scope } from "effect"
+import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
+import type { Header } from "../../domain/Block.ts"
+import type { WitnessFileRef } from "../../domain/BlockWitness.ts"
+import type { Condition } from "../../domain/Condition.ts"
+import { removeAbandoned, temporaryDisk } from "../../platform/files/ScratchFolder.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { ProvingFailed } from "../../proofs/ProofSystem.ts"
+import { type FetchWitnessFile, WitnessFiles } from "../../proofs/WitnessFile.ts"
+import { defaultMaxWitnessFile, type NodeConfig } from "../node/NodeConfig.ts"
+import { makeOutage } from "../roles/Outages.ts"
+import { download, type DownloadError, type DownloadOptions } from "./Download.ts"
+
+/** Delays between downloads that break. They are longer than for other questions, which cost less. */
+const downloadAgain = Schedule.min([Schedule.exponential("500 millis"), Schedule.spaced("30 seconds")])
+
+/** How long the alarm about a refused file lasts, unless the right file comes. Another prover may prove its block. */
+const refusalAlarm = Duration.minutes(30)
+
+/** Keeps a download until the caller's scope closes, but deletes a failed one at once. */
+const attempt = Effect.fnUntraced(function*(options: DownloadOptions, header: Header, file: WitnessFileRef) {
+  const scope = yield* Scope.fork(yield* Effect.scope)
+  return yield* download(options, header, file).pipe(
+    Scope.provide(scope),
+    Effect.onError(() => Scope.close(scope, Exit.void))
+  )
+})
+
+/** A job names the file that the ledger had when the job was made. The ledger may have corrected that name since. */
+const fetchCurrent = (options: DownloadOptions, header: Header, file: WitnessFileRef) =>
+  Effect.catchTag(
+    attempt(options, header, file),
+    "FileRefused",
+    Effect.fnUntraced(function*(refusal) {
+      const now = yield* (yield* LedgerSource).witness(header.number)
+      if (now.header.hash !== header.hash) {
+        const reason = "the ledger has replaced the block, and its witness file with it"
+        return yield* new ProvingFailed({ subject: `block ${header.number}`, reason, retry: true })
+      }
+      if (now.file === undefined || Equal.equals(now.file, file)) return yield* refusal
+      return yield* attempt(options, header, now.file)
+    })
+  )
+
+/** Another attempt or host may succeed, unless the file is above the limit. */
+const asFailure = ({ number }: Header) => (error: DownloadError | ProvingFailed): ProvingFailed =>
+  error._tag === "ProvingFailed" ? error : new ProvingFailed({
+    subject: `block ${number}`,
+    reason: error.message,
+    retry: error._tag !== "FileRefused" || error.condition._tag !== "WitnessFileTooLarge"
+  })
+
+/** For a command: fails if the ledger is out of reach. */
+export const fetchOnce = Effect.fnUntraced(function*(options: DownloadOptions) {
+  const ledger = yield* LedgerSource
+  const fetch: FetchWitnessFile = (header, file) =>
+    fetchCurrent(options, header, file).pipe(
+      Effect.mapError(asFailure(header)),
+      Effect.provideService(LedgerSource, ledger)
+    )
+  return fetch
+})
+
+/** For a node: waits for the ledger, because an outage must not count against the job (ND-4), and raises alarms. */
+export const fetchPatiently = Effect.fnUntraced(function*(options: DownloadOptions) {
+  const services = Context.pick(LedgerSource, Alarms)(yield* Effect.context<LedgerSource | Alarms>())
+  const alarms = yield* Alarms
+  const refusals = yield* FiberMap.make<number>()
+
+  const alarmAbout = (block: number, condition: Condition) => {
+    const finder = `the file of block ${block}`
+    const end = Effect.delay(alarms.end(condition._tag, "", finder), refusalAlarm)
+    return Effect.andThen(alarms.raise(condition, finder), FiberMap.run(refusals, block, end))
+  }
+
+  const fetch: FetchWitnessFile = Effect.fnUntraced(function*(header, file) {
+    const { number } = header
+    const finder = `the file of block ${number}`
+    const outage = yield* makeOutage("LedgerUnavailable", finder)
+    return yield* fetchCurrent(options, header, file).pipe(
+      Effect.tapErrorTag("LedgerUnavailable", ({ reason }) => outage.goesOn(`it gives no witness file of block ${number}: ${reason}`)),
+      Effect.retry({ schedule: downloadAgain, while: ({ _tag }) => _tag === "LedgerUnavailable" }),
+      Effect.ensuring(outage.over),
+      Effect.tapErrorTag("FileRefused", ({ condition }) => alarmAbout(number, condition)),
+      Effect.tap(alarms.end("WitnessFileDiffers", "", finder)),
+      Effect.mapError(asFailure(header))
+    )
+  }, Effect.provideContext(services))
+  return fetch
+})
+
+/** The ledger, and the data folder of the process if it has one. */
+export type FileSettings = Pick<NodeConfig, "ledger"> & { readonly data?: string | undefined }
+
+/** Deletes the files that crashed processes left behind. Returns the context in which proofs get their files. */
+export const witnessFilesFrom = Effect.fnUntraced(function*<R>(
+  { data = temporaryDisk(), ledger: { maxWitnessFile = defaultMaxWitnessFile, url } }: FileSettings,
+  fetcher: (options: DownloadOptions) => Effect.Effect<FetchWitnessFile, never, R>
+) {
+  yield* removeAbandoned(data)
+  const ledger = yield* Layer.build(RemoteLedger.layer(url))
+  const fetch = yield* Effect.provideContext(fetcher({ folder: data, limit: maxWitnessFile }), ledger)
+  return Context.make(WitnessFiles, fetch)
+})
