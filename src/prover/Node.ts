@@ -15,10 +15,10 @@ import { expectStoreOf, storeInFile } from "./node/EmbeddedStore.ts"
 import type { NodeConfig } from "./node/NodeConfig.ts"
 import { apiFile, identityFile, makeDataFolder, storeFile } from "./node/NodeFiles.ts"
 import { type Costs, NodeService, setCosts } from "./node/NodeService.ts"
-import { expectKeysOf, expectSystemOf, inRollupsOrder, l1Port, peersPort, provingSystems, roleOptions } from "./node/Ports.ts"
+import { expectKeysOf, inRollupsOrder, l1Port, ownSystems, peersPort, provingSystems, roleOptions } from "./node/Ports.ts"
 import { connectRoles, startRoles } from "./node/ProverNode.ts"
 import { isDevelopmentChain } from "../proofs/keys/DevelopmentKeys.ts"
-import { ProofSystem } from "../proofs/ProofSystem.ts"
+import type { ProofSystem } from "../proofs/ProofSystem.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
 import { announceIn } from "./rpc/Announcement.ts"
 import * as MemoryTransport from "./rpc/MemoryTransport.ts"
@@ -58,8 +58,7 @@ const portsOf = Effect.fnUntraced(function*<E>(
   // The workers load the keys while the node waits for the deployment.
   const awaited = Effect.tap(deploying, (deployment) => expectKeysOf(deployment, l1.addressesFile, proving))
   const [configured, deployment] = yield* Effect.all([provingSystems(proving), awaited], { concurrency: 2 })
-  const own = proofSystem === undefined ? [] : [Context.get(yield* Layer.build(proofSystem), ProofSystem)]
-  yield* Effect.forEach(own, (system) => expectSystemOf(deployment, l1.addressesFile, system))
+  const own = yield* ownSystems(proofSystem, deployment, l1.addressesFile)
   const systems = yield* inRollupsOrder([...own, ...configured], deployment)
   if (proving.command === undefined && configured.some(({ id }) => id === "groth16") && !isDevelopmentChain(deployment.chainId)) {
     yield* Effect.logInfo("Groth16 proofs would take about half of the CPU time with rapidsnark: docs/node.md shows how to build it (proving.command)")

@@ -6,4 +6,5 @@ export { type BlockClaim, type BlockProver, bundledProofs, type ProvenBlock } fr
 export { type AppendedBlock, type OnProgress, ProofInvalid, ProofSystem, ProvingFailed, type Submission } from "../proofs/ProofSystem.ts"
 export { witnessFile } from "../proofs/WitnessFile.ts"
 export type { NodeOptions } from "./Node.ts"
+export { type JoiningHost, runHost } from "./runHost.ts"
 export { runNode } from "./runNode.ts"

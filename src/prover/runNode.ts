@@ -4,21 +4,20 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
 import { readNodeConfig } from "./node/NodeConfig.ts"
-import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
+import { startFirstHost } from "./cluster/OperatorHost.ts"
 import { type NodeOptions, startNode } from "./Node.ts"
 
 /**
- * Runs a prover's node until it is interrupted.
+ * Runs a prover's node until it is interrupted. With a `cluster` section, it is the first host, and `runHost` adds others.
  *
  * @param path of the configuration, which is the same file as for `lignum node`
  */
 export const runNode = Effect.fn("runNode")(
   function*<E = never>(path: string, options: NodeOptions<E> = {}) {
     const config = yield* readNodeConfig(path)
-    if (config.cluster !== undefined) {
-      return yield* new ConfigurationUnusable({ path, reason: "`cluster` needs `lignum node`: remove that section, or run that command" })
-    }
-    const { unfit } = yield* startNode(config, options)
+    const unfit = config.cluster === undefined
+      ? (yield* startNode(config, options)).unfit
+      : yield* startFirstHost(config, config.cluster, options)
     return yield* unfit
   },
   Effect.scoped,

@@ -17,8 +17,8 @@ import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { type ClusterConfig, type HostRole, type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
 import { apiFile, apiTokenFile, identityFile, makeDataFolder, RpcFile, rpcFile } from "../node/NodeFiles.ts"
 import { type Costs, NodeRpcs, NodeService, setCosts } from "../node/NodeService.ts"
-import { expectKeysOf, inRollupsOrder, l1Port, peersPort, provingSystems, roleOptions } from "../node/Ports.ts"
-import { awaitDeployment } from "../Node.ts"
+import { expectKeysOf, inRollupsOrder, l1Port, ownSystems, peersPort, provingSystems, roleOptions } from "../node/Ports.ts"
+import { awaitDeployment, type NodeOptions } from "../Node.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { FeeController, FeeControllerRpcs } from "../roles/FeeController.ts"
 import { announceIn } from "../rpc/Announcement.ts"
@@ -91,37 +91,42 @@ const optionsOf = (config: SharedConfig.SharedConfig) =>
   }))
 
 /** Starts a host. Returns an effect that fails if a check finds what waiting cannot cure. */
-const start = Effect.fnUntraced(function*(settings: HostSettings, config: SharedConfig.SharedConfig, signer: Signer | undefined) {
-  const { account, deployment, gossip, l1, ledger, peerKey } = config
-  const { data } = settings
-  if (data !== undefined) yield* makeDataFolder(data)
-  const files = yield* Effect.context<FileSystem.FileSystem>()
-  const announce = (url: string) => data === undefined ? Effect.void : Effect.provideContext(announceIn(join(data, apiFile), url), files)
-  const proves = has(settings, "prover")
-  yield* expectKeysOf(deployment, "the operator's configuration", { ...config.proving, keys: settings.proving.keys })
-  const systems = yield* provingSystems({ ...settings.proving, workers: proves ? settings.proving.workers : 0 })
-  const machine = yield* ProvingHost
-  const traces = yield* exportTraces({ url: config.telemetry?.otlp, operator: l1.prover?.account ?? config.account, host: settings.name })
-  const host = yield* startHost({
-    ...settings,
-    secret: config.clusterSecret,
-    witnessFiles: { ledger, data },
-    control: signer === undefined ? undefined : {
-      ports: Layer.mergeAll(
-        l1Port(l1, deployment, signer.account),
-        RemoteLedger.layer(ledger.url),
-        optionsOf(config)
-      ),
-      gossip: gossip && (yield* Effect.provide(peersPort(gossip, identityFrom(peerKey), deployment, { signer, prover: l1.prover }), Alarms.layer)),
-      beside: [nodeItself(config, announce)]
-    },
-    proving: proves ? { sizes: settings.sizes, cores: settings.cores ?? machine.cores, memory: settings.memory ?? machine.memory } : undefined
-  }).pipe(Effect.provideContext(Context.merge(yield* inRollupsOrder(systems, deployment), traces)))
-  if (data !== undefined) yield* announceIn(join(data, rpcFile), yield* Effect.orDie(Schema.encodeEffect(RpcFile)({ ...host.address, pid: process.pid })))
-  if (signer === undefined) return Effect.never
-  const watch = watchNode({ ...config, data }, deployment, account, true)
-  return Fiber.join(yield* Effect.forkScoped(Effect.provideService(watch, Alarms, host.alarms)))
-})
+const start = Effect.fnUntraced(
+  function*<E>(settings: HostSettings, config: SharedConfig.SharedConfig, signer: Signer | undefined, { proofSystem }: NodeOptions<E>) {
+    const { account, deployment, gossip, l1, ledger, peerKey } = config
+    const { data } = settings
+    if (data !== undefined) yield* makeDataFolder(data)
+    const files = yield* Effect.context<FileSystem.FileSystem>()
+    const announce = (url: string) => data === undefined ? Effect.void : Effect.provideContext(announceIn(join(data, apiFile), url), files)
+    const proves = has(settings, "prover")
+    yield* expectKeysOf(deployment, "the operator's configuration", { ...config.proving, keys: settings.proving.keys })
+    const systems = [
+      ...yield* ownSystems(proofSystem, deployment, "the operator's configuration"),
+      ...yield* provingSystems({ ...settings.proving, workers: proves ? settings.proving.workers : 0 })
+    ]
+    const machine = yield* ProvingHost
+    const traces = yield* exportTraces({ url: config.telemetry?.otlp, operator: l1.prover?.account ?? config.account, host: settings.name })
+    const host = yield* startHost({
+      ...settings,
+      secret: config.clusterSecret,
+      witnessFiles: { ledger, data },
+      control: signer === undefined ? undefined : {
+        ports: Layer.mergeAll(
+          l1Port(l1, deployment, signer.account),
+          RemoteLedger.layer(ledger.url),
+          optionsOf(config)
+        ),
+        gossip: gossip && (yield* Effect.provide(peersPort(gossip, identityFrom(peerKey), deployment, { signer, prover: l1.prover }), Alarms.layer)),
+        beside: [nodeItself(config, announce)]
+      },
+      proving: proves ? { sizes: settings.sizes, cores: settings.cores ?? machine.cores, memory: settings.memory ?? machine.memory } : undefined
+    }).pipe(Effect.provideContext(Context.merge(yield* inRollupsOrder(systems, deployment), traces)))
+    if (data !== undefined) yield* announceIn(join(data, rpcFile), yield* Effect.orDie(Schema.encodeEffect(RpcFile)({ ...host.address, pid: process.pid })))
+    if (signer === undefined) return Effect.never
+    const watch = watchNode({ ...config, data }, deployment, account, true)
+    return Fiber.join(yield* Effect.forkScoped(Effect.provideService(watch, Alarms, host.alarms)))
+  }
+)
 
 /** Waits until the database answers, and uses it. A host may boot before its Postgres. */
 const withDatabase = <A, E, R>({ database }: HostSettings, use: Effect.Effect<A, E, R | Database>) =>
@@ -139,7 +144,7 @@ const settingsOf = Effect.fnUntraced(function*({ data, proving }: NodeConfig, { 
 })
 
 /** Starts the host that provides the operator's configuration. It runs until the scope closes. Returns an effect that fails if a check finds what waiting cannot cure. */
-export const startFirstHost = Effect.fnUntraced(function*(config: NodeConfig, cluster: ClusterConfig) {
+export const startFirstHost = Effect.fnUntraced(function*<E = never>(config: NodeConfig, cluster: ClusterConfig, options: NodeOptions<E> = {}) {
   yield* makeDataFolder(config.data)
   const settings = yield* settingsOf(config, cluster)
   const signer = yield* openSigner(config.l1)
@@ -150,11 +155,11 @@ export const startFirstHost = Effect.fnUntraced(function*(config: NodeConfig, cl
     api: { ...config.api, token: Redacted.value(yield* provideSecret(config.api.tokenFile ?? join(config.data, apiTokenFile))) },
     peerKey: identityBytes(yield* loadIdentity(join(config.data, identityFile)))
   }
-  return yield* start(settings, yield* withDatabase(settings, SharedConfig.publish(decided)), has(settings, "control") ? signer : undefined)
+  return yield* start(settings, yield* withDatabase(settings, SharedConfig.publish(decided)), has(settings, "control") ? signer : undefined, options)
 })
 
 /** Starts a host with the configuration that the first host has published, as {@link startFirstHost} does. */
-export const joinOperator = Effect.fnUntraced(function*(settings: HostSettings) {
+export const joinOperator = Effect.fnUntraced(function*<E = never>(settings: HostSettings, options: NodeOptions<E> = {}) {
   const config = yield* withDatabase(settings, SharedConfig.read)
-  return yield* start(settings, config, yield* controlSigner(settings, config))
+  return yield* start(settings, config, yield* controlSigner(settings, config), options)
 })

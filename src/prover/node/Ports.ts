@@ -60,10 +60,18 @@ export const expectKeysOf = Effect.fnUntraced(function*(
 })
 
 /** Refuses a proof system that the deployed contracts do not verify. */
-export const expectSystemOf = ({ proofSystems }: Deployment, contracts: string, { id, verifyingKeys }: ProofSystem["Service"]) =>
+const expectSystemOf = ({ proofSystems }: Deployment, contracts: string, { id, verifyingKeys }: ProofSystem["Service"]) =>
   proofSystems[id]?.verifyingKeys === verifyingKeys
     ? Effect.void
     : unfit({ _tag: "KeysForeign", keys: `the verifying keys of the proof system ${id}`, contracts })
+
+/** Builds the proof system that a program brings, if it brings one. */
+export const ownSystems = Effect.fnUntraced(function*<E>(layer: Layer.Layer<ProofSystem, E> | undefined, deployment: Deployment, contracts: string) {
+  if (layer === undefined) return []
+  const system = Context.get(yield* Layer.build(layer), ProofSystem)
+  yield* expectSystemOf(deployment, contracts, system)
+  return [system]
+})
 
 type ProvingSettings = Omit<typeof ProvingConfig.Type, "bigFrom" | "developmentKeys">
 

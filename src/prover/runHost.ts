@@ -1,0 +1,52 @@
+/**
+ * Runs a further host of an operator in a program that embeds it.
+ */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { Effect, Schema, Struct } from "effect"
+import { hostname } from "node:os"
+import { resolve } from "node:path"
+import { defaulting } from "../domain/Defaulting.ts"
+import { decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
+import { joinOperator } from "./cluster/OperatorHost.ts"
+import type { NodeOptions } from "./Node.ts"
+import { ClusterConfig, HostRole, keyFolders, L1Config, ProvingConfig, readDatabaseUrl } from "./node/NodeConfig.ts"
+
+const JoiningHost = Schema.Struct({
+  ...ClusterConfig.fields,
+  listen: defaulting(ClusterConfig.fields.listen, { host: "127.0.0.1", port: 0 }),
+  roles: defaulting(Schema.NonEmptyArray(HostRole), ["prover"]),
+  data: Schema.optionalKey(Schema.String),
+  proving: defaulting(ProvingConfig, ProvingConfig.make({})),
+  l1: Schema.optionalKey(Schema.Struct({ keyFile: Schema.String, ...Struct.pick(L1Config.fields, ["passwordFile"]) }))
+})
+
+/**
+ * The fields of a configuration's `cluster` section, of which only `database` is required. Beside them,
+ * a host may have `data` and `proving`. One with the role `control` needs `l1.keyFile`.
+ */
+export type JoiningHost = typeof JoiningHost.Encoded
+
+/**
+ * Runs a host that joins an operator, as `lignum node --join` does, until it is interrupted. It takes
+ * the operator's configuration from the database.
+ *
+ * @example
+ * ```ts
+ * runMain(runHost({ database: "database.url", proving: { workers: 2 } }, { proofSystem }))
+ * ```
+ */
+export const runHost = Effect.fn("runHost")(
+  function*<E = never>(host: JoiningHost, options: NodeOptions<E> = {}) {
+    const given = yield* decodeConfiguration(JoiningHost, "the settings of `runHost`")(host)
+    const unfit = yield* joinOperator({
+      ...given,
+      name: given.name ?? hostname(),
+      database: yield* readDatabaseUrl(given.database),
+      data: given.data === undefined ? undefined : resolve(given.data),
+      proving: { ...given.proving, keys: keyFolders(given.proving).map((folder) => resolve(folder)) }
+    }, options)
+    return yield* unfit
+  },
+  Effect.scoped,
+  Effect.provide(NodeServices.layer)
+)
