@@ -94,53 +94,57 @@ const readGossip = <E>(transport: Layer.Layer<RoleTransport, E>): Effect.Effect<
  *
  * @param bootstrap the multiaddresses of the peers that it connects to
  */
-export const prepareProver = Effect.fnUntraced(function*(
-  rig: Surroundings,
-  index: number,
-  bootstrap: ReadonlyArray<string>,
-  options: NodeOptions
-) {
-  const name = `node-${index + 1}`
-  const at = (ending: string) => join(rig.folder, `${name}${ending}`)
-  const data = at("")
-  const { account, privateKey } = operatorAccount(index)
-  yield* registerProver({ ...rig, account })
-  yield* writePrivateFile(at(".key"), privateKey)
-  const secret = yield* provideSecret(at(".secret"))
-  const database = options.database === "postgres" ? (yield* startPostgres({ folder: at(".postgres") })).url : undefined
-  const multiaddress = `/ip4/127.0.0.1/tcp/${(yield* freePorts(1))[0]}`
-  const anyPort = { host: "127.0.0.1", port: 0 }
-  yield* writeJson(
-    at(".json"),
-    complete(options.config ?? {}, {
-      join: "join.json",
-      data,
-      l1: { url: rig.url, keyFile: at(".key") },
-      proving: { keys: rig.keys },
-      gossip: { listen: [multiaddress], bootstrap, startedWithin: "2 minutes" },
-      api: anyPort,
-      ...(database === undefined
-        ? { rpc: { ...anyPort, secretFile: at(".secret") } }
-        : { cluster: { name, database: Redacted.value(database), listen: anyPort } })
-    }),
-    0o600
-  )
+export const prepareProver = Effect.fnUntraced(
+  function*(
+    rig: Surroundings,
+    index: number,
+    bootstrap: ReadonlyArray<string>,
+    options: NodeOptions
+  ) {
+    const name = `node-${index + 1}`
+    const at = (ending: string) => join(rig.folder, `${name}${ending}`)
+    const data = at("")
+    const { account, privateKey } = operatorAccount(index)
+    yield* registerProver({ ...rig, account })
+    yield* writePrivateFile(at(".key"), privateKey)
+    const secret = yield* provideSecret(at(".secret"))
+    const database = options.database === "postgres" ? (yield* startPostgres({ folder: at(".postgres") })).url : undefined
+    const multiaddress = `/ip4/127.0.0.1/tcp/${(yield* freePorts(1))[0]}`
+    const anyPort = { host: "127.0.0.1", port: 0 }
+    yield* writeJson(
+      at(".json"),
+      complete(options.config ?? {}, {
+        join: "join.json",
+        data,
+        l1: { url: rig.url, keyFile: at(".key") },
+        proving: { keys: rig.keys },
+        gossip: { listen: [multiaddress], bootstrap, startedWithin: "2 minutes" },
+        api: anyPort,
+        ...(database === undefined
+          ? { rpc: { ...anyPort, secretFile: at(".secret") } }
+          : { cluster: { name, database: Redacted.value(database), listen: anyPort } })
+      }),
+      0o600
+    )
 
-  const { checkout = packageRoot, nodeFlags = [] } = options
-  const url = Effect.sync(() => readFileSync(join(data, apiFile), "utf8"))
-  const prover: Prover = {
-    multiaddress,
-    launch: Effect.map(startProcess({ name, checkout, nodeFlags, config: at(".json"), logFile: at(".log") }), (process) => ({
-      ...process,
-      name,
-      account: toAddress(account.address),
-      data,
+    const { checkout = packageRoot, nodeFlags = [] } = options
+    const url = Effect.sync(() => readFileSync(join(data, apiFile), "utf8"))
+    const prover: Prover = {
       multiaddress,
-      database,
-      url,
-      state: url.pipe(Effect.flatMap(connectApi), Effect.flatMap(({ state }) => state), Effect.orDie),
-      gossip: database === undefined ? readGossip(loneTransport(data, secret)) : readGossip(clusterTransport(database))
-    }))
-  }
-  return prover
-}, Effect.provide(NodeServices.layer), Effect.orDie)
+      launch: Effect.map(startProcess({ name, checkout, nodeFlags, config: at(".json"), logFile: at(".log") }), (process) => ({
+        ...process,
+        name,
+        account: toAddress(account.address),
+        data,
+        multiaddress,
+        database,
+        url,
+        state: url.pipe(Effect.flatMap(connectApi), Effect.flatMap(({ state }) => state), Effect.orDie),
+        gossip: database === undefined ? readGossip(loneTransport(data, secret)) : readGossip(clusterTransport(database))
+      }))
+    }
+    return prover
+  },
+  Effect.provide(NodeServices.layer),
+  Effect.orDie
+)
