@@ -77,10 +77,9 @@ const deployIn = Effect.fnUntraced(function*({ folder, keys, url }: Omit<Surroun
     path,
     complete(fields, {
       l1: { url, chainId, keyFile: "rollup.key" },
-      genesis: { stateRoot: toHex32(0n), proverPrice: "1000000000" },
+      genesis: { stateRoot: toHex32(0n) },
       validators: [{ publicKey: rigValidator.publicKey, possession: provePossession(rigValidator) }],
       proofSystems: [{ keys }],
-      price: { floor: "1 gwei" },
       blockGas: 60_000_000,
       blockTime: "12 seconds",
       checkpointInterval: 8,

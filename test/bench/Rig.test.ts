@@ -8,7 +8,7 @@ it.live("two node processes of a rig share and settle blocks, and the rig reads 
     const rig = yield* startRig({ prover: { protocol: 1 }, rollup: { checkpointInterval: 4, settling: { blocksPerUpdate: 4, maxBlocks: 4 } } })
     const nodes = yield* rig.startNodes(2)
     yield* rig.addBlocks(4, (block) => ({ data: { seconds: block / 4 } }))
-    yield* rig.settled(4)
+    yield* rig.settled(4, "100 seconds")
 
     expect(yield* rig.updates).toMatchObject([{ from: 0, to: 4 }])
     const leaves = (yield* rig.credits).filter(({ kind }) => kind === "leaf")
