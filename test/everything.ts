@@ -21,6 +21,7 @@ const parts: Readonly<Record<string, ReadonlyArray<string>>> = {
   chaos: ["chaos"],
   kills: ["kills"],
   scenarios: ["scenarios"],
+  zkvm: ["zkvm"],
   coverage: ["coverage"],
   ...Object.fromEntries(Object.keys(benches).map((name) => [`bench ${name}`, ["bench", "--", name]]))
 }
