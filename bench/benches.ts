@@ -20,6 +20,10 @@ export const benches: Readonly<Record<string, Entry>> = {
     summary: "gas and CPU time of a transfer, by the size of blocks and updates, in both proof systems",
     load: () => import("./transferCost.ts")
   },
+  "sp1-replay": {
+    summary: "a replay: a recorded SP1 proof crosses the network and passes SP1's verifier, and changed ones cost their sender points",
+    load: () => import("./sp1Replay.ts")
+  },
   gas: { summary: "gas of state updates and checkpoints on L1", load: () => import("./gas.ts") },
   forest: {
     summary: "the proof forest: adding a proof and asking for the next atoms, over 100,000 unproven blocks with 300,000 proofs",
