@@ -99,7 +99,7 @@ const lastWarnings = ({ hasEnded, log, name }: RigNode): string =>
 const noLedger = () => Effect.die(new Error("this rig has no ledger of its own"))
 
 /** Starts L1 and the ledger, and deploys the rollup. It has no blocks and no nodes yet. */
-export const startRig = Effect.fnUntraced(
+export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope.Scope> = Effect.fnUntraced(
   function*({ hasLedger = true, prover = {}, rollup: fields = {} }: RigOptions = {}) {
     const scope = yield* Effect.scope
     const folder = yield* makeFolder
