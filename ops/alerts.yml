@@ -63,8 +63,32 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "The ledger does not answer, or lacks a block that L1 has a checkpoint of. The node proves and settles the blocks that it has."
-          description: "See that consensus runs, and that `ledger` in the configuration names it. The node goes on by itself once it answers."
+          summary: "The ledger does not answer, gives invalid answers, or lacks a block that L1 has a checkpoint of. The node proves and settles the blocks that it has."
+          description: "See that consensus runs, and that `ledger` in the configuration names it. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumWitnessTooLarge
+        expr: "lignum_condition{code=\"WitnessTooLarge\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "The ledger's answer with a block's witness has more than 16 MiB. The node cannot prove that block, and asks again every five minutes."
+          description: "Ask the rollup's team to serve the large part of the witness as a file, at `GET /witness-file`: docs/ledger.md shows how."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumWitnessFileTooLarge
+        expr: "lignum_condition{code=\"WitnessFileTooLarge\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A block's witness file is larger than the node's limit. The node does not download it, and quarantines the job."
+          description: "Raise `ledger.maxWitnessFile` if the disk has room, restart the node, and run `lignum jobs retry` for the block's job."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumWitnessFileDiffers
+        expr: "lignum_condition{code=\"WitnessFileDiffers\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "The ledger sent a witness file with another size or hash than the witness names. The node refuses the file, and the job's attempt fails."
+          description: "Tell the rollup's team, and check any proxy in front of the ledger. If the job is quarantined by then, run `lignum jobs retry`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDatabaseUnavailable
         expr: "lignum_condition{code=\"DatabaseUnavailable\"} == 1"

@@ -100,10 +100,12 @@ export const price = Command.make(
     const { proving, rollup } = node
     const contracts = yield* contractsIn(node)
     const system = Context.get(yield* inRollupsOrder(yield* provingSystems(proving), contracts.deployment), ProofSystem)
-    const last = Math.max(1, yield* provenTip(contracts))
-    const first = Math.max(1, last - sampled + 1)
+    const tip = yield* provenTip(contracts)
     yield* Effect.gen(function*() {
       const ledger = yield* LedgerSource
+      const oldest = (yield* ledger.genesis).number + 1
+      const last = Math.max(oldest, tip)
+      const first = Math.max(oldest, last - sampled + 1)
       const headers = yield* Stream.runCollect(Stream.take(ledger.blocks(BlockNumber.make(first)), last - first + 1))
       const proofTime = yield* measure(system, headers.map(({ number }) => number), { runs, workers: proving.workers }, json)
 

@@ -78,6 +78,13 @@ export const conditions = {
     message: ({ ledger }) => `the ledger at ${ledger} belongs to another rollup than the contracts on L1: it has another first block`,
     cure: () => "Name this rollup's ledger in `ledger.url`."
   }),
+  HashingUnprovable: kind({
+    severity: "fatal",
+    meaning: "The ledger has keccak headers, and the rollup's proof systems are circuits, which prove only Poseidon2 headers.",
+    facts: { systems: Schema.Array(Schema.String) },
+    message: ({ systems }) => `the ledger has keccak headers, and ${systems.join(" and ")} can prove only Poseidon2 headers`,
+    cure: () => "Tell the rollup's team: L1 needs the verifier of a proof system that is a command or a library."
+  }),
   KeysMissing: kind({
     severity: "fatal",
     meaning: "The node has nothing to prove with.",
@@ -195,10 +202,16 @@ export const conditions = {
   }),
   LedgerUnavailable: kind({
     severity: "blocking",
-    meaning: "The ledger does not answer, or lacks a block that L1 has a checkpoint of. The node proves and settles the blocks that it has.",
-    facts: { reason: Schema.String },
-    message: ({ reason }) => `the ledger does not answer: ${reason}`,
-    cure: () => "See that consensus runs, and that `ledger` in the configuration names it. The node goes on by itself once it answers."
+    meaning:
+      "The ledger does not answer, gives invalid answers, or lacks a block that L1 has a checkpoint of. The node proves and settles the blocks that it has.",
+    facts: { reason: Schema.String, invalid: Schema.optionalKey(Schema.Boolean) },
+    message: ({ invalid, reason }) => `the ledger ${invalid ? "gives an invalid answer" : "does not answer"}: ${reason}`,
+    cure: ({ invalid }) =>
+      invalid
+        ? "Check that `ledger` in the configuration names a ledger, and tell the rollup's team: `lignum check ledger URL` shows what to correct."
+        : "See that consensus runs, and that `ledger` in the configuration names it. The node goes on by itself once it answers.",
+    usualCure:
+      "See that consensus runs, and that `ledger` in the configuration names it. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
   }),
   WitnessTooLarge: kind({
     severity: "blocking",

@@ -10,7 +10,7 @@ import { ValidatorSet } from "../domain/QuorumCertificate.ts"
 import { generationOf } from "../domain/contracts/Registry.ts"
 import { certify, validatorKeys } from "./Certificates.ts"
 import { ModelChain, modelContracts, nonceIn } from "./ModelChain.ts"
-import { ModelLedger } from "./ModelLedger.ts"
+import { ModelLedger, placeIn } from "./ModelLedger.ts"
 import { hashOf, type ModelCall, modelGas, ModelTransaction, rawOf } from "./ModelTransaction.ts"
 
 /** Who sends for consensus on L1. */
@@ -67,7 +67,7 @@ const make = Effect.fnUntraced(function*(options: ModelConsensusOptions) {
     const reached = Math.max(registry.records.get(registry.headId)!.number, registry.floor)
     const [rollup, most] = [yield* ledger.rollup, yield* Ref.get(upTo)]
     for (let number = interval * (Math.floor(reached / interval) + 1); number <= most; number += interval) {
-      const made = rollup.blocks[number]
+      const made = rollup.blocks[placeIn(rollup, number)]
       if (made === undefined) return undefined
       const checkpoint = nextCheckpoint(registry.headId, made.header, made.totals)
       // L1 refuses a reverted checkpoint for ever: the same blocks come back under the next one.

@@ -18,6 +18,10 @@ import { seededRandom } from "../devnet/ledger/SeededRandom.ts"
 
 export interface ModelLedgerOptions {
   readonly seed: string
+  /** The number of genesis. Default: 0. */
+  readonly first?: number
+  /** With it, the roots use all 256 bits. */
+  readonly hashing?: "keccak256"
   /** Time from block to block. */
   readonly blockTime: Duration.Duration
   /** Blocks from checkpoint to checkpoint. */
@@ -57,13 +61,16 @@ interface Made {
 
 /** The chain as it is. */
 export interface ModelRollup {
-  /** From the genesis block on; a block's number is its place. */
+  /** From the genesis block on. */
   readonly blocks: ReadonlyArray<Made>
   /** The last block that stayed at each revert (CP-4). */
   readonly rebuilds: ReadonlyArray<number>
 }
 
-export const headerIn = ({ blocks }: ModelRollup, number: number): Header | undefined => blocks[number]?.header
+/** Where a block is in `blocks`. */
+export const placeIn = ({ blocks }: ModelRollup, number: number): number => number - blocks[0]!.header.number
+
+export const headerIn = (rollup: ModelRollup, number: number): Header | undefined => rollup.blocks[placeIn(rollup, number)]?.header
 
 const refTo = ({ hash, number }: Header) => new BlockRef({ number, hash })
 
@@ -83,14 +90,19 @@ export class ModelLedger extends Context.Service<ModelLedger, {
   readonly sick: Ref.Ref<boolean>
 }>()("lignum/simulation/ModelLedger") {}
 
-const root = (seed: string, what: string, ...labels: ReadonlyArray<string | number>) => toHex32(seededRandom(seed, what, ...labels).below(fieldOrder))
+const root = ({ hashing, seed }: ModelLedgerOptions, what: string, ...labels: ReadonlyArray<string | number>) => {
+  const drawn = seededRandom(seed, what, ...labels).below(fieldOrder)
+  return toHex32(hashing === undefined ? drawn : BigInt.asUintN(256, ~drawn))
+}
 
 /** The rollup before its first block, at a time in seconds. */
-export const startRollup = ({ price, seed }: ModelLedgerOptions, timestamp: bigint): ModelRollup => {
+export const startRollup = (options: ModelLedgerOptions, timestamp: bigint): ModelRollup => {
+  const { first = 0, hashing, price } = options
   const header = new Header({
+    ...(hashing && { hashing }),
     parentHash: BlockHash.make(toHex32(0n)),
-    number: BlockNumber.make(0),
-    stateRoot: StateRoot.make(root(seed, "state", 0)),
+    number: BlockNumber.make(first),
+    stateRoot: StateRoot.make(root(options, "state", 0)),
     transactionsRoot: TransactionsRoot.make(toHex32(0n)),
     inbox: noInbox,
     proverGasUsed: ProverGas.make(0n),
@@ -113,16 +125,17 @@ export interface ModelBlockInputs {
 /** The rollup with another block. */
 export const extendRollup = (options: ModelLedgerOptions, { blocks, rebuilds }: ModelRollup, inputs: ModelBlockInputs): ModelRollup => {
   const { overdue, signalMultiplier, timestamp } = inputs
-  const { price, seed } = options
+  const { hashing, price } = options
   const { excess, header: parent, totals } = blocks[blocks.length - 1]!
-  const number = blocks.length
+  const number = parent.number + 1
   const proverGasUsed = ProverGas.make(options.demand(number))
   const proverPrice = snapshotPrice(price, excess, signalMultiplier)
   const header = new Header({
+    ...(hashing && { hashing }),
     parentHash: parent.hash,
     number: BlockNumber.make(number),
-    stateRoot: StateRoot.make(root(seed, "state", number, rebuilds.length)),
-    transactionsRoot: TransactionsRoot.make(root(seed, "transactions", number, rebuilds.length)),
+    stateRoot: StateRoot.make(root(options, "state", number, rebuilds.length)),
+    transactionsRoot: TransactionsRoot.make(root(options, "transactions", number, rebuilds.length)),
     inbox: noInbox,
     proverGasUsed,
     proverPrice,
@@ -174,8 +187,9 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
           Stream.flatMap(({ blocks, rebuilds }) => {
             const first = Math.min(next, ...rebuilds.slice(seen).map((tip) => tip + 1))
             seen = rebuilds.length
-            next = Math.max(first, blocks.length)
-            return Stream.fromIterable(blocks.slice(first))
+            next = Math.max(first, genesis.number + blocks.length)
+            if (first < genesis.number) return Stream.die(new Error(`block ${first} is before genesis: a ledger need not answer for it`))
+            return Stream.fromIterable(blocks.slice(first - genesis.number))
           }),
           Stream.map(({ header }) => header),
           Stream.tap(({ number }) => Effect.andThen(answering(number), crashing))
@@ -184,8 +198,9 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
     witness: Effect.fnUntraced(function*(number) {
       yield* answering(number)
       const { blocks } = yield* SubscriptionRef.get(state)
-      const [parent, made] = [blocks[number - 1], blocks[number]]
-      if (made === undefined || parent === undefined) return yield* new LedgerUnavailable({ number, reason: `the newest block is ${blocks.length - 1}` })
+      const [parent, made] = [blocks[number - genesis.number - 1], blocks[number - genesis.number]]
+      if (made === undefined || parent === undefined)
+        return yield* new LedgerUnavailable({ number, reason: `the newest block is ${genesis.number + blocks.length - 1}` })
       return new BlockWitness({ parent: parent.header, header: made.header, data: null })
     }),
     // Here, checkpoints are made where they are brought to L1: by `ModelConsensus`.
@@ -199,9 +214,9 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
     rebuild: (tip, generation) =>
       writer.withPermit(SubscriptionRef.update(state, (now) => {
         if (now.rebuilds.length >= generation) return now
-        const unprovable = now.blocks.findIndex((_, number) => number > tip && !options.isProvable(number))
+        const unprovable = now.blocks.findIndex(({ header: { number } }) => number > tip && !options.isProvable(number))
         const blocks = unprovable < 0 ? now.blocks : now.blocks.slice(0, unprovable)
-        return { blocks, rebuilds: [...now.rebuilds, blocks.length - 1] }
+        return { blocks, rebuilds: [...now.rebuilds, genesis.number + blocks.length - 1] }
       })),
     halted,
     breaks,

@@ -13,7 +13,7 @@
  * ```
  */
 import { Context, Duration, Effect, Exit, Layer, Option, PubSub, Scope, Stream } from "effect"
-import { BlockNumber, ProverGas, Wei } from "../domain/Amount.ts"
+import { ProverGas, Wei } from "../domain/Amount.ts"
 import { overdueUpTo } from "../domain/fees/Backlog.ts"
 import { signalOne } from "../domain/Block.ts"
 import { genesisCheckpoint } from "../domain/Checkpoint.ts"
@@ -44,7 +44,7 @@ import { checkCertificate } from "./Certificates.ts"
 import { layer as chainLayer, ModelChain, type ModelChainOptions } from "./ModelChain.ts"
 import { consensusAccount, layer as consensusLayer, ModelConsensus, type ModelConsensusOptions, modelValidators } from "./ModelConsensus.ts"
 import { layer as l1Layer, ModelLine } from "./ModelL1.ts"
-import { defaultModelLedger, headerIn, layer as ledgerLayer, ModelLedger, type ModelLedgerOptions } from "./ModelLedger.ts"
+import { defaultModelLedger, layer as ledgerLayer, ModelLedger, type ModelLedgerOptions, placeIn } from "./ModelLedger.ts"
 import { layer as proofsLayer, ModelProver, type ModelProofsOptions } from "./ModelProofs.ts"
 
 /** The account of the operator with a number, from 1 on. */
@@ -83,18 +83,18 @@ const makeRollup = Effect.fnUntraced(function*(options: SimulationOptions) {
       const { state: { registry, tip } } = yield* chain.head
       const checkpoints = [...registry.records].filter(([id, { number }]) => number > tip.number && isLive(registry, id)).map(([, record]) => record)
       const upTo = overdueUpTo({ tip: tip.number, checkpoints }, timestamp, BigInt(parameters.targetLag))
-      const { blocks } = yield* ledger.rollup
-      return blocks.slice(tip.number + 1, upTo + 1).reduce((sum, { header }) => sum + header.proverGasUsed, 0n)
+      const rollup = yield* ledger.rollup
+      return rollup.blocks.slice(placeIn(rollup, tip.number + 1), placeIn(rollup, upTo + 1)).reduce((sum, { header }) => sum + header.proverGasUsed, 0n)
     })
 
   const ledgerContext = yield* Layer.build(ledgerLayer({ ...defaultModelLedger, ...options.ledger, seed, signalMultiplier, overdue }))
   const ledger = Context.get(ledgerContext, ModelLedger)
-  const genesis = headerIn(yield* ledger.rollup, 0)!
+  const genesis = (yield* ledger.rollup).blocks[0]!.header
   const chainContext = yield* Layer.build(chainLayer({
     ...options.chain,
     seed,
     parameters,
-    genesis: genesisCheckpoint({ number: BlockNumber.make(0), hash: genesis.hash }, genesis.stateRoot),
+    genesis: genesisCheckpoint(genesis.ref, genesis.stateRoot),
     validators: modelValidators(consensus.seed, consensus.validators),
     first: [
       { sender: consensusAccount, call: { kind: "fund", amount: Wei.make(funds) } },

@@ -28,8 +28,9 @@ export const makePriceSignals = (parameters: ProtocolParameters): PriceSignalRea
   const readLedger = Effect.gen(function*() {
     const ledger = yield* LedgerSource
     const { tip } = yield* (yield* RollupView).present
+    const genesis = yield* ledger.genesis
     // A stream that broke may have missed replaced blocks (CP-4). These are beyond the tip, so they are read again.
-    const blocks = ledger.blocks(BlockNumber.make(Math.max(0, tip.number - before)))
+    const blocks = ledger.blocks(BlockNumber.make(Math.max(genesis.number, tip.number - before)))
     yield* Stream.runForEach(blocks, (header) => Effect.sync(() => gas.record(header.number, header.proverGasUsed)))
   }).pipe(
     Effect.tapError((error) => Effect.logWarning(error.message)),

@@ -47,7 +47,7 @@ export interface ExecutedBlock<State> {
 }
 
 export interface SequencerOptions<State, Input, E, R> extends StoredTypes<State, Input> {
-  /** Returns a state's root, which the block's header has. */
+  /** Returns a state's root, which the block's header has. Roots of all 256 bits need `"hashing": "keccak256"` in genesis. */
   readonly stateRoot: (state: State) => bigint
   /**
    * Executes the next block. The inputs are those that no block has used up, in the order of their arrival. There may be none. If the block is
@@ -116,6 +116,9 @@ const makeCertifier = (rollup: RollupContracts, pairs: ReadonlyArray<ValidatorKe
   }
 }
 
+/** Unlike the constructor, it fails with a message that says which field is wrong and why. */
+const makeHeader = (fields: Parameters<typeof Header.makeEffect>[0]) => Effect.mapError(Header.makeEffect(fields), (issue) => new Schema.SchemaError(issue))
+
 /** The port of a URL, on loopback. */
 const loopbackOf = (url: string): Address => {
   const { port, protocol } = new URL(url)
@@ -163,7 +166,7 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
   yield* check
 
   const database = yield* Layer.build(layerLedgerFile(rollup.at("ledger.db")))
-  const stored = yield* Effect.provideContext(openSequencerTables(options), database)
+  const stored = yield* Effect.provideContext(openSequencerTables(options, genesis.number), database)
   const { append, forgetFilesBefore, present, rebuild, source, update } = yield* openLedger({
     genesis,
     tables: stored.tables,
@@ -198,7 +201,7 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
     const waiting = yield* stored.waiting
     const { data, state, ...made } = yield* options.execute(before, waiting.map(({ input }) => input), next)
     const proverGasUsed = ProverGas.make(made.proverGas)
-    const header = new Header({
+    const header = yield* makeHeader({
       ...next,
       stateRoot: StateRoot.make(toHex32(options.stateRoot(state))),
       transactionsRoot: TransactionsRoot.make(toHex32(made.transactionsRoot ?? 0n)),

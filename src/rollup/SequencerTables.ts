@@ -37,8 +37,8 @@ const jsonOf = <A>(schema: Schema.Codec<A, any>) => {
   return { encode: Schema.encodeSync(codec), decode: Schema.decodeUnknownSync(codec) }
 }
 
-/** Opens the tables behind the `SqlClient`, and creates them with the first state if necessary. */
-export const openSequencerTables = Effect.fnUntraced(function*<State, Input>(types: StoredTypes<State, Input>) {
+/** Opens the tables behind the `SqlClient`, and creates them with the state of the first block if necessary. */
+export const openSequencerTables = Effect.fnUntraced(function*<State, Input>(types: StoredTypes<State, Input>, first: number) {
   const sql = yield* SqlClient.SqlClient
   const [state, input] = [jsonOf(types.state), jsonOf(types.input)]
   const putState = (number: number, after: State) => sql`INSERT INTO state ${sql.insert({ number, state: state.encode(after) })}`
@@ -46,7 +46,7 @@ export const openSequencerTables = Effect.fnUntraced(function*<State, Input>(typ
   yield* Migrator.make({})({ loader: migrations, table: "sequencer_migrations" }).pipe(Effect.mapError(damaged))
   yield* Effect.gen(function*() {
     const [any] = yield* sql`SELECT number FROM state LIMIT 1`
-    if (any === undefined) yield* putState(0, types.genesisState)
+    if (any === undefined) yield* putState(first, types.genesisState)
   }).pipe(Effect.mapError(damaged))
 
   const tables: StateTables<State> = {

@@ -24,6 +24,7 @@ const makeChain = () => {
 
 /** Twenty blocks of 100 gas after genesis. */
 const ledger = {
+  genesis: Effect.succeed({ number: 0 }),
   blocks: (from: number) =>
     Stream.concat(
       Stream.fromIterable(Array.from({ length: 21 - from }, (_, i) => ({ number: from + i, proverGasUsed: from + i === 0 ? 0n : 100n }))),
@@ -87,7 +88,7 @@ describe("FM-2: the overdue prover gas", () => {
       chain.add(checkpoint(4))
       chain.add(update(3))
       const replaced = yield* Queue.unbounded<{ readonly number: number; readonly proverGasUsed: bigint }>()
-      const source = { blocks: (from: number) => Stream.concat(Stream.take(ledger.blocks(from as never), 9), Stream.fromQueue(replaced)) }
+      const source = { ...ledger, blocks: (from: number) => Stream.concat(Stream.take(ledger.blocks(from as never), 9), Stream.fromQueue(replaced)) }
       const { overdue } = yield* reading(chain, source as never)
       assert.strictEqual(overdue(1_000n), 100n)
       chain.add(revert(2))
@@ -105,6 +106,7 @@ describe("FM-2: the overdue prover gas", () => {
     chain.add(update(2))
     let streams = 0
     const source = {
+      ...ledger,
       blocks: (from: number) => {
         const gas = ++streams === 1 ? 100n : 7n
         const made = Stream.fromIterable(Array.from({ length: 9 - from }, (_, i) => ({ number: from + i, proverGasUsed: gas })))

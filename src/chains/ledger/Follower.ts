@@ -3,18 +3,23 @@
  */
 import { Effect, Schedule, Stream } from "effect"
 import type { BlockNumber } from "../../domain/Amount.ts"
-import type { Header } from "../../domain/Block.ts"
+import { hashingChange, type Header } from "../../domain/Block.ts"
 import type { BlockHash } from "../../domain/Hash.ts"
 import { type LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"
 
 /** Delays between questions to a ledger that has no answer. */
 export const askAgain = Schedule.min([Schedule.exponential("100 millis"), Schedule.spaced("2 seconds")])
 
+/** Asks for the first block until the ledger answers. */
+export const awaitGenesis = (ledger: LedgerSource["Service"]): Effect.Effect<Header> =>
+  // The schedule never ends, so no error remains.
+  Effect.orDie(Effect.retry(ledger.genesis, askAgain))
+
 export interface FollowOptions {
   /** Returns where to begin a new stream: at the first block that may still be replaced. */
   readonly from: () => BlockNumber
   /** Is called with the reason when the ledger fails, and with `null` for every new block. */
-  readonly onTrouble?: (reason: string | null) => Effect.Effect<void>
+  readonly onTrouble?: (reason: string | null, invalid?: boolean) => Effect.Effect<void>
 }
 
 /**
@@ -25,6 +30,7 @@ export const followBlocks = (ledger: LedgerSource["Service"], { from, onTrouble 
   Stream.suspend(() => {
     /** Blocks that were returned and may still be replaced. */
     const known = new Map<number, BlockHash>()
+    let newest: Header | undefined
 
     /** Whether a block is new. Fails if it does not continue the blocks before it. */
     const isNew = (header: Header): Effect.Effect<boolean, LedgerUnavailable> => {
@@ -36,12 +42,17 @@ export const followBlocks = (ledger: LedgerSource["Service"], { from, onTrouble 
         known.delete(settled)
       }
       if (known.get(number) === header.hash) return Effect.succeed(false)
+      const change = newest && hashingChange(newest, header)
+      if (change !== undefined) return Effect.fail(new LedgerUnavailable({ number, reason: change, invalid: true }))
       const parent = known.get(number - 1)
       if (parent === undefined ? number > first : parent !== parentHash) {
-        return Effect.fail(new LedgerUnavailable({ number, reason: `it returned block ${number}, which does not continue the blocks before it` }))
+        return Effect.fail(
+          new LedgerUnavailable({ number, reason: `it returned block ${number}, which does not continue the blocks before it`, invalid: true })
+        )
       }
       for (let replaced = number; known.delete(replaced); replaced++);
       known.set(number, header.hash)
+      newest = header
       return Effect.succeed(true)
     }
 
@@ -49,7 +60,7 @@ export const followBlocks = (ledger: LedgerSource["Service"], { from, onTrouble 
       Stream.filterEffect(isNew),
       // Known blocks do not show that the trouble is over: the ledger may fail again at the same place.
       Stream.tap(() => onTrouble(null)),
-      Stream.tapError(({ reason }) => onTrouble(reason)),
+      Stream.tapError(({ invalid, reason }) => onTrouble(reason, invalid)),
       Stream.retry(askAgain),
       // The schedule never ends, so no error remains.
       Stream.orDie

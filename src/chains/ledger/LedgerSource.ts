@@ -12,10 +12,12 @@ export class LedgerUnavailable extends Schema.TaggedError<LedgerUnavailable>()("
   number: BlockNumber,
   reason: Schema.String,
   /** The limit in bytes, if the answer was too long. Asking again soon does not help then. */
-  exceededLimit: Schema.optionalKey(Schema.Int)
+  exceededLimit: Schema.optionalKey(Schema.Int),
+  /** Whether the ledger did answer, but against the protocol. */
+  invalid: Schema.optionalKey(Schema.Boolean)
 }) {
   override get message() {
-    return `the ledger has no answer for block ${this.number}: ${this.reason}`
+    return `the ledger has no ${this.invalid ? "valid " : ""}answer for block ${this.number}: ${this.reason}`
   }
 }
 

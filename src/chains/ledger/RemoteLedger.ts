@@ -5,7 +5,7 @@
  * A stream fails when its connection breaks. The blocks that were replaced meanwhile (CP-4) are found by reading again from a block that
  * cannot be replaced, as `Follower.ts` does.
  */
-import { Duration, Effect, Layer, Option, Schema, Stream } from "effect"
+import { Duration, Effect, Layer, Option, Schema, Stream, Struct } from "effect"
 import { FetchHttpClient, HttpClient, type HttpClientError, HttpClientRequest } from "effect/http"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { Header } from "../../domain/Block.ts"
@@ -29,7 +29,7 @@ const answerWithin = Duration.minutes(1)
 const silentFor = Duration.seconds(30)
 
 /** Why the ledger has no answer. */
-class NoAnswer extends Schema.TaggedError<NoAnswer>()("NoAnswer", { reason: Schema.String, exceededLimit: Schema.optionalKey(Schema.Int) }) {}
+class NoAnswer extends Schema.TaggedError<NoAnswer>()("NoAnswer", Struct.omit(LedgerUnavailable.fields, ["number"])) {}
 
 const decodeRefusal = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({ reason: Schema.String })))
 
@@ -42,7 +42,11 @@ const decoderOf = <A, I>(schema: Schema.Codec<A, I>) => {
   return (text: string): Effect.Effect<A, NoAnswer> =>
     Effect.mapError(
       decode(text),
-      ({ message }) => new NoAnswer({ reason: Option.getOrElse(refusalIn(text), () => `its answer does not follow the protocol: ${excerpt(message)}`) })
+      ({ message }) =>
+        Option.match(refusalIn(text), {
+          onSome: (reason) => new NoAnswer({ reason }),
+          onNone: () => new NoAnswer({ reason: `its answer does not follow the protocol: ${excerpt(message)}`, invalid: true })
+        })
     )
 }
 
@@ -103,8 +107,8 @@ export const make = Effect.fnUntraced(function*(url: string) {
   // The rest of the URL may contain a key and must not be logged.
   const { host } = new URL(url)
 
-  const unavailable = (number: BlockNumber) => ({ exceededLimit, reason }: NoAnswer) =>
-    new LedgerUnavailable({ number, reason: `${host}: ${reason}`, ...(exceededLimit === undefined ? {} : { exceededLimit }) })
+  const unavailable = (number: BlockNumber) => (failure: NoAnswer) =>
+    new LedgerUnavailable({ ...Struct.pick(failure, ["exceededLimit", "invalid"]), number, reason: `${host}: ${failure.reason}` })
 
   const ask = <A>(question: string, about: BlockNumber, decode: (text: string) => Effect.Effect<A, NoAnswer>) =>
     Effect.flatMap(collect(request(client, question)), decode).pipe(

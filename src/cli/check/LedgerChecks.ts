@@ -2,10 +2,10 @@
  * Checks a ledger's HTTP server for its implementer, in the order of `docs/ledger.md`. Most questions go through the client that nodes use,
  * so the answers are judged as nodes judge them.
  */
-import { Duration, Effect, Fiber, Option, Schedule, Schema, type Scope, Stream, SubscriptionRef } from "effect"
+import { Duration, Effect, Fiber, Option, Result, Schedule, Schema, type Scope, Stream, SubscriptionRef } from "effect"
 import type { HttpClient } from "effect/http"
 import { BlockNumber } from "../../domain/Amount.ts"
-import type { Header } from "../../domain/Block.ts"
+import { hashingChange, type Header } from "../../domain/Block.ts"
 import { addBlocks, type CertifiedCheckpoint, genesisCheckpoint, nextCheckpoint, noTotals } from "../../domain/Checkpoint.ts"
 import type { BlockHash } from "../../domain/Hash.ts"
 import { verifyCertificate } from "../../domain/QuorumCertificate.ts"
@@ -15,9 +15,10 @@ import { type Check, Finding, Unchecked } from "./Findings.ts"
 
 /** The sentences of `docs/ledger.md` that a server can break. */
 export const ledgerRules = {
-  genesis: "`GET /genesis` answers with the header of the first block, whose number, parent hash, prover gas and prover fees are 0.",
+  genesis: "`GET /genesis` answers with the header of the first block, whose parent hash, prover gas and prover fees are 0.",
   blocks: "`GET /blocks?from=N` sends the header of each block from number N on, and goes on with each new block without an end.",
   order: "The numbers rise one by one, and each header has the hash of the header before it as its `parentHash`.",
+  hashing: "Every header has the same `hashing` as the first block.",
   lines: "A stream sends a line at least every ten seconds, and an empty line if there is nothing else to send.",
   replaced: "When the rollup replaces blocks, each open stream goes back to the first new header, and goes on from there.",
   witness: "`GET /witness?block=N` answers with the witness of block N, for each block after the first one.",
@@ -53,8 +54,8 @@ const lineWithin = Duration.seconds(11)
 /** A ledger that replaces blocks may have no witness until the new ones are made. */
 const whileReplaced = Schedule.spaced("1 second").pipe(Schedule.upTo({ times: 10 }))
 
-/** A block that no ledger has. */
-const farAway = 1_000_000_000
+/** No ledger has so many blocks. */
+const farAhead = 1_000_000_000
 
 const decodeRefusal = Schema.decodeUnknownEffect(Schema.Struct({ reason: Schema.NonEmptyString }))
 
@@ -66,8 +67,14 @@ export const ledgerChecks = Effect.fnUntraced(function*(
   const client = yield* RemoteLedger.clientOf(url)
   const ledger = yield* RemoteLedger.make(url)
 
-  /** The chain as the shared stream has told it. */
+  const answered = yield* Effect.result(Effect.mapError(ledger.genesis, refused("genesis")))
+  const firstBlock = Effect.fromResult(answered)
+  const start = Result.isSuccess(answered) ? answered.success.number : BlockNumber.make(0)
+  const farAway = start + farAhead
+
+  /** The chain as the shared stream has told it, from the first block on. */
   const chain: Array<Header> = []
+  const at = (number: number): Header | undefined => chain[number - start]
   const changes = yield* SubscriptionRef.make(0)
 
   /** Whether something becomes true of the chain in time. */
@@ -88,27 +95,33 @@ export const ledgerChecks = Effect.fnUntraced(function*(
 
   /** Fails unless the shared stream has a block, now or soon. */
   const expectTold = Effect.fnUntraced(function*(number: number, hash: BlockHash, otherwise: () => Finding) {
-    if (yield* becomes(() => chain[number]?.hash === hash, lineWithin)) return
+    if (yield* becomes(() => at(number)?.hash === hash, lineWithin)) return
     return yield* (yield* isInNewStream(number, hash)) ? notTold(number, hash) : otherwise()
   })
 
   const hear = Effect.fnUntraced(function*(header: Header) {
     const { hash, number, parentHash } = header
-    const last = chain.length - 1
-    if (number > chain.length)
-      return yield* finding("order", last < 0 ? `the stream from block 0 begins with block ${number}` : `block ${number} follows block ${last}`)
-    if (chain[number]?.hash === hash) return yield* finding("order", `block ${number} was sent twice`)
-    const parent = chain[number - 1]
+    const next = start + chain.length
+    if (number > next || number < start) {
+      return yield* finding(
+        "order",
+        next === start ? `the stream from block ${start} begins with block ${number}` : `block ${number} follows block ${next - 1}`
+      )
+    }
+    const change = hashingChange(yield* firstBlock, header)
+    if (change !== undefined) return yield* finding("hashing", change)
+    if (at(number)?.hash === hash) return yield* finding("order", `block ${number} was sent twice`)
+    const parent = at(number - 1)
     if (parent !== undefined && parent.hash !== parentHash) {
       return yield* (yield* isInNewStream(number - 1, parentHash))
         ? notTold(number - 1, parentHash)
         : finding("order", `the parentHash of block ${number} is ${parentHash}, but the hash of block ${number - 1} is ${parent.hash}`)
     }
-    chain.splice(number, Infinity, header)
+    chain.splice(number - start, Infinity, header)
     yield* SubscriptionRef.update(changes, (count) => count + 1)
   })
 
-  const following = yield* ledger.blocks(BlockNumber.make(0)).pipe(
+  const following = yield* ledger.blocks(start).pipe(
     Stream.mapError(refused("blocks")),
     Stream.runForEach(hear),
     Effect.andThen(Effect.never),
@@ -119,8 +132,8 @@ export const ledgerChecks = Effect.fnUntraced(function*(
   const whileFollowing = Effect.raceFirst(Fiber.join(following))
 
   const genesis = Effect.gen(function*() {
-    const header = yield* Effect.mapError(ledger.genesis, refused("genesis"))
-    for (const field of ["number", "parentHash", "proverGasUsed", "proverFees"] as const) {
+    const header = yield* firstBlock
+    for (const field of ["parentHash", "proverGasUsed", "proverFees"] as const) {
       if (BigInt(header[field]) !== 0n) return yield* finding("genesis", `its ${field} is ${header[field]}`)
     }
     if (deployed !== undefined && header.hash !== deployed.genesis.hash) {
@@ -132,9 +145,9 @@ export const ledgerChecks = Effect.fnUntraced(function*(
     yield* becomes(() => chain.length > blocks, patience)
     if (chain.length < 2)
       return yield* finding("blocks", `it sent ${chain.length === 0 ? "no block" : "only the first block"} within ${Duration.format(patience)}`)
-    const first = yield* Effect.mapError(ledger.genesis, refused("genesis"))
+    const first = yield* firstBlock
     if (chain[0]!.hash !== first.hash)
-      return yield* finding("blocks", `the hash of block 0 is ${chain[0]!.hash}, but in the answer to /genesis it is ${first.hash}`)
+      return yield* finding("blocks", `the hash of block ${start} is ${chain[0]!.hash}, but in the answer to /genesis it is ${first.hash}`)
   }).pipe(whileFollowing)
 
   /** Starts at once to wait for lines of a stream that has nothing to send. */
@@ -193,13 +206,13 @@ export const ledgerChecks = Effect.fnUntraced(function*(
         finding(
           "checkpointBlock",
           `the blockHash in the checkpoint of block ${number} is ${blockHash}, but ${
-            chain[number] === undefined ? "there is no such block" : `the block's hash is ${chain[number].hash}`
+            at(number) === undefined ? "there is no such block" : `the block's hash is ${at(number)?.hash}`
           }`
         )
     )
-    const [first, ...others] = chain.slice(0, number + 1)
+    const [first, ...others] = chain.slice(0, number - start + 1)
     const before = certified.at(-1)?.checkpoint ?? genesisCheckpoint(first!.ref, first!.stateRoot)
-    const expected = nextCheckpoint(before.id, chain[number]!, addBlocks(noTotals, others))
+    const expected = nextCheckpoint(before.id, at(number)!, addBlocks(noTotals, others))
     for (
       const [field, rule] of [
         ["stateRoot", "checkpointBlock"],
@@ -215,10 +228,10 @@ export const ledgerChecks = Effect.fnUntraced(function*(
     certified.push(given)
   })
 
-  const checkpoints = ledger.checkpoints(BlockNumber.make(0)).pipe(
+  const checkpoints = ledger.checkpoints(start).pipe(
     Stream.mapError(refused("checkpoints")),
     Stream.timeout(patience),
-    Stream.takeUntil(({ checkpoint }) => checkpoint.number >= blocks),
+    Stream.takeUntil(({ checkpoint }) => checkpoint.number >= start + blocks),
     Stream.runForEach(hearCheckpoint),
     Effect.flatMap(() => certified.length > 0 ? Effect.void : finding("checkpoints", `it sent no checkpoint within ${Duration.format(patience)}`))
   )
@@ -240,7 +253,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
     )
 
   const replacements = Effect.suspend(() =>
-    ledger.blocks(BlockNumber.make(1)).pipe(
+    ledger.blocks(BlockNumber.make(start + 1)).pipe(
       Stream.mapError(refused("blocks")),
       Stream.timeout(lineWithin),
       Stream.take(Math.min(blocks, chain.length - 1)),

@@ -120,7 +120,7 @@ const revertOf = (rollup: RollupFacts, { proofDeadline }: ProtocolParameters) =>
 /** The next step, by what L1, the proofs and the operator say. */
 export const decideSettling = (before: SettlingMemory, { completeTo, heaviest, now, rollup }: SettlingFacts, policy: SettlingPolicy): SettlingDecision => {
   const { headStart, me, parameters, patience } = policy
-  const { open, provers, tip, turn } = rollup
+  const { open, provers, settled, tip, turn } = rollup
   // A node that cannot prove does not revert what others may be able to prove.
   if (!rollup.verifierOn) return { step: { _tag: "Wait", because: { _tag: "VerifierOff" } }, atAnyPrice: false, memory: before }
 
@@ -139,7 +139,9 @@ export const decideSettling = (before: SettlingMemory, { completeTo, heaviest, n
   })
 
   // 2. The update. Without one, a revert may have to be announced or carried out.
-  const planned = planUpdate(tip, open.map(({ checkpoint }) => checkpoint), heaviest, policy, atAnyPrice, completeTo)
+  // The first update ends at a multiple, whatever the number of genesis. Otherwise every later one might miss the checkpoints (ST-2).
+  const isFirst = settled !== undefined && settled.number === tip.number && BigInt(settled.parent) === 0n
+  const planned = planUpdate(tip, open.map(({ checkpoint }) => checkpoint), heaviest, policy, atAnyPrice, completeTo, isFirst ? 0 : tip.number)
   if (Result.isFailure(planned)) {
     const because = planned.failure
     if (revert === undefined || !policy.revertsUnproven) return decided({ _tag: "Wait", because })

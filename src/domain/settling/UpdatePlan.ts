@@ -80,6 +80,7 @@ export interface UpdatePlan {
  * @param overdue whether the oldest provable block has waited so long that any size will do
  * @param completeTo the last block up to which the provers have nothing left to merge. Merging the rest here would take as long, and twice the
  *   work.
+ * @param countedFrom the block from which multiples of `blocksPerUpdate` are counted
  */
 export const planUpdate = (
   tip: BlockRef,
@@ -87,7 +88,8 @@ export const planUpdate = (
   heaviest: ReadonlyArray<Proof>,
   policy: UpdatePolicy,
   overdue: boolean,
-  completeTo = Number.POSITIVE_INFINITY
+  completeTo = Number.POSITIVE_INFINITY,
+  countedFrom: number = tip.number
 ): Result.Result<UpdatePlan, NoUpdate> => {
   const count = (end: BlockRef) => end.number - tip.number
   const head = checkpoints[checkpoints.length - 1]
@@ -107,7 +109,7 @@ export const planUpdate = (
     const { to } = fitting.at(-1)!.statement
     return Result.fail({ _tag: "CheckpointTooFar", block: to.number, checkpoint: checkpoints[indexAfter(to)]!.number, most: maxHeaders })
   }
-  const even = near.filter(({ statement }) => count(statement.to) % policy.blocksPerUpdate === 0)
+  const even = near.filter(({ statement }) => (statement.to.number - countedFrom) % policy.blocksPerUpdate === 0)
   const isComplete = (piece: Proof | undefined) => piece !== undefined && piece.statement.to.number <= completeTo
   // Merged proofs may end at no multiple: a rival's update can end anywhere, and the largest range of merges is a power of two.
   const isLargeEnough = ({ statement }: Proof) => count(statement.to) >= policy.blocksPerUpdate || isComplete(continued[fitting.length])

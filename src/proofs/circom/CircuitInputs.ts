@@ -31,6 +31,7 @@ const signalOf = (name: string, value: Schema.Json, dimensions = 0): Result.Resu
  * Whether the witness satisfies the circuit is not looked at here: the witness generator does.
  */
 export const blockInput = ({ data, header, parent }: BlockWitness, prover: Address): Result.Result<CircuitInput, string> => {
+  if (header.hashing !== undefined) return Result.fail("it has a keccak header, and circuits prove only Poseidon2 headers")
   if (typeof data !== "object" || data === null || Array.isArray(data))
     return Result.fail("the data of its witness are not an object with inputs of the circuit")
   const own = Result.all(Object.fromEntries(Object.entries(data).map(([name, value]) => [name, signalOf(name, value)])))

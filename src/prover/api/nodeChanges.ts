@@ -3,7 +3,7 @@
  */
 import { Clock, Effect, Equal, Queue, Schedule, Stream } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
-import { followBlocks } from "../../chains/ledger/Follower.ts"
+import { awaitGenesis, followBlocks } from "../../chains/ledger/Follower.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { NodeService } from "../node/NodeService.ts"
 import type { Roles } from "../node/ProverNode.ts"
@@ -56,7 +56,8 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
     const { tip } = yield* Effect.orDie(Effect.flatMap(Stream.runHead(watcher.changes()), Effect.fromOption))
     const before = BlockNumber.make(Math.max(tip.number - shown.settled, 0))
     yield* follow(planner.forest({ beyond: before }), (proofs) => forest.add(proofs))
-    const blocks = followBlocks(ledger, { from: () => forest.shown.blocks[0]?.number ?? before }).pipe(
+    const first = BlockNumber.make(Math.max(before, (yield* awaitGenesis(ledger)).number))
+    const blocks = followBlocks(ledger, { from: () => forest.shown.blocks[0]?.number ?? first }).pipe(
       // After a long stop there may be thousands. They are read as the tip comes closer.
       Stream.tap(({ number }) => Effect.repeat(Effect.void, { while: () => number > tipNow() + shown.open, schedule: Schedule.spaced("1 second") }))
     )

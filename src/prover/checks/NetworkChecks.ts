@@ -6,23 +6,29 @@ import { Effect, Schedule } from "effect"
 import { connect } from "node:net"
 import { genesisCheckpoint } from "../../domain/Checkpoint.ts"
 import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
+import { needsPoseidon2 } from "../../domain/Proof.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
-import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { LedgerSource, type LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
 import { tryPort } from "../../platform/net/FreePorts.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"
 import { answerWithin, type Check } from "./Check.ts"
 
-/** Checks whether the ledger answers, and begins with the same block as the contracts. */
+/** Checks whether the ledger answers, begins with the same block as the contracts, and has headers that can be proven. */
 export const ledgerCheck = (url: string, deployment: Deployment): Check => ({
   subject: "the ledger",
-  look: Effect.gen(function*(): Effect.fn.Return<Condition | undefined, { readonly reason: string }, LedgerSource> {
-    const { ref, stateRoot } = yield* (yield* LedgerSource).genesis
-    return genesisCheckpoint(ref, stateRoot).id === deployment.genesis ? undefined : { _tag: "LedgerForeign", ledger: new URL(url).host }
+  look: Effect.gen(function*(): Effect.fn.Return<Condition | undefined, LedgerUnavailable, LedgerSource> {
+    const { hashing, ref, stateRoot } = yield* (yield* LedgerSource).genesis
+    if (genesisCheckpoint(ref, stateRoot).id !== deployment.genesis) return { _tag: "LedgerForeign", ledger: new URL(url).host }
+    const systems = Object.keys(deployment.proofSystems)
+    return hashing === "keccak256" && systems.every(needsPoseidon2) ? { _tag: "HashingUnprovable", systems } : undefined
   }).pipe(
-    Effect.timeoutOrElse({ duration: answerWithin, orElse: () => Effect.fail({ reason: `${new URL(url).host} took too long` }) }),
-    Effect.catch(({ reason }) => Effect.succeed<Condition>({ _tag: "LedgerUnavailable", reason })),
+    Effect.catch(({ invalid, reason }) => Effect.succeed<Condition>({ _tag: "LedgerUnavailable", reason, ...(invalid && { invalid }) })),
+    Effect.timeoutOrElse({
+      duration: answerWithin,
+      orElse: () => Effect.succeed<Condition>({ _tag: "LedgerUnavailable", reason: `${new URL(url).host} took too long` })
+    }),
     Effect.provide(RemoteLedger.layer(url))
   )
 })

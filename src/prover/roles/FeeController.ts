@@ -5,7 +5,7 @@
 import { Context, Effect, Equal, Layer, Option, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
 import { BlockNumber, cappedGas, ProverGas, ProverPrice, sumOf } from "../../domain/Amount.ts"
-import type { Header } from "../../domain/Block.ts"
+import { type Header, isGenesis } from "../../domain/Block.ts"
 import type { PriceRule } from "../../domain/fees/ProverPrice.ts"
 import { Flagging, type LowMargin, nextLowMargin } from "../../domain/fees/FlagPolicy.ts"
 import { highestSignalWithin, Quote, quote, type SettlementGas, type SignalCourse } from "../../domain/fees/Quote.ts"
@@ -121,7 +121,7 @@ export class FeeController extends Context.Service<FeeController, RoleShape<type
         yield* Stream.runForEach(followBlocks(ledger, { from: () => tip }), (header) => {
           newest = header
           // The genesis block has no market price.
-          if (options.flagging !== undefined && header.number > 0) low = nextLowMargin(low, header, options.flagging)
+          if (options.flagging !== undefined && !isGenesis(header)) low = nextLowMargin(low, header, options.flagging)
           // A new block replaces blocks with the same or a higher number (CP-4).
           for (const number of unproven.keys()) if (number >= header.number) unproven.delete(number)
           if (header.number > tip) unproven.set(header.number, header.proverGasUsed)

@@ -21,10 +21,10 @@ export const makeOutage = Effect.fnUntraced(function*(code: OutageCode, finder?:
   const alarms = yield* Alarms
   let since: number | undefined
   return {
-    goesOn: Effect.fnUntraced(function*(reason: string) {
+    goesOn: Effect.fnUntraced(function*(reason: string, invalid = false) {
       const now = yield* Clock.currentTimeMillis
       since ??= now
-      if (now - since >= Duration.toMillis(alarmAfter)) yield* alarms.raise({ _tag: code, reason }, finder)
+      if (now - since >= Duration.toMillis(alarmAfter)) yield* alarms.raise({ _tag: code, reason, ...(invalid && { invalid }) }, finder)
     }),
     over: Effect.suspend(() => {
       if (since === undefined) return Effect.void

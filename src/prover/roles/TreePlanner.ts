@@ -163,9 +163,9 @@ export class TreePlanner extends Context.Service<TreePlanner, RoleShape<typeof T
       const stray = yield* makeOutage("LedgerUnavailable", "checkpoints", strayFor)
       /** Whether the ledger gives no blocks. That has an alarm of its own. */
       let isAway = false
-      const onTrouble = (reason: string | null) => {
+      const onTrouble = (reason: string | null, invalid?: boolean) => {
         isAway = reason !== null
-        return reason === null ? outage.over : outage.goesOn(reason)
+        return reason === null ? outage.over : outage.goesOn(reason, invalid)
       }
       const growth = yield* FiberHandle.make<void>()
       const pace = yield* makePlanPace

@@ -25,10 +25,10 @@ export const makeWitnessReader: Effect.Effect<WitnessReader, never, LedgerSource
   const outlastOutage = (block: BlockNumber) => {
     const call = Symbol()
     return ledger.witness(block).pipe(
-      Effect.tapError(({ exceededLimit, reason }) => {
+      Effect.tapError(({ exceededLimit, invalid, reason }) => {
         if (exceededLimit !== undefined) return Effect.void
         waiting.add(call)
-        return outage.goesOn(`it gives no witness of block ${block}: ${reason}`)
+        return outage.goesOn(`it gives no witness of block ${block}: ${reason}`, invalid)
       }),
       Effect.retry({ schedule: askAgain, while: ({ exceededLimit }) => exceededLimit === undefined }),
       Effect.ensuring(Effect.suspend(() => waiting.delete(call) && waiting.size === 0 ? outage.over : Effect.void))

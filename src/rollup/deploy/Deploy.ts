@@ -3,7 +3,7 @@
  */
 import { Effect, Result } from "effect"
 import { concat, encodeDeployData } from "viem"
-import { BlockRef } from "../../domain/Block.ts"
+import { BlockRef, type Header } from "../../domain/Block.ts"
 import { type Checkpoint, encodeCheckpoint, genesisCheckpoint } from "../../domain/Checkpoint.ts"
 import { type Address, type HexBytes, toAddress } from "../../domain/Hash.ts"
 import { type ValidatorKey, verifyPossession } from "../../domain/QuorumCertificate.ts"
@@ -16,12 +16,13 @@ import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { checkDeployment, type Expected, type Genesis } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { attempt, DeploymentFailed, expect } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import { readerOf } from "../../chains/l1/account/Inclusion.ts"
+import { needsPoseidon2 } from "../../domain/Proof.ts"
 import type { VerifierCode } from "./VerifierCode.ts"
 
 /** Options of a deployment. Its account pays for it and has no rights afterwards. */
 export interface DeployOptions extends Creator {
   readonly contracts: ContractBuild
-  readonly genesis: Genesis
+  readonly genesis: Genesis & Pick<Header, "hashing">
   /** The first validator set, in the order of the signer bitmap, with a proof of possession for each key (CP-2). */
   readonly validators: { readonly publicKeys: ReadonlyArray<ValidatorKey>; readonly possessions: ReadonlyArray<HexBytes> }
   /** The proof systems that updates may use, the one that provers use first at the front (ST-3, ST-7). */
@@ -54,13 +55,19 @@ const checkValidators = Effect.fnUntraced(function*({ possessions, publicKeys }:
  * one proof system, because the files would have only the second.
  */
 const checkKeys = Effect.fnUntraced(
-  function*({ chainId, developmentKeys = false, verifiers }: Pick<DeployOptions, "chainId" | "developmentKeys" | "verifiers">) {
+  function*({ chainId, developmentKeys = false, genesis, verifiers }: Pick<DeployOptions, "chainId" | "developmentKeys" | "genesis" | "verifiers">) {
     for (const [index, verifier] of verifiers.entries()) {
       const { system } = verifier
       yield* expect(
         "checking the proving keys",
         verifiers.findIndex((each) => each.system === system) === index,
         `two folders have keys of the proof system ${system}`
+      )
+      yield* expect(
+        "checking the proving keys",
+        genesis.hashing === undefined || !needsPoseidon2(system),
+        `${system} proves only Poseidon2 headers, and genesis has "hashing": "keccak256". ` +
+          "Remove `hashing`, or use a proof system that is a command or a library"
       )
       const unfit = verifier.forgeable ?? (yield* unfitKeys(verifier, { chainId, allowed: developmentKeys, option: "deploy with `developmentKeys`" }))
       if (unfit !== undefined) return yield* new DeploymentFailed({ step: "checking the proving keys", reason: unfit })

@@ -117,7 +117,8 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
   const headerAt = (number: number) => Effect.map(headers(number, number), ([header]) => header)
 
   yield* Migrator.make({})({ loader: migrations, table: "ledger_migrations" }).pipe(Effect.mapError(damaged))
-  const first = yield* Effect.mapError(headerAt(0), damaged)
+  const oldest = sql<{ header: string }>`SELECT header FROM block ORDER BY number LIMIT 1`
+  const [first] = yield* Effect.mapError(Effect.flatMap(oldest, headersOf), damaged)
   if (first === undefined) yield* Effect.mapError(insertBlock({ header: genesis, data: null }), damaged)
   else if (first.hash !== genesis.hash) return yield* new LedgerMismatch({ differences: [`genesis was ${first.hash}, is ${genesis.hash}`] })
 

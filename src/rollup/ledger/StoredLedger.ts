@@ -7,7 +7,7 @@
 import { Cause, Effect, type Layer, Schedule, Semaphore, Stream, SubscriptionRef } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
 import type { BlockNumber } from "../../domain/Amount.ts"
-import type { BlockRef, Header } from "../../domain/Block.ts"
+import { type BlockRef, hashingChange, type Header } from "../../domain/Block.ts"
 import {
   addBlocks,
   type CertificateDomain,
@@ -225,7 +225,11 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
     witness: Effect.fn("LedgerSource.witness")(function*(number) {
       const witness = yield* Effect.mapError(tables.witness(number), unavailable(number))
       if (witness !== undefined) return witness
-      const reason = number === 0 ? "the genesis block is not proven" : `the newest block is ${now.header.number}`
+      const reason = number === genesis.number
+        ? "the genesis block is not proven"
+        : number < genesis.number
+        ? `the first block is ${genesis.number}`
+        : `the newest block is ${now.header.number}`
       return yield* new LedgerUnavailable({ number, reason })
     }),
     ...(files === undefined ? {} : { witnessFile: files.read }),
@@ -243,6 +247,8 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
         if (header.parentHash !== before.header.hash || header.number !== before.header.number + 1) {
           return yield* Effect.die(new Error(`the new block ${header.number} does not continue block ${before.header.number}`))
         }
+        const change = hashingChange(before.header, header)
+        if (change !== undefined) return yield* Effect.die(new Error(change))
         if (bytes !== undefined && files === undefined) {
           return yield* Effect.die(new Error(`block ${header.number} has a witness file: give \`openLedger\` a folder for it, as \`files\``))
         }

@@ -63,7 +63,7 @@ const at = (path: string, change: (answer: Answer) => Answer): Plant => (asked, 
 const otherHash = `0x${"07".repeat(32)}`
 
 const faults: ReadonlyArray<readonly [what: string, plant: Plant, reason: RegExp, rule: keyof typeof ledgerRules]> = [
-  ["a first block with another number", at("/genesis", edited((header) => ({ ...header, number: 1 }))), /its number is 1/, "genesis"],
+  ["a first block with prover fees", at("/genesis", edited((header) => ({ ...header, proverFees: "1" }))), /its proverFees is 1/, "genesis"],
   ["malformed JSON", at("/genesis", () => HttpServerResponse.text("{\"number\": 0")), /does not follow the protocol/, "genesis"],
   ["a malformed line", at("/blocks", edited((header) => ({ ...header, timestamp: undefined }))), /does not follow the protocol.*timestamp/, "blocks"],
   [

@@ -157,7 +157,8 @@ export class Painter {
     if (view === undefined || width === 0) return
     const passed = Math.min(0.1, (now - this.#paintedAt) / 1_000)
     this.#paintedAt = now
-    const { chain: { provenTo, tip }, scene: { newest }, work } = view
+    const { chain: { provenTo, tip }, scene: { blocks, newest }, work } = view
+    const oldest = blocks[0]?.number ?? 0
     // Many more blocks may wait than there is room for.
     const front = Math.max(provenTo.number, ...(work?.running ?? []).map(({ block }) => block), ...(work?.elsewhere ?? []).map(({ to }) => to))
     const inView = Math.min(newest + margin, front + waitingInView) - tip.number + settledInView
@@ -179,7 +180,7 @@ export class Painter {
     context.lineCap = "round"
     context.lineJoin = "round"
 
-    const first = Math.max(1, Math.floor(this.#last - width / this.#scale))
+    const first = Math.max(1, oldest, Math.floor(this.#last - width / this.#scale))
     const end = Math.min(newest, Math.ceil(this.#last))
     this.#paintLight(view)
     this.#paintPicked(view)
@@ -348,7 +349,7 @@ export class Painter {
     const ground = this.#ground
     const gap = this.#scale > 20 ? 3 : 1
     const registered = new Set<number>(checkpoints.map(({ number }) => number))
-    const every = [1, 2, 4, 8, 16].find((step) => step * this.#scale >= 34) ?? 32
+    const every = [1, 2, 4, 8, 16].find((step) => step * this.#scale >= Math.max(34, 7 * `${last}`.length + 6)) ?? 32
     context.font = `11px ${this.#palette.font}`
     context.textAlign = "center"
     context.textBaseline = "middle"
