@@ -21,6 +21,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from prove import Invalid, hash_of, prove, state_root, to_hex, words_of
 
 UNREACHABLE = (OSError, http.client.HTTPException)
+SECONDS = {"nano": 1e-9, "micro": 1e-6, "milli": 1e-3, "second": 1, "minute": 60, "hour": 3600, "day": 86400, "week": 604800}
 
 
 class Chain(list):
@@ -142,6 +143,12 @@ def is_provable(witness):
         return False
 
 
+def seconds_of(duration):
+    """Reads a duration of join.json, such as "6 seconds" or "500 millis"."""
+    count, unit = duration.split()
+    return float(count) * SECONDS[unit.removesuffix("s")]
+
+
 def read_reverts(post, ledger, reverts):
     while True:
         try:
@@ -168,6 +175,9 @@ def handler_of(ledger):
                 seen, position = len(chain.cuts), start()
             self.send_response(200)
             self.send_header("Content-Type", "application/x-ndjson")
+            # Without these, proxies may keep lines back.
+            self.send_header("Cache-Control", "no-store")
+            self.send_header("X-Accel-Buffering", "no")
             self.end_headers()
             while True:
                 with ledger.changed:
@@ -220,7 +230,7 @@ def main():
 
     genesis = json.loads(options.config.read_text())["genesis"]
     join = json.loads(options.config.with_name("join.json").read_text())
-    block_time = int(join["rollup"]["blockTime"].removesuffix(" millis")) / 1000
+    block_time = seconds_of(join["rollup"]["blockTime"])
     ledger = Ledger(options.config.with_name("ledger.db"), genesis, join["genesis"], join["rollup"]["checkpointInterval"])
     validators = [subprocess.Popen(shlex.split(each), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) for each in options.validator]
     reverts = queue.SimpleQueue()
