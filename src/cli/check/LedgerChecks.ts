@@ -11,6 +11,7 @@ import type { BlockHash } from "../../domain/Hash.ts"
 import { verifyCertificate } from "../../domain/QuorumCertificate.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import type { Certification } from "../../rollup/Certification.ts"
+import { faultOfFile } from "./WitnessFileCheck.ts"
 import { type Check, Finding, Unchecked } from "./Findings.ts"
 
 /** The sentences of `docs/ledger.md` that a server can break. */
@@ -23,6 +24,7 @@ export const ledgerRules = {
   replaced: "When the rollup replaces blocks, each open stream goes back to the first new header, and goes on from there.",
   witness: "`GET /witness?block=N` answers with the witness of block N, for each block after the first one.",
   sameHeader: "The witness has the same `header` as the stream of blocks, and the header of the block before it as `parent`.",
+  file: "`GET /witness-file?block=N` answers with exactly the bytes that the witness of block N names.",
   error: "An error has the status 400, 404 or 503, and the body `{\"reason\": \"…\"}`.",
   checkpoints: "`GET /checkpoints?after=N` sends the certified checkpoints of all blocks after number N, and goes on with each new one without an end.",
   checkpointBlock: "A checkpoint has the number, the hash and the state root of a block of the ledger.",
@@ -181,6 +183,14 @@ export const ledgerChecks = Effect.fnUntraced(function*(
     }
   })
 
+  const witnessFiles = Effect.gen(function*() {
+    for (const { number } of chain.slice(1, blocks + 1)) {
+      yield* Effect.mapError(Effect.retry(faultOfFile(ledger, number), whileReplaced), refused("file")).pipe(
+        Effect.flatMap((fault) => fault === undefined ? Effect.void : finding("file", fault))
+      )
+    }
+  })
+
   const errors = Effect.gen(function*() {
     const response = yield* client.get(`witness?block=${farAway}`)
     if (![400, 404, 503].includes(response.status))
@@ -266,6 +276,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
     { subject: "the blocks", needs: "the first block", look: stream },
     { subject: "empty lines between blocks", needs: "the blocks", look: yield* linesOf("blocks", "from") },
     { subject: "the witnesses", needs: "the blocks", look: witnesses },
+    { subject: "the witness files", needs: "the witnesses", look: witnessFiles },
     { subject: "errors", needs: "the first block", look: errors },
     { subject: "the checkpoints", needs: "the blocks", look: checkpoints },
     { subject: "empty lines between checkpoints", needs: "the checkpoints", look: yield* linesOf("checkpoints", "after") },

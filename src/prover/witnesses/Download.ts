@@ -41,7 +41,7 @@ const expectRoom = Effect.fnUntraced(function*(folder: string, size: number) {
 })
 
 /** Ends a stream as soon as it has more than `size` bytes, so that a ledger cannot fill the disk. */
-const endBeyond = (size: number) => <E>(bytes: Stream.Stream<Uint8Array, E>): Stream.Stream<Uint8Array, E> =>
+export const endBeyond = (size: number) => <E>(bytes: Stream.Stream<Uint8Array, E>): Stream.Stream<Uint8Array, E> =>
   Stream.suspend(() => {
     let received = 0
     return Stream.takeUntil(bytes, ({ length }) => (received += length) > size)
