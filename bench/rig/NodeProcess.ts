@@ -11,9 +11,12 @@ import { buildFolder } from "../../src/platform/process/Folders.ts"
 
 export interface ProcessOptions {
   readonly name: string
-  /** The checkout whose `src/main.ts` runs. */
-  readonly checkout: string
-  readonly config: string
+  /** A checkout's `src/main.ts`, or a program that takes the same arguments. */
+  readonly main: string
+  /** Flags of `lignum node`. */
+  readonly flags: ReadonlyArray<string>
+  /** Further environment variables. */
+  readonly variables?: NodeJS.ProcessEnv
   /** The file that gets all output. */
   readonly logFile: string
   /** Flags of Node itself, such as `--cpu-prof`. */
@@ -60,11 +63,11 @@ const environment = (name: string): NodeJS.ProcessEnv => ({
 
 /** Runs a node until the scope closes. It also ends if this process is killed. */
 export const startProcess = Effect.fnUntraced(function*(
-  { checkout, config, logFile, name, nodeFlags }: ProcessOptions
+  { flags, logFile, main, name, nodeFlags, variables }: ProcessOptions
 ): Effect.fn.Return<NodeProcess, never, Scope.Scope> {
-  const args = [...nodeFlags, join(checkout, "src/main.ts"), "node", "--config", config, "--json", "--attached"]
+  const args = [...nodeFlags, main, "node", ...flags, "--json", "--attached"]
   const child = yield* Effect.acquireRelease(
-    Effect.sync(() => spawn(process.execPath, args, { env: environment(name) })),
+    Effect.sync(() => spawn(process.execPath, args, { env: { ...environment(name), ...variables } })),
     (child) => Effect.timeoutOrElse(stop(child, "SIGTERM"), { duration: "10 seconds", orElse: () => stop(child, "SIGKILL") })
   )
   const log: Array<LogLine> = []

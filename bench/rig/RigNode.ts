@@ -34,6 +34,8 @@ export interface NodeOptions {
   readonly config?: object
   /** Another checkout of lignum to run, with its packages installed. */
   readonly checkout?: string
+  /** A program to run in the place of the checkout's `src/main.ts`, with the same arguments. */
+  readonly main?: string
   /** Flags of Node itself, such as `--cpu-prof`. */
   readonly nodeFlags?: ReadonlyArray<string>
 }
@@ -127,11 +129,11 @@ export const prepareProver = Effect.fnUntraced(
       0o600
     )
 
-    const { checkout = packageRoot, nodeFlags = [] } = options
+    const { checkout = packageRoot, main = join(checkout, "src/main.ts"), nodeFlags = [] } = options
     const url = Effect.sync(() => readFileSync(join(data, apiFile), "utf8"))
     const prover: Prover = {
       multiaddress,
-      launch: Effect.map(startProcess({ name, checkout, nodeFlags, config: at(".json"), logFile: at(".log") }), (process) => ({
+      launch: Effect.map(startProcess({ name, main, nodeFlags, flags: ["--config", at(".json")], logFile: at(".log") }), (process) => ({
         ...process,
         name,
         account: toAddress(account.address),

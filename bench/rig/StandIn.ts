@@ -26,7 +26,12 @@ export interface StandInOptions extends Partial<Omit<StandInSettings, "seconds">
 }
 
 /** Fields of a witness's data that set the time and size of this block's proof. */
-export type BlockCost = { readonly seconds?: number; readonly proofBytes?: number }
+export type BlockCost = {
+  readonly seconds?: number
+  readonly proofBytes?: number
+  /** The stand-in reads the witness's file, and refuses the block unless the file has so many bytes. */
+  readonly fileBytes?: number
+}
 
 export type Outcome = "done" | "invalid" | "cancelled" | "failed"
 

@@ -3,12 +3,10 @@
  * checkpoints, and serves them to nodes. The blocks have no transactions.
  */
 import { Context, Effect, Layer, type Schema, Stream } from "effect"
-import { createHash } from "node:crypto"
-import { createReadStream, statSync } from "node:fs"
+import { createReadStream } from "node:fs"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { ProverGas, ProverPrice } from "../../src/domain/Amount.ts"
 import { Header } from "../../src/domain/Block.ts"
-import { BlockWitness } from "../../src/domain/BlockWitness.ts"
 import { nextHeader } from "../../src/domain/fees/NextHeader.ts"
 import { proverFee } from "../../src/domain/fees/ProverPrice.ts"
 import { StateRoot, toHex32 } from "../../src/domain/Hash.ts"
@@ -22,8 +20,10 @@ export interface BlockContent {
   readonly gas?: bigint
   /** The witness's data. The stand-in prover reads a `BlockCost` from it. */
   readonly data?: Schema.Json
-  /** The path of the witness's file. It must stay as it is. */
-  readonly file?: string
+  /** The witness's file: its path, or its bytes. */
+  readonly file?: string | Rollup.WitnessBytes
+  /** The header of a block that was made elsewhere, as a real circuit needs it. */
+  readonly header?: Header
   /** Default: the block's number. */
   readonly stateRoot?: bigint
 }
@@ -41,24 +41,6 @@ const blockFees = 10n ** 16n
 const readBytes = (path: string): Stream.Stream<Uint8Array> =>
   Stream.suspend(() => Stream.orDie(Stream.fromAsyncIterable<Uint8Array, string>(createReadStream(path), String)))
 
-const describeFile = Effect.fnUntraced(function*(path: string) {
-  const hash = yield* Stream.runFold(readBytes(path), () => createHash("sha256"), (hash, bytes) => hash.update(bytes))
-  return { path, size: statSync(path).size, sha256: `0x${hash.digest("hex")}` as const }
-})
-
-type Files = Map<number, Effect.Success<ReturnType<typeof describeFile>>>
-
-/** Adds files, by the numbers of their blocks, to a ledger's witnesses. */
-const withFiles = (source: LedgerSource["Service"], files: Files): LedgerSource["Service"] => ({
-  ...source,
-  witness: (number) =>
-    Effect.map(source.witness(number), (witness) => {
-      const file = files.get(number)
-      return file === undefined ? witness : new BlockWitness({ ...witness, file: { size: file.size, sha256: file.sha256 } })
-    }),
-  witnessFile: (number) => files.has(number) ? readBytes(files.get(number)!.path) : Stream.empty
-})
-
 /** Runs the ledger of a deployed rollup with one validator, until the scope closes. */
 export const startLedger = Effect.fnUntraced(function*(rollup: Rollup.DeployedRollup, validator: ValidatorKeyPair) {
   const { domain } = yield* Rollup.readValidators(rollup)
@@ -66,13 +48,13 @@ export const startLedger = Effect.fnUntraced(function*(rollup: Rollup.DeployedRo
   const { append, present, rebuild, source } = yield* Rollup.openLedger({
     genesis: rollup.genesis,
     tables: { load: () => Effect.void, drop: () => Effect.void },
+    files: rollup.at("witnesses"),
     checkpointInterval: rollup.checkpointInterval,
     domain: Effect.succeed(domain),
     certify: (digest) => Effect.sync(() => certifyDigest(digest, new Map([[0, validator.secretKey]])))
   }).pipe(Effect.provideContext(database))
 
-  const files: Files = new Map()
-  const ledger = Context.make(LedgerSource, withFiles(source, files))
+  const ledger = Context.make(LedgerSource, source)
   const at = { host: "127.0.0.1", port: Number(new URL(rollup.ledger!.url).port) }
   const signals = Rollup.makePriceSignals(rollup.parameters)
   yield* Effect.provideContext(Rollup.serveLedger({ at }), ledger)
@@ -82,8 +64,8 @@ export const startLedger = Effect.fnUntraced(function*(rollup: Rollup.DeployedRo
     const next = nextHeader(rollup, parent, signals, yield* headerTime)
     const proverGasUsed = ProverGas.make(content.gas ?? 1_000n)
     const proverPrice = ProverPrice.make(blockFees / (proverGasUsed || 1n))
-    if (content.file !== undefined) files.set(next.number, yield* describeFile(content.file))
-    const header = new Header({
+    const file = typeof content.file === "string" ? readBytes(content.file) : content.file
+    const header = content.header ?? new Header({
       ...next,
       stateRoot: StateRoot.make(toHex32(content.stateRoot ?? BigInt(next.number))),
       transactionsRoot: parent.transactionsRoot,
@@ -92,7 +74,7 @@ export const startLedger = Effect.fnUntraced(function*(rollup: Rollup.DeployedRo
       proverPrice,
       proverFees: proverFee(proverGasUsed, proverPrice)
     })
-    return { header, data: content.data ?? {}, state: undefined, store: Effect.void }
+    return { header, data: content.data ?? {}, file, state: undefined, store: Effect.void }
   })
 
   const add = (contentOf: (block: number) => BlockContent): Effect.Effect<Header> =>

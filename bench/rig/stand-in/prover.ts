@@ -3,7 +3,7 @@
  * stretched to a set size, and "proving" is waiting for a set time. `StandIn.ts` writes its key folder.
  */
 import { createCipheriv, createHash } from "node:crypto"
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs"
+import { appendFileSync, createReadStream, readFileSync, writeFileSync } from "node:fs"
 import { createInterface } from "node:readline"
 import { setTimeout as sleep } from "node:timers/promises"
 import type { BlockCost, Outcome, StandInSettings } from "../StandIn.ts"
@@ -29,6 +29,7 @@ interface Part {
 interface Witness {
   readonly header: { readonly number: number }
   readonly data: BlockCost | null
+  readonly file?: string
 }
 
 type Task =
@@ -80,12 +81,18 @@ const wait = async (seconds: number, signal?: AbortSignal): Promise<void> => {
   if (seconds > 0) await sleep(1_000 * seconds, undefined, { signal })
 }
 
+const bytesIn = async (file: string | undefined): Promise<number | undefined> =>
+  file === undefined ? undefined : createReadStream(file).reduce((sum: number, chunk: Buffer) => sum + chunk.length, 0)
+
 const wrongProof = { invalid: "it is not the hash of its statement" }
 
 const perform = async (task: Task, signal?: AbortSignal): Promise<Result> => {
   switch (task.request) {
     case "prove": {
-      const { proofBytes = settings.proofBytes, seconds = settings.seconds.prove } = task.witness.data ?? {}
+      const { fileBytes, proofBytes = settings.proofBytes, seconds = settings.seconds.prove } = task.witness.data ?? {}
+      if (fileBytes !== undefined && fileBytes !== await bytesIn(task.witness.file)) {
+        return { invalid: `it has no witness file of ${fileBytes} bytes` }
+      }
       await wait(seconds, signal)
       return { proof: proofOf(task.statement, proofBytes) }
     }
