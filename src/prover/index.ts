@@ -3,6 +3,8 @@
  */
 export { runMain } from "../platform/process/RunMain.ts"
 export { type BlockClaim, type BlockProver, bundledProofs, type ProvenBlock } from "../proofs/BundledProofs.ts"
+export { headerChains } from "../proofs/HeaderChain.ts"
+export { type Merge, mergedProofs, type MergingProver, type ProvenRange, type RangeClaim } from "../proofs/MergedProofs.ts"
 export { type AppendedBlock, type OnProgress, ProofInvalid, ProofSystem, ProvingFailed, type Submission } from "../proofs/ProofSystem.ts"
 export { witnessFile } from "../proofs/WitnessFile.ts"
 export type { NodeOptions } from "./Node.ts"

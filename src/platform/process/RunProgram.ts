@@ -1,8 +1,8 @@
 /**
  * Runs a program to its end. The program and all processes that it started end with the effect, and also if this process is killed.
  */
-import { Effect, Schema } from "effect"
-import { type ChildProcess, spawn } from "node:child_process"
+import { Effect, type Fiber, Schema } from "effect"
+import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from "node:child_process"
 import fs from "node:fs/promises"
 import { constants } from "node:os"
 import path from "node:path"
@@ -46,7 +46,7 @@ export interface ProgramResult {
 }
 
 /** How a program that failed ended, for people. */
-export const explainEnd = ({ exitCode, lastWords }: ProgramResult): string => {
+export const explainEnd = ({ exitCode, lastWords }: Omit<ProgramResult, "output">): string => {
   const [signal] = Object.entries(constants.signals).find(([, number]) => number === exitCode - 128) ?? []
   const end = signal === undefined
     ? `exit code ${exitCode}`
@@ -71,23 +71,35 @@ export interface ProgramOptions {
 export const longestOutput = 2 ** 20
 
 /** How long output is read after the program's end. A process that left the program's process group may keep it open for ever. */
-const lateOutput = "1 second"
+export const lateOutput = "1 second"
 
 /** Limits for standard error: a longer line is cut, and later lines are dropped. */
 const limits = { line: 400, lines: 1_000, lastWords: 2_000 }
 
 /**
  * A shell script that runs a program and kills its process group when the pipe at descriptor 3 closes, which also happens when this process
- * is killed.
+ * is killed. The shell closes its own input and output, so that this process notices when the program closes them.
  */
 const guarded = [
   `exec 4<&0`,
   `"$@" <&4 3<&- 4<&- & program=$!`,
   `{ read -r _ <&3; kill -KILL 0; } 4<&- >/dev/null 2>&1 & guard=$!`,
+  `exec <&- 4<&- >&-`,
   `wait $program; code=$?`,
   `exec 2>/dev/null; kill -KILL $guard; wait $guard`,
   `exit $code`
 ].join("\n")
+
+/** Starts a program in a process group of its own, which ends when this process does. */
+export const spawnGuarded = (
+  command: readonly [string, ...ReadonlyArray<string>],
+  { folder, niceness = 0 }: Pick<ProgramOptions, "folder" | "niceness">
+): ChildProcessWithoutNullStreams =>
+  spawn("sh", ["-c", guarded, "sh", "nice", "-n", String(niceness), ...command], {
+    cwd: folder,
+    detached: true,
+    stdio: ["pipe", "pipe", "pipe", "pipe"]
+  })
 
 /** Kills all processes that are left of the program. */
 const killGroup = ({ pid }: ChildProcess) => {
@@ -98,34 +110,57 @@ const killGroup = ({ pid }: ChildProcess) => {
   }
 }
 
-const hearLines = (stream: Readable, hear: (line: string) => void) => {
+/** Kills a program and all that it started, and waits until it is gone. */
+export const killProgram = (child: ChildProcess): Effect.Effect<void> =>
+  Effect.callback<void>((gone) => {
+    if (child.exitCode !== null || child.signalCode !== null || child.pid === undefined) return gone(Effect.void)
+    child.once("exit", () => gone(Effect.void))
+    killGroup(child)
+  })
+
+/** When a program ends, kills the processes that it left behind. They would keep its output open. */
+export const closeAfterExit = (child: ChildProcessWithoutNullStreams, run: (effect: Effect.Effect<void>) => Fiber.Fiber<void>): void => {
+  child.once("exit", () => {
+    killGroup(child)
+    const closing = run(Effect.delay(Effect.sync(() => [child.stdout, child.stderr].forEach((stream) => stream.destroy())), lateOutput))
+    child.once("close", () => closing.interruptUnsafe())
+  })
+}
+
+/** What a program writes to standard error. */
+export interface ProgramLog {
+  readonly lastWords: () => string
+  /** Counts the lines from zero again. */
+  readonly allowMore: () => void
+}
+
+/** Reads standard error, and passes on a limited number of its lines. */
+export const hearLog = (stream: Readable, hear: (line: string) => void): ProgramLog => {
   let count = 0
-  let rest = ""
+  let [rest, lastWords] = ["", ""]
   const say = (line: string) => {
     if (line.trim() === "" || count > limits.lines) return
     hear(count++ === limits.lines ? "… (further lines are dropped)" : line.slice(0, limits.line))
   }
-  stream.on("data", (text: string) => {
+  stream.setEncoding("utf8").on("data", (text: string) => {
+    lastWords = (lastWords + text).slice(-limits.lastWords)
     const lines = (rest + text).split("\n")
     rest = lines.pop()!.slice(0, limits.line)
     lines.forEach(say)
   })
   stream.on("end", () => say(rest))
+  return { lastWords: () => lastWords.trim(), allowMore: () => void (count = 0) }
 }
 
 /** Runs a program to its end. Any exit code is a result. Interrupting it kills the program, and waits until it is gone. */
 export const runProgram = Effect.fnUntraced(function*(
-  [program, ...args]: readonly [string, ...ReadonlyArray<string>],
-  { folder, input = "", niceness = 0, onLine }: ProgramOptions = {}
+  command: readonly [string, ...ReadonlyArray<string>],
+  { input = "", onLine, ...options }: ProgramOptions = {}
 ): Effect.fn.Return<ProgramResult, ProgramFailed> {
   const run = Effect.runForkWith(yield* Effect.context())
   return yield* Effect.callback<ProgramResult, ProgramFailed>((resume) => {
-    const child = spawn("sh", ["-c", guarded, "sh", "nice", "-n", String(niceness), program, ...args], {
-      cwd: folder,
-      detached: true,
-      stdio: ["pipe", "pipe", "pipe", "pipe"]
-    })
-    let [output, lastWords] = ["", ""]
+    const child = spawnGuarded(command, options)
+    let output = ""
     const fail = (reason: string) => resume(Effect.fail(new ProgramFailed({ reason })))
     child.stdout.setEncoding("utf8").on("data", (text: string) => {
       output += text
@@ -134,24 +169,12 @@ export const runProgram = Effect.fnUntraced(function*(
       child.stdout.destroy()
       killGroup(child)
     })
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      lastWords = (lastWords + text).slice(-limits.lastWords)
-    })
-    if (onLine !== undefined) hearLines(child.stderr, (line) => void run(onLine(line)))
+    const log = hearLog(child.stderr, (line) => void (onLine && run(onLine(line))))
     // A program need not read its input.
     child.stdin.on("error", () => {}).end(input)
     child.once("error", (error) => fail(error.message))
-    child.once("exit", () => {
-      // Processes that the program left behind would keep its output open.
-      killGroup(child)
-      const closing = run(Effect.delay(Effect.sync(() => [child.stdout, child.stderr].forEach((stream) => stream.destroy())), lateOutput))
-      child.once("close", () => closing.interruptUnsafe())
-    })
-    child.once("close", (code) => resume(Effect.succeed({ exitCode: code ?? -1, output, lastWords: lastWords.trim() })))
-    return Effect.callback<void>((gone) => {
-      if (child.exitCode !== null || child.signalCode !== null || child.pid === undefined) return gone(Effect.void)
-      child.once("exit", () => gone(Effect.void))
-      killGroup(child)
-    })
+    closeAfterExit(child, run)
+    child.once("close", (code) => resume(Effect.succeed({ exitCode: code ?? -1, output, lastWords: log.lastWords() })))
+    return killProgram(child)
   })
 })

@@ -15,8 +15,15 @@ const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 const Timeouts = Schema.Struct({
   prove: defaulting(FiniteDuration, Duration.hours(1)),
   verify: defaulting(FiniteDuration, Duration.seconds(30)),
-  encode: defaulting(FiniteDuration, Duration.minutes(10))
+  encode: defaulting(FiniteDuration, Duration.minutes(10)),
+  // The rest is for protocol 2.
+  merge: defaulting(FiniteDuration, Duration.hours(1)),
+  start: defaulting(FiniteDuration, Duration.minutes(10)),
+  cancel: defaulting(FiniteDuration, Duration.minutes(1)),
+  /** The longest time without progress or an answer. Absent for a command that reports no progress. */
+  silence: Schema.optionalKey(FiniteDuration)
 })
+export type Timeouts = typeof Timeouts.Type
 
 /** What `manifest.json` says. */
 export const CommandManifest = Schema.Struct({
@@ -24,6 +31,12 @@ export const CommandManifest = Schema.Struct({
   system: ProofSystemId,
   /** Program and arguments. They run in the key folder. Absent if nodes are started with the proof system (`runNode`). */
   command: Schema.optionalKey(Schema.NonEmptyArray(Schema.String)),
+  /** 1: the command runs once for each request. 2: it stays running. */
+  protocol: defaulting(Schema.Literals([1, 2]), 1),
+  /** Whether the command merges proofs. */
+  merges: defaulting(Schema.Boolean, false),
+  /** Number of proofs after which the process that proves is replaced. */
+  recycleAfter: Schema.optionalKey(natural),
   /** File with L1's verifier: a contract in Solidity without constructor arguments, or creation code in hexadecimal. */
   verifier: Schema.String,
   /** The answer of that verifier's `verifyingKeysHash`. */
@@ -36,7 +49,11 @@ export const CommandManifest = Schema.Struct({
   maxHeaders: defaulting(natural, 64),
   /** How long the command may take for one request. */
   timeouts: defaulting(Timeouts, Timeouts.make({}))
-})
+}).check(
+  Schema.makeFilter(({ merges, protocol, recycleAfter }) =>
+    protocol === 2 || !merges && recycleAfter === undefined || `\`merges\` and \`recycleAfter\` need "protocol": 2`
+  )
+)
 export type CommandManifest = typeof CommandManifest.Type
 
 const decodeManifest = Schema.decodeUnknownEffect(Schema.fromJsonString(CommandManifest), { onExcessProperty: "error" })

@@ -4,13 +4,14 @@
 import { Duration, Effect, Layer, Schema, Semaphore } from "effect"
 import os from "node:os"
 import { Header } from "../../domain/Block.ts"
-import { BlockWitness } from "../../domain/BlockWitness.ts"
 import { Address, HexBytes } from "../../domain/Hash.ts"
 import { explainEnd, findProgram, ProgramFailed, runProgram } from "../../platform/process/RunProgram.ts"
 import { BlockClaim, bundledProofs, ProvenBlock } from "../BundledProofs.ts"
 import type { KeyFileError } from "../keys/CircuitManifest.ts"
 import { ProofInvalid, ProofSystem, ProvingFailed } from "../ProofSystem.ts"
 import { readCommandManifest } from "./CommandManifest.ts"
+import { LocalWitness, localWitness } from "./LocalWitness.ts"
+import { residentProofs } from "./ResidentProofs.ts"
 
 /** A key folder names no command, or one that is not installed. */
 export class CommandMissing extends Schema.TaggedError<CommandMissing>()("CommandMissing", {
@@ -38,7 +39,7 @@ export interface CommandOptions {
 const shownOutput = 200
 
 const Request = Schema.Union([
-  Schema.Struct({ request: Schema.Literal("prove"), statement: BlockClaim, witness: BlockWitness }),
+  Schema.Struct({ request: Schema.Literal("prove"), statement: BlockClaim, witness: LocalWitness }),
   Schema.Struct({ request: Schema.Literal("verify"), ...ProvenBlock.fields }),
   Schema.Struct({ request: Schema.Literal("encode"), submitter: Address, blocks: Schema.Array(ProvenBlock), ancestry: Schema.Array(Header) })
 ])
@@ -50,9 +51,11 @@ const Made = Schema.fromJsonString(Schema.Union([Schema.Struct({ proof: HexBytes
 const Verdict = Schema.fromJsonString(Schema.Union([Schema.Struct({ valid: Schema.Literal(true) }), Invalid]))
 
 const make = Effect.fn("CommandProofs.make")(function*({ keys, niceness = 0, workers }: CommandOptions) {
-  const { command, maxBlocks, maxHeaders, system: id, timeouts, verifyingKeys } = yield* readCommandManifest(keys)
+  const manifest = yield* readCommandManifest(keys)
+  const { command, maxBlocks, maxHeaders, system: id, timeouts, verifyingKeys } = manifest
   if (command === undefined || (yield* findProgram(command[0], keys)) === undefined)
     return yield* new CommandMissing({ system: id, program: command?.[0], keys })
+  if (manifest.protocol === 2) return yield* residentProofs(manifest, { command, keys, niceness, workers })
   const verifying = yield* Semaphore.make(os.availableParallelism())
 
   /** Runs the command for one request. Everything but a documented answer is a fault of this host. */
@@ -99,7 +102,11 @@ const make = Effect.fn("CommandProofs.make")(function*({ keys, niceness = 0, wor
     workers,
     maxBlocks,
     maxHeaders,
-    prove: (statement, witness) => askForProof(`block ${witness.header.number}`, { request: "prove", statement, witness }),
+    prove: (statement, witness) =>
+      Effect.scoped(Effect.flatMap(
+        localWitness(witness),
+        (local) => askForProof(`block ${witness.header.number}`, { request: "prove", statement, witness: local })
+      )),
     verify: Effect.fnUntraced(function*(block) {
       const verdict = yield* Effect.orDie(ask({ request: "verify", ...block }, Verdict))
       if ("invalid" in verdict) return yield* new ProofInvalid({ reason: verdict.invalid })

@@ -15,6 +15,7 @@ import { NotProved, notProved } from "../groth16/CircuitProver.ts"
 import type { BlockProgram } from "../circom/CircuitParameters.ts"
 import type { CircuitInput } from "../circom/WitnessCalculator.ts"
 import * as WorkerPool from "../WorkerPool.ts"
+import { digestWork } from "../WorkTree.ts"
 import {
   type Barretenberg,
   type BarretenbergFailed,
@@ -27,7 +28,7 @@ import type { HonkKeys } from "./HonkKeys.ts"
 import { compileBlock } from "./NoirCompiler.ts"
 import { headerInput, noirBlock, noirBlockInput, type NoirInput, type NoirValue } from "./NoirInputs.ts"
 import type { Execution } from "./NoirWitnessWorker.ts"
-import { appendToTree, digestWork, joinTrees, type PartCircuit, partCircuits, type ProofTree, proofLength } from "./ProofTree.ts"
+import { appendToTree, joinTrees, type PartCircuit, partCircuits, type ProofTree, proofLength } from "./ProofTree.ts"
 
 const fieldBytes = 32
 

@@ -1,0 +1,136 @@
+/**
+ * One process of a command that speaks protocol 2, from its start to its end.
+ */
+import { Clock, Deferred, Effect, Exit, Queue, Result, Schema, type Scope } from "effect"
+import { excerpt } from "../../platform/errors/Excerpt.ts"
+import { startProgram } from "../../platform/process/ResidentProgram.ts"
+import type { OnProgress } from "../ProofSystem.ts"
+import type { Timeouts } from "./CommandManifest.ts"
+import { Conversation } from "./Conversation.ts"
+import { type Answer, cancelLine, type Progress, type Request, requestLine, type Role, startLine } from "./Messages.ts"
+
+/** The process gives no more answers. */
+export class ProcessLost extends Schema.TaggedError<ProcessLost>()("ProcessLost", {
+  reason: Schema.String,
+  /** Whether it was ready, and then ended or broke the protocol within its time. */
+  crashed: Schema.Boolean
+}) {
+  override get message() {
+    return this.reason
+  }
+}
+
+export interface ProcessOptions {
+  readonly system: string
+  readonly command: readonly [string, ...ReadonlyArray<string>]
+  /** The key folder. */
+  readonly keys: string
+  readonly role: Role
+  readonly workers: number
+  readonly niceness: number
+  readonly timeouts: Timeouts
+  /** Number of requests after which the process takes no more. */
+  readonly recycleAfter: number | undefined
+}
+
+export interface CommandProcess {
+  /**
+   * Returns the answer, or undefined if the process takes no more requests. Interrupting it cancels the
+   * request, and waits until the process has answered or is lost.
+   */
+  readonly ask: (request: Request, onProgress: OnProgress) => Effect.Effect<Answer | undefined, ProcessLost>
+  /** Succeeds when the process has answered its last request. */
+  readonly spent: Effect.Effect<void, ProcessLost>
+  /** Waits until the process has ended. */
+  readonly gone: Effect.Effect<void>
+}
+
+/** How long a process may take to end after its input has closed. Then it is killed. */
+const timeToEnd = "2 seconds"
+
+const shown = ({ progress, stage = "proving" }: Progress): Parameters<OnProgress>[0] => ({
+  fraction: Math.min(Math.max(progress, 0), 1),
+  stage: excerpt(stage)
+})
+
+/** Starts the command, and waits until it is ready. It ends with the scope. */
+export const startProcess = Effect.fnUntraced(function*(
+  { command, keys, niceness, recycleAfter = Infinity, role, system, timeouts, workers }: ProcessOptions
+): Effect.fn.Return<CommandProcess, ProcessLost, Scope.Scope> {
+  const clock = yield* Clock.Clock
+  const now = (): number => clock.currentTimeMillisUnsafe()
+  const conversation = new Conversation(timeouts, now())
+  const changed = yield* Queue.sliding<void>(1)
+  const ready = yield* Deferred.make<void>()
+  const spent = yield* Deferred.make<void>()
+  const gone = yield* Deferred.make<void>()
+  const lost = yield* Deferred.make<never, ProcessLost>()
+
+  const lose = (reason: string, crashed = conversation.isReady): void => {
+    Deferred.doneUnsafe(lost, Effect.fail(new ProcessLost({ reason, crashed })))
+  }
+  const unlessLost = <A>(awaited: Deferred.Deferred<A>): Effect.Effect<A, ProcessLost> => Effect.raceFirst(Deferred.await(awaited), Deferred.await(lost))
+
+  const onOutput = (line: string): void => {
+    if (Deferred.isDoneUnsafe(lost)) return
+    const heard = conversation.hear(line, now())
+    if (Result.isFailure(heard)) return lose(heard.failure)
+    Queue.offerUnsafe(changed, undefined)
+    if (conversation.isReady) Deferred.doneUnsafe(ready, Exit.void)
+    if (conversation.isIdle && conversation.asked >= recycleAfter) Deferred.doneUnsafe(spent, Exit.void)
+  }
+
+  yield* Effect.addFinalizer(() => Effect.andThen(Effect.sync(() => lose("it was stopped", false)), Deferred.succeed(gone, undefined)))
+  const program = yield* Effect.mapError(
+    startProgram(command, { folder: keys, niceness, onOutput, onLine: (line) => Effect.logInfo(`${system}: ${line}`) }),
+    ({ reason }) => new ProcessLost({ reason, crashed: false })
+  )
+  yield* Effect.addFinalizer(() => Deferred.isDoneUnsafe(lost) ? Effect.void : Effect.timeoutOption(Effect.interruptible(program.finish), timeToEnd))
+
+  const send = (line: string): void => {
+    program.send(line)
+    Queue.offerUnsafe(changed, undefined)
+  }
+
+  const watchDeadlines = Effect.gen(function*() {
+    for (;;) {
+      const { deadline } = conversation
+      if (deadline === undefined) yield* Queue.take(changed)
+      else if (deadline.at > now()) yield* Effect.timeoutOption(Queue.take(changed), deadline.at - now())
+      else return lose(`${deadline.reason}; \`timeouts.${deadline.limit}\` in ${keys}/manifest.json can allow more`, false)
+    }
+  })
+
+  /** Sends a request, unless the process takes no more. */
+  const open = Effect.fnUntraced(function*(request: Request) {
+    const answer = yield* Deferred.make<Answer>()
+    const progress = yield* Queue.sliding<Progress>(1)
+    if (Deferred.isDoneUnsafe(lost) || conversation.asked >= recycleAfter) return undefined
+    const id = conversation.open(request.request, {
+      onAnswer: (message) => Deferred.doneUnsafe(answer, Exit.succeed(message)),
+      onProgress: (message) => Queue.offerUnsafe(progress, message)
+    }, now())
+    send(requestLine(id, request))
+    return { id, answer: unlessLost(answer), nextProgress: Effect.map(Queue.take(progress), shown) }
+  })
+
+  const ask: CommandProcess["ask"] = (request, onProgress) =>
+    Effect.acquireUseRelease(
+      open(request),
+      (opened) =>
+        opened === undefined
+          ? Effect.undefined
+          : Effect.raceFirst(opened.answer, Effect.forever(Effect.flatMap(opened.nextProgress, onProgress))),
+      (opened) => {
+        if (opened === undefined || Deferred.isDoneUnsafe(lost) || !conversation.cancel(opened.id, now())) return Effect.void
+        send(cancelLine(opened.id))
+        return Effect.ignore(opened.answer)
+      }
+    )
+
+  yield* Effect.forkScoped(Effect.catch(program.failure, ({ reason }) => Effect.sync(() => lose(reason))))
+  yield* Effect.forkScoped(watchDeadlines)
+  send(startLine(role, workers))
+  yield* unlessLost(ready)
+  return { ask, spent: unlessLost(spent), gone: Deferred.await(gone) }
+})

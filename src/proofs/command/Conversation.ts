@@ -1,0 +1,125 @@
+/**
+ * What one process of protocol 2 has been asked, what it still owes, and by when. It is pure: the caller
+ * gives it the time.
+ */
+import { Duration, Option, Result, Schema } from "effect"
+import { excerpt } from "../../platform/errors/Excerpt.ts"
+import type { Timeouts } from "./CommandManifest.ts"
+import { type Answer, CommandLine, type Progress, type Request } from "./Messages.ts"
+
+/** Who waits for a request. */
+export interface Listener {
+  readonly onAnswer: (answer: Answer) => void
+  readonly onProgress: (progress: Progress) => void
+}
+
+interface OpenRequest {
+  readonly kind: Request["request"]
+  readonly listener: Listener
+  /** When it became the oldest open request. */
+  turnSince: number
+  cancelledAt: number | undefined
+}
+
+/** The time at which the process counts as hung, and why. */
+export interface Deadline {
+  readonly at: number
+  readonly limit: keyof Timeouts
+  readonly reason: string
+}
+
+const decodeLine = Schema.decodeUnknownOption(CommandLine)
+
+export class Conversation {
+  readonly #timeouts: Timeouts
+  readonly #startedAt: number
+  /** By id, oldest first. */
+  readonly #open = new Map<number, OpenRequest>()
+  #heardAt: number
+  #asked = 0
+  #ready = false
+
+  constructor(timeouts: Timeouts, now: number) {
+    this.#timeouts = timeouts
+    this.#startedAt = now
+    this.#heardAt = now
+  }
+
+  get isReady(): boolean {
+    return this.#ready
+  }
+
+  get isIdle(): boolean {
+    return this.#open.size === 0
+  }
+
+  /** Number of requests so far. */
+  get asked(): number {
+    return this.#asked
+  }
+
+  /** Notes a new request, and returns its id. */
+  open(kind: Request["request"], listener: Listener, now: number): number {
+    if (this.isIdle) this.#heardAt = now
+    this.#open.set(++this.#asked, { kind, listener, turnSince: now, cancelledAt: undefined })
+    return this.#asked
+  }
+
+  /** Notes a cancel. Returns whether the request is still open. */
+  cancel(id: number, now: number): boolean {
+    const request = this.#open.get(id)
+    if (request !== undefined) request.cancelledAt = now
+    return request !== undefined
+  }
+
+  /** Takes a line of the process. Fails with how it breaks the protocol. */
+  hear(line: string, now: number): Result.Result<void, string> {
+    const message = Option.getOrUndefined(decodeLine(line))
+    if (message === undefined) {
+      return Result.fail(`it wrote a line that is no message of docs/prover-protocol.md (logs belong on standard error): ${excerpt(line)}`)
+    }
+    if ("ready" in message) {
+      this.#ready = true
+      return Result.void
+    }
+    if (message.id < 1 || message.id > this.#asked) return Result.fail(`it answered request ${message.id}, which was never made`)
+    const request = this.#open.get(message.id)
+    // An answer and a cancel may cross, so a closed request may get another line.
+    if (request === undefined) return Result.void
+    this.#heardAt = now
+    if ("progress" in message) request.listener.onProgress(message)
+    else {
+      this.#close(message.id, now)
+      request.listener.onAnswer(message)
+    }
+    return Result.void
+  }
+
+  #close(id: number, now: number): void {
+    const [oldest, next] = this.#open
+    if (oldest?.[0] === id && next !== undefined) next[1].turnSince = now
+    this.#open.delete(id)
+  }
+
+  /**
+   * The next deadline, if the process owes anything. It may work on one request after another, so only the
+   * time of the oldest request runs.
+   */
+  get deadline(): Deadline | undefined {
+    if (!this.#ready) return this.#after(this.#startedAt, "start", "it was not ready within")[0]
+    const [oldest] = this.#open.values()
+    if (oldest === undefined) return undefined
+    const { cancelledAt, kind, turnSince } = oldest
+    return [
+      ...this.#after(turnSince, kind, `it did not answer \`${kind}\` within`),
+      ...this.#after(this.#heardAt, "silence", "it was silent for"),
+      ...cancelledAt === undefined ? [] : this.#after(Math.max(cancelledAt, turnSince), "cancel", "it ignored a cancel for")
+    ].reduce((first, next) => next.at < first.at ? next : first)
+  }
+
+  #after(since: number, limit: keyof Timeouts, fault: string): ReadonlyArray<Deadline> {
+    const within = this.#timeouts[limit]
+    if (within === undefined) return []
+    return [{ at: since + Duration.toMillis(within), limit, reason: `${fault} ${Duration.format(within)}` }]
+  }
+}

@@ -1,0 +1,133 @@
+/**
+ * The requests of protocol 2, with their files. One process proves and another verifies, so that strangers
+ * cannot delay proofs.
+ */
+import { Effect, Fiber, FiberSet, type Scope, Semaphore } from "effect"
+import fs from "node:fs/promises"
+import path from "node:path"
+import type { Header } from "../../domain/Block.ts"
+import type { Address, HexBytes } from "../../domain/Hash.ts"
+import { excerpt } from "../../platform/errors/Excerpt.ts"
+import { temporaryFolders } from "../../platform/process/TemporaryFolders.ts"
+import type { MergingProver, ProvenRange } from "../MergedProofs.ts"
+import { type OnProgress, ProofInvalid, ProvingFailed } from "../ProofSystem.ts"
+import type { ProcessOptions } from "./CommandProcess.ts"
+import { keptRunning } from "./KeptRunning.ts"
+import { localWitness } from "./LocalWitness.ts"
+import type { Answer, Part, Request } from "./Messages.ts"
+
+export interface ResidentOptions extends Omit<ProcessOptions, "role"> {
+  readonly maxProofBytes: number
+}
+
+export interface ResidentProver extends Pick<MergingProver, "prove" | "merge" | "verify"> {
+  readonly encode: (
+    update: { readonly submitter: Address; readonly parts: ReadonlyArray<ProvenRange>; readonly ancestry: ReadonlyArray<Header> },
+    onProgress: OnProgress
+  ) => Effect.Effect<HexBytes, ProvingFailed>
+}
+
+/** The largest output of `encode`. The gas of one transaction pays for less calldata. */
+const largestUpdate = 2 * 2 ** 20
+
+const onDisk = <A>(task: () => Promise<A>): Effect.Effect<A, Error> => Effect.tryPromise({ try: task, catch: (error) => error as Error })
+
+const writePart = (file: string, { proof, statement }: ProvenRange): Effect.Effect<Part, Error> =>
+  Effect.uninterruptible(Effect.as(onDisk(() => fs.writeFile(file, proof)), { statement, proof: file }))
+
+/** Why an answer is neither the result nor a refusal. */
+const faultIn = (answer: Answer): Error =>
+  new Error("failed" in answer ? excerpt(answer.failed) : `its answer does not fit the request: ${JSON.stringify(answer)}`)
+
+/** Prepares both processes. Each starts with its first request, and ends with the scope. */
+export const residentProver = Effect.fnUntraced(function*(
+  { maxProofBytes, ...options }: ResidentOptions
+): Effect.fn.Return<ResidentProver, never, Scope.Scope> {
+  const { keys, system, workers } = options
+  // The scope closes in reverse order: processes end first, which ends all requests, and then their files go.
+  const makeFolder = yield* temporaryFolders("lignum-command-")
+  const requests = yield* FiberSet.make()
+  const askProver = yield* keptRunning({ ...options, role: "prove" })
+  const askVerifier = yield* keptRunning({ ...options, role: "verify", workers: 1, niceness: 0, recycleAfter: undefined })
+  const proving = yield* Semaphore.make(workers)
+  const encoding = yield* Semaphore.make(1)
+  // One at a time, so that a proof that brings the verifier down takes no other with it.
+  const verifying = yield* Semaphore.make(1)
+
+  /** An interrupted caller returns at once, while the request keeps its turn and its files until the cancel is answered. */
+  const inTurn = <A, E>(turns: Semaphore.Semaphore, request: Effect.Effect<A, E, Scope.Scope>): Effect.Effect<A, E> =>
+    Effect.acquireUseRelease(
+      FiberSet.run(requests, Effect.exit(turns.withPermit(Effect.scoped(request)))),
+      (fiber) => Effect.flatten(Fiber.join(fiber)),
+      (fiber) => Effect.sync(() => fiber.interruptUnsafe())
+    )
+
+  const failure = (kind: Request["request"], { message }: Error): string => `the command of ${system} failed to ${kind}: ${message}`
+
+  /** Makes a request whose result is a file, and reads that file. */
+  const produce = (
+    kind: "prove" | "merge" | "encode",
+    subject: string,
+    onProgress: OnProgress,
+    prepare: (output: string, folder: string) => Effect.Effect<Request, Error, Scope.Scope>
+  ): Effect.Effect<Buffer, ProvingFailed> => {
+    const refused = (reason: string) => new ProvingFailed({ subject, reason, retry: false })
+    const [largest, limit] = kind === "encode"
+      ? [largestUpdate, "a transaction has room for"]
+      : [maxProofBytes, `\`maxProofBytes\` in ${keys}/manifest.json allows`]
+    const request = Effect.gen(function*() {
+      const folder = yield* makeFolder
+      const output = path.join(folder, "output")
+      const answer = yield* askProver(yield* prepare(output, folder), onProgress)
+      if ("invalid" in answer) return yield* refused(excerpt(answer.invalid))
+      if (!("done" in answer)) return yield* Effect.fail(faultIn(answer))
+      const file = yield* Effect.promise(() => fs.stat(output).catch(() => undefined))
+      if (!file?.isFile()) return yield* Effect.fail(new Error("it answered `done`, and wrote no file to `output`"))
+      if (file.size > largest) return yield* refused(`its proof has ${file.size} bytes, and ${limit} at most ${largest}`)
+      return yield* onDisk(() => fs.readFile(output))
+    })
+    return Effect.mapError(
+      inTurn(kind === "encode" ? encoding : proving, request),
+      (error) => error instanceof ProvingFailed ? error : new ProvingFailed({ subject, reason: failure(kind, error), retry: true })
+    )
+  }
+
+  /** Why the verifier refuses a proof, or undefined. A crash may have had another cause, so a new process gets the proof once more. */
+  const objection = Effect.fnUntraced(function*(range: ProvenRange) {
+    const part = yield* writePart(path.join(yield* makeFolder, "proof"), range)
+    const answer = yield* Effect.retry(askVerifier({ request: "verify", ...part }, () => Effect.void), {
+      times: 1,
+      while: ({ crashed }) => crashed
+    })
+    if ("invalid" in answer) return excerpt(answer.invalid)
+    return "valid" in answer ? undefined : yield* Effect.fail(faultIn(answer))
+  })
+
+  return {
+    prove: (statement, witness, onProgress) =>
+      produce(
+        "prove",
+        `block ${witness.header.number}`,
+        onProgress,
+        (output) => Effect.map(localWitness(witness), (local) => ({ request: "prove", statement, witness: local, output }))
+      ),
+    merge: ({ left, merger, right, statement }, onProgress) =>
+      produce("merge", `the merge of ${statement.leaves.length} blocks`, onProgress, (output, folder) =>
+        Effect.map(
+          Effect.all({ left: writePart(path.join(folder, "left"), left), right: writePart(path.join(folder, "right"), right) }),
+          (parts) => ({ request: "merge", statement, ...parts, merger, output })
+        )),
+    encode: ({ ancestry, parts, submitter }, onProgress) =>
+      produce("encode", `the update of ${parts.flatMap(({ statement }) => statement.leaves).length} blocks`, onProgress, (output, folder) =>
+        Effect.map(
+          Effect.forEach(parts, (part, i) => writePart(path.join(folder, `part-${i}`), part)),
+          (written) => ({ request: "encode", submitter, parts: written, ancestry, output })
+        )).pipe(Effect.map((bytes): HexBytes => `0x${bytes.toString("hex")}`)),
+    verify: (range) =>
+      inTurn(verifying, objection(range)).pipe(
+        // A verifier that fails says nothing about the proof, so its sender is not blamed.
+        Effect.catch((error) => Effect.die(new Error(failure("verify", error)))),
+        Effect.flatMap((reason) => reason === undefined ? Effect.void : Effect.fail(new ProofInvalid({ reason })))
+      )
+  }
+})

@@ -1,0 +1,58 @@
+/** A stand-in of protocol 2 whose proofs are their public values. A witness's data, or a proof's bytes, make it misbehave. */
+import fs from "node:fs"
+import { createInterface } from "node:readline"
+
+const say = (message) => fs.writeSync(1, `${JSON.stringify(message)}\n`)
+const note = (event) => fs.appendFileSync("events", `${JSON.stringify({ ...event, pid: process.pid })}\n`)
+const proofOf = ({ from, to, work }) => from + to + work
+/** Calls back when the test has made a file of this name. */
+const when = (name, then) => fs.existsSync(name) ? then() : setTimeout(when, 5, name, then).unref()
+
+const misdeeds = {
+  refuse: ({ id }) => say({ id, invalid: "it breaks a rule" }),
+  fail: ({ id }) => say({ id, failed: "out of GPU memory" }),
+  crash: () => {
+    fs.writeSync(2, "out of luck\n")
+    process.exit(3)
+  },
+  garbage: () => fs.writeSync(1, "Proof generated.\n"),
+  endless: () => process.stdout.write("x".repeat(2 ** 21)),
+  stranger: () => say({ id: 999, done: true }),
+  unfit: ({ id }) => say({ id, valid: true }),
+  missing: ({ id }) => say({ id, done: true }),
+  close: () => fs.closeSync(1),
+  hang: () => {},
+  deaf: ({ id }) => deaf.add(id),
+  large: ({ id, output }) => {
+    fs.writeFileSync(output, "")
+    fs.truncateSync(output, 2 ** 32)
+    say({ id, done: true })
+  },
+  wrong: ({ id, output }) => {
+    fs.writeFileSync(output, "another proof")
+    say({ id, done: true })
+  },
+  slow: (request) => {
+    when("progress", () => say({ id: request.id, progress: 0.5, stage: "halfway" }))
+    when("finish", () => answer(request))
+  }
+}
+const deaf = new Set()
+
+const answer = ({ id, output, parts, proof, request, statement }) => {
+  if (request === "verify") return say(fs.readFileSync(proof, "utf8") === proofOf(statement) ? { id, valid: true } : { id, invalid: "it is wrong" })
+  fs.writeFileSync(output, request === "encode" ? Buffer.from([parts.length]) : proofOf(statement))
+  say({ id, done: true })
+}
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const message = JSON.parse(line)
+  const { id, proof, request, witness } = message
+  note(message)
+  if (request === "start") {
+    if (fs.existsSync("broken")) misdeeds.crash()
+    when("ready", () => say({ ready: true }))
+  } else if (request === "cancel") {
+    if (!deaf.has(id)) say({ id, cancelled: true })
+  } else (misdeeds[request === "verify" ? fs.readFileSync(proof, "utf8") : witness?.data] ?? answer)(message)
+}
