@@ -36,6 +36,7 @@ it.live.skipIf(!hasRevision)(`a node of ${revision} and a new one share a Groth1
     const rig = yield* startRig({ prover: devnetKeysDirectory, rollup })
     const config = { settling: { profitableOnly: false } }
     const nodes = [...yield* rig.startNodes(1, { config, checkout }), ...yield* rig.startNodes(1, { config })]
+    yield* rig.until("both run", Effect.sync(() => nodes.every(({ log }) => log.some(({ code }) => code === "NodeRunning"))))
     const peersOfEach = Effect.forEach(nodes, ({ state }) => Effect.map(state, ({ peers }) => peers?.connected ?? []))
     yield* rig.until("they are connected", Effect.map(peersOfEach, (all) => all.every(({ length }) => length === 1)))
 
