@@ -14,8 +14,14 @@ import { Database } from "../store/Database.ts"
 /** A job whose input is given by its hash. The input is written to the database once and not sent with commands. */
 const Submission = Schema.Struct({ ...Struct.omit(JobSpec.fields, ["input"]), input: Schema.String })
 
-/** The entity's id starts with the job's size, which selects the shard group. */
-const entityIdOf = (size: JobSize, job: JobId): string => `${size}/${job}`
+/** The most characters that effect/cluster's tables take as an entity's id. */
+const longestEntityId = 255
+
+/** The entity's id starts with the job's size, which selects the shard group. A job's id that does not fit is hashed. */
+const entityIdOf = (size: JobSize, job: JobId): string => {
+  const id = `${size}/${job}`
+  return id.length <= longestEntityId ? id : `${size}/${hashOf(new TextEncoder().encode(job))}`
+}
 
 export const ProvingJob = Entity.make("ProvingJob", [
   Rpc.make("submit", { payload: { job: Submission } }),
