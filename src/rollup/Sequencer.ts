@@ -52,8 +52,10 @@ export interface SequencerOptions<State, Input, E, R> extends StoredTypes<State,
   /**
    * Executes the next block. The inputs are those that no block has used up, in the order of their arrival. There may be none. If the block is
    * replaced after a revert on L1 (CP-4), its inputs are offered again.
+   *
+   * Undefined makes no block in this slot. Provers settle only up to a checkpoint, so a rollup that pauses needs a `checkpointInterval` of 1.
    */
-  readonly execute: (state: State, inputs: ReadonlyArray<Input>, header: NextHeader) => Effect.Effect<ExecutedBlock<State>, E, R>
+  readonly execute: (state: State, inputs: ReadonlyArray<Input>, header: NextHeader) => Effect.Effect<ExecutedBlock<State> | undefined, E, R>
   /**
    * Keys of more than two thirds of the validators that are in office on L1. Add the keys of the next ones before a hand-over (CP-3), so that
    * the checkpoints go on.
@@ -86,6 +88,9 @@ export class SequencerUnfit extends Schema.TaggedError<SequencerUnfit>()("Sequen
 
 /** Number of proven blocks whose states are kept, because L1 may take back its newest updates. */
 const kept = 1_000
+
+/** Ends a slot in which the rollup has nothing to execute. */
+const noBlock = Symbol("no block")
 
 /** Makes the certificates of the validators that are in office on L1, with their secret keys. */
 const makeCertifier = (rollup: RollupContracts, pairs: ReadonlyArray<ValidatorKeyPair>) => {
@@ -199,7 +204,9 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
   const produce = append(Effect.fnUntraced(function*(parent, before: State) {
     const next = nextHeader(rollup, parent, signals, yield* headerTime)
     const waiting = yield* stored.waiting
-    const { data, state, ...made } = yield* options.execute(before, waiting.map(({ input }) => input), next)
+    const executed = yield* options.execute(before, waiting.map(({ input }) => input), next)
+    if (executed === undefined) return yield* Effect.fail(noBlock)
+    const { data, state, ...made } = executed
     const proverGasUsed = ProverGas.make(made.proverGas)
     const header = yield* makeHeader({
       ...next,
@@ -211,7 +218,7 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
     })
     return { header, data, file: made.file, state, store: stored.putBlock(header.number, state, waiting.slice(0, made.used)) }
   }))
-  yield* Effect.forkScoped(inEverySlot(blockTime, produce))
+  yield* Effect.forkScoped(inEverySlot(blockTime, Effect.catchIf(produce, (error) => error === noBlock, () => Effect.void)))
 
   const sequencer: Sequencer<State, Input> = {
     submit: (input) => update((state) => Effect.succeed({ state, store: stored.putInput(input) })),

@@ -64,6 +64,19 @@ describe("a rollup with a single sequencer", () => {
       assert.strictEqual(yield* paid, 20n * price)
     }).pipe(Effect.scoped))
 
+  live("makes no block in a slot in which the rollup has nothing to execute", () =>
+    Effect.gen(function*() {
+      const { config, registers } = yield* deployCounter("http://ledger.example")
+      const execute = (state, inputs, header) => inputs.length === 0 ? Effect.undefined : counter.execute(state, inputs, header)
+      const warnings = []
+      const logger = Logger.make(({ logLevel, message }) => logLevel === "Warn" && warnings.push(String(message)))
+      const { present, submit } = yield* Effect.provide(startSequencer(config, { ...counter, execute }), Logger.layer([logger]))
+      yield* Effect.forEach([3n, 4n], submit)
+      yield* registers(7n)
+      assert.strictEqual((yield* present).header.number, 2)
+      assert.notInclude(warnings.join(), "no block in this slot")
+    }).pipe(Effect.scoped))
+
   live(
     "CP-3: goes on after a hand-over of the validators, also with checkpoints that the former ones have certified, and after a revert",
     () =>
