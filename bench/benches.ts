@@ -25,6 +25,7 @@ export const benches: Readonly<Record<string, Entry>> = {
     load: () => import("./sp1Replay.ts")
   },
   gas: { summary: "gas of state updates and checkpoints on L1", load: () => import("./gas.ts") },
+  ethereum: { summary: "three nodes settle recorded mainnet blocks from their witnesses, and refuse a changed one", load: () => import("./ethereum.ts") },
   forest: {
     summary: "the proof forest: adding a proof and asking for the next atoms, over 100,000 unproven blocks with 300,000 proofs",
     load: () => import("./forest.ts")

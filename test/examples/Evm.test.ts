@@ -1,0 +1,162 @@
+// @module-tag heavy
+/** The example with geth's chain as the rollup, as its README runs it. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, it } from "@effect/vitest"
+import { Effect, Schedule } from "effect"
+import { execFileSync } from "node:child_process"
+import { readFileSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { createPublicClient, decodeFunctionData, encodePacked, fromRlp, http, keccak256, pad, sha256, slice, toHex, toRlp } from "viem"
+import { privateKeyToAddress } from "viem/accounts"
+import { rewardVaultAbi, stateUpdateAbi } from "../../src/chains/l1/contracts/abi.ts"
+import { compileContract } from "../../src/chains/l1/contracts/ContractBuild.ts"
+import { readDeployment } from "../../src/chains/l1/contracts/Deployment.ts"
+import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
+import { creditKinds } from "../../src/domain/contracts/Rewards.ts"
+import { packageRoot } from "../../src/platform/process/Folders.ts"
+import { readRollupFile } from "../../src/rollup/RollupFile.ts"
+import { copyExample } from "./copyExample.ts"
+import { hasGo } from "./go.ts"
+
+const copied = copyExample({
+  folder: "evm",
+  files: ["README.md", "Raffle.sol", "adapter.ts", "go.mod", "go.sum", "keys", "node.json", "prover", "rollup.json", "traffic.ts"],
+  ports: [8545, 9545, 4600, 9001, 9002, 9003],
+  changes: { "2 seconds": "500 millis", "10 seconds": "2 seconds" }
+})
+
+const until = (holds) =>
+  Effect.tryPromise(async () => await holds() || Promise.reject(new Error(`not yet: ${holds}`))).pipe(
+    Effect.retry({ schedule: Schedule.spaced("500 millis"), times: 600 })
+  )
+
+const sum = (amounts) => amounts.reduce((a, b) => a + b, 0n)
+
+/** Compares each batch with geth's blocks, and returns the witnesses, with the gas that geth states. */
+const readBatches = async (ledger, geth, count) => {
+  const batches = []
+  for (let number = 1, next = 1n; number <= count; number++) {
+    const witness = await (await fetch(`${ledger}/witness?block=${number}`)).json()
+    const last = await geth.getBlock({ blockHash: witness.header.transactionsRoot })
+    let gas = 0n
+    for (; next <= last.number; next++) gas += (await geth.getBlock({ blockNumber: next })).gasUsed
+    assert.deepInclude(witness.header, { stateRoot: last.stateRoot, proverGasUsed: String(gas), hashing: "keccak256" })
+    batches.push({ ...witness, gas, fees: gas * BigInt(witness.header.proverPrice) })
+  }
+  return batches
+}
+
+/** What the updates on L1 must have earned each account, by RW-2 to RW-4 and RW-10. `credits` only say who has proven a batch again. */
+const earningsByTheRules = async (l1, address, { shares, submissionGas }, batches, credits) => {
+  const earned = []
+  for (const event of await l1.getContractEvents({ address, abi: stateUpdateAbi, eventName: "StateUpdated", fromBlock: 0n })) {
+    const { from, input } = await l1.getTransaction({ hash: event.transactionHash })
+    const { baseFeePerGas } = await l1.getBlock({ blockNumber: event.blockNumber })
+    const { leaves } = decodeFunctionData({ abi: stateUpdateAbi, data: input }).args.find((each) => each.leaves)
+    const settled = batches.slice(Number(event.args.fromNumber), Number(event.args.toNumber))
+    for (const [i, { prover }] of leaves.slice(-settled.length).entries()) {
+      const { fees, header } = settled[i]
+      const cost = baseFeePerGas * BigInt(submissionGas)
+      const cover = cost < fees / 2n ? cost : fees / 2n
+      const share = (points) => (fees - cover) * BigInt(points) / 10_000n
+      earned.push({ account: prover.toLowerCase(), kind: "leaf", amount: share(shares.leaf + shares.merge) })
+      earned.push({ account: from, kind: "submission", amount: cover + share(shares.submission) })
+      const again = credits.find(({ args }) => creditKinds[args.kind] === "redundancy" && Number(args.number) === header.number)
+      if (again) earned.push({ account: again.args.account.toLowerCase(), kind: "redundancy", amount: share(shares.redundancy) })
+    }
+  }
+  return earned
+}
+
+const hashOf = (header) => {
+  const names = "parentHash number stateRoot transactionsRoot inbox proverGasUsed proverPrice proverFees signalMultiplier timestamp"
+  const words = names.split(" ").map((name) => BigInt(header[name]))
+  return toHex(BigInt.asUintN(253, BigInt(keccak256(encodePacked(["uint256[]"], [words])))), { size: 32 })
+}
+
+/** Asks the prover for a batch, with a statement that fits the headers. */
+const prove = (at, { header, parent }, blocks) => {
+  const leaf = { blockHash: hashOf(header), prover: pad("0x01", { size: 20 }), proverFees: header.proverFees, proverGas: header.proverGasUsed }
+  const packed = encodePacked(["bytes32", "address", "uint96", "uint64"], [leaf.blockHash, leaf.prover, BigInt(leaf.proverFees), BigInt(leaf.proverGas)])
+  const statement = { from: hashOf(parent), to: leaf.blockHash, work: pad(slice(sha256(packed), 0, 31)), leaves: [leaf] }
+  writeFileSync(at("witness"), JSON.stringify(blocks))
+  const request = { id: 1, request: "prove", statement, witness: { parent, header, data: "geth", file: at("witness") }, output: at("proof") }
+  return JSON.parse(execFileSync(at("bin/prover"), ["dev"], { input: JSON.stringify(request) }).toString())
+}
+
+const checkRefusals = (at, batch) => {
+  const file = readFileSync(at(`witnesses/${batch.header.number}`), "utf8")
+  assert.deepStrictEqual(prove(at, batch, JSON.parse(file)), { id: 1, done: true })
+  const other = toHex(1, { size: 32 })
+  for (
+    const [name, value] of Object.entries({ parentHash: other, stateRoot: other, transactionsRoot: other, inbox: other, proverGasUsed: "1", proverFees: "1" })
+  ) {
+    assert.include(prove(at, { ...batch, header: { ...batch.header, [name]: value } }, JSON.parse(file)).invalid, `the header's ${name} must be`)
+  }
+  const refusalOf = (change) => {
+    const blocks = JSON.parse(file)
+    change(blocks[0])
+    return prove(at, batch, blocks).invalid
+  }
+  assert.match(refusalOf(({ witness }) => witness.codes = []), /EVM block \d+: a part of its witness is missing/)
+  assert.match(refusalOf(({ witness }) => witness.state = []), /EVM block \d+: missing trie node/)
+  assert.match(refusalOf((each) => each.block = toRlp(fromRlp(each.block).with(1, []))), /the root of its transactions must be/)
+  assert.match(prove(at, { ...batch, parent: { ...batch.parent, stateRoot: other } }, JSON.parse(file)).invalid, /the state root before it must be/)
+}
+
+it.live.skipIf(!hasGo)(
+  "by the README's commands, three provers share and settle 200 blocks of geth, and each is paid to the wei",
+  () =>
+    Effect.gen(function*() {
+      const { at, commands: [build, chains, deployment, programs, traffic], run, said, start, urls } = yield* copied
+      const [l1, geth] = urls.map((url) => createPublicClient({ transport: http(url), cacheTime: 0 }))
+      const [adapter, ...nodes] = programs.split("\n")
+
+      yield* Effect.gen(function*() {
+        yield* run(build)
+        yield* Effect.forEach(chains.split("\n"), start)
+        yield* until(() => Promise.all([l1.getChainId(), geth.getChainId()]))
+        yield* run(deployment)
+        const { stateUpdate, vault } = yield* readDeployment(at("join.json"))
+        const tip = async () => Number((await l1.readContract({ address: stateUpdate, abi: stateUpdateAbi, functionName: "tip" }))[1])
+
+        yield* Effect.scoped(Effect.gen(function*() {
+          yield* start(adapter)
+          yield* run(traffic.replace(/200$/, "5"))
+          yield* until(() => /EVM blocks \d+ to 5\b/.test(said()))
+        }))
+        // The adapter goes on after a restart.
+        yield* Effect.forEach([adapter, ...nodes], start)
+        yield* until(() => said().split("PeersFound").length > 3)
+        yield* run(traffic)
+        const newest = yield* Effect.promise(() => geth.getBlock())
+        assert.isAtLeast(Number(newest.number), 205)
+        yield* until(async () => (await (await fetch(`${urls[2]}/witness?block=${await tip()}`)).json()).header.transactionsRoot === newest.hash)
+
+        const { parameters } = yield* readRollupFile(at("rollup.json"))
+        yield* Effect.promise(async () => {
+          const batches = await readBatches(urls[2], geth, await tip())
+          const credits = await l1.getContractEvents({ address: vault, abi: rewardVaultAbi, eventName: "Credited", fromBlock: 0n })
+          const earned = await earningsByTheRules(l1, stateUpdate, parameters, batches, credits)
+          for (const key of ["1.key", "2.key", "3.key"]) {
+            const account = privateKeyToAddress(readFileSync(at(key), "utf8").trim()).toLowerCase()
+            const own = earned.filter((each) => each.account === account)
+            const proven = own.filter(({ kind }) => kind === "leaf").length
+            const paid = sum(credits.filter(({ args }) => args.account.toLowerCase() === account).map(({ args }) => args.amount))
+            console.log(`${account} has proven ${proven} of ${batches.length} batches, and earned ${paid} wei`)
+            assert.isAbove(proven, 0)
+            assert.strictEqual(paid, sum(own.map(({ amount }) => amount)))
+          }
+          checkRefusals(at, batches.at(-1))
+        })
+      }).pipe(Effect.onError(() => Effect.sync(() => console.error(said()))))
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+)
+
+it.live("the stand-in verifier refuses to be deployed on a chain that is not for development", () =>
+  Effect.gen(function*() {
+    const data = yield* compileContract(join(packageRoot, "examples/evm/keys/StandInVerifier.sol"))
+    const { url } = yield* Anvil.start({ port: 0, chainId: 1 })
+    const refusal = yield* Effect.promise(() => createPublicClient({ transport: http(url) }).call({ data }).then(() => "deployed", String))
+    assert.include(refusal, slice(keccak256(toHex("ST3_DevelopmentOnly(uint256)")), 0, 4))
+  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
