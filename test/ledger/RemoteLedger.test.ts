@@ -1,7 +1,7 @@
 /** A ledger over HTTP, whose server may be slow, broken or something else. */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, type Duration, Effect, Exit, Fiber, Layer, Schema, Scope, Stream } from "effect"
-import { HttpClient, HttpRouter, type HttpServerRequest, HttpServerResponse } from "effect/http"
+import { HttpClient, HttpClientResponse, HttpRouter, type HttpServerRequest, HttpServerResponse } from "effect/http"
 import { TestClock } from "effect/testing"
 import { Header } from "../../src/domain/Block.ts"
 import { followBlocks } from "../../src/chains/ledger/Follower.ts"
@@ -26,6 +26,16 @@ const reasonsOf = (answer: () => HttpServerResponse.HttpServerResponse, patience
   })
 
 describe("RemoteLedger", () => {
+  it.live("tells an invalid answer from none", () =>
+    Effect.scoped(Effect.gen(function*() {
+      const isInvalid = Effect.fnUntraced(function*(body: object) {
+        const client = HttpClient.make((request) => Effect.succeed(HttpClientResponse.fromWeb(request, Response.json(body))))
+        const ledger = yield* Effect.provideService(RemoteLedger.make("http://ledger.example"), HttpClient.HttpClient, client)
+        return (yield* Effect.flip(ledger.genesis)).invalid === true
+      })
+      assert.deepStrictEqual([yield* isInvalid({ number: 0 }), yield* isInvalid({ reason: "not yet" })], [true, false])
+    })))
+
   for (
     const [what, answer, why] of [
       ["the ledger's own reason", () => HttpServerResponse.jsonUnsafe({ reason: "the newest block\nis 6" }, { status: 503 }), "the newest block is 6"],

@@ -4,6 +4,7 @@ import { Ajv2020 } from "ajv/dist/2020.js"
 import { Effect, Stream } from "effect"
 import type { HttpServerResponse } from "effect/http"
 import document from "../../docs/ledger.openapi.json" with { type: "json" }
+import { Header } from "../../src/domain/Block.ts"
 import { inMemory } from "../ledger/inMemory.ts"
 import { produce, registered, withLedger } from "../ledger/devnet.ts"
 
@@ -65,6 +66,10 @@ describe("docs/ledger.openapi.json", () => {
       })),
       registered
     ))
+
+  it("has every field of a header", () => {
+    assert.sameMembers(Object.keys(document.components.schemas.Header.properties), Object.keys(Header.fields))
+  })
 
   it.effect("has the paths that the server has", () =>
     withLedger(Effect.scoped(Effect.gen(function*() {

@@ -16,11 +16,11 @@ const rollup = Effect.flatMap(ModelLedger, (ledger) => ledger.rollup)
 const settledUpTo = (number: number) => until(`block ${number} is settled`, Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number === number), 60)
 
 describe("a chain of keccak headers", () => {
-  for (const [first, mergeWork] of [[24_628_606, false], [2 ** 40 + 2, true]] as const) {
+  for (const [first, proofs] of [[24_628_606, {}], [2 ** 40 + 2, { mergeTime: Duration.seconds(5) }]] as const) {
     virtual(`settles from block ${first}, and its updates end at checkpoints`, () =>
       Effect.gen(function*() {
         const settling = { blocksPerUpdate: 4, maxBlocks: 4, patience: "1 day" } as const
-        const node = yield* makeOperator({ name: "alice", account, settling, proofs: { mergeWork } })
+        const node = yield* makeOperator({ name: "alice", account, settling, proofs })
         yield* node.start
         yield* settledUpTo(first + 10)
         yield* pass(hour)

@@ -64,6 +64,18 @@ const otherHash = `0x${"07".repeat(32)}`
 
 const faults: ReadonlyArray<readonly [what: string, plant: Plant, reason: RegExp, rule: keyof typeof ledgerRules]> = [
   ["a first block with prover fees", at("/genesis", edited((header) => ({ ...header, proverFees: "1" }))), /its proverFees is 1/, "genesis"],
+  [
+    "a header with another hashing",
+    at("/blocks", edited((header) => header.number === 2 ? { ...header, hashing: "keccak256" } : header)),
+    /block 2 is hashed with keccak256 and block 0 with poseidon2/,
+    "hashing"
+  ],
+  [
+    "a root of 256 bits in a Poseidon2 header",
+    at("/blocks", edited((header) => ({ ...header, stateRoot: `0x${"f".repeat(64)}` }))),
+    /the stateRoot of block 0 is too large for a Poseidon2 header: .* need "hashing": "keccak256"/,
+    "blocks"
+  ],
   ["malformed JSON", at("/genesis", () => HttpServerResponse.text("{\"number\": 0")), /does not follow the protocol/, "genesis"],
   ["a malformed line", at("/blocks", edited((header) => ({ ...header, timestamp: undefined }))), /does not follow the protocol.*timestamp/, "blocks"],
   [
