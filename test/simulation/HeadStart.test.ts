@@ -2,10 +2,11 @@
  * Races of whole nodes that are ready at the same moment, over an L1 with slots of 12 seconds: what those pay who come too late.
  */
 import { assert, describe } from "@effect/vitest"
-import { Duration, Effect } from "effect"
+import { Context, Duration, Effect, Stream } from "effect"
 import type { Address } from "../../src/domain/Hash.ts"
 import { startsBehind } from "../../src/domain/settling/RaceOrder.ts"
 import { makeOperator, simulatedAccount } from "../../src/laboratory/Simulation.ts"
+import { Settler } from "../../src/prover/roles/Settler.ts"
 import { virtual } from "./virtual.ts"
 import { assertSound, deedsOf, minute, said, until, worldOf } from "./world.ts"
 
@@ -44,4 +45,49 @@ describe("ST-1, ST-5: the head start", () => {
       assert.isAbove(without.length, 0, "it was first for some")
       assert.isTrue(updates.every(({ time }, i) => i === 0 || time - updates[i - 1]!.time < 3 * minute))
     }).pipe(Effect.provide(world("one is away"))))
+})
+
+describe("ST-5: the head start where the proof for L1 takes 20 s", () => {
+  const slow = (seed) =>
+    worldOf(seed, { provers, chain: { slot: Duration.seconds(12) }, ledger: { blockTime: Duration.minutes(2), checkpointInterval: 1, length: 10 } })
+
+  /** Settles ten updates of one block each. Returns how many proofs for L1 were begun, and the updates. */
+  const settle = Effect.fnUntraced(function*(running, scalesHeadStart) {
+    const begun = new Set()
+    for (const [i, account] of running.entries()) {
+      const node = yield* makeOperator({
+        name: `prover-${i + 1}`,
+        account,
+        proofs: { blockTime: () => Duration.seconds(5), mergeTime: Duration.seconds(20), jitter: 0 },
+        settling: { blocksPerUpdate: 1, maxBlocks: 1, headStart: "3 seconds", patience: "2 minutes", scalesHeadStart, redundancy: false }
+      })
+      yield* node.start
+      yield* Effect.forkScoped(Stream.runForEach(Context.get(node.roles, Settler).changes(), ({ activity }) => {
+        if (activity._tag === "Assembling") begun.add(`${account} ${activity.last}`)
+        return Effect.void
+      }))
+    }
+    yield* until("all is settled", Effect.map(said("StateUpdated"), (all) => all.length === 10), 60)
+    return { begun: begun.size, updates: yield* said("StateUpdated") }
+  })
+
+  virtual(
+    "ST-5: three nodes begin it 12 times for 10 updates",
+    () => Effect.map(settle(provers, true), ({ begun }) => assert.strictEqual(begun, 12)).pipe(Effect.provide(slow("slow")))
+  )
+
+  virtual(
+    "ST-5: with a configured head start of 3 s, they begin it 30 times",
+    () => Effect.map(settle(provers, false), ({ begun }) => assert.strictEqual(begun, 30)).pipe(Effect.provide(slow("slow")))
+  )
+
+  virtual("ST-5: a dead leader delays an update by one head start", () =>
+    Effect.gen(function*() {
+      const { begun, updates } = yield* settle(provers.slice(0, 2), true)
+      // The third follows the second by 25 s, which the proof and a slot of L1 may exceed.
+      assert.isBelow(begun, 20)
+      assert.isTrue(updates.slice(1).some(({ from }) => startsBehind(provers[2], from.hash, new Set(provers)) === 0), "it was first for some")
+      // Blocks are 120 s apart. The first measure includes a slot of L1, so a head start is some 80 s at most.
+      for (let i = 1; i < updates.length; i++) assert.isBelow(Number(updates[i].time - updates[0].time) - 2 * minute * i, 1.5 * minute)
+    }).pipe(Effect.provide(slow("slow, one is away"))))
 })

@@ -20,3 +20,14 @@ export const startsBehind = (prover: Address, tip: BlockHash, registered: Readon
   const before = registered.has(prover) ? [...registered].filter((other) => draw(tip, other) < own).length : registered.size
   return Math.log2(1 + before)
 }
+
+/** The head start where the proof for L1 takes no time, in milliseconds. */
+export const usualHeadStart = 3_000
+
+/**
+ * The head start where the proof for L1 takes a while. All times are in milliseconds.
+ *
+ * The proof's time counts twice, because the third prover starts only 0.58 head starts after the second.
+ * The operator's patience bounds what is added, so that a slow rival cannot teach a node to wait for long.
+ */
+export const scaledHeadStart = (least: number, assemblyTime: number, patience: number): number => least + Math.min(2 * assemblyTime, patience)

@@ -9,7 +9,7 @@ import type { Checkpoint } from "../Checkpoint.ts"
 import type { Address, BlockHash } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
-import { startsBehind } from "./RaceOrder.ts"
+import { scaledHeadStart, startsBehind } from "./RaceOrder.ts"
 import { planUpdate, type UpdatePlan, type UpdatePolicy } from "./UpdatePlan.ts"
 import { bountyAt } from "../contracts/Turns.ts"
 import { raceTerms, type SubmissionTerms, turnTerms } from "../contracts/UpdateRewards.ts"
@@ -63,6 +63,8 @@ export interface SettlingPolicy extends UpdatePolicy {
   readonly patience: number
   /** The time by which the first goes earlier in a race than the second. */
   readonly headStart: number
+  /** Whether the head start grows with the time that an update takes to assemble. */
+  readonly scalesHeadStart?: boolean
   /** Whether this node brings updates outside its own turns. */
   readonly races: boolean
   readonly revertsUnproven: boolean
@@ -85,6 +87,28 @@ export interface SettlingMemory {
   readonly ready?: Sighting | undefined
   /** The first time at which a revert of the oldest open checkpoint could be announced, or was, and no update would save it. */
   readonly revertible?: Sighting | undefined
+  /** How long the last measured update took to assemble in milliseconds, and the tip that it continued. */
+  readonly assembly?: { readonly of: string; readonly took: number }
+}
+
+/** This node's work on an update, which is mostly the proof for L1. Times are in milliseconds since 1970. */
+export interface Assembly {
+  readonly since: number
+  readonly until: number
+  /** Whether it ended because a rival's update came first. */
+  readonly wasOvertaken: boolean
+}
+
+/**
+ * Remembers how long an update takes to assemble. A node that was overtaken learns from the rival, which began
+ * about when this node was ready. A node that only waits learns nothing, because its head start is long enough.
+ */
+export const afterAssembly = (memory: SettlingMemory, { since, until, wasOvertaken }: Assembly): SettlingMemory => {
+  const { assembly, ready } = memory
+  if (ready === undefined) return memory
+  const took = Math.max(until - (wasOvertaken ? ready.at : since), 0)
+  // A second attempt from the same tip finds its proof made already.
+  return assembly?.of === ready.of && assembly.took > took ? memory : { ...memory, assembly: { of: ready.of, took } }
 }
 
 export type SettlingStep =
@@ -117,9 +141,16 @@ const revertOf = (rollup: RollupFacts, { proofDeadline }: ProtocolParameters) =>
   return timestamp > since + BigInt(proofDeadline) ? { step: { _tag: "AnnounceRevert", oldest: checkpoint } as const, isDue: true } : undefined
 }
 
+/** The time by which the first goes earlier in a race than the second. */
+const headStartOf = ({ assembly }: SettlingMemory, policy: SettlingPolicy, isImpatient: boolean): number => {
+  // A node without patience still lets others finish their proofs for L1.
+  const least = isImpatient ? 0 : policy.headStart
+  return policy.scalesHeadStart === true ? scaledHeadStart(least, assembly?.took ?? 0, policy.patience) : least
+}
+
 /** The next step, by what L1, the proofs and the operator say. */
 export const decideSettling = (before: SettlingMemory, { completeTo, heaviest, now, rollup }: SettlingFacts, policy: SettlingPolicy): SettlingDecision => {
-  const { headStart, me, parameters, patience } = policy
+  const { me, parameters, patience } = policy
   const { open, provers, settled, tip, turn } = rollup
   // A node that cannot prove does not revert what others may be able to prove.
   if (!rollup.verifierOn) return { step: { _tag: "Wait", because: { _tag: "VerifierOff" } }, atAnyPrice: false, memory: before }
@@ -165,10 +196,10 @@ export const decideSettling = (before: SettlingMemory, { completeTo, heaviest, n
 
   // 4. In a race, the provers that are drawn before this one go first.
   const ready = sighting(before.ready, tip.hash, now)
-  const until = Math.ceil(ready.at + startsBehind(me, tip.hash, provers) * headStart)
+  const until = Math.ceil(ready.at + startsBehind(me, tip.hash, provers) * headStartOf(before, policy, atAnyPrice))
   const [first, last] = [BlockNumber.make(tip.number + 1), plan.end.number]
   return decided(
-    atAnyPrice || until <= now
+    urgent || until <= now
       ? { _tag: "Submit", plan, open, terms: terms.success }
       : { _tag: "Wait", because: { _tag: "OthersGoFirst", first, last, until } },
     { ready }

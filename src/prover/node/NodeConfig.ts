@@ -115,6 +115,7 @@ export const keyFolders = ({ keys }: Pick<typeof ProvingConfig.Type, "keys">): R
 export const WorkConfig = Schema.Struct({
   reservationPrice: field("Skip work that pays less wei per prover gas (OC-3)", defaulting(ProverPrice, ProverPrice.make(0n))),
   strategy: field("Choose work by this strategy: rendezvous, critical-path or greedy (OC-3)", defaulting(StrategyName, "rendezvous")),
+  grace: field("Wait this long for another prover to start its work (default: 2 seconds)", Schema.optionalKey(FiniteDuration)),
   peers: field(
     "Expect these provers before they are heard from: [{prover, capacity}]",
     defaulting(Schema.Array(Schema.Struct({ prover: Address, capacity: natural })), [])
@@ -146,8 +147,8 @@ export const SettlingConfig = Schema.Struct({
   /** The default pays for some sixty updates at 2 gwei. */
   dailyBudget: field("Spend at most this much wei on L1 gas in 24 hours", defaulting(amount, 10n ** 17n)),
   replaceAfter: field("Replace a pending transaction after this time, at a higher fee", defaulting(FiniteDuration, Duration.minutes(1))),
-  /** In an order drawn for every update. It saves gas, because a losing transaction costs gas too. */
-  headStart: field("Let the provers of a race start this far apart (ST-5)", defaulting(FiniteDuration, Duration.seconds(3))),
+  /** In an order drawn for every update. It saves gas and proofs for L1, because those of the losers are wasted. */
+  headStart: field("Let the provers of a race start this far apart (default: measured, ST-5)", Schema.optionalKey(FiniteDuration)),
   redundancy: field("Use redundancy turns (RW-4)", defaulting(Schema.Boolean, true)),
   revertUnproven: field("Revert blocks that are not proven in time, at the node's own cost (CP-4)", defaulting(Schema.Boolean, true))
 })

@@ -6,6 +6,7 @@ import { Array, Context, Duration, Effect, Layer, Order, Redacted, Schedule } fr
 import { type LocalAccount, toHex } from "viem"
 import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
 import { HexBytes, toAddress } from "../../domain/Hash.ts"
+import { usualHeadStart } from "../../domain/settling/RaceOrder.ts"
 import { defaultHintRules } from "../../domain/planning/Peers.ts"
 import { type HintDomain, HintSigner, isVouched, makeHintSigner, publicHintKey, voucherData } from "../gossip/HintSignature.ts"
 import * as Libp2pGossip from "../gossip/Libp2pGossip.ts"
@@ -194,13 +195,15 @@ export const roleOptions = Effect.fnUntraced(function*({ flagging, l1, proving, 
       bonus: parameters,
       strategy: work.strategy,
       peers: work.peers,
-      hints: defaultHintRules,
+      hints: work.grace === undefined ? defaultHintRules : { ...defaultHintRules, grace: Math.max(Duration.toMillis(work.grace), 1) },
       mergeUpTo: settling.blocksPerUpdate,
       maxBlocks: settling.maxBlocks
     }),
     Context.add(BigFrom, proving.bigFrom),
     Context.add(SettlerOptions, {
       ...settling,
+      headStart: settling.headStart ?? usualHeadStart,
+      scalesHeadStart: settling.headStart === undefined,
       parameters,
       races: settling.when === "race",
       confirmations: l1.confirmations

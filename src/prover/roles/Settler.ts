@@ -16,7 +16,7 @@ import type { ProtocolParameters } from "../../domain/contracts/ProtocolParamete
 import type { PlannerView } from "../../domain/planning/PlannerView.ts"
 import { Activity } from "../../domain/settling/Activity.ts"
 import { TurnActivity } from "../../domain/settling/RedundantProof.ts"
-import { decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type SettlingStep } from "../../domain/settling/Settling.ts"
+import { afterAssembly, decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type SettlingStep } from "../../domain/settling/Settling.ts"
 import type { Turn } from "../../domain/settling/Turn.ts"
 import type { UpdatePolicy } from "../../domain/settling/UpdatePlan.ts"
 import { L1, systemIdOf } from "../../chains/l1/L1.ts"
@@ -59,6 +59,11 @@ export interface SettlerOptions extends UpdatePolicy, OutboxOptions {
    * @default 0
    */
   readonly headStart?: Duration.Input
+  /**
+   * Whether that delay grows with the measured time of the proof for L1, in a system that needs one.
+   * @default false
+   */
+  readonly scalesHeadStart?: boolean
   /**
    * Whether to use this node's redundancy turns (RW-4).
    * @default true
@@ -122,7 +127,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
       const l1 = yield* L1
       const outbox = yield* Outbox
       const store = yield* Store
-      const { id, maxHeaders, maxLeaves } = yield* ProofSystem
+      const { id, maxHeaders, maxLeaves, updateWork } = yield* ProofSystem
       const rollup = yield* RollupView
       const planner = yield* TreePlanner
       const fibers = yield* RoleFibers
@@ -159,6 +164,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
         maxHeaders,
         patience: Duration.toMillis(options.patience),
         headStart: Duration.toMillis(options.headStart ?? 0),
+        scalesHeadStart: updateWork && options.scalesHeadStart === true,
         races: options.races ?? true,
         revertsUnproven: options.revertUnproven ?? true
       }
@@ -182,7 +188,9 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
         }
       )
 
-      const submit = yield* makeUpdateSubmission(options, say)
+      const submit = yield* makeUpdateSubmission(options, say, (assembly) => {
+        memory = afterAssembly(memory, assembly)
+      })
 
       const revert = Effect.fnUntraced(function*(step: Extract<SettlingStep, { readonly oldest: Checkpoint }>, tip: BlockRef, office: number) {
         const { oldest } = step

@@ -7,7 +7,7 @@ import { available } from "../../domain/contracts/Audit.ts"
 import type { BlockHash } from "../../domain/Hash.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import type { Activity } from "../../domain/settling/Activity.ts"
-import type { OpenCheckpoint, SettlingStep } from "../../domain/settling/Settling.ts"
+import type { Assembly, OpenCheckpoint, SettlingStep } from "../../domain/settling/Settling.ts"
 import type { UpdatePlan } from "../../domain/settling/UpdatePlan.ts"
 import { earningsOf, type SubmissionTerms, updateCredits } from "../../domain/contracts/UpdateRewards.ts"
 import { L1, systemIdOf, type Update } from "../../chains/l1/L1.ts"
@@ -20,10 +20,14 @@ import { RollupView } from "../../chains/l1/RollupView.ts"
 
 const zero = Wei.make(0n)
 
-/** @param say receives the activity (ND-5) */
+/**
+ * @param say receives the activity (ND-5)
+ * @param onAssembly hears when the work on an update has ended
+ */
 export const makeUpdateSubmission = Effect.fnUntraced(function*(
   options: { readonly parameters: ProtocolParameters },
-  say: (activity: Activity) => Effect.Effect<void>
+  say: (activity: Activity) => Effect.Effect<void>,
+  onAssembly: (assembly: Assembly) => void
 ) {
   const alarms = yield* Alarms
   const l1 = yield* L1
@@ -95,6 +99,7 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
     // Once a rival has settled these blocks, to go on would take minutes for nothing.
     const since = yield* Clock.currentTimeMillis
     const update = yield* Effect.raceFirst(assemble(plan), Effect.as(overtaken(plan), undefined))
+    onAssembly({ since, until: yield* Clock.currentTimeMillis, wasOvertaken: update === undefined })
     if (update === undefined) return
     const { from, leaves, to } = update.statement
     yield* reached("assembled", leaves.map(({ blockHash }) => blockHash), since, { blocks: leaves.length })

@@ -4,6 +4,7 @@ import { BlockNumber } from "../../../src/domain/Amount.ts"
 import { defaultParameters as defaults, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { startsBehind } from "../../../src/domain/settling/RaceOrder.ts"
 import {
+  afterAssembly,
   decideSettling,
   type RollupFacts,
   type SettlingFacts,
@@ -190,5 +191,38 @@ describe("the order of a race", () => {
     assert.strictEqual(word(decide({ ...given, rollup: { provers, turn: turnOf(last) } }).step), "Submit to 3")
     const { memory } = decide({ ...given, proven: 2 })
     assert.strictEqual(word(decide({ ...given, now: 301_000, memory }).step), "Submit to 3")
+  })
+})
+
+describe("ST-5: the head start where the proof for L1 is slow", () => {
+  const provers = new Set([me, other])
+  const last = startsBehind(me, ref(0).hash, provers) > 0 ? me : other
+  const ready = { of: "an earlier tip", at: 0 }
+  const after = (...assemblies) => assemblies.reduce(afterAssembly, { ...fresh, ready })
+  const own = { since: 3_000, until: 23_000, wasOvertaken: false }
+  const waits = (memory, { now = 0, policy = {}, turn = race } = {}) => {
+    const { step } = decide({ now, memory, rollup: { provers, turn }, policy: { me: last, headStart: 3_000, scalesHeadStart: true, ...policy } })
+    return step._tag === "Submit" ? 0 : step.because.until - now
+  }
+
+  it("grows by twice the node's own time, or that of the rival that overtook it", () => {
+    assert.strictEqual(waits(fresh), 3_000)
+    assert.strictEqual(waits(after(own)), 43_000)
+    assert.strictEqual(waits(after({ ...own, wasOvertaken: true })), 49_000)
+  })
+
+  it("does not learn from a second attempt that finds its proof made", () => {
+    assert.strictEqual(waits(after(own, { since: 24_000, until: 24_001, wasOvertaken: false })), 43_000)
+  })
+
+  it("is bounded by patience, and exact if it is configured", () => {
+    assert.strictEqual(waits(after({ ...own, until: 9_000_000 })), 303_000)
+    assert.strictEqual(waits(after(own), { policy: { scalesHeadStart: false } }), 3_000)
+  })
+
+  it("outlasts patience, but not the node's turn", () => {
+    const impatient = { ...after(own), settlable: { of: ref(0).hash, at: 0 } }
+    assert.strictEqual(waits(impatient, { now: 400_000 }), 40_000)
+    assert.strictEqual(waits(impatient, { now: 400_000, turn: turnOf(last) }), 0)
   })
 })
