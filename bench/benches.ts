@@ -34,6 +34,7 @@ export const benches: Readonly<Record<string, Entry>> = {
     summary: "provers that share work out: wasted proving and makespan of 1 to 100, and how far they lag behind blocks of unequal cost",
     load: () => import("./race.ts")
   },
+  rigs: { summary: "six node processes replay mainnet's proving times: wasted proving, and lag against a central queue", load: () => import("./rigs.ts") },
   soak: { summary: "three nodes through a virtual day of failing roles, refused requests and reorganisations", load: () => import("./soak.ts") },
   growth: {
     summary: "a node over 1,000 to 100,000 updates: its first reading of L1, a restart, quiet L1 blocks, and providers with limits",

@@ -49,6 +49,8 @@ export interface Rig extends Surroundings, SyntheticLedger, Settlements {
   readonly restart: (node: RigNode) => Effect.Effect<RigNode>
   /** Waits until a condition holds. Dies after `within` (default 5 minutes), with the nodes' last warnings. */
   readonly until: (what: string, holds: Effect.Effect<boolean>, within?: Duration.Input) => Effect.Effect<void>
+  /** Waits until all nodes are connected, and each has accepted as many hints as it has peers. */
+  readonly acquainted: Effect.Effect<void>
   /** Waits like `until` for L1 to settle a block. */
   readonly settled: (block: number, within?: Duration.Input) => Effect.Effect<void>
   /** The log of the stand-in prover. */
@@ -141,6 +143,9 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
       return prover
     })
 
+    const knowsAll = (node: RigNode) => Effect.map(node.gossip, ({ counters, peers }) => Math.min(peers.length, counters.accepted) >= nodes.size - 1)
+    const allKnowAll = Effect.suspend(() => Effect.map(Effect.forEach(nodes.values(), knowsAll), (all) => all.every(Boolean)))
+
     const rig: Rig = {
       ...surroundings,
       ...ledger,
@@ -153,6 +158,7 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
         ),
       restart: (node) => launch(provers.find(({ multiaddress }) => multiaddress === node.multiaddress)!),
       until,
+      acquainted: until("the nodes know each other", Effect.delay(allKnowAll, "1 second")),
       settled: (block, within) => until(`L1 has block ${block}`, Effect.map(settlements.tip, (tip) => tip >= block), within),
       requests: Effect.sync(() => readRequests(keys))
     }
