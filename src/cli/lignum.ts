@@ -53,7 +53,11 @@ const crs = async () =>
 const check = async () =>
   Command.make("check").pipe(
     Command.withDescription("Say what a rollup still lacks, with the rule that requires it"),
-    Command.withSubcommands([(await import("./check/ledger.ts")).checkLedger, (await import("./check/deployment.ts")).checkDeployment])
+    Command.withSubcommands([
+      (await import("./check/ledger.ts")).checkLedger,
+      (await import("./check/prover.ts")).checkProver,
+      (await import("./check/deployment.ts")).checkDeployment
+    ])
   )
 
 const config = async () =>

@@ -7,12 +7,14 @@ import { assert, it } from "@effect/vitest"
 import { Duration, Effect, FileSystem, Layer, Option, Redacted, Schema, Stream } from "effect"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
-import { createPublicClient, encodeAbiParameters, hexToString, http, parseAbiParameters, stringToHex } from "viem"
+import { createPublicClient, encodeAbiParameters, hexToString, http, parseAbiParameters, stringToHex, toFunctionSelector } from "viem"
 import { freshWorld, registerChain } from "../../bench/L1World.ts"
 import { l1Accounts } from "../../src/devnet/Chain.ts"
 import { Header, poseidon2Node, ProverGas, toHex32 } from "../../src/domain/index.ts"
 import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { stateUpdateAbi } from "../../src/chains/l1/contracts/abi.ts"
+import { compileContract } from "../../src/chains/l1/contracts/ContractBuild.ts"
+import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
 import { Deployment } from "../../src/chains/l1/contracts/Deployment.ts"
 import { readVerifierCode, type VerifierCode } from "../../src/rollup/deploy/VerifierCode.ts"
 import { devnetPriceRule } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
@@ -146,4 +148,9 @@ it.live.skipIf(!hasPython)("ST-3: settles with the command that docs/proof-syste
     assert.deepStrictEqual(files.map(([, name]) => name), ["manifest.json", "prove.py", "HashVerifier.sol"])
     for (const [, name, content] of files) yield* fs.writeFileString(join(keys, name!), content!)
     yield* settleAll(keys, { keys }, () => ({}))
+
+    const data = yield* compileContract(join(keys, "HashVerifier.sol"))
+    const mainnet = createPublicClient({ transport: http((yield* Anvil.start({ port: 0, chainId: 1 })).url) })
+    const refusal = yield* Effect.flip(Effect.tryPromise({ try: () => mainnet.call({ data }), catch: String }))
+    assert.include(refusal, toFunctionSelector("ST3_DevelopmentOnly(uint256)"))
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))

@@ -5,7 +5,7 @@ import { Clock, Deferred, Effect, Exit, Queue, Result, Schema, type Scope } from
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { startProgram } from "../../platform/process/ResidentProgram.ts"
 import type { OnProgress } from "../ProofSystem.ts"
-import type { Timeouts } from "./CommandManifest.ts"
+import type { CommandSettings } from "./CommandProver.ts"
 import { Conversation } from "./Conversation.ts"
 import { type Answer, cancelLine, type Progress, type Request, requestLine, type Role, startLine } from "./Messages.ts"
 
@@ -20,17 +20,8 @@ export class ProcessLost extends Schema.TaggedError<ProcessLost>()("ProcessLost"
   }
 }
 
-export interface ProcessOptions {
-  readonly system: string
-  readonly command: readonly [string, ...ReadonlyArray<string>]
-  /** The key folder. */
-  readonly keys: string
+export interface ProcessOptions extends CommandSettings {
   readonly role: Role
-  readonly workers: number
-  readonly niceness: number
-  readonly timeouts: Timeouts
-  /** Number of requests after which the process takes no more. */
-  readonly recycleAfter: number | undefined
 }
 
 export interface CommandProcess {

@@ -1,17 +1,16 @@
 /**
- * A proof system that is a command, such as the prover of a zkVM. `docs/proof-systems.md` describes the requests and answers.
+ * A proof system that is a command, such as the prover of a zkVM.
  */
-import { Duration, Effect, Layer, Schema, Semaphore } from "effect"
-import os from "node:os"
-import { Header } from "../../domain/Block.ts"
-import { Address, HexBytes } from "../../domain/Hash.ts"
-import { explainEnd, findProgram, ProgramFailed, runProgram } from "../../platform/process/RunProgram.ts"
-import { BlockClaim, bundledProofs, ProvenBlock } from "../BundledProofs.ts"
+import { Effect, Layer, Schema, type Scope } from "effect"
+import { findProgram } from "../../platform/process/RunProgram.ts"
+import { type BlockClaim, bundledProofs, type ProvenBlock } from "../BundledProofs.ts"
 import type { KeyFileError } from "../keys/CircuitManifest.ts"
-import { ProofInvalid, ProofSystem, ProvingFailed } from "../ProofSystem.ts"
-import { readCommandManifest } from "./CommandManifest.ts"
-import { LocalWitness, localWitness } from "./LocalWitness.ts"
-import { residentProofs } from "./ResidentProofs.ts"
+import { mergedProofs, type ProvenRange, type RangeClaim, rangeClaim } from "../MergedProofs.ts"
+import { ProofSystem } from "../ProofSystem.ts"
+import { type CommandManifest, readCommandManifest } from "./CommandManifest.ts"
+import type { CommandProver, CommandSettings } from "./CommandProver.ts"
+import { oneShotProver } from "./OneShotProver.ts"
+import { residentProver } from "./ResidentProver.ts"
 
 /** A key folder names no command, or one that is not installed. */
 export class CommandMissing extends Schema.TaggedError<CommandMissing>()("CommandMissing", {
@@ -35,83 +34,47 @@ export interface CommandOptions {
   readonly niceness?: number
 }
 
-/** How much of a wrong answer is shown, in characters. */
-const shownOutput = 200
+/** A key folder's command. No process runs before the first request. */
+export interface OpenCommand {
+  readonly manifest: CommandManifest
+  readonly settings: CommandSettings
+  readonly prover: CommandProver
+}
 
-const Request = Schema.Union([
-  Schema.Struct({ request: Schema.Literal("prove"), statement: BlockClaim, witness: LocalWitness }),
-  Schema.Struct({ request: Schema.Literal("verify"), ...ProvenBlock.fields }),
-  Schema.Struct({ request: Schema.Literal("encode"), submitter: Address, blocks: Schema.Array(ProvenBlock), ancestry: Schema.Array(Header) })
-])
-const encodeRequest = Schema.encodeSync(Schema.fromJsonString(Schema.toCodecJson(Request)))
-
-/** The command's refusal: the block breaks a rule, or the proof is wrong. */
-const Invalid = Schema.Struct({ invalid: Schema.String })
-const Made = Schema.fromJsonString(Schema.Union([Schema.Struct({ proof: HexBytes }), Invalid]))
-const Verdict = Schema.fromJsonString(Schema.Union([Schema.Struct({ valid: Schema.Literal(true) }), Invalid]))
-
-const make = Effect.fn("CommandProofs.make")(function*({ keys, niceness = 0, workers }: CommandOptions) {
+export const openCommand = Effect.fnUntraced(function*(
+  { keys, niceness = 0, workers }: CommandOptions
+): Effect.fn.Return<OpenCommand, KeyFileError | CommandMissing, Scope.Scope> {
   const manifest = yield* readCommandManifest(keys)
-  const { command, maxBlocks, maxHeaders, system: id, timeouts, verifyingKeys } = manifest
+  const { command, protocol, system } = manifest
   if (command === undefined || (yield* findProgram(command[0], keys)) === undefined)
-    return yield* new CommandMissing({ system: id, program: command?.[0], keys })
-  if (manifest.protocol === 2) return yield* residentProofs(manifest, { command, keys, niceness, workers })
-  const verifying = yield* Semaphore.make(os.availableParallelism())
+    return yield* new CommandMissing({ system, program: command?.[0], keys })
+  const settings = { maxProofBytes: 60_000, ...manifest, command, keys, niceness, workers }
+  return { manifest, settings, prover: yield* protocol === 1 ? oneShotProver(settings) : residentProver(settings) }
+})
 
-  /** Runs the command for one request. Everything but a documented answer is a fault of this host. */
-  const ask = Effect.fnUntraced(function*<A>(request: typeof Request.Type, answer: Schema.Codec<A, string>) {
-    const { request: kind } = request
-    const within = timeouts[kind]
-    const result = yield* runProgram(command, {
-      input: encodeRequest(request),
-      folder: keys,
-      niceness: kind === "prove" ? niceness : 0,
-      onLine: (line) => Effect.logInfo(`${id}: ${line}`)
-    }).pipe(
-      Effect.timeoutOrElse({
-        duration: within,
-        orElse: () =>
-          Effect.fail(
-            new ProgramFailed({ reason: `it did not answer within ${Duration.format(within)}; \`timeouts.${kind}\` in ${keys}/manifest.json can allow more` })
-          )
-      })
-    )
-    if (result.exitCode !== 0) return yield* new ProgramFailed({ reason: explainEnd(result) })
-    const { output } = result
-    return yield* Effect.mapError(
-      Schema.decodeEffect(answer)(output),
-      () =>
-        new ProgramFailed({
-          reason: `its answer is not as docs/proof-systems.md describes: ${output === "" ? "nothing" : JSON.stringify(output.slice(0, shownOutput))}`
-        })
-    )
-  }, (asking, { request }) => Effect.mapError(asking, ({ message }) => new ProgramFailed({ reason: `the command of ${id} failed to ${request}: ${message}` })))
+const claimOf = ({ parentHash, ...leaf }: BlockClaim): RangeClaim => rangeClaim(parentHash, [leaf])
 
-  /** Asks for a proof. */
-  const askForProof = (subject: string, request: typeof Request.Type) => {
-    const failed = (retry: boolean, reason: string) => new ProvingFailed({ subject, reason, retry })
-    return Effect.flatMap(
-      Effect.mapError(ask(request, Made), ({ message }) => failed(true, message)),
-      (answer) => "invalid" in answer ? Effect.fail(failed(false, answer.invalid)) : Effect.succeed(answer.proof)
-    )
+const rangeOf = ({ proof, statement }: ProvenBlock): ProvenRange => ({ statement: claimOf(statement), proof: Buffer.from(proof.slice(2), "hex") })
+
+const make = Effect.fn("CommandProofs.make")(function*(options: CommandOptions) {
+  const { manifest, prover: { encode, merge, prove, verify } } = yield* openCommand(options)
+  const { maxBlocks, maxHeaders, merges, system: id, verifyingKeys } = manifest
+  const limits = { id, verifyingKeys, workers: options.workers, maxBlocks, maxHeaders }
+  if (merges && merge !== undefined) {
+    return yield* mergedProofs({
+      ...limits,
+      prove,
+      merge,
+      verify,
+      encode: ({ range, ...update }, onProgress) => encode({ ...update, parts: [range] }, onProgress)
+    })
   }
-
   return yield* bundledProofs({
-    id,
-    verifyingKeys,
-    workers,
-    maxBlocks,
-    maxHeaders,
-    prove: (statement, witness) =>
-      Effect.scoped(Effect.flatMap(
-        localWitness(witness),
-        (local) => askForProof(`block ${witness.header.number}`, { request: "prove", statement, witness: local })
-      )),
-    verify: Effect.fnUntraced(function*(block) {
-      const verdict = yield* Effect.orDie(ask({ request: "verify", ...block }, Verdict))
-      if ("invalid" in verdict) return yield* new ProofInvalid({ reason: verdict.invalid })
-    }, verifying.withPermit),
-    encode: (update) => askForProof(`the update of ${update.blocks.length} blocks`, { request: "encode", ...update })
+    ...limits,
+    prove: (statement, witness, onProgress) =>
+      Effect.map(prove(claimOf(statement), witness, onProgress), (bytes) => `0x${Buffer.from(bytes).toString("hex")}` as const),
+    verify: (block) => verify(rangeOf(block)),
+    encode: ({ blocks, ...update }) => encode({ ...update, parts: blocks.map(rangeOf) }, () => Effect.void)
   })
 })
 

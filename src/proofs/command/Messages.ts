@@ -14,7 +14,7 @@ export type Role = "prove" | "verify"
 const Part = Schema.Struct({ statement: RangeClaim, proof: Schema.String })
 export type Part = typeof Part.Type
 
-const Request = Schema.Union([
+export const Request = Schema.Union([
   Schema.Struct({
     request: Schema.Literal("prove"),
     statement: RangeClaim,

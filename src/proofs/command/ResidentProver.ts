@@ -5,27 +5,15 @@
 import { Effect, Fiber, FiberSet, type Scope, Semaphore } from "effect"
 import fs from "node:fs/promises"
 import path from "node:path"
-import type { Header } from "../../domain/Block.ts"
-import type { Address, HexBytes } from "../../domain/Hash.ts"
+import type { HexBytes } from "../../domain/Hash.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { temporaryFolders } from "../../platform/process/TemporaryFolders.ts"
-import type { MergingProver, ProvenRange } from "../MergedProofs.ts"
+import type { ProvenRange } from "../MergedProofs.ts"
 import { type OnProgress, ProofInvalid, ProvingFailed } from "../ProofSystem.ts"
-import type { ProcessOptions } from "./CommandProcess.ts"
+import type { CommandProver, CommandSettings } from "./CommandProver.ts"
 import { keptRunning } from "./KeptRunning.ts"
 import { localWitness } from "./LocalWitness.ts"
 import type { Answer, Part, Request } from "./Messages.ts"
-
-export interface ResidentOptions extends Omit<ProcessOptions, "role"> {
-  readonly maxProofBytes: number
-}
-
-export interface ResidentProver extends Pick<MergingProver, "prove" | "merge" | "verify"> {
-  readonly encode: (
-    update: { readonly submitter: Address; readonly parts: ReadonlyArray<ProvenRange>; readonly ancestry: ReadonlyArray<Header> },
-    onProgress: OnProgress
-  ) => Effect.Effect<HexBytes, ProvingFailed>
-}
 
 /** The largest output of `encode`. The gas of one transaction pays for less calldata. */
 const largestUpdate = 2 * 2 ** 20
@@ -41,9 +29,9 @@ const faultIn = (answer: Answer): Error =>
 
 /** Prepares both processes. Each starts with its first request, and ends with the scope. */
 export const residentProver = Effect.fnUntraced(function*(
-  { maxProofBytes, ...options }: ResidentOptions
-): Effect.fn.Return<ResidentProver, never, Scope.Scope> {
-  const { keys, system, workers } = options
+  options: CommandSettings
+): Effect.fn.Return<CommandProver, never, Scope.Scope> {
+  const { keys, maxProofBytes, system, workers } = options
   // The scope closes in reverse order: processes end first, which ends all requests, and then their files go.
   const makeFolder = yield* temporaryFolders("lignum-command-")
   const requests = yield* FiberSet.make()

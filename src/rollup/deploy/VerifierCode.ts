@@ -79,7 +79,7 @@ export const ultraHonkVerifier = ({ blockGates, developmentOnly, verifyingKeysHa
 const decodeCode = Schema.decodeUnknownEffect(HexBytes)
 
 /** Reads the creation code of a contract from its Solidity source, or from a file in hexadecimal. */
-const readCreationCode = Effect.fnUntraced(function*(file: string): Effect.fn.Return<HexBytes, KeyFileError | ContractsDoNotCompile> {
+export const readCreationCode = Effect.fnUntraced(function*(file: string): Effect.fn.Return<HexBytes, KeyFileError | ContractsDoNotCompile> {
   if (file.endsWith(".sol")) return yield* compileContract(file)
   const text = (yield* readKeyText(file)).trim().toLowerCase()
   return yield* Effect.mapError(

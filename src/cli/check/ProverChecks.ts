@@ -1,0 +1,209 @@
+/**
+ * What a key folder's command and verifier must do, checked with a few real blocks.
+ */
+import { type Array, Effect, Fiber, type Scope } from "effect"
+import { join, resolve } from "node:path"
+import { concat } from "viem/utils"
+import { ProverGas, Wei } from "../../domain/Amount.ts"
+import type { BlockWitness } from "../../domain/BlockWitness.ts"
+import { type Address, toAddress } from "../../domain/Hash.ts"
+import { blockStatement, type Leaf } from "../../domain/Proof.ts"
+import { temporaryFolders } from "../../platform/process/TemporaryFolders.ts"
+import { startProcess } from "../../proofs/command/CommandProcess.ts"
+import type { OpenCommand } from "../../proofs/command/CommandProofs.ts"
+import { localWitness } from "../../proofs/command/LocalWitness.ts"
+import { type ProvenRange, type RangeClaim, rangeClaim } from "../../proofs/MergedProofs.ts"
+import type { OnProgress } from "../../proofs/ProofSystem.ts"
+import { encodeMerges, joinWorkTrees } from "../../proofs/WorkTree.ts"
+import { readCreationCode } from "../../rollup/deploy/VerifierCode.ts"
+import { type Check, Finding, Unchecked } from "./Findings.ts"
+import { type VerifierCall, verifierOnAnvil } from "./VerifierOnAnvil.ts"
+
+/** Sentences of `docs/proof-systems.md` and `docs/prover-protocol.md`. */
+export const proverRules = {
+  start: "The command answers `start` when it is ready for requests.",
+  cancel: "The command answers a cancelled request within `timeouts.cancel`.",
+  requests: "The command answers every request as the table says.",
+  bytes: "`verify` must refuse a proof with a changed, missing or appended byte.",
+  statement: "`verify` must refuse a proof for any other statement.",
+  contract: "`verify` must accept exactly what the contract accepts.",
+  keys: "what the contract's `verifyingKeysHash()` returns",
+  prover: "Each block's proof was made for the `prover` in its leaf",
+  fees: "`proverFees` and `proverGas` of each leaf are those in its block's header.",
+  mergers: "L1 would pay a part of the reward to any account in it."
+} as const
+type Rule = keyof typeof proverRules
+
+export interface ProverCheckOptions {
+  /** Consecutive blocks. The first two are proven, and a third is the checkpoint's block. */
+  readonly witnesses: Array.NonEmptyReadonlyArray<BlockWitness>
+  /** Whether proofs only execute blocks again, so that they cannot be bound to a prover. */
+  readonly unbound: boolean
+}
+
+const account = (digit: string): Address => toAddress(`0x${digit.repeat(40)}`)
+const [provers, merger, submitter, rival] = [[account("1"), account("2")], account("3"), account("4"), account("5")]
+
+const quiet: OnProgress = () => Effect.void
+
+const finding = (rule: Rule, problem: string): Finding => new Finding({ problem, advice: { rule: proverRules[rule] } })
+
+/** Makes every failure of the command a finding. */
+const by = (rule: Rule) => <A, R>(step: Effect.Effect<A, { readonly message: string }, R>): Effect.Effect<A, Finding, R> =>
+  step.pipe(
+    Effect.mapError(({ message }) => finding(rule, message)),
+    Effect.catchDefect((defect) => Effect.fail(finding(rule, defect instanceof Error ? defect.message : String(defect))))
+  )
+
+const claimOf = ({ header, parent }: BlockWitness, prover: Address): RangeClaim => rangeClaim(parent.hash, blockStatement(parent, header, prover).leaves)
+
+const withLeaf = ([first, ...rest]: RangeClaim["leaves"], change: Partial<Leaf>): RangeClaim["leaves"] => [{ ...first, ...change }, ...rest]
+
+const flipped = (proof: Uint8Array, at: number): Uint8Array => Uint8Array.from(proof, (byte, i) => i === at ? byte ^ 1 : byte)
+
+/** Checks that need a process of their own. They come first, so that two provers never run at once. */
+const processChecks = ({ settings }: OpenCommand, witness: BlockWitness): ReadonlyArray<Check> => {
+  const cancel = Effect.gen(function*() {
+    const output = join(yield* Effect.flatten(temporaryFolders("lignum-check-")), "output")
+    const request = { request: "prove", statement: claimOf(witness, rival), witness: yield* localWitness(witness), output } as const
+    const { ask, spent } = yield* startProcess({ ...settings, role: "prove", recycleAfter: 1 })
+    yield* Fiber.interrupt(yield* Effect.forkChild(ask(request, quiet), { startImmediately: true }))
+    yield* spent
+  })
+  const start = (role: "prove" | "verify") => Effect.scoped(startProcess({ ...settings, role }))
+  return [
+    { subject: "start", look: by("start")(Effect.all([start("prove"), start("verify")], { discard: true })) },
+    { subject: "cancel", needs: "start", look: by("cancel")(Effect.scoped(cancel)) }
+  ]
+}
+
+/** The checks in their order. Later ones use the proofs of earlier ones. */
+export const proverChecks = Effect.fnUntraced(function*(
+  command: OpenCommand,
+  { unbound, witnesses }: ProverCheckOptions
+): Effect.fn.Return<ReadonlyArray<Check<Scope.Scope>>> {
+  const { manifest, prover: { encode, merge, prove, verify }, settings } = command
+  const merging = manifest.merges ? merge : undefined
+  const ancestry = witnesses.slice(2, 3).map(({ header }) => header)
+
+  const proveOne = Effect.fnUntraced(function*(witness: BlockWitness, i: number) {
+    const statement = claimOf(witness, provers[i]!)
+    const proof = yield* by("requests")(prove(statement, witness, quiet))
+    if (proof.length <= settings.maxProofBytes) return { statement, proof }
+    return yield* finding("requests", `a proof has ${proof.length} bytes, and \`maxProofBytes\` allows ${settings.maxProofBytes}`)
+  })
+  const blocks = yield* Effect.cached(Effect.forEach(witnesses.slice(0, 2), proveOne))
+  const first = Effect.map(blocks, ([block]) => block!)
+
+  const merged = yield* Effect.cached(Effect.gen(function*() {
+    const [left, right] = yield* blocks
+    if (left === undefined || right === undefined || merging === undefined) return yield* new Unchecked({ reason: "it needs two blocks" })
+    const leaves = [...left.statement.leaves, ...right.statement.leaves] as const
+    const statement = rangeClaim(left.statement.from, leaves, joinWorkTrees(left.statement, right.statement, merger))
+    const range = { statement, proof: yield* by("requests")(merging({ statement, left, right, merger }, quiet)) }
+    return yield* Effect.as(by("requests")(verify(range)), range)
+  }))
+
+  const update = yield* Effect.cached(Effect.gen(function*(): Effect.gen.Return<VerifierCall, Finding | Unchecked> {
+    const parts = merging !== undefined && witnesses.length > 1 ? [yield* merged] : yield* blocks
+    const { statement } = parts[0]!
+    const made = yield* by("requests")(encode({ submitter, parts, ancestry }, quiet))
+    return {
+      submitter,
+      from: statement.from,
+      leaves: [...statement.leaves, ...parts.slice(1).flatMap((part) => part.statement.leaves)],
+      mergers: statement.mergers,
+      ancestry: ancestry.map(({ hash }) => hash),
+      proof: merging === undefined ? made : concat([encodeMerges(statement), made])
+    }
+  }))
+
+  const contract = yield* Effect.cached(Effect.flatMap(by("contract")(readCreationCode(resolve(settings.keys, manifest.verifier))), verifierOnAnvil))
+
+  const ifBound = unbound ? Effect.fail(new Unchecked({ reason: "of --unbound" })) : Effect.void
+
+  const refuses = Effect.fnUntraced(function*(rule: Rule, what: string, range: ProvenRange) {
+    const isAccepted = yield* by(rule)(Effect.match(verify(range), { onSuccess: () => true, onFailure: () => false }))
+    if (isAccepted) return yield* finding(rule, `it accepts a proof with ${what}`)
+  })
+
+  const refusesChangedBytes = Effect.fnUntraced(function*({ proof, statement }: ProvenRange) {
+    for (const at of proof.length === 0 ? [] : new Set([0, proof.length >> 1, proof.length - 1])) {
+      yield* refuses("bytes", `a changed bit in byte ${at}`, { statement, proof: flipped(proof, at) })
+    }
+    if (proof.length > 0) yield* refuses("bytes", "its last byte missing", { statement, proof: proof.subarray(0, -1) })
+  })
+
+  const refusesLeaf = (what: string, change: (leaf: RangeClaim["leaves"][0]) => Partial<Leaf>) =>
+    Effect.flatMap(
+      first,
+      ({ proof, statement: { from, leaves } }) => refuses("statement", what, { proof, statement: rangeClaim(from, withLeaf(leaves, change(leaves[0]))) })
+    )
+
+  const contractRefuses = Effect.fnUntraced(function*(rule: Rule, what: string, change: (call: VerifierCall) => Partial<VerifierCall>) {
+    const call = yield* update
+    const objection = yield* (yield* contract).objection({ ...call, ...change(call) })
+    if (objection === undefined) return yield* finding(rule, `it accepts an update with ${what}`)
+  })
+
+  const checkKeys = Effect.flatMap(contract, ({ verifyingKeys }) =>
+    verifyingKeys === manifest.verifyingKeys
+      ? Effect.void
+      : Effect.fail(finding("keys", `it names its keys ${verifyingKeys}, and the manifest's \`verifyingKeys\` are ${manifest.verifyingKeys}`)))
+
+  const checkAccepted = Effect.gen(function*() {
+    const objection = yield* (yield* contract).objection(yield* update)
+    if (objection !== undefined) return yield* finding("contract", `it refuses the output of \`encode\`: ${objection}`)
+  })
+
+  const accepted = "the contract accepts the update"
+  const mergeChecks: ReadonlyArray<Check> = [
+    { subject: "merge", needs: "verify", look: Effect.asVoid(merged) },
+    { subject: "verify refuses changed bytes of a merge", needs: "merge", look: Effect.flatMap(merged, refusesChangedBytes) },
+    {
+      subject: "verify refuses another merger",
+      needs: "merge",
+      look: Effect.flatMap(
+        merged,
+        ({ proof, statement: { from, leaves, merges } }) =>
+          refuses("statement", "another merger", { proof, statement: rangeClaim(from, leaves, { merges, mergers: [rival] }) })
+      )
+    }
+  ]
+
+  return [
+    ...manifest.protocol === 2 ? processChecks(command, witnesses[0]) : [],
+    { subject: "prove", ...manifest.protocol === 2 ? { needs: "start" } : {}, look: Effect.asVoid(blocks) },
+    { subject: "verify", needs: "prove", look: Effect.flatMap(blocks, (all) => by("requests")(Effect.forEach(all, verify, { discard: true }))) },
+    { subject: "verify refuses changed bytes", needs: "verify", look: Effect.flatMap(first, refusesChangedBytes) },
+    {
+      subject: "verify refuses appended bytes",
+      needs: "verify",
+      look: Effect.flatMap(first, ({ proof, statement }) => refuses("bytes", "an appended byte", { statement, proof: Buffer.concat([proof, Buffer.of(0)]) }))
+    },
+    { subject: "verify refuses another prover", needs: "verify", look: Effect.andThen(ifBound, refusesLeaf("another prover", () => ({ prover: rival }))) },
+    {
+      subject: "verify refuses other fees",
+      needs: "verify",
+      look: Effect.andThen(
+        refusesLeaf("other prover fees", ({ proverFees }) => ({ proverFees: Wei.make(proverFees ^ 1n) })),
+        refusesLeaf("other prover gas", ({ proverGas }) => ({ proverGas: ProverGas.make(proverGas ^ 1n) }))
+      )
+    },
+    ...merging === undefined ? [] : mergeChecks,
+    { subject: "encode", needs: "verify", look: Effect.asVoid(update) },
+    { subject: "the contract", look: checkKeys },
+    { subject: accepted, needs: "encode", look: checkAccepted },
+    {
+      subject: "the contract refuses another prover",
+      needs: accepted,
+      look: Effect.andThen(ifBound, contractRefuses("prover", "another prover", ({ leaves }) => ({ leaves: withLeaf(leaves, { prover: rival }) })))
+    },
+    {
+      subject: "the contract refuses other fees",
+      needs: accepted,
+      look: contractRefuses("fees", "other prover fees", ({ leaves }) => ({ leaves: withLeaf(leaves, { proverFees: Wei.make(leaves[0].proverFees ^ 1n) }) }))
+    },
+    { subject: "the contract refuses another merger", needs: accepted, look: contractRefuses("mergers", "another merger", () => ({ mergers: [rival] })) }
+  ]
+})

@@ -1,0 +1,86 @@
+/**
+ * `lignum check prover`: tells the implementer of a proof system by command what it lacks.
+ */
+import { Context, Effect, Option, Schema } from "effect"
+import { Argument, Command, Flag } from "effect/cli"
+import fs from "node:fs/promises"
+import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
+import { BlockNumber } from "../../domain/Amount.ts"
+import { BlockWitness } from "../../domain/BlockWitness.ts"
+import { openCommand } from "../../proofs/command/CommandProofs.ts"
+import { HttpUrl } from "../../prover/node/NodeConfig.ts"
+import { fetchOnce, witnessFilesFrom } from "../../prover/witnesses/LedgerFiles.ts"
+import { json } from "../output.ts"
+import { report } from "./Findings.ts"
+import { proverChecks } from "./ProverChecks.ts"
+
+/** The check has no blocks to prove. */
+export class WitnessesMissing extends Schema.TaggedError<WitnessesMissing>()("WitnessesMissing", { reason: Schema.String }) {
+  override get message() {
+    return `there are no blocks to prove: ${this.reason}`
+  }
+}
+
+const Witnesses = Schema.NonEmptyArray(BlockWitness).check(
+  Schema.makeFilter((all) => all.every(({ parent }, i) => i === 0 || parent.hash === all[i - 1]!.header.hash) || "the witnesses of consecutive blocks")
+)
+
+const readWitnesses = (file: string) =>
+  Effect.tryPromise({ try: () => fs.readFile(file, "utf8"), catch: (error) => error as Error }).pipe(
+    Effect.flatMap(Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.toCodecJson(Witnesses)))),
+    Effect.mapError(({ message }) => new WitnessesMissing({ reason: `${file} is no JSON list of witnesses: ${message}` }))
+  )
+
+/** The ledger's first three blocks, or as many as it has. */
+const fetchWitnesses = Effect.fnUntraced(function*(url: string) {
+  const { genesis, witness } = yield* RemoteLedger.make(url)
+  const { number } = yield* genesis
+  const witnesses: [BlockWitness, ...Array<BlockWitness>] = [yield* witness(BlockNumber.make(number + 1))]
+  while (witnesses.length < 3) {
+    const next = yield* Effect.option(witness(BlockNumber.make(number + 1 + witnesses.length)))
+    if (Option.isNone(next)) break
+    witnesses.push(next.value)
+  }
+  return witnesses
+}, Effect.mapError(({ message }) => new WitnessesMissing({ reason: message })))
+
+export const checkProver = Command.make(
+  "prover",
+  {
+    keys: Argument.String("folder").pipe(Argument.withDescription("The key folder, whose manifest names the command")),
+    ledger: Flag.String("ledger").pipe(
+      Flag.withSchema(HttpUrl),
+      Flag.withDescription("URL of a ledger, whose first blocks are proven"),
+      Flag.optional
+    ),
+    file: Flag.String("witnesses").pipe(
+      Flag.withDescription("File with a JSON list of consecutive blocks' witnesses, to prove instead"),
+      Flag.optional
+    ),
+    unbound: Flag.Boolean("unbound").pipe(
+      Flag.withDescription("Proofs only execute blocks again, and name no prover"),
+      Flag.withDefault(false)
+    ),
+    json
+  },
+  Effect.fn(
+    function*({ file, json, keys, ledger, unbound }) {
+      const command = yield* openCommand({ keys, workers: 1 })
+      const witnesses = Option.isSome(file)
+        ? yield* readWitnesses(file.value)
+        : Option.isSome(ledger)
+        ? yield* fetchWitnesses(ledger.value)
+        : yield* new WitnessesMissing({ reason: "give --ledger URL or --witnesses FILE" })
+      const files = Option.isSome(ledger) ? yield* witnessFilesFrom({ ledger: { url: ledger.value } }, fetchOnce) : Context.empty()
+      const document = command.manifest.protocol === 1 ? "docs/proof-systems.md" : "docs/prover-protocol.md"
+      yield* Effect.provideContext(report(document, yield* proverChecks(command, { witnesses, unbound }), json), files)
+    },
+    Effect.scoped,
+    Effect.provide(RemoteLedger.layerHttp)
+  )
+).pipe(
+  Command.withDescription("Say what a proof system's command and verifier lack, with the rule that requires it"),
+  Command.withExamples([
+    { command: "lignum check prover keys --ledger http://127.0.0.1:4600", description: "Prove a rollup's first blocks, and try to cheat with the proofs" }
+  ])
+)

@@ -1,0 +1,86 @@
+/**
+ * Protocol 1: the command runs once for each request. `docs/proof-systems.md` describes the requests and answers.
+ */
+import { Duration, Effect, Schema, Semaphore } from "effect"
+import os from "node:os"
+import { Header } from "../../domain/Block.ts"
+import { Address, HexBytes } from "../../domain/Hash.ts"
+import { explainEnd, ProgramFailed, runProgram } from "../../platform/process/RunProgram.ts"
+import { BlockClaim, ProvenBlock } from "../BundledProofs.ts"
+import type { ProvenRange, RangeClaim } from "../MergedProofs.ts"
+import { ProofInvalid, ProvingFailed } from "../ProofSystem.ts"
+import type { CommandProver, CommandSettings } from "./CommandProver.ts"
+import { LocalWitness, localWitness } from "./LocalWitness.ts"
+
+/** How much of a wrong answer is shown, in characters. */
+const shownOutput = 200
+
+const Request = Schema.Union([
+  Schema.Struct({ request: Schema.Literal("prove"), statement: BlockClaim, witness: LocalWitness }),
+  Schema.Struct({ request: Schema.Literal("verify"), ...ProvenBlock.fields }),
+  Schema.Struct({ request: Schema.Literal("encode"), submitter: Address, blocks: Schema.Array(ProvenBlock), ancestry: Schema.Array(Header) })
+])
+const encodeRequest = Schema.encodeSync(Schema.fromJsonString(Schema.toCodecJson(Request)))
+
+/** The command's refusal: the block breaks a rule, or the proof is wrong. */
+const Invalid = Schema.Struct({ invalid: Schema.String })
+const Made = Schema.fromJsonString(Schema.Union([Schema.Struct({ proof: HexBytes }), Invalid]))
+const Verdict = Schema.fromJsonString(Schema.Union([Schema.Struct({ valid: Schema.Literal(true) }), Invalid]))
+
+const claimOf = ({ from, leaves: [leaf] }: RangeClaim): BlockClaim => ({ ...leaf, parentHash: from })
+
+const blockOf = ({ proof, statement }: ProvenRange): ProvenBlock => ({ statement: claimOf(statement), proof: `0x${Buffer.from(proof).toString("hex")}` })
+
+export const oneShotProver = Effect.fnUntraced(function*({ command, keys, niceness, system: id, timeouts }: CommandSettings): Effect.fn.Return<CommandProver> {
+  const verifying = yield* Semaphore.make(os.availableParallelism())
+
+  /** Runs the command for one request. Everything but a documented answer is a fault of this host. */
+  const ask = Effect.fnUntraced(function*<A>(request: typeof Request.Type, answer: Schema.Codec<A, string>) {
+    const { request: kind } = request
+    const within = timeouts[kind]
+    const result = yield* runProgram(command, {
+      input: encodeRequest(request),
+      folder: keys,
+      niceness: kind === "prove" ? niceness : 0,
+      onLine: (line) => Effect.logInfo(`${id}: ${line}`)
+    }).pipe(
+      Effect.timeoutOrElse({
+        duration: within,
+        orElse: () =>
+          Effect.fail(
+            new ProgramFailed({ reason: `it did not answer within ${Duration.format(within)}; \`timeouts.${kind}\` in ${keys}/manifest.json can allow more` })
+          )
+      })
+    )
+    if (result.exitCode !== 0) return yield* new ProgramFailed({ reason: explainEnd(result) })
+    const { output } = result
+    return yield* Effect.mapError(
+      Schema.decodeEffect(answer)(output),
+      () =>
+        new ProgramFailed({
+          reason: `its answer is not as docs/proof-systems.md describes: ${output === "" ? "nothing" : JSON.stringify(output.slice(0, shownOutput))}`
+        })
+    )
+  }, (asking, { request }) => Effect.mapError(asking, ({ message }) => new ProgramFailed({ reason: `the command of ${id} failed to ${request}: ${message}` })))
+
+  /** Asks for a proof. */
+  const askForProof = (subject: string, request: typeof Request.Type) => {
+    const failed = (retry: boolean, reason: string) => new ProvingFailed({ subject, reason, retry })
+    return Effect.flatMap(
+      Effect.mapError(ask(request, Made), ({ message }) => failed(true, message)),
+      (answer) => "invalid" in answer ? Effect.fail(failed(false, answer.invalid)) : Effect.succeed(answer.proof)
+    )
+  }
+
+  return {
+    prove: Effect.fnUntraced(function*(statement, witness) {
+      const request = { request: "prove", statement: claimOf(statement), witness: yield* localWitness(witness) } as const
+      return Buffer.from((yield* askForProof(`block ${witness.header.number}`, request)).slice(2), "hex")
+    }, Effect.scoped),
+    verify: Effect.fnUntraced(function*(range) {
+      const verdict = yield* Effect.orDie(ask({ request: "verify", ...blockOf(range) }, Verdict))
+      if ("invalid" in verdict) return yield* new ProofInvalid({ reason: verdict.invalid })
+    }, verifying.withPermit),
+    encode: ({ parts, ...update }) => askForProof(`the update of ${parts.length} blocks`, { request: "encode", blocks: parts.map(blockOf), ...update })
+  }
+})

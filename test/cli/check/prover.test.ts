@@ -1,0 +1,79 @@
+// @module-tag heavy
+/** Key folders with one planted fault each, and what `lignum check prover` says about them. */
+import { assert, describe, it } from "@effect/vitest"
+import { Schema } from "effect"
+import fs from "node:fs"
+import os from "node:os"
+import { join } from "node:path"
+import { type StandInOptions, writeStandIn } from "../../../bench/rig/StandIn.ts"
+import type { Result } from "../../../src/cli/check/Findings.ts"
+import { proverRules } from "../../../src/cli/check/ProverChecks.ts"
+import { BlockWitness } from "../../../src/domain/BlockWitness.ts"
+import { toHex32 } from "../../../src/domain/Hash.ts"
+import { counterBlocks } from "../../proofs/counter.ts"
+import { lastLine, lignumHere } from "../lignum.ts"
+
+const root = join(import.meta.dirname, "../../..")
+const folder = fs.mkdtempSync(join(os.tmpdir(), "lignum-test-check-prover-"))
+process.on("exit", () => fs.rmSync(folder, { recursive: true, force: true }))
+const witnesses = join(folder, "witnesses.json")
+fs.writeFileSync(witnesses, JSON.stringify(Schema.encodeSync(Schema.toCodecJson(Schema.Array(BlockWitness)))(counterBlocks(3n, 1n, 5n))))
+
+/** Checks the stand-in prover, after replacing a text in one of its files. Returns the checks that did not pass. */
+const check = async (options: StandInOptions, fault?: readonly [file: string, right: string, wrong: string]) => {
+  const keys = fs.mkdtempSync(join(folder, "keys-"))
+  writeStandIn(keys, { ...options, manifest: { command: [process.execPath, "prover.mts"], ...options.manifest } })
+  fs.copyFileSync(join(root, "bench/rig/stand-in/prover.ts"), join(keys, "prover.mts"))
+  if (fault !== undefined) {
+    const [file, right, wrong] = fault
+    const text = fs.readFileSync(join(keys, file), "utf8")
+    assert.include(text, right)
+    fs.writeFileSync(join(keys, file), text.replace(right, wrong))
+  }
+  const result = await lignumHere(["check", "prover", keys, "--witnesses", witnesses, "--json"])
+  const { checks } = lastLine(result) as { readonly checks: ReadonlyArray<Result> }
+  const missing = checks.filter(({ result }) => result === "missing")
+  assert.strictEqual(result.code === 0, missing.length === 0)
+  return { checks, missing: missing.map(({ subject }) => subject) }
+}
+
+describe("lignum check prover", () => {
+  it.each([[{ protocol: 1 }, 12], [{ protocol: 2 }, 14], [{ merges: true }, 17]] as const)("passes a correct folder: %o", async (options, count) => {
+    const { checks } = await check(options)
+    assert.deepStrictEqual(checks.filter(({ result }) => result !== "ok"), [])
+    assert.strictEqual(checks.length, count)
+  })
+
+  it("finds a verifier that ignores the statement", async () => {
+    const { missing } = await check({ merges: true }, ["prover.mts", "words(size, ...publicValues(statement))", "words(size)"])
+    assert.deepStrictEqual(missing, ["verify refuses another prover", "verify refuses other fees", "verify refuses another merger"])
+  })
+
+  it("finds a verifier that ignores appended bytes, and other keys in the manifest", async () => {
+    const { missing } = await check(
+      { protocol: 1, manifest: { verifyingKeys: toHex32(2n) } },
+      ["prover.mts", "bytes.equals(proofOf(statement, bytes.length))", "bytes.subarray(0, 256).equals(proofOf(statement, 256))"]
+    )
+    assert.deepStrictEqual(missing, ["verify refuses appended bytes", "the contract"])
+  })
+
+  it("finds an ignored cancel", async () => {
+    const options = { seconds: { prove: 3 }, manifest: { timeouts: { cancel: "100 millis" } } }
+    assert.deepStrictEqual((await check(options, ["prover.mts", "open.get(message.id)?.abort()", "return"])).missing, ["cancel"])
+  })
+
+  it("finds a contract that ignores the work", async () => {
+    const { missing } = await check({ merges: true }, ["MergedHashVerifier.sol", "proof.length == 32 &&", "proof.length == 32 ||"])
+    assert.deepStrictEqual(missing, ["the contract refuses another prover", "the contract refuses other fees", "the contract refuses another merger"])
+  })
+
+  it("asks for blocks", async () => {
+    writeStandIn(join(folder, "plain"))
+    assert.match((await lignumHere(["check", "prover", join(folder, "plain")])).stderr, /give --ledger URL or --witnesses FILE/)
+  })
+
+  it("quotes the documents", () => {
+    const text = ["proof-systems.md", "prover-protocol.md"].map((name) => fs.readFileSync(join(root, "docs", name), "utf8")).join().replace(/\s+/g, " ")
+    for (const rule of Object.values(proverRules)) assert.include(text, rule)
+  })
+})
