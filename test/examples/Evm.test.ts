@@ -6,7 +6,7 @@ import { Effect, Schedule } from "effect"
 import { execFileSync } from "node:child_process"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { createPublicClient, decodeFunctionData, encodePacked, fromRlp, http, keccak256, pad, sha256, slice, toHex, toRlp } from "viem"
+import { concat, createPublicClient, decodeFunctionData, encodePacked, fromRlp, http, keccak256, pad, parseAbi, sha256, slice, toHex, toRlp } from "viem"
 import { privateKeyToAddress } from "viem/accounts"
 import { rewardVaultAbi, stateUpdateAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { compileContract } from "../../src/chains/l1/contracts/ContractBuild.ts"
@@ -22,7 +22,7 @@ const copied = copyExample({
   folder: "evm",
   files: ["README.md", "Raffle.sol", "adapter.ts", "go.mod", "go.sum", "keys", "node.json", "prover", "rollup.json", "traffic.ts"],
   ports: [8545, 9545, 4600, 9001, 9002, 9003],
-  changes: { "2 seconds": "500 millis", "10 seconds": "2 seconds" }
+  changes: { "10 seconds": "2 seconds" }
 })
 
 const until = (holds) =>
@@ -68,10 +68,12 @@ const earningsByTheRules = async (l1, address, { shares, submissionGas }, batche
   return earned
 }
 
+const blockHashOf = (encoded) => toHex(BigInt.asUintN(253, BigInt(keccak256(encoded))), { size: 32 })
+
 const hashOf = (header) => {
   const names = "parentHash number stateRoot transactionsRoot inbox proverGasUsed proverPrice proverFees signalMultiplier timestamp"
   const words = names.split(" ").map((name) => BigInt(header[name]))
-  return toHex(BigInt.asUintN(253, BigInt(keccak256(encodePacked(["uint256[]"], [words])))), { size: 32 })
+  return blockHashOf(encodePacked(["uint256[]"], [words]))
 }
 
 /** Asks the prover for a batch, with a statement that fits the headers. */
@@ -153,10 +155,32 @@ it.live.skipIf(!hasGo)(
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
 )
 
-it.live("the stand-in verifier refuses to be deployed on a chain that is not for development", () =>
+const verifierAbi = parseAbi([
+  "struct Leaf { bytes32 blockHash; address prover; uint96 proverFees; uint64 proverGas; }",
+  "function verify(address, bytes32, Leaf[], address[], bytes32[], bytes) view returns (bool)"
+])
+
+it.live("the stand-in verifier binds leaves and ancestry, and deploys on development chains only", () =>
   Effect.gen(function*() {
-    const data = yield* compileContract(join(packageRoot, "examples/evm/keys/StandInVerifier.sol"))
-    const { url } = yield* Anvil.start({ port: 0, chainId: 1 })
-    const refusal = yield* Effect.promise(() => createPublicClient({ transport: http(url) }).call({ data }).then(() => "deployed", String))
+    const code = yield* compileContract(join(packageRoot, "examples/evm/keys/StandInVerifier.sol"))
+    const [development, other] = yield* Effect.forEach(
+      [31_337, 1],
+      (chainId) => Effect.map(Anvil.start({ port: 0, chainId }), ({ url }) => createPublicClient({ transport: http(url, { timeout: 60_000 }) }))
+    )
+    const refusal = yield* Effect.promise(() => other.call({ data: code }).then(() => "deployed", String))
     assert.include(refusal, slice(keccak256(toHex("ST3_DevelopmentOnly(uint256)")), 0, 4))
+
+    const [from, blockHash, prover] = [pad("0x01"), pad("0x02"), pad("0x03", { size: 20 })]
+    const seal = keccak256(encodePacked(["bytes32", "bytes32", "address", "uint96", "uint64"], [from, blockHash, prover, 5n, 6n]))
+    const verify = (changes, ancestry = [], headers = []) => {
+      const args = [prover, from, [{ blockHash, prover, proverFees: 5n, proverGas: 6n, ...changes }], [], ancestry, concat([seal, ...headers])]
+      return Effect.promise(() => development.readContract({ code, abi: verifierAbi, functionName: "verify", args }))
+    }
+    const [child, stranger] = [blockHash, from].map((parentHash) => pad(parentHash, { size: 320, dir: "right" }))
+    assert.isTrue(yield* verify({}))
+    assert.isFalse(yield* verify({ prover: pad("0x04", { size: 20 }) }))
+    assert.isFalse(yield* verify({ proverFees: 6n }))
+    assert.isTrue(yield* verify({}, [blockHashOf(child)], [child]))
+    assert.isFalse(yield* verify({}, [blockHashOf(child)]))
+    assert.isFalse(yield* verify({}, [blockHashOf(stranger)], [stranger]))
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
