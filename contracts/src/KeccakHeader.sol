@@ -17,9 +17,12 @@ library KeccakHeader {
 
     /// @notice The block's hash.
     /// @param header The block's header.
-    /// @return keccak256 over the ten fields as ABI words. The top three bits are cleared, because the registry takes
-    /// only block hashes below the order of the BN254 scalar field.
-    function hash(Header memory header) internal pure returns (bytes32) {
-        return keccak256(abi.encode(header)) & bytes32(type(uint256).max >> 3);
+    /// @return blockHash keccak256 over the ten fields as ABI words. The top three bits are cleared, because the registry
+    /// takes only block hashes below the order of the BN254 scalar field.
+    function hash(Header memory header) internal pure returns (bytes32 blockHash) {
+        // In memory, the struct is its own ABI encoding, so it needs no copy.
+        assembly ("memory-safe") {
+            blockHash := and(keccak256(header, 320), shr(3, not(0)))
+        }
     }
 }

@@ -64,7 +64,7 @@ export const l1Of = (url: string, { registry, stateUpdate }: Pick<Deployment, "r
 }
 
 /** Deploys the rollup. Its provers would read the ledger at the URL. */
-export const deployCounter = Effect.fnUntraced(function*(ledger: string) {
+export const deployCounter = Effect.fnUntraced(function*(ledger: string, { first = genesis, keys = devnetKeysDirectory } = {}) {
   const { url } = yield* Anvil.start({ port: 0, chainId: anvil.id })
   const folder = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
   const config = join(folder, "rollup.json")
@@ -73,10 +73,10 @@ export const deployCounter = Effect.fnUntraced(function*(ledger: string) {
     config,
     JSON.stringify({
       l1: { url, chainId: anvil.id, keyFile: "l1.key" },
-      genesis: Schema.encodeSync(Header)(genesis),
+      genesis: Schema.encodeSync(Header)(first),
       validators: validators.map((pair) => ({ publicKey: pair.publicKey, possession: provePossession(pair) })),
       // No block is proven here. The keys are for another rollup, so its circuit refuses all blocks of the counter.
-      proofSystems: [{ keys: devnetKeysDirectory }],
+      proofSystems: [{ keys }],
       blockGas: 100,
       blockTime: "500 millis",
       checkpointInterval: 2,
@@ -84,7 +84,7 @@ export const deployCounter = Effect.fnUntraced(function*(ledger: string) {
     })
   )
   const deployment = (yield* deployRollup(config))!
-  const { chain, registered, revert, wallet } = l1Of(url, deployment, genesis)
+  const { chain, registered, revert, wallet } = l1Of(url, deployment, first)
   return {
     config,
     deployment,
