@@ -35,6 +35,15 @@ const stateAfter = (changes: ReadonlyArray<{ readonly change: StateChange }>): N
 }
 
 describe("the state of a node", () => {
+  virtual("its forest begins with the first block, whatever its number", () =>
+    Effect.gen(function*() {
+      const node = yield* makeOperator({ name: "alice", account: alice })
+      yield* node.start
+      const seen = yield* watch(node)
+      yield* pass(60)
+      assert.deepStrictEqual(stateAfter(seen).forest.blocks.map(({ number }) => Number(number)), [1_000])
+    }).pipe(Effect.provide(worldOf("first block", { ledger: { first: 1_000 } }))))
+
   virtual("it tells what the node did, and no section twice", () =>
     Effect.gen(function*() {
       const node = yield* makeOperator({ name: "alice", account: alice, settling: { blocksPerUpdate: 2 } })

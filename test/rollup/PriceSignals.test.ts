@@ -42,6 +42,15 @@ const reading = (chain: ReturnType<typeof makeChain>, source = ledger) =>
   })
 
 describe("FM-2: the overdue prover gas", () => {
+  it.effect("is read from no block before genesis", () => Effect.gen(function*() {
+    const asked: Array<number> = []
+    const chain = makeBlockList(10, "block")
+    chain.add(checkpoint(5))
+    const source = { genesis: Effect.succeed({ number: 5 }), blocks: (from) => (asked.push(from), ledger.blocks(from)) }
+    yield* reading(chain, source as never)
+    assert.deepStrictEqual(asked, [5])
+  }))
+
   it.effect("a checkpoint's blocks are overdue once L1 registered it longer ago than the target lag, until they are proven", () => Effect.gen(function*() {
     const chain = makeChain()
     chain.add(checkpoint(2))
