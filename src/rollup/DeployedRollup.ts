@@ -5,7 +5,7 @@ import { Effect, Redacted } from "effect"
 import { dirname, resolve } from "node:path"
 import { privateKeyToAccount } from "viem/accounts"
 import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
-import { readJoinFile } from "../prover/node/NodeConfig.ts"
+import { defaultConfirmations, readJoinFile } from "../prover/node/NodeConfig.ts"
 import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { readPrivateKey } from "../platform/config/PrivateFile.ts"
 import { readRollupFile } from "./RollupFile.ts"
@@ -25,7 +25,7 @@ export const readDeployedRollup = Effect.fn("readDeployedRollup")(function*(path
     /** The account that paid for the deployment. It also pays for the rollup's transactions. */
     account: privateKeyToAccount(Redacted.value(yield* readPrivateKey(at(file.l1.keyFile)))),
     maxFeePerGas: file.l1.maxFeePerGas,
-    confirmations: l1.confirmations ?? 3,
+    confirmations: l1.confirmations ?? defaultConfirmations,
     /** Returns the path of a file beside the configuration. */
     at
   }

@@ -68,6 +68,9 @@ export const LedgerConfig = Schema.Struct({
   maxWitnessFile: field(`Download witness files of at most this many MiB (default: ${defaultMaxWitnessFile})`, Schema.optionalKey(natural))
 })
 
+/** Confirmations that a transaction needs, unless a configuration says otherwise. */
+export const defaultConfirmations = 3
+
 export const L1Config = Schema.Struct({
   /** Most questions go to the first provider that works, questions about money to all of them. */
   url: field("Use these JSON-RPC providers over HTTP: one address or a list", Schema.Union([HttpUrl, Schema.NonEmptyArray(HttpUrl)])),
@@ -92,7 +95,7 @@ export const L1Config = Schema.Struct({
   })),
   pollInterval: field("Ask L1 for a new block this often", defaulting(FiniteDuration, Duration.seconds(2))),
   /** One confirmation means that a transaction is in the newest block. */
-  confirmations: field("Wait for this many confirmations, more than L1 ever reorganises", defaulting(natural, 3))
+  confirmations: field("Wait for this many confirmations, more than L1 ever reorganises", defaulting(natural, defaultConfirmations))
 })
 
 export const ProvingConfig = Schema.Struct({

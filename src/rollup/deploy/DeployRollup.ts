@@ -17,7 +17,7 @@ import { Deployment, readDeployment, writeDeployment } from "../../chains/l1/con
 import { findProblem } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import { readerOf, withAccount } from "../../chains/l1/account/Inclusion.ts"
-import { JoinFile, writeJoinFile } from "../../prover/node/NodeConfig.ts"
+import { defaultConfirmations, JoinFile, writeJoinFile } from "../../prover/node/NodeConfig.ts"
 import { decodeConfiguration, readJson, writeJson } from "../../platform/config/ConfigurationFile.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import { readPrivateKey } from "../../platform/config/PrivateFile.ts"
@@ -51,7 +51,7 @@ export class DeploymentDiffers extends Schema.TaggedError<DeploymentDiffers>()("
 /** Reads a configuration and the deployer's key. */
 const readDeployable = Effect.fnUntraced(function*(path: string) {
   const rollup = yield* readRollup(path)
-  const { chainId, confirmations = isDevelopmentChain(chainId) ? 1 : 3, keyFile, maxFeePerGas, url } = rollup.file.l1
+  const { chainId, confirmations = isDevelopmentChain(chainId) ? 1 : defaultConfirmations, keyFile, maxFeePerGas, url } = rollup.file.l1
   const options = {
     ...rollup.contracts,
     url,
