@@ -35,7 +35,6 @@ export type RunningDevnet = Effect.Success<ReturnType<typeof startDevnet>>
  * process may fail once or twice at first, while its predecessor still locks the store.
  */
 const processSupervision: SupervisorOptions = {
-  strategy: "one-for-one",
   backoff: "500 millis",
   maxBackoff: "10 seconds",
   window: "2 minutes",

@@ -79,7 +79,7 @@ export const lookOn = Effect.fnUntraced(function*(url: Url) {
 export const placeHost = Effect.fnUntraced(function*(url: Url, name: string, breaks = () => false) {
   const scope = yield* Scope.fork(yield* Effect.scope)
   const database = yield* Layer.buildWithScope(RoleLeases.layer.pipe(Layer.provideMerge(PostgresDatabase.layer(url))), scope)
-  const supervision = { strategy: "one-for-one", backoff: "20 millis", maxBackoff: "100 millis", window: "1 minute" } as const
+  const supervision = { backoff: "20 millis", maxBackoff: "100 millis", window: "1 minute" } as const
   const cluster = yield* joinCluster({ name, secret, listen: loopback, groups: ["control"], weight: 1, supervision }).pipe(
     Effect.provideContext(Context.add(database, Scope.Scope, scope))
   )

@@ -4,7 +4,6 @@ import { TestClock } from "effect/testing"
 import { type Child, RestartLimitReached, supervise, type SupervisorOptions } from "../../src/prover/node/Supervisor.ts"
 
 const options: SupervisorOptions = {
-  strategy: "one-for-one",
   backoff: "1 second",
   maxBackoff: "4 seconds",
   window: "1 minute",
@@ -51,7 +50,7 @@ describe("ND-1: the supervisor", () => {
       assert.deepStrictEqual(yield* Ref.get(notes), ["start a", "start b", "stop a", "start a", "stop b", "start b"])
     }))
 
-  it.effect("one-for-one restarts the failed child alone, with backoff", () =>
+  it.effect("restarts the failed child alone, with backoff", () =>
     Effect.gen(function*() {
       const notes = yield* Ref.make<ReadonlyArray<string>>([])
       const supervisor = yield* supervise([noted("a", notes, 2), noted("b", notes)], options)
@@ -69,22 +68,6 @@ describe("ND-1: the supervisor", () => {
       assert.deepStrictEqual(yield* supervisor.status, [
         { name: "a", state: "running", restarts: 2, lastFailure: "a broke" },
         { name: "b", state: "running", restarts: 0, lastFailure: null }
-      ])
-    }))
-
-  it.effect("rest-for-one restarts what was started after the failed child, in order", () =>
-    Effect.gen(function*() {
-      const notes = yield* Ref.make<ReadonlyArray<string>>([])
-      yield* supervise([noted("a", notes), noted("b", notes, 1), noted("c", notes)], { ...options, strategy: "rest-for-one" })
-      yield* TestClock.adjust("2 seconds")
-      assert.deepStrictEqual(yield* Ref.get(notes), [
-        "start a",
-        "start b",
-        "start c",
-        "stop c",
-        "stop b",
-        "start b",
-        "start c"
       ])
     }))
 

@@ -17,7 +17,6 @@ import { LedgerSource, type LedgerUnavailable } from "../../chains/ledger/Ledger
 import { oneLine } from "../../platform/errors/Failure.ts"
 import type { RunningDevnet } from "../Devnet.ts"
 import type { DevnetConfig } from "../DevnetConfig.ts"
-import type { Operator } from "../Operator.ts"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { ScenarioReport, SeenStep } from "../Report.ts"
 import { type ScenarioName, scenarioSummaries } from "./summaries.ts"
@@ -149,9 +148,3 @@ export const playScenario = Effect.fnUntraced(function*(
     : null
   return { name: scenario.name, seen, missing }
 })
-
-/** Finds the operator of an account. */
-export const operatorOf = (devnet: RunningDevnet, account: Address): Effect.Effect<Operator, OutcomeContradicted> => {
-  const found = devnet.operators.find((operator) => operator.account === account)
-  return found === undefined ? Effect.fail(new OutcomeContradicted({ reason: `${account} is no operator's account` })) : Effect.succeed(found)
-}

@@ -115,7 +115,7 @@ const outbox: Layer.Layer<Outbox, never, L1 | RollupView | Store | SettlerOption
 )
 
 /** Restarts a failed role alone, after 250 ms at first and without a limit. Other roles keep running. */
-export const supervision: SupervisorOptions = { strategy: "one-for-one", backoff: "250 millis", maxBackoff: "15 seconds", window: "5 minutes" }
+export const supervision: SupervisorOptions = { backoff: "250 millis", maxBackoff: "15 seconds", window: "5 minutes" }
 
 /** Restarts children when the operator asks for it, on any host. */
 export const heedRestarts = Effect.fnUntraced(function*({ restart }: Pick<Supervisor, "restart">) {

@@ -1,7 +1,7 @@
 /**
  * Runs children, restarts those that fail, and reports the state of each (ND-1).
  *
- * The supervisor handles names, strategies, limits and backoff. It does not know what its children do.
+ * The supervisor handles names, limits and backoff. It does not know what its children do.
  */
 import { Clock, Context, Deferred, Duration, Effect, Exit, Fiber, Queue, Runtime, Schema, Scope, type Stream, SubscriptionRef } from "effect"
 import { oneLine } from "../../platform/errors/Failure.ts"
@@ -9,18 +9,11 @@ import { oneLine } from "../../platform/errors/Failure.ts"
 /** A child that is started, restarted and stopped as one. */
 export interface Child<R = never> {
   readonly name: string
-  /**
-   * Acquires what the child needs in its own scope and returns the effect that runs until it fails. Under `rest-for-one`, the next child
-   * starts only after this effect has been returned.
-   */
+  /** Acquires what the child needs in its own scope and returns the effect that runs until it fails. */
   readonly start: Effect.Effect<Effect.Effect<never, unknown>, unknown, R | Scope.Scope>
 }
 
-/** Which children restart after a failure: only the failed one, or also all that were started after it. */
-export type Strategy = "one-for-one" | "rest-for-one"
-
 export interface SupervisorOptions {
-  readonly strategy: Strategy
   /** Delay before the first restart. It doubles with every further failure within the window. */
   readonly backoff: Duration.Input
   /** The longest delay before a restart. */
@@ -127,22 +120,15 @@ export const supervise = Effect.fnUntraced(function*<R>(
     const scope = yield* Scope.make()
     slot.scope = scope
     yield* mark(index, { state: "starting" })
-    const acquired = yield* Deferred.make<void>()
     const lifetime = slot.child.start.pipe(
-      Effect.tap(() => Effect.andThen(mark(index, { state: "running" }), Deferred.succeed(acquired, undefined))),
+      Effect.tap(() => mark(index, { state: "running" })),
       Effect.flatten,
       Effect.provideContext(Context.add(context, Scope.Scope, scope)),
-      Effect.onExit((exit) =>
-        Effect.andThen(
-          Deferred.succeed(acquired, undefined),
-          Queue.offer(news, { _tag: "Ended", index, life, failure: Exit.isFailure(exit) ? oneLine(exit.cause) : "it ended unexpectedly" })
-        )
-      )
+      Effect.onExit((exit) => Queue.offer(news, { _tag: "Ended", index, life, failure: Exit.isFailure(exit) ? oneLine(exit.cause) : "it ended unexpectedly" }))
     )
+    // Children do not wait for each other, because one may take an hour to start.
     const fiber = yield* Effect.forkDetach(lifetime, { startImmediately: true })
     yield* Scope.addFinalizer(scope, Fiber.interrupt(fiber))
-    // Independent children do not wait for each other, because one may take an hour to start.
-    if (options.strategy === "rest-for-one") yield* Deferred.await(acquired)
   })
 
   const { onUnhealthy = () => Effect.void, restartLimit = Infinity, unhealthyAfter = 3 } = options
@@ -152,12 +138,6 @@ export const supervise = Effect.fnUntraced(function*<R>(
       Duration.toMillis(Duration.fromInputUnsafe(options.backoff)) * 2 ** (restarts - 1),
       Duration.toMillis(Duration.fromInputUnsafe(options.maxBackoff))
     )
-
-  /** Stops a child, and those that depend on it. */
-  const stopFrom = Effect.fnUntraced(function*(index: number) {
-    const last = options.strategy === "one-for-one" ? index : slots.length - 1
-    for (let i = last; i >= index; i--) yield* stop(i)
-  })
 
   const ended = Effect.fnUntraced(function*(index: number, failure: string) {
     const slot = slots[index]!
@@ -170,7 +150,7 @@ export const supervise = Effect.fnUntraced(function*<R>(
         new RestartLimitReached({ child: slot.child.name, restarts: slot.recent.length - 1, failure })
       )
     }
-    yield* stopFrom(index)
+    yield* stop(index)
     yield* awaitRestart(index, failure)
     slot.unhealthy ||= slot.recent.length >= unhealthyAfter
     if (slot.unhealthy) yield* onUnhealthy(slot.child.name, failure, slot.recent.length)
@@ -182,11 +162,9 @@ export const supervise = Effect.fnUntraced(function*<R>(
   })
 
   const restart = Effect.fnUntraced(function*(index: number) {
-    const last = options.strategy === "one-for-one" ? index : slots.length - 1
-    for (let i = index; i <= last; i++) {
-      yield* start(i)
-      if (slots[i]!.unhealthy) yield* Queue.offer(news, { _tag: "Recovered", index: i, life: slots[i]!.life }).pipe(Effect.delay(window), Effect.forkScoped)
-    }
+    yield* start(index)
+    const { life, unhealthy } = slots[index]!
+    if (unhealthy) yield* Queue.offer(news, { _tag: "Recovered", index, life }).pipe(Effect.delay(window), Effect.forkScoped)
   })
 
   const recovered = Effect.fnUntraced(function*(index: number) {
@@ -208,7 +186,7 @@ export const supervise = Effect.fnUntraced(function*<R>(
             case "RestartDue":
               return restart(item.index)
             case "Asked":
-              return stopFrom(item.index).pipe(Effect.andThen(awaitRestart(item.index, restartAsked)), Effect.andThen(restart(item.index)))
+              return stop(item.index).pipe(Effect.andThen(awaitRestart(item.index, restartAsked)), Effect.andThen(restart(item.index)))
             case "Recovered":
               return recovered(item.index)
           }
