@@ -58,7 +58,7 @@ const readVerdicts = ({ keys }: Rig): ReadonlyArray<Verdict> =>
 
 const send = Effect.fnUntraced(function*(rig: Rig, receiver: RigNode, variant: Variant) {
   const before = yield* receiver.gossip
-  const { hash } = yield* rig.addBlock({ data: variant })
+  const { hash } = yield* rig.addBlock({ gas: 1_000n, data: variant })
   const verdict = () => readVerdicts(rig).find(({ blockHash }) => blockHash === hash)
   const pointsBy = ({ peers }: typeof before) => Math.round(peers[0]!.score - before.peers[0]!.score)
   yield* rig.until(`the receiver has verified the ${variant} proof`, Effect.sync(() => verdict() !== undefined))

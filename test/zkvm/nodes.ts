@@ -12,7 +12,7 @@ const copied = copyExample({
   folder: "zkvm",
   files: ["README.md", "keys", "node.json", "payments.ts", "rollup.json", "rollup.ts"],
   ports: [8545, 8080, 4600, 9000],
-  changes: { "6 seconds": "3 seconds" }
+  changes: {}
 })
 
 const soon = Schedule.spaced("1 second")
@@ -22,7 +22,7 @@ const program = Effect.gen(function*() {
   const { at, commands: [, chain, deployment, programs, use], run, said, start, urls: [l1, api] } = yield* copied
   writeFileSync(at("rollup.ts"), readFileSync(at("rollup.ts"), "utf8").replace("8080", new URL(api).port))
   return yield* Effect.gen(function*() {
-    yield* start(chain)
+    yield* start(`${chain} --silent`)
     yield* answers(l1)
     yield* run(deployment)
     const { credits, updates } = readSettlements({ url: l1, deployment: yield* readDeployment(at("join.json")) })
