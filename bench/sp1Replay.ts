@@ -2,7 +2,7 @@
  * A REPLAY: one real node sends a recorded SP1 proof to another over libp2p, which verifies it with SP1's
  * real verifier. Then it sends three changed ones. Nothing is proven here, and nothing is settled.
  */
-import { Effect } from "effect"
+import { Effect, Schedule } from "effect"
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join, resolve } from "node:path"
@@ -27,6 +27,9 @@ interface Outcome {
 
 /** The recorded proof comes twice, so that three faults do not disconnect the sender. */
 const sent: ReadonlyArray<Variant> = ["recorded", "recorded", "changed-bit", "changed-public-values", "appended-bytes"]
+
+/** A change of the score that only a fault explains. The decay of the sender's merits takes at most 10 points. */
+const penalty = -11
 
 const readInputs = (folder: string): Recording => {
   let recording: Recording
@@ -56,33 +59,34 @@ const makeKeys = (inputs: string) =>
 const readVerdicts = ({ keys }: Rig): ReadonlyArray<Verdict> =>
   readFileSync(join(keys, "verdicts.log"), "utf8").split("\n").slice(0, -1).map((line) => JSON.parse(line))
 
-const send = Effect.fnUntraced(function*(rig: Rig, receiver: RigNode, variant: Variant) {
-  const before = yield* receiver.gossip
-  const { hash } = yield* rig.addBlock({ gas: 1_000n, data: variant })
-  const verdict = () => readVerdicts(rig).find(({ blockHash }) => blockHash === hash)
-  const pointsBy = ({ peers }: typeof before) => Math.round(peers[0]!.score - before.peers[0]!.score)
-  yield* rig.until(`the receiver has verified the ${variant} proof`, Effect.sync(() => verdict() !== undefined))
-  // Scores also decay, by less than a point in this time.
-  yield* Effect.timeoutOption(
-    rig.until("the score changes", Effect.map(receiver.gossip, (now) => Math.abs(pointsBy(now)) > 2)),
-    "10 seconds"
+/** The receiver's view of the network. It has the sender's score only while they are connected. */
+const connected = ({ gossip }: RigNode) =>
+  Effect.repeat(gossip, { until: ({ peers }) => peers.length > 0, schedule: Schedule.spaced("250 millis") }).pipe(
+    Effect.timeoutOrElse({ duration: "2 minutes", orElse: () => Effect.die(new Error("the sender is not connected")) })
   )
-  const after = yield* receiver.gossip
-  const { forest } = yield* receiver.state
-  const outcome: Outcome = {
+
+const send = Effect.fnUntraced(function*(rig: Rig, receiver: RigNode, variant: Variant) {
+  const before = yield* connected(receiver)
+  const { hash, number } = yield* rig.addBlock({ gas: 1_000n, data: variant })
+  const verdict = () => readVerdicts(rig).find(({ blockHash }) => blockHash === hash)
+  yield* rig.until(`the receiver has verified the ${variant} proof`, Effect.sync(() => verdict() !== undefined))
+
+  const outcome = Effect.map(Effect.all([connected(receiver), receiver.state]), ([after, { forest }]): Outcome => ({
     variant,
     refusal: verdict()!.refusal,
-    isAccepted: forest.proofs.some(({ to }) => to === forest.blocks.find((block) => block.hash === hash)?.number),
+    isAccepted: forest.proofs.some(({ to }) => to === number),
     bytesReceived: after.counters.bytesReceived - before.counters.bytesReceived,
-    points: pointsBy(after)
-  }
-  return outcome
+    points: Math.round(after.peers[0]!.score - before.peers[0]!.score)
+  }))
+  // The node shows the effect of a verdict a moment later.
+  const hasEffect = Effect.map(outcome, ({ isAccepted, points }) => isAccepted ? points > 0 : points <= penalty)
+  yield* Effect.timeoutOption(rig.until("the verdict has an effect", hasEffect), "30 seconds")
+  return yield* outcome
 })
 
 const replay = Effect.fnUntraced(function*(inputs: string, progress: (line: string) => void) {
   const rig = yield* startRig({ prover: yield* makeKeys(inputs) })
   const [receiver] = yield* rig.startNodes(2, { config: { work: { strategy: "greedy" } } })
-  yield* rig.until("the nodes are connected", Effect.map(receiver!.gossip, ({ peers }) => peers.length > 0))
   return yield* Effect.forEach(
     sent,
     (variant) => Effect.tap(send(rig, receiver!, variant), ({ refusal }) => Effect.sync(() => progress(`${variant}: ${refusal ?? "valid"}`)))
@@ -94,7 +98,7 @@ const barsOf = (runs: ReadonlyArray<ReadonlyArray<Outcome>>, size: number): Read
     median(runs.map((outcomes) => Number(value(outcomes.find((it) => it.variant === variant)!))))
   const refused = (variant: Variant, reason: string): ReadonlyArray<Bar> => [
     { id: `${variant}-refused`, value: of(variant, (it) => !it.isAccepted && it.refusal === reason), unit: "proofs", atLeast: 1 },
-    { id: `${variant}-score`, value: of(variant, ({ points }) => points), unit: "points", atMost: -1 }
+    { id: `${variant}-score`, value: of(variant, ({ points }) => points), unit: "points", atMost: penalty }
   ]
   return [
     { id: "recorded-received", value: of("recorded", (it) => it.bytesReceived), unit: "bytes", atLeast: size },
