@@ -139,6 +139,15 @@ describe("a command that stays running", () => {
       yield* prove()
     }))
 
+  it.effect("fails its request, and pauses, if it breaks the protocol as soon as it is ready", () =>
+    Effect.gen(function*() {
+      const { prove, warnings, write } = yield* start()
+      write("chatty")
+      assert.match((yield* Effect.flip(prove())).reason, /Welcome!/)
+      yield* until(() => warnings.length === 2)
+      assert.match(warnings[1]!, /again in 1s/)
+    }))
+
   it.effect("hangs if it is silent, but not while an earlier request makes progress", () =>
     Effect.gen(function*() {
       const { prove, proveBlock, seen, starts, write } = yield* start({ timeouts: { silence: "10 seconds" } }, 2)

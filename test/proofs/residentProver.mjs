@@ -51,6 +51,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   note(message)
   if (request === "start") {
     if (fs.existsSync("broken")) misdeeds.crash()
+    if (fs.existsSync("chatty")) fs.writeSync(1, `{"ready":true}\nWelcome!\n`)
     when("ready", () => say({ ready: true }))
   } else if (request === "cancel") {
     if (!deaf.has(id)) say({ id, cancelled: true })

@@ -123,5 +123,7 @@ export const startProcess = Effect.fnUntraced(function*(
   yield* Effect.forkScoped(watchDeadlines)
   send(startLine(role, workers))
   yield* unlessLost(ready)
+  // The line after `ready` may have broken the protocol already.
+  if (Deferred.isDoneUnsafe(lost)) return yield* Deferred.await(lost)
   return { ask, spent: unlessLost(spent), gone: Deferred.await(gone) }
 })

@@ -30,8 +30,6 @@ export const keptRunning = Effect.fnUntraced(function*(options: ProcessOptions):
     const waiting = current
     const retire = Effect.sync(() => void (current = Deferred.makeUnsafe()))
     if (Exit.isFailure(started)) yield* retire
-    // Strangers choose what a verifier gets, so they must not be able to lengthen its pauses.
-    else if (role === "verify") losses = 0
     yield* Deferred.done(waiting, started)
     yield* Effect.ensuring((yield* started).spent, retire)
   }))
@@ -48,6 +46,8 @@ export const keptRunning = Effect.fnUntraced(function*(options: ProcessOptions):
     yield* Deferred.succeed(needed, undefined)
     for (;;) {
       const running = yield* Deferred.await(current)
+      // Strangers choose what a verifier gets, so a loss after a request must not lengthen its pauses.
+      if (role === "verify") losses = 0
       const answer = yield* running.ask(request, onProgress)
       if (answer !== undefined) {
         losses = 0
