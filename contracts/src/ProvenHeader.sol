@@ -32,14 +32,14 @@ struct Header {
 }
 
 /// @title Proven headers (ST-9)
-/// @notice Opens the header of a block where an update ended. So a bridge reads state root and inbox as they were
-/// proven, without trust in the validators. It costs the caller some 70,000 gas, and rollups without a bridge nothing.
+/// @notice Opens the header of a block that has both a proof and a checkpoint. So a bridge reads a state root and an
+/// inbox that neither the validators nor a broken verifier can invent alone. It costs the caller some 70,000 gas.
 library ProvenHeader {
-    /// @notice No update ended at a block with this header.
+    /// @notice The block with this header is not the newest checkpoint that some update has reached.
     error ST9_NotProven(bytes32 blockHash);
 
-    /// @notice Reverts unless an update ended at the block with this header. Asks the state update in office, which knows
-    /// the last block of its predecessor and none before (ST-10).
+    /// @notice Reverts unless an update recorded the block with this header as proven and checkpointed. Asks the state
+    /// update in office, which knows the last block of its predecessor and none before (ST-10).
     /// @param header The block's header.
     /// @param registry The rollup's checkpoint registry.
     function requireProven(Header memory header, ICheckpointRegistry registry) internal view {

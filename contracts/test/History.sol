@@ -268,11 +268,10 @@ contract History is Settlement {
         return address(provers).balance;
     }
 
-    function tipIsABoundary() external view returns (bool proven) {
+    function tipIsABoundary() external view returns (bool) {
         (bytes32 tipHash, uint64 number) = state.tip();
-        uint64 known;
-        (proven, known,) = state.boundary(tipHash);
-        return proven && known == number;
+        (, uint64 known,) = state.boundary(tipHash);
+        return known == number;
     }
 
     /// @dev Submits and keeps what the holder of a redundancy turn would (RW-4).

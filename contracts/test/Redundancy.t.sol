@@ -390,8 +390,8 @@ contract RedundancyTest is Settlement {
         for (uint256 i; i < logs.length; ++i) {
             vm.assertTrue(logs[i].topics[0] != I.RedundancyOpened.selector);
         }
-        (bool proven,, uint184 claim) = state.boundary(blockHash(to));
-        vm.assertTrue(proven);
+        (, uint64 number, uint184 claim) = state.boundary(blockHash(to));
+        vm.assertEq(number, to);
         vm.assertEq(claim, 0);
     }
 }

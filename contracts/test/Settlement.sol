@@ -144,14 +144,19 @@ abstract contract Settlement is World {
 
     /// @notice Replaces the state update by a new one (ST-10).
     function installSuccessor() internal {
+        IStateUpdate next = nameSuccessor(genesis);
+        registry.installSuccessor();
+        state = next;
+    }
+
+    /// @notice Names a successor that is deployed with a checkpoint, and waits until it is due.
+    function nameSuccessor(Checkpoint memory start) internal returns (IStateUpdate next) {
         IProofVerifier[] memory verifiers = new IProofVerifier[](1);
         verifiers[0] = IProofVerifier(new Trusting());
-        IStateUpdate next = Deploy.stateUpdate(registry, vault, provers, genesis, verifiers, Defaults.parameters());
+        next = Deploy.stateUpdate(registry, vault, provers, start, verifiers, Defaults.parameters());
         bytes32 digest = registry.successorDigest(address(next), type(uint64).max);
         registry.nameSuccessor(address(next), type(uint64).max, 7, Signers.certify(FIRST_VALIDATOR, 7, digest));
         vm.warp(block.timestamp + 7 days);
-        registry.installSuccessor();
-        state = next;
     }
 
     function open(uint64 from, uint64 to, address submitter) internal returns (IStateUpdate.Transition memory) {

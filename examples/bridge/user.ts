@@ -11,16 +11,21 @@ import { type Bridge, bridgeAbi, messagesFrom, readBridge, registryAbi, stateUpd
 
 const decodeWitness = Schema.decodeUnknownEffect(Schema.toCodecJson(BlockWitness))
 
-/** The header of the newest block that is proven on L1. Undefined if there is none. */
+/** The header of the newest block that has both a proof and a checkpoint on L1. Undefined if there is none. */
 const provenHeader = Effect.fnUntraced(function*({ address, client, ledger }: Bridge) {
-  const number = yield* Effect.tryPromise(async () => {
+  const state = yield* Effect.tryPromise(async () => {
     const registry = await client.readContract({ address, abi: bridgeAbi, functionName: "registry" })
-    const stateUpdate = await client.readContract({ address: registry, abi: registryAbi, functionName: "stateUpdate" })
-    return (await client.readContract({ address: stateUpdate, abi: stateUpdateAbi, functionName: "tip" }))[1]
+    return { address: await client.readContract({ address: registry, abi: registryAbi, functionName: "stateUpdate" }), abi: stateUpdateAbi }
   })
-  if (number === 0n) return undefined
-  const witness = yield* Effect.tryPromise(async () => (await fetch(`${ledger}/witness?block=${number}`)).json())
-  return (yield* decodeWitness(witness)).header
+  const [, tip] = yield* Effect.tryPromise(() => client.readContract({ ...state, functionName: "tip" }))
+  // An update may end between two checkpoints.
+  for (let number = tip; number > 0n; number--) {
+    const witness = yield* Effect.tryPromise(async () => (await fetch(`${ledger}/witness?block=${number}`)).json())
+    const { header } = yield* decodeWitness(witness)
+    const [proven] = yield* Effect.tryPromise(() => client.readContract({ ...state, functionName: "boundary", args: [header.hash] }))
+    if (proven) return header
+  }
+  return undefined
 })
 
 /**

@@ -192,6 +192,14 @@ export const conditions = {
     message: ({ failure, failures }) => `this host failed to prove ${failures} times in a row: ${failure}`,
     cure: () => "Check this host's memory and disk, its proving keys, and the external prover if it has one. The host keeps trying."
   }),
+  CheckpointTooFar: kind({
+    severity: "blocking",
+    meaning: "Checkpoints are further apart than an update and its ancestry proof reach, so no update is possible (ST-2).",
+    facts: { system: Schema.String, distance: Schema.Int, maxBlocks: Schema.Int, maxHeaders: Schema.Int },
+    message: ({ distance, maxBlocks, maxHeaders, system }) =>
+      `a checkpoint is ${distance} blocks away, and an update of ${system} reaches ${maxBlocks} blocks and ${maxHeaders} headers`,
+    cure: () => "Raise `settling.maxBlocks` or the proof system's `maxHeaders`, or have the rollup lower its `checkpointInterval`."
+  }),
   JobsStuck: kind({
     severity: "warning",
     meaning: "No host that proves for this operator can do some of the jobs.",

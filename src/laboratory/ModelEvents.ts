@@ -46,6 +46,8 @@ export const eventOf = (emission: Emission, at: Events.L1Position): ReadonlyArra
       return [new Events.SuccessorNamed({ at, successor: emission.successor, dueAt: emission.dueAt })]
     case "SuccessorInstalled":
       return [new Events.SuccessorInstalled({ at, predecessor: emission.predecessor, successor: emission.successor })]
+    case "Resumed":
+      return [new Events.Resumed({ at, to: new BlockRef({ hash: emission.toHash, number: emission.toNumber }) })]
     case "VerifierSwitchedOff":
       return [new Events.VerifierSwitchedOff({ at, system: emission.system })]
     case "AlreadyProven":

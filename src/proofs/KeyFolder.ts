@@ -6,6 +6,7 @@ import path from "node:path"
 import { defaulting } from "../domain/Defaulting.ts"
 import type { Bytes32 } from "../domain/Hash.ts"
 import { ProofSystemId } from "../domain/Proof.ts"
+import type { Reach } from "../domain/settling/Reach.ts"
 import { loadVerifyingKeys } from "./keys/CircuitKeys.ts"
 import { KeyFileDamaged, type KeyFileError, readKeyDirectoryFile } from "./keys/CircuitManifest.ts"
 import { readCommandManifest } from "./command/CommandManifest.ts"
@@ -40,4 +41,18 @@ export const readKeyFolder = Effect.fn("readKeyFolder")(function*(directory: str
     ({ message }) => new KeyFileDamaged({ path: file, expected: "a key manifest", found: message })
   )
   return { ...kind, verifyingKeys: yield* verifyingKeysOf(directory, kind.system) }
+})
+
+/**
+ * Reads how far an update with a folder's keys reaches (ST-2).
+ *
+ * @param maxBlocks the configured limit of an update's blocks
+ */
+export const readReach = Effect.fn("readReach")(function*(directory: string, maxBlocks: number): Effect.fn.Return<Reach, KeyFileError> {
+  const { system } = yield* readKeyFolder(directory)
+  // Groth16 chains as many ancestry proofs as it needs.
+  if (system === "groth16") return { system, maxBlocks, maxHeaders: undefined }
+  if (system === "ultrahonk") return { system, maxBlocks, maxHeaders: (yield* readHonkManifest(directory)).maxHeaders }
+  const manifest = yield* readCommandManifest(directory)
+  return { system, maxBlocks: Math.min(maxBlocks, manifest.maxBlocks), maxHeaders: manifest.maxHeaders }
 })

@@ -40,8 +40,8 @@ export const followReverts = Effect.fnUntraced(function*(
   const { changes } = yield* RollupView
   const confirmed = yield* Queue.sliding<ReadonlyArray<SeenRevert>>(1)
 
-  const follow = ({ event, tip }: SeenRevert) =>
-    options.rebuild({ generation: event.generation, tip, head: event.head }).pipe(
+  const follow = ({ event, oldest, tip }: SeenRevert) =>
+    options.rebuild({ generation: event.generation, tip, head: event.head, oldest }).pipe(
       Effect.tap((rebuilt) =>
         rebuilt ? Effect.logWarning(`L1 reverted the checkpoints after ${event.headNumber}: the blocks after ${tip.number} get new ones`) : Effect.void
       ),

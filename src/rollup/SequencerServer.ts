@@ -38,7 +38,7 @@ export const sequencerRoutes = ({ reverts, signals, ...rules }: SequencerAnswers
             Stream.mapAccum(() => 0, (given, all) => [all.length, all.slice(given)] as const),
             Stream.filter((revert) => revert.generation > generation)
           ),
-          (revert) => revert
+          ({ generation, head, tip }) => ({ generation, tip, head })
         ))
     ),
     HttpRouter.add("*", "*", refuse(404, "a sequencer can ask POST /next-header and GET /reverts?after=GENERATION"))

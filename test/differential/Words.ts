@@ -65,8 +65,8 @@ export const wordsOf = (observed: Observation, at: bigint, { bond }: ProtocolPar
       [`checkpoint ${checkpoint.id} generation`, BigInt(checkpoint.generation)],
       [`checkpoint ${checkpoint.id} live`, yes(checkpoint.live)]
     ]),
-    ...observed.boundaries.flatMap(({ claim, hash, number }): ReadonlyArray<Word> => [
-      [`boundary ${hash} proven`, 1n],
+    ...observed.boundaries.flatMap(({ checkpointed = false, claim, hash, number }): ReadonlyArray<Word> => [
+      [`boundary ${hash} proven`, yes(checkpointed)],
       [`boundary ${hash} number`, BigInt(number)],
       [`boundary ${hash} claim`, claim]
     ]),

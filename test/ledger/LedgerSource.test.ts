@@ -114,7 +114,7 @@ for (const [name, layer] of ledgers) {
             yield* onLocal(rebuildTo(1, 1))
             yield* produce(2)
             yield* settled
-            assert.deepStrictEqual(seen.map(({ number }) => number), [2, 4, 6, 4, 6, 8])
+            assert.deepStrictEqual(seen.map(({ number }) => number), [2, 4, 6, 3, 4, 6, 8])
             assert.strictEqual(seen[3]!.parent, genesisId)
           }),
           layer

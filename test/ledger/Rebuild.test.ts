@@ -253,7 +253,7 @@ describe("CP-4: blocks that can be proven stay", () => {
         yield* produce(9)
         const [before, dead, { pending }] = [yield* hashesUpTo(9), yield* certified(4), yield* ledger.status]
         const ids = new Set(dead.map(({ id }) => id))
-        for (const [generation, first] of [[1, 6], [2, 8]] as const) {
+        for (const [generation, first] of [[1, 5], [2, 7]] as const) {
           assert.isTrue(yield* rebuildTo(3, generation))
           assert.isFalse(yield* rebuildTo(3, generation))
           assert.deepStrictEqual(yield* hashesUpTo(9), before)
@@ -271,6 +271,19 @@ describe("CP-4: blocks that can be proven stay", () => {
       provableTo(Infinity)
     ))
 
+  it.effect("ST-11: the ledger follows a revert at a false tip, if the reverted checkpoint was its own", () =>
+    withLedger(
+      Effect.gen(function*() {
+        yield* produce(6)
+        const [head, oldest] = yield* certified(2)
+        const tip = new BlockRef({ number: n(3), hash: BlockHash.make(toHex32(7n)) })
+        assert.isTrue(yield* (yield* DevnetLedger).rebuild({ tip, head: head!.id, oldest: oldest!.id, generation: 1 }))
+        yield* TestClock.adjust(0)
+        includes((yield* certified(2))[1]!, { number: 5, parent: head!.id })
+      }),
+      provableTo(Infinity)
+    ))
+
   it.effect("the first one that cannot is replaced, with every block after it", () =>
     withLedger(
       Effect.gen(function*() {
@@ -283,7 +296,7 @@ describe("CP-4: blocks that can be proven stay", () => {
         assert.deepStrictEqual(after.slice(0, 6), before.slice(0, 6))
         assert.notStrictEqual(after[6], before[6])
         assert.deepStrictEqual(numbers(seen).slice(10), [6, 7])
-        assert.deepStrictEqual((yield* certified(2)).map(({ number }) => Number(number)), [2, 6])
+        assert.deepStrictEqual((yield* certified(2)).map(({ number }) => Number(number)), [2, 5])
       }),
       provableTo(5)
     ))

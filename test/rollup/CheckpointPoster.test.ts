@@ -21,7 +21,7 @@ describe("what the sequencers post and pay", () => {
   it.live.each([
     { what: "rebuilt", inputs: {}, numbers: [4n, 6n, 8n] as const },
     // The registry has seen the checkpoint of block 4, and refuses it.
-    { what: "the same", inputs: { isProvable: () => Effect.succeed(true) }, numbers: [6n, 8n, 10n] as const }
+    { what: "the same", inputs: { isProvable: () => Effect.succeed(true) }, numbers: [5n, 6n, 8n] as const }
   ])("CP-4, RW-5: after a revert the checkpoints of $what blocks follow, and no block's fees are paid twice", ({ inputs, numbers }) =>
     Effect.gen(function*() {
       const fs = yield* FileSystem.FileSystem

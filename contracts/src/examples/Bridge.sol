@@ -84,7 +84,7 @@ contract Bridge {
     }
 
     /// @notice Pays an account's owner what the rollup has withdrawn and this contract has not paid yet. Any account may call it.
-    /// @param header Header of a block where an update ended.
+    /// @param header Header of a proven block with a checkpoint (ST-9).
     /// @param owner The account's owner.
     /// @param balance What the account has after the block.
     /// @param withdrawn All that was ever withdrawn from it up to the block.

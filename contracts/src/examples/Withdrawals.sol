@@ -47,7 +47,7 @@ contract Withdrawals {
     receive() external payable {}
 
     /// @notice Pays out what has arrived at an L2 account that an L1 address owns. Any account may call it.
-    /// @param header Header of a block where an update ended.
+    /// @param header Header of a proven block with a checkpoint (ST-9).
     /// @param account Index of the L2 account, below 4^depth.
     /// @param owner L1 address that owns the account and is paid.
     /// @param balance The account's balance after the block.

@@ -19,7 +19,8 @@ interface IStateUpdate {
     /// left no more than these to prove, the call changes nothing (ST-1).
     /// @param from Hash of a proven boundary: the tip, or an earlier update's end (ST-1).
     /// @param leaves The proven blocks after `from`, oldest first. The last is END.
-    /// @param mergers The provers that merged, one for each merge (RW-3); empty if the proof system has no merges.
+    /// @param mergers The provers that merged, one for each merge (RW-3), ordered by the merges' last blocks; empty if the
+    /// proof system has no merges.
     /// @param checkpoints The registered checkpoints that the update passes, oldest first. The first one's parent is
     /// not beyond the tip, each is the parent of the next, and the last continues END (ST-2).
     /// @param ancestry Hashes between END and the last checkpoint's block if several ancestry proofs are chained. Empty
@@ -131,6 +132,11 @@ interface IStateUpdate {
     /// @notice The validators switched off a verifier, for good (ST-11).
     /// @param system Id of its proof system.
     event VerifierSwitchedOff(uint8 indexed system);
+    /// @notice A successor left a false tip for a checkpoint (ST-11). The blocks up to there are not paid.
+    /// @param checkpointId The checkpoint.
+    /// @param toHash Hash of its block, the new tip.
+    /// @param toNumber Number of that block.
+    event Resumed(bytes32 indexed checkpointId, bytes32 toHash, uint64 toNumber);
 
     /// @notice At deployment: the proof deadline must be after the end of the first turn.
     error CP4_DeadlineBeforeTurn(uint256 proofDeadline, uint256 turnsEnd);
@@ -198,6 +204,8 @@ interface IStateUpdate {
     error ST2_CheckpointsMissing(uint64 parentNumber, uint64 tipNumber);
     /// @notice The last checkpoint, of block `checkpointNumber`, cannot continue END, block `toNumber`.
     error ST2_NotContinued(uint64 toNumber, uint64 checkpointNumber);
+    /// @notice The update has `given` at the height of a checkpoint of another block. Prove the checkpointed chain.
+    error ST2_NotThroughCheckpoint(bytes32 given, bytes32 checkpointed);
     /// @notice No verifier has this id, or it was switched off (ST-11).
     error ST3_SystemUnknown(uint8 system);
     /// @notice The proof does not verify.
@@ -210,7 +218,10 @@ interface IStateUpdate {
     error ST10_NotInOffice();
     /// @notice Every verifier was switched off. Wait until a successor takes office (ST-10).
     error ST11_NoVerifier();
-    /// @notice At deployment: the genesis checkpoint is not the registry's.
+    /// @notice The successor's checkpoint was reverted, or is before the tip. Switch off all verifiers, so that neither
+    /// can happen again, and name a successor with the first live checkpoint at or after the tip.
+    error ST11_CannotResume(bytes32 id, uint64 tipNumber);
+    /// @notice At deployment: the checkpoint is neither the registry's genesis nor, for a successor, a live one.
     error GenesisMismatch(bytes32 given, bytes32 registered);
     /// @notice At deployment: `contract_` is linked with `linked` instead of `expected`.
     error NotLinked(address contract_, address expected, address linked);
@@ -236,7 +247,7 @@ interface IStateUpdate {
     /// @param oldest Its child, the oldest unproven checkpoint.
     function revertUnproven(Checkpoint calldata fallbackTo, Checkpoint calldata oldest) external;
 
-    /// @notice Goes on from the predecessor's tip (ST-10). Only by the checkpoint registry.
+    /// @notice Goes on from the predecessor's tip (ST-10), or resumes at a checkpoint (ST-11). Only by the checkpoint registry.
     /// @param predecessor The state update that was in office.
     function takeOffice(IStateUpdate predecessor) external;
 
@@ -290,10 +301,14 @@ interface IStateUpdate {
     /// @return Gas.
     function submissionGas() external view returns (uint32);
 
-    /// @notice Whether an update may start at a block (ST-1).
+    /// @notice The revision of the rules. The first state update of lignum does not have this function.
+    /// @return 2: `boundary` demands a checkpoint (ST-9), and no merge is paid twice (RW-3).
+    function revision() external view returns (uint8);
+
+    /// @notice Whether a bridge may open a block (ST-9), and whether an update may start there (ST-1).
     /// @param blockHash Hash of the block.
-    /// @return proven Whether an update ended there.
-    /// @return number Its number if so.
+    /// @return proven Whether it has both a proof and a checkpoint. Each update records the newest such block.
+    /// @return number Its number, if it is proven or an update ended there; else zero.
     /// @return claim Commitment to the transition that a redundant proof must match; zero if none is accepted (RW-4).
     function boundary(bytes32 blockHash) external view returns (bool proven, uint64 number, uint184 claim);
 

@@ -150,6 +150,8 @@ export const decodeEvents = (logs: ReadonlyArray<TimedLog>): ReadonlyArray<L1Eve
         return [new Events.SuccessorNamed({ at, successor: toAddress(log.args.successor), dueAt: log.args.dueAt })]
       case "SuccessorInstalled":
         return [new Events.SuccessorInstalled({ at, predecessor: toAddress(log.args.predecessor), successor: toAddress(log.args.successor) })]
+      case "Resumed":
+        return [new Events.Resumed({ at, to: new BlockRef({ hash: BlockHash.make(log.args.toHash), number: BlockNumber.make(Number(log.args.toNumber)) }) })]
       case "VerifierSwitchedOff":
         return [new Events.VerifierSwitchedOff({ at, system: log.args.system })]
       case "Funded":

@@ -91,6 +91,9 @@ export class SuccessorInstalled extends Schema.TaggedClass<SuccessorInstalled>()
 /** The validators switched off a verifier of the state update in office, for good (ST-11). */
 export class VerifierSwitchedOff extends Schema.TaggedClass<VerifierSwitchedOff>()("VerifierSwitchedOff", { at: L1Position, system: Schema.Int }) {}
 
+/** A successor left a false tip for the block of a checkpoint (ST-11). */
+export class Resumed extends Schema.TaggedClass<Resumed>()("Resumed", { at: L1Position, to: BlockRef }) {}
+
 /** The vault received money. */
 export class Funded extends Schema.TaggedClass<Funded>()("Funded", { at: L1Position, by: Address, amount: Wei }) {}
 
@@ -236,6 +239,7 @@ export const L1Event = Schema.Union([
   SuccessorNamed,
   SuccessorInstalled,
   VerifierSwitchedOff,
+  Resumed,
   Funded,
   Credited,
   Reserved,

@@ -9,7 +9,7 @@ import { BlockNumber } from "../../domain/Amount.ts"
 import { available, Books, emptyBooks, lapse, reserve } from "../../domain/contracts/Audit.ts"
 import { BlockRef } from "../../domain/Block.ts"
 import { Checkpoint, QuorumCertificate } from "../../domain/Checkpoint.ts"
-import { Address, TransactionHash, zeroAddress } from "../../domain/Hash.ts"
+import { Address, CheckpointId, TransactionHash, zeroAddress } from "../../domain/Hash.ts"
 import { ValidatorSet } from "../../domain/QuorumCertificate.ts"
 import { CheckpointsReverted, Credited, type L1Event, L1Position, RedundancyOpened, StateUpdated } from "./Events.ts"
 
@@ -37,8 +37,8 @@ export const SeenUpdate = Schema.Struct({
 })
 export type SeenUpdate = typeof SeenUpdate.Type
 
-/** A revert and the tip at that time (CP-4). */
-export const SeenRevert = Schema.Struct({ event: CheckpointsReverted, tip: BlockRef })
+/** A revert, the tip at that time, and the oldest checkpoint that it took back (CP-4). */
+export const SeenRevert = Schema.Struct({ event: CheckpointsReverted, tip: BlockRef, oldest: Schema.optional(CheckpointId) })
 export type SeenRevert = typeof SeenRevert.Type
 
 /** The state that an update of this node found on L1. Its rewards follow from it (RW-1 to RW-3, RW-6, ST-6). */
@@ -218,6 +218,12 @@ const inNewOffice = (state: RollupState, since: bigint): RollupState => ({
   own: { ...state.own, turns: [] }
 })
 
+/** The tip moves to a checkpoint's block without an update (ST-11). */
+const resumed = (state: RollupState, tip: BlockRef): RollupState => {
+  const passed = state.beyond.filter(({ checkpoint }) => checkpoint.number <= tip.number)
+  return { ...withBeyond(state, state.beyond.slice(passed.length)), tip, behind: passed.at(-1)?.checkpoint ?? state.behind }
+}
+
 /** Returns the state after one more event. `account` is this node's account. */
 export const afterEvent = (state: RollupState, event: L1Event, account: Address): RollupState => {
   const { books, own } = state
@@ -244,13 +250,15 @@ export const afterEvent = (state: RollupState, event: L1Event, account: Address)
         revertDueAt: null,
         generation: event.generation,
         counts: { ...state.counts, dead: state.counts.dead + state.beyond.length - beyond.length, reverts: state.counts.reverts + 1 },
-        reverts: state.tip === null ? state.reverts : newest(state.reverts, { event, tip: state.tip })
+        reverts: state.tip === null ? state.reverts : newest(state.reverts, { event, tip: state.tip, oldest: state.beyond[0]?.checkpoint.id })
       }
     }
     case "SuccessorNamed":
       return { ...state, successor: event.successor === zeroAddress ? null : { contract: event.successor, dueAt: event.dueAt } }
     case "SuccessorInstalled":
       return inNewOffice(state, event.at.timestamp)
+    case "Resumed":
+      return resumed(state, event.to)
     case "VerifierSwitchedOff":
       return { ...state, switchedOff: [...state.switchedOff, event.system] }
     case "UpdatedInTurn":

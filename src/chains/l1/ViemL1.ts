@@ -165,7 +165,7 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
               client.readContract({ ...state, address: to, functionName: "tip", blockTag }),
               client.readContract({ ...state, address: to, functionName: "boundary", args: [range.from], blockTag })
             ])
-            if (known && range.from !== tipHash && start + range.blocks <= proven + range.tooFew)
+            if ((known || start > 0n) && range.from !== tipHash && start + range.blocks <= proven + range.tooFew)
               throw new CallRefused({ error: `AlreadyProven(${start + range.blocks}, ${proven})` })
           }
           return Gas.make(await client.estimateGas({ account: signer, to, data, blockTag }))

@@ -38,12 +38,14 @@ export interface Check<R = never> {
   /** The subject of an earlier check without which this one makes no sense. */
   readonly needs?: string
   readonly look: Effect.Effect<void, Finding | Unchecked, R>
+  /** What the user should know although the check passes. */
+  readonly remark?: Effect.Effect<string | undefined> | undefined
 }
 
 const Result = Schema.Struct({
   subject: Schema.String,
   result: Schema.Literals(["ok", "missing", "unchecked"]),
-  /** What is missing, or why it was not checked. */
+  /** What is missing, why it was not checked, or a remark. */
   reason: Schema.optionalKey(Schema.String),
   ...Advice.fields
 })
@@ -77,11 +79,11 @@ const lineOf = ({ cure, reason, result, rule, subject }: Result): string => {
   }`
 }
 
-const examine = <R>({ look, needs, subject }: Check<R>, passed: ReadonlySet<string>): Effect.Effect<Result, never, R> =>
+const examine = <R>({ look, needs, remark = Effect.undefined, subject }: Check<R>, passed: ReadonlySet<string>): Effect.Effect<Result, never, R> =>
   needs !== undefined && !passed.has(needs)
     ? Effect.succeed({ subject, result: "unchecked", reason: `it needs a correct answer for: ${needs}` })
-    : Effect.match(look, {
-      onSuccess: () => ({ subject, result: "ok" }),
+    : Effect.match(Effect.andThen(look, remark), {
+      onSuccess: (reason) => ({ subject, result: "ok", ...(reason === undefined ? {} : { reason }) }),
       onFailure: (error) =>
         error._tag === "Finding"
           ? { subject, result: "missing", reason: error.problem, ...error.advice }

@@ -7,7 +7,7 @@ import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts
 import { creationOf } from "../../rollup/deploy/CreationCheck.ts"
 import { readerOf } from "../../chains/l1/account/Inclusion.ts"
 import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
-import { deploymentRules, type Expected, fundsOf, type Requirement, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { deploymentRules, type Expected, fundsOf, lacksOf, type Requirement, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { HttpUrl } from "../../prover/node/NodeConfig.ts"
 import { readJson } from "../../platform/config/ConfigurationFile.ts"
 import { compiledContracts, configuredDeployment, readRollup } from "../../rollup/deploy/ConfiguredRollup.ts"
@@ -57,7 +57,9 @@ export const checkDeployment = Command.make(
     const { deployment, expected } = yield* withLog("Info", ({ message }) => toStderr(message))(readExpected(file, config))
     const client = readerOf({ url: l1, chainId: deployment.chainId })
     const requirements = [...requirementsOf(client, deployment, expected), creationOf(client, deployment, expected), fundsOf(client, deployment)]
-    yield* report("docs/deployment.md", [...requirements.map(checkOf), ...uncheckedIn(expected)], json)
+    const remark = Effect.orElseSucceed(lacksOf(client, deployment), () => undefined)
+    const checks = requirements.map((each) => ({ ...checkOf(each), remark: each.name === "code" ? remark : undefined }))
+    yield* report("docs/deployment.md", [...checks, ...uncheckedIn(expected)], json)
   })
 ).pipe(
   Command.withDescription("Compare a rollup's contracts on L1 with its files"),

@@ -58,6 +58,7 @@ interface EmissionArguments {
   readonly SuccessorNamed: { readonly successor: Address; readonly dueAt: bigint }
   readonly SuccessorInstalled: { readonly predecessor: Address; readonly successor: Address }
   /** ST-11. */
+  readonly Resumed: { readonly checkpointId: CheckpointId; readonly toHash: BlockHash; readonly toNumber: BlockNumber }
   readonly VerifierSwitchedOff: { readonly system: number }
   /** ST-6. */
   readonly ProverRegistered: { readonly prover: Address; readonly position: number }

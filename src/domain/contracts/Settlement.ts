@@ -19,7 +19,7 @@ import { type Refusal, refuse } from "./Refusal.ts"
 import * as Registry from "./Registry.ts"
 import { type Candidate, installSuccessor, nameSuccessor, switchOff } from "./Succession.ts"
 import { idleClock, revertDueAt, type Turn, turnAt } from "./Turns.ts"
-import { type AllowedSystem, announceRevert, type Chain, revertUnproven, submit, submitRedundant, type Update } from "./Update.ts"
+import { type AllowedSystem, announceRevert, type Boundary, type Chain, revertUnproven, submit, submitRedundant, type Update } from "./Update.ts"
 import * as Vault from "./Vault.ts"
 
 /** Everything that the contracts store. */
@@ -101,7 +101,7 @@ export const start = ({ genesis, parameters, registryAt, stateUpdate, stateUpdat
     running: undefined,
     revertAnnouncedAt: 0n
   },
-  boundaries: new Map([[genesis.blockHash, { number: genesis.number, claim: 0n }]]),
+  boundaries: new Map([[genesis.blockHash, { number: genesis.number, claim: 0n, checkpointed: true }]]),
   claimed: genesis.totals,
   vault: Vault.emptyVault,
   office: { stateUpdate, since: stateUpdateAt, predecessors: [], named: undefined, decisions: 0n },
@@ -203,7 +203,7 @@ export const step = (state: State, event: Event): Stepped => {
 /** The contracts' public state at a time: amounts in wei, reputations in prover gas, times in seconds. */
 export interface Observation {
   readonly tip: { readonly hash: BlockHash; readonly number: BlockNumber }
-  readonly boundaries: ReadonlyArray<{ readonly hash: BlockHash; readonly number: BlockNumber; readonly claim: bigint }>
+  readonly boundaries: ReadonlyArray<Boundary & { readonly hash: BlockHash }>
   /** The sums that the accepted proofs state for all blocks up to the tip (RW-8). */
   readonly claimed: ProverTotals
   readonly stateUpdate: Address

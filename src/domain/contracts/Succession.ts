@@ -2,10 +2,11 @@
  * The state update in office, its successor, and verifiers that are switched off (ST-10, ST-11): the pure `Succession`.
  */
 import { Result } from "effect"
+import type { Checkpoint, ProverTotals } from "../Checkpoint.ts"
 import { type Address, zeroAddress } from "../Hash.ts"
 import type { Outcome } from "./Emission.ts"
 import { refuse, type Refusal } from "./Refusal.ts"
-import { requireDecision, type Signed } from "./Registry.ts"
+import { isLive, requireDecision, type Signed } from "./Registry.ts"
 import type { AllowedSystem, Chain } from "./Update.ts"
 
 /** A contract that can replace the state update. It has the same parameters in this model. */
@@ -13,6 +14,8 @@ export interface Candidate {
   readonly stateUpdate: Address
   /** The proof systems that it was deployed with, by id. */
   readonly systems: ReadonlyMap<number, AllowedSystem>
+  /** The checkpoint at which it resumes after a false tip (ST-11). Without one, it goes on from the tip. */
+  readonly resumeAt?: Checkpoint
 }
 
 export interface Office {
@@ -55,20 +58,32 @@ export const nameSuccessor = (
     }
   })
 
-/** Puts the named successor in office. It goes on from the tip; boundaries, turns and an announced revert stay behind. */
+/** RW-8: claims never go back, so no fee is paid twice. */
+const larger = (left: ProverTotals, right: ProverTotals): ProverTotals => ({
+  fees: left.fees > right.fees ? left.fees : right.fees,
+  gas: left.gas > right.gas ? left.gas : right.gas
+})
+
+/** Puts the named successor in office. It goes on from the tip or its checkpoint; boundaries, turns and an announced revert stay behind. */
 export const installSuccessor = (chain: Chain, now: bigint): Result.Result<Outcome<Chain>, Refusal> => {
-  const { claimed, office, parameters, provers, registry, tip: { hash, number } } = chain
+  const { claimed, office, parameters, provers, registry, tip } = chain
   const { named, stateUpdate } = office
   if (named === undefined) return refuse("ST10_NoSuccessor")
   if (now < named.dueAt) return refuse("ST10_NotDue", named.dueAt)
   const endsAt = named.dueAt + BigInt(parameters.successionDelay)
   if (now > endsAt) return refuse("ST10_Expired", endsAt)
   if (named.stateUpdate === stateUpdate || office.predecessors.includes(named.stateUpdate)) return refuse("ST10_OnlyOnce")
+  const { resumeAt } = named
+  if (resumeAt !== undefined && (resumeAt.number < tip.number || !isLive(registry, resumeAt.id))) {
+    return refuse("ST11_CannotResume", resumeAt.id, BigInt(tip.number))
+  }
+  const { hash, number } = resumeAt?.block ?? tip
+  const checkpointed = resumeAt === undefined && chain.boundaries.get(hash)?.checkpointed === true
   return Result.succeed({
     state: {
       ...chain,
       systems: named.systems,
-      claimed,
+      claimed: resumeAt === undefined ? claimed : larger(claimed, resumeAt.totals),
       tip: {
         hash,
         number,
@@ -78,10 +93,13 @@ export const installSuccessor = (chain: Chain, now: bigint): Result.Result<Outco
         running: undefined,
         revertAnnouncedAt: 0n
       },
-      boundaries: new Map([[hash, { number, claim: 0n }]]),
+      boundaries: new Map([[hash, { number, claim: 0n, checkpointed }]]),
       office: { ...office, stateUpdate: named.stateUpdate, since: now, predecessors: [...office.predecessors, stateUpdate], named: undefined }
     },
-    effects: [{ _tag: "SuccessorInstalled", predecessor: stateUpdate, successor: named.stateUpdate }]
+    effects: [
+      { _tag: "SuccessorInstalled", predecessor: stateUpdate, successor: named.stateUpdate },
+      ...(resumeAt === undefined ? [] : [{ _tag: "Resumed", checkpointId: resumeAt.id, toHash: hash, toNumber: number } as const])
+    ]
   })
 }
 

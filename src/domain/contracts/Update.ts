@@ -17,6 +17,7 @@ import type { Office } from "./Succession.ts"
 import { type Refusal, refuse } from "./Refusal.ts"
 import { isLive, type Registry, revertTo } from "./Registry.ts"
 import { bountyAt, idleClock, missedAt, revertDueAt, runningAt, type RunningTurn, type Tip, turnAt } from "./Turns.ts"
+import { mergersAfterOverlap } from "./UpdateRewards.ts"
 import { forfeit, reward, rewardRedundancy, type Vault } from "./Vault.ts"
 
 /** A proof system that L1 takes (ST-3). */
@@ -25,11 +26,13 @@ export interface AllowedSystem {
   readonly bindsMergers: boolean
 }
 
-/** The end of an update (ST-1). */
+/** The end of an update (ST-1), or the newest checkpoint that it passed. */
 export interface Boundary {
   readonly number: BlockNumber
   /** The commitment that a redundant proof must match. 0 if no redundant proof is expected (RW-4). */
   readonly claim: bigint
+  /** Whether the block has both a proof and a checkpoint, so that bridges may open it (ST-9). */
+  readonly checkpointed?: boolean
 }
 
 /** All that L1 knows of settlement, but for the fee signal. */
@@ -138,6 +141,18 @@ const claim = ({ claimed }: Chain, leaves: ReadonlyArray<Leaf>, certified: Check
   return Result.succeed({ fees, gas })
 }
 
+/** ST-2, ST-9: the newest checkpoint among the new blocks, which must be of the block that was proven at its number. */
+const newestPassed = (
+  tip: Tip,
+  leaves: ReadonlyArray<Leaf>,
+  checkpoints: ReadonlyArray<Checkpoint>
+): Result.Result<Checkpoint | undefined, Refusal> => {
+  const newest = checkpoints.findLast(({ number }) => number > tip.number && number <= tip.number + leaves.length)
+  if (newest === undefined) return Result.succeed(undefined)
+  const given = leaves[newest.number - tip.number - 1]!.blockHash
+  return given === newest.blockHash ? Result.succeed(newest) : refuse("ST2_NotThroughCheckpoint", given, newest.blockHash)
+}
+
 /** Moves the tip and has the new blocks paid (ST-1 to ST-7, RW-1 to RW-6, RW-10). */
 export const submit = (
   chain: Chain,
@@ -165,10 +180,12 @@ export const submit = (
     // The first that continues END: an update may name later ones, but must not choose its redundancy holder or its limit by it.
     const continues = update.checkpoints.find(({ number }) => number >= toNumber)!
     const claimed = yield* claim(chain, leaves, continues)
+    const passed = yield* newestPassed(tip, leaves, update.checkpoints)
+    const mergers = overlap === 0 ? update.mergers : mergersAfterOverlap(update.mergers, leaves.length)
     const forfeits = forfeit(chain.vault, parameters, missedAt(chain, now), now)
     const firstNumber = BlockNumber.make(tip.number + 1)
     const bonuses = bonusesOf(chain, update.checkpoints, leaves.map((_, i) => firstNumber + i), now)
-    const paid = reward(forfeits.state, parameters, { leaves, firstNumber, mergers: update.mergers, bonuses, submitter: payee, bounty, baseFee }, now)
+    const paid = reward(forfeits.state, parameters, { leaves, firstNumber, mergers, bonuses, submitter: payee, bounty, baseFee }, now)
     const holder = redundancyHolder(chain.registry, chain.provers, continues.parent, payee ?? zeroAddress)
     const opened = openRedundancy(parameters, {
       from: new BlockRef({ hash: tip.hash, number: tip.number }),
@@ -178,6 +195,11 @@ export const submit = (
       holder,
       settledAt: now
     })
+    const boundaries = new Map(chain.boundaries).set(toHash, { number: toNumber, claim: opened.state })
+    if (passed !== undefined) {
+      const { blockHash, number } = passed
+      boundaries.set(blockHash, { number, claim: boundaries.get(blockHash)?.claim ?? 0n, checkpointed: true })
+    }
     const moved: Emission = {
       _tag: "StateUpdated",
       fromHash: tip.hash,
@@ -201,7 +223,7 @@ export const submit = (
           headThen: chain.registry.headId,
           running
         },
-        boundaries: new Map(chain.boundaries).set(toHash, { number: toNumber, claim: opened.state }),
+        boundaries,
         claimed,
         vault: paid.state
       },

@@ -43,6 +43,10 @@ export const turnTerms = (
   return designation === "exclusive" ? Result.fail({ _tag: "AnotherProversTurn", holder }) : Result.succeed({ paid: false, bounty: 0n })
 }
 
+/** The merges that an update pays if it overlaps proven blocks: the last ones, one for each new block (RW-3). */
+export const mergersAfterOverlap = (mergers: ReadonlyArray<Address>, newBlocks: number): ReadonlyArray<Address> =>
+  mergers.slice(Math.max(0, mergers.length - newBlocks))
+
 /** The facts behind an update's rewards. */
 export interface UpdateFacts {
   readonly submitter: Address

@@ -11,6 +11,8 @@ export interface Check<R = never> {
   readonly needs?: string
   /** Returns undefined if all is well. */
   readonly look: Effect.Effect<Condition | undefined, never, R>
+  /** What `lignum doctor` adds if all is well. */
+  readonly remark?: Effect.Effect<string | undefined>
 }
 
 /** Time limit for an answer over the network. */

@@ -11,7 +11,7 @@ import { firstOffer } from "../../domain/outbox/NextStep.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi } from "../../chains/l1/contracts/abi.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
-import { requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { lacksOf, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { marketOf } from "../../chains/l1/account/Inclusion.ts"
 import { reasonOf } from "../../chains/l1/Providers.ts"
 import { ConfigFlags } from "../node/ConfigFlags.ts"
@@ -65,13 +65,15 @@ export const clockCheck = (urls: Urls): Check => ({
   }).pipe(Effect.catch(({ reason }) => Effect.succeed(unanswered(reason))))
 })
 
+const clientOf = (url: string): PublicClient => createPublicClient({ transport: http(url, { timeout, retryCount: 0 }), cacheTime: 0 })
+
 /** Asks one provider after the other, each within a time limit. If none answers, that is the condition. */
 const answered = <R>(
   urls: Urls,
   look: (client: PublicClient) => Effect.Effect<Condition | undefined, { readonly reason: string }, R>
 ): Effect.Effect<Condition | undefined, never, R> => {
   const attempts = [urls].flat().map((url) =>
-    look(createPublicClient({ transport: http(url, { timeout, retryCount: 0 }), cacheTime: 0 })).pipe(
+    look(clientOf(url)).pipe(
       Effect.timeoutOrElse({ duration: answerWithin, orElse: () => Effect.fail({ reason: "the request timed out" }) })
     )
   )
@@ -84,6 +86,9 @@ const ask = <A>(question: () => Promise<A>) => Effect.tryPromise({ try: question
 export const contractsCheck = (urls: Urls, deployment: Deployment, parameters: ProtocolParameters): Check => ({
   subject: "the contracts",
   needs: "L1",
+  remark: Effect.firstSuccessOf([urls].flat().map((url) => Effect.suspend(() => lacksOf(clientOf(url), deployment)))).pipe(
+    Effect.orElseSucceed(() => undefined)
+  ),
   look: answered(urls, (client) => Effect.gen(function*() {
     for (const { name, problem } of requirementsOf(client, deployment, { parameters })) {
       // The validators may have replaced the verifiers since the deployment (ST-11).

@@ -16,6 +16,7 @@ import { databaseCheck } from "./DatabaseCheck.ts"
 import { attemptCheck, diskCheck, fileChecks } from "./FileChecks.ts"
 import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, providersCheck, registrationCheck, verifiersCheck } from "./L1Checks.ts"
 import { expectFree, expectFreePorts, ledgerCheck, peersCheck } from "./NetworkChecks.ts"
+import { reachCheck } from "./ReachCheck.ts"
 import { signerChecks } from "./SignerChecks.ts"
 import { awaitSound, keepWatching } from "./Watch.ts"
 
@@ -91,6 +92,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     peersCheck(config.gossip?.bootstrap ?? []),
     ...machineChecks(config),
     verifiersCheck(l1.url, contracts, proving),
+    reachCheck(config),
     ...(Result.isSuccess(sender) ? [gasCheck(config, sender.success)] : []),
     ...(account === undefined ? [] : proverChecks(l1, contracts, account))
   ]

@@ -5,7 +5,7 @@ import { Result } from "effect"
 import type { Difference } from "../../domain/contracts/Audit.ts"
 import type { Address } from "../../domain/Hash.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
-import { type CreditLine, raceTerms, turnTerms, updateCredits } from "../../domain/contracts/UpdateRewards.ts"
+import { type CreditLine, mergersAfterOverlap, raceTerms, turnTerms, updateCredits } from "../../domain/contracts/UpdateRewards.ts"
 import type { Deed } from "../../chains/l1/RollupState.ts"
 import type { ExpectedCredit } from "../store/Store.ts"
 
@@ -18,8 +18,21 @@ export interface DeedRules {
 export const paidBlocks = ({ update }: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlySet<number> =>
   new Set(expected.flatMap(({ block }) => update === null || block >= update.first ? [block] : []))
 
+/**
+ * The merges that the update is paid for (RW-3). After an overlap, a state update without a `revision` pays all of them, and a newer one only
+ * the last. The number of credits shows which one executed it.
+ */
+const paidMergers = (deed: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlyArray<Address> => {
+  const mergers = expected.flatMap(({ account, kind }) => kind === "merge" ? [account] : [])
+  const leaves = expected.filter(({ kind }) => kind === "leaf")
+  const newBlocks = paidBlocks(deed, leaves).size
+  const allPaid = deed.credits.filter(({ kind }) => kind === "merge").length === mergers.length
+  return newBlocks === leaves.length || allPaid ? mergers : mergersAfterOverlap(mergers, newBlocks)
+}
+
 /** The credits that the rules demand for a transaction, given L1's state when it was executed. */
-const dueOf = ({ account, parameters }: DeedRules, { at, update }: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlyArray<CreditLine> => {
+const dueOf = ({ account, parameters }: DeedRules, deed: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlyArray<CreditLine> => {
+  const { at, update } = deed
   if (update === null) return expected
   const terms = update.holder === null
     ? raceTerms
@@ -31,7 +44,7 @@ const dueOf = ({ account, parameters }: DeedRules, { at, update }: Deed, expecte
     blocks: expected.flatMap(({ account: prover, block, kind, proverFees }) =>
       kind === "leaf" && proverFees !== undefined && block >= update.first ? [{ number: block, prover, proverFees }] : []
     ),
-    mergers: expected.flatMap(({ account: merger, kind }) => kind === "merge" ? [merger] : []),
+    mergers: paidMergers(deed, expected),
     settledAt: at.timestamp,
     baseFee: update.baseFee,
     checkpoints: update.checkpoints,

@@ -15,6 +15,7 @@ import { OutgoingKind } from "../../domain/outbox/Outgoing.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import type { PlannerView } from "../../domain/planning/PlannerView.ts"
 import { Activity } from "../../domain/settling/Activity.ts"
+import { beyondReach } from "../../domain/settling/Reach.ts"
 import { TurnActivity } from "../../domain/settling/RedundantProof.ts"
 import { afterAssembly, decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type SettlingStep } from "../../domain/settling/Settling.ts"
 import type { Turn } from "../../domain/settling/Turn.ts"
@@ -25,6 +26,7 @@ import { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { connectRole, type RoleShape } from "../rpc/RoleService.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
 import { Store } from "../store/Store.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { logEvent } from "../../platform/telemetry/Log.ts"
 import { makeObstacleOf } from "./obstacleOf.ts"
 import { watchOffice } from "./OfficeWatch.ts"
@@ -209,12 +211,19 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
         yield* Effect.logWarning(`nothing was settled for ${parameters.proofDeadline} s: ${announces ? "announcing " : ""}${subject}`)
       })
 
+      const alarms = yield* Alarms
+      const watchReach = ({ checkpoints: [next], tip }: Rollup) => {
+        const tooFar = beyondReach({ system: id, maxBlocks: policy.maxBlocks, maxHeaders }, (next?.checkpoint.number ?? 0) - tip.number)
+        return tooFar === undefined ? alarms.end("CheckpointTooFar") : alarms.raise(tooFar)
+      }
+
       let memory: SettlingMemory = { provenAtStart: undefined }
 
       const obstacleOf = makeObstacleOf()
       /** Decides and performs the next step, given L1's state and the proofs. */
       const settle = Effect.fnUntraced(function*(seen: Rollup, known: PlannerView) {
         // 1. Decide.
+        yield* watchReach(seen)
         const decision = decideSettling(memory, yield* factsOf(seen, known), policy)
         const { atAnyPrice, step } = decision
         memory = decision.memory

@@ -293,8 +293,8 @@ export class TreePlanner extends Context.Service<TreePlanner, RoleShape<typeof T
         if (to.hash === planner.tip.hash) return
         const isForward = to.number > planner.tip.number
         // After L1 dropped an update, its blocks and proofs are read again. If the tip is beyond the ledger's head, however far, no known
-        // block continues it, so the planner starts over as well.
-        if (isForward && to.number <= planner.head.number) planner.settle(to)
+        // block continues it, so the planner starts over as well. So it does at a false tip (ST-11).
+        if (isForward && planner.hashAt(to.number) === to.hash) planner.settle(to)
         else yield* growFrom(to)
         if (isForward) yield* pool.settled({ upTo: to.number })
         yield* pace.soon

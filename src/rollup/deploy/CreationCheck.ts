@@ -8,6 +8,7 @@ import { checkpointRegistryAbi, stateUpdateAbi } from "../../chains/l1/contracts
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { type Expected, knownContracts, type Requirement } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { attempt } from "../../chains/l1/contracts/DeploymentFailed.ts"
+import { firstRevisionCreation } from "../../chains/l1/contracts/FirstRevision.ts"
 
 /** The most blocks that are searched for a deployment's transactions. */
 const searched = 1_000
@@ -34,14 +35,16 @@ export const creationOf = (client: PublicClient, deployment: Deployment, { contr
   problem: attempt("checking their creation", async () => {
     const known = knownContracts(deployment)
     const creations = await findCreations(client, deployment.block, new Set(known.map(([, address]) => address)))
+    const stateUpdateCode = firstRevisionCreation(creations.get(deployment.stateUpdate) ?? "0x") ?? contracts.StateUpdate.bytecode
     for (const [name, address] of known) {
       const data = creations.get(address)
       if (data === undefined) return `no transaction in the ${searched} blocks from block ${deployment.block} on created ${name} (${address})`
-      if (!data.startsWith(contracts[name].bytecode)) return `${name} (${address}) was created by other code, which can have written anything into its storage`
+      if (!data.startsWith(name === "StateUpdate" ? stateUpdateCode : contracts[name].bytecode))
+        return `${name} (${address}) was created by other code, which can have written anything into its storage`
     }
     const { args: [, , , , verifiers] } = decodeDeployData({
       abi: stateUpdateAbi,
-      bytecode: contracts.StateUpdate.bytecode,
+      bytecode: stateUpdateCode,
       data: creations.get(deployment.stateUpdate)!
     })
     const listed = new Set(Object.values(deployment.proofSystems).map(({ verifier }) => verifier))

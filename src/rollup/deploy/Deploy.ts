@@ -218,6 +218,8 @@ export const deploy = Effect.fn("deploy")(function*(options: DeployOptions): Eff
 export interface SuccessorOptions extends Creator, Pick<DeployOptions, "contracts" | "genesis" | "verifiers" | "developmentKeys" | "parameters"> {
   /** The contracts that stay. */
   readonly deployment: Deployment
+  /** After a false tip: the first live checkpoint at or after it. The successor resumes there (ST-11). */
+  readonly resumeAt?: Checkpoint
 }
 
 /**
@@ -235,7 +237,7 @@ export const deploySuccessor = Effect.fn("deploySuccessor")(function*(options: S
   )
   const { add, creations } = listCreations(toAddress(account.address), nonce)
   const verifiers = addVerifiers(options, add)
-  const root = encodeCheckpoint(rootOf(genesis))
+  const root = encodeCheckpoint(options.resumeAt ?? rootOf(genesis))
   // Its constructor checks that the contracts belong together.
   const address = add(
     "StateUpdate",

@@ -7,6 +7,9 @@ import { dirname, join, resolve } from "node:path"
 import { concat, keccak256 } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { ProverGas, type Wei } from "../../domain/Amount.ts"
+import { explainCondition } from "../../domain/Condition.ts"
+import { beyondReach } from "../../domain/settling/Reach.ts"
+import { readReach } from "../../proofs/KeyFolder.ts"
 import { ether, roughEther } from "../../domain/Ether.ts"
 import { settlementGasOf } from "../../domain/fees/Quote.ts"
 import { usualRule } from "../../domain/fees/ProverPrice.ts"
@@ -95,6 +98,16 @@ const checkDeployed = Effect.fnUntraced(function*(rollup: Deployable, deployed: 
   if (found !== undefined) return yield* new DeploymentDiffers({ path, reason: found.reason })
 })
 
+/** Refuses checkpoints that no update could reach (ST-2). */
+const checkReach = Effect.fnUntraced(function*({ at, file: { checkpointInterval, proofSystems, settling } }: Deployable) {
+  for (const { keys } of proofSystems) {
+    const tooFar = beyondReach(yield* readReach(at(keys), settling.maxBlocks), checkpointInterval)
+    if (tooFar === undefined) continue
+    const reason = `${explainCondition(tooFar)}. Lower it, or raise \`settling.maxBlocks\` or the proof system's \`maxHeaders\``
+    return yield* new DeploymentFailed({ step: "checking `checkpointInterval`", reason })
+  }
+})
+
 /** Plans the deployment, or returns the plan of a deployment that an earlier run has started. */
 const planOrResume = Effect.fnUntraced(function*({ options }: Deployable, path: string) {
   const fs = yield* FileSystem.FileSystem
@@ -134,6 +147,7 @@ const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addres
     yield* Effect.logInfo(`the contracts in ${addresses} are deployed already`)
     return dryRun ? undefined : deployment
   }
+  yield* checkReach(rollup)
   const { plan, started } = yield* planOrResume(rollup, path)
   const { contracts, gas, maxFeePerGas, wei } = yield* rehearse(options, plan.creations, reserveOf(rollup))
   const all = plan.creations.length

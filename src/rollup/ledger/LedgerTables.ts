@@ -35,6 +35,8 @@ export interface Reverted {
   readonly tip: BlockRef
   /** The registry's head: the newest checkpoint at or before the tip. The next checkpoint continues it. */
   readonly head: CheckpointId
+  /** The oldest checkpoint that was reverted. */
+  readonly oldest?: CheckpointId | undefined
 }
 
 /**
@@ -123,10 +125,13 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
   else if (first.hash !== genesis.hash) return yield* new LedgerMismatch({ differences: [`genesis was ${first.hash}, is ${genesis.hash}`] })
 
   /** Fails unless the chain has the block and the checkpoint that a rebuild starts from. */
-  const assertKnown = Effect.fnUntraced(function*(domain: CertificateDomain, { head, tip }: Reverted) {
+  const assertKnown = Effect.fnUntraced(function*(domain: CertificateDomain, { head, oldest, tip }: Reverted) {
     const refused = (reason: string) => new RebuildRefused({ tip, head, reason })
     const hash = (yield* headerAt(tip.number))?.hash
-    if (hash !== tip.hash) return yield* refused(hash === undefined ? `it has no block ${tip.number}` : `its block ${tip.number} is ${hash}`)
+    const [next] = yield* sql<{ certified: string }>`SELECT certified FROM checkpoint WHERE number > ${tip.number} ORDER BY number LIMIT 1`
+    // If L1 had this ledger's checkpoint after another tip, the tip is false. A successor needs new checkpoints to resume at (ST-11).
+    const isOwnChain = next !== undefined && (yield* decoded(() => certifiedJson.decode(next.certified).checkpoint.id)) === oldest
+    if (hash !== tip.hash && !isOwnChain) return yield* refused(hash === undefined ? `it has no block ${tip.number}` : `its block ${tip.number} is ${hash}`)
     const [row] = yield* sql<{ certified: string }>`
       SELECT certified FROM checkpoint WHERE domain LIKE ${anyEpoch(domain)} AND number <= ${tip.number} ORDER BY number DESC LIMIT 1`
     const newest = yield* decoded(() => row === undefined ? genesisId : certifiedJson.decode(row.certified).checkpoint.id)
@@ -237,6 +242,13 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
         const [last] = yield* sql<{ floor: number }>`SELECT floor FROM rebuild WHERE domain LIKE ${anyEpoch(domain)} ORDER BY sequence DESC LIMIT 1`
         return { newest, forgotten: forgotten.length, floor: last?.floor ?? 0 }
       })),
+
+    /** The proven tips at the reverts that fell back to a checkpoint, oldest first. */
+    tipsRevertedTo: (domain: CertificateDomain, head: CheckpointId) =>
+      Effect.map(
+        sql<{ tip: number }>`SELECT tip FROM rebuild WHERE domain LIKE ${anyEpoch(domain)} AND head = ${head} ORDER BY sequence`,
+        (rows) => rows.map(({ tip }) => tip)
+      ),
 
     putCheckpoint: (domain: CertificateDomain, certified: CertifiedCheckpoint) =>
       sql`INSERT INTO checkpoint ${sql.insert({ number: certified.checkpoint.number, certified: certifiedJson.encode(certified), domain: domainKey(domain) })}`,

@@ -21,6 +21,7 @@ import {
 import type { Bytes32 } from "../../domain/Hash.ts"
 import type { BlockCheck } from "../../proofs/BlockCheck.ts"
 import { layerSqlite, type SqliteOpenError } from "../../platform/sql/Sqlite.ts"
+import { nextCheckpointNumber } from "./CheckpointNumber.ts"
 import { type ChainOptions, news, type Reached, streamChain } from "./ChainStream.ts"
 import { LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import { damaged, type LedgerDamaged, openLedgerTables, type RebuildRefused, type Reverted, type StoredBlock } from "./LedgerTables.ts"
@@ -159,7 +160,8 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
     if (forgotten > 0) yield* Effect.logWarning(`${forgotten} checkpoints were certified for another registry and are certified again`)
     const last = newest ?? genesisCheckpoint(genesis.ref, genesis.stateRoot)
     yield* SubscriptionRef.update(certified, ({ kept }) => ({ number: last.number, kept }))
-    const number = checkpointInterval * (Math.floor(Math.max(last.number, floor) / checkpointInterval) + 1)
+    const tips = yield* tables.tipsRevertedTo(domain, last.id)
+    const number = nextCheckpointNumber(checkpointInterval, last.number, { floor, tips })
     yield* news(made, { next: number, seen: rebuilds, vain: undefined })
     const headers = yield* tables.headers(last.number + 1, number)
     const header = headers[headers.length - 1]

@@ -42,6 +42,17 @@ describe("ST-10: a successor of the state update", () => {
     })
   })
 
+  it("ST-11: resumes at a checkpoint that is not before the tip, and claims its sums", () => {
+    const scenario = new Scenario()
+    const [early, last] = [scenario.checkpoint(1), scenario.checkpoint(4)]
+    scenario.submit(scenario.updateTo(2, [early, last]))
+    name(scenario, { ...candidate, resumeAt: early })
+    assert.deepEqual(scenario.wait(delay).refused({ _tag: "InstallSuccessor" }), ["ST11_CannotResume", early.id, 2n])
+    name(scenario, { ...candidate, resumeAt: last })
+    scenario.wait(delay).call({ _tag: "InstallSuccessor" })
+    assert.deepInclude(scenario.observed(), { tip: { hash: last.blockHash, number: 4 }, claimed: last.totals })
+  })
+
   it("ST-10: can be withdrawn, and needs the quorum, a contract and a valid date", () => {
     const scenario = new Scenario()
     name(scenario)

@@ -10,6 +10,7 @@ import { designations, type ProtocolParameters } from "../../../domain/contracts
 import { checkpointRegistryAbi, feeSignalAbi, groth16BatchVerifierAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "./abi.ts"
 import type { ContractBuild, ContractName } from "./ContractBuild.ts"
 import type { Deployment } from "./Deployment.ts"
+import { firstRevisionLacks, isFirstRevision } from "./FirstRevision.ts"
 import { attempt, DeploymentFailed } from "./DeploymentFailed.ts"
 
 /** The genesis block, which is the first proven tip. */
@@ -31,7 +32,7 @@ export interface Expected {
 export const deploymentRules = {
   chain: "The chain id of L1 is the one in the file.",
   contracts: "Each address in the file has a contract.",
-  code: "The contracts have the code of this version of lignum.",
+  code: "The contracts have the code of this or an earlier version of lignum.",
   creation: "The contracts were created with this code, and with no other verifiers and first validators than those in the files.",
   links: "The contracts know each other by the addresses in the file.",
   genesis: "The registry began with the hash and the state root of the rollup's first block.",
@@ -150,7 +151,8 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
     const other = await Promise.all(
       knownContracts(deployment).map(async ([name, address]) => {
         const found = await codeOf(address)
-        return found === "0x" || isCreatedBy(contracts[name].bytecode, found) ? [] : [`${name} (${address})`]
+        const isKnown = isCreatedBy(contracts[name].bytecode, found) || (name === "StateUpdate" && isFirstRevision(found))
+        return found === "0x" || isKnown ? [] : [`${name} (${address})`]
       })
     )
     return other.flat().length === 0 ? undefined : `another version of lignum deployed ${other.flat().join(", ")}, or it is another contract`
@@ -258,6 +260,13 @@ export const fundsOf = (client: PublicClient, { stateUpdate, vault }: Deployment
       : `the protocol reserve has ${ether(reserve)}, and a bounty is ${ether(bounty)}: run \`lignum deploy\` again, or pay with the vault's function \`endow\``
   })
 })
+
+/** What the state update in office lacks, because an earlier version of lignum deployed it. Undefined if it lacks nothing. */
+export const lacksOf = (client: PublicClient, { registry }: Deployment): Effect.Effect<string | undefined, DeploymentFailed> =>
+  attempt("checking the state update's revision", async () => {
+    const address = await client.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" })
+    return isFirstRevision((await client.getCode({ address })) ?? "0x") ? firstRevisionLacks : undefined
+  })
 
 interface Problem {
   readonly subject: string

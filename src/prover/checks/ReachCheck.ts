@@ -1,0 +1,18 @@
+/**
+ * Checks whether this node's updates reach from one checkpoint to the next (ST-2).
+ */
+import { Array, Effect } from "effect"
+import { beyondReach } from "../../domain/settling/Reach.ts"
+import { readReach } from "../../proofs/KeyFolder.ts"
+import { keyFolders, type NodeConfig } from "../node/NodeConfig.ts"
+import type { Check } from "./Check.ts"
+
+export const reachCheck = ({ proving, rollup, settling }: NodeConfig): Check => ({
+  subject: "the distance between checkpoints",
+  look: Effect.gen(function*() {
+    // Another check reports the folders that cannot be read.
+    const read = (folder: string) => Effect.option(readReach(folder, settling.maxBlocks))
+    const reaches = Array.getSomes(yield* Effect.forEach(keyFolders(proving), read))
+    return reaches.map((reach) => beyondReach(reach, rollup.checkpointInterval)).find((found) => found !== undefined)
+  })
+})
