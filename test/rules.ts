@@ -12,7 +12,7 @@ const filesBelow = (folder: string, suffix: RegExp): ReadonlyArray<string> =>
   readdirSync(join(root, folder), { recursive: true, encoding: "utf8" }).map((file) => join(folder, file)).filter((file) => suffix.test(file)).sort()
 
 /** Rule IDs in the order of the document, and whether anything enforces them yet. */
-const rules = [...readFileSync(join(root, "docs", "protocol.md"), "utf8").matchAll(/^\| ([A-Z]{2}-\d) \| ([^|]+) \|/gm)].map(([, id, state]) => ({
+const rules = [...readFileSync(join(root, "docs", "protocol.md"), "utf8").matchAll(/^\| ([A-Z]{2}-\d+) \| ([^|]+) \|/gm)].map(([, id, state]) => ({
   id: id!,
   open: state!.trim() === "open"
 }))
