@@ -50,6 +50,14 @@ groups:
           summary: "A host fails at every proof. It gets jobs less and less often."
           description: "Check this host's memory and disk, its proving keys, and the external prover if it has one. The host keeps trying."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumCheckpointTooFar
+        expr: "lignum_condition{code=\"CheckpointTooFar\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "Checkpoints are further apart than an update and its ancestry proof reach, so no update is possible (ST-2)."
+          description: "Raise `settling.maxBlocks` or the proof system's `maxHeaders`, or have the rollup lower its `checkpointInterval`."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumJobsStuck
         expr: "lignum_condition{code=\"JobsStuck\"} == 1"
         labels:

@@ -58,9 +58,9 @@ const missing = ["protocol.md", "architecture.md"].flatMap((document) =>
 
 const documents = ["README.md", "CONTRIBUTING.md", "SECURITY.md", ...filesBelow("docs", /\.md$/), ...filesBelow("examples", /\.md$/)]
 
-/** The anchors of a document's headings, as GitHub makes them. */
+/** The anchors of a document's headings, as GitHub makes them. A folder has those of its README. */
 const anchorsOf = (document: string): ReadonlyArray<string> =>
-  [...readFileSync(join(root, document), "utf8").matchAll(/^#+ (.+)$/gm)].map(([, heading]) =>
+  [...readFileSync(join(root, document, document.endsWith(".md") ? "" : "README.md"), "utf8").matchAll(/^#+ (.+)$/gm)].map(([, heading]) =>
     heading!.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, "").replaceAll(" ", "-")
   )
 
