@@ -8,7 +8,7 @@ import { databaseDecoders } from "./decoders/database.ts"
 import { gossipDecoders } from "./decoders/gossip.ts"
 import { l1Decoders } from "./decoders/l1.ts"
 import { ledgerDecoders } from "./decoders/ledger.ts"
-import { proofFile } from "./decoders/prover.ts"
+import { commandLine, proofFile } from "./decoders/prover.ts"
 import { socketDecoders } from "./decoders/sockets.ts"
 import { roleDecoders } from "./decoders/roles.ts"
 
@@ -21,5 +21,6 @@ export const decoders: ReadonlyArray<Decoder> = [
   ...configurationDecoders,
   ...databaseDecoders,
   proofFile,
+  commandLine,
   ceremonyFile
 ]

@@ -1,5 +1,7 @@
 /** What an external prover writes. */
-import { Effect } from "effect"
+import { Duration, Effect } from "effect"
+import { Conversation } from "../../../src/proofs/command/Conversation.ts"
+import { ProgramFailed } from "../../../src/platform/process/RunProgram.ts"
 import { readProofFile } from "../../../src/proofs/groth16/ExternalProver.ts"
 import type { Decoder } from "../Decoder.ts"
 
@@ -24,5 +26,29 @@ export const proofFile: Decoder = {
     samples: [{ pi_a: first, pi_b: second, pi_c: first, protocol: "groth16" }],
     longest: 16 * 1_024,
     use: (bytes: Uint8Array) => readProofFile(Buffer.from(bytes).toString())
+  })
+}
+
+const long = Duration.hours(1)
+
+export const commandLine: Decoder = {
+  name: "command-line",
+  source: "a command that stays running: a line of its standard output, while a request is open",
+  open: Effect.succeed({
+    samples: [
+      { ready: true },
+      { id: 1, done: true },
+      { id: 1, valid: true },
+      { id: 1, cancelled: true },
+      { id: 1, invalid: "it breaks a rule" },
+      { id: 1, failed: "out of memory" },
+      { id: 1, progress: 0.4, stage: "proving" }
+    ],
+    use: (bytes: Uint8Array) =>
+      Effect.suspend(() => {
+        const conversation = new Conversation({ start: long, prove: long, merge: long, encode: long, verify: long, cancel: long }, 0)
+        conversation.open("prove", { onAnswer: () => {}, onProgress: () => {} }, 0)
+        return Effect.mapError(Effect.fromResult(conversation.hear(Buffer.from(bytes).toString(), 1)), (reason) => new ProgramFailed({ reason }))
+      })
   })
 }
