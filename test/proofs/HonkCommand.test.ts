@@ -66,4 +66,4 @@ it.live("RW-3: two provers merge four blocks by command; L1 pays the mergers, an
     const [toAlice, toBob] = [alice, bob].map((merger) => forMerges.reduce((sum, { account, amount }) => account === merger ? sum + amount : sum, 0n))
     assert.isTrue(toAlice! > 0n)
     assert.strictEqual(toBob, 2n * toAlice!)
-  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)), 1_200_000)
+  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
