@@ -5,6 +5,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Option, Schedule } from "effect"
 import { seededRandom } from "../src/devnet/ledger/SeededRandom.ts"
+import { JobId, JobSpec } from "../src/prover/jobs/Jobs.ts"
 import type { RoleLeases } from "../src/prover/store/RoleLeases.ts"
 import { type BenchHost, type Cluster, startCluster } from "./cluster/Cluster.ts"
 import { type Bench, type BenchOptions, type Measurements, median } from "./Report.ts"
@@ -50,7 +51,9 @@ interface End {
 
 const endOne = Effect.fnUntraced(
   function*({ beginning, jobs, leases, nextJob }: Cluster, hosts: Effect.Success<ReturnType<typeof keepHosts>>, signal: NodeJS.Signals, pause: number) {
-    const { prover, spec } = yield* nextJob
+    const { prover, spec: blockJob } = yield* nextJob
+    // A prover pool that takes over cancels the blocks' jobs that it does not need. It leaves a job with another name alone.
+    const spec = new JobSpec({ ...blockJob, id: JobId.make(`failover/${prover}`) })
     yield* jobs.submit([spec])
     const { host } = yield* beginning(prover)
     // Heartbeats are wherever they are.
@@ -77,7 +80,7 @@ const program = ({ progress, runs, seed }: BenchOptions) =>
         Array.from({ length: ends * runs }),
         (_, i) =>
           Effect.tap(
-            endOne(cluster, hosts, signal, 200 + random.integer(1_000)),
+            Effect.timeout(endOne(cluster, hosts, signal, 200 + random.integer(1_000)), "2 minutes"),
             (one) =>
               Effect.sync(() =>
                 progress(

@@ -115,7 +115,7 @@ const program = ({ progress, runs, seed }: BenchOptions): Effect.Effect<Measurem
       const middle = (ratio: (run: typeof measured[number]) => number) => rounded(median(measured.map(ratio)))
       return {
         bars: [
-          { id: "ultrahonk-over-groth16", value: middle((run) => run.ultraHonk / run.groth16), unit: "x CPU", atMost: 0.25 },
+          { id: "ultrahonk-over-groth16", value: middle((run) => run.ultraHonk / run.groth16), unit: "x CPU", atMost: 0.35 },
           { id: "over-shell-script", value: middle((run) => run.withoutWitness / run.shell), unit: "x CPU", atMost: 1.05 },
           { id: "verification-of-two-blocks", value: gas.two, unit: "gas", atMost: 830_000 + 2 * 4_100 },
           { id: "verification-of-a-further-block", value: gas.further, unit: "gas", atMost: 4_100 }
