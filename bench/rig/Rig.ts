@@ -143,8 +143,10 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
       return prover
     })
 
-    const knowsAll = (node: RigNode) => Effect.map(node.gossip, ({ counters, peers }) => Math.min(peers.length, counters.accepted) >= nodes.size - 1)
-    const allKnowAll = Effect.suspend(() => Effect.map(Effect.forEach(nodes.values(), knowsAll), (all) => all.every(Boolean)))
+    const meetsAll = (node: RigNode) => {
+      const knowsAll = Effect.map(node.gossip, ({ counters, peers }) => Math.min(peers.length, counters.accepted) >= nodes.size - 1)
+      return until(`${node.name} knows all other nodes`, knowsAll)
+    }
 
     const rig: Rig = {
       ...surroundings,
@@ -158,7 +160,7 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
         ),
       restart: (node) => launch(provers.find(({ multiaddress }) => multiaddress === node.multiaddress)!),
       until,
-      acquainted: until("the nodes know each other", Effect.delay(allKnowAll, "1 second")),
+      acquainted: Effect.suspend(() => Effect.forEach(nodes.values(), meetsAll, { discard: true })),
       settled: (block, within) => until(`L1 has block ${block}`, Effect.map(settlements.tip, (tip) => tip >= block), within),
       requests: Effect.sync(() => readRequests(keys))
     }

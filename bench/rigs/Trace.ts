@@ -67,9 +67,13 @@ const readRows = (file: string, text: string): ReadonlyArray<Row> => {
   })
 }
 
+/** Such as 1500, 1500.0 or 1.5e3. Not 1.500, which has two meanings. */
+const plainNumber = /^\d+(\.0|(\.\d+)?e\+?\d+)?$/i
+
 const numberIn = ({ fields, place }: Row, column: Column): number => {
   const [text, [least, most]] = [fields.get(column)!, ranges[column]]
-  if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text)
+  const value = plainNumber.test(text) ? Number(text) : Number.NaN
+  if (Number.isInteger(value) && value >= least && value <= most) return value
   throw new BadInput(`${place}, field ${column}: write a whole number from ${least} to ${most} in digits alone, not "${text}"`)
 }
 

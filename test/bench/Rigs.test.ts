@@ -14,7 +14,7 @@ describe("a trace of proving times", () => {
   })
 
   it("may come from a spreadsheet", () => {
-    expect(parse("My trace", "Block;Gas used;Proving ms;Proof bytes", "\"7\"; 10;1000;32")).toEqual([{ gas: 10, provingMillis: 1000, proofBytes: 32 }])
+    expect(parse("My trace", "Block;Gas used;Proving ms;Proof bytes", "\"7\"; 10.0;1E+03;32")).toEqual([{ gas: 10, provingMillis: 1000, proofBytes: 32 }])
   })
 
   it.each([
