@@ -59,24 +59,28 @@ const makeKeys = (inputs: string) =>
 const readVerdicts = ({ keys }: Rig): ReadonlyArray<Verdict> =>
   readFileSync(join(keys, "verdicts.log"), "utf8").split("\n").slice(0, -1).map((line) => JSON.parse(line))
 
-/** The receiver's view of the network. It has the sender's score only while they are connected. */
-const connected = ({ gossip }: RigNode) =>
-  Effect.repeat(gossip, { until: ({ peers }) => peers.length > 0, schedule: Schedule.spaced("250 millis") }).pipe(
-    Effect.timeoutOrElse({ duration: "2 minutes", orElse: () => Effect.die(new Error("the sender is not connected")) })
-  )
+/** The receiver's view. It has the sender's score only while they are connected. */
+const observe = Effect.fnUntraced(function*(receiver: RigNode) {
+  const { forest, peers } = yield* Effect.repeat(receiver.state, {
+    until: ({ peers }) => peers !== null && peers.connected.length > 0,
+    schedule: Schedule.spaced("250 millis")
+  })
+  const { counters } = yield* receiver.gossip
+  return { proofs: forest.proofs, score: peers!.connected[0]!.score, bytes: counters.bytesReceived }
+}, Effect.timeoutOrElse({ duration: "2 minutes", orElse: () => Effect.die(new Error("the receiver shows no peer")) }))
 
 const send = Effect.fnUntraced(function*(rig: Rig, receiver: RigNode, variant: Variant) {
-  const before = yield* connected(receiver)
+  const before = yield* observe(receiver)
   const { hash, number } = yield* rig.addBlock({ gas: 1_000n, data: variant })
   const verdict = () => readVerdicts(rig).find(({ blockHash }) => blockHash === hash)
   yield* rig.until(`the receiver has verified the ${variant} proof`, Effect.sync(() => verdict() !== undefined))
 
-  const outcome = Effect.map(Effect.all([connected(receiver), receiver.state]), ([after, { forest }]): Outcome => ({
+  const outcome = Effect.map(observe(receiver), (after): Outcome => ({
     variant,
     refusal: verdict()!.refusal,
-    isAccepted: forest.proofs.some(({ to }) => to === number),
-    bytesReceived: after.counters.bytesReceived - before.counters.bytesReceived,
-    points: Math.round(after.peers[0]!.score - before.peers[0]!.score)
+    isAccepted: after.proofs.some(({ to }) => to === number),
+    bytesReceived: after.bytes - before.bytes,
+    points: Math.round(after.score - before.score)
   }))
   // The node shows the effect of a verdict a moment later.
   const hasEffect = Effect.map(outcome, ({ isAccepted, points }) => isAccepted ? points > 0 : points <= penalty)
@@ -87,6 +91,7 @@ const send = Effect.fnUntraced(function*(rig: Rig, receiver: RigNode, variant: V
 const replay = Effect.fnUntraced(function*(inputs: string, progress: (line: string) => void) {
   const rig = yield* startRig({ prover: yield* makeKeys(inputs) })
   const [receiver] = yield* rig.startNodes(2, { config: { work: { strategy: "greedy" } } })
+  yield* rig.until("the nodes are connected", Effect.sync(() => receiver!.log.some(({ code }) => code === "PeersFound")))
   return yield* Effect.forEach(
     sent,
     (variant) => Effect.tap(send(rig, receiver!, variant), ({ refusal }) => Effect.sync(() => progress(`${variant}: ${refusal ?? "valid"}`)))
