@@ -16,8 +16,16 @@ export const fieldOrder = 218882428718392752222464057452572750885483644004160343
 export const FieldElement = Schema.BigIntFromString.check(Schema.isBetweenBigInt({ minimum: 0n, maximum: fieldOrder - 1n }))
 export type FieldElement = typeof FieldElement.Type
 
+/** A pattern for the whole text would overflow the stack at 4 MB. */
+const isHex = (text: string): boolean => text.length % 2 === 0 && !/[^0-9a-f]/.test(text.slice(2))
+
 /** Any byte string, `0x` and an even number of lower-case digits. */
-export const HexBytes = Schema.TemplateLiteral(["0x", Schema.String]).check(Schema.isPattern(/^0x([0-9a-f]{2})*$/))
+export const HexBytes = Schema.TemplateLiteral(["0x", Schema.String]).check(
+  Schema.makeFilter(isHex, {
+    expected: "0x and an even number of lower-case hexadecimal digits",
+    toJsonSchema: () => ({ pattern: "^0x([0-9a-f]{2})*$" })
+  })
+)
 export type HexBytes = typeof HexBytes.Type
 
 /** 32 bytes, `0x` and 64 lower-case digits. */

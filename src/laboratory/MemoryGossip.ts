@@ -4,13 +4,13 @@
  *
  * Messages are encoded to bytes and pass through the same checks as on a real network.
  */
-import { Context, Duration, Effect, FiberSet, Layer, type Scope } from "effect"
+import { Context, Duration, Effect, FiberSet, Layer, Option, type Scope } from "effect"
 import { createHash } from "node:crypto"
 import type { Proof } from "../domain/Proof.ts"
 import { type SeededRandom, seededRandom } from "../devnet/ledger/SeededRandom.ts"
 import { AnswerFailed, boundedAnswer, fetchFrom } from "../prover/gossip/Fetching.ts"
 import { type FetchRequest, messageCodec } from "../prover/gossip/Messages.ts"
-import { PeerId, ProofGossip } from "../prover/gossip/ProofGossip.ts"
+import { type FileAnswer, PeerId, ProofGossip } from "../prover/gossip/ProofGossip.ts"
 import { defaultReception, Reception, type ReceptionOptions } from "../prover/gossip/Reception.ts"
 
 export interface MemoryNetworkOptions {
@@ -47,6 +47,7 @@ interface Member {
   readonly receive: (from: PeerId, bytes: Uint8Array) => void
   readonly refuses: (peer: PeerId) => boolean
   answer: Answer | undefined
+  fileAnswer: FileAnswer | undefined
   readonly changed: () => void
 }
 
@@ -93,10 +94,30 @@ const make = Effect.fnUntraced(function*(options: MemoryNetworkOptions) {
   const join = Effect.fnUntraced(function*(name: string): Effect.fn.Return<typeof ProofGossip.Service, never, Scope.Scope> {
     const self = PeerId.make(name)
     const others = () => [...members.values()].filter((member) => member.id !== self && reach(self, member))
+
+    /** Sends a request and waits for the answer. Unlike gossip, it loses messages only if the nodes are disconnected. */
+    const roundTrip = <A>(id: PeerId, serve: (peer: Member) => Effect.Effect<A> | undefined): Effect.Effect<A, AnswerFailed> =>
+      Effect.gen(function*() {
+        const [peer, random] = [members.get(id), nextRandom()]
+        yield* Effect.sleep(timeOf(random))
+        const serving = peer && serve(peer)
+        if (peer === undefined || serving === undefined) return yield* new AnswerFailed({ reason: "it does not serve proofs now" })
+        const answer = yield* serving
+        yield* Effect.sleep(timeOf(random))
+        return reach(self, peer) ? answer : yield* Effect.never
+      }).pipe(
+        Effect.timeoutOrElse({ duration: answerTimeout, orElse: () => Effect.fail(new AnswerFailed({ reason: "it took too long" })) })
+      )
+
     const reception: Reception = yield* Reception.make(options.reception, {
       self,
       addresses: () => [`memory:${name}`],
       peers: () => others().map(({ id }) => ({ id, direction: "outbound" })),
+      askForFile: (peer, { id }, onBytes) =>
+        roundTrip(peer, (member) => member.fileAnswer?.(id)).pipe(
+          Effect.map(Option.getOrElse(() => new Uint8Array())),
+          Effect.tap(({ length }) => Effect.sync(() => length > 0 && onBytes(length)))
+        ),
       cutOff: () => undefined
     })
     const seen = new Set<string>()
@@ -122,6 +143,7 @@ const make = Effect.fnUntraced(function*(options: MemoryNetworkOptions) {
     const member: Member = {
       id: self,
       answer: undefined,
+      fileAnswer: undefined,
       refuses: (peer) => reception.scores.refuses(peer),
       changed: () => reception.changed(),
       receive: (from, bytes) => {
@@ -140,20 +162,12 @@ const make = Effect.fnUntraced(function*(options: MemoryNetworkOptions) {
       () => Effect.andThen(Effect.sync(() => members.delete(self)), tellAll)
     )
 
-    /** Sends a request and waits for the answer. Unlike gossip, it loses messages only if the nodes are disconnected. */
-    const ask = (peer: Member, request: FetchRequest) =>
-      Effect.gen(function*() {
-        const random = nextRandom()
-        yield* Effect.sleep(timeOf(random))
-        if (peer.answer === undefined) return yield* new AnswerFailed({ reason: "it does not serve proofs now" })
-        const messages = boundedAnswer(yield* peer.answer(request))
-        yield* Effect.sleep(timeOf(random))
-        if (!reach(self, peer)) return yield* Effect.never
-        reception.answered(peer.id, messages.reduce((sum, { length }) => sum + length, 0))
+    const ask = ({ id }: Member, request: FetchRequest) =>
+      Effect.map(roundTrip(id, (peer) => peer.answer?.(request)), (page) => {
+        const messages = boundedAnswer(page)
+        reception.answered(id, messages.reduce((sum, { length }) => sum + length, 0))
         return messages
-      }).pipe(
-        Effect.timeoutOrElse({ duration: answerTimeout, orElse: () => Effect.fail(new AnswerFailed({ reason: "it took too long" })) })
-      )
+      })
 
     return ProofGossip.of({
       self,
@@ -172,6 +186,15 @@ const make = Effect.fnUntraced(function*(options: MemoryNetworkOptions) {
         }).pipe(
           Effect.ensuring(Effect.sync(() => {
             if (member.answer === answer) member.answer = undefined
+          }))
+        ),
+      serveFiles: (answer) =>
+        Effect.suspend(() => {
+          member.fileAnswer = answer
+          return Effect.never
+        }).pipe(
+          Effect.ensuring(Effect.sync(() => {
+            if (member.fileAnswer === answer) member.fileAnswer = undefined
           }))
         ),
       fetch: (request, judge) =>

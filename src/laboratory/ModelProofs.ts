@@ -16,6 +16,7 @@ import { type Address, type BlockHash, type HexBytes, type ProofId, toAddress } 
 import { AncestryProof, blockStatement, concatStatements, Leaf, Proof, Statement } from "../domain/Proof.ts"
 import { seededRandom } from "../devnet/ledger/SeededRandom.ts"
 import { ProofInvalid, ProofSystem, type ProvingFailed, type Submission } from "../proofs/ProofSystem.ts"
+import { circuitMemory, recursiveCircuitMemory } from "../proofs/ProofMemory.ts"
 
 /** The model's proof systems, by name, with their ids on L1. Each accepts only its own proofs. */
 export const modelProofSystems = { groth16: { id: 1 }, ultrahonk: { id: 2 } } as const
@@ -165,6 +166,7 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
     id,
     verifyingKeys: leafTag(id),
     capacity,
+    memoryFor: mergeTime === undefined ? circuitMemory : recursiveCircuitMemory,
     mergeWork: mergeTime !== undefined,
     updateWork: mergeTime !== undefined,
     maxLeaves: options.maxLeaves,

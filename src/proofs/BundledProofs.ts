@@ -4,12 +4,14 @@
  * Proofs of neighbouring blocks are put together without work, so L1 pays for no merges.
  */
 import { Effect, Option, Schema, Semaphore } from "effect"
-import { concat, numberToHex, size, slice } from "viem/utils"
 import type { Header } from "../domain/Block.ts"
 import type { BlockWitness } from "../domain/BlockWitness.ts"
 import { type Address, BlockHash, type Bytes32, HexBytes } from "../domain/Hash.ts"
-import { blockStatement, concatStatements, Leaf, Proof, type ProofSystemId, Statement } from "../domain/Proof.ts"
+import { blockStatement, concatStatements, Leaf, type Proof, type ProofSystemId } from "../domain/Proof.ts"
 import { headerChains } from "./HeaderChain.ts"
+import { bundle, contentOf, packBlock, unbundle } from "./Bundle.ts"
+import { bytesOfHex, hexOf, largestInlineProof, tooLarge, usualProofLimit } from "./ProofFiles.ts"
+import { type StatedMemory, statedMemory } from "./ProofMemory.ts"
 import { type OnProgress, ProofInvalid, type ProofSystem, ProvingFailed } from "./ProofSystem.ts"
 import { VerifiedClaims } from "./VerifiedClaims.ts"
 
@@ -32,6 +34,10 @@ export interface BlockProver {
   readonly maxBlocks: number
   /** The most headers from an update's last block to its checkpoint. */
   readonly maxHeaders: number
+  /** The most bytes of one proof, up to 10 MiB. All provers need the same value. Default: 60,000. */
+  readonly maxProofBytes?: number | undefined
+  /** The MiB that a host needs for each request. Default: any host may try. */
+  readonly memory?: StatedMemory | undefined
   /** Proves a block. A failure with `retry: false` sets the block aside for the operator (ND-4). */
   readonly prove: (statement: BlockClaim, witness: BlockWitness, onProgress: OnProgress) => Effect.Effect<HexBytes, ProvingFailed>
   /** Succeeds only for a valid proof. Strangers choose its bytes. Valid proofs are remembered, so it is asked once for each. */
@@ -45,34 +51,52 @@ export interface BlockProver {
   ) => Effect.Effect<HexBytes, ProvingFailed>
 }
 
-/** The largest proof of a block, in bytes. Provers exchange proofs in messages of 128 kB, in hexadecimal. */
-const largestProof = 60_000
-
-/** The proofs of neighbouring blocks as one: each after its length in four bytes. */
-const bundle = (proofs: ReadonlyArray<HexBytes>): HexBytes => concat(proofs.flatMap((proof) => [numberToHex(size(proof), { size: 4 }), proof]))
-
-/** The proofs of single blocks that a proof consists of. None if it is not so many proofs. */
-const proofsOfBlocks = ({ bytes, statement: { from, leaves }, system }: Proof): Option.Option<ReadonlyArray<Proof>> => {
-  const proofs: Array<Proof> = []
-  let [at, before] = [0, from]
-  for (const leaf of leaves) {
-    if (size(bytes) < at + 4) return Option.none()
-    const end = at + 4 + Number(slice(bytes, at, at + 4))
-    if (size(bytes) < end) return Option.none()
-    const statement = new Statement({ from: before, leaves: [leaf] })
-    proofs.push(new Proof({ system, statement, bytes: `0x${bytes.slice(2 + 2 * at, 2 + 2 * end)}` }))
-    ;[at, before] = [end, statement.to]
-  }
-  return at === size(bytes) ? Option.some(proofs) : Option.none()
+/** The proof of one block, in binary. */
+export interface BinaryBlock {
+  readonly statement: BlockClaim
+  readonly proof: Uint8Array
 }
 
-const provenBlock = ({ bytes, statement: { from, leaves: [leaf] } }: Proof): ProvenBlock => ({
-  statement: { ...leaf, parentHash: from.hash },
-  proof: `0x${bytes.slice(10)}`
-})
+/** A `BlockProver` whose proofs are binary. */
+export interface BinaryBlockProver extends Omit<BlockProver, "prove" | "verify" | "encode"> {
+  readonly prove: (statement: BlockClaim, witness: BlockWitness, onProgress: OnProgress) => Effect.Effect<Uint8Array, ProvingFailed>
+  readonly verify: (block: BinaryBlock) => Effect.Effect<void, ProofInvalid>
+  readonly encode: (
+    update: { readonly submitter: Address; readonly blocks: ReadonlyArray<BinaryBlock>; readonly ancestry: ReadonlyArray<Header> },
+    onProgress: OnProgress
+  ) => Effect.Effect<HexBytes, ProvingFailed>
+}
+
+const loadBlock = (proof: Proof): Effect.Effect<BinaryBlock, ProofInvalid> => {
+  const { from, leaves: [leaf] } = proof.statement
+  return Effect.map(contentOf(proof), (bytes) => ({ statement: { ...leaf, parentHash: from.hash }, proof: bytes }))
+}
+
+const inHex = ({ proof, statement }: BinaryBlock): ProvenBlock => ({ statement, proof: hexOf(proof) })
+
+/** Number of an update's proofs that are in memory at once while they are verified. */
+const verifiedAtOnce = 8
 
 /** Makes a proof system from the prover of single blocks. */
-export const bundledProofs = Effect.fnUntraced(function*(prover: BlockProver): Effect.fn.Return<ProofSystem["Service"]> {
+export const bundledProofs = (prover: BlockProver): Effect.Effect<ProofSystem["Service"]> =>
+  bundledBinaryProofs({
+    id: prover.id,
+    verifyingKeys: prover.verifyingKeys,
+    workers: prover.workers,
+    maxBlocks: prover.maxBlocks,
+    maxHeaders: prover.maxHeaders,
+    maxProofBytes: prover.maxProofBytes,
+    memory: prover.memory,
+    prove: (statement, witness, onProgress) => Effect.map(prover.prove(statement, witness, onProgress), bytesOfHex),
+    verify: (block) => prover.verify(inHex(block)),
+    encode: ({ blocks, ...update }) => prover.encode({ ...update, blocks: blocks.map(inHex) })
+  })
+
+/** Like `bundledProofs`, without the cost of hexadecimal text. */
+export const bundledBinaryProofs = Effect.fnUntraced(function*(prover: BinaryBlockProver): Effect.fn.Return<ProofSystem["Service"]> {
+  const { maxProofBytes = usualProofLimit } = prover
+  // Peers of a system that states no limit may be of a version that knows no files.
+  const inlineUpTo = prover.maxProofBytes === undefined ? usualProofLimit : largestInlineProof
   const { id, maxBlocks, maxHeaders, verifyingKeys, workers } = prover
   const { headersOf, proveAncestry, verifyAncestry } = headerChains(id, maxHeaders)
   const verified = new VerifiedClaims()
@@ -81,7 +105,7 @@ export const bundledProofs = Effect.fnUntraced(function*(prover: BlockProver): E
 
   const verifyBlock = Effect.fnUntraced(function*(proof: Proof) {
     if (verified.has(proof.id)) return
-    yield* prover.verify(provenBlock(proof))
+    yield* prover.verify(yield* loadBlock(proof))
     verified.add(proof.id)
   })
 
@@ -90,8 +114,8 @@ export const bundledProofs = Effect.fnUntraced(function*(prover: BlockProver): E
     if (proof.system !== id) return yield* invalid(`it is a ${proof.system} proof`)
     const { leaves } = proof.statement
     if (leaves.length > maxBlocks) return yield* invalid(`it covers ${leaves.length} blocks, more than the ${maxBlocks} of one update`)
-    const blocks = yield* Effect.mapError(Effect.fromOption(proofsOfBlocks(proof)), () => invalid(`it does not consist of ${leaves.length} proofs`))
-    yield* Effect.forEach(blocks, verifyBlock, { concurrency: "unbounded", discard: true })
+    const blocks = yield* Effect.mapError(Effect.fromOption(unbundle(proof)), () => invalid(`it does not consist of ${leaves.length} proofs`))
+    yield* Effect.forEach(blocks, verifyBlock, { concurrency: verifiedAtOnce, discard: true })
   })
 
   const proveBlock: ProofSystem["Service"]["proveBlock"] = Effect.fn("BundledProofs.proveBlock")(function*(witness, account, onProgress) {
@@ -103,8 +127,9 @@ export const bundledProofs = Effect.fnUntraced(function*(prover: BlockProver): E
       onProgress({ fraction: 0, stage: "proving" }),
       prover.prove({ ...statement.leaves[0], parentHash: parent.hash }, witness, onProgress)
     ))
-    if (size(made) > largestProof) return yield* failed(`its proof has ${size(made)} bytes, and other provers accept at most ${largestProof}`, false)
-    const proof = new Proof({ system: id, statement, bytes: bundle([made]) })
+    const refusal = tooLarge(made.length, maxProofBytes)
+    if (refusal !== undefined) return yield* failed(refusal, false)
+    const proof = yield* packBlock({ system: id, statement }, made, inlineUpTo)
     yield* Effect.mapError(verify(proof), ({ reason }) => failed(`${id} does not accept its own proof: ${reason}`, true))
     return proof
   })
@@ -115,7 +140,7 @@ export const bundledProofs = Effect.fnUntraced(function*(prover: BlockProver): E
       Effect.fromOption(concatStatements(left.statement, right.statement)),
       () => failed("the second does not start where the first ends")
     )
-    const proof = new Proof({ system: id, statement, bytes: concat([left.bytes, right.bytes]) })
+    const proof = bundle(statement, left, right)
     yield* Effect.mapError(verify(proof), ({ message }) => failed(message))
     return proof
   })
@@ -129,6 +154,8 @@ export const bundledProofs = Effect.fnUntraced(function*(prover: BlockProver): E
     updateWork: true,
     maxLeaves: maxBlocks,
     maxHeaders,
+    maxProofBytes,
+    memoryFor: statedMemory(prover.memory),
     proveBlock,
     proveAncestry,
     merge,
@@ -137,10 +164,14 @@ export const bundledProofs = Effect.fnUntraced(function*(prover: BlockProver): E
     verifyAncestry,
     proveForL1: Effect.fn("BundledProofs.proveForL1")(function*({ ancestry, proof, submitter }, onProgress) {
       yield* onProgress({ fraction: 0, stage: "waiting" })
-      const blocks = Option.getOrThrow(proofsOfBlocks(proof)).map(provenBlock)
+      const subject = `the update to block ${proof.statement.to.number}`
+      const load = Effect.mapError(
+        Effect.forEach(Option.getOrThrow(unbundle(proof)), loadBlock),
+        ({ reason }) => new ProvingFailed({ subject, reason, retry: false })
+      )
       return yield* encoding.withPermit(Effect.andThen(
         onProgress({ fraction: 0, stage: "proving" }),
-        prover.encode({ submitter, blocks, ancestry: headersOf(ancestry) })
+        Effect.flatMap(load, (blocks) => prover.encode({ submitter, blocks, ancestry: headersOf(ancestry) }, onProgress))
       ))
     }),
     // The settler asks L1's verifier before it sends an update.

@@ -10,6 +10,8 @@ import { Address, BlockHash, Bytes32, type HexBytes, toHex32 } from "../domain/H
 import { blockStatement, concatStatements, Leaf, Proof, type Statement } from "../domain/Proof.ts"
 import type { BlockProver } from "./BundledProofs.ts"
 import { headerChains } from "./HeaderChain.ts"
+import { bytesOfHex, hexOf, largestInlineProof, loadFile, storeInFile, tooLarge, usualProofLimit } from "./ProofFiles.ts"
+import { statedMemory } from "./ProofMemory.ts"
 import { type OnProgress, ProofInvalid, type ProofSystem, ProvingFailed } from "./ProofSystem.ts"
 import { VerifiedClaims } from "./VerifiedClaims.ts"
 import {
@@ -89,10 +91,22 @@ const invalid = (reason: string): ProofInvalid => new ProofInvalid({ reason })
 const treeOf = ({ bytes, statement: { leaves } }: Proof): Result.Result<WorkTree, string> =>
   decodeWorkTree(bytes.slice(0, 2 + 2 * workTreeLength(leaves.length)) as HexBytes, leaves.length)
 
+/** The prover's bytes follow the tree, or are the proof's file. */
+const pack = (head: Pick<Proof, "system" | "statement">, tree: WorkTree, made: Uint8Array): Effect.Effect<Proof> =>
+  made.length > largestInlineProof
+    ? storeInFile({ ...head, bytes: encodeWorkTree(tree) }, made)
+    : Effect.succeed(new Proof({ ...head, bytes: concat([encodeWorkTree(tree), hexOf(made)]) }))
+
+const unpack = (proof: Proof): Effect.Effect<Uint8Array, ProofInvalid> => {
+  const inline = bytesOfHex(`0x${proof.bytes.slice(2 + 2 * workTreeLength(proof.statement.leaves.length))}`)
+  if (proof.files === undefined) return Effect.succeed(inline)
+  return inline.length === 0 && proof.files.length === 1 ? loadFile(proof) : Effect.fail(invalid("it has bytes beside its file"))
+}
+
 /** Makes a proof system from a prover that can merge. */
 export const mergedProofs = Effect.fnUntraced(function*(prover: MergingProver): Effect.fn.Return<ProofSystem["Service"]> {
   const { id, maxHeaders, verifyingKeys, workers } = prover
-  const maxProofBytes = 60_000
+  const { maxProofBytes = usualProofLimit } = prover
   const maxLeaves = Math.min(prover.maxBlocks, mostMergedBlocks)
   const { headersOf, proveAncestry, verifyAncestry } = headerChains(id, maxHeaders)
   const verified = new VerifiedClaims()
@@ -104,8 +118,7 @@ export const mergedProofs = Effect.fnUntraced(function*(prover: MergingProver): 
     if (proof.system !== id) return yield* invalid(`it is a ${proof.system} proof`)
     if (leaves.length > maxLeaves) return yield* invalid(`it covers ${leaves.length} blocks, more than the ${maxLeaves} of one update`)
     const tree = yield* Effect.mapError(Effect.fromResult(treeOf(proof)), invalid)
-    const bytes = Buffer.from(proof.bytes.slice(2 + 2 * workTreeLength(leaves.length)), "hex")
-    return { statement: rangeClaim(from.hash, leaves, tree), proof: bytes }
+    return { statement: rangeClaim(from.hash, leaves, tree), proof: yield* unpack(proof) }
   })
 
   const verify = Effect.fn("MergedProofs.verify")(function*(proof: Proof) {
@@ -124,10 +137,9 @@ export const mergedProofs = Effect.fnUntraced(function*(prover: MergingProver): 
   /** Checks what the prover has made. */
   const accept = Effect.fnUntraced(function*(subject: string, statement: Statement, tree: WorkTree, made: Uint8Array) {
     const failed = (reason: string, retry: boolean) => new ProvingFailed({ subject, reason, retry })
-    if (made.length > maxProofBytes) {
-      return yield* failed(`its proof has ${made.length} bytes, and \`maxProofBytes\` allows ${maxProofBytes}`, false)
-    }
-    const proof = new Proof({ system: id, statement, bytes: `${encodeWorkTree(tree)}${Buffer.from(made).toString("hex")}` })
+    const refusal = tooLarge(made.length, maxProofBytes)
+    if (refusal !== undefined) return yield* failed(refusal, false)
+    const proof = yield* pack({ system: id, statement }, tree, made)
     yield* Effect.mapError(verify(proof), ({ reason }) => failed(`${id} does not accept its own proof: ${reason}`, true))
     return proof
   })
@@ -147,6 +159,8 @@ export const mergedProofs = Effect.fnUntraced(function*(prover: MergingProver): 
     updateWork: true,
     maxLeaves,
     maxHeaders,
+    maxProofBytes,
+    memoryFor: statedMemory(prover.memory),
     proveBlock: Effect.fn("MergedProofs.proveBlock")(function*(witness, account, onProgress) {
       const statement = blockStatement(witness.parent, witness.header, account)
       const claim = rangeClaim(statement.from.hash, statement.leaves)

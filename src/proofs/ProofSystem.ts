@@ -6,6 +6,7 @@ import type { Header } from "../domain/Block.ts"
 import type { BlockWitness } from "../domain/BlockWitness.ts"
 import type { Address, Bytes32, HexBytes } from "../domain/Hash.ts"
 import type { AncestryProof, Proof, ProofSystemId } from "../domain/Proof.ts"
+import type { MemoryRule } from "./ProofMemory.ts"
 
 /**
  * Proving did not end in a proof that verifies. `retry` tells whether the same inputs may succeed on another attempt
@@ -63,6 +64,10 @@ export class ProofSystem extends Context.Service<ProofSystem, {
   readonly maxLeaves: number
   /** The most blocks from an update's last block to its checkpoint. Undefined: any number. */
   readonly maxHeaders?: number
+  /** The most bytes in the file of a proof. Undefined if its proofs have no files. */
+  readonly maxProofBytes?: number
+  /** The memory that a host needs for a proof. Undefined if any host may try. */
+  readonly memoryFor?: MemoryRule
   /** Proves one block in the name of `prover`. Interrupting it stops the work at once (OC-4). */
   readonly proveBlock: (witness: BlockWitness, prover: Address, onProgress: OnProgress) => Effect.Effect<Proof, ProvingFailed>
   /**

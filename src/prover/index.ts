@@ -2,7 +2,15 @@
  * `lignum/prover`: runs a prover's node in a program of its own, which may bring its own proof system.
  */
 export { runMain } from "../platform/process/RunMain.ts"
-export { type BlockClaim, type BlockProver, bundledProofs, type ProvenBlock } from "../proofs/BundledProofs.ts"
+export {
+  type BinaryBlock,
+  type BinaryBlockProver,
+  type BlockClaim,
+  type BlockProver,
+  bundledBinaryProofs,
+  bundledProofs,
+  type ProvenBlock
+} from "../proofs/BundledProofs.ts"
 export { headerChains } from "../proofs/HeaderChain.ts"
 export { type Merge, mergedProofs, type MergingProver, type ProvenRange, type RangeClaim } from "../proofs/MergedProofs.ts"
 export { type AppendedBlock, type OnProgress, ProofInvalid, ProofSystem, ProvingFailed, type Submission } from "../proofs/ProofSystem.ts"

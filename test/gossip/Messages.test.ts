@@ -86,7 +86,7 @@ describe("messages", () => {
       const decoded = messageCodec.decode(new TextEncoder().encode(text))
       return Result.isFailure(decoded) ? decoded.failure._tag : undefined
     }
-    assert.strictEqual(tagOf(`{"version":2,"kind":"new"}`), "UnknownVersion")
+    assert.strictEqual(tagOf(`{"version":3,"kind":"new"}`), "UnknownVersion")
     for (const text of ["", "{", "[]", "null", `{"version":"1"}`, `{"version":1}`, `{"version":1,"kind":"new"}`, "[".repeat(100_000)]) {
       assert.strictEqual(tagOf(text), "MalformedMessage", text.slice(0, 40))
     }

@@ -92,7 +92,7 @@ export const conformance = (test: NetworkTest): void => {
     Effect.gen(function*() {
       const alice = yield* start("alice", [])
       const heard = yield* listen(alice)
-      const ofTomorrow = (n: number) => new TextEncoder().encode(JSON.stringify({ version: 2, kind: "proof", n }))
+      const ofTomorrow = (n: number) => new TextEncoder().encode(JSON.stringify({ version: 3, kind: "proof", n }))
       yield* shout(alice, [...Array.from({ length: 20 }, (_, n) => ofTomorrow(n)), messageCodec.encode(proofMessage(range(0, 1)))])
       yield* until("the last one is there", Effect.map(heard.seen, (seen) => seen.length === 1))
       const { counters, cutOff } = yield* statusOf(alice)

@@ -110,6 +110,7 @@ describe("the tables of the store", () => {
           yield* sql`DROP INDEX proofs_by_block`
           yield* sql`ALTER TABLE proofs DROP COLUMN system`
           yield* sql`CREATE UNIQUE INDEX proofs_by_block ON proofs (end_hash, prover) WHERE prover IS NOT NULL`
+          yield* sql`DROP TABLE proof_files`
           yield* sql`DELETE FROM migrations WHERE migration_id > 8`
         }),
         layerSqlite(file)

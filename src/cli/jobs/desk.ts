@@ -6,7 +6,7 @@ import { Context, Effect, FileSystem, Layer, Option, Redacted, Schema } from "ef
 import { Argument } from "effect/cli"
 import { join } from "node:path"
 import * as SharedConfig from "../../prover/cluster/SharedConfig.ts"
-import { JobId, Jobs, OutputCheck, OutputInvalid } from "../../prover/jobs/Jobs.ts"
+import { JobId, OutputCheck, OutputInvalid } from "../../prover/jobs/Jobs.ts"
 import { JobsDesk } from "../../prover/jobs/JobsDesk.ts"
 import * as SqlJobs from "../../prover/jobs/SqlJobs.ts"
 import { RpcFile, rpcFile, storeFile } from "../../prover/node/NodeFiles.ts"
@@ -19,6 +19,8 @@ import * as PostgresDatabase from "../../prover/store/PostgresDatabase.ts"
 import { layerSqlite } from "../../platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../../prover/store/SqliteDatabase.ts"
 import { type Configuration, readConfiguration, splitJoin } from "../configuration.ts"
+import type { Database } from "../../prover/store/Database.ts"
+import * as ProofFileTable from "../../prover/store/ProofFileTable.ts"
 
 /** The flags do not select one set of jobs, or the jobs cannot be reached. Nothing was changed. */
 export class JobsOutOfReach extends Schema.TaggedError<JobsOutOfReach>()("JobsOutOfReach", { reason: Schema.String }) {
@@ -39,7 +41,8 @@ const answerTimeout = "15 seconds"
 /** Refuses every output, because these commands only inspect jobs. */
 const acceptsNothing = Layer.succeed(OutputCheck, ({ id }) => Effect.fail(new OutputInvalid({ job: id, reason: "this command accepts no results" })))
 
-const deskOf = <E, R>(jobs: Layer.Layer<Jobs, E, R>) => Layer.build(Layer.provide(JobsDesk.layer, jobs))
+const deskOf = <E, R>(database: Layer.Layer<Database, E, R>) =>
+  Layer.build(JobsDesk.layer.pipe(Layer.provide([SqlJobs.layer, ProofFileTable.layer]), Layer.provide([acceptsNothing, database])))
 
 const askNode = Effect.fnUntraced(function*({ data, rpc }: NodeConfig) {
   const fs = yield* FileSystem.FileSystem
@@ -70,12 +73,12 @@ const deskOfNode = Effect.fnUntraced(function*(config: NodeConfig) {
     return yield* new JobsOutOfReach({ reason: `${file} does not exist: check \`data\` in the configuration, or start the node once` })
   }
   const sqlite = layerSqlite(file, { exclusive: true, busyTimeout: "1 second" })
-  return yield* deskOf(SqlJobs.layer.pipe(Layer.provide([acceptsNothing, Layer.provide(SqliteDatabase.layer, sqlite)]))).pipe(
+  return yield* deskOf(Layer.provide(SqliteDatabase.layer, sqlite)).pipe(
     Effect.catchIf((error) => error.reason === "InUse", () => askNode(config))
   )
 })
 
-const deskOfHosts = (url: Redacted.Redacted<string>) => deskOf(SqlJobs.layer.pipe(Layer.provide([acceptsNothing, PostgresDatabase.layer(url)])))
+const deskOfHosts = (url: Redacted.Redacted<string>) => deskOf(PostgresDatabase.layer(url))
 
 /** Opens the jobs that the flags select. `node` is the node's configuration if `--config` was given. `ledger` reads the ledger's settings. */
 export const openDesk = Effect.fnUntraced(function*({ config, fields, joinFile }: Selection) {

@@ -13,6 +13,8 @@ import { configurationOrOperator } from "../configuration.ts"
 import { json } from "../output.ts"
 import { job, openDesk } from "./desk.ts"
 import { seconds } from "./lines.ts"
+import { filesInMemory, ProofFiles } from "../../proofs/ProofFiles.ts"
+import type { JobsDesk } from "../../prover/jobs/JobsDesk.ts"
 
 /** The job cannot be replayed here, for instance because the keys belong to another proof system. */
 export class ReplayImpossible extends Schema.TaggedError<ReplayImpossible>()("ReplayImpossible", { job: JobId, reason: Schema.String }) {
@@ -28,6 +30,12 @@ export class ReplayFailed extends Schema.TaggedError<ReplayFailed>()("ReplayFail
   override get message() {
     return `${this.subject} fails here, too: ${this.reason}`
   }
+}
+
+/** Reads the node's proof files, and keeps new ones out of its store. */
+const filesBeside = (desk: JobsDesk["Service"]): ProofFiles => {
+  const made = filesInMemory()
+  return { ...made, get: (id) => Effect.flatMap(made.get(id), (file) => Option.isSome(file) ? Effect.succeed(file) : desk.proofFile({ id })) }
 }
 
 export const jobsReplay = Command.make(
@@ -65,7 +73,10 @@ export const jobsReplay = Command.make(
       if (json) yield* Console.log(JSON.stringify({ job, succeeds, milliseconds, ...facts }))
       else if (succeeds) yield* Console.log(`${spec.subject} succeeded here in ${seconds(milliseconds)} and is valid; nothing was changed`)
       return result._tag === "Failure" ? new ReplayFailed({ subject: spec.subject, reason: result.failure.reason }) : undefined
-    }).pipe(Effect.provide(Layer.provide(proofCheck, Layer.succeedContext(systemsContext(systems)))), Effect.provideContext(files))
+    }).pipe(
+      Effect.provide(Layer.provide(proofCheck, Layer.succeedContext(systemsContext(systems)))),
+      Effect.provideContext(Context.add(files, ProofFiles, filesBeside(desk)))
+    )
     if (failure !== undefined) return yield* failure
   }, Effect.scoped)
 ).pipe(

@@ -29,7 +29,11 @@ export const findProgram = Effect.fnUntraced(function*(command: string, folder =
 })
 
 /** A program gave no result: it does not exist, wrote too much, or took too long. */
-export class ProgramFailed extends Schema.TaggedError<ProgramFailed>()("ProgramFailed", { reason: Schema.String }) {
+export class ProgramFailed extends Schema.TaggedError<ProgramFailed>()("ProgramFailed", {
+  reason: Schema.String,
+  /** Whether it wrote too much. */
+  overflowed: Schema.optionalKey(Schema.Boolean)
+}) {
   override get message() {
     return this.reason
   }
@@ -63,6 +67,8 @@ export interface ProgramOptions {
   readonly folder?: string
   /** Niceness, 0 to 19. */
   readonly niceness?: number
+  /** The longest standard output of a program that runs to its end, in characters. */
+  readonly longest?: number
   /** Receives the lines of standard error. */
   readonly onLine?: (line: string) => Effect.Effect<unknown>
 }
@@ -155,7 +161,7 @@ export const hearLog = (stream: Readable, hear: (line: string) => void): Program
 /** Runs a program to its end. Any exit code is a result. Interrupting it kills the program, and waits until it is gone. */
 export const runProgram = Effect.fnUntraced(function*(
   command: readonly [string, ...ReadonlyArray<string>],
-  { input = "", onLine, ...options }: ProgramOptions = {}
+  { input = "", longest = longestOutput, onLine, ...options }: ProgramOptions = {}
 ): Effect.fn.Return<ProgramResult, ProgramFailed> {
   const run = Effect.runForkWith(yield* Effect.context())
   return yield* Effect.callback<ProgramResult, ProgramFailed>((resume) => {
@@ -164,8 +170,8 @@ export const runProgram = Effect.fnUntraced(function*(
     const fail = (reason: string) => resume(Effect.fail(new ProgramFailed({ reason })))
     child.stdout.setEncoding("utf8").on("data", (text: string) => {
       output += text
-      if (output.length <= longestOutput) return
-      fail(`it wrote more than ${longestOutput} characters to standard output`)
+      if (output.length <= longest) return
+      resume(Effect.fail(new ProgramFailed({ reason: `it wrote more than ${longest} characters to standard output`, overflowed: true })))
       child.stdout.destroy()
       killGroup(child)
     })

@@ -9,6 +9,7 @@ import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import { Bytes32 } from "../../domain/Hash.ts"
 import { ProofSystemId } from "../../domain/Proof.ts"
 import { KeyFileDamaged, type KeyFileError, KeyFileMissing } from "../keys/CircuitManifest.ts"
+import { MaxProofBytes } from "../ProofFiles.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 
@@ -24,6 +25,8 @@ const Timeouts = Schema.Struct({
   silence: Schema.optionalKey(FiniteDuration)
 })
 export type Timeouts = typeof Timeouts.Type
+
+const Memory = Schema.Struct({ prove: Schema.optionalKey(natural), merge: Schema.optionalKey(natural), encode: Schema.optionalKey(natural) })
 
 /** What `manifest.json` says. */
 export const CommandManifest = Schema.Struct({
@@ -47,6 +50,10 @@ export const CommandManifest = Schema.Struct({
   maxBlocks: defaulting(natural, 16),
   /** The most headers between an update's last block and its checkpoint's block, which is included. */
   maxHeaders: defaulting(natural, 64),
+  /** The most bytes of one proof. */
+  maxProofBytes: Schema.optionalKey(MaxProofBytes),
+  /** The MiB that a host needs for each request. */
+  memory: Schema.optionalKey(Memory),
   /** How long the command may take for one request. */
   timeouts: defaulting(Timeouts, Timeouts.make({}))
 }).check(

@@ -3,9 +3,10 @@
  */
 import { Effect, Layer, Schema, type Scope } from "effect"
 import { findProgram } from "../../platform/process/RunProgram.ts"
-import { type BlockClaim, bundledProofs, type ProvenBlock } from "../BundledProofs.ts"
+import { type BinaryBlock, type BlockClaim, bundledBinaryProofs } from "../BundledProofs.ts"
 import type { KeyFileError } from "../keys/CircuitManifest.ts"
 import { mergedProofs, type ProvenRange, type RangeClaim, rangeClaim } from "../MergedProofs.ts"
+import { usualProofLimit } from "../ProofFiles.ts"
 import { ProofSystem } from "../ProofSystem.ts"
 import { type CommandManifest, readCommandManifest } from "./CommandManifest.ts"
 import type { CommandProver, CommandSettings } from "./CommandProver.ts"
@@ -48,18 +49,18 @@ export const openCommand = Effect.fnUntraced(function*(
   const { command, protocol, system } = manifest
   if (command === undefined || (yield* findProgram(command[0], keys)) === undefined)
     return yield* new CommandMissing({ system, program: command?.[0], keys })
-  const settings = { maxProofBytes: 60_000, ...manifest, command, keys, niceness, workers }
+  const settings = { maxProofBytes: usualProofLimit, ...manifest, command, keys, niceness, workers }
   return { manifest, settings, prover: yield* protocol === 1 ? oneShotProver(settings) : residentProver(settings) }
 })
 
 const claimOf = ({ parentHash, ...leaf }: BlockClaim): RangeClaim => rangeClaim(parentHash, [leaf])
 
-const rangeOf = ({ proof, statement }: ProvenBlock): ProvenRange => ({ statement: claimOf(statement), proof: Buffer.from(proof.slice(2), "hex") })
+const rangeOf = ({ proof, statement }: BinaryBlock): ProvenRange => ({ statement: claimOf(statement), proof })
 
 const make = Effect.fn("CommandProofs.make")(function*(options: CommandOptions) {
   const { manifest, prover: { encode, merge, prove, verify } } = yield* openCommand(options)
-  const { maxBlocks, maxHeaders, merges, system: id, verifyingKeys } = manifest
-  const limits = { id, verifyingKeys, workers: options.workers, maxBlocks, maxHeaders }
+  const { maxBlocks, maxHeaders, maxProofBytes, memory, merges, system: id, verifyingKeys } = manifest
+  const limits = { id, verifyingKeys, workers: options.workers, maxBlocks, maxHeaders, maxProofBytes, memory }
   if (merges && merge !== undefined) {
     return yield* mergedProofs({
       ...limits,
@@ -69,12 +70,11 @@ const make = Effect.fn("CommandProofs.make")(function*(options: CommandOptions) 
       encode: ({ range, ...update }, onProgress) => encode({ ...update, parts: [range] }, onProgress)
     })
   }
-  return yield* bundledProofs({
+  return yield* bundledBinaryProofs({
     ...limits,
-    prove: (statement, witness, onProgress) =>
-      Effect.map(prove(claimOf(statement), witness, onProgress), (bytes) => `0x${Buffer.from(bytes).toString("hex")}` as const),
+    prove: (statement, witness, onProgress) => prove(claimOf(statement), witness, onProgress),
     verify: (block) => verify(rangeOf(block)),
-    encode: ({ blocks, ...update }) => encode({ ...update, parts: blocks.map(rangeOf) }, () => Effect.void)
+    encode: ({ blocks, ...update }, onProgress) => encode({ ...update, parts: blocks.map(rangeOf) }, onProgress)
   })
 })
 

@@ -5,7 +5,7 @@ import { Duration, Effect, Schema, Semaphore } from "effect"
 import os from "node:os"
 import { Header } from "../../domain/Block.ts"
 import { Address, HexBytes } from "../../domain/Hash.ts"
-import { explainEnd, ProgramFailed, runProgram } from "../../platform/process/RunProgram.ts"
+import { explainEnd, longestOutput, ProgramFailed, runProgram } from "../../platform/process/RunProgram.ts"
 import { BlockClaim, ProvenBlock } from "../BundledProofs.ts"
 import type { ProvenRange, RangeClaim } from "../MergedProofs.ts"
 import { ProofInvalid, ProvingFailed } from "../ProofSystem.ts"
@@ -14,6 +14,9 @@ import { LocalWitness, localWitness } from "./LocalWitness.ts"
 
 /** How much of a wrong answer is shown, in characters. */
 const shownOutput = 200
+
+/** Room for the JSON around a proof, in characters. */
+const answerWrapping = 1_024
 
 const Request = Schema.Union([
   Schema.Struct({ request: Schema.Literal("prove"), statement: BlockClaim, witness: LocalWitness }),
@@ -31,56 +34,72 @@ const claimOf = ({ from, leaves: [leaf] }: RangeClaim): BlockClaim => ({ ...leaf
 
 const blockOf = ({ proof, statement }: ProvenRange): ProvenBlock => ({ statement: claimOf(statement), proof: `0x${Buffer.from(proof).toString("hex")}` })
 
-export const oneShotProver = Effect.fnUntraced(function*({ command, keys, niceness, system: id, timeouts }: CommandSettings): Effect.fn.Return<CommandProver> {
-  const verifying = yield* Semaphore.make(os.availableParallelism())
+export const oneShotProver = Effect.fnUntraced(
+  function*({ command, keys, maxProofBytes, niceness, system: id, timeouts }: CommandSettings): Effect.fn.Return<CommandProver> {
+    const verifying = yield* Semaphore.make(os.availableParallelism())
 
-  /** Runs the command for one request. Everything but a documented answer is a fault of this host. */
-  const ask = Effect.fnUntraced(function*<A>(request: typeof Request.Type, answer: Schema.Codec<A, string>) {
-    const { request: kind } = request
-    const within = timeouts[kind]
-    const result = yield* runProgram(command, {
-      input: encodeRequest(request),
-      folder: keys,
-      niceness: kind === "prove" ? niceness : 0,
-      onLine: (line) => Effect.logInfo(`${id}: ${line}`)
-    }).pipe(
-      Effect.timeoutOrElse({
-        duration: within,
-        orElse: () =>
-          Effect.fail(
-            new ProgramFailed({ reason: `it did not answer within ${Duration.format(within)}; \`timeouts.${kind}\` in ${keys}/manifest.json can allow more` })
-          )
-      })
+    /** Runs the command for one request. Everything but a documented answer is a fault of this host. */
+    const ask = Effect.fnUntraced(
+      function*<A>(request: typeof Request.Type, answer: Schema.Codec<A, string>) {
+        const { request: kind } = request
+        const within = timeouts[kind]
+        const result = yield* runProgram(command, {
+          input: encodeRequest(request),
+          folder: keys,
+          longest: Math.max(longestOutput, 2 * maxProofBytes + answerWrapping),
+          niceness: kind === "prove" ? niceness : 0,
+          onLine: (line) => Effect.logInfo(`${id}: ${line}`)
+        }).pipe(
+          Effect.timeoutOrElse({
+            duration: within,
+            orElse: () =>
+              Effect.fail(
+                new ProgramFailed({
+                  reason: `it did not answer within ${Duration.format(within)}; \`timeouts.${kind}\` in ${keys}/manifest.json can allow more`
+                })
+              )
+          })
+        )
+        if (result.exitCode !== 0) return yield* new ProgramFailed({ reason: explainEnd(result) })
+        const { output } = result
+        return yield* Effect.mapError(
+          Schema.decodeEffect(answer)(output),
+          () =>
+            new ProgramFailed({
+              reason: `its answer is not as docs/proof-systems.md describes: ${output === "" ? "nothing" : JSON.stringify(output.slice(0, shownOutput))}`
+            })
+        )
+      },
+      (asking, { request }) =>
+        Effect.mapError(
+          asking,
+          ({ message, overflowed = false }) => new ProgramFailed({ reason: `the command of ${id} failed to ${request}: ${message}`, overflowed })
+        )
     )
-    if (result.exitCode !== 0) return yield* new ProgramFailed({ reason: explainEnd(result) })
-    const { output } = result
-    return yield* Effect.mapError(
-      Schema.decodeEffect(answer)(output),
-      () =>
-        new ProgramFailed({
-          reason: `its answer is not as docs/proof-systems.md describes: ${output === "" ? "nothing" : JSON.stringify(output.slice(0, shownOutput))}`
-        })
-    )
-  }, (asking, { request }) => Effect.mapError(asking, ({ message }) => new ProgramFailed({ reason: `the command of ${id} failed to ${request}: ${message}` })))
 
-  /** Asks for a proof. */
-  const askForProof = (subject: string, request: typeof Request.Type) => {
-    const failed = (retry: boolean, reason: string) => new ProvingFailed({ subject, reason, retry })
-    return Effect.flatMap(
-      Effect.mapError(ask(request, Made), ({ message }) => failed(true, message)),
-      (answer) => "invalid" in answer ? Effect.fail(failed(false, answer.invalid)) : Effect.succeed(answer.proof)
-    )
+    /** Asks for a proof. */
+    const askForProof = (subject: string, request: typeof Request.Type) => {
+      const failed = (retry: boolean, reason: string) => new ProvingFailed({ subject, reason, retry })
+      return Effect.flatMap(
+        Effect.mapError(
+          ask(request, Made),
+          ({ message, overflowed }) =>
+            overflowed === true ? failed(false, `${message}; a larger proof needs \`maxProofBytes\` in ${keys}/manifest.json`) : failed(true, message)
+        ),
+        (answer) => "invalid" in answer ? Effect.fail(failed(false, answer.invalid)) : Effect.succeed(answer.proof)
+      )
+    }
+
+    return {
+      prove: Effect.fnUntraced(function*(statement, witness) {
+        const request = { request: "prove", statement: claimOf(statement), witness: yield* localWitness(witness) } as const
+        return Buffer.from((yield* askForProof(`block ${witness.header.number}`, request)).slice(2), "hex")
+      }, Effect.scoped),
+      verify: Effect.fnUntraced(function*(range) {
+        const verdict = yield* Effect.orDie(ask({ request: "verify", ...blockOf(range) }, Verdict))
+        if ("invalid" in verdict) return yield* new ProofInvalid({ reason: verdict.invalid })
+      }, verifying.withPermit),
+      encode: ({ parts, ...update }) => askForProof(`the update of ${parts.length} blocks`, { request: "encode", blocks: parts.map(blockOf), ...update })
+    }
   }
-
-  return {
-    prove: Effect.fnUntraced(function*(statement, witness) {
-      const request = { request: "prove", statement: claimOf(statement), witness: yield* localWitness(witness) } as const
-      return Buffer.from((yield* askForProof(`block ${witness.header.number}`, request)).slice(2), "hex")
-    }, Effect.scoped),
-    verify: Effect.fnUntraced(function*(range) {
-      const verdict = yield* Effect.orDie(ask({ request: "verify", ...blockOf(range) }, Verdict))
-      if ("invalid" in verdict) return yield* new ProofInvalid({ reason: verdict.invalid })
-    }, verifying.withPermit),
-    encode: ({ parts, ...update }) => askForProof(`the update of ${parts.length} blocks`, { request: "encode", blocks: parts.map(blockOf), ...update })
-  }
-})
+)

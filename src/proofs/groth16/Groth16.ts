@@ -23,6 +23,7 @@ import { ProofInvalid, ProofSystem, ProvingFailed, type Submission } from "../Pr
 import { VerifiedClaims } from "../VerifiedClaims.ts"
 import { verifyingKeysHash } from "../keys/VerifierKeys.ts"
 import * as WorkerPool from "../WorkerPool.ts"
+import { circuitMemory } from "../ProofMemory.ts"
 
 export interface Groth16Options {
   /** From `loadKeys`: proving keys lie in shared memory, one copy for all threads. */
@@ -213,6 +214,7 @@ const make = Effect.fn("Groth16.make")(function*(options: Groth16Options) {
     id: "groth16",
     verifyingKeys: keysHash,
     capacity: circuits.capacity,
+    memoryFor: circuitMemory,
     mergeWork: false,
     updateWork: false,
     maxLeaves,

@@ -20,6 +20,7 @@ import { loadHonkKeys } from "./HonkKeys.ts"
 import * as HonkProver from "./HonkProver.ts"
 import { decodeTree, encodeTree, type ProofTree } from "./ProofTree.ts"
 import type { SetupUnusable } from "./Setup.ts"
+import { recursiveCircuitMemory } from "../ProofMemory.ts"
 
 const id: ProofSystemId = "ultrahonk"
 
@@ -122,6 +123,7 @@ const make = Effect.fn("UltraHonk.make")(function*({ keys: directory, maxLeaves 
     verifyingKeys: keys.manifest.verifyingKeysHash,
     // The planner leaves one to the proof for L1.
     capacity: workers + 1,
+    memoryFor: recursiveCircuitMemory,
     mergeWork: true,
     updateWork: true,
     maxLeaves,

@@ -37,6 +37,7 @@ import { joinCluster } from "./Membership.ts"
 import type { RoleStatus } from "./RoleStatus.ts"
 import * as SharedAlarms from "./SharedAlarms.ts"
 import * as ProvingJob from "./ProvingJob.ts"
+import * as ProofFileTable from "../store/ProofFileTable.ts"
 
 /** The ports that only control roles need. Options of single roles may be added. */
 export type ControlPorts = L1 | LedgerSource | SettlerOptions | FeeOptions
@@ -84,6 +85,7 @@ const openDatabase = Effect.fnUntraced(function*(url: Redacted.Redacted<string>)
   const database = yield* Layer.build(PostgresDatabase.layer(url))
   const tables = Layer.mergeAll(SqlStore.layer, SqlJobs.layer, RoleLeases.layer).pipe(
     Layer.provideMerge(Layer.provideMerge(proofCheck, Layer.succeedContext(systemsContext(systems)))),
+    Layer.provideMerge(ProofFileTable.layer),
     Layer.provideMerge(Layer.succeedContext(database))
   )
   // Creates the tables again if the connection breaks in between.

@@ -30,8 +30,9 @@ export const boundedAnswer = (page: ReadonlyArray<Proof>): ReadonlyArray<Uint8Ar
   let bytes = 0
   for (const proof of page.slice(0, maxAnswerProofs)) {
     const message = messageCodec.encode(proofMessage(proof))
+    if (message.length > maxMessageBytes) continue
     bytes += message.length + frameHeader
-    if (bytes > maxAnswerBytes || message.length > maxMessageBytes) break
+    if (bytes > maxAnswerBytes) break
     messages.push(message)
   }
   return messages

@@ -50,13 +50,13 @@ export class Inbox<A> {
     return displaced
   }
 
-  /** Removes and returns the next message. */
-  take(): A | undefined {
+  /** Removes and returns the next message of a peer that has room for one. */
+  take(hasRoom: (peer: PeerId) => boolean = () => true): A | undefined {
+    const peers = [...this.#waiting.keys()].filter(hasRoom)
+    if (peers.length === 0) return undefined
     const wanted = !this.#strangersTurn
     this.#strangersTurn = wanted
-    const peers = [...this.#waiting.keys()]
-    const next = peers.find((peer) => this.#hasMerits(peer) === wanted) ?? peers[0]
-    if (next === undefined) return undefined
+    const next = peers.find((peer) => this.#hasMerits(peer) === wanted) ?? peers[0]!
     const messages = this.#waiting.get(next)!
     const message = messages.shift()
     this.#size--

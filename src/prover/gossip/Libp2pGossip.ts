@@ -8,14 +8,15 @@ import { TopicValidatorResult } from "@libp2p/gossipsub"
 import type { Connection, Stream } from "@libp2p/interface"
 import { peerIdFromPrivateKey } from "@libp2p/peer-id"
 import { Effect, FiberSet, Layer, Schema, type Scope, Semaphore } from "effect"
-import { fetchFrom } from "./Fetching.ts"
+import { AnswerFailed, fetchFrom } from "./Fetching.ts"
 import { type AddressMalformed, keepAcquaintances, parseAddress } from "./libp2p/Acquaintances.ts"
 import { answerOn, ask, fetchProtocol } from "./libp2p/FetchProtocol.ts"
+import { askForFile, fileProtocol, FileServer } from "./libp2p/FileProtocol.ts"
 import { ephemeralIdentity, type IdentityUnusable, loadIdentity } from "./libp2p/Identity.ts"
 import { idOf, type Node, startNode, topicOf } from "./libp2p/Node.ts"
 import { defaultLibp2pGossip, type Libp2pGossipOptions } from "./libp2p/Options.ts"
 import { type FetchRequest, messageCodec } from "./Messages.ts"
-import { PeerId, ProofGossip, type Verdict } from "./ProofGossip.ts"
+import { type FileAnswer, PeerId, ProofGossip, type Verdict } from "./ProofGossip.ts"
 import { Reception } from "./Reception.ts"
 
 /** The node cannot listen for other provers, for example because another program uses the port. */
@@ -80,6 +81,12 @@ export const make = Effect.fnUntraced(function*(
     self,
     addresses: () => node?.getMultiaddrs().map(String) ?? [],
     peers: () => peers().map(({ direction, id }) => ({ id, direction })),
+    askForFile: (peer, request, onBytes) => {
+      const connection = peers().find(({ id }) => id === peer)?.connection
+      return connection === undefined
+        ? Effect.fail(new AnswerFailed({ reason: "it is not connected" }))
+        : askForFile((signal) => connection.newStream(fileProtocol, { signal }), request, times, onBytes)
+    },
     cutOff: ({ id, reason }) => {
       // This may be called from an event handler of the stream.
       queueMicrotask(() => {
@@ -114,23 +121,34 @@ export const make = Effect.fnUntraced(function*(
   // peers.
   const lookUp = (id: PeerId, lookup: ReturnType<Answer>) =>
     reception.scores.hasMerits(id) ? lookups.withPermit(lookup) : strangersLookup.withPermit(Effect.andThen(Effect.sleep(strangersPause), lookup))
-  const serveOne = (stream: Stream, id: PeerId) =>
+  let fileAnswer: FileAnswer | undefined
+  const files = new FileServer(reception.scores, times)
+
+  /** `serving` returns undefined while this node serves nothing. */
+  type Serving = (stream: Stream, id: PeerId, onBytes: (bytes: number) => void) => Effect.Effect<void, AnswerFailed> | undefined
+  const serveOne = (serving: Serving, stream: Stream, id: PeerId) =>
     Effect.suspend(() => {
-      const answering = answer
-      return answering === undefined || reception.scores.refuses(id) || !reception.scores.admits(id)
+      const served = serving(stream, id, (bytes) => reception.transferred(id, bytes, 0))
+      return served === undefined || reception.scores.refuses(id) || !reception.scores.admits(id)
         ? Effect.sync(() => stream.abort(new Error("this node does not serve proofs now")))
-        : answerOn(stream, (request) => lookUp(id, answering(request)), times, (bytes) => reception.transferred(id, bytes, 0))
+        : served
     }).pipe(
       Effect.catchTag("AnswerFailed", ({ fault, reason }) =>
         Effect.sync(() => {
           if (fault !== undefined) reception.scores.blame(id, fault, `its request: ${reason}`)
         }))
     )
-  yield* Effect.promise(() =>
-    started.handle(fetchProtocol, (stream, { remotePeer }) => void run(serveOne(stream, idOf(remotePeer))), {
-      maxInboundStreams: 2,
-      maxOutboundStreams: 4
-    })
+  const handle = (protocol: string, limits: { readonly maxInboundStreams: number; readonly maxOutboundStreams: number }, serving: Serving) =>
+    Effect.promise(() => started.handle(protocol, (stream, { remotePeer }) => void run(serveOne(serving, stream, idOf(remotePeer))), limits))
+  yield* handle(fetchProtocol, { maxInboundStreams: 2, maxOutboundStreams: 4 }, (stream, id, onBytes) => {
+    const answering = answer
+    return answering && answerOn(stream, (request) => lookUp(id, answering(request)), times, onBytes)
+  })
+  // All of a peer's downloads may come to this node at once.
+  yield* handle(
+    fileProtocol,
+    { maxInboundStreams: 10, maxOutboundStreams: 10 },
+    (stream, id, onBytes) => fileAnswer && files.answerOn(stream, id, fileAnswer, onBytes)
   )
 
   yield* Effect.forkScoped(
@@ -156,6 +174,15 @@ export const make = Effect.fnUntraced(function*(
       }).pipe(
         Effect.ensuring(Effect.sync(() => {
           if (answer === one) answer = undefined
+        }))
+      ),
+    serveFiles: (one) =>
+      Effect.suspend(() => {
+        fileAnswer = one
+        return Effect.never
+      }).pipe(
+        Effect.ensuring(Effect.sync(() => {
+          if (fileAnswer === one) fileAnswer = undefined
         }))
       ),
     fetch: (request, judge) => Effect.suspend(() => fetchFrom(peers(), reception, askPeer, request, judge)),

@@ -7,10 +7,13 @@
 import { Option, Result, Schema } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { Address, Bytes32, HexBytes, ProofId } from "../../domain/Hash.ts"
-import { Proof } from "../../domain/Proof.ts"
+import { Proof, ProofFile } from "../../domain/Proof.ts"
 
 /** The version of messages and requests that this node supports. */
 export const messageVersion = 1
+
+/** The version of announcements and of requests for files. Nodes that know only version 1 ignore them without blame. */
+const fileVersion = 2
 
 /** The largest message. A Groth16 proof of 64 blocks, the most in one update, takes 50 kB. */
 export const maxMessageBytes = 128 * 1024
@@ -21,12 +24,14 @@ export const maxCapacity = 64
 /** The longest lifetime of a hint, in milliseconds. */
 export const maxHintTime = 10 * 60_000
 
-/** A proof for all provers. */
-export class ProofMessage extends Schema.Class<ProofMessage>("lignum/ProofMessage")({
-  version: Schema.Literal(messageVersion),
-  kind: Schema.Literal("proof"),
-  proof: Proof
-}) {}
+/** A proof for all provers. One with a file is an announcement: the receiver fetches the file. */
+export class ProofMessage extends Schema.Class<ProofMessage>("lignum/ProofMessage")(
+  Schema.Struct({ version: Schema.Literals([messageVersion, fileVersion]), kind: Schema.Literal("proof"), proof: Proof }).check(
+    Schema.makeFilter(({ proof: { files = [] }, version }) =>
+      files.length === (version === fileVersion ? 1 : 0) || "a proof without a file in version 1, or with one file in version 2"
+    )
+  )
+) {}
 
 /** Work in progress: the blocks after `from`, up to `to`. Block numbers are precise enough for advice that expires within minutes. */
 export const HintedAtom = Schema.Struct({ from: BlockNumber, to: BlockNumber })
@@ -67,7 +72,17 @@ export const GossipMessage = Schema.Union([ProofMessage, HintMessage])
 export type GossipMessage = typeof GossipMessage.Type
 
 /** Wraps a proof in a message. */
-export const proofMessage = (proof: Proof): ProofMessage => new ProofMessage({ version: messageVersion, kind: "proof", proof })
+export const proofMessage = (proof: Proof): ProofMessage =>
+  new ProofMessage({ version: proof.files === undefined ? messageVersion : fileVersion, kind: "proof", proof })
+
+/** Whether a message names a file that must be fetched. */
+export const isAnnouncement = ({ version }: GossipMessage): boolean => version === fileVersion
+
+/** Requests the file of a proof. */
+export const FileRequest = Schema.Struct({ version: Schema.Literal(fileVersion), id: ProofId, size: ProofFile.fields.size })
+export type FileRequest = typeof FileRequest.Type
+
+export const fileRequest = ({ files, id }: Proof): FileRequest => ({ version: fileVersion, id, size: files![0].size })
 
 /**
  * Requests the proofs that a peer has. Answers are pages, sorted by last block and then by id. Each page starts after the request's
@@ -100,7 +115,7 @@ export class MalformedMessage extends Schema.TaggedError<MalformedMessage>()("Ma
 const Envelope = Schema.Struct({ version: Schema.Int })
 const readEnvelope = Schema.decodeUnknownOption(Envelope)
 
-const codec = <S extends Schema.Top & { readonly DecodingServices: never; readonly EncodingServices: never }>(schema: S) => {
+const codec = <S extends Schema.Top & { readonly DecodingServices: never; readonly EncodingServices: never }>(schema: S, versions: ReadonlyArray<number>) => {
   const wire = Schema.toCodecJson(schema)
   const toJson = Schema.encodeUnknownSync(wire)
   const fromJson = Schema.decodeUnknownResult(wire)
@@ -119,14 +134,17 @@ const codec = <S extends Schema.Top & { readonly DecodingServices: never; readon
       const envelope = readEnvelope(json)
       if (Option.isNone(envelope)) return Result.fail(new MalformedMessage({ reason: "it has no version" }))
       const { version } = envelope.value
-      if (version !== messageVersion) return Result.fail(new UnknownVersion({ version }))
+      if (!versions.includes(version)) return Result.fail(new UnknownVersion({ version }))
       return Result.mapError(fromJson(json), ({ message }) => new MalformedMessage({ reason: message.slice(0, 200) }))
     }
   }
 }
 
 /** Encodes and decodes messages. */
-export const messageCodec = codec(GossipMessage)
+export const messageCodec = codec(GossipMessage, [messageVersion, fileVersion])
 
 /** Encodes and decodes requests. */
-export const requestCodec = codec(FetchRequest)
+export const requestCodec = codec(FetchRequest, [messageVersion])
+
+/** Encodes and decodes requests for files. */
+export const fileRequestCodec = codec(FileRequest, [fileVersion])

@@ -7,7 +7,7 @@
 import type { CutOff, PeerId } from "./ProofGossip.ts"
 
 /** A kind of misbehaviour. */
-export type Fault = "useless" | "excess" | "malformed" | "slow" | "invalid" | "oversize"
+export type Fault = "useless" | "excess" | "withheld" | "malformed" | "slow" | "invalid" | "oversize"
 
 /** An allowance that refills at a constant rate. */
 export interface Rate {
@@ -40,7 +40,7 @@ const minute = 60_000
 export const defaultScores: ScoreOptions = {
   delivered: 5,
   most: 100,
-  costs: { useless: 2, excess: 5, malformed: 30, slow: 35, invalid: 35, oversize: 200 },
+  costs: { useless: 2, excess: 5, withheld: 10, malformed: 30, slow: 35, invalid: 35, oversize: 200 },
   threshold: -100,
   halfLife: 10 * minute,
   refusal: 10 * minute,
@@ -55,6 +55,9 @@ const leastMerit = 1
 /** Bytes added to each message's size, because even the smallest message takes some work. */
 const messageWork = 256
 
+/** The files that a peer may fetch. It counts files, so the bytes follow from the proof system's limit. */
+const fileRate: Rate = { perSecond: 4, burst: 64 }
+
 /** Number of peers to remember. Peers with a score near zero and no long refusal are forgotten first. */
 const remembered = 4_096
 /** Number of past disconnections to report. */
@@ -66,6 +69,7 @@ interface Account {
   at: number
   messages: number
   bytes: number
+  files: number
   /** Time at which the allowances were computed. */
   filledAt: number
   refusedUntil: number
@@ -166,6 +170,13 @@ export class PeerScores {
     return false
   }
 
+  /** Charges a requested file to the peer's allowance. Returns the milliseconds until it is within it. */
+  delayOfFile(peer: PeerId): number {
+    const account = this.#account(peer)
+    this.#fill(account)
+    return Math.max(-(--account.files), 0) / fileRate.perSecond * 1_000
+  }
+
   /** Lowers a peer's score for a fault, and disconnects the peer if the score reaches the threshold. */
   blame(peer: PeerId, fault: Fault, reason: string): void {
     if (this.refuses(peer)) return
@@ -193,6 +204,7 @@ export class PeerScores {
     const seconds = (now - account.filledAt) / 1_000
     account.messages = Math.min(account.messages + seconds * messages.perSecond, messages.burst)
     account.bytes = Math.min(account.bytes + seconds * bytes.perSecond, bytes.burst)
+    account.files = Math.min(account.files + seconds * fileRate.perSecond, fileRate.burst)
     account.filledAt = now
   }
 
@@ -206,6 +218,7 @@ export class PeerScores {
       at: now,
       messages: this.#options.messages.burst,
       bytes: this.#options.bytes.burst,
+      files: fileRate.burst,
       filledAt: now,
       refusedUntil: 0,
       refusals: 0,

@@ -3,7 +3,8 @@
  *
  * It carries messages and keeps statistics about peers. The receiver validates each message, and only accepted messages are relayed.
  */
-import { Context, Effect, Schema, Stream } from "effect"
+import { Context, Effect, type Option, Schema, Stream } from "effect"
+import type { ProofId } from "../../domain/Hash.ts"
 import type { Proof } from "../../domain/Proof.ts"
 import type { FetchRequest, GossipMessage } from "./Messages.ts"
 
@@ -21,8 +22,14 @@ export type PeerId = typeof PeerId.Type
  */
 export type Verdict = "accept" | "ignore" | "useless" | "reject"
 
-/** Validates a peer's message. It takes as long as the verification. */
-export type Judge = (message: GossipMessage, from: PeerId) => Effect.Effect<Verdict>
+/** Fetches the file that a message announces, and checks its size and hash. None if no peer sends it. */
+export type FetchFile = Effect.Effect<Option.Option<Uint8Array>>
+
+/** Validates a peer's message. It takes as long as the download and the verification. */
+export type Judge = (message: GossipMessage, from: PeerId, fetchFile: FetchFile) => Effect.Effect<Verdict>
+
+/** Loads the file of a proof for a peer. */
+export type FileAnswer = (id: ProofId) => Effect.Effect<Option.Option<Uint8Array>>
 
 /** Totals since the start. */
 export const GossipCounters = Schema.Struct({
@@ -107,6 +114,8 @@ export class ProofGossip extends Context.Service<ProofGossip, {
    * @param answer returns a page of proofs, in the order of the request. Proofs beyond the size limit of an answer are left out.
    */
   readonly serve: (answer: (request: FetchRequest) => Effect.Effect<ReadonlyArray<Proof>>) => Effect.Effect<never>
+  /** Serves peers' requests for the files of large proofs for as long as it runs. */
+  readonly serveFiles: (answer: FileAnswer) => Effect.Effect<never>
   /**
    * Asks several peers, one after another, until each has no more proofs. Each proof is validated. A peer that answers slowly or
    * incorrectly is skipped and loses score. One that does not answer is skipped.
@@ -124,6 +133,7 @@ export const lonely: typeof ProofGossip.Service = {
   publish: () => Effect.void,
   receive: () => Effect.never,
   serve: () => Effect.never,
+  serveFiles: () => Effect.never,
   fetch: () => Effect.succeed(0),
   changes: Stream.concat(
     Stream.succeed(

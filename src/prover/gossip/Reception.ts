@@ -2,9 +2,11 @@
  * Handles incoming messages for every kind of network: checks the sender's allowance, decodes the message, waits for its validation, and
  * updates scores and counters (OC-1).
  */
-import { Clock, Effect, Queue, Result, type Scope, Stream, SubscriptionRef } from "effect"
-import { defaultInbox, Inbox, type InboxOptions } from "./Inbox.ts"
-import { type GossipMessage, messageCodec } from "./Messages.ts"
+import { Clock, Effect, Option, Queue, Result, type Scope, Stream, SubscriptionRef } from "effect"
+import { Download, type FileSources } from "./Downloading.ts"
+import { defaultInbox, type InboxOptions } from "./Inbox.ts"
+import { Lane } from "./Lane.ts"
+import { type GossipMessage, isAnnouncement, messageCodec } from "./Messages.ts"
 import { defaultScores, PeerScores, type ScoreOptions } from "./PeerScores.ts"
 import { type CutOff, type GossipCounters, GossipStatus, type Judge, noCounts, type PeerId, type PeerStatus, type Verdict } from "./ProofGossip.ts"
 
@@ -29,9 +31,14 @@ export interface Surroundings {
   readonly self: PeerId
   readonly addresses: () => ReadonlyArray<string>
   readonly peers: () => ReadonlyArray<Omit<PeerStatus, "score">>
+  /** Asks a peer for the file of a large proof. */
+  readonly askForFile: FileSources["ask"]
   /** Disconnects a peer and refuses it for as long as `scores` does. */
   readonly cutOff: (cutOff: CutOff) => void
 }
+
+/** Announcements have a lane of their own, so a peer that withholds files delays no hint. It also limits the files in memory. */
+const downloads = { workers: 8, perPeer: 2 }
 
 /** The minimum time between two status updates. */
 const pause = "200 millis"
@@ -42,9 +49,8 @@ const reportPause = 10_000
 export class Reception {
   readonly scores: PeerScores
   readonly changes: Stream.Stream<GossipStatus>
-  readonly #judges: number
-  readonly #inbox: Inbox<Arrival>
-  readonly #tokens: Queue.Queue<void>
+  readonly #lanes: readonly [messages: Lane<Arrival>, announcements: Lane<Arrival>]
+  readonly #sources: FileSources
   readonly #changed: Queue.Queue<void>
   readonly #counters: { -readonly [K in keyof GossipCounters]: number } = { ...noCounts }
   #receiving = false
@@ -54,18 +60,29 @@ export class Reception {
     options: ReceptionOptions,
     surroundings: Surroundings,
     now: () => number,
-    tokens: Queue.Queue<void>,
+    tokens: readonly [Queue.Queue<void>, Queue.Queue<void>],
     changed: Queue.Queue<void>,
     changes: Stream.Stream<GossipStatus>
   ) {
     this.scores = new PeerScores(options.scores, now, (cutOff) => {
-      for (const arrival of this.#inbox.drop(cutOff.id)) this.#drop(arrival)
+      for (const arrival of this.#lanes.flatMap(({ inbox }) => inbox.drop(cutOff.id))) this.#drop(arrival)
       surroundings.cutOff(cutOff)
       this.changed()
     })
-    this.#inbox = new Inbox(options.inbox, (peer) => this.scores.hasMerits(peer))
-    this.#judges = options.judges
-    this.#tokens = tokens
+    const { inbox, judges } = options
+    const hasMerits = (peer: PeerId) => this.scores.hasMerits(peer)
+    this.#lanes = [
+      new Lane({ inbox, workers: judges, perPeer: judges }, hasMerits, tokens[0]),
+      new Lane({ inbox, ...downloads }, hasMerits, tokens[1])
+    ]
+    this.#sources = {
+      peers: () => surroundings.peers().map(({ id }) => id),
+      ask: (peer, request, onBytes) =>
+        surroundings.askForFile(peer, request, (bytes) => {
+          this.answered(peer, bytes)
+          onBytes(bytes)
+        })
+    }
     this.#changed = changed
     this.changes = changes
   }
@@ -79,7 +96,7 @@ export class Reception {
     const uptime = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
     // Allowances and refusals depend on passed time. When the operator sets the machine's clock, peers must not pay for it.
     const start = clock.currentTimeMillisUnsafe() - uptime()
-    const tokens = yield* Queue.unbounded<void>()
+    const tokens = [yield* Queue.unbounded<void>(), yield* Queue.unbounded<void>()] as const
     const changed = yield* Queue.sliding<void>(1)
     const { addresses, peers, self } = surroundings
     const status = yield* SubscriptionRef.make(new GossipStatus({ self, addresses: [], peers: [], cutOff: [], counters: noCounts }))
@@ -148,9 +165,8 @@ export class Reception {
     }
     const arrival = { from, message: decoded.success, settle }
     if (!this.#receiving) return this.#drop(arrival)
-    const displaced = this.#inbox.put(from, arrival)
+    const displaced = this.#lanes[isAnnouncement(arrival.message) ? 1 : 0].put(arrival)
     if (displaced !== undefined) this.#drop(displaced)
-    if (displaced !== arrival) Queue.offerUnsafe(this.#tokens, undefined)
   }
 
   /**
@@ -158,10 +174,22 @@ export class Reception {
    * message counts as invalid. That limits how often its sender can trigger the defect.
    */
   judge(judge: Judge, message: GossipMessage, from: PeerId): Effect.Effect<Verdict> {
-    return judge(message, from).pipe(
+    let source = from
+    const download = Effect.suspend(() =>
+      message.kind === "proof" && isAnnouncement(message) ? new Download(this.#sources, this.scores, message.proof, from).run() : Effect.succeedNone
+    )
+    const fetchFile = Effect.map(
+      download,
+      Option.map((delivery) => {
+        source = delivery.source
+        return delivery.bytes
+      })
+    )
+    return judge(message, from, fetchFile).pipe(
       Effect.catchDefect((defect) => Effect.as(this.#report(message, from, defect), "reject" as const)),
       Effect.map((verdict) => {
-        this.#account(message, from, verdict)
+        // The merit is for the peer that sent the file, and the blame for the one that vouched for it.
+        this.#account(message, verdict === "accept" ? source : from, verdict)
         return verdict
       })
     )
@@ -178,26 +206,19 @@ export class Reception {
 
   /** Validates incoming messages for as long as it runs. */
   receive(judge: Judge): Effect.Effect<never> {
-    const next = Effect.andThen(
-      Queue.take(this.#tokens),
-      Effect.suspend(() => {
-        const arrival = this.#inbox.take()
-        // The message was displaced, or its sender was disconnected.
-        if (arrival === undefined) return Effect.void
-        return this.judge(judge, arrival.message, arrival.from).pipe(
-          Effect.map(arrival.settle),
-          Effect.onError(() => Effect.sync(() => this.#drop(arrival)))
-        )
-      })
-    )
+    const handle = (arrival: Arrival) =>
+      this.judge(judge, arrival.message, arrival.from).pipe(
+        Effect.map(arrival.settle),
+        Effect.onError(() => Effect.sync(() => this.#drop(arrival)))
+      )
     return Effect.suspend(() => {
       this.#receiving = true
-      return Effect.all(Array.from({ length: this.#judges }, () => Effect.forever(next)), { concurrency: "unbounded" })
+      return Effect.forEach(this.#lanes, (lane) => lane.run(handle), { concurrency: "unbounded" })
     }).pipe(
       Effect.andThen(Effect.never),
       Effect.ensuring(Effect.sync(() => {
         this.#receiving = false
-        for (let left = this.#inbox.take(); left !== undefined; left = this.#inbox.take()) this.#drop(left)
+        for (const { inbox } of this.#lanes) for (let left = inbox.take(); left !== undefined; left = inbox.take()) this.#drop(left)
       }))
     )
   }

@@ -6,6 +6,8 @@ import { Rpc, RpcGroup } from "effect/rpc"
 import { connectRole, type RoleShape } from "../rpc/RoleService.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
 import { Job, JobId, Jobs, JobSpec, JobState, JobUnknown } from "./Jobs.ts"
+import { ProofId } from "../../domain/Hash.ts"
+import { ProofFiles } from "../../proofs/ProofFiles.ts"
 
 /** A job with the sizes of its input and output. */
 export class JobDetails extends Schema.Class<JobDetails>("lignum/JobDetails")({
@@ -22,7 +24,9 @@ export const JobsRpcs = RpcGroup.make(
   /** Queues a quarantined or cancelled job again, with its attempts reset. */
   Rpc.make("retry", { payload: { job: JobId }, error: JobUnknown }),
   /** A job as its hosts get it, with its input. */
-  Rpc.make("spec", { payload: { job: JobId }, success: JobSpec, error: JobUnknown })
+  Rpc.make("spec", { payload: { job: JobId }, success: JobSpec, error: JobUnknown }),
+  /** The file of a large proof that a job's input names. */
+  Rpc.make("proofFile", { payload: { id: ProofId }, success: Schema.Option(Schema.Uint8Array) })
 )
 
 export class JobsDesk extends Context.Service<JobsDesk, RoleShape<typeof JobsRpcs>>()("lignum/JobsDesk") {
@@ -31,7 +35,7 @@ export class JobsDesk extends Context.Service<JobsDesk, RoleShape<typeof JobsRpc
 
   static readonly layer = Layer.effect(
     JobsDesk,
-    Effect.map(Jobs, (jobs) => {
+    Effect.zipWith(Jobs, ProofFiles, (jobs, files) => {
       const known = (job: JobId) =>
         Effect.flatMap(jobs.get(job), (found) => Option.isSome(found) ? Effect.succeed(found.value) : Effect.fail(new JobUnknown({ job })))
       return JobsDesk.of({
@@ -44,6 +48,7 @@ export class JobsDesk extends Context.Service<JobsDesk, RoleShape<typeof JobsRpc
             outputBytes: Option.getOrNull(Option.map(output, ({ length }) => length))
           })
         }),
+        proofFile: ({ id }) => files.get(id),
         retry: ({ job }) => jobs.retry(job),
         spec: Effect.fn("JobsDesk.spec")(function*({ job }) {
           return new JobSpec({ ...yield* known(job), input: yield* jobs.input(job) })

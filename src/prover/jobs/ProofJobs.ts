@@ -11,6 +11,7 @@ import { Address, HexBytes, ProofId } from "../../domain/Hash.ts"
 import { AncestryProof, blockStatement, concatStatements, Proof, type ProofSystemId, Statement } from "../../domain/Proof.ts"
 import { allSystems, type OnProgress, type ProofSystem, ProvingFailed, type Submission } from "../../proofs/ProofSystem.ts"
 import { JobId, JobSpec, OutputCheck, OutputInvalid } from "./Jobs.ts"
+import { ProofFiles } from "../../proofs/ProofFiles.ts"
 
 const bytesOf = <S extends Schema.Top & { readonly DecodingServices: never; readonly EncodingServices: never }>(schema: S) => {
   const codec = Schema.fromJsonString(Schema.toCodecJson(schema))
@@ -84,8 +85,8 @@ export const defaultBigFrom = ProverGas.make(1_000_000n)
 /** The prover gas from which a job is big. Only hosts that accept big jobs get it. */
 export const BigFrom = Context.Reference<ProverGas>("lignum/BigFrom", { defaultValue: () => defaultBigFrom })
 
-/** A proof uses one thread, about 100 MB per 2^15 constraints, and the memory of an idle thread. */
-const [cores, idleMemory, gasPerMemory] = [1, 128, 2n ** 15n / 100n]
+/** A proof uses at least one thread. */
+const cores = 1
 /**
  * The largest number of MiB that the table can store. No host has that much memory, so a block that claims so much gas waits for the
  * operator.
@@ -110,7 +111,7 @@ const spec = (
     id,
     subject,
     size: options.gas < options.bigFrom ? "small" : "big",
-    requires: { proofSystem: proofSystemOf(options.system), cores, memory: Math.min(idleMemory + Number(options.gas / gasPerMemory), mostMemory) },
+    requires: { proofSystem: proofSystemOf(options.system), cores, memory: Math.min(options.system.memoryFor?.(kind, options.gas) ?? 0, mostMemory) },
     priority: priorities[kind],
     input: options.input
   })
@@ -144,9 +145,6 @@ export const ancestryJob = Effect.fnUntraced(function*(system: ProofSystem["Serv
   })
 })
 
-/** MiB that the proof of a proof takes. */
-const recursiveMemory = 2_200
-
 /** A job that works on other proofs: a merge, or the proof for L1. It is only for proof systems in which that is work. */
 const recursiveJob = Effect.fnUntraced(function*(
   kind: "merge" | "submission",
@@ -156,8 +154,7 @@ const recursiveJob = Effect.fnUntraced(function*(
   input: Uint8Array
 ) {
   const range = `blocks ${from.number + 1} to ${to.number}`
-  const job = spec(kind, id, kind === "merge" ? `the merge of ${range}` : `the proof of ${range} for L1`, { system, gas: 0n, bigFrom: yield* BigFrom, input })
-  return system.mergeWork ? new JobSpec({ ...job, requires: { ...job.requires, memory: recursiveMemory } }) : job
+  return spec(kind, id, kind === "merge" ? `the merge of ${range}` : `the proof of ${range} for L1`, { system, gas: 0n, bigFrom: yield* BigFrom, input })
 })
 
 /** A job that makes one proof of neighbours, in the name of `merger`. */
@@ -248,5 +245,8 @@ const check = Effect.fnUntraced(function*(systems: ReadonlyArray<ProofSystem["Se
 /** Verifies outputs with this process's proof systems. */
 export const proofCheck: Layer.Layer<OutputCheck, never, ProofSystem> = Layer.effect(
   OutputCheck,
-  Effect.map(allSystems, (systems) => OutputCheck.of((spec, output) => check(systems, spec, output)))
+  Effect.gen(function*() {
+    const [systems, files] = [yield* allSystems, yield* ProofFiles]
+    return OutputCheck.of((spec, output) => Effect.provideService(check(systems, spec, output), ProofFiles, files))
+  })
 )

@@ -14,11 +14,12 @@ import { layerSqlite, type SqliteOpenError } from "../../platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../store/SqliteDatabase.ts"
 import * as SqlStore from "../store/SqlStore.ts"
 import { Store } from "../store/Store.ts"
+import * as ProofFileTable from "../store/ProofFileTable.ts"
 
 /** The store and the jobs in an open file. */
 export const storeInFile: Layer.Layer<Store | Jobs | OutputCheck | Database, never, ProofSystem | SqlClient.SqlClient> = Layer.provideMerge(
   Layer.merge(SqlStore.layer, SqlJobs.layer),
-  Layer.merge(proofCheck, SqliteDatabase.layer)
+  proofCheck.pipe(Layer.provideMerge(ProofFileTable.layer), Layer.provideMerge(SqliteDatabase.layer))
 )
 
 /** Opens the file. `:memory:` keeps the data only as long as the layer lives. */

@@ -9,9 +9,10 @@ import { Address } from "../../domain/Hash.ts"
 import type { Proof } from "../../domain/Proof.ts"
 import { maxAnswerProofs } from "../gossip/Fetching.ts"
 import { HintSigner } from "../gossip/HintSignature.ts"
-import { fetchBeyond, type GossipMessage, type HintedAtom, maxCapacity, proofMessage } from "../gossip/Messages.ts"
-import { GossipStatus, type PeerId, ProofGossip, type Verdict } from "../gossip/ProofGossip.ts"
+import { fetchBeyond, type GossipMessage, type HintedAtom, maxCapacity, maxMessageBytes, messageCodec, proofMessage } from "../gossip/Messages.ts"
+import { type FetchFile, GossipStatus, type PeerId, ProofGossip, type Verdict } from "../gossip/ProofGossip.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
+import { ProofFiles } from "../../proofs/ProofFiles.ts"
 import { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { connectRole, type RoleShape } from "../rpc/RoleService.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
@@ -86,17 +87,28 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
         : makeHintJudge(signer.domain, (prover) => SubscriptionRef.getUnsafe(registered).has(prover), (hint) => planner.hint({ hint }), clock.hear)
 
       const judge = (asked: boolean) =>
-        Effect.fnUntraced(function*(message: GossipMessage, from: PeerId) {
+        Effect.fnUntraced(function*(message: GossipMessage, from: PeerId, fetchFile: FetchFile) {
           const since = yield* Clock.currentTimeMillis
-          const verdict = yield* message.kind === "proof" ? proofs.judge(message.proof, from, asked) : hints(message)
+          const verdict = yield* message.kind === "proof" ? proofs.judge(message.proof, from, asked, fetchFile) : hints(message)
           yield* countMessage(message.kind, verdict)
           if (message.kind === "proof" && verdict === "accept") yield* reached("received", hashesOf(message.proof), since, { from })
           return verdict
         })
 
+      const publish = (proof: Proof) => {
+        const message = proofMessage(proof)
+        const { length } = messageCodec.encode(message)
+        return length <= maxMessageBytes
+          ? Effect.andThen(gossip.publish(message), reached("published", hashesOf(proof)))
+          : Effect.logWarning(
+            `the proof up to block ${proof.statement.to.number} is not shared, because its message has ${length} bytes and peers refuse more than ` +
+              `${maxMessageBytes}: build the proof system with \`bundledProofs\` or \`mergedProofs\`, and set \`maxProofBytes\``
+          )
+      }
+
       const publishOwn = Stream.runForEach(planner.kept(), ({ own, proof }) => {
         proofs.know(proof)
-        return own ? Effect.andThen(gossip.publish(proofMessage(proof)), reached("published", hashesOf(proof))) : Effect.void
+        return own ? publish(proof) : Effect.void
       })
 
       /** Blocks up to here need no more proofs, and blocks up to `provenTo` need merges at most. */
@@ -198,6 +210,7 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
           )
         )
       )
+      yield* fibers.fork(gossip.serveFiles((yield* ProofFiles).get))
       yield* fibers.fork(noticeGaps)
       yield* fibers.fork(tellPeers)
       yield* fibers.fork(clock.follow)

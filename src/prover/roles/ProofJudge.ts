@@ -6,9 +6,10 @@ import { Effect } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
 import type { BlockHash, ProofId } from "../../domain/Hash.ts"
 import type { Proof, Statement } from "../../domain/Proof.ts"
-import type { PeerId, Verdict } from "../gossip/ProofGossip.ts"
+import type { FetchFile, PeerId, Verdict } from "../gossip/ProofGossip.ts"
 import { ProofSystem } from "../../proofs/ProofSystem.ts"
-import { TreePlanner } from "./TreePlanner.ts"
+import { makeProofIntake } from "./ProofIntake.ts"
+import type { TreePlanner } from "./TreePlanner.ts"
 
 /** Number of invalid proofs to remember. */
 const rememberedRefusals = 4_096
@@ -21,18 +22,18 @@ const contentOf = ({ from, leaves }: Statement): string => [from.hash, ...leaves
 
 export interface ProofJudge {
   /** @param asked whether this node requested the proof. Then a known proof, or one of another chain, is no fault of the peer. */
-  readonly judge: (proof: Proof, from: PeerId, asked: boolean) => Effect.Effect<Verdict>
+  readonly judge: (proof: Proof, from: PeerId, asked: boolean, fetchFile: FetchFile) => Effect.Effect<Verdict>
   /** Remembers a proof that this node has stored. */
   readonly know: (proof: Proof) => void
   /** Forgets proofs that end at or before a block. */
   readonly forget: (upTo: BlockNumber) => void
 }
 
-/** @param onAhead runs when a proof is for blocks that this node's ledger does not have yet */
+/** @param onAhead runs when a proof is for blocks that this node's ledger does not have yet, or when its file did not arrive */
 export const makeProofJudge = Effect.fnUntraced(function*(
   onAhead: Effect.Effect<void>
 ): Effect.fn.Return<ProofJudge, never, ProofSystem | TreePlanner> {
-  const planner = yield* TreePlanner
+  const takeIn = yield* makeProofIntake(onAhead)
   const { id, maxLeaves, mergeWork } = yield* ProofSystem
   /** If merging is free, every prover merges by itself, and only proofs of single blocks are worth sending. */
   const mostLeaves = mergeWork ? maxLeaves : 1
@@ -66,7 +67,7 @@ export const makeProofJudge = Effect.fnUntraced(function*(
       for (const [content, { number }] of known) if (number <= upTo) known.delete(content)
       for (const [hash, number] of numbers) if (number <= upTo) numbers.delete(hash)
     },
-    judge: Effect.fn("ProofJudge.judge")(function*(proof, from, asked) {
+    judge: Effect.fn("ProofJudge.judge")(function*(proof, from, asked, fetchFile) {
       const { statement } = proof
       const unneeded = asked ? "ignore" : "useless"
       // The peer may have another system only, or hear later that another one took over (ST-11).
@@ -80,7 +81,7 @@ export const makeProofJudge = Effect.fnUntraced(function*(
         return "ignore"
       }
       if (misnumbers(statement) || refused.has(proof.id)) return "reject"
-      return yield* planner.offer({ proof }).pipe(
+      return yield* takeIn(proof, fetchFile).pipe(
         Effect.map((kept): Verdict => {
           if (!kept) return "ignore"
           know(proof)

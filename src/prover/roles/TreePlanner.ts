@@ -15,7 +15,7 @@ import { defaultHintRules, Hint, type HintRules } from "../../domain/planning/Pe
 import { PlannerView } from "../../domain/planning/PlannerView.ts"
 import type { Member } from "../../domain/planning/Rendezvous.ts"
 import { describeDecision, type StrategyName } from "../../domain/planning/Strategy.ts"
-import { Proof, ProofSystemId } from "../../domain/Proof.ts"
+import { Proof, ProofSystemId, Statement } from "../../domain/Proof.ts"
 import { defaultParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import type { WorkPolicy } from "../../domain/planning/ReservationPrice.ts"
 import { L1 } from "../../chains/l1/L1.ts"
@@ -94,7 +94,9 @@ export class ProofNotStored extends Schema.TaggedError<ProofNotStored>()("ProofN
   }
 }
 
-const orNotStored = Effect.catchDefect((defect) => Effect.fail(new ProofNotStored({ reason: defect instanceof Error ? defect.message : String(defect) })))
+export const orNotStored = Effect.catchDefect((defect) =>
+  Effect.fail(new ProofNotStored({ reason: defect instanceof Error ? defect.message : String(defect) }))
+)
 
 /** A proof that the node has verified and stored. */
 export const KeptProof = Schema.Struct({
@@ -123,6 +125,8 @@ export const TreePlannerRpcs = RpcGroup.make(
    * proof was known or is behind the tip.
    */
   Rpc.make("offer", { payload: { proof: Proof }, success: Schema.Boolean, error: Schema.Union([ProofInvalid, BlocksUnknown, ProofNotStored]) }),
+  /** Whether `offer` would look at a proof of these blocks. Ask before fetching a large one. */
+  Rpc.make("wants", { payload: { statement: Statement }, success: Schema.Boolean, error: BlocksUnknown }),
   /**
    * Passes on a prover's hint about its work, which is only advice (OC-3). The caller has checked the signature and that the prover is
    * registered.
@@ -193,10 +197,14 @@ export class TreePlanner extends Context.Service<TreePlanner, RoleShape<typeof T
             planner.add(proof, now) ? Effect.as(Effect.andThen(PubSub.publish(news, { proof, own }), own ? pace.now : pace.soon), true) : Effect.succeed(false)
         )
 
-      const offer = Effect.fn("TreePlanner.offer")(function*({ proof }: { readonly proof: Proof }) {
-        const { from, to } = proof.statement
+      const wants = Effect.fnUntraced(function*({ statement }: { readonly statement: Statement }) {
+        const { from, to } = statement
         if (to.number <= planner.tip.number) return false
-        if (!planner.knows(proof.statement)) return yield* new BlocksUnknown({ from: from.number, to: to.number, head: planner.head.number })
+        return planner.knows(statement) || (yield* new BlocksUnknown({ from: from.number, to: to.number, head: planner.head.number }))
+      })
+
+      const offer = Effect.fn("TreePlanner.offer")(function*({ proof }: { readonly proof: Proof }) {
+        if (!(yield* wants(proof))) return false
         yield* orNotStored(Effect.andThen(proofs.verify(proof), store.putProof(proof)))
         return yield* keep(proof, false)
       })
@@ -333,6 +341,7 @@ export class TreePlanner extends Context.Service<TreePlanner, RoleShape<typeof T
 
       return TreePlanner.of({
         offer,
+        wants,
         hint,
         proveAgain,
         kept: () => Stream.fromPubSub(news),

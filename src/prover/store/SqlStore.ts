@@ -8,6 +8,7 @@ import type { ProofSystemId } from "../../domain/Proof.ts"
 import { Database } from "./Database.ts"
 import { notes } from "./Notes.ts"
 import { outgoingTables } from "./OutgoingTables.ts"
+import { filesPrunedAtOnce, pruneProofFiles } from "./ProofFileTable.ts"
 import { proofTables } from "./ProofTables.ts"
 import { withoutNews } from "./Rows.ts"
 import { Store } from "./Store.ts"
@@ -49,7 +50,8 @@ export const layer: Layer.Layer<Store, never, Database> = Layer.effect(
             yield* pruneProofs(sql`end_number <= ${settled}`, sql`(${time} - ${day})`, prunedAtOnce),
             yield* pruneOutgoing(sql`(${time} - ${day})`, sql`(${time} - ${7 * day})`, prunedAtOnce)
           ]
-          return Math.max(...counts) === prunedAtOnce
+          const files = yield* pruneProofFiles(sql, settled)
+          return Math.max(...counts) === prunedAtOnce || files === filesPrunedAtOnce
         }))), Effect.orDie)
     })
   })

@@ -63,6 +63,14 @@ const later = {
     yield* sql`DROP INDEX proofs_by_block`
     yield* sql`CREATE UNIQUE INDEX proofs_by_block ON proofs (end_hash, prover, system) WHERE prover IS NOT NULL`
     yield* sql`UPDATE notes SET name = 'verifying keys of ' || COALESCE((SELECT max(system) FROM proofs), 'groth16') WHERE name = 'verifying keys'`
+  }),
+  "10_proof_files": Effect.gen(function*() {
+    const sql = yield* SqlClient.SqlClient
+    const [number, bytes, strict] = sql.onDialectOrElse({ pg: () => ["BIGINT", "BYTEA", ""], orElse: () => ["INTEGER", "BLOB", " STRICT"] }).map(sql.literal)
+    yield* sql`CREATE TABLE proof_files (id TEXT PRIMARY KEY, end_number ${number!} NOT NULL, bytes ${bytes!} NOT NULL)${strict!}`
+    yield* sql`CREATE INDEX proof_files_by_end ON proof_files (end_number)`
+    // Proofs look like random bytes, so compressing them only takes time.
+    yield* sql.onDialectOrElse({ pg: () => sql`ALTER TABLE proof_files ALTER COLUMN bytes SET STORAGE EXTERNAL`, orElse: () => Effect.succeed([]) })
   })
 }
 

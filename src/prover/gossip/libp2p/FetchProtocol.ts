@@ -6,7 +6,7 @@ import type { Stream } from "@libp2p/interface"
 import { Clock, Duration, Effect, Result } from "effect"
 import type { Proof } from "../../../domain/Proof.ts"
 import { AnswerFailed, boundedAnswer, frameHeader, maxAnswerBytes } from "../Fetching.ts"
-import { type FetchRequest, requestCodec } from "../Messages.ts"
+import { type FetchRequest, type MalformedMessage, requestCodec, type UnknownVersion } from "../Messages.ts"
 
 export const fetchProtocol = "/lignum/fetch/1"
 
@@ -66,10 +66,10 @@ const readToEnd = (stream: Stream, most: number, { bytesPerSecond, grace }: Fetc
  *
  * @param late the failure if the reader is too slow
  */
-const writeAll = (stream: Stream, bytes: Uint8Array, { bytesPerSecond, grace }: FetchTimes, late: ConstructorParameters<typeof AnswerFailed>[0]) =>
+export const writeAll = (stream: Stream, bytes: Uint8Array, { bytesPerSecond, grace }: FetchTimes, late: ConstructorParameters<typeof AnswerFailed>[0]) =>
   Effect.tryPromise({
     try: async (signal) => {
-      if (!stream.send(bytes)) await stream.onDrain({ signal })
+      if (bytes.length > 0 && !stream.send(bytes)) await stream.onDrain({ signal })
       await stream.close({ signal })
     },
     catch: failedStream
@@ -99,7 +99,7 @@ export const unframed = (bytes: Buffer): Result.Result<ReadonlyArray<Uint8Array>
 }
 
 /** Runs work for the other side, and stops if that side closes the stream. */
-const whileOpen = <A, E>(stream: Stream, work: Effect.Effect<A, E>) =>
+export const whileOpen = <A, E>(stream: Stream, work: Effect.Effect<A, E>) =>
   Effect.raceFirst(
     work,
     Effect.callback<never, AnswerFailed>((resume) => {
@@ -111,7 +111,23 @@ const whileOpen = <A, E>(stream: Stream, work: Effect.Effect<A, E>) =>
   )
 
 /** Releases the stream in every case. */
-const released = (stream: Stream) => Effect.sync(() => stream.abort(new Error("done")))
+export const released = (stream: Stream) => Effect.sync(() => stream.abort(new Error("done")))
+
+/** Sends a request on a new stream, and reads an answer of up to `most` bytes. */
+export const exchange = (
+  open: (signal: AbortSignal) => Promise<Stream>,
+  request: Uint8Array,
+  most: number,
+  times: FetchTimes,
+  onBytes: (bytes: number) => void
+): Effect.Effect<Buffer, AnswerFailed> =>
+  Effect.acquireUseRelease(
+    Effect.tryPromise({ try: open, catch: failedStream }).pipe(
+      Effect.timeoutOrElse({ duration: times.grace, orElse: () => Effect.fail(new AnswerFailed({ reason: "it did not open a stream in time" })) })
+    ),
+    (stream) => Effect.andThen(writeAll(stream, request, times, { reason: "it did not read the request in time" }), readToEnd(stream, most, times, onBytes)),
+    released
+  )
 
 /** The client's side. */
 export const ask = (
@@ -120,16 +136,22 @@ export const ask = (
   times: FetchTimes,
   onBytes: (bytes: number) => void
 ): Effect.Effect<ReadonlyArray<Uint8Array>, AnswerFailed> =>
-  Effect.acquireUseRelease(
-    Effect.tryPromise({ try: open, catch: failedStream }).pipe(
-      Effect.timeoutOrElse({ duration: times.grace, orElse: () => Effect.fail(new AnswerFailed({ reason: "it did not open a stream in time" })) })
-    ),
-    (stream) =>
-      writeAll(stream, requestCodec.encode(request), times, { reason: "it did not read the request in time" }).pipe(
-        Effect.andThen(readToEnd(stream, maxAnswerBytes, times, onBytes)),
-        Effect.flatMap((bytes) => Effect.fromResult(unframed(bytes)))
-      ),
-    released
+  Effect.flatMap(exchange(open, requestCodec.encode(request), maxAnswerBytes, times, onBytes), (bytes) => Effect.fromResult(unframed(bytes)))
+
+/** Reads and decodes the request that a client has sent. */
+export const readRequest = <A>(
+  stream: Stream,
+  decode: (bytes: Uint8Array) => Result.Result<A, UnknownVersion | MalformedMessage>,
+  times: FetchTimes,
+  onBytes: (bytes: number) => void
+): Effect.Effect<A, AnswerFailed> =>
+  Effect.flatMap(
+    readToEnd(stream, maxRequestBytes, times, onBytes),
+    (bytes) =>
+      Effect.mapError(Effect.fromResult(decode(bytes)), (failure) =>
+        failure._tag === "UnknownVersion"
+          ? new AnswerFailed({ reason: `it speaks version ${failure.version}` })
+          : new AnswerFailed({ reason: failure.reason, fault: "malformed" }))
   )
 
 /** The server's side. */
@@ -140,14 +162,7 @@ export const answerOn = (
   onBytes: (bytes: number) => void
 ): Effect.Effect<void, AnswerFailed> =>
   Effect.gen(function*() {
-    const bytes = yield* readToEnd(stream, maxRequestBytes, times, onBytes)
-    const request = requestCodec.decode(bytes)
-    if (Result.isFailure(request)) {
-      const { failure } = request
-      return yield* failure._tag === "UnknownVersion"
-        ? new AnswerFailed({ reason: `it speaks version ${failure.version}` })
-        : new AnswerFailed({ reason: failure.reason, fault: "malformed" })
-    }
-    const page = framed(boundedAnswer(yield* whileOpen(stream, answer(request.success))))
+    const request = yield* readRequest(stream, requestCodec.decode, times, onBytes)
+    const page = framed(boundedAnswer(yield* whileOpen(stream, answer(request))))
     yield* writeAll(stream, page, times, { reason: "it did not read its answer in time", fault: "slow" })
   }).pipe(Effect.ensuring(released(stream)))

@@ -1,0 +1,70 @@
+/**
+ * The bytes of large proofs. They are stored once, in binary, and the `Proof` names them by hash and size.
+ * So roles, views, jobs and gossip pass only references.
+ */
+import { Context, Effect, Option, Schema } from "effect"
+import { createHash } from "node:crypto"
+import type { Bytes32, HexBytes, ProofId } from "../domain/Hash.ts"
+import { largestProofFile, Proof, type ProofFile } from "../domain/Proof.ts"
+import { ProofInvalid } from "./ProofSystem.ts"
+
+/** The limit of a proof system that states none. Such proofs fit into one message between provers. */
+export const usualProofLimit = 60_000
+
+/** The most bytes of a proof that are cheaper to pass along than to fetch. */
+export const largestInlineProof = 4_096
+
+export const MaxProofBytes = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: largestProofFile }))
+
+/** A file belongs to one proof, so a stranger who names the same bytes in a false proof cannot remove them. */
+export interface ProofFiles {
+  /** Storing a file again replaces it. */
+  readonly put: (proof: Proof, bytes: Uint8Array) => Effect.Effect<void>
+  readonly get: (id: ProofId) => Effect.Effect<Option.Option<Uint8Array>>
+  /** Removes the file of a proof that was not kept. */
+  readonly discard: (id: ProofId) => Effect.Effect<void>
+}
+
+/** Files that last as long as this process. */
+export const filesInMemory = (): ProofFiles => {
+  const files = new Map<ProofId, Uint8Array>()
+  return {
+    put: ({ id }, bytes) => Effect.sync(() => void files.set(id, bytes)),
+    get: (id) => Effect.sync(() => Option.fromUndefinedOr(files.get(id))),
+    discard: (id) => Effect.sync(() => void files.delete(id))
+  }
+}
+
+/** A node keeps the files in its database. */
+export const ProofFiles = Context.Reference<ProofFiles>("lignum/ProofFiles", { defaultValue: filesInMemory })
+
+export const describeFile = (bytes: Uint8Array): ProofFile => ({
+  sha256: `0x${createHash("sha256").update(bytes).digest("hex")}` satisfies Bytes32,
+  size: bytes.length
+})
+
+export const hexOf = (bytes: Uint8Array): HexBytes => `0x${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex")}`
+
+export const bytesOfHex = (hex: HexBytes): Uint8Array => Buffer.from(hex.slice(2), "hex")
+
+/** Why a proof of this size is refused, or undefined. */
+export const tooLarge = (size: number, limit: number): string | undefined =>
+  size <= limit
+    ? undefined
+    : `its proof has ${size} bytes, and other provers accept at most ${limit}: raise \`maxProofBytes\` for all of them`
+
+/** Stores a file, and returns the proof that names it. */
+export const storeInFile = Effect.fnUntraced(function*(
+  head: Pick<Proof, "system" | "statement" | "bytes">,
+  file: Uint8Array
+): Effect.fn.Return<Proof> {
+  const proof = new Proof({ ...head, files: [describeFile(file)] })
+  yield* (yield* ProofFiles).put(proof, file)
+  return proof
+})
+
+/** Loads the file of a proof that has one. */
+export const loadFile = Effect.fnUntraced(function*({ id }: Proof): Effect.fn.Return<Uint8Array, ProofInvalid> {
+  const file = yield* (yield* ProofFiles).get(id)
+  return Option.isSome(file) ? file.value : yield* new ProofInvalid({ reason: `the store has no file of proof ${id}` })
+})
