@@ -90,7 +90,7 @@ layer(shellProofs(), { excludeTestServices: true })("a proof system by command",
           ["crash", /shell failed to prove: exit code 1, last words: out of luck/, true],
           ["killed", /shell failed to prove: it was killed, maybe because memory ran out/, true],
           ["garbage", /shell failed to prove: its answer is not as docs\/proof-systems.md describes: "Proof generated.\\n"/, true],
-          ["endless", /shell failed to prove: it wrote more than/, true]
+          ["endless", /shell failed to prove: it wrote more than/, false]
         ] as const
       ) {
         const error = yield* Effect.flip(proveBlock(witness(1, data), alice, quiet))
