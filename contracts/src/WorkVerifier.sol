@@ -29,7 +29,9 @@ abstract contract WorkVerifier is IProofVerifier {
         bytes32[] calldata ancestry,
         bytes calldata proof
     ) external view returns (bool) {
-        if (mergers.length + 1 != leaves.length) revert ST3_MergerCount(mergers.length, leaves.length - 1);
+        if (mergers.length + 1 != leaves.length) {
+            revert ST3_MergerCount(mergers.length, leaves.length - 1);
+        }
         if (proof.length < leaves.length) revert ST3_ProofTooShort(proof.length, leaves.length);
         if (ancestry.length > 1) revert ST3_AncestryNotNeeded(ancestry.length - 1);
         bytes32 to = leaves[leaves.length - 1].blockHash;
@@ -37,7 +39,7 @@ abstract contract WorkVerifier is IProofVerifier {
         return _verify(from, to, ancestry.length == 0 ? to : ancestry[0], work, submitter, proof[leaves.length:]);
     }
 
-    /// @dev Whether `proof` is valid for exactly these public values.
+    /// @notice Whether `proof` is valid for exactly these public values.
     /// @param from Hash of the block before the first one.
     /// @param to Hash of the last block.
     /// @param checkpointBlock Hash of the checkpoint's block. It must be `to`, or descend from it.
@@ -62,7 +64,8 @@ abstract contract WorkVerifier is IProofVerifier {
         bytes32[] memory roots = new bytes32[](leaves.length);
         uint256 open;
         for (uint256 i; i < leaves.length; ++i) {
-            roots[open++] = _hashLeaf(leaves[i]);
+            roots[open] = _hashLeaf(leaves[i]);
+            ++open;
             for (uint256 left = uint8(merges[i]); left != 0; --left) {
                 if (open < 2) revert ST3_NotATree();
                 // Of the i + 1 subtrees so far, each earlier merge has closed one.
