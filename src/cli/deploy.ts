@@ -3,7 +3,7 @@
  */
 import { Console, Effect, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
-import { JoinFile } from "../prover/node/NodeConfig.ts"
+import { JoinFile } from "../chains/JoinFile.ts"
 import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
 import { toStderr, withLog } from "./log.ts"
 

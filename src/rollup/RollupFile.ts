@@ -12,7 +12,7 @@ import { BlockHash, HexBytes, toHex32, TransactionsRoot } from "../domain/Hash.t
 import { maxValidators, ValidatorKey } from "../domain/QuorumCertificate.ts"
 import { defaultParameters, ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { RewardShares } from "../domain/contracts/Rewards.ts"
-import { HttpUrl, LedgerConfig } from "../prover/node/NodeConfig.ts"
+import { HttpUrl, LedgerConfig } from "../chains/JoinFile.ts"
 import { decodeConfiguration, readJson } from "../platform/config/ConfigurationFile.ts"
 
 const { fields } = ProtocolParameters

@@ -8,7 +8,7 @@ import { toHex32 } from "../../src/domain/Hash.ts"
 import { freePorts } from "../../src/platform/net/FreePorts.ts"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { runWatched } from "../../src/platform/process/Watched.ts"
-import { RollupConfig } from "../../src/prover/node/NodeConfig.ts"
+import { RollupConfig } from "../../src/chains/JoinFile.ts"
 import { soon } from "../e2e/connect.ts"
 import { hasPython } from "./python.ts"
 

@@ -4,7 +4,7 @@
 import { Effect, Option, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
-import { HttpUrl } from "../../prover/node/NodeConfig.ts"
+import { HttpUrl } from "../../chains/JoinFile.ts"
 import { readCertification } from "../../rollup/Certification.ts"
 import { report } from "./Findings.ts"
 import { ledgerChecks } from "./LedgerChecks.ts"

@@ -11,10 +11,8 @@ import { defaulting } from "../../domain/Defaulting.ts"
 import { Address, HexBytes, zeroAddress } from "../../domain/Hash.ts"
 import { StrategyName } from "../../domain/planning/Strategy.ts"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
-import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
-import { PriceRule } from "../../domain/fees/ProverPrice.ts"
 import { usualMaxFeePerGas } from "../../domain/outbox/GasPolicy.ts"
-import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { defaultConfirmations, HttpUrl, JoinFile, LedgerConfig, readJoinFile, RollupConfig } from "../../chains/JoinFile.ts"
 import { JobSize } from "../jobs/Jobs.ts"
 import { defaultBigFrom } from "../jobs/ProofJobs.ts"
 import {
@@ -29,7 +27,7 @@ import {
   valueAt,
   withPathsFrom
 } from "../../platform/config/ConfigurationFields.ts"
-import { ConfigurationUnusable, decodeConfiguration, readJson, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { ConfigurationUnusable, decodeConfiguration, readJson } from "../../platform/config/ConfigurationFile.ts"
 import { nearest } from "../../platform/config/Nearest.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import { isNamedLikeKey } from "../../platform/config/PrivateFile.ts"
@@ -38,38 +36,6 @@ import { isDatabaseUrl, readDatabaseFile } from "../store/DatabaseUrl.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 const amount = Schema.BigIntFromString.check(Schema.isGreaterThanOrEqualToBigInt(0n))
-
-/** Parameters of the rollup. They must be the same for all of its provers. */
-export const RollupConfig = Schema.Struct({
-  /** The parameters that the contracts were deployed with. */
-  parameters: ProtocolParameters,
-  /** The price rule, which is consensus (FM-2). */
-  price: PriceRule,
-  /** Prover gas of a full block. */
-  blockGas: ProverGas.check(Schema.isGreaterThanBigInt(0n)),
-  /** The planned time between blocks. */
-  blockTime: FiniteDuration,
-  /** Blocks between checkpoints. */
-  checkpointInterval: natural,
-  /** L1 gas of settlement, for quotes (FM-5). */
-  settlementGas: Schema.Struct({ update: amount, block: amount, checkpoint: amount, blocksPerUpdate: natural, blocksPerCheckpoint: natural })
-})
-export type RollupConfig = typeof RollupConfig.Type
-
-export const HttpUrl = Schema.String.check(
-  Schema.makeFilter((text: string) => (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || "an address like http://127.0.0.1:8545")
-)
-
-/** The largest witness file, in MiB, unless the configuration names another limit. */
-export const defaultMaxWitnessFile = 4_096
-
-export const LedgerConfig = Schema.Struct({
-  url: field("Read the rollup's ledger from this HTTP address", HttpUrl),
-  maxWitnessFile: field(`Download witness files of at most this many MiB (default: ${defaultMaxWitnessFile})`, Schema.optionalKey(natural))
-})
-
-/** Confirmations that a transaction needs, unless a configuration says otherwise. */
-export const defaultConfirmations = 3
 
 export const L1Config = Schema.Struct({
   /** Most questions go to the first provider that works, questions about money to all of them. */
@@ -228,42 +194,6 @@ export class NodeConfig extends Schema.Class<NodeConfig>("lignum/NodeConfig")({
   /** Makes the node the first host of a cluster. `lignum node --join` adds the others. */
   cluster: Schema.optionalKey(ClusterConfig)
 }) {}
-
-/**
- * `join.json`: what all provers of a rollup have in common. It contains the fields of an addresses file, so that it can be used as one.
- */
-export class JoinFile extends Schema.Class<JoinFile>("lignum/JoinFile")({
-  ...Deployment.fields,
-  rollup: RollupConfig,
-  /** Absent if each prover has a ledger of its own. */
-  ledger: Schema.optionalKey(LedgerConfig),
-  /** Multiaddresses of provers to connect to first. */
-  bootstrap: defaulting(Schema.Array(Schema.String), []),
-  /** Settings that suit this L1. Only a development chain has a URL for all provers. */
-  l1: Schema.Struct({
-    url: Schema.optionalKey(HttpUrl),
-    confirmations: Schema.optionalKey(natural),
-    pollInterval: Schema.optionalKey(FiniteDuration)
-  }),
-  /** Folders of the proving keys, and of the setup's points for UltraHonk. Relative paths start at this file's folder. */
-  proving: Schema.Struct({ keys: Schema.Array(Schema.String), setup: Schema.optionalKey(Schema.String) }),
-  /** Settings that suit the rollup's blocks. */
-  settling: Schema.Struct({
-    blocksPerUpdate: natural,
-    maxBlocks: natural,
-    patience: Schema.optionalKey(FiniteDuration),
-    profitableOnly: Schema.optionalKey(Schema.Boolean),
-    headStart: Schema.optionalKey(FiniteDuration)
-  })
-}) {}
-
-/** Writes a `join.json`. */
-export const writeJoinFile = Effect.fn("writeJoinFile")(function*(path: string, join: JoinFile) {
-  yield* writeJson(path, yield* Effect.orDie(Schema.encodeEffect(JoinFile)(join)))
-})
-
-/** Reads a `join.json`. */
-export const readJoinFile = (path: string) => Effect.flatMap(readJson(path, "lignum deploy --config rollup.json"), decodeConfiguration(JoinFile, path))
 
 /** Reads a `join.json` as the part of a node's configuration that it replaces. */
 const readCommonPart = Effect.fnUntraced(function*(path: string) {

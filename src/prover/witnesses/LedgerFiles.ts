@@ -11,7 +11,8 @@ import { removeAbandoned, temporaryDisk } from "../../platform/files/ScratchFold
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { ProvingFailed } from "../../proofs/ProofSystem.ts"
 import { type FetchWitnessFile, WitnessFiles } from "../../proofs/WitnessFile.ts"
-import { defaultMaxWitnessFile, type NodeConfig } from "../node/NodeConfig.ts"
+import { type NodeConfig } from "../node/NodeConfig.ts"
+import { defaultMaxWitnessFile } from "../../chains/JoinFile.ts"
 import { makeOutage } from "../roles/Outages.ts"
 import { download, type DownloadError, type DownloadOptions } from "./Download.ts"
 

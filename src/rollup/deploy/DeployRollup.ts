@@ -20,7 +20,7 @@ import { Deployment, readDeployment, writeDeployment } from "../../chains/l1/con
 import { findProblem } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import { readerOf, withAccount } from "../../chains/l1/account/Inclusion.ts"
-import { defaultConfirmations, JoinFile, writeJoinFile } from "../../prover/node/NodeConfig.ts"
+import { defaultConfirmations, JoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
 import { decodeConfiguration, readJson, writeJson } from "../../platform/config/ConfigurationFile.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import { readPrivateKey } from "../../platform/config/PrivateFile.ts"

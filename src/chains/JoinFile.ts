@@ -1,0 +1,83 @@
+/**
+ * `join.json`: a rollup's team writes it, and its provers read it.
+ */
+import { Effect, Schema } from "effect"
+import { ProverGas } from "../domain/Amount.ts"
+import { ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
+import { defaulting } from "../domain/Defaulting.ts"
+import { PriceRule } from "../domain/fees/ProverPrice.ts"
+import { FiniteDuration } from "../domain/FiniteDuration.ts"
+import { field } from "../platform/config/ConfigurationFields.ts"
+import { decodeConfiguration, readJson, writeJson } from "../platform/config/ConfigurationFile.ts"
+import { Deployment } from "./l1/contracts/Deployment.ts"
+
+const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
+const amount = Schema.BigIntFromString.check(Schema.isGreaterThanOrEqualToBigInt(0n))
+
+/** Parameters of the rollup. They must be the same for all of its provers. */
+export const RollupConfig = Schema.Struct({
+  /** The parameters that the contracts were deployed with. */
+  parameters: ProtocolParameters,
+  /** The price rule, which is consensus (FM-2). */
+  price: PriceRule,
+  /** Prover gas of a full block. */
+  blockGas: ProverGas.check(Schema.isGreaterThanBigInt(0n)),
+  /** The planned time between blocks. */
+  blockTime: FiniteDuration,
+  /** Blocks between checkpoints. */
+  checkpointInterval: natural,
+  /** L1 gas of settlement, for quotes (FM-5). */
+  settlementGas: Schema.Struct({ update: amount, block: amount, checkpoint: amount, blocksPerUpdate: natural, blocksPerCheckpoint: natural })
+})
+export type RollupConfig = typeof RollupConfig.Type
+
+export const HttpUrl = Schema.String.check(
+  Schema.makeFilter((text: string) => (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || "an address like http://127.0.0.1:8545")
+)
+
+/** The largest witness file, in MiB, unless the configuration names another limit. */
+export const defaultMaxWitnessFile = 4_096
+
+export const LedgerConfig = Schema.Struct({
+  url: field("Read the rollup's ledger from this HTTP address", HttpUrl),
+  maxWitnessFile: field(`Download witness files of at most this many MiB (default: ${defaultMaxWitnessFile})`, Schema.optionalKey(natural))
+})
+
+/** Confirmations that a transaction needs, unless a configuration says otherwise. */
+export const defaultConfirmations = 3
+
+/**
+ * `join.json`: what all provers of a rollup have in common. It contains the fields of an addresses file, so that it can be used as one.
+ */
+export class JoinFile extends Schema.Class<JoinFile>("lignum/JoinFile")({
+  ...Deployment.fields,
+  rollup: RollupConfig,
+  /** Absent if each prover has a ledger of its own. */
+  ledger: Schema.optionalKey(LedgerConfig),
+  /** Multiaddresses of provers to connect to first. */
+  bootstrap: defaulting(Schema.Array(Schema.String), []),
+  /** Settings that suit this L1. Only a development chain has a URL for all provers. */
+  l1: Schema.Struct({
+    url: Schema.optionalKey(HttpUrl),
+    confirmations: Schema.optionalKey(natural),
+    pollInterval: Schema.optionalKey(FiniteDuration)
+  }),
+  /** Folders of the proving keys, and of the setup's points for UltraHonk. Relative paths start at this file's folder. */
+  proving: Schema.Struct({ keys: Schema.Array(Schema.String), setup: Schema.optionalKey(Schema.String) }),
+  /** Settings that suit the rollup's blocks. */
+  settling: Schema.Struct({
+    blocksPerUpdate: natural,
+    maxBlocks: natural,
+    patience: Schema.optionalKey(FiniteDuration),
+    profitableOnly: Schema.optionalKey(Schema.Boolean),
+    headStart: Schema.optionalKey(FiniteDuration)
+  })
+}) {}
+
+/** Writes a `join.json`. */
+export const writeJoinFile = Effect.fn("writeJoinFile")(function*(path: string, join: JoinFile) {
+  yield* writeJson(path, yield* Effect.orDie(Schema.encodeEffect(JoinFile)(join)))
+})
+
+/** Reads a `join.json`. */
+export const readJoinFile = (path: string) => Effect.flatMap(readJson(path, "lignum deploy --config rollup.json"), decodeConfiguration(JoinFile, path))

@@ -1,0 +1,50 @@
+/** The linter keeps the parts of `src` in their order. */
+import { assert, it } from "@effect/vitest"
+import { spawnSync } from "node:child_process"
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { dirname, join } from "node:path"
+import { packageRoot } from "../../src/platform/process/Folders.ts"
+
+const parts = ["cli", "laboratory", "devnet", "prover", "rollup", "proofs", "chains", "platform", "domain"]
+
+/** The files that `npm run lint` reports, of a project that has only these. */
+const reported = (files: Record<string, string>) => {
+  const folder = mkdtempSync(join(tmpdir(), "lignum-walls-"))
+  try {
+    copyFileSync(join(packageRoot, ".oxlintrc.json"), join(folder, ".oxlintrc.json"))
+    for (const [name, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(folder, name)), { recursive: true })
+      writeFileSync(join(folder, name), text)
+    }
+    const oxlint = join(packageRoot, "node_modules/.bin/oxlint")
+    const { status, stdout } = spawnSync(oxlint, ["--deny-warnings", "--format", "json"], { cwd: folder, encoding: "utf8" })
+    assert.strictEqual(status, 1)
+    return JSON.parse(stdout).diagnostics.map(({ filename }) => filename).sort()
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
+
+const importing = (from: string, name = "x") => `import { ${name} } from "${from}"\nexport const y = () => ${name}\n`
+
+it("src has nine parts and main.ts", () => {
+  assert.sameMembers(readdirSync(join(packageRoot, "src")), [...parts, "main.ts"])
+})
+
+it("an import against the order fails the linter, and no other", () => {
+  const pairs = parts.flatMap((from) => parts.filter((to) => to !== from).map((to) => ({ from, to, file: `src/${from}/deep/${to}.ts` })))
+  const against = pairs.filter(({ from, to }) => parts.indexOf(to) < parts.indexOf(from) || from === "prover" && to === "rollup")
+  const files = Object.fromEntries(pairs.map(({ file, to }) => [file, importing(`../../${to}/x.ts`)]))
+  assert.deepStrictEqual(reported(files), against.map(({ file }) => file).sort())
+})
+
+it("a cycle fails the linter, and so does a module of Node in the domain", () => {
+  const files = {
+    "src/domain/file.ts": importing("node:fs", "readFile"),
+    "src/platform/file.ts": importing("node:fs", "readFile"),
+    "src/proofs/a.ts": importing("./b.ts", "y as x").replace("=> y as x", "=> x"),
+    "src/proofs/b.ts": importing("./a.ts", "y as x").replace("=> y as x", "=> x")
+  }
+  assert.deepStrictEqual(reported(files), ["src/domain/file.ts", "src/proofs/a.ts", "src/proofs/b.ts"])
+})
