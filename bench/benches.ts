@@ -20,6 +20,10 @@ export const benches: Readonly<Record<string, Entry>> = {
     summary: "gas and CPU time of a transfer, by the size of blocks and updates, in both proof systems",
     load: () => import("./transferCost.ts")
   },
+  "large-proofs": {
+    summary: "stand-in proofs of 1.3 MB and witnesses of 600 MB on real nodes: CPU, memory, traffic, and a slow prover",
+    load: () => import("./largeProofs.ts")
+  },
   "sp1-replay": {
     summary: "a replay: a recorded SP1 proof crosses the network and passes SP1's verifier, and changed ones cost their sender points",
     load: () => import("./sp1Replay.ts")

@@ -129,7 +129,8 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
     const launch = Effect.fnUntraced(function*(prover: Prover) {
       const node = yield* Scope.provide(prover.launch, scope)
       nodes.set(node.name, node)
-      const isWatchable = () => node.log.some(({ message }) => message.startsWith("the node can be watched"))
+      const hasLogged = (line: RegExp) => node.log.some(({ message }) => line.test(message))
+      const isWatchable = () => hasLogged(/^the node can be watched/) && hasLogged(/^(prover|host) \S+ is running/)
       yield* until(`${node.name} runs`, Effect.sync(() => isWatchable() || node.hasEnded()))
       return node.hasEnded() ? yield* giveUp(`${node.name} did not start`) : node
     })

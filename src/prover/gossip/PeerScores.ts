@@ -85,6 +85,7 @@ export class PeerScores {
   readonly #now: () => number
   readonly #onCutOff: (cutOff: CutOff) => void
   #cutOff: ReadonlyArray<CutOff> = []
+  #pointsLost = 0
 
   /** @param now returns milliseconds since 1970 */
   constructor(options: ScoreOptions, now: () => number, onCutOff: (cutOff: CutOff) => void) {
@@ -96,6 +97,11 @@ export class PeerScores {
   /** The last peers that were disconnected, newest last. */
   get cutOff(): ReadonlyArray<CutOff> {
     return this.#cutOff
+  }
+
+  /** What all faults have cost so far. Merits hide them in the scores. */
+  get pointsLost(): number {
+    return this.#pointsLost
   }
 
   /** A peer's current score. It is zero for an unknown peer. */
@@ -183,6 +189,7 @@ export class PeerScores {
     const { costs, longestRefusal, refusal, threshold } = this.#options
     const account = this.#account(peer)
     const now = this.#now()
+    this.#pointsLost += costs[fault]
     account.score = this.#decayed(account) - costs[fault]
     account.at = now
     if (account.score > threshold) return

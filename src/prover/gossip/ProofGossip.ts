@@ -99,7 +99,9 @@ export class GossipStatus extends Schema.Class<GossipStatus>("lignum/GossipStatu
   peers: Schema.Array(PeerStatus),
   /** The last peers that were disconnected, newest last. */
   cutOff: Schema.Array(CutOff),
-  counters: GossipCounters
+  counters: GossipCounters,
+  /** What faults have cost all peers since the start. Absent if the host runs an earlier version. */
+  pointsLost: Schema.optionalKey(Schema.Finite)
 }) {}
 
 export class ProofGossip extends Context.Service<ProofGossip, {

@@ -108,7 +108,8 @@ export class Reception {
           addresses: addresses(),
           peers: peers().map((peer) => ({ ...peer, score: reception.scores.scoreOf(peer.id) })),
           cutOff: reception.scores.cutOff,
-          counters: { ...reception.#counters }
+          counters: { ...reception.#counters },
+          pointsLost: reception.scores.pointsLost
         })
       )
     )
