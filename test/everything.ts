@@ -8,6 +8,9 @@ import { benches } from "../bench/benches.ts"
 
 const root = fileURLToPath(new URL("..", import.meta.url))
 
+/** These benches read recorded inputs, which are not part of the project. */
+const needInputs = ["ethereum", "sp1-replay"]
+
 /** Arguments of `npm run` by the name of each part. */
 const parts: Readonly<Record<string, ReadonlyArray<string>>> = {
   test: ["test"],
@@ -23,8 +26,11 @@ const parts: Readonly<Record<string, ReadonlyArray<string>>> = {
   scenarios: ["scenarios"],
   zkvm: ["zkvm"],
   coverage: ["coverage"],
-  ...Object.fromEntries(Object.keys(benches).map((name) => [`bench ${name}`, ["bench", "--", name]]))
+  ...Object.fromEntries(Object.keys(benches).filter((name) => !needInputs.includes(name)).map((name) => [`bench ${name}`, ["bench", "--", name]]))
 }
+
+/** A part that hangs must not keep the others from running. */
+const timeLimit = 3 * 3_600_000
 
 const wanted = process.argv.slice(2)
 const unknown = wanted.filter((name) => !Object.hasOwn(parts, name))
@@ -36,10 +42,11 @@ if (unknown.length > 0) {
 const results = Object.entries(parts).filter(([name]) => wanted.length === 0 || wanted.includes(name)).map(([name, args]) => {
   console.log(`\n== ${name}`)
   const start = performance.now()
-  const { status } = spawnSync("npm", ["run", "--silent", ...args], { cwd: root, stdio: ["ignore", "inherit", "inherit"] })
+  const { status } = spawnSync("npm", ["run", "--silent", ...args], { cwd: root, timeout: timeLimit, stdio: ["ignore", "inherit", "inherit"] })
   return { name, holds: status === 0, minutes: (performance.now() - start) / 60_000 }
 })
 
 console.log()
 for (const { holds, minutes, name } of results) console.log(`${name.padEnd(18)}${(holds ? "holds" : "FAILS").padEnd(8)}${minutes.toFixed(1)} min`)
+console.log(`Run these benches by hand, with --inputs: ${needInputs.join(", ")}`)
 process.exitCode = results.every(({ holds }) => holds) ? 0 : 1

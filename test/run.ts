@@ -1,10 +1,11 @@
 /**
  * `npm test`: all checks, and all tests but the heavy ones, from cheap to expensive. The last line counts: `N passed, N failed`.
+ * With `--quick`, it is `npm run check`. With `--heavy PATH…`, it runs the heavy tests of those paths.
  */
 import { spawn } from "node:child_process"
 import { mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
-import { join } from "node:path"
+import { join, relative } from "node:path"
 import { fileURLToPath } from "node:url"
 import type { JsonTestResults } from "vitest/node"
 import { PostgresMissing, postgresPrograms } from "../src/devnet/PostgresServer.ts"
@@ -38,12 +39,19 @@ const check = (command: string, ...args: ReadonlyArray<string>) => async (): Pro
 
 const hasFailed = ({ status }: { readonly status: string }) => status === "failed"
 
-const vitest = async (name: string, args: ReadonlyArray<string>, atEnd = false): Promise<Count> => {
+/** The tests that failed first and passed at their second try. */
+const retried: Array<string> = []
+
+const vitest = async (name: string, args: ReadonlyArray<string>, atEnd = false, tags = "!heavy"): Promise<Count> => {
   const report = join(scratch, `${name}.json`)
   const reporting = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`]
-  const { succeeded } = await run(binary("vitest"), ["run", "--tagsFilter=!heavy", ...reporting, ...args], { atEnd })
+  const { succeeded } = await run(binary("vitest"), ["run", `--tagsFilter=${tags}`, ...reporting, ...args], { atEnd })
   try {
     const { numFailedTests, numPassedTests, testResults } = JSON.parse(readFileSync(report, "utf8")) as JsonTestResults
+    for (const file of testResults) {
+      const lucky = file.assertionResults.filter(({ failureMessages, status }) => status === "passed" && (failureMessages ?? []).length > 0)
+      retried.push(...lucky.map(({ fullName }) => `${relative(root, file.name)}: ${fullName}`))
+    }
     // A file that cannot be loaded, or whose setup fails, has no failed test. It counts as one.
     const broken = testResults.filter((file) => hasFailed(file) && !file.assertionResults.some(hasFailed))
     return { passed: numPassedTests, failed: Math.max(numFailedTests + broken.length, succeeded ? 0 : 1) }
@@ -70,16 +78,36 @@ const forge = async (): Promise<Count> => {
 /** They compile contracts and circuits, and all later tests find them on the disk. */
 const builds = { "contract build": "test/l1/ContractBuild.test.ts", "circuit build": "test/circuits/CircuitBuild.test.ts" }
 
-/** One stage after the other; the steps of a stage run at the same time. */
-const stages: ReadonlyArray<Readonly<Record<string, () => Promise<Count>>>> = [
+/** Steps that run at the same time. */
+type Stage = Readonly<Record<string, () => Promise<Count>>>
+
+const typeScriptChecks: Stage = {
+  // Each checker looks at the same types of libraries again.
+  types: check(binary("tsc"), "--noEmit", "--checkers", "1"),
+  format: check(binary("dprint"), "check"),
+  lint: check(binary("oxlint"), "--deny-warnings"),
+  rules: check(process.execPath, "test/rules.ts")
+}
+
+/** Folders whose tests need no chain, no compiler and no real proof. */
+const quickFolders = ["domain", "payments", "roles", "store", "ledger", "jobs", "rpc", "api", "process", "documents", "checks"]
+
+const quickStages: ReadonlyArray<Stage> = [typeScriptChecks, {
+  quick: () => {
+    const limits = ["--retry=0", "--testTimeout=60000", "--hookTimeout=60000", "--maxWorkers=2"]
+    return vitest("quick", [...limits, ...quickFolders.map((folder) => `test/${folder}/`)], false, "!heavy && !postgres")
+  }
+}]
+
+const heavyStages = (paths: ReadonlyArray<string>): ReadonlyArray<Stage> => [
+  { heavy: () => vitest("heavy", ["--hideSkippedTests", "--maxWorkers=2", ...paths], false, "heavy") }
+]
+
+const usualStages: ReadonlyArray<Stage> = [
   {
-    // Each checker looks at the same types of libraries again.
-    types: check(binary("tsc"), "--noEmit", "--checkers", "1"),
-    format: check(binary("dprint"), "check"),
-    lint: check(binary("oxlint"), "--deny-warnings"),
+    ...typeScriptChecks,
     "Solidity lint": check(binary("solhint"), "--max-warnings", "0", "contracts/src/**/*.sol"),
     "Solidity format": check(binary("forge"), "fmt", "--check"),
-    rules: check(process.execPath, "test/rules.ts"),
     flake: check(process.execPath, "test/flake/check.ts")
   },
   {
@@ -93,7 +121,10 @@ const stages: ReadonlyArray<Readonly<Record<string, () => Promise<Count>>>> = [
   }
 ]
 
-const wanted = process.argv.slice(2)
+const words = process.argv.slice(2)
+const size = words[0] === "--quick" || words[0] === "--heavy" ? words.shift() : undefined
+const stages = size === "--quick" ? quickStages : size === "--heavy" ? heavyStages(words.splice(0)) : usualStages
+const wanted = words
 const names = stages.flatMap((stage) => Object.keys(stage))
 const unknown = wanted.filter((name) => !names.includes(name))
 if (unknown.length > 0) {
@@ -115,8 +146,9 @@ for (const stage of stages) {
   }))
 }
 rmSync(scratch, { recursive: true, force: true })
-console.log("\nThe heavy tests were skipped. `npm run heavy` runs them.")
-if (postgresPrograms() === undefined) console.log(`\nThe tests of several hosts were skipped. ${new PostgresMissing().message}`)
-if (chromiumProgram() === undefined) console.log(`\nThe tests of the node's page were skipped. ${chromiumMissing}`)
+if (size === undefined) console.log("\nThe heavy tests were skipped. `npm run heavy` runs them.")
+if (size !== "--quick" && postgresPrograms() === undefined) console.log(`\nThe tests of several hosts were skipped. ${new PostgresMissing().message}`)
+if (size !== "--quick" && chromiumProgram() === undefined) console.log(`\nThe tests of the node's page were skipped. ${chromiumMissing}`)
+if (retried.length > 0) console.log(`\nThese tests passed only at their second try:\n${retried.join("\n")}`)
 console.log(`\n${passed} passed, ${failed} failed`)
 process.exitCode = failed > 0 ? 1 : 0
