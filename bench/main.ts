@@ -56,7 +56,7 @@ else if (!Object.hasOwn(benches, name)) usage(`there is no bench "${name}"`, ben
 else {
   const { bench } = await benches[name]!.load()
   await run(name, bench).catch((error: unknown) => {
-    if (error instanceof BadInput) usage(error.message, flagList(bench))
+    if (error instanceof BadInput) usage(error.message, [...flagList(bench), ...benchList])
     throw error
   })
 }
