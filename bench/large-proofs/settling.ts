@@ -17,8 +17,8 @@ const settle = Effect.fnUntraced(function*(database: "sqlite" | "postgres", proo
     prover: { proofBytes, seconds: { prove: 0.5 } },
     rollup: { checkpointInterval: perUpdate, settling: { blocksPerUpdate: perUpdate, maxBlocks: perUpdate } }
   })
-  // A redundancy turn would add proofs to one run and not to the other.
-  const nodes = yield* rig.startNodes(3, { database, config: { settling: { redundancy: false } } })
+  // The runs on SQLite compare CPU times, and a redundancy turn would add proofs to only one of them.
+  const nodes = yield* rig.startNodes(3, { database, config: { settling: { redundancy: database === "postgres" } } })
   yield* rig.acquainted
   const before = yield* cpuOf(nodes)
   yield* rig.addBlocks(blocks)
