@@ -10,6 +10,7 @@ import { brotliCompressSync } from "node:zlib"
 import { buildContracts, defaultBuildDirectory } from "../src/chains/l1/contracts/ContractBuild.ts"
 import { bundlePage } from "../src/prover/api/page/PageBuild.ts"
 import { packageRoot } from "../src/platform/process/Folders.ts"
+import { indentWithTabs } from "./indentWithTabs.ts"
 
 const dist = join(packageRoot, "dist")
 rmSync(dist, { recursive: true, force: true })
@@ -32,7 +33,7 @@ for (const file of globSync(join(dist, "**", "*.d.ts"))) if (!named.has(file)) r
 
 // The compiler changes the names of imported files. Workers and child processes are named by their URLs.
 for (const file of globSync(join(dist, "**", "*.js"))) {
-  const code = readFileSync(file, "utf8")
+  const code = indentWithTabs(readFileSync(file, "utf8"))
   writeFileSync(file, code.replaceAll(/(new URL\("[^"]+)\.ts(", import\.meta\.url\))/g, "$1.js$2"))
 }
 

@@ -79,7 +79,7 @@ export const checkProver = Command.make(
     Effect.provide(RemoteLedger.layerHttp)
   )
 ).pipe(
-  Command.withDescription("Say what a proof system's command and verifier lack, with the rule that requires it"),
+  Command.withDescription("Say what a proof system's command and verifier lack, and which rule requires it"),
   Command.withExamples([
     { command: "lignum check prover keys --ledger http://127.0.0.1:4600", description: "Prove a rollup's first blocks, and try to cheat with the proofs" }
   ])
