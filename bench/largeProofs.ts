@@ -18,7 +18,7 @@ const parts: Readonly<Record<string, (options: BenchOptions) => Effect.Effect<Me
   sharing: () => measureSharing(proofBytes),
   withholding: () => measureWithholding(proofBytes),
   witnesses: (options) => measureWitnesses(options),
-  "slow-prover": () => Effect.map(slowProverBars(), (bars) => ({ bars, details: {} }))
+  "slow-prover": () => Effect.map(slowProverBars({ proofBytes }), (bars) => ({ bars, details: {} }))
 }
 
 const measure = async (options: BenchOptions): Promise<Measurements> => {

@@ -6,6 +6,7 @@ import type { Bar } from "../Report.ts"
 import { startRig } from "../rig/Rig.ts"
 
 export interface SlowProverOptions {
+  readonly proofBytes: number
   /** Seconds that the prover takes to start. */
   readonly startUp?: number
   /** Blocks that it is asked to prove. */
@@ -18,8 +19,8 @@ export interface SlowProverOptions {
 /** A redundancy turn makes a second proof on purpose. */
 const config = { settling: { redundancy: false } }
 
-const countStarts = Effect.fnUntraced(function*(startUp: number, blocks: number) {
-  const rig = yield* startRig({ prover: { seconds: { start: startUp } } })
+const countStarts = Effect.fnUntraced(function*(startUp: number, blocks: number, proofBytes: number) {
+  const rig = yield* startRig({ prover: { proofBytes, seconds: { start: startUp } } })
   yield* rig.startNodes(1, { config })
   yield* rig.addBlocks(blocks)
   const proofs = Effect.map(rig.requests, (all) => all.filter(({ outcome, request }) => request === "prove" && outcome === "done"))
@@ -27,9 +28,9 @@ const countStarts = Effect.fnUntraced(function*(startUp: number, blocks: number)
   return (yield* rig.requests).filter(({ request, role }) => request === "start" && role === "prove").length
 }, Effect.scoped)
 
-const countEncodes = Effect.fnUntraced(function*(encode: number, updates: number) {
+const countEncodes = Effect.fnUntraced(function*(encode: number, updates: number, proofBytes: number) {
   const rig = yield* startRig({
-    prover: { seconds: { encode } },
+    prover: { proofBytes, seconds: { encode } },
     rollup: { checkpointInterval: 2, settling: { blocksPerUpdate: 2, maxBlocks: 2 } }
   })
   yield* rig.startNodes(3, { config })
@@ -41,9 +42,9 @@ const countEncodes = Effect.fnUntraced(function*(encode: number, updates: number
 
 /** Measures both bars at once, because both mostly wait. With the defaults, it takes some two minutes. */
 export const slowProverBars = (
-  { encode = 8, requests = 100, startUp = 20, updates = 10 }: SlowProverOptions = {}
+  { encode = 8, proofBytes, requests = 100, startUp = 20, updates = 10 }: SlowProverOptions
 ): Effect.Effect<ReadonlyArray<Bar>> =>
-  Effect.all([countStarts(startUp, requests), countEncodes(encode, updates)], { concurrency: 2 }).pipe(
+  Effect.all([countStarts(startUp, requests, proofBytes), countEncodes(encode, updates, proofBytes)], { concurrency: 2 }).pipe(
     Effect.map(([starts, encodes]) => [
       { id: `starts of a prover with a start-up of ${startUp} s, for ${requests} requests`, value: starts, unit: "starts", atMost: 1 },
       { id: `runs of an encode of ${encode} s by three nodes, for ${updates} updates`, value: encodes, unit: "runs", atMost: updates + 2 }
