@@ -3,6 +3,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, type Duration, Effect, Exit, Fiber, Layer, Schema, Scope, Stream } from "effect"
 import { HttpClient, HttpClientResponse, HttpRouter, type HttpServerRequest, HttpServerResponse } from "effect/http"
 import { TestClock } from "effect/testing"
+import { once } from "node:events"
+import { createServer } from "node:net"
+import { gzipSync } from "node:zlib"
 import { Header } from "../../src/domain/Block.ts"
 import { followBlocks } from "../../src/chains/ledger/Follower.ts"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
@@ -25,7 +28,50 @@ const reasonsOf = (answer: () => HttpServerResponse.HttpServerResponse, patience
     return (yield* Fiber.join(asking)).map(({ reason }) => reason)
   })
 
+/** The witness file of a server that writes its answer itself. */
+const fileFrom = Effect.fnUntraced(function*(answer) {
+  const server = createServer((socket) => socket.once("data", () => answer(socket))).listen(0, "127.0.0.1")
+  yield* Effect.addFinalizer(() => Effect.sync(() => server.close()))
+  yield* Effect.promise(() => once(server, "listening"))
+  const services = yield* Layer.build(RemoteLedger.layer(`http://127.0.0.1:${server.address().port}`))
+  return Context.get(services, LedgerSource).witnessFile(n(1))
+})
+
 describe("RemoteLedger", () => {
+  for (const size of [65_536, 100_000, 131_072, 300_000]) {
+    it.live(`slowly reads ${size} bytes from a server that closes each connection, as Python's does`, () =>
+      Effect.gen(function*() {
+        const file = yield* fileFrom((socket) => {
+          socket.write(`HTTP/1.0 200 OK\r\nContent-Length: ${size}\r\n\r\n`)
+          setTimeout(() => socket.write("x"), 20)
+          setTimeout(() => socket.end("x".repeat(size - 1)), 40)
+        })
+        const chunks = yield* Stream.runCollect(Stream.tap(file, () => Effect.sleep(100)))
+        assert.lengthOf(Buffer.concat(chunks), size)
+      }).pipe(Effect.scoped))
+  }
+
+  it.live("unpacks what a proxy has compressed, and reports it if that is cut short", () =>
+    Effect.gen(function*() {
+      const [head, packed] = [Buffer.from("HTTP/1.0 200 OK\r\nContent-Encoding: gzip\r\n\r\n"), gzipSync("x".repeat(500_000))]
+      const read = (body) => Effect.flatMap(fileFrom((socket) => socket.end(Buffer.concat([head, body]))), Stream.runCollect)
+      assert.strictEqual(Buffer.concat(yield* read(packed)).toString(), "x".repeat(500_000))
+      assert.include((yield* Effect.flip(read(packed.subarray(0, -20)))).reason, "unexpected end of file")
+    }).pipe(Effect.scoped))
+
+  for (const end of ["end", "resetAndDestroy"]) {
+    it.live(`reports a file that breaks off by ${end}, also while the reader is busy`, () =>
+      Effect.gen(function*() {
+        const file = yield* fileFrom((socket) => {
+          socket.write("HTTP/1.0 200 OK\r\nContent-Length: 100\r\n\r\nthe start")
+          setTimeout(() => socket[end](), 40)
+        })
+        const failure = yield* Effect.flip(Stream.runForEach(file, () => Effect.sleep(100)))
+        assert.strictEqual(failure._tag, "LedgerUnavailable")
+        assert.notInclude(failure.reason, "sent nothing")
+      }).pipe(Effect.scoped))
+  }
+
   it.live("tells an invalid answer from none", () =>
     Effect.scoped(Effect.gen(function*() {
       const isInvalid = Effect.fnUntraced(function*(body: object) {

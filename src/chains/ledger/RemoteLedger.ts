@@ -5,15 +5,17 @@
  * A stream fails when its connection breaks. The blocks that were replaced meanwhile (CP-4) are found by reading again from a block that
  * cannot be replaced, as `Follower.ts` does.
  */
+import * as NodeHttpClient from "@effect/platform-node/NodeHttpClient"
+import * as NodeStream from "@effect/platform-node/NodeStream"
 import { Duration, Effect, Layer, Option, Schema, Stream, Struct } from "effect"
-import { FetchHttpClient, HttpClient, type HttpClientError, HttpClientRequest } from "effect/http"
+import { HttpClient, HttpClientRequest, type HttpClientResponse } from "effect/http"
+import { createGunzip } from "node:zlib"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { Header } from "../../domain/Block.ts"
 import { BlockWitness } from "../../domain/BlockWitness.ts"
 import { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
-import * as PasswordClient from "../../platform/net/PasswordClient.ts"
 import { LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"
 
 /** The longest answer, in bytes. Witnesses of full blocks are the longest. Their files do not count. */
@@ -81,7 +83,15 @@ const linesOf = (bytes: Stream.Stream<Uint8Array, NoAnswer>): Stream.Stream<stri
     )
   })
 
-const broken = (error: HttpClientError.HttpClientError) => new NoAnswer({ reason: excerpt(innermostReason(error)) })
+const broken = (error: unknown) => new NoAnswer({ reason: excerpt(innermostReason(error)) })
+
+const headers = { "accept-encoding": "gzip", "user-agent": "lignum" }
+
+const bodyOf = (response: HttpClientResponse.HttpClientResponse): Stream.Stream<Uint8Array, NoAnswer> => {
+  const bytes = Stream.mapError(response.stream, broken)
+  if (response.headers["content-encoding"] !== "gzip") return bytes
+  return NodeStream.pipeThroughDuplex(bytes, { evaluate: createGunzip, onError: broken })
+}
 
 /** A client for the paths under a ledger's URL. */
 export const clientOf = (url: string): Effect.Effect<HttpClient.HttpClient, never, HttpClient.HttpClient> =>
@@ -90,8 +100,8 @@ export const clientOf = (url: string): Effect.Effect<HttpClient.HttpClient, neve
 /** The bytes of an answer. Fails if its status is not 200. The request ends with the stream. */
 export const request = (client: HttpClient.HttpClient, question: string): Stream.Stream<Uint8Array, NoAnswer> =>
   Stream.unwrap(Effect.gen(function*() {
-    const response = yield* Effect.mapError(HttpClient.withScope(client).get(question), broken)
-    const bytes = Stream.mapError(response.stream, broken)
+    const response = yield* Effect.mapError(HttpClient.withScope(client).get(question, { headers }), broken)
+    const bytes = bodyOf(response)
     if (response.status === 200) return bytes
     const text = yield* Effect.orElseSucceed(collect(bytes), () => "")
     return yield* new NoAnswer({ reason: Option.getOrElse(refusalIn(text), () => `it answered with status ${response.status}: ${excerpt(text)}`) })
@@ -135,11 +145,11 @@ export const make = Effect.fnUntraced(function*(url: string) {
   })
 })
 
-/** Follows no redirects. Otherwise a ledger could make the node send requests to services in the operator's own network. */
-export const layerHttp: Layer.Layer<HttpClient.HttpClient> = Layer.provide(
-  PasswordClient.layer,
-  Layer.succeed(FetchHttpClient.RequestInit, { redirect: "manual" })
-)
+/**
+ * Follows no redirects. Otherwise a ledger could make the node send requests to services in the operator's own network.
+ * It avoids `fetch`, which ends the process by an assertion if a server closes the connection while the reader is busy.
+ */
+export const layerHttp: Layer.Layer<HttpClient.HttpClient> = NodeHttpClient.layerNodeHttp
 
 /** The ledger behind a URL, over the network. */
 export const layer = (url: string): Layer.Layer<LedgerSource> => Layer.provide(Layer.effect(LedgerSource, make(url)), layerHttp)
