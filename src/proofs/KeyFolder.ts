@@ -1,24 +1,24 @@
 /**
  * What a node must know of a key folder before it loads the keys.
  */
-import { Effect, Schema } from "effect"
+import { Effect, Predicate, Schema } from "effect"
 import path from "node:path"
 import { defaulting } from "../domain/Defaulting.ts"
 import type { Bytes32 } from "../domain/Hash.ts"
 import { ProofSystemId } from "../domain/Proof.ts"
 import type { Reach } from "../domain/settling/Reach.ts"
 import { loadVerifyingKeys } from "./keys/CircuitKeys.ts"
-import { KeyFileDamaged, type KeyFileError, readKeyDirectoryFile } from "./keys/CircuitManifest.ts"
-import { readCommandManifest } from "./command/CommandManifest.ts"
+import { KeyFileDamaged, type KeyFileError } from "./keys/CircuitManifest.ts"
+import { readCommandManifest, readManifestJson } from "./command/CommandManifest.ts"
 import { readHonkManifest } from "./honk/HonkManifest.ts"
 import { verifyingKeysHash } from "./keys/VerifierKeys.ts"
 
 /** The part that the manifests of all proof systems have in common. */
-const Kind = Schema.fromJsonString(Schema.Struct({
+const Kind = Schema.Struct({
   system: defaulting(ProofSystemId, "groth16"),
   /** Whether the maker of the keys can forge proofs. */
   developmentOnly: Schema.Boolean
-}))
+})
 
 /** Reads the name that L1's verifier gives to a folder's keys. */
 const verifyingKeysOf = Effect.fnUntraced(function*(directory: string, system: ProofSystemId): Effect.fn.Return<Bytes32, KeyFileError> {
@@ -35,9 +35,11 @@ const verifyingKeysOf = Effect.fnUntraced(function*(directory: string, system: P
 /** Reads which proof system a folder's keys are for, the name that L1's verifier gives to them, and whether they are for development only. */
 export const readKeyFolder = Effect.fn("readKeyFolder")(function*(directory: string) {
   const file = path.join(directory, "manifest.json")
-  const text = (yield* readKeyDirectoryFile(file)).toString("utf8")
+  const json = yield* readManifestJson(file)
+  // Only the manifests of commands and libraries have `verifyingKeys`. Their own schema explains mistakes best.
+  if (Predicate.hasProperty(json, "command") || Predicate.hasProperty(json, "verifyingKeys")) yield* readCommandManifest(directory)
   const kind = yield* Effect.mapError(
-    Schema.decodeUnknownEffect(Kind)(text),
+    Schema.decodeUnknownEffect(Kind)(json),
     ({ message }) => new KeyFileDamaged({ path: file, expected: "a key manifest", found: message })
   )
   return { ...kind, verifyingKeys: yield* verifyingKeysOf(directory, kind.system) }

@@ -191,6 +191,6 @@ describe("the command", () => {
       )
       assert.deepStrictEqual(yield* readKeyFolder(elsewhere), { system: "shell", developmentOnly: true, verifyingKeys: manifest.verifyingKeys })
       write({ command: [] })
-      assert.match((yield* Effect.flip(readKeyFolder(elsewhere))).message, /manifest of a proof system by command.*command/s)
+      assert.match((yield* Effect.flip(readKeyFolder(elsewhere))).message, /cannot use the manifest .*: command\[0\]: this field is missing/)
     }))
 })

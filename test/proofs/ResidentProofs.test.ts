@@ -32,8 +32,8 @@ const start = Effect.fnUntraced(function*(fields: object = {}, workers = 1) {
   write("manifest.json", JSON.stringify({ ...manifest, ...fields }))
   write("events")
   write("ready")
-  const warnings: Array<string> = []
-  const logger = Logger.layer([Logger.make(({ logLevel, message }) => void (logLevel === "Warn" && warnings.push(String(message))))])
+  const [warnings, notes]: Array<Array<string>> = [[], []]
+  const logger = Logger.layer([Logger.make(({ logLevel, message }) => void (logLevel === "Warn" ? warnings : notes).push(String(message)))])
   const system = Context.get(yield* Layer.build(Layer.provide(CommandProofs.layer({ keys, workers }), logger)), ProofSystem)
   const events = (kind: string) =>
     fs.readFileSync(path.join(keys, "events"), "utf8").split("\n").slice(0, -1).map((line) => JSON.parse(line)).filter(({ request }) => request === kind)
@@ -41,6 +41,7 @@ const start = Effect.fnUntraced(function*(fields: object = {}, workers = 1) {
     ...system,
     keys,
     warnings,
+    notes,
     write,
     remove: (name: string) => fs.rmSync(path.join(keys, name)),
     events,
@@ -64,6 +65,16 @@ describe("a command that stays running", () => {
       for (let i = 1; i < 100; i++) yield* prove()
       assert.deepStrictEqual([starts("prove").length, starts("verify").length, events("prove").length], [1, 1, 100])
       assert.deepStrictEqual(fs.readdirSync(path.resolve(events("prove")[0].output, "../..")), [])
+    }))
+
+  it.effect("says what it waits for while the command is not ready", () =>
+    Effect.gen(function*() {
+      const { notes, prove, remove, seen } = yield* start()
+      remove("ready")
+      yield* Effect.forkChild(prove())
+      yield* seen("start")
+      yield* TestClock.adjust("20 seconds")
+      assert.match(notes.join(), /is not ready yet, and may take 10m.*flush its output/)
     }))
 
   it.effect("RW-3: merges, binds the mergers, and puts the tree's shape before the proof for L1", () =>
@@ -244,6 +255,6 @@ describe("a command that stays running", () => {
 
   it.effect("must be named by the manifest if the command merges", () =>
     Effect.gen(function*() {
-      assert.match((yield* Effect.flip(start({ protocol: 1 }))).message, /`merges` and `recycleAfter` need "protocol": 2/)
+      assert.match((yield* Effect.flip(start({ protocol: 1 }))).message, /"protocol": 2, which `merges` and `recycleAfter` need/)
     }))
 })

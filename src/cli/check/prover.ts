@@ -9,6 +9,7 @@ import { BlockNumber } from "../../domain/Amount.ts"
 import { BlockWitness } from "../../domain/BlockWitness.ts"
 import { openCommand } from "../../proofs/command/CommandProofs.ts"
 import { HttpUrl } from "../../chains/JoinFile.ts"
+import { witnessFile, WitnessFiles } from "../../proofs/WitnessFile.ts"
 import { fetchOnce, witnessFilesFrom } from "../../prover/witnesses/LedgerFiles.ts"
 import { json } from "../output.ts"
 import { report } from "./Findings.ts"
@@ -26,7 +27,7 @@ const Witnesses = Schema.NonEmptyArray(BlockWitness).check(
 )
 
 const readWitnesses = (file: string) =>
-  Effect.tryPromise({ try: () => fs.readFile(file, "utf8"), catch: (error) => error as Error }).pipe(
+  Effect.tryPromise({ try: async () => new TextDecoder().decode(await fs.readFile(file)), catch: (error) => error as Error }).pipe(
     Effect.flatMap(Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.toCodecJson(Witnesses)))),
     Effect.mapError(({ message }) => new WitnessesMissing({ reason: `${file} is no JSON list of witnesses: ${message}` }))
   )
@@ -43,6 +44,18 @@ const fetchWitnesses = Effect.fnUntraced(function*(url: string) {
   }
   return witnesses
 }, Effect.mapError(({ message }) => new WitnessesMissing({ reason: message })))
+
+/** Downloads the files of the two blocks that are proven, so that the command is not blamed for the ledger's faults. */
+const downloadFiles = Effect.fnUntraced(function*(witnesses: ReadonlyArray<BlockWitness>, url: string | undefined) {
+  const named = witnesses.slice(0, 2).filter(({ file }) => file !== undefined)
+  if (named.length === 0) return Context.empty()
+  if (url === undefined) return yield* new WitnessesMissing({ reason: "the witnesses name files: add --ledger URL, which serves them" })
+  const paths = yield* Effect.forEach(named, witnessFile).pipe(
+    Effect.provideContext(yield* witnessFilesFrom({ ledger: { url } }, fetchOnce)),
+    Effect.mapError(({ reason }) => new WitnessesMissing({ reason: `${reason}. \`lignum check ledger URL\` checks the ledger` }))
+  )
+  return Context.make(WitnessFiles, ({ hash }) => Effect.succeed(paths[named.findIndex(({ header }) => header.hash === hash)]!))
+})
 
 export const checkProver = Command.make(
   "prover",
@@ -71,7 +84,7 @@ export const checkProver = Command.make(
         : Option.isSome(ledger)
         ? yield* fetchWitnesses(ledger.value)
         : yield* new WitnessesMissing({ reason: "give --ledger URL or --witnesses FILE" })
-      const files = Option.isSome(ledger) ? yield* witnessFilesFrom({ ledger: { url: ledger.value } }, fetchOnce) : Context.empty()
+      const files = yield* downloadFiles(witnesses, Option.getOrUndefined(ledger))
       const document = command.manifest.protocol === 1 ? "docs/proof-systems.md" : "docs/prover-protocol.md"
       yield* Effect.provideContext(report(document, yield* proverChecks(command, { witnesses, unbound }), json), files)
     },

@@ -8,21 +8,25 @@ import { defaulting } from "../../domain/Defaulting.ts"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import { Bytes32 } from "../../domain/Hash.ts"
 import { ProofSystemId } from "../../domain/Proof.ts"
-import { KeyFileDamaged, type KeyFileError, KeyFileMissing } from "../keys/CircuitManifest.ts"
+import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
+import { excerpt } from "../../platform/errors/Excerpt.ts"
+import { type KeyFileError, KeyFileMissing, ManifestInvalid, readKeyDirectoryFile } from "../keys/CircuitManifest.ts"
 import { MaxProofBytes } from "../ProofFiles.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 
+const Timeout = FiniteDuration.check(Schema.makeFilter((duration) => Duration.isPositive(duration) || "a duration above 0"))
+
 const Timeouts = Schema.Struct({
-  prove: defaulting(FiniteDuration, Duration.hours(1)),
-  verify: defaulting(FiniteDuration, Duration.seconds(30)),
-  encode: defaulting(FiniteDuration, Duration.minutes(10)),
+  prove: defaulting(Timeout, Duration.hours(1)),
+  verify: defaulting(Timeout, Duration.seconds(30)),
+  encode: defaulting(Timeout, Duration.minutes(10)),
   // The rest is for protocol 2.
-  merge: defaulting(FiniteDuration, Duration.hours(1)),
-  start: defaulting(FiniteDuration, Duration.minutes(10)),
-  cancel: defaulting(FiniteDuration, Duration.minutes(1)),
+  merge: defaulting(Timeout, Duration.hours(1)),
+  start: defaulting(Timeout, Duration.minutes(10)),
+  cancel: defaulting(Timeout, Duration.minutes(1)),
   /** The longest time without progress or an answer. Absent for a command that reports no progress. */
-  silence: Schema.optionalKey(FiniteDuration)
+  silence: Schema.optionalKey(Timeout)
 })
 export type Timeouts = typeof Timeouts.Type
 
@@ -58,25 +62,31 @@ export const CommandManifest = Schema.Struct({
   timeouts: defaulting(Timeouts, Timeouts.make({}))
 }).check(
   Schema.makeFilter(({ merges, protocol, recycleAfter }) =>
-    protocol === 2 || !merges && recycleAfter === undefined || `\`merges\` and \`recycleAfter\` need "protocol": 2`
+    protocol === 2 || !merges && recycleAfter === undefined || `"protocol": 2, which \`merges\` and \`recycleAfter\` need`
   )
 )
 export type CommandManifest = typeof CommandManifest.Type
 
-const decodeManifest = Schema.decodeUnknownEffect(Schema.fromJsonString(CommandManifest), { onExcessProperty: "error" })
-
-/** Reads a text file of a key folder. */
+/** Reads a text file of a key folder, without the byte order mark that some editors write. */
 export const readKeyText = (file: string): Effect.Effect<string, KeyFileMissing> =>
   Effect.tryPromise({
-    try: () => fs.readFile(file, "utf8"),
+    try: async () => new TextDecoder().decode(await fs.readFile(file)),
     catch: (error) => new KeyFileMissing({ path: file, reason: error instanceof Error ? error.message : String(error) })
   })
+
+/** Reads the JSON of a manifest, which people may have written. */
+export const readManifestJson = (file: string): Effect.Effect<unknown, KeyFileError> =>
+  Effect.flatMap(readKeyDirectoryFile(file), (bytes) =>
+    Effect.try({
+      try: () => JSON.parse(new TextDecoder().decode(bytes)) as unknown,
+      catch: (error) => new ManifestInvalid({ path: file, reason: `it is not JSON in UTF-8 (${excerpt((error as Error).message)})` })
+    }))
 
 /** Reads the manifest of a key folder. */
 export const readCommandManifest = Effect.fn("readCommandManifest")(function*(directory: string): Effect.fn.Return<CommandManifest, KeyFileError> {
   const file = path.join(directory, "manifest.json")
   return yield* Effect.mapError(
-    decodeManifest(yield* readKeyText(file)),
-    ({ message }) => new KeyFileDamaged({ path: file, expected: "the manifest of a proof system by command", found: message })
+    decodeConfiguration(CommandManifest, file)(yield* readManifestJson(file)),
+    ({ reason }) => new ManifestInvalid({ path: file, reason })
   )
 })

@@ -1,7 +1,7 @@
 /**
  * One process of a command that speaks protocol 2, from its start to its end.
  */
-import { Clock, Deferred, Effect, Exit, Queue, Result, Schema, type Scope } from "effect"
+import { Clock, Deferred, Duration, Effect, Exit, Queue, Result, Schema, type Scope } from "effect"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { startProgram } from "../../platform/process/ResidentProgram.ts"
 import type { OnProgress } from "../ProofSystem.ts"
@@ -38,6 +38,9 @@ export interface CommandProcess {
 
 /** How long a process may take to end after its input has closed. Then it is killed. */
 const timeToEnd = "2 seconds"
+
+/** After this time without `ready`, the log says what the node waits for. */
+const slowStart = "20 seconds"
 
 const shown = ({ progress, stage = "proving" }: Progress): Parameters<OnProgress>[0] => ({
   fraction: Math.min(Math.max(progress, 0), 1),
@@ -122,7 +125,11 @@ export const startProcess = Effect.fnUntraced(function*(
   yield* Effect.forkScoped(Effect.catch(program.failure, ({ reason }) => Effect.sync(() => lose(reason))))
   yield* Effect.forkScoped(watchDeadlines)
   send(startLine(role, workers))
-  yield* unlessLost(ready)
+  const tellWaiting = Effect.logInfo(
+    `the command of ${system} that is to ${role} is not ready yet, and may take ${Duration.format(timeouts.start)}. ` +
+      `It must answer \`start\` with the line {"ready": true}, and flush its output`
+  )
+  yield* Effect.raceFirst(unlessLost(ready), Effect.andThen(Effect.delay(tellWaiting, slowStart), Effect.never))
   // The line after `ready` may have broken the protocol already.
   if (Deferred.isDoneUnsafe(lost)) return yield* Deferred.await(lost)
   return { ask, spent: unlessLost(spent), gone: Deferred.await(gone) }

@@ -193,8 +193,22 @@ export class KeyFileDamaged extends Schema.TaggedError<KeyFileDamaged>()("KeyFil
   }
 }
 
-/** Either way a key directory can be unusable. */
-export type KeyFileError = KeyFileMissing | KeyFileDamaged
+/** A key folder's `manifest.json` has a mistake. The message names each wrong field. */
+export class ManifestInvalid extends Schema.TaggedError<ManifestInvalid>()("ManifestInvalid", {
+  path: Schema.String,
+  reason: Schema.String
+}) {
+  get cure() {
+    return "Correct it as docs/proof-systems.md says, or copy it again from where this rollup publishes its keys."
+  }
+
+  override get message() {
+    return `cannot use the manifest ${this.path}: ${this.reason}. ${this.cure}`
+  }
+}
+
+/** Each way a key directory can be unusable. */
+export type KeyFileError = KeyFileMissing | KeyFileDamaged | ManifestInvalid
 
 /** Reads a file of a key directory. */
 export const readKeyDirectoryFile = (file: string) =>

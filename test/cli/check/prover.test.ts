@@ -2,7 +2,10 @@
 /** Key folders with one planted fault each, and what `lignum check prover` says about them. */
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
+import { createHash } from "node:crypto"
+import { once } from "node:events"
 import fs from "node:fs"
+import { createServer } from "node:http"
 import os from "node:os"
 import { join } from "node:path"
 import { type StandInOptions, writeStandIn } from "../../../bench/rig/StandIn.ts"
@@ -70,6 +73,24 @@ describe("lignum check prover", () => {
   it("asks for blocks", async () => {
     writeStandIn(join(folder, "plain"))
     assert.match((await lignumHere(["check", "prover", join(folder, "plain")])).stderr, /give --ledger URL or --witnesses FILE/)
+  })
+
+  it("proves a ledger's blocks with their files, and blames the ledger for a changed file", async ({ onTestFinished }) => {
+    const file = { size: 5, sha256: `0x${createHash("sha256").update("right").digest("hex")}` }
+    const all = JSON.parse(fs.readFileSync(witnesses, "utf8")).map((witness) => ({ ...witness, file }))
+    let [content, downloads] = ["right", 0]
+    const server = createServer(({ url }, response) => {
+      const [path, number] = url.split("?block=")
+      if (path === "/witness-file") downloads++
+      response.end(path === "/witness-file" ? content : JSON.stringify(path === "/genesis" ? all[0].parent : all[number - 1]))
+    }).listen(0, "127.0.0.1")
+    onTestFinished(() => void server.close())
+    await once(server, "listening")
+    writeStandIn(join(folder, "files"), { protocol: 2 })
+    const run = () => lignumHere(["check", "prover", join(folder, "files"), "--ledger", `http://127.0.0.1:${server.address().port}`])
+    assert.deepStrictEqual([(await run()).code, downloads], [0, 2])
+    content = "wrong"
+    assert.match((await run()).stderr, /no blocks to prove: the witness file of block 1 must have .*lignum check ledger URL/)
   })
 
   it("quotes the documents", () => {
