@@ -135,8 +135,12 @@ for (const [name, layer] of ledgers) {
           const dice = random.integer(6)
           if (dice < 3) yield* produce(1 + random.integer(3))
           // Readers begin behind what was proven: nothing up to block 2 is ever replaced here.
-          else if (dice < 5) yield* onLocal(rebuildTo(2 + random.integer((yield* head) - 1), ++generation, config))
-          else {
+          else if (dice < 5) {
+            const tip = (yield* onLocal(blocks(2 + random.integer((yield* head) - 1), 1)))[0]!.header.ref
+            // After a revert, not every checkpoint is of a multiple of the interval.
+            const live = chainOf(yield* onLocal(Effect.flatMap(ids(0), collect)))
+            yield* ledger.rebuild({ tip, head: live.findLast(({ number }) => number <= tip.number)?.hash ?? genesisId, generation: ++generation })
+          } else {
             const from = random.integer(4)
             readers.push({ what: `seed ${seed}, blocks from ${from} since step ${step}`, from, seen: yield* Effect.flatMap(refs(from), collect) })
             certified.push({ what: `seed ${seed}, checkpoints since step ${step}`, seen: yield* Effect.flatMap(ids(0), collect) })

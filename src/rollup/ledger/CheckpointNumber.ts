@@ -4,7 +4,7 @@
 
 /** What reverts left behind. */
 export interface Reverts {
-  /** The proven tip at each revert that fell back to the newest checkpoint, oldest first. */
+  /** The proven tip at each revert to the newest checkpoint that chose no multiple, and at the newest revert. Oldest first. */
   readonly tips: ReadonlyArray<number>
   /** The newest revert's tip or, if later, the last block that the registry refuses as that checkpoint's child. */
   readonly floor: number

@@ -243,11 +243,11 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
         return { newest, forgotten: forgotten.length, floor: last?.floor ?? 0 }
       })),
 
-    /** The proven tips at the reverts that fell back to a checkpoint, oldest first. */
+    /** The proven tips at the reverts that fell back to a checkpoint, oldest first, without earlier ones that chose a multiple of the interval. */
     tipsRevertedTo: (domain: CertificateDomain, head: CheckpointId) =>
       Effect.map(
-        sql<{ tip: number }>`SELECT tip FROM rebuild WHERE domain LIKE ${anyEpoch(domain)} AND head = ${head} ORDER BY sequence`,
-        (rows) => rows.map(({ tip }) => tip)
+        sql<{ tip: number; floor: number }>`SELECT tip, floor FROM rebuild WHERE domain LIKE ${anyEpoch(domain)} AND head = ${head} ORDER BY sequence`,
+        (rows) => rows.filter(({ floor, tip }, i) => floor > tip || i === rows.length - 1).map(({ tip }) => tip)
       ),
 
     putCheckpoint: (domain: CertificateDomain, certified: CertifiedCheckpoint) =>
