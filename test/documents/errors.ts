@@ -85,6 +85,7 @@ const table = (rows: ReadonlyArray<Row>): string =>
   rows
     .toSorted((left, right) => left.text.localeCompare(right.text, "en"))
     .map(({ meaning, text }) => `| ${text.replaceAll(/\s*\n\s*/g, " ").replaceAll("|", "\\|")} | ${meaning} |\n`)
+    .filter((line, i, lines) => line !== lines[i - 1])
     .join("")
 
 export const errorsPage = (): string => `# Errors
