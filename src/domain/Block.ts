@@ -101,7 +101,7 @@ export const hashingChange = (earlier: Header, header: Header): string | undefin
     : `block ${header.number} is hashed with ${hashingOf(header)} and block ${earlier.number} with ${hashingOf(earlier)}: ` +
       "every header needs the `hashing` of genesis"
 
-/** Whether a header is the first of its chain, whatever its number. */
+/** Whether a header is the first of its chain. Its number need not be 0. */
 export const isGenesis = ({ parentHash }: Pick<Header, "parentHash">): boolean => BigInt(parentHash) === 0n
 
 /** A block that can be proven: genesis has no parent to start from. */

@@ -170,7 +170,7 @@ export const decideSettling = (before: SettlingMemory, { completeTo, heaviest, n
   })
 
   // 2. The update. Without one, a revert may have to be announced or carried out.
-  // The first update ends at a multiple, whatever the number of genesis. Otherwise every later one might miss the checkpoints (ST-2).
+  // The first update ends at a multiple, regardless of the number of genesis. Otherwise every later one might miss the checkpoints (ST-2).
   const isFirst = settled !== undefined && settled.number === tip.number && BigInt(settled.parent) === 0n
   const planned = planUpdate(tip, open.map(({ checkpoint }) => checkpoint), heaviest, policy, atAnyPrice, completeTo, isFirst ? 0 : tip.number)
   if (Result.isFailure(planned)) {
