@@ -42,6 +42,14 @@ groups:
           summary: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures."
           description: "Mend what the failure names. The node keeps restarting the role, and its other roles run."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumStepFailing
+        expr: "lignum_condition{code=\"StepFailing\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A step that the node repeats has failed for a minute."
+          description: "Fix what the failure names. The node keeps trying."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProverFailing
         expr: "lignum_condition{code=\"ProverFailing\"} == 1"
         labels:

@@ -185,6 +185,14 @@ export const conditions = {
     message: ({ failure, role }) => `the ${role} fails again and again: ${failure}`,
     cure: () => "Mend what the failure names. The node keeps restarting the role, and its other roles run."
   }),
+  StepFailing: kind({
+    severity: "warning",
+    meaning: "A step that the node repeats has failed for a minute.",
+    facts: { step: Schema.String, failure: Schema.String },
+    about: "step",
+    message: ({ failure, step }) => `the node cannot ${step}: ${failure}`,
+    cure: () => "Fix what the failure names. The node keeps trying."
+  }),
   ProverFailing: kind({
     severity: "blocking",
     meaning: "A host fails at every proof. It gets jobs less and less often.",
