@@ -6,6 +6,7 @@ import type { PublicClient } from "viem"
 import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { checkpointRegistryAbi } from "./contracts/abi.ts"
 import type { L1Event } from "./Events.ts"
+import type { L1Unavailable } from "./L1.ts"
 
 /** How long an answer is used. Events tell of a successor earlier. */
 const lifetime = Duration.toMillis("1 minute")
@@ -75,3 +76,5 @@ export const makeOffice = <E>(
     })
   }
 }
+
+export type Office = ReturnType<typeof makeOffice<L1Unavailable>>

@@ -1,0 +1,62 @@
+/**
+ * The viem clients through which the parts of the L1 port ask the providers.
+ */
+import { Effect, Schema, SchemaIssue } from "effect"
+import { BaseError, createPublicClient, defineChain, type PublicClient, type Transport } from "viem"
+import { L1Unavailable } from "../L1.ts"
+import { reasonOf } from "../Providers.ts"
+
+export interface Clients {
+  /** Asks one provider. */
+  readonly client: PublicClient
+  /** For requests about money. Compares the answers of all providers if there are several. */
+  readonly witnesses: PublicClient
+}
+
+export const makeClients = (
+  chainId: number,
+  transports: { readonly any: Transport; readonly all: Transport }
+): Clients => {
+  const chain = defineChain({
+    id: chainId,
+    name: `L1 ${chainId}`,
+    nativeCurrency: { name: "Ether", symbol: "ETH", decimals: 18 },
+    rpcUrls: { default: { http: [] } }
+  })
+  const clientOf = (transport: Transport): PublicClient => createPublicClient({ chain, transport, cacheTime: 0 }) as PublicClient
+  return { client: clientOf(transports.any), witnesses: clientOf(transports.all) }
+}
+
+const shortReason = (error: unknown): string => {
+  if (error instanceof BaseError) return reasonOf(error)
+  const issue = error instanceof Error ? error.cause : undefined
+  return SchemaIssue.isIssue(issue)
+    ? `its answer is invalid: ${new Schema.SchemaError(issue).message}`
+    : String(error)
+}
+
+/** Converts what viem throws to the port's error. */
+export const unavailable = (operation: string) => (error: unknown): L1Unavailable => new L1Unavailable({ operation, reason: shortReason(error) })
+
+/** Makes a request with viem. */
+export const ask = <A>(operation: string, request: () => Promise<A>): Effect.Effect<A, L1Unavailable> =>
+  Effect.tryPromise({ try: request, catch: unavailable(operation) })
+
+/** Like {@link ask}, but an error of one of these classes means that L1 has no such thing. */
+export const askOptional = <A>(
+  operation: string,
+  request: () => Promise<A>,
+  ...absent: ReadonlyArray<new(...args: Array<never>) => Error>
+): Effect.Effect<A | undefined, L1Unavailable> =>
+  ask(operation, () =>
+    request().catch((error: unknown) => {
+      if (absent.some((each) => error instanceof each)) return undefined
+      throw error
+    }))
+
+// Schemas of the provider's answers. viem does not validate numbers: they may be negative, too large or missing.
+export const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
+export const Amount = Schema.BigInt.check(Schema.isGreaterThanOrEqualToBigInt(0n))
+
+/** Converts a provider's number to a JavaScript number. A missing one becomes NaN, which every schema refuses. */
+export const toNumber = (value: bigint | null | undefined): number => typeof value === "bigint" ? Number(value) : Number.NaN

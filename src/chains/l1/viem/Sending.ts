@@ -1,0 +1,197 @@
+/**
+ * The part of the L1 port that simulates, signs and sends the account's transactions, and reads their results.
+ */
+import { Effect, Option, Schema } from "effect"
+import {
+  keccak256,
+  type LocalAccount,
+  parseTransaction,
+  type PublicClient,
+  TransactionNotFoundError,
+  TransactionReceiptNotFoundError,
+  type TransactionSerializedEIP1559
+} from "viem"
+import { type Address, HexBytes, toAddress, TransactionHash } from "../../../domain/Hash.ts"
+import type { Fees, GasMarket } from "../../../domain/outbox/GasPolicy.ts"
+import { emptyGas } from "../../../domain/outbox/NextStep.ts"
+import { signed } from "../account/Signer.ts"
+import { encodeCall, type EncodedCall, isNodeCall, revertOf, updateRange } from "../Calls.ts"
+import { stateUpdateAbi } from "../contracts/abi.ts"
+import {
+  type Call,
+  CallRefused,
+  type L1,
+  type L1Unavailable,
+  type Receipt,
+  type SignatureMissing,
+  type SignedTransaction,
+  TransactionForeign,
+  TransactionRefused
+} from "../L1.ts"
+import type { Office } from "../Office.ts"
+import { findUse, whyForeign } from "../OwnTransactions.ts"
+import { answerIn } from "../Providers.ts"
+import { Amount, ask, askOptional, type Clients, Count, toNumber, unavailable } from "./Clients.ts"
+
+/** The account that sends, and the contracts that it calls. */
+export interface Sender extends Clients {
+  readonly signer: LocalAccount
+  readonly chainId: number
+  readonly office: Office
+  readonly vault: Address
+  readonly feeSignal: Address
+}
+
+const Gas = Schema.BigInt.check(Schema.isGreaterThanBigInt(0n))
+const ReceiptAnswer = Schema.Struct({ block: Count, succeeded: Schema.Boolean, gasUsed: Gas, cost: Amount })
+const MarketAnswer = Schema.Struct({ baseFee: Amount, priorityFee: Amount })
+
+type BlockTag = "latest" | "pending"
+
+const parsed = ({ raw }: SignedTransaction) => parseTransaction(raw as TransactionSerializedEIP1559)
+
+const callOf = (transaction: SignedTransaction): EncodedCall => {
+  const { data, to } = parsed(transaction)
+  return { to: to as Address, data: data ?? "0x" }
+}
+
+const encoded = ({ feeSignal, office, vault }: Sender, call: Call): EncodedCall => encodeCall({ stateUpdate: office.last(), vault, feeSignal }, call)
+
+/** The contract accepts an update that proves too little and does nothing (ST-1), so sending it would waste gas. */
+const refuseIfProven = async (client: PublicClient, { data, to }: EncodedCall, blockTag: BlockTag): Promise<void> => {
+  const range = updateRange(data)
+  if (range === undefined) return
+  const contract = { abi: stateUpdateAbi, address: to, blockTag } as const
+  const [[tipHash, proven], [known, start]] = await Promise.all([
+    client.readContract({ ...contract, functionName: "tip" }),
+    client.readContract({ ...contract, functionName: "boundary", args: [range.from] })
+  ])
+  if ((known || start > 0n) && range.from !== tipHash && start + range.blocks <= proven + range.tooFew) {
+    throw new CallRefused({ error: `AlreadyProven(${start + range.blocks}, ${proven})` })
+  }
+}
+
+const estimate = (
+  { client, signer }: Sender,
+  call: EncodedCall,
+  blockTag: BlockTag
+): Effect.Effect<bigint, CallRefused | L1Unavailable> =>
+  Effect.tryPromise({
+    try: async () => {
+      await refuseIfProven(client, call, blockTag)
+      return Gas.make(await client.estimateGas({ account: signer, ...call, blockTag }))
+    },
+    catch: (error) => {
+      if (error instanceof CallRefused) return error
+      const revert = revertOf(error)
+      return revert === undefined ? unavailable("eth_estimateGas")(error) : new CallRefused({ error: revert })
+    }
+  })
+
+const gasMarket = (client: PublicClient): Effect.Effect<GasMarket, L1Unavailable> =>
+  ask("eth_maxPriorityFeePerGas", async () => {
+    const [{ baseFeePerGas }, priorityFee] = await Promise.all([
+      client.getBlock({ blockTag: "latest" }),
+      client.estimateMaxPriorityFeePerGas()
+    ])
+    return MarketAnswer.make({ baseFee: baseFeePerGas ?? 0n, priorityFee })
+  })
+
+const sign = (
+  { chainId, signer }: Sender,
+  { data, to }: EncodedCall,
+  nonce: number,
+  gas: bigint,
+  { maxFeePerGas, maxPriorityFeePerGas }: Fees
+): Effect.Effect<SignedTransaction, SignatureMissing> =>
+  Effect.map(
+    signed(() => signer.signTransaction({ type: "eip1559", chainId, nonce, to, data, gas, maxFeePerGas, maxPriorityFeePerGas })),
+    (raw) => ({ nonce, raw: HexBytes.make(raw), hash: TransactionHash.make(keccak256(raw)) })
+  )
+
+const nonceAt = (client: PublicClient, address: Address, blockTag: BlockTag): Effect.Effect<number, L1Unavailable> =>
+  ask("eth_getTransactionCount", async () => Count.make(await client.getTransactionCount({ address, blockTag })))
+
+const checkOwn = (
+  { chainId, feeSignal, office, signer, vault }: Sender,
+  transaction: SignedTransaction
+): Effect.Effect<void, TransactionForeign> => {
+  const own = {
+    account: toAddress(signer.address),
+    chainId,
+    isNodeCall: (call: EncodedCall) => isNodeCall({ stateUpdates: office.known, vault, feeSignal }, call)
+  }
+  return Effect.flatMap(
+    Effect.promise(() => whyForeign(transaction, own)),
+    (reason) => reason === undefined ? Effect.void : Effect.fail(new TransactionForeign({ reason }))
+  )
+}
+
+const useOf = (client: PublicClient, address: Address, nonce: number): ReturnType<L1["Service"]["useOf"]> =>
+  Effect.tryPromise({ try: () => findUse(client, address, nonce), catch: (error) => error }).pipe(
+    Effect.map(Option.fromUndefinedOr),
+    // The provider may no longer have the state of that block.
+    Effect.catch((error) => answerIn(error) === undefined ? Effect.fail(unavailable("eth_getTransactionCount")(error)) : Effect.succeedNone)
+  )
+
+const knows = (client: PublicClient, hash: TransactionHash): Effect.Effect<boolean, L1Unavailable> =>
+  askOptional("eth_getTransactionByHash", () => client.getTransaction({ hash }), TransactionNotFoundError).pipe(
+    Effect.map((transaction) => transaction !== undefined)
+  )
+
+/** Clients use different error messages, even for "already known". So this asks L1 whether it has the transaction. */
+const send = (
+  client: PublicClient,
+  { hash, raw }: SignedTransaction
+): Effect.Effect<void, TransactionRefused | L1Unavailable> =>
+  Effect.tryPromise({
+    try: () => client.sendRawTransaction({ serializedTransaction: raw }),
+    catch: (error) => error
+  }).pipe(
+    Effect.asVoid,
+    Effect.catch(Effect.fnUntraced(function*(error) {
+      const reason = answerIn(error)
+      if (reason === undefined) return yield* unavailable("eth_sendRawTransaction")(error)
+      if (!(yield* knows(client, hash))) return yield* new TransactionRefused({ reason })
+    }))
+  )
+
+const receipt = (client: PublicClient, hash: TransactionHash): Effect.Effect<Option.Option<Receipt>, L1Unavailable> => {
+  const request = async (): Promise<Receipt> => {
+    const { blockNumber, effectiveGasPrice, gasUsed, status } = await client.getTransactionReceipt({ hash })
+    const cost = gasUsed * effectiveGasPrice
+    return ReceiptAnswer.make({ block: toNumber(blockNumber), succeeded: status === "success", gasUsed, cost })
+  }
+  return askOptional("eth_getTransactionReceipt", request, TransactionReceiptNotFoundError, TransactionNotFoundError)
+    .pipe(Effect.map(Option.fromUndefinedOr))
+}
+
+export const makeSending = (sender: Sender) => {
+  const { client, office, witnesses } = sender
+  const address = toAddress(sender.signer.address)
+  return {
+    sender: address,
+    dryRun: (call) => Effect.flatMap(office.present, () => estimate(sender, encoded(sender, call), "pending")),
+    dryRunSigned: (transaction) => estimate(sender, callOf(transaction), "latest"),
+    gasMarket: gasMarket(client),
+    nextNonce: nonceAt(witnesses, address, "latest"),
+    pendingNonce: nonceAt(client, address, "pending"),
+    balance: ask("eth_getBalance", async () => Amount.make(await witnesses.getBalance({ address }))),
+    useOf: (nonce) => useOf(client, address, nonce),
+    sign: (call, nonce, gas, fees) => sign(sender, encoded(sender, call), nonce, gas, fees),
+    checkOwn: (transaction) => checkOwn(sender, transaction),
+    feesOf: (transaction) => {
+      const { maxFeePerGas = 0n, maxPriorityFeePerGas = 0n } = parsed(transaction)
+      return { maxFeePerGas, maxPriorityFeePerGas }
+    },
+    worstCost: (transaction) => {
+      const { gas = 0n, maxFeePerGas = 0n } = parsed(transaction)
+      return gas * maxFeePerGas
+    },
+    resign: (transaction, gas, fees) => Effect.andThen(checkOwn(sender, transaction), sign(sender, callOf(transaction), transaction.nonce, gas, fees)),
+    cancel: ({ nonce }, fees) => sign(sender, { to: address, data: "0x" }, nonce, emptyGas, fees),
+    knows: (hash) => knows(client, hash),
+    send: (transaction) => send(client, transaction),
+    receipt: (hash) => receipt(witnesses, hash)
+  } satisfies Partial<L1["Service"]>
+}

@@ -1,0 +1,70 @@
+/**
+ * The part of the L1 port that reads the state update contract: its turns, its verifiers and its redundancy claims.
+ */
+import { Effect, Option } from "effect"
+import { BaseError, ContractFunctionRevertedError, ContractFunctionZeroDataError, type PublicClient, zeroAddress } from "viem"
+import { type Address, type BlockHash, type Bytes32, toAddress } from "../../../domain/Hash.ts"
+import type { Turn } from "../../../domain/settling/Turn.ts"
+import { groth16BatchVerifierAbi, stateUpdateAbi as abi } from "../contracts/abi.ts"
+import type { L1, L1Unavailable } from "../L1.ts"
+import type { Office } from "../Office.ts"
+import { ask, Count } from "./Clients.ts"
+
+/** Whether a call failed because there is no such function, or no contract of a version that this node knows. */
+const isRefusal = (error: unknown): boolean =>
+  error instanceof BaseError &&
+  error.walk((each) => each instanceof ContractFunctionZeroDataError || each instanceof ContractFunctionRevertedError) !==
+    null
+
+const takesProofs = (
+  client: PublicClient,
+  address: Address,
+  system: number,
+  verifyingKeys: Bytes32
+): Effect.Effect<boolean, L1Unavailable> =>
+  ask("StateUpdate.verifierOf", async () => {
+    try {
+      const verifier = await client.readContract({ abi, address, functionName: "verifierOf", args: [system] })
+      const contract = { address: verifier, abi: groth16BatchVerifierAbi } as const
+      return await client.readContract({ ...contract, functionName: "verifyingKeysHash" }) === verifyingKeys
+    } catch (error) {
+      if (isRefusal(error)) return false
+      throw error
+    }
+  })
+
+/** Turns depend on the time of the block that would include an update, which is the pending one. */
+const turn = (client: PublicClient, address: Address): Effect.Effect<Turn, L1Unavailable> =>
+  ask("StateUpdate.turn", async () => {
+    const [inFallback, index, holder, endsAt] = await client.readContract({
+      abi,
+      address,
+      functionName: "turn",
+      blockTag: "pending"
+    })
+    return {
+      inFallback,
+      index: Count.make(Number(index)),
+      holder: holder === zeroAddress ? Option.none() : Option.some(toAddress(holder)),
+      endsAt: endsAt === 0n ? Option.none() : Option.some(endsAt)
+    }
+  })
+
+const redundancyClaim = (client: PublicClient, address: Address, to: BlockHash): Effect.Effect<bigint, L1Unavailable> =>
+  ask("StateUpdate.boundary", async () => {
+    const [, , claim] = await client.readContract({ abi, address, functionName: "boundary", args: [to] })
+    return claim
+  })
+
+export const makeStateUpdate = (
+  client: PublicClient,
+  office: Office
+): Pick<L1["Service"], "takesProofs" | "turn" | "redundancyClaim"> => ({
+  takesProofs: (system, verifyingKeys, successor) =>
+    Effect.flatMap(
+      successor === undefined ? office.present : Effect.succeed(successor),
+      (address) => takesProofs(client, address, system, verifyingKeys)
+    ),
+  turn: Effect.flatMap(office.present, (address) => turn(client, address)),
+  redundancyClaim: (to) => Effect.flatMap(office.present, (address) => redundancyClaim(client, address, to))
+})
