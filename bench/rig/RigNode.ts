@@ -2,7 +2,7 @@
  * A prover of a rig: its account, its configuration, and its running node.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Effect, Layer, Option, Redacted, type Scope, Stream } from "effect"
+import { Effect, Layer, Option, Redacted, Schedule, type Scope, Stream } from "effect"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { registerProver, type RollupContracts } from "../../src/chains/l1/account/Registration.ts"
@@ -84,6 +84,13 @@ const clusterTransport = (database: Redacted.Redacted<string>) =>
     Layer.unwrap
   )
 
+/** A node answers that it is starting until each of its roles has reported, which may be after it has logged that it runs. */
+const readState = (url: string): Effect.Effect<NodeState> =>
+  Effect.flatMap(connectApi(url), ({ state }) => state).pipe(
+    Effect.retry({ while: ({ _tag }) => _tag === "NodeStarting", schedule: Schedule.spaced("250 millis"), times: 480 }),
+    Effect.orDie
+  )
+
 const readGossip = <E>(transport: Layer.Layer<RoleTransport, E>): Effect.Effect<GossipStatus> =>
   Effect.flatMap(ProofExchange, (exchange) => Stream.runHead(exchange.changes())).pipe(
     Effect.map((view) => Option.getOrThrow(view).gossip),
@@ -141,7 +148,7 @@ export const prepareProver = Effect.fnUntraced(
         multiaddress,
         database,
         url,
-        state: url.pipe(Effect.flatMap(connectApi), Effect.flatMap(({ state }) => state), Effect.orDie),
+        state: Effect.flatMap(url, readState),
         gossip: database === undefined ? readGossip(loneTransport(data, secret)) : readGossip(clusterTransport(database))
       }))
     }
