@@ -38,6 +38,15 @@ export interface RigOptions {
   readonly rollup?: object
   /** False if the caller serves a ledger of its own at `rollup.ledger.url`, and posts its checkpoints. */
   readonly hasLedger?: boolean
+  /** A running L1 in the place of anvil. */
+  readonly l1?: RigL1
+}
+
+export interface RigL1 {
+  readonly url: string
+  readonly chainId: number
+  /** Gives an account ether. */
+  readonly fund: (address: `0x${string}`) => Effect.Effect<void>
 }
 
 export interface Rig extends Surroundings, SyntheticLedger, Settlements {
@@ -57,8 +66,6 @@ export interface Rig extends Surroundings, SyntheticLedger, Settlements {
   readonly requests: Effect.Effect<ReadonlyArray<LoggedRequest>>
 }
 
-const chainId = 31_337
-
 /** The rollup's only validator. */
 export const rigValidator = validatorKeyPairFrom("rig")
 
@@ -72,7 +79,18 @@ const makeFolder = Effect.gen(function*() {
   return folder
 })
 
-const deployIn = Effect.fnUntraced(function*({ folder, keys, url }: Omit<Surroundings, "deployment">, fields: object) {
+const startAnvil = Effect.gen(function*() {
+  const chainId = 31_337
+  const { url } = yield* Anvil.start({ port: 0, chainId })
+  const anvil = createTestClient({ mode: "anvil", transport: http(url, { timeout: 60_000 }) })
+  // Each transaction gets a block at once. Empty blocks move L1's time on.
+  yield* Effect.forkScoped(Effect.schedule(Effect.promise(() => anvil.mine({ blocks: 1 })), Schedule.spaced("12 seconds")))
+  const l1: RigL1 = { url, chainId, fund: (address) => Effect.promise(() => anvil.setBalance({ address, value: parseEther("10000") })) }
+  return l1
+})
+
+const deployIn = Effect.fnUntraced(function*(folder: string, keys: string, { chainId, fund, url }: RigL1, fields: object) {
+  yield* fund(l1Account(0).account.address)
   const path = join(folder, "rollup.json")
   yield* writePrivateFile(join(folder, "rollup.key"), l1Account(0).privateKey)
   yield* writeJson(
@@ -102,18 +120,15 @@ const noLedger = () => Effect.die(new Error("this rig has no ledger of its own")
 
 /** Starts L1 and the ledger, and deploys the rollup. It has no blocks and no nodes yet. */
 export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope.Scope> = Effect.fnUntraced(
-  function*({ hasLedger = true, prover = {}, rollup: fields = {} }: RigOptions = {}) {
+  function*({ hasLedger = true, l1: given, prover = {}, rollup: fields = {} }: RigOptions = {}) {
     const scope = yield* Effect.scope
     const folder = yield* makeFolder
     const keys = typeof prover === "string" ? resolve(prover) : join(folder, "keys")
     if (typeof prover !== "string") writeStandIn(keys, prover)
-    const { url } = yield* Anvil.start({ port: 0, chainId })
-    const anvil = createTestClient({ mode: "anvil", transport: http(url, { timeout: 60_000 }) })
-    const rollup = yield* deployIn({ folder, keys, url }, fields)
-    // Each transaction gets a block at once. Empty blocks move L1's time on.
-    yield* Effect.forkScoped(Effect.schedule(Effect.promise(() => anvil.mine({ blocks: 1 })), Schedule.spaced("12 seconds")))
+    const l1 = given ?? (yield* startAnvil)
+    const rollup = yield* deployIn(folder, keys, l1, fields)
     const ledger = hasLedger ? yield* startLedger(rollup, rigValidator) : { addBlock: noLedger, addBlocks: noLedger }
-    const surroundings: Surroundings = { folder, keys, url, deployment: rollup.deployment }
+    const surroundings: Surroundings = { folder, keys, url: l1.url, deployment: rollup.deployment }
     const settlements = readSettlements(rollup)
     const provers: Array<Prover> = []
     const nodes = new Map<string, RigNode>()
@@ -136,8 +151,7 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
     })
 
     const addProver = Effect.fnUntraced(function*(options: NodeOptions) {
-      const { address } = operatorAccount(provers.length).account
-      yield* Effect.promise(() => anvil.setBalance({ address, value: parseEther("10000") }))
+      yield* l1.fund(operatorAccount(provers.length).account.address)
       const bootstrap = provers.map(({ multiaddress }) => multiaddress)
       const prover = yield* Scope.provide(prepareProver(surroundings, provers.length, bootstrap, options), scope)
       provers.push(prover)
