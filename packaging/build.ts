@@ -31,6 +31,8 @@ const name = (file: string): void => {
 for (const file of globSync(join(dist, "{domain,prover,rollup}", "index.d.ts"))) name(file)
 for (const file of globSync(join(dist, "**", "*.d.ts"))) if (!named.has(file)) rmSync(file)
 
+for (const file of named) writeFileSync(file, readFileSync(file, "utf8").replaceAll(/^(?: {4})+/gm, (spaces) => "\t".repeat(spaces.length / 4)))
+
 // The compiler changes the names of imported files. Workers and child processes are named by their URLs.
 for (const file of globSync(join(dist, "**", "*.js"))) {
   const code = indentWithTabs(readFileSync(file, "utf8"))
