@@ -5,11 +5,11 @@
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
-import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { plainLine, toStderr, withLog } from "../../src/cli/log.ts"
 import { startHost } from "../../src/prover/cluster/startHost.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
 import * as ModelProofs from "../../src/laboratory/ModelProofs.ts"
+import { eager } from "../../src/laboratory/EagerOperator.ts"
 import { layer as modelRollup, operatorPorts, simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { HostOptions, HostSays } from "./HostProtocol.ts"
 
@@ -30,7 +30,7 @@ const proofs = (milliseconds: number) =>
       }))
   ).pipe(Layer.provide(ModelProofs.layer({ capacity: 1, blockTime: () => Duration.millis(milliseconds) })))
 
-const controlPorts = operatorPorts(simulatedAccount(1), defaultParameters).pipe(Layer.provideMerge(modelRollup({ seed: "bench", ledger: { length: 0 } })))
+const controlPorts = operatorPorts(simulatedAccount(1), eager()).pipe(Layer.provideMerge(modelRollup({ seed: "bench", ledger: { length: 0 } })))
 
 // If the parent process is gone, so is the database, and an orderly stop is impossible.
 process.stdin.resume().once("close", () => process.exit(1))

@@ -9,6 +9,7 @@ import { Clock, Context, Duration, Effect, Layer, Queue, Ref, Result, Semaphore,
 import { keccak256, stringToHex } from "viem/utils"
 import { type Checkpoint, QuorumCertificate } from "../domain/Checkpoint.ts"
 import { type Address, Bytes32, type HexBytes, toAddress, toHex32, TransactionHash } from "../domain/Hash.ts"
+import type { GasMarket } from "../domain/outbox/GasPolicy.ts"
 import type { ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import type { ValidatorSet } from "../domain/QuorumCertificate.ts"
 import { start, type State } from "../domain/contracts/Settlement.ts"
@@ -18,7 +19,7 @@ import { CheckpointRegistered, type L1Event, L1Position, ValidatorSetChanged } f
 import { TransactionRefused } from "../chains/l1/L1.ts"
 import { checkCertificate } from "./Certificates.ts"
 import { eventOf } from "./ModelEvents.ts"
-import { errorOf, execute } from "./ModelExecution.ts"
+import { baseFeeOf, errorOf, execute } from "./ModelExecution.ts"
 import { modelProofSystems } from "./ModelProofs.ts"
 import { hashOf, type ModelCall, modelGas, type ModelTransaction, transactionOf } from "./ModelTransaction.ts"
 
@@ -35,9 +36,13 @@ export interface ModelChainOptions {
   readonly emptyBlocks: Duration.Duration
   /** A transaction takes at least so long from its sender into a block. */
   readonly inclusionDelay: Duration.Duration
+  /** A transaction takes so long from its sender into the pending state that other accounts see. */
+  readonly visibleAfter: Duration.Duration
   /** Wei per gas that a transaction must offer, at first. */
   readonly gasPrice: bigint
-  readonly gas: (call: ModelCall) => bigint
+  /** The base fee in a price of gas. The rest is the tip. */
+  readonly baseFeeOf: (gasPrice: bigint) => bigint
+  readonly gas: typeof modelGas
   /** The systems whose proofs L1 takes at first (ST-3). */
   readonly proofSystems: ReadonlyArray<keyof typeof modelProofSystems>
   /** What is called in the block of the deployment. */
@@ -50,7 +55,10 @@ export const defaultModelChain = {
   slot: Duration.seconds(12),
   emptyBlocks: Duration.seconds(12),
   inclusionDelay: Duration.zero,
+  // Many providers answer for the pending block from the latest one, and builders keep much of what they are sent private.
+  visibleAfter: Duration.seconds(12),
   gasPrice: 10n ** 9n,
+  baseFeeOf,
   gas: modelGas,
   proofSystems: ["groth16"],
   first: []
@@ -72,8 +80,9 @@ export interface ModelBlock {
   readonly hash: Bytes32
   /** L1 time in seconds. */
   readonly timestamp: bigint
-  /** What its transactions paid per gas, in wei: half of it is the base fee. */
+  /** What its transactions paid per gas, in wei: the base fee and the tip. */
   readonly gasPrice: bigint
+  readonly baseFee: bigint
   readonly transactions: ReadonlyArray<Mined>
   readonly events: ReadonlyArray<L1Event>
   /** The contracts after it. */
@@ -123,7 +132,9 @@ export class ModelChain extends Context.Service<ModelChain, {
   readonly changes: Stream.Stream<ModelBlock>
   /** The block that is being made, as if it held all that waits. */
   readonly pending: Effect.Effect<ModelBlock>
-  /** Runs a call in the block that is being made: behind all that waits, or as if nothing did. */
+  /** The same block as an account sees it: with its own transactions, and with those of others that have reached it. */
+  readonly pendingFor: (account: Address) => Effect.Effect<ModelBlock>
+  /** Runs a call in the block that is being made: behind what its sender sees waiting, or as if nothing did. */
   readonly attempt: (
     call: ModelCall,
     sender: Address,
@@ -138,6 +149,8 @@ export class ModelChain extends Context.Service<ModelChain, {
   /** Whether a transaction waits in the mempool. */
   readonly waits: (hash: TransactionHash) => Effect.Effect<boolean>
   readonly gasPrice: Ref.Ref<bigint>
+  /** That price as base fee and tip. */
+  readonly gasMarket: Effect.Effect<GasMarket>
 
   /** Makes a block now, with what waits. */
   readonly mine: Effect.Effect<void>
@@ -166,6 +179,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
     hash: nameOf(deploymentBlock),
     timestamp: deployedAt,
     gasPrice: options.gasPrice,
+    baseFee: options.baseFeeOf(options.gasPrice),
     transactions: [],
     events: [],
     state: start({
@@ -219,6 +233,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
   ): ModelBlock => {
     let { state } = parent
     const number = parent.number + 1
+    const baseFee = options.baseFeeOf(gasPrice)
     const [nonces, paid] = [new Map(parent.nonces), new Map(parent.paid)]
     const events: Array<L1Event> = []
     const transactions: Array<Mined> = []
@@ -226,18 +241,18 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
       const { call, nonce, sender } = transaction
       if (nonce !== (nonces.get(sender) ?? 0)) continue
       nonces.set(sender, nonce + 1)
-      const done = execute(state, call, sender, { timestamp, gasPrice }, signatureHolds)
+      const done = execute(state, call, sender, { timestamp, baseFee }, signatureHolds)
       if (Result.isSuccess(done)) {
         state = done.success.state
         const position = new L1Position({ block: number, blockHash: hash, timestamp, transaction: name })
         for (const emission of done.success.effects) events.push(...eventOf(emission, position))
       }
-      const gasUsed = options.gas(call)
+      const gasUsed = options.gas(call, Result.isSuccess(done) && done.success.effects.some(({ _tag }) => _tag === "AlreadyProven"))
       const cost = gasUsed * gasPrice
       paid.set(sender, (paid.get(sender) ?? 0n) + cost)
       transactions.push({ hash: name, transaction, error: Result.isFailure(done) ? errorOf(done.failure) : undefined, gasUsed, paid: cost })
     }
-    return { number, hash, timestamp, gasPrice, transactions, events, state, nonces, paid }
+    return { number, hash, timestamp, gasPrice, baseFee, transactions, events, state, nonces, paid }
   }
 
   /** The transactions of the next block: the highest priority fee first, then the oldest. Those of one account keep the order of their nonces. */
@@ -306,6 +321,11 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
   const pending = Effect.gen(function*() {
     return yield* being(candidates(yield* head, yield* Ref.get(gasPrice), Number.POSITIVE_INFINITY))
   })
+  const pendingFor = Effect.fnUntraced(function*(account: Address) {
+    const sentBy = (yield* Clock.currentTimeMillis) - Duration.toMillis(options.visibleAfter)
+    const all = candidates(yield* head, yield* Ref.get(gasPrice), Number.POSITIVE_INFINITY)
+    return yield* being(all.filter(({ since, transaction }) => since <= sentBy || transaction.sender === account))
+  })
 
   return ModelChain.of({
     chainId,
@@ -313,9 +333,10 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
     head,
     changes: Stream.map(SubscriptionRef.changes(chain), headOf),
     pending,
+    pendingFor,
     attempt: (call, sender, behind) =>
       Effect.map(
-        behind === "pending" ? pending : being([]),
+        behind === "pending" ? pendingFor(sender) : being([]),
         (block) => Result.map(execute(block.state, call, sender, block, signatureHolds), ({ effects }) => ({ gas: options.gas(call), effects }))
       ),
     send: Effect.fnUntraced(function*(raw) {
@@ -348,6 +369,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
       }),
     waits: (hash) => Effect.sync(() => pool.some((each) => each.hash === hash)),
     gasPrice,
+    gasMarket: Effect.map(Ref.get(gasPrice), (price) => ({ baseFee: options.baseFeeOf(price), priorityFee: price - options.baseFeeOf(price) })),
     mine: produce(true),
     reorg: (depth, keep) =>
       writer.withPermit(SubscriptionRef.update(chain, (blocks) => {

@@ -5,12 +5,13 @@
  */
 import { Context, Duration, Effect, Layer, Queue, Ref, Stream } from "effect"
 import { type Checkpoint, checkpointDigest, nextCheckpoint, type QuorumCertificate } from "../domain/Checkpoint.ts"
-import { type Address, toAddress, type TransactionHash } from "../domain/Hash.ts"
+import { type Address, type CheckpointId, toAddress, type TransactionHash } from "../domain/Hash.ts"
 import { ValidatorSet } from "../domain/QuorumCertificate.ts"
-import { generationOf } from "../domain/contracts/Registry.ts"
+import { generationOf, type Registry } from "../domain/contracts/Registry.ts"
+import { nextCheckpointNumber } from "../rollup/ledger/CheckpointNumber.ts"
 import { certify, validatorKeys } from "./Certificates.ts"
 import { ModelChain, modelContracts, nonceIn } from "./ModelChain.ts"
-import { ModelLedger, placeIn } from "./ModelLedger.ts"
+import { ModelLedger, type ModelRollup, placeIn } from "./ModelLedger.ts"
 import { hashOf, type ModelCall, modelGas, ModelTransaction, rawOf } from "./ModelTransaction.ts"
 
 /** Who sends for consensus on L1. */
@@ -46,38 +47,60 @@ export const sendAs = Effect.fnUntraced(function*(sender: Address, call: ModelCa
   return hashOf(raw)
 })
 
+/** A revert that the ledger has followed (CP-4). */
+interface Revert {
+  /** The checkpoint that L1 fell back to. */
+  readonly head: CheckpointId
+  readonly tip: number
+  /** The tip or, if later, the last block that the registry refuses as that checkpoint's child. */
+  readonly floor: number
+}
+
 const make = Effect.fnUntraced(function*(options: ModelConsensusOptions) {
   const chain = yield* ModelChain
   const ledger = yield* ModelLedger
   const upTo = yield* Ref.make(options.upTo)
   const news = yield* Queue.sliding<void>(1)
   let last: TransactionHash | undefined
+  const reverts: Array<Revert> = []
 
   const certified = (checkpoint: Checkpoint): QuorumCertificate => {
     const digest = checkpointDigest({ chainId: chain.chainId, registry: modelContracts.registry, epoch: 0n }, checkpoint.id)
     return certify(digest, options.seed, options.validators)
   }
 
-  /** The checkpoint that continues the registry's head; none while its block is not made, or not allowed. */
-  const next = Effect.gen(function*() {
-    const { state: { registry, tip } } = yield* chain.head
-    const generation = generationOf(registry)
-    if (generation > (yield* ledger.rollup).rebuilds.length) yield* ledger.rebuild(tip.number, generation)
-    const interval = ledger.checkpointInterval
-    const reached = Math.max(registry.records.get(registry.headId)!.number, registry.floor)
-    const [rollup, most] = [yield* ledger.rollup, yield* Ref.get(upTo)]
-    for (let number = interval * (Math.floor(reached / interval) + 1); number <= most; number += interval) {
-      const made = rollup.blocks[placeIn(rollup, number)]
-      if (made === undefined) return undefined
-      const checkpoint = nextCheckpoint(registry.headId, made.header, made.totals)
-      // L1 refuses a reverted checkpoint for ever: the same blocks come back under the next one.
-      if (!registry.records.has(checkpoint.id)) return checkpoint
-    }
-    return undefined
+  /** The checkpoint of a block as the child of the registry's head. None while the block is not made. */
+  const checkpointOf = (rollup: ModelRollup, { headId }: Registry, number: number): Checkpoint | undefined => {
+    const made = rollup.blocks[placeIn(rollup, number)]
+    return made === undefined ? undefined : nextCheckpoint(headId, made.header, made.totals)
+  }
+
+  const followRevert = Effect.fnUntraced(function*(registry: Registry) {
+    const { floor: tip, headId: head } = registry
+    yield* ledger.rebuild(tip, generationOf(registry))
+    const rollup = yield* ledger.rollup
+    // L1 refuses a reverted checkpoint for ever, and the same blocks would make it again.
+    const refused = [...registry.records].filter(([id, { number }]) => checkpointOf(rollup, registry, number)?.id === id)
+    reverts.push({ head, tip, floor: Math.max(tip, ...refused.map(([, { number }]) => number)) })
   })
 
+  /** The checkpoint that continues the registry's head; none while its block is not made, or not allowed. */
+  const next = Effect.gen(function*() {
+    const { state: { registry } } = yield* chain.head
+    if (generationOf(registry) > (yield* ledger.rollup).rebuilds.length) yield* followRevert(registry)
+    const toHead = reverts.filter(({ head }) => head === registry.headId)
+    const number = nextCheckpointNumber(ledger.options.checkpointInterval, registry.records.get(registry.headId)!.number, {
+      tips: toHead.filter(({ floor, tip }, i) => floor > tip || i === toHead.length - 1).map(({ tip }) => tip),
+      floor: reverts.at(-1)?.floor ?? 0
+    })
+    return number > (yield* Ref.get(upTo)) ? undefined : checkpointOf(yield* ledger.rollup, registry, number)
+  })
+
+  /** Whether L1 will include the last transaction. It will not if gas has risen, or if a reorganisation left a gap before its nonce. */
+  const isOnItsWay = Effect.map(chain.pending, ({ transactions }) => transactions.some(({ hash }) => hash === last))
+
   const post = Effect.gen(function*() {
-    if ((yield* next) === undefined || (last !== undefined && (yield* chain.waits(last)))) return
+    if ((yield* next) === undefined || (yield* isOnItsWay)) return
     yield* Effect.sleep(options.lag)
     const checkpoint = yield* next
     if (checkpoint === undefined) return

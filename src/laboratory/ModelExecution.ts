@@ -10,19 +10,19 @@ import type { Refusal } from "../domain/contracts/Refusal.ts"
 import { modelProofHolds } from "./ModelProofs.ts"
 import type { ModelCall } from "./ModelTransaction.ts"
 
-/** The base fee of the model's L1: the other half of the price goes to the block's builder. */
-export const baseFeeOf = (gasPrice: bigint): bigint => gasPrice - gasPrice / 2n
+/** The base fee in a price of gas. The block's builder gets the rest: a tip of a tenth of the base fee. */
+export const baseFeeOf = (gasPrice: bigint): bigint => gasPrice - gasPrice / 11n
 
 /** The L1 block that executes a call. */
 interface Surroundings {
   /** L1 time in seconds. */
   readonly timestamp: bigint
-  readonly gasPrice: bigint
+  readonly baseFee: bigint
 }
 
 type CallOf<Kind extends ModelCall["kind"]> = Extract<ModelCall, { readonly kind: Kind }>
 
-const updateEvent = ({ update }: CallOf<"update">, gasPrice: bigint) => {
+const updateEvent = ({ update }: CallOf<"update">, baseFee: bigint) => {
   const { ancestry, checkpoints, mergers, proof, statement: { from, leaves }, submitter, system, tooFew } = update
   const [end, continued] = [leaves[leaves.length - 1]!.blockHash, checkpoints[checkpoints.length - 1]?.blockHash]
   // Without ancestry the path is empty, and END is the checkpoint's own block.
@@ -31,7 +31,7 @@ const updateEvent = ({ update }: CallOf<"update">, gasPrice: bigint) => {
     _tag: "SubmitUpdate",
     update: { system, submitter, tooFew, from: from.hash, leaves, mergers, checkpoints },
     proofHolds: modelProofHolds({ system, from: from.hash, leaves, mergers, path }, proof),
-    baseFee: baseFeeOf(gasPrice)
+    baseFee
   } as const
 }
 
@@ -55,14 +55,14 @@ const redundantEvent = ({ redundant }: CallOf<"redundant">) => {
 const eventFor = (
   call: ModelCall,
   sender: Address,
-  { gasPrice, timestamp }: Surroundings,
+  { baseFee, timestamp }: Surroundings,
   bond: bigint,
   signatureHolds: (call: CallOf<"checkpoint">) => boolean
 ): Event | undefined => {
   const by = { sender, at: timestamp }
   switch (call.kind) {
     case "update":
-      return { ...by, ...updateEvent(call, gasPrice) }
+      return { ...by, ...updateEvent(call, baseFee) }
     case "redundant":
       return { ...by, ...redundantEvent(call) }
     case "announce":

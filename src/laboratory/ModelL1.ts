@@ -9,7 +9,7 @@ import { observe } from "../domain/contracts/Settlement.ts"
 import { CallRefused, L1, type L1Block, L1Unavailable, mapRequests, type SignedTransaction, TransactionForeign, TransactionRefused } from "../chains/l1/L1.ts"
 import { deploymentBlock, type ModelBlock, ModelChain, modelContracts, nonceIn } from "./ModelChain.ts"
 import { modelProofSystems } from "./ModelProofs.ts"
-import { baseFeeOf, errorOf } from "./ModelExecution.ts"
+import { errorOf } from "./ModelExecution.ts"
 import { hashOf, type ModelCall, modelGas, ModelTransaction, rawOf, transactionOf } from "./ModelTransaction.ts"
 
 /**
@@ -61,7 +61,7 @@ const make = Effect.fnUntraced(function*(account: Address) {
   const behind = <A, E>(question: Question, answer: Effect.Effect<A, E>) => Effect.andThen(disturbed(question), answer)
 
   /** What the contracts say in the block that is being made, with what waits. */
-  const pendingView = Effect.map(chain.pending, ({ state, timestamp }) => observe(state, timestamp, [account]))
+  const pendingView = Effect.map(chain.pendingFor(account), ({ state, timestamp }) => observe(state, timestamp, [account]))
   /** What they say as of the latest block. */
   const view = Effect.fnUntraced(function*(about: Address) {
     const { state, timestamp } = yield* chain.head
@@ -103,8 +103,7 @@ const make = Effect.fnUntraced(function*(account: Address) {
     block: (number) => Effect.map(chain.blocks, (blocks) => Option.map(Option.fromUndefinedOr(blocks[number]), headerOf)),
     events: (from, to) => behind("events", Effect.map(chain.blocks, (blocks) => blocks.slice(from, to + 1).flatMap(({ events }) => events))),
     dryRun: (call) => dryRun(call, "pending"),
-    // Half of it is the builders'.
-    gasMarket: Effect.map(Ref.get(chain.gasPrice), (price) => ({ baseFee: baseFeeOf(price), priorityFee: price - baseFeeOf(price) })),
+    gasMarket: chain.gasMarket,
     nextNonce,
     pendingNonce: chain.pendingNonce(account),
     balance: Effect.zipWith(Ref.get(line.funds), chain.head, (funds, { paid }) => funds - (paid.get(account) ?? 0n)),

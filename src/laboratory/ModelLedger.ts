@@ -76,7 +76,7 @@ const refTo = ({ hash, number }: Header) => new BlockRef({ number, hash })
 
 /** The ledger's own doors, beside `LedgerSource`. */
 export class ModelLedger extends Context.Service<ModelLedger, {
-  readonly checkpointInterval: number
+  readonly options: ModelLedgerOptions
   readonly rollup: Effect.Effect<ModelRollup>
   /** The present chain and every later one. */
   readonly changes: Stream.Stream<ModelRollup>
@@ -208,7 +208,7 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
   })
 
   const ledger = ModelLedger.of({
-    checkpointInterval: options.checkpointInterval,
+    options,
     rollup: SubscriptionRef.get(state),
     changes: SubscriptionRef.changes(state),
     rebuild: (tip, generation) =>

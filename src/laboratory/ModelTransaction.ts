@@ -8,9 +8,11 @@ import { Schema } from "effect"
 import { hexToString, keccak256, stringToHex } from "viem/utils"
 import { Wei } from "../domain/Amount.ts"
 import { Checkpoint, QuorumCertificate } from "../domain/Checkpoint.ts"
+import { type SettlementGas, settlementGasOf } from "../domain/fees/Quote.ts"
 import { Address, BlockHash, HexBytes, TransactionHash } from "../domain/Hash.ts"
 import { Statement } from "../domain/Proof.ts"
 import { Transition } from "../domain/contracts/Transition.ts"
+import { modelProofSystems } from "./ModelProofs.ts"
 
 const Update = Schema.Struct({
   statement: Statement,
@@ -79,15 +81,35 @@ export const hashOf = (raw: HexBytes): TransactionHash => TransactionHash.make(k
 /** Bytes as a transaction; throws on any other bytes, which no node of the model sends. */
 export const transactionOf = (raw: HexBytes): ModelTransaction => decodeRaw(hexToString(raw))
 
-/** Gas that each call uses, about as measured with the contracts (see `bench/`). */
-export const modelGas = (call: ModelCall): bigint => {
+/** The gas of settlement with the proof system that has this id on L1. */
+const gasOfSystem = (id: number): SettlementGas =>
+  settlementGasOf(id === modelProofSystems.ultrahonk.id ? "ultrahonk" : "groth16", { blocksPerUpdate: 1, blocksPerCheckpoint: 1 })
+
+const updateGas = ({ checkpoints, statement: { leaves, to }, system }: typeof Update.Type): bigint => {
+  const { block, update } = gasOfSystem(system)
+  // UltraHonk proves the ancestry inside the proof for L1.
+  const verifiesAncestry = system !== modelProofSystems.ultrahonk.id && checkpoints.at(-1)?.number !== to.number
+  return update + block * BigInt(leaves.length) + (verifiesAncestry ? 100_000n : 0n)
+}
+
+const redundantGas = ({ provers, system }: typeof RedundantProof.Type): bigint =>
+  (system === modelProofSystems.ultrahonk.id ? 860_000n : 211_000n) + gasOfSystem(system).block * BigInt(provers.length)
+
+/**
+ * Gas that each call uses, about as measured with the contracts (`contracts/snapshots/`).
+ *
+ * @param isLate whether an update came after a rival's. L1 then verifies nothing, and its sender pays only for the bytes (ST-1).
+ */
+export const modelGas = (call: ModelCall, isLate = false): bigint => {
   switch (call.kind) {
     case "update":
-      return 250_000n + 70_000n * BigInt(call.update.statement.leaves.length)
+      return isLate ? 35_000n + 10_720n * BigInt(call.update.statement.leaves.length) : updateGas(call.update)
     case "redundant":
-      return 200_000n + 40_000n * BigInt(call.redundant.provers.length)
+      return redundantGas(call.redundant)
     case "checkpoint":
-      return 200_000n
+      return gasOfSystem(modelProofSystems.groth16.id).checkpoint
+    case "flag":
+      return 68_000n
     case "revert":
       return 120_000n
     case "join":
@@ -95,7 +117,6 @@ export const modelGas = (call: ModelCall): bigint => {
       return 100_000n
     case "announce":
     case "claim":
-    case "flag":
     case "fund":
     case "endow":
     case "lapse":

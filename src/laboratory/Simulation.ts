@@ -13,7 +13,7 @@
  * ```
  */
 import { Context, Duration, Effect, Exit, Layer, Option, PubSub, Scope, Stream } from "effect"
-import { ProverGas, Wei } from "../domain/Amount.ts"
+import { Wei } from "../domain/Amount.ts"
 import { overdueUpTo } from "../domain/fees/Backlog.ts"
 import { signalOne } from "../domain/Block.ts"
 import { genesisCheckpoint } from "../domain/Checkpoint.ts"
@@ -21,7 +21,6 @@ import { epochOf, multiplierIn } from "../domain/fees/FeeSignal.ts"
 import { type Address, toAddress } from "../domain/Hash.ts"
 import { defaultParameters, type ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { isLive } from "../domain/contracts/Registry.ts"
-import { L1PollInterval } from "../chains/l1/Follower.ts"
 import { L1 } from "../chains/l1/L1.ts"
 import type { LedgerSource } from "../chains/ledger/LedgerSource.ts"
 import { Jobs, type OutputCheck } from "../prover/jobs/Jobs.ts"
@@ -31,11 +30,9 @@ import { connectRoles, type NodeChild, type NodePorts, type Roles, startRoles, s
 import type { Supervisor } from "../prover/node/Supervisor.ts"
 import { OtherSystems, ProofSystem } from "../proofs/ProofSystem.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
-import { FeeOptions } from "../prover/roles/FeeController.ts"
-import { AuditorOptions } from "../prover/roles/RewardAuditor.ts"
+import type { FeeOptions } from "../prover/roles/FeeController.ts"
 import { CertificateCheck } from "../chains/l1/RollupView.ts"
-import { SettlerOptions, SettlerTick } from "../prover/roles/Settler.ts"
-import { PlannerOptions } from "../prover/roles/TreePlanner.ts"
+import type { SettlerOptions } from "../prover/roles/Settler.ts"
 import * as MemoryTransport from "../prover/rpc/MemoryTransport.ts"
 import type { RoleName, RoleTransport } from "../prover/rpc/RoleTransport.ts"
 import type { Database } from "../prover/store/Database.ts"
@@ -46,6 +43,8 @@ import { consensusAccount, layer as consensusLayer, ModelConsensus, type ModelCo
 import { layer as l1Layer, ModelLine } from "./ModelL1.ts"
 import { defaultModelLedger, layer as ledgerLayer, ModelLedger, type ModelLedgerOptions, placeIn } from "./ModelLedger.ts"
 import { layer as proofsLayer, ModelProver, type ModelProofsOptions } from "./ModelProofs.ts"
+import { type OperatorSettings, settingsLayer } from "./OperatorSettings.ts"
+import { makeProcessAlarms } from "./ProcessAlarms.ts"
 
 /** The account of the operator with a number, from 1 on. */
 export const simulatedAccount = (number: number): Address => toAddress(`0x${number.toString(16).padStart(40, "0")}`)
@@ -111,20 +110,13 @@ const makeRollup = Effect.fnUntraced(function*(options: SimulationOptions) {
 export const layer = (options: SimulationOptions): Layer.Layer<ModelChain | ModelLedger | LedgerSource | ModelConsensus> =>
   Layer.effectContext(makeRollup(options))
 
-export interface OperatorOptions {
+export interface OperatorOptions extends OperatorSettings {
   /** Told apart from other operators by it. */
   readonly name: string
   readonly account: Address
   readonly proofs?: Partial<ModelProofsOptions>
   /** A second proof system, UltraHonk unless told. Without it, the node has one. */
   readonly secondProofs?: Partial<ModelProofsOptions>
-  readonly settling?: Partial<SettlerOptions>
-  readonly fees?: Partial<FeeOptions>
-  readonly auditing?: Partial<AuditorOptions>
-  /** How often the node asks for L1's newest block; 12 seconds unless told. */
-  readonly l1Poll?: Duration.Input
-  /** How often its settler looks again; 10 seconds unless told. */
-  readonly tick?: Duration.Input
   /** Its provider of L1, made of an honest one. */
   readonly provider?: (l1: L1["Service"]) => L1["Service"]
 }
@@ -143,7 +135,7 @@ export interface Operator {
   readonly roles: Context.Context<Roles>
   /** Starts the node, unless it runs. */
   readonly start: Effect.Effect<void>
-  /** Ends it wherever it stands, as a power cut does. */
+  /** Ends it wherever it stands, as a power cut does. Its alarms end with it. */
   readonly stop: Effect.Effect<void>
   readonly supervisor: Effect.Effect<Option.Option<Supervisor>>
   /** Makes a role of a running node fail. */
@@ -151,28 +143,8 @@ export interface Operator {
   readonly alarms: Alarms["Service"]
 }
 
-const gwei = 10n ** 9n
-
-const settlingBy = (parameters: ProtocolParameters): SettlerOptions => ({
-  blocksPerUpdate: 1,
-  maxBlocks: 16,
-  patience: "30 minutes",
-  parameters,
-  maxFeePerGas: 100n * gwei,
-  maxPriorityFeePerGas: 100n * gwei,
-  dailyBudget: 1_000n * ether,
-  profitableOnly: false,
-  replaceAfter: "2 minutes",
-  confirmations: 1
-})
-
-/** What control roles of an operator stand on, beside the rollup: its own sight of L1, and its decisions. */
-export const operatorPorts = (account: Address, parameters: ProtocolParameters, { fees, settling }: Pick<OperatorOptions, "fees" | "settling"> = {}) =>
-  Layer.mergeAll(
-    l1Layer(account),
-    Layer.succeed(SettlerOptions, { ...settlingBy(parameters), ...settling }),
-    Layer.succeed(FeeOptions, { rule: defaultModelLedger.price, blockGas: ProverGas.make(32_000n), ...fees })
-  )
+/** What control roles of an operator stand on, beside the rollup: its own sight of L1, and its settings. */
+export const operatorPorts = (account: Address, settings: OperatorSettings = {}) => Layer.merge(l1Layer(account), settingsLayer(settings))
 
 /** An operator's proof systems. `ModelProver` is that of the first. */
 const proofsOf = Effect.fnUntraced(function*({ name, proofs, secondProofs }: OperatorOptions) {
@@ -185,17 +157,16 @@ const proofsOf = Effect.fnUntraced(function*({ name, proofs, secondProofs }: Ope
 /** Sets an operator up; its node is not started yet. */
 export const makeOperator = Effect.fnUntraced(function*(
   options: OperatorOptions
-): Effect.fn.Return<Operator, never, ModelChain | LedgerSource | Scope.Scope> {
+): Effect.fn.Return<Operator, never, ModelChain | ModelLedger | LedgerSource | Scope.Scope> {
   const { account, name } = options
-  const chain = yield* ModelChain
-  const { state: { parameters } } = yield* chain.head
-  const shared = yield* Effect.context<ModelChain | LedgerSource>()
+  const shared = yield* Effect.context<ModelChain | ModelLedger | LedgerSource>()
+  const { alarms, forget } = yield* makeProcessAlarms
   const ports: Layer.Layer<
     L1 | ModelLine | LedgerSource | ProofSystem | ModelProver | Database | Store | Alarms | Jobs | OutputCheck | SettlerOptions | FeeOptions | RoleTransport
   > = Layer.mergeAll(
-    operatorPorts(account, parameters, options),
+    operatorPorts(account, options),
     Layer.provideMerge(Layer.orDie(embeddedStore(":memory:")), Layer.effectContext(proofsOf(options))),
-    Alarms.layer,
+    Layer.succeed(Alarms, alarms),
     MemoryTransport.layer
   ).pipe(Layer.provideMerge(Layer.succeedContext(shared)))
   const context = yield* Layer.build(ports)
@@ -205,7 +176,7 @@ export const makeOperator = Effect.fnUntraced(function*(
   const stop = Effect.suspend(() => {
     const scope = running?.scope
     running = undefined
-    return scope === undefined ? Effect.void : Scope.close(scope, Exit.void)
+    return scope === undefined ? Effect.void : Effect.andThen(Scope.close(scope, Exit.void), forget)
   })
   yield* Effect.addFinalizer(() => stop)
 
@@ -229,18 +200,9 @@ export const makeOperator = Effect.fnUntraced(function*(
     const supervisor = yield* startRoles(supervision, crashable).pipe(
       Effect.provideService(L1, options.provider?.(Context.get(context, L1)) ?? Context.get(context, L1)),
       Effect.provideContext(Context.add(context, Scope.Scope, scope)),
-      Effect.provideService(L1PollInterval, options.l1Poll ?? "12 seconds"),
       Effect.provideService(CertificateCheck, checkCertificate),
-      Effect.provideService(SettlerTick, options.tick ?? "10 seconds"),
       // The machine that runs a simulation is not part of it.
-      Effect.provideService(ProvingHost, { name, sizes: ["small", "big"], cores: 2, memory: 4_096 }),
-      // As a real node's configuration does it.
-      Effect.updateService(PlannerOptions, (given) => ({
-        ...given,
-        mergeUpTo: options.settling?.blocksPerUpdate ?? 1,
-        maxBlocks: options.settling?.maxBlocks ?? 16
-      })),
-      Effect.updateService(AuditorOptions, (given) => ({ ...given, ...options.auditing }))
+      Effect.provideService(ProvingHost, { name, sizes: ["small", "big"], cores: 2, memory: 1_000_000 })
     )
     running = { scope, supervisor }
   })
@@ -257,7 +219,7 @@ export const makeOperator = Effect.fnUntraced(function*(
     start,
     stop,
     crash: (role) => Effect.asVoid(PubSub.publish(crashes, role)),
-    alarms: Context.get(context, Alarms),
+    alarms,
     supervisor: Effect.sync(() => Option.map(Option.fromUndefinedOr(running), ({ supervisor }) => supervisor))
   }
 })

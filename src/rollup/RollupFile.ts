@@ -20,6 +20,9 @@ const { fields } = ProtocolParameters
 /** The lowest price of a unit of prover gas, unless the rollup sets another one. */
 const usualFloor = ProverPrice.make(20n * 10n ** 9n)
 
+/** The size of the provers' updates, unless the rollup sets another one. */
+export const usualUpdateSize = { blocksPerUpdate: 8, maxBlocks: 16 }
+
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 
 /** A parameter in seconds, written like "5 hours". */
@@ -162,7 +165,7 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
   /** Blocks between checkpoints. */
   checkpointInterval: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 2_048 })),
   /** Default size of the provers' updates. */
-  settling: defaulting(Schema.Struct({ blocksPerUpdate: natural, maxBlocks: natural }), { blocksPerUpdate: 8, maxBlocks: 16 }),
+  settling: defaulting(Schema.Struct({ blocksPerUpdate: natural, maxBlocks: natural }), usualUpdateSize),
   /** Where provers read the blocks. Default: each prover names a ledger of its own. */
   ledger: Schema.optionalKey(LedgerConfig),
   /** Multiaddresses of provers that new ones connect to first. */

@@ -7,23 +7,22 @@ import * as SharedConfig from "../../src/prover/cluster/SharedConfig.ts"
 import { type HostOptions, startHost } from "../../src/prover/cluster/startHost.ts"
 import { devnetParameters } from "../../src/devnet/DevnetConfig.ts"
 import { ProverGas, ProverPrice } from "../../src/domain/Amount.ts"
-import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { Deployment } from "../../src/chains/l1/contracts/Deployment.ts"
-import { L1PollInterval } from "../../src/chains/l1/Follower.ts"
 import { DevnetLedgerConfig } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { NodeConfig, WorkConfig } from "../../src/prover/node/NodeConfig.ts"
 import { connectRoles } from "../../src/prover/node/ProverNode.ts"
 import { FeeController } from "../../src/prover/roles/FeeController.ts"
 import { ProverPool } from "../../src/prover/roles/ProverPool.ts"
-import { AuditorOptions, RewardAuditor } from "../../src/prover/roles/RewardAuditor.ts"
+import { RewardAuditor } from "../../src/prover/roles/RewardAuditor.ts"
 import { CertificateCheck } from "../../src/chains/l1/RollupView.ts"
-import { Settler, SettlerTick } from "../../src/prover/roles/Settler.ts"
+import { Settler } from "../../src/prover/roles/Settler.ts"
 import { TreePlanner } from "../../src/prover/roles/TreePlanner.ts"
 import { roleNames } from "../../src/prover/rpc/RoleTransport.ts"
 import { Database } from "../../src/prover/store/Database.ts"
 import { checkCertificate } from "../../src/laboratory/Certificates.ts"
 import * as ModelLedger from "../../src/laboratory/ModelLedger.ts"
 import * as ModelProofs from "../../src/laboratory/ModelProofs.ts"
+import { eager } from "../../src/laboratory/EagerOperator.ts"
 import { layer as modelRollup, operatorPorts, simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
 import { RoleLeases } from "../../src/prover/store/RoleLeases.ts"
@@ -33,7 +32,7 @@ import { freshDatabase, Postgres } from "../postgres.ts"
 import { startReceiver } from "../telemetry/receiver.ts"
 import { loopback, quietly, secret } from "./hosts.ts"
 
-const ports = operatorPorts(simulatedAccount(1), defaultParameters).pipe(
+const ports = operatorPorts(simulatedAccount(1), eager()).pipe(
   Layer.provideMerge(modelRollup({ seed: "hosts", ledger: { length: 2, blockTime: Duration.millis(200) } }))
 )
 
@@ -132,12 +131,10 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("an o
           Effect.provide(ModelProofs.layer({ capacity: 1, blockTime: () => Duration.millis(50) }))
         )
       }, Scope.provide(hosts))
-      const ports = Layer.provideMerge(operatorPorts(account, defaultParameters), Layer.succeedContext(rollup))
+      const hurried = { l1Poll: "50 millis", tick: "50 millis", auditing: { claimAtLeast: 1n, claimGasShare: 1n } }
+      const ports = Layer.provideMerge(operatorPorts(account, eager(hurried)), Layer.succeedContext(rollup))
       const { roles } = yield* start("control", { control: { ports } }).pipe(
-        Effect.provideService(CertificateCheck, checkCertificate),
-        Effect.provideService(L1PollInterval, "50 millis"),
-        Effect.provideService(SettlerTick, "50 millis"),
-        Effect.provideService(AuditorOptions, { claimAtLeast: 1n, claimGasShare: 1n })
+        Effect.provideService(CertificateCheck, checkCertificate)
       )
       yield* start("prover", { proving: { sizes: ["small", "big"], cores: 1, memory: 1_024 } })
       yield* Stream.runHead(Stream.filter(Context.get(roles, RewardAuditor).changes(), ({ own }) => own.claimed > 0n))

@@ -10,9 +10,10 @@ import { layerNetwork, MemoryNetwork, type MemoryNetworkOptions } from "../../sr
 import { messageCodec, proofMessage } from "../../src/prover/gossip/Messages.ts"
 import { ProofGossip } from "../../src/prover/gossip/ProofGossip.ts"
 import type { StrategyName } from "../../src/domain/planning/Strategy.ts"
-import { PlannerOptions, TreePlanner } from "../../src/prover/roles/TreePlanner.ts"
+import { TreePlanner } from "../../src/prover/roles/TreePlanner.ts"
 import { ProofExchange } from "../../src/prover/roles/ProofExchange.ts"
-import { layer, makeOperator, type Operator } from "../../src/laboratory/Simulation.ts"
+import { makeOperator } from "../../src/laboratory/EagerOperator.ts"
+import { layer, type Operator } from "../../src/laboratory/Simulation.ts"
 import { ModelLedger } from "../../src/laboratory/ModelLedger.ts"
 import { flipBit, withBytes } from "../proofs/fixture.ts"
 import { pass, virtual } from "../simulation/virtual.ts"
@@ -56,13 +57,13 @@ const start = Effect.fnUntraced(function*(
     account: accounts[number - 1]!,
     proofs: { blockTime: () => provingTime },
     settling: { blocksPerUpdate: 100, patience: "1 day", races: false },
+    planning: { strategy },
     l1Poll: "1 second"
   }).pipe(Effect.provideService(Clock.Clock, clock))
   const gossip = yield* Effect.provideService(join(name), Clock.Clock, clock)
   yield* operator.start.pipe(
     Effect.provideService(ProofGossip, gossip),
-    Effect.provideService(HintSigner, makeHintSigner(domain, Redacted.make(keys[number - 1]!))),
-    Effect.updateService(PlannerOptions, (options) => ({ ...options, strategy }))
+    Effect.provideService(HintSigner, makeHintSigner(domain, Redacted.make(keys[number - 1]!)))
   )
   return { ...operator, gossip }
 })

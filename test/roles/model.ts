@@ -199,6 +199,8 @@ const l1 = ModelL1.layer(account).pipe(
     slot: Duration.seconds(1),
     emptyBlocks: Duration.infinity,
     gas,
+    baseFeeOf: (price) => price - price / 2n,
+    visibleAfter: Duration.zero,
     first: [{ sender: ModelConsensus.consensusAccount, call: { kind: "fund", amount: Wei.make(funds) } }]
   })),
   Layer.provideMerge(ModelLedger.layer(ledgerOptions))

@@ -1,6 +1,7 @@
 import { assert } from "@effect/vitest"
 import { Duration, Effect, Option, Stream } from "effect"
-import { makeOperator, simulatedAccount } from "../../src/laboratory/Simulation.ts"
+import { makeOperator } from "../../src/laboratory/EagerOperator.ts"
+import { simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"
 import { minute, said, until, worldOf } from "./world.ts"
 

@@ -4,7 +4,8 @@ import { Duration, Effect, Ref } from "effect"
 import { JobState } from "../../src/prover/jobs/Jobs.ts"
 import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { blockIn, ModelLedger } from "../../src/laboratory/ModelLedger.ts"
-import { makeOperator, simulatedAccount } from "../../src/laboratory/Simulation.ts"
+import { makeOperator } from "../../src/laboratory/EagerOperator.ts"
+import { simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"
 import { assertSound, deedsOf, hour, minute, said, until, worldOf } from "./world.ts"
 
@@ -95,11 +96,11 @@ describe("CP-4: the proof deadline", () => {
       assert.strictEqual(update!.to.hash, blockIn(earlier, update!.to.number)!.hash)
       assert.deepStrictEqual(yield* Ref.get(node.prover.interrupted), [])
       assert.deepStrictEqual((yield* deedsOf(alice)).slice(0, 2), ["announce", "revert"])
-      // Genesis, 2 and 4, and then 4 again, behind genesis.
+      // Genesis, 2 and 4. L1 refuses 2 behind genesis for ever, so 1 comes between them.
       const checkpoints = (yield* said("CheckpointRegistered")).map(({ checkpoint }) => checkpoint)
-      assert.deepStrictEqual(checkpoints.map(({ number }) => Number(number)), [0, 2, 4, 4])
+      assert.deepStrictEqual(checkpoints.map(({ number }) => Number(number)), [0, 2, 4, 1, 2, 4])
       assert.strictEqual(checkpoints[3]!.parent, checkpoints[0]!.id)
-      assert.strictEqual(checkpoints[3]!.blockHash, checkpoints[2]!.blockHash)
+      assert.strictEqual(checkpoints[5]!.blockHash, checkpoints[2]!.blockHash)
       yield* assertSound(node)
     }).pipe(Effect.provide(worldOf("late", { parameters }))))
 

@@ -14,7 +14,8 @@ import { layerNetwork, MemoryNetwork } from "../../src/laboratory/MemoryGossip.t
 import { messageCodec, proofMessage } from "../../src/prover/gossip/Messages.ts"
 import { ProofGossip } from "../../src/prover/gossip/ProofGossip.ts"
 import { ProofExchange } from "../../src/prover/roles/ProofExchange.ts"
-import { makeOperator, type Operator, type OperatorOptions } from "../../src/laboratory/Simulation.ts"
+import { makeOperator } from "../../src/laboratory/EagerOperator.ts"
+import { type Operator, type OperatorOptions } from "../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"
 import { activityOf, assertSound, creditsOf, said, until, worldOf } from "./world.ts"
 

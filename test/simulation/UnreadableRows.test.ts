@@ -3,7 +3,8 @@
  */
 import { assert, describe } from "@effect/vitest"
 import { Context, Effect, Option, Stream } from "effect"
-import { makeOperator, simulatedAccount } from "../../src/laboratory/Simulation.ts"
+import { makeOperator } from "../../src/laboratory/EagerOperator.ts"
+import { simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { Database } from "../../src/prover/store/Database.ts"
 import { pass, virtual } from "./virtual.ts"
 import { assertSound, deedsOf, until, worldOf } from "./world.ts"

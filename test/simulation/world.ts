@@ -14,14 +14,14 @@ export const hour = 3_600
 
 /**
  * Four blocks, ten minutes apart, with a checkpoint for every two; L1 makes a block of a transaction within a second, and an empty
- * one every five minutes, so that hours without news cost little.
+ * one every five minutes, so that hours without news cost little. All nodes see a pending transaction at once.
  */
 export const worldOf = (seed: string, options: Partial<SimulationOptions> = {}) =>
   layer({
     seed,
     ...options,
     ledger: { blockTime: Duration.minutes(10), checkpointInterval: 2, length: 4, ...options.ledger },
-    chain: { slot: Duration.seconds(1), emptyBlocks: Duration.minutes(5), ...options.chain }
+    chain: { slot: Duration.seconds(1), emptyBlocks: Duration.minutes(5), visibleAfter: Duration.zero, ...options.chain }
   })
 
 export type World = Layer.Success<ReturnType<typeof worldOf>>

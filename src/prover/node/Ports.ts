@@ -2,17 +2,13 @@
  * Builds the ports below a node's roles from its configuration. A single node and a host of a cluster use the same ones.
  */
 import type { PrivateKey } from "@libp2p/interface"
-import { Array, Context, Duration, Effect, Layer, Order, Redacted, Schedule } from "effect"
+import { Array, Context, Effect, Layer, Order, Redacted, Schedule } from "effect"
 import { type LocalAccount, toHex } from "viem"
 import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
 import { HexBytes, toAddress } from "../../domain/Hash.ts"
-import { usualHeadStart } from "../../domain/settling/RaceOrder.ts"
-import { defaultHintRules } from "../../domain/planning/Peers.ts"
 import { type HintDomain, HintSigner, isVouched, makeHintSigner, publicHintKey, voucherData } from "../gossip/HintSignature.ts"
 import * as Libp2pGossip from "../gossip/Libp2pGossip.ts"
-import { BigFrom } from "../jobs/ProofJobs.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
-import { L1PollInterval } from "../../chains/l1/Follower.ts"
 import { makeL1GasPrice } from "../../chains/l1/L1GasPrice.ts"
 import { ProvidersWatch } from "../../chains/l1/Providers.ts"
 import { type Signer, signed } from "../../chains/l1/account/Signer.ts"
@@ -24,12 +20,10 @@ import * as Groth16 from "../../proofs/groth16/Groth16.ts"
 import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
-import { FeeOptions } from "../roles/FeeController.ts"
-import { SettlerOptions } from "../roles/Settler.ts"
-import { PlannerOptions } from "../roles/TreePlanner.ts"
 import { ConfigFlags } from "./ConfigFlags.ts"
 import { keyFolders, type L1Config, type NodeConfig, type ProvingConfig } from "./NodeConfig.ts"
 import type { Costs } from "./NodeService.ts"
+import { type RoleDecisions, roleSettings } from "./RoleSettings.ts"
 
 const unfit = (condition: Condition) => new NodeUnfit({ condition })
 
@@ -179,55 +173,11 @@ export const peersPort = Effect.fnUntraced(function*(
   return Layer.merge(Libp2pGossip.layer({ domain, ...gossip, identity }), Layer.succeed(HintSigner, hintSigner))
 })
 
-/** The operator's settings for its roles. */
-export interface Decisions extends Pick<NodeConfig, "rollup" | "work" | "settling" | "flagging"> {
-  readonly l1: Pick<typeof L1Config.Type, "url" | "pollInterval" | "confirmations">
-  readonly proving: Pick<typeof ProvingConfig.Type, "bigFrom">
+/** The operator's settings for its roles, and where they ask for L1's gas price. */
+export interface Decisions extends RoleDecisions {
+  readonly l1: RoleDecisions["l1"] & Pick<typeof L1Config.Type, "url">
 }
 
 /** Converts the operator's settings into the options of the roles. */
-export const roleOptions = Effect.fnUntraced(function*({ flagging, l1, proving, rollup, settling, work }: Decisions, costs: Costs) {
-  const { parameters } = rollup
-  return Context.make(L1PollInterval, l1.pollInterval).pipe(
-    Context.add(PlannerOptions, {
-      reservationPrice: Effect.sync(() => costs.reservationPrice),
-      shares: parameters.shares,
-      bonus: parameters,
-      strategy: work.strategy,
-      peers: work.peers,
-      hints: work.grace === undefined ? defaultHintRules : { ...defaultHintRules, grace: Math.max(Duration.toMillis(work.grace), 1) },
-      mergeUpTo: settling.blocksPerUpdate,
-      maxBlocks: settling.maxBlocks
-    }),
-    Context.add(BigFrom, proving.bigFrom),
-    Context.add(SettlerOptions, {
-      ...settling,
-      headStart: settling.headStart ?? usualHeadStart,
-      scalesHeadStart: settling.headStart === undefined,
-      parameters,
-      races: settling.when === "race",
-      confirmations: l1.confirmations
-    }),
-    Context.add(FeeOptions, {
-      rule: rollup.price,
-      blockGas: rollup.blockGas,
-      settlement: { gas: rollup.settlementGas, l1GasPrice: yield* makeL1GasPrice(l1.url) },
-      signal: {
-        ...parameters,
-        blockTime: Duration.toSeconds(rollup.blockTime),
-        checkpointInterval: rollup.checkpointInterval
-      },
-      ...(flagging === undefined ? {} : {
-        flagging: {
-          get costPerGas() {
-            return costs.provingCost
-          },
-          minMargin: flagging.minMargin,
-          // Provers earn the merge share as well: for merges, or with the block where proofs have none (RW-2).
-          leafShare: parameters.shares.leaf + parameters.shares.merge,
-          flagAfter: BigInt(Math.ceil(Duration.toSeconds(flagging.flagAfter)))
-        }
-      })
-    })
-  )
-})
+export const roleOptions = (decisions: Decisions, costs: Costs) =>
+  Effect.map(makeL1GasPrice(decisions.l1.url), (l1GasPrice) => roleSettings(decisions, costs, l1GasPrice))

@@ -11,17 +11,16 @@ import { Leaf, Proof, Statement } from "../../../src/domain/Proof.ts"
 import { type HintDomain, HintSigner, makeHintSigner } from "../../../src/prover/gossip/HintSignature.ts"
 import { lonely, ProofGossip } from "../../../src/prover/gossip/ProofGossip.ts"
 import { ProvingHost } from "../../../src/prover/jobs/ProvingWorker.ts"
-import { L1PollInterval } from "../../../src/chains/l1/Follower.ts"
 import { startRoles } from "../../../src/prover/node/ProverNode.ts"
 import { restartAsked, type Supervisor } from "../../../src/prover/node/Supervisor.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { CertificateCheck } from "../../../src/chains/l1/RollupView.ts"
 import { checkCertificate } from "../../../src/laboratory/Certificates.ts"
-import { SettlerTick } from "../../../src/prover/roles/Settler.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { headerIn, blockIn, ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
 import { modelBlockProof } from "../../../src/laboratory/ModelProofs.ts"
-import { layer, makeOperator, type Operator, simulatedAccount } from "../../../src/laboratory/Simulation.ts"
+import { makeOperator } from "../../../src/laboratory/EagerOperator.ts"
+import { layer, type Operator, simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 
 export const rollup: HintDomain = { chainId: 1n, stateUpdate: toAddress(pad("0x77", { size: 20 })) }
 const keyOf = (number: number) => pad(`0x${number.toString(16)}`, { size: 32 })
@@ -56,7 +55,9 @@ export const startNode = Effect.fnUntraced(function*({ gossip = lonely, poll = "
       name: "fuzzed",
       account: accountOf(1),
       proofs: { blockTime: () => Duration.days(10_000) },
-      settling: { races: false, redundancy: false }
+      settling: { races: false, redundancy: false },
+      l1Poll: poll,
+      tick: "1 minute"
     })
     const alarms = yield* Layer.build(Alarms.layer)
     const supervisor = yield* startRoles().pipe(
@@ -64,8 +65,6 @@ export const startNode = Effect.fnUntraced(function*({ gossip = lonely, poll = "
       Effect.provideService(ProofGossip, gossip),
       Effect.provideService(HintSigner, signerOf(1)),
       Effect.provideService(CertificateCheck, checkCertificate),
-      Effect.provideService(L1PollInterval, poll),
-      Effect.provideService(SettlerTick, "1 minute"),
       Effect.provideService(ProvingHost, { name: "fuzzed", sizes: ["small", "big"], cores: 2, memory: 4_096 })
     )
     // Until all blocks are made and the node has seen them.

@@ -13,9 +13,10 @@ import { type HintSigner as Signer, HintSigner, makeHintSigner } from "../../../
 import type { Libp2pGossipOptions } from "../../../src/prover/gossip/libp2p/Options.ts"
 import { type CutOff, ProofGossip } from "../../../src/prover/gossip/ProofGossip.ts"
 import { ExchangeOptions, ProofExchange } from "../../../src/prover/roles/ProofExchange.ts"
-import { PlannerOptions } from "../../../src/prover/roles/TreePlanner.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
-import { layer, makeOperator, type Operator } from "../../../src/laboratory/Simulation.ts"
+import { defaultHintRules } from "../../../src/domain/planning/Peers.ts"
+import { makeOperator } from "../../../src/laboratory/EagerOperator.ts"
+import { layer, type Operator } from "../../../src/laboratory/Simulation.ts"
 import type { Gossip } from "../conformance.ts"
 import { addressOf, type BarePeer, domain, startGossip, until } from "../peers.ts"
 
@@ -55,14 +56,14 @@ export const honestNode = Effect.fnUntraced(function*(
     account: accountOf(number),
     proofs: { blockTime: () => Duration.fromInputUnsafe(provingTime), linkTime: Duration.millis(50) },
     settling: { blocksPerUpdate: 2, patience: "1 minute" },
+    planning: { hints: { ...defaultHintRules, lifetime: 2_000, firstGuess: 750 } },
     l1Poll: "200 millis",
     tick: "200 millis"
   })
   yield* operator.start.pipe(
     Effect.provideService(ProofGossip, gossip),
     Effect.provideService(HintSigner, signerOf(number)),
-    Effect.provideService(ExchangeOptions, { fetchEvery: "1 second", fetchPause: "200 millis", hintEvery: "2 seconds", hintLifetime: "10 seconds" }),
-    Effect.updateService(PlannerOptions, (given) => ({ ...given, hints: { ...given.hints, lifetime: 2_000, firstGuess: 750 } }))
+    Effect.provideService(ExchangeOptions, { fetchEvery: "1 second", fetchPause: "200 millis", hintEvery: "2 seconds", hintLifetime: "10 seconds" })
   )
   return { ...operator, gossip }
 })

@@ -1,0 +1,70 @@
+/**
+ * The options of a node's roles, from its configuration. Real nodes and simulated ones get them here.
+ */
+import { Context, Duration, Effect, type Option } from "effect"
+import { defaultHintRules } from "../../domain/planning/Peers.ts"
+import { usualHeadStart } from "../../domain/settling/RaceOrder.ts"
+import { L1PollInterval } from "../../chains/l1/Follower.ts"
+import { BigFrom } from "../jobs/ProofJobs.ts"
+import { FeeOptions } from "../roles/FeeController.ts"
+import { SettlerOptions } from "../roles/Settler.ts"
+import { PlannerOptions } from "../roles/TreePlanner.ts"
+import type { L1Config, NodeConfig, ProvingConfig } from "./NodeConfig.ts"
+import type { Costs } from "./NodeService.ts"
+
+/** The operator's settings for its roles. */
+export interface RoleDecisions extends Pick<NodeConfig, "rollup" | "work" | "settling" | "flagging"> {
+  readonly l1: Pick<typeof L1Config.Type, "pollInterval" | "confirmations">
+  readonly proving: Pick<typeof ProvingConfig.Type, "bigFrom">
+}
+
+/** Converts the operator's settings into the options of the roles. */
+export const roleSettings = (
+  { flagging, l1, proving, rollup, settling, work }: RoleDecisions,
+  costs: Costs,
+  l1GasPrice: Effect.Effect<Option.Option<bigint>>
+): Context.Context<SettlerOptions | FeeOptions> => {
+  const { parameters } = rollup
+  return Context.make(L1PollInterval, l1.pollInterval).pipe(
+    Context.add(PlannerOptions, {
+      reservationPrice: Effect.sync(() => costs.reservationPrice),
+      shares: parameters.shares,
+      bonus: parameters,
+      strategy: work.strategy,
+      peers: work.peers,
+      hints: work.grace === undefined ? defaultHintRules : { ...defaultHintRules, grace: Math.max(Duration.toMillis(work.grace), 1) },
+      mergeUpTo: settling.blocksPerUpdate,
+      maxBlocks: settling.maxBlocks
+    }),
+    Context.add(BigFrom, proving.bigFrom),
+    Context.add(SettlerOptions, {
+      ...settling,
+      headStart: settling.headStart ?? usualHeadStart,
+      scalesHeadStart: settling.headStart === undefined,
+      parameters,
+      races: settling.when === "race",
+      confirmations: l1.confirmations
+    }),
+    Context.add(FeeOptions, {
+      rule: rollup.price,
+      blockGas: rollup.blockGas,
+      settlement: { gas: rollup.settlementGas, l1GasPrice },
+      signal: {
+        ...parameters,
+        blockTime: Duration.toSeconds(rollup.blockTime),
+        checkpointInterval: rollup.checkpointInterval
+      },
+      ...(flagging === undefined ? {} : {
+        flagging: {
+          get costPerGas() {
+            return costs.provingCost
+          },
+          minMargin: flagging.minMargin,
+          // Provers earn the merge share as well: for merges, or with the block where proofs have none (RW-2).
+          leafShare: parameters.shares.leaf + parameters.shares.merge,
+          flagAfter: BigInt(Math.ceil(Duration.toSeconds(flagging.flagAfter)))
+        }
+      })
+    })
+  )
+}
