@@ -6,13 +6,14 @@ import { Effect, Schedule, Stream } from "effect"
 import { encodeFunctionData } from "viem"
 import { BlockNumber } from "../domain/Amount.ts"
 import { type CertifiedCheckpoint, encodeCheckpoint } from "../domain/Checkpoint.ts"
-import { compareBooks, explainDifference } from "../domain/contracts/Audit.ts"
+import { explainDifference } from "../domain/contracts/Audit.ts"
 import { checkpointRegistryAbi, rewardVaultAbi } from "../chains/l1/contracts/abi.ts"
 import { L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.ts"
 import { offerNext, readerOf, withAccount } from "../chains/l1/account/Inclusion.ts"
 import { L1 } from "../chains/l1/L1.ts"
 import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
 import { RollupView } from "../chains/l1/RollupView.ts"
+import { compareVault, readAsOf } from "../chains/l1/VaultAudit.ts"
 import { type PaidContracts, payerOf } from "../chains/l1/account/Registration.ts"
 
 /**
@@ -43,17 +44,19 @@ export const postCheckpoints = Effect.fnUntraced(function*(contracts: PaidContra
     const read = yield* Stream.runHead(Stream.filter(view.changes, ({ block }) => block.number >= newest))
     // The changes of the view have no end.
     const { block, books, own } = yield* Effect.orDie(Effect.fromOption(read))
-    const [difference] = compareBooks(books, own.credited - own.claimed, yield* l1.balances(block))
+    const [difference] = yield* compareVault(l1, { block, books, own })
     if (difference !== undefined) {
       yield* view.doubt
       const reason = `its provider may have left out events, so it is not known what was paid: ${explainDifference(difference)}`
       return yield* new L1StepFailed({ step: "reading the payments to the vault", reason })
     }
     const blockNumber = BigInt(block.number)
-    const [head, nonce] = yield* onL1Step(
+    const readHead = onL1Step(
       "reading the registry's head",
       () => Promise.all([client.readContract({ ...registry, functionName: "headId", blockNumber }), client.getTransactionCount({ address, blockNumber })])
     )
+    // With the nonce of the next block, a payment in that block would be made again.
+    const [head, nonce] = yield* readAsOf(l1, block, readHead)
     return { head, nonce, paid: own.funded }
   })
 

@@ -2,12 +2,13 @@
  * The auditor must raise each of its alarms, however slow L1 is, and never take silence for agreement.
  */
 import { assert, describe } from "@effect/vitest"
-import { Effect, Layer, Ref, Stream } from "effect"
+import { Effect, Equal, Layer, Logger, Ref, Stream } from "effect"
 import { Wei } from "../../src/domain/Amount.ts"
 import type { Difference, VaultBalances } from "../../src/domain/contracts/Audit.ts"
 import { Credited, type L1Event } from "../../src/chains/l1/Events.ts"
 import { L1PollInterval } from "../../src/chains/l1/Follower.ts"
 import { L1, L1Unavailable } from "../../src/chains/l1/L1.ts"
+import { ModelChain } from "../../src/laboratory/ModelChain.ts"
 import { connectRoles, startRoles } from "../../src/prover/node/ProverNode.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { RewardAuditor } from "../../src/prover/roles/RewardAuditor.ts"
@@ -83,6 +84,32 @@ describe("RW-5, RW-7: the auditor", () => {
         assert.isTrue(yield* alarmed)
       }).pipe(Effect.provide(world)))
   }
+
+  virtual("finds nothing where L1 answers about its newest block from the state of the next, as anvil does while it mines", () =>
+    Effect.gen(function*() {
+      const l1 = yield* L1
+      const chain = yield* ModelChain
+      const alarms = yield* Alarms
+      let [early, doubts] = [0, 0]
+      const mining = L1.of({
+        ...l1,
+        balances: Effect.fnUntraced(function*(block) {
+          if ((yield* chain.head).number > block.number) return yield* l1.balances(block)
+          // The question arrives just as the next block is made.
+          yield* Stream.runHead(Stream.filter(chain.changes, ({ number }) => number > block.number))
+          const [right, next] = [yield* l1.balances(block), yield* l1.balances(yield* l1.latest)]
+          if (!Equal.equals(right, next)) early++
+          return next
+        })
+      })
+      const codes = new Set<string>()
+      yield* Effect.forkChild(Stream.runForEach(alarms.changes, (all) => Effect.sync(() => all.forEach(({ cause }) => codes.add(cause._tag)))))
+      const logger = Logger.make(({ message }) => void (doubts += Number(String(message).includes("do not explain"))))
+      yield* startRoles().pipe(Effect.provideService(L1, mining), Effect.provide(Logger.layer([logger])))
+      yield* pass(300)
+      assert.isAbove(early, 2)
+      assert.deepStrictEqual([doubts, codes.has("MoneyDiffers")], [0, false])
+    }).pipe(Effect.provide(world)))
 
   virtual("says that it compared nothing while L1 does not answer, and no alarm ends by that", () =>
     Effect.gen(function*() {

@@ -5,12 +5,13 @@
 import { Context, Duration, Effect, Equal, Layer, Option, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
 import { BlockNumber, Wei } from "../../domain/Amount.ts"
-import { Books, compareBooks, Difference, unallocated } from "../../domain/contracts/Audit.ts"
+import { Books, Difference, unallocated } from "../../domain/contracts/Audit.ts"
 import { ether } from "../../domain/Ether.ts"
 import { Address } from "../../domain/Hash.ts"
 import { Claiming } from "../../domain/settling/Claiming.ts"
 import { replaceable } from "../../chains/l1/Follower.ts"
 import { L1 } from "../../chains/l1/L1.ts"
+import { compareVault } from "../../chains/l1/VaultAudit.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { connectRole, type RoleShape } from "../rpc/RoleService.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
@@ -98,8 +99,9 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       const rules = { parameters, account: l1.account }
 
       /** Compares L1's balances with the events, both as of the same block. */
-      const compare = Effect.fnUntraced(function*({ block, books, own }: Rollup) {
-        const differences = compareBooks(books, own.credited - own.claimed, yield* l1.balances(block))
+      const compare = Effect.fnUntraced(function*(seen: Rollup) {
+        const { block } = seen
+        const differences = yield* compareVault(l1, seen)
         if (differences.length === 0) return { notCompared: null, differences }
         // L1 is asked by block number. After a reorganisation, the answer is for another block with that number.
         const onChain = Option.exists(yield* l1.block(block.number), ({ hash }) => hash === block.hash)
