@@ -6,9 +6,9 @@ import { ProverGas } from "../domain/Amount.ts"
 import { ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { defaulting } from "../domain/Defaulting.ts"
 import { PriceRule } from "../domain/fees/ProverPrice.ts"
-import { FiniteDuration } from "../domain/FiniteDuration.ts"
+import { FiniteDuration, PositiveDuration } from "../domain/FiniteDuration.ts"
 import { field } from "../platform/config/ConfigurationFields.ts"
-import { decodeConfiguration, readJson, writeJson } from "../platform/config/ConfigurationFile.ts"
+import { decodeDocument, readDocument, writeJson } from "../platform/config/ConfigurationFile.ts"
 import { Deployment } from "./l1/contracts/Deployment.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
@@ -31,7 +31,7 @@ export const RollupConfig = Schema.Struct({
 })
 export type RollupConfig = typeof RollupConfig.Type
 
-export const HttpUrl = Schema.String.check(
+export const HttpUrl = Schema.String.annotate({ expected: "an address like http://127.0.0.1:8545" }).check(
   Schema.makeFilter((text: string) => (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || "an address like http://127.0.0.1:8545")
 )
 
@@ -60,7 +60,7 @@ export class JoinFile extends Schema.Class<JoinFile>("lignum/JoinFile")({
   l1: Schema.Struct({
     url: Schema.optionalKey(HttpUrl),
     confirmations: Schema.optionalKey(natural),
-    pollInterval: Schema.optionalKey(FiniteDuration)
+    pollInterval: Schema.optionalKey(PositiveDuration)
   }),
   /** Folders of the proving keys, and of the setup's points for UltraHonk. Relative paths start at this file's folder. */
   proving: Schema.Struct({ keys: Schema.Array(Schema.String), setup: Schema.optionalKey(Schema.String) }),
@@ -79,5 +79,8 @@ export const writeJoinFile = Effect.fn("writeJoinFile")(function*(path: string, 
   yield* writeJson(path, yield* Effect.orDie(Schema.encodeEffect(JoinFile)(join)))
 })
 
+/** Reads a `join.json` without checking its fields. */
+export const readJoinDocument = (path: string) => readDocument(path, "lignum deploy --config rollup.json")
+
 /** Reads a `join.json`. */
-export const readJoinFile = (path: string) => Effect.flatMap(readJson(path, "lignum deploy --config rollup.json"), decodeConfiguration(JoinFile, path))
+export const readJoinFile = (path: string) => Effect.flatMap(readJoinDocument(path), (document) => decodeDocument(JoinFile, document))

@@ -14,7 +14,8 @@ import { readNodeConfig } from "../prover/node/NodeConfig.ts"
 import { HttpUrl, type JoinFile, readJoinFile } from "../chains/JoinFile.ts"
 import { ConfigurationUnusable, writeJson } from "../platform/config/ConfigurationFile.ts"
 import { isDevelopmentChain } from "../proofs/keys/DevelopmentKeys.ts"
-import { PrivateFileUnusable, readPrivateFile, readSecretText, writePrivateFile } from "../platform/config/PrivateFile.ts"
+import { readNewPassword } from "../platform/config/Password.ts"
+import { PrivateFileUnusable, readPrivateFile, writePrivateFile } from "../platform/config/PrivateFile.ts"
 import { askNewPassword } from "./passwords.ts"
 
 /** The node needs an L1 provider, and `join.json` cannot choose one. */
@@ -51,7 +52,7 @@ const provideKey = Effect.fnUntraced(function*(files: KeyFile, worthless: boolea
     return privateKeyToAddress(Redacted.value(yield* readAccountKey(files)))
   }
   const password = passwordFile !== undefined
-    ? Option.some(yield* readSecretText("the password", passwordFile))
+    ? Option.some(yield* readNewPassword(passwordFile))
     : worthless
     ? Option.none()
     : yield* askNewPassword(keyFile)

@@ -4,7 +4,7 @@
 import { Effect, FileSystem, Schedule, Schema } from "effect"
 import { join } from "node:path"
 import { defaulting } from "../domain/Defaulting.ts"
-import { decodeConfiguration, readJson, writeJson } from "../platform/config/ConfigurationFile.ts"
+import { readConfigurationFile, writeJson } from "../platform/config/ConfigurationFile.ts"
 import { freePorts, tryPort } from "../platform/net/FreePorts.ts"
 import type { DevnetConfig } from "./DevnetConfig.ts"
 
@@ -39,7 +39,7 @@ const fileIn = (folder: string) => join(folder, "ports.json")
 export const readPorts = Effect.fnUntraced(function*(folder: string, { l1Port, operators }: Pick<DevnetConfig, "l1Port" | "operators">) {
   const fs = yield* FileSystem.FileSystem
   const path = fileIn(folder)
-  const kept = (yield* fs.exists(path)) ? yield* Effect.flatMap(readJson(path), decodeConfiguration(KeptPorts, path)) : undefined
+  const kept = (yield* fs.exists(path)) ? yield* readConfigurationFile(KeptPorts, path) : undefined
   const { api = [], gossip = [], l1, ledger } = kept ?? {}
   const count = operators.length
   const used = [l1Port === 0 ? l1 : undefined, ledger, ...gossip.slice(0, count), ...api.slice(0, count)].filter((port) => port !== undefined)

@@ -3,14 +3,17 @@
  */
 import { Schema } from "effect"
 
-const amount = (bits: number) =>
-  Schema.BigIntFromString.check(
+/** In a configuration, people may type such an amount with a unit. */
+const InWei = Schema.BigIntFromString.pipe(Schema.annotateEncoded({ typedAs: "wei" }))
+
+const amount = (bits: number, decimal = Schema.BigIntFromString) =>
+  decimal.check(
     Schema.isGreaterThanOrEqualToBigInt(0n),
     Schema.makeFilter((value: bigint) => value < 1n << BigInt(bits) || `below 2^${bits}`)
   )
 
 /** An amount of money in wei, below 2^96: the width that the block circuit and L1 enforce. */
-export const Wei = amount(96).pipe(Schema.brand("Wei"))
+export const Wei = amount(96, InWei).pipe(Schema.brand("Wei"))
 export type Wei = typeof Wei.Type
 
 /** Proving effort by the published schedule (FM-1), below 2^64. */
@@ -18,7 +21,7 @@ export const ProverGas = amount(64).pipe(Schema.brand("ProverGas"))
 export type ProverGas = typeof ProverGas.Type
 
 /** Price of proving in wei per unit of prover gas, below 2^64. */
-export const ProverPrice = amount(64).pipe(Schema.brand("ProverPrice"))
+export const ProverPrice = amount(64, InWei).pipe(Schema.brand("ProverPrice"))
 export type ProverPrice = typeof ProverPrice.Type
 
 /** Wei or prover gas of all blocks of a chain, below 2^128. */

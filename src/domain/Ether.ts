@@ -1,8 +1,9 @@
 /**
  * Amounts as people read and write them.
  */
-import { Schema, SchemaTransformation } from "effect"
-import { formatEther, parseEther, parseGwei } from "viem/utils"
+import { Result, Schema, SchemaTransformation } from "effect"
+import { formatEther } from "viem/utils"
+import { decimalCauses, parseDecimal } from "./Decimal.ts"
 
 /** An amount of wei in ether, for people. */
 export const ether = (wei: bigint): string => `${formatEther(wei)} ETH`
@@ -18,14 +19,38 @@ const roughly = 10n ** 14n
 /** An estimated amount of wei in ether, rounded up to 0.0001 ETH. */
 export const roughEther = (wei: bigint): string => ether((wei + roughly - 1n) / roughly * roughly)
 
-const weiOf = (text: string): bigint => {
-  const [amount, unit] = text.split(" ") as [string, string]
-  return unit === "ETH" ? parseEther(amount) : unit === "gwei" ? parseGwei(amount) : BigInt(amount)
+const decimalsOfUnit: ReadonlyMap<string, number> = new Map([["eth", 18], ["ether", 18], ["gwei", 9], ["wei", 0]])
+
+export const amountForm = `an amount with its unit, such as "0.1 ETH", "20 gwei" or "7 wei"`
+
+/**
+ * Reads an amount of wei. Fails with the right form and the cause.
+ *
+ * @param usualUnit of a whole number that has none. Without it, only 0 needs no unit.
+ */
+export const parseAmount = (text: string, usualUnit?: "wei"): Result.Result<bigint, string> => {
+  const typed = text.trim().toLowerCase()
+  const unit = [...decimalsOfUnit.keys()].find((name) => typed.endsWith(name))
+  const wei = parseDecimal(typed.slice(0, typed.length - (unit?.length ?? 0)), decimalsOfUnit.get(unit ?? "wei")!)
+  const noUnit = `${amountForm}: the unit is missing`
+  // "1.0" is hardly meant as wei.
+  const hasUnit = unit !== undefined || (usualUnit !== undefined && !/\.\d+$/.test(typed))
+  if (Result.isSuccess(wei)) return hasUnit || wei.success === 0n ? Result.succeed(wei.success) : Result.fail(noUnit)
+  if (wei.failure !== "tooFine") return Result.fail(amountForm + decimalCauses[wei.failure])
+  return Result.fail(unit === undefined ? noUnit : `${amountForm}: it must be a whole number of wei`)
 }
 
 /** An amount of wei, written with its unit: "1 ETH", "0.5 gwei" or "7 wei". */
-export const AmountWithUnit = Schema.String.check(
-  Schema.makeFilter((text: string) =>
-    /^(\d+(\.\d{1,18})? ETH|\d+(\.\d{1,9})? gwei|\d+ wei)$/.test(text) || "an amount with its unit, such as \"1 ETH\", \"20 gwei\" or \"7 wei\""
+export const AmountWithUnit = Schema.String.annotate({ expected: amountForm }).check(
+  Schema.makeFilter((text: string) => Result.match(parseAmount(text), { onSuccess: () => true, onFailure: (form) => form }))
+).pipe(
+  Schema.decodeTo(
+    Schema.BigInt,
+    SchemaTransformation.transform({ decode: (text) => Result.getOrThrow(parseAmount(text)), encode: (wei) => `${wei} wei` })
   )
-).pipe(Schema.decodeTo(Schema.BigInt, SchemaTransformation.transform({ decode: weiOf, encode: (wei) => `${wei} wei` })))
+)
+
+/** An amount of wei in a configuration. People may give it a unit, and lignum writes it without one. */
+export const ConfiguredWei = Schema.BigIntFromString.pipe(Schema.annotateEncoded({ typedAs: "wei" })).check(
+  Schema.isGreaterThanOrEqualToBigInt(0n)
+)

@@ -75,7 +75,7 @@ export type TransactionHash = typeof TransactionHash.Type
 const hasChecksum = remembered((address: string) => getAddress(address) === address, (address) => address)
 
 /** An L1 address in EIP-55 checksum form. */
-export const Address = Schema.TemplateLiteral(["0x", Schema.String]).check(
+export const Address = Schema.TemplateLiteral(["0x", Schema.String]).annotate({ typedAs: "address" }).check(
   Schema.makeFilter((text: string) => (/^0x[0-9a-fA-F]{40}$/.test(text) && hasChecksum(text)) || "an L1 address in EIP-55 checksum form")
 ).pipe(Schema.brand("Address"))
 export type Address = typeof Address.Type

@@ -25,9 +25,9 @@ export const checkpointDst = "LIGNUM-CHECKPOINT-V1-BLS12381G1_XMD:SHA-256_SSWU_R
 export const possessionDst = "LIGNUM-POSSESSION-V1-BLS12381G1_XMD:SHA-256_SSWU_RO_"
 
 /** A validator's public key: a G2 point in EIP-2537 encoding, 256 bytes. */
-export const ValidatorKey = Schema.TemplateLiteral(["0x", Schema.String]).check(Schema.isPattern(/^0x[0-9a-f]{512}$/)).pipe(
-  Schema.brand("ValidatorKey")
-)
+export const ValidatorKey = Schema.TemplateLiteral(["0x", Schema.String]).check(
+  Schema.isPattern(/^0x[0-9a-f]{512}$/, { expected: "0x and 512 lower-case hexadecimal digits" })
+).pipe(Schema.brand("ValidatorKey"))
 export type ValidatorKey = typeof ValidatorKey.Type
 
 /** Validators of one set at most: the registry checks their proofs of possession in one transaction. */

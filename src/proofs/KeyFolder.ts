@@ -7,9 +7,10 @@ import { defaulting } from "../domain/Defaulting.ts"
 import type { Bytes32 } from "../domain/Hash.ts"
 import { ProofSystemId } from "../domain/Proof.ts"
 import type { Reach } from "../domain/settling/Reach.ts"
+import { decodeDocument } from "../platform/config/ConfigurationFile.ts"
 import { loadVerifyingKeys } from "./keys/CircuitKeys.ts"
 import { KeyFileDamaged, type KeyFileError } from "./keys/CircuitManifest.ts"
-import { readCommandManifest, readManifestJson } from "./command/CommandManifest.ts"
+import { readCommandManifest, readManifestDocument } from "./command/CommandManifest.ts"
 import { readHonkManifest } from "./honk/HonkManifest.ts"
 import { verifyingKeysHash } from "./keys/VerifierKeys.ts"
 
@@ -35,12 +36,13 @@ const verifyingKeysOf = Effect.fnUntraced(function*(directory: string, system: P
 /** Reads which proof system a folder's keys are for, the name that L1's verifier gives to them, and whether they are for development only. */
 export const readKeyFolder = Effect.fn("readKeyFolder")(function*(directory: string) {
   const file = path.join(directory, "manifest.json")
-  const json = yield* readManifestJson(file)
+  const document = yield* readManifestDocument(file)
+  const { json } = document
   // Only the manifests of commands and libraries have `verifyingKeys`. Their own schema explains mistakes best.
   if (Predicate.hasProperty(json, "command") || Predicate.hasProperty(json, "verifyingKeys")) yield* readCommandManifest(directory)
   const kind = yield* Effect.mapError(
-    Schema.decodeUnknownEffect(Kind)(json),
-    ({ message }) => new KeyFileDamaged({ path: file, expected: "a key manifest", found: message })
+    decodeDocument(Kind, document, "ignore"),
+    ({ reason }) => new KeyFileDamaged({ path: file, expected: "a key manifest", found: reason })
   )
   return { ...kind, verifyingKeys: yield* verifyingKeysOf(directory, kind.system) }
 })

@@ -2,7 +2,7 @@
  * The file behind `lignum deploy --config FILE`: what a rollup's team decides about its rollup.
  */
 import { Duration, Effect, Schema, SchemaTransformation } from "effect"
-import { dirname, resolve } from "node:path"
+import { resolve } from "node:path"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../domain/Amount.ts"
 import { Header, noInbox, rootsFitHashing, signalOne } from "../domain/Block.ts"
 import { defaulting } from "../domain/Defaulting.ts"
@@ -13,7 +13,10 @@ import { maxValidators, ValidatorKey } from "../domain/QuorumCertificate.ts"
 import { defaultParameters, ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { RewardShares } from "../domain/contracts/Rewards.ts"
 import { HttpUrl, LedgerConfig } from "../chains/JoinFile.ts"
-import { decodeConfiguration, readJson } from "../platform/config/ConfigurationFile.ts"
+import { WithBootstrap } from "../chains/Multiaddress.ts"
+import { decodeDocument, readConfigurationFile, readDocument } from "../platform/config/ConfigurationFile.ts"
+import { isObject } from "../platform/config/TypedJson.ts"
+import { expandPath } from "../platform/config/TypedPath.ts"
 
 const { fields } = ProtocolParameters
 
@@ -28,9 +31,15 @@ const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 /** A parameter in seconds, written like "5 hours". */
 const Time = FiniteDuration.pipe(Schema.decodeTo(fields.idleFallback, SchemaTransformation.transform({ decode: Duration.toSeconds, encode: Duration.seconds })))
 
+const percentageForm = `a percentage, such as "20 %" or "33.33 %"`
+
+const Percentage = Schema.String.annotate({ expected: percentageForm }).check(
+  Schema.makeFilter((text: string) => /^\d{1,3}(\.\d{1,2})?\s*(%|percent)$/i.test(text) || percentageForm)
+)
+
 /** A parameter in basis points, written like "33.3 %". */
 const percentage = <S extends Schema.Codec<number, number>>(parameter: S) =>
-  Schema.String.check(Schema.makeFilter((text: string) => /^\d{1,3}(\.\d{1,2})? ?%$/.test(text) || "a percentage, such as \"20 %\"")).pipe(
+  Percentage.pipe(
     Schema.decodeTo(
       parameter,
       SchemaTransformation.transform({ decode: (text) => Math.round(100 * Number.parseFloat(text)), encode: (points) => `${points / 100} %` })
@@ -172,13 +181,35 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
   bootstrap: defaulting(Schema.Array(Schema.String), [])
 }) {}
 
-const WithValidators = Schema.Struct({ validators: Schema.Array(Schema.Unknown) })
+/** Reads a rollup's configuration with the content of its validators' files in the place of their names. */
+const readRollupDocument = Effect.fnUntraced(function*(path: string) {
+  const document = yield* readDocument(path)
+  const { folder, json } = document
+  if (!isObject(json) || json["validators"] === undefined) return document
+  const readValidator = (entry: unknown) =>
+    typeof entry === "string"
+      ? readConfigurationFile(Validator, resolve(folder, expandPath(entry, folder)), `lignum validator create --key-file validator.key > ${entry}`)
+      : Effect.succeed(entry)
+  return { ...document, json: { ...json, validators: yield* Effect.forEach([json["validators"]].flat(), readValidator) } }
+})
 
 /** Reads a rollup's configuration, and the files of its validators. */
-export const readRollupFile = Effect.fnUntraced(function*(path: string) {
-  const json = yield* readJson(path)
-  const readValidator = (entry: unknown) =>
-    typeof entry === "string" ? readJson(resolve(dirname(path), entry), `lignum validator create --key-file validator.key > ${entry}`) : Effect.succeed(entry)
-  const read = Schema.is(WithValidators)(json) ? { ...json, validators: yield* Effect.forEach(json.validators, readValidator) } : json
-  return yield* decodeConfiguration(RollupFile, path)(read)
+export const readRollupFile = (path: string) => Effect.flatMap(readRollupDocument(path), (document) => decodeDocument(RollupFile, document))
+
+/** The values that only provers use. A mistake in them stops a deployment, but not the sequencer of a deployed rollup. */
+const ForProvers = Schema.Struct({
+  ...WithBootstrap.fields,
+  settling: Schema.optionalKey(
+    Schema.Struct({ blocksPerUpdate: natural, maxBlocks: natural }).check(
+      Schema.makeFilter(({ blocksPerUpdate, maxBlocks }) => blocksPerUpdate <= maxBlocks || "a `blocksPerUpdate` of at most `maxBlocks`")
+    )
+  )
+})
+
+/** Reads a rollup's configuration, and also checks what `join.json` will pass on to provers. */
+export const readRollupFileToPublish = Effect.fnUntraced(function*(path: string) {
+  const document = yield* readRollupDocument(path)
+  const file = yield* decodeDocument(RollupFile, document)
+  yield* decodeDocument(ForProvers, document, "ignore")
+  return file
 })

@@ -61,8 +61,8 @@ describe("lignum node answers", () => {
       make: (folder) => chmodSync(join(folder, "l1.key"), 0o644),
       says: [/l1\.key/, /other users may read/, /chmod 600/]
     },
-    "a key without 0x": {
-      make: (folder) => writeFileSync(join(folder, "l1.key"), toHex(1n, { size: 32 }).slice(2)),
+    "a key that lacks a digit": {
+      make: (folder) => writeFileSync(join(folder, "l1.key"), toHex(1n, { size: 32 }).slice(0, -1)),
       says: [/l1\.key/, /0x and 64 hexadecimal digits/]
     },
     "a key file that is not there": {

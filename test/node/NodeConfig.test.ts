@@ -71,7 +71,7 @@ describe("the configuration of a node", () => {
         assert.match(yield* refused({ ...least, l1: {} }), /l1: these fields are missing: url, addressesFile/)
         assert.match(
           yield* refused({ ...least, settling: { ...least.settling, dailyBudget: 5 } }),
-          /settling\.dailyBudget: Expected text: put the value in quotes/
+          /settling\.dailyBudget: Expected an amount with its unit.*: put the value in quotes/
         )
         assert.match(yield* refused({ ...least, settling: { ...least.settling, maxFeePerGas: "-1" } }), /maxFeePerGas/)
         assert.match(yield* refused({ ...least, settling: { ...least.settling, patience: "Infinity" } }), /settling\.patience: Expected a finite duration/)

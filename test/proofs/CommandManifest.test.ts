@@ -22,11 +22,11 @@ for (
   const [text, fault] of [
     [textWith({ maxProofByte: 5 }), "maxProofByte: there is no such field; did you mean `maxProofBytes`?"],
     [textWith({ maxProofBytes: 2e7 }), "maxProofBytes: Expected a value between 1 and 10485760"],
-    [textWith({ maxProofBytes: 0, memory: { prove: "4 GiB" } }), "memory.prove: Expected number"],
+    [textWith({ maxProofBytes: 0, memory: { prove: "4 GiB" } }), "memory.prove: Expected a whole number without a unit"],
     [textWith({ system: undefined }), "system: this field is missing"],
     [textWith({ merges: true }), `Expected "protocol": 2, which \`merges\` and \`recycleAfter\` need`],
     [textWith({ timeouts: { start: "0 seconds" } }), "timeouts.start: Expected a duration above 0"],
-    [textWith({}).replace("\n}", ",\n}"), "line 9 column 1"]
+    [textWith({}).replace("\n}", ",,\n}"), "a field's name in double quotes must come here (line 8 column 26)"]
   ]
 ) {
   it.live(`says "${fault}", and what to do`, () =>

@@ -9,19 +9,20 @@ import { readerOf } from "../../chains/l1/account/Inclusion.ts"
 import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { deploymentRules, type Expected, fundsOf, lacksOf, type Requirement, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { HttpUrl } from "../../chains/JoinFile.ts"
-import { readJson } from "../../platform/config/ConfigurationFile.ts"
+import { WithBootstrap } from "../../chains/Multiaddress.ts"
+import { decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { compiledContracts, configuredDeployment, readRollup } from "../../rollup/deploy/ConfiguredRollup.ts"
 import { toStderr, withLog } from "../log.ts"
 import { type Check, Finding, report, Unchecked } from "./Findings.ts"
 
 /** The part of `join.json` that `addresses.json` does not have. */
-const Joined = Schema.Struct({ rollup: Schema.optionalKey(Schema.Struct({ parameters: ProtocolParameters })) })
+const Joined = Schema.Struct({ ...WithBootstrap.fields, rollup: Schema.optionalKey(Schema.Struct({ parameters: ProtocolParameters })) })
 
 /** Reads what the contracts should be: by the rollup's configuration, or else by `join.json`. */
 const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Option<string>) {
   const deployment = yield* readDeployment(file)
+  const { rollup } = yield* decodeDocument(Joined, yield* readDocument(file), "ignore")
   if (Option.isSome(config)) return configuredDeployment(yield* readRollup(config.value), deployment)
-  const { rollup } = yield* Effect.flatMap(readJson(file), Schema.decodeUnknownEffect(Joined))
   const expected: Expected = { contracts: yield* compiledContracts, parameters: rollup?.parameters }
   return { deployment, expected }
 })

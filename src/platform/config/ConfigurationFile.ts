@@ -1,9 +1,12 @@
 /**
  * Reads the JSON files that people write, names each mistake in them with its place, and writes such files.
  */
-import { Array, Effect, FileSystem, Schema, type SchemaAST, SchemaIssue } from "effect"
-import { dirname } from "node:path"
-import { nearest } from "./Nearest.ts"
+import { Effect, FileSystem, Result, Schema } from "effect"
+import { dirname, resolve } from "node:path"
+import { describeFaults, faultsOf } from "./Faults.ts"
+import { type ParsedJson, parseJson } from "./JsonText.ts"
+import { decodeText, encodingOf, readSmallFile } from "./SmallFile.ts"
+import { rewriteJson } from "./TypedJson.ts"
 
 /** A configuration file, or another source of configuration, cannot be used. The message names each wrong field. */
 export class ConfigurationUnusable
@@ -14,84 +17,66 @@ export class ConfigurationUnusable
   }
 }
 
+/** JSON that a person wrote, before a schema has checked it. */
+export interface Document extends ParsedJson {
+  /** Its name in messages: a file, a flag or a variable. */
+  readonly name: string
+  /** Where its relative paths start. */
+  readonly folder: string
+}
+
+/** JSON that is not from a file. */
+export const documentOf = (name: string, json: unknown): Document => ({ name, json, lines: new Map(), folder: process.cwd() })
+
+/** Parses a file's JSON, which may have comments and trailing commas, in UTF-8 or UTF-16. */
+export const parseDocument = (path: string, bytes: Uint8Array): Effect.Effect<Document, ConfigurationUnusable> =>
+  Effect.mapBoth(Effect.fromResult(parseJson(decodeText(bytes), encodingOf(bytes) === "unknown")), {
+    onFailure: (reason) => new ConfigurationUnusable({ path, reason }),
+    onSuccess: (parsed) => ({ ...parsed, name: path, folder: dirname(resolve(path)) })
+  })
+
 /**
- * Reads a file's JSON.
+ * Reads a file of at most 1 MB, and parses it.
  *
  * @param writer the command that writes the file, for the message if it does not exist
  */
-export const readJson = Effect.fnUntraced(function*(path: string, writer?: string): Effect.fn.Return<unknown, ConfigurationUnusable, FileSystem.FileSystem> {
-  const fs = yield* FileSystem.FileSystem
+export const readDocument = Effect.fnUntraced(function*(
+  path: string,
+  writer?: string
+): Effect.fn.Return<Document, ConfigurationUnusable, FileSystem.FileSystem> {
   const unusable = (reason: string) => new ConfigurationUnusable({ path, reason })
-  const text = yield* Effect.mapError(
-    fs.readFileString(path),
-    () => unusable(`the file does not exist, or this user may not read it${writer === undefined ? "" : `. \`${writer}\` writes it`}`)
-  )
-  return yield* Effect.try({ try: () => JSON.parse(text) as unknown, catch: (error) => unusable(`it is not JSON (${(error as Error).message})`) })
+  const absent = `the file does not exist${writer === undefined ? "" : `. \`${writer}\` writes it`}`
+  const bytes = yield* Effect.mapError(readSmallFile(path), (reason) => unusable(reason.endsWith("does not exist") ? absent : reason))
+  return yield* parseDocument(path, bytes)
 })
 
-/** The object that a schema reads, if it reads one. */
-export const objectOf = (ast: SchemaAST.AST): SchemaAST.Objects | undefined =>
-  ast.encoding !== undefined ? objectOf(ast.encoding.at(-1)!.to) : ast._tag === "Objects" ? ast : undefined
+/** Reads a file's JSON without its lines. */
+export const readJson = (path: string, writer?: string) => Effect.map(readDocument(path, writer), ({ json }) => json)
 
-/** The names of the fields at a place. */
-const namesAt = (ast: SchemaAST.AST, [first, ...rest]: ReadonlyArray<PropertyKey>): ReadonlyArray<string> => {
-  const fields = objectOf(ast)?.propertySignatures ?? []
-  if (first === undefined) return fields.map(({ name }) => String(name))
-  const field = fields.find(({ name }) => name === first)
-  return field === undefined ? [] : namesAt(field.type, rest)
-}
+/**
+ * Decodes a document. Its values may have any form that people type (`TypedValues.ts`).
+ *
+ * @param unknownFields "ignore" reads only a part of the document
+ */
+export const decodeDocument = Effect.fnUntraced(function*<S extends Schema.Codec<unknown, unknown>>(
+  schema: S,
+  { folder, json, lines, name }: Document,
+  unknownFields: "error" | "ignore" = "error"
+): Effect.fn.Return<S["Type"], ConfigurationUnusable> {
+  const typed = rewriteJson(schema.ast, json, folder)
+  const decoded = yield* Effect.result(Schema.decodeUnknownEffect(schema, { onExcessProperty: unknownFields, errors: "all" })(typed.json))
+  if (Result.isSuccess(decoded) && typed.faults.length === 0) return decoded.success
+  const faults = [...typed.faults, ...(Result.isFailure(decoded) ? faultsOf(decoded.failure.issue) : [])]
+  return yield* new ConfigurationUnusable({ path: name, reason: describeFaults(schema.ast, faults, lines) })
+})
 
-const isMissing = "this field is missing"
-const isUnknown = "there is no such field"
+/** Decodes settings that are not from a file. */
+export const decodeConfiguration = <S extends Schema.Codec<unknown, unknown>>(schema: S, name: string) => (json: unknown) =>
+  decodeDocument(schema, documentOf(name, json))
 
-const explain: SchemaIssue.LeafHook = (issue) => {
-  if (issue._tag === "MissingKey") return isMissing
-  if (issue._tag === "UnexpectedKey") return isUnknown
-  if (issue._tag === "InvalidType" && issue.ast._tag === "String") return "Expected text: put the value in quotes"
-  return SchemaIssue.defaultLeafHook(issue)
-}
-/** The schemas' own checks say what they expect: "a finite duration". */
-const expectation: SchemaIssue.CheckHook = (issue) => {
-  const message = SchemaIssue.defaultCheckHook(issue)
-  return message === undefined ? undefined : `Expected ${message}`
-}
-const format = SchemaIssue.makeFormatterStandardSchemaV1({ leafHook: explain, checkHook: expectation })
-
-const placeOf = (path: ReadonlyArray<PropertyKey>): string =>
-  path.map((key) => typeof key === "number" ? `[${key}]` : `.${String(key)}`).join("").replace(/^\./, "")
-
-const at = (path: ReadonlyArray<PropertyKey>, message: string): string => path.length === 0 ? message : `${placeOf(path)}: ${message}`
-
-const explainUnknown = (ast: SchemaAST.AST, path: ReadonlyArray<PropertyKey>): string => {
-  const names = namesAt(ast, path.slice(0, -1))
-  const meant = nearest(String(path.at(-1)), names)
-  if (meant !== undefined) return at(path, `${isUnknown}; did you mean \`${meant}\`?`)
-  return at(path, names.length === 0 ? isUnknown : `${isUnknown}; the fields here are ${names.join(", ")}`)
-}
-
-/** One line for each fault, and one for all fields that are missing at the same place. */
-const faultsIn = (ast: SchemaAST.AST, issue: SchemaIssue.Issue): ReadonlyArray<string> => {
-  const issues = format(issue).issues.map(({ message, path = [] }) => ({ message, path: path as ReadonlyArray<PropertyKey> }))
-  const missing = Array.groupBy(issues.filter(({ message }) => message === isMissing), ({ path }) => placeOf(path.slice(0, -1)))
-  return [
-    ...Object.entries(missing).map(([place, [first, ...more]]) =>
-      more.length === 0
-        ? at(first.path, isMissing)
-        : `${place === "" ? "" : `${place}: `}these fields are missing: ${[first, ...more].map(({ path }) => String(path.at(-1))).join(", ")}`
-    ),
-    ...issues.flatMap(({ message, path }) => message === isMissing ? [] : [message === isUnknown ? explainUnknown(ast, path) : at(path, message)])
-  ]
-}
-
-/** Decodes the content of a configuration file. Unknown fields are refused. */
-export const decodeConfiguration = <S extends Schema.Codec<unknown, unknown>>(schema: S, path: string) => {
-  const decode = Schema.decodeUnknownEffect(schema, { onExcessProperty: "error", errors: "all" })
-  return (json: unknown): Effect.Effect<S["Type"], ConfigurationUnusable> =>
-    Effect.mapError(decode(json), ({ issue }) => {
-      const faults = faultsIn(schema.ast, issue)
-      return new ConfigurationUnusable({ path, reason: faults.length === 1 ? faults[0]! : ["", ...faults].join("\n  ") })
-    })
-}
+/** Reads and decodes a file that people write. Each mistake is named with its field and its line. */
+export const readConfigurationFile = <S extends Schema.Codec<unknown, unknown>>(schema: S, path: string, writer?: string) =>
+  Effect.flatMap(readDocument(path, writer), (document) => decodeDocument(schema, document))
 
 /**
  * Writes a JSON file for people. It survives a crash of the machine, and is never incomplete. Creates its folder if necessary.

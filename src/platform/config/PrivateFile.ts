@@ -1,10 +1,11 @@
 /**
  * Reads and writes files that only their owner may read: keys and shared secrets.
  */
-import { Effect, FileSystem, type PlatformError, Redacted, Schema } from "effect"
+import { Effect, FileSystem, type PlatformError, Redacted, Result, Schema } from "effect"
 import { basename, dirname } from "node:path"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import { systemFault } from "../errors/SystemFault.ts"
+import { decodeText, readSmallFile } from "./SmallFile.ts"
 
 const octal = (mode: number): string => (mode & 0o777).toString(8).padStart(3, "0")
 
@@ -35,29 +36,33 @@ const refuseKeyAsName = (path: string) =>
     ? Effect.fail(new PrivateFileUnusable({ path: "a key as the name of its file", reason: "write the key into a file of mode 600, and name that file" }))
     : Effect.void
 
-/** Reads a file's text without surrounding whitespace. Fails if other users may read or write the file. */
-export const readPrivateFile = Effect.fnUntraced(function*(
+/** Reads a file of at most 1 MB. Fails if other users may read or write it. */
+const readPrivateBytes = Effect.fnUntraced(function*(
   path: string
-): Effect.fn.Return<Redacted.Redacted<string>, PrivateFileUnusable, FileSystem.FileSystem> {
+): Effect.fn.Return<Redacted.Redacted<Uint8Array>, PrivateFileUnusable, FileSystem.FileSystem> {
   const fs = yield* FileSystem.FileSystem
   const unusable = (reason: string, cure?: string) => new PrivateFileUnusable({ path, reason, ...(cure === undefined ? {} : { cure }) })
   yield* refuseKeyAsName(path)
   const refused = (error: PlatformError.PlatformError) => unusable(systemFault(error)?.reason ?? error.message)
-  const { mode } = yield* Effect.mapError(fs.stat(path), refused)
-  if ((mode & forbidden(path)) !== 0)
+  const { mode, type } = yield* Effect.mapError(fs.stat(path), refused)
+  if (type !== "Directory" && (mode & forbidden(path)) !== 0)
     return yield* unusable(`other users may read or write it (mode ${octal(mode)})`, `Run ${shellCommand("chmod", "600", path)}.`)
-  const text = yield* Effect.mapError(fs.readFileString(path), refused)
-  return Redacted.make(text.trim())
+  return Redacted.make(yield* Effect.mapError(readSmallFile(path), (reason) => unusable(reason)))
 })
+
+const trimmedText = (bytes: Redacted.Redacted<Uint8Array>): Redacted.Redacted<string> => Redacted.make(decodeText(Redacted.value(bytes)).trim())
+
+/** Reads such a file's text, in UTF-8 or UTF-16, without surrounding whitespace. */
+export const readPrivateFile = (path: string) => Effect.map(readPrivateBytes(path), trimmedText)
 
 /**
  * Reads a private file whose secret can be any text, such as a password. The name of a missing file may be that secret, so no message has it.
  *
  * @param what the secret is, such as "the password"
  */
-export const readSecretText = Effect.fnUntraced(function*(what: string, path: string) {
+export const readSecretBytes = Effect.fnUntraced(function*(what: string, path: string) {
   const fs = yield* FileSystem.FileSystem
-  if (yield* Effect.orElseSucceed(fs.exists(path), () => false)) return yield* readPrivateFile(path)
+  if (yield* Effect.orElseSucceed(fs.exists(path), () => false)) return yield* readPrivateBytes(path)
   return yield* new PrivateFileUnusable({
     path: `the file with ${what}`,
     reason: "it does not exist, or this user may not enter its folder",
@@ -65,12 +70,40 @@ export const readSecretText = Effect.fnUntraced(function*(what: string, path: st
   })
 })
 
+/** Reads such a secret without surrounding whitespace. */
+export const readSecretText = (what: string, path: string) => Effect.map(readSecretBytes(what, path), trimmedText)
+
+/** What a text has in the place of 64 hexadecimal digits. It does not repeat the text. */
+const describeNonKey = (text: string, digits: string): string => {
+  if (text === "") return "it is empty"
+  if (text.startsWith("{")) return "it has JSON, as an encrypted key does"
+  if (/^([a-z]+\s+){11,}[a-z]+$/i.test(text)) return "it has words, as a seed phrase does; export the account's private key from the wallet"
+  if (/[\r\n]/.test(text)) return "it has several lines"
+  if (/[^0-9a-f]/i.test(digits)) return "it has other characters"
+  return `it has ${digits.length}${digits.length === 40 ? ", as an address does" : ""}`
+}
+
+/** Reads 32 bytes in hexadecimal, with or without `0x` and quotes. Returns them in lower case, or else what the text has instead. */
+export const parseKey = (secret: Redacted.Redacted<string>): Result.Result<Redacted.Redacted<`0x${string}`>, string> => {
+  const text = Redacted.value(secret)
+  const digits = text.replace(/^(["'])(.*)\1$/, "$2").replace(/^0x/i, "")
+  return /^[0-9a-f]{64}$/i.test(digits) ? Result.succeed(Redacted.make(`0x${digits.toLowerCase()}` as const)) : Result.fail(describeNonKey(text, digits))
+}
+
+/** The order of secp256k1. That of BLS12-381 is lower. */
+const curveOrder = 0xffff_ffff_ffff_ffff_ffff_ffff_ffff_fffe_baae_dce6_af48_a03b_bfd2_5e8c_d036_4141n
+
+/** Checks the text of a file with a private key. */
+export const privateKeyIn = Effect.fnUntraced(function*(path: string, text: Redacted.Redacted<string>) {
+  const unusable = (cause: string) => new PrivateFileUnusable({ path, reason: `it has no private key: ${cause}` })
+  const key = yield* Effect.mapError(Effect.fromResult(parseKey(text)), (found) => unusable(`expected 0x and 64 hexadecimal digits, but ${found}`))
+  const number = BigInt(Redacted.value(key))
+  if (number > 0n && number < curveOrder) return key
+  return yield* unusable(`its number is ${number === 0n ? "0" : "too large"}, as in a placeholder; write the real key into it`)
+})
+
 /** Reads a private key of 32 bytes: of an L1 account or of a validator. */
-export const readPrivateKey = (path: string) =>
-  Effect.flatMap(readPrivateFile(path), (text) =>
-    /^0x[0-9a-fA-F]{64}$/.test(Redacted.value(text))
-      ? Effect.succeed(text as Redacted.Redacted<`0x${string}`>)
-      : Effect.fail(new PrivateFileUnusable({ path, reason: "it has no private key: expected 0x and 64 hexadecimal digits" })))
+export const readPrivateKey = (path: string) => Effect.flatMap(readPrivateFile(path), (text) => privateKeyIn(path, text))
 
 /** Writes such a file atomically. */
 export const writePrivateFile = Effect.fnUntraced(function*(

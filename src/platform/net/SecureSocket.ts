@@ -13,7 +13,7 @@ import { randomBytes } from "node:crypto"
 import type { AddressInfo, Socket as TcpSocket } from "node:net"
 import { connect, type ConnectionOptions, createServer, type TLSSocket } from "node:tls"
 import { field } from "../config/ConfigurationFields.ts"
-import { type PrivateFileUnusable, PrivateFileUnusable as Unusable, readPrivateFile, writePrivateFile } from "../config/PrivateFile.ts"
+import { parseKey, type PrivateFileUnusable, PrivateFileUnusable as Unusable, readPrivateFile, writePrivateFile } from "../config/PrivateFile.ts"
 
 /** The address of a service. */
 export const Address = Schema.Struct({
@@ -44,9 +44,11 @@ export class ListenFailed extends Schema.TaggedError<ListenFailed>()("ListenFail
 /** Reads a secret from its file, which only its owner may read. */
 export const readSecret = (path: string): Effect.Effect<Secret, PrivateFileUnusable, FileSystem.FileSystem> =>
   Effect.flatMap(readPrivateFile(path), (text) =>
-    /^[0-9a-f]{64}$/.test(Redacted.value(text))
-      ? Effect.succeed(Redacted.make(Buffer.from(Redacted.value(text), "hex")))
-      : Effect.fail(new Unusable({ path, reason: "it has no valid secret: expected 64 hexadecimal digits; copy the file from the other end" })))
+    Effect.mapBoth(Effect.fromResult(parseKey(text)), {
+      onSuccess: (key) => Redacted.make(Buffer.from(Redacted.value(key).slice(2), "hex")),
+      onFailure: (found) =>
+        new Unusable({ path, reason: `it has no valid secret: expected 64 hexadecimal digits, but ${found}; copy the file from the other end` })
+    }))
 
 /** Creates a secret and stores it in a file. */
 export const makeSecret = (path: string): Effect.Effect<Secret, PrivateFileUnusable, FileSystem.FileSystem> =>

@@ -1,21 +1,21 @@
 /**
  * The key folder of a proof system that is a command (`docs/proof-systems.md`).
  */
+import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Duration, Effect, Schema } from "effect"
 import fs from "node:fs/promises"
 import path from "node:path"
 import { defaulting } from "../../domain/Defaulting.ts"
-import { FiniteDuration } from "../../domain/FiniteDuration.ts"
+import { PositiveDuration as Timeout } from "../../domain/FiniteDuration.ts"
 import { Bytes32 } from "../../domain/Hash.ts"
 import { ProofSystemId } from "../../domain/Proof.ts"
-import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
-import { excerpt } from "../../platform/errors/Excerpt.ts"
-import { type KeyFileError, KeyFileMissing, ManifestInvalid, readKeyDirectoryFile } from "../keys/CircuitManifest.ts"
+import { decodeDocument, type Document, parseDocument } from "../../platform/config/ConfigurationFile.ts"
+import { decodeText, readSmallFile, tooLarge } from "../../platform/config/SmallFile.ts"
+import { Verbatim } from "../../platform/config/TypedValues.ts"
+import { type KeyFileError, KeyFileMissing, ManifestInvalid } from "../keys/CircuitManifest.ts"
 import { MaxProofBytes } from "../ProofFiles.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
-
-const Timeout = FiniteDuration.check(Schema.makeFilter((duration) => Duration.isPositive(duration) || "a duration above 0"))
 
 const Timeouts = Schema.Struct({
   prove: defaulting(Timeout, Duration.hours(1)),
@@ -37,7 +37,7 @@ export const CommandManifest = Schema.Struct({
   /** The rollup's name for the proof system. */
   system: ProofSystemId,
   /** Program and arguments. They run in the key folder. Absent if nodes are started with the proof system (`runNode`). */
-  command: Schema.optionalKey(Schema.NonEmptyArray(Schema.String)),
+  command: Schema.optionalKey(Schema.NonEmptyArray(Verbatim)),
   /** 1: the command runs once for each request. 2: it stays running. */
   protocol: defaulting(Schema.Literals([1, 2]), 1),
   /** Whether the command merges proofs. */
@@ -67,26 +67,26 @@ export const CommandManifest = Schema.Struct({
 )
 export type CommandManifest = typeof CommandManifest.Type
 
-/** Reads a text file of a key folder, without the byte order mark that some editors write. */
+/** Reads a text file of a key folder, in UTF-8 or UTF-16. */
 export const readKeyText = (file: string): Effect.Effect<string, KeyFileMissing> =>
   Effect.tryPromise({
-    try: async () => new TextDecoder().decode(await fs.readFile(file)),
+    try: async () => decodeText(await fs.readFile(file)),
     catch: (error) => new KeyFileMissing({ path: file, reason: error instanceof Error ? error.message : String(error) })
   })
 
-/** Reads the JSON of a manifest, which people may have written. */
-export const readManifestJson = (file: string): Effect.Effect<unknown, KeyFileError> =>
-  Effect.flatMap(readKeyDirectoryFile(file), (bytes) =>
-    Effect.try({
-      try: () => JSON.parse(new TextDecoder().decode(bytes)) as unknown,
-      catch: (error) => new ManifestInvalid({ path: file, reason: `it is not JSON in UTF-8 (${excerpt((error as Error).message)})` })
-    }))
+/** Reads a manifest, which people may have written, without checking its fields. */
+export const readManifestDocument = (path: string): Effect.Effect<Document, KeyFileError> =>
+  readSmallFile(path).pipe(
+    Effect.mapError((reason) => reason === tooLarge ? new ManifestInvalid({ path, reason }) : new KeyFileMissing({ path, reason })),
+    Effect.flatMap((bytes) => Effect.mapError(parseDocument(path, bytes), ({ reason }) => new ManifestInvalid({ path, reason }))),
+    Effect.provide(NodeFileSystem.layer)
+  )
 
 /** Reads the manifest of a key folder. */
 export const readCommandManifest = Effect.fn("readCommandManifest")(function*(directory: string): Effect.fn.Return<CommandManifest, KeyFileError> {
   const file = path.join(directory, "manifest.json")
   return yield* Effect.mapError(
-    decodeConfiguration(CommandManifest, file)(yield* readManifestJson(file)),
+    decodeDocument(CommandManifest, yield* readManifestDocument(file)),
     ({ reason }) => new ManifestInvalid({ path: file, reason })
   )
 })

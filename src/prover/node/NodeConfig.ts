@@ -1,18 +1,18 @@
 /**
- * The configuration of a prover node: the file behind `lignum node --config FILE`. Amounts are wei as decimal strings, durations are texts
- * like "30 seconds", and paths are relative to the file's folder.
+ * The configuration of a prover node: the file behind `lignum node --config FILE`. `docs/configuration.md` has the forms of its values.
  */
-import { multiaddr } from "@multiformats/multiaddr"
-import { Duration, Effect, type FileSystem, Redacted, Result, Schema } from "effect"
+import { Duration, Effect, type FileSystem, Predicate, Redacted, Schema } from "effect"
 import { existsSync } from "node:fs"
 import { dirname, resolve } from "node:path"
 import { ProverGas, ProverPrice } from "../../domain/Amount.ts"
 import { defaulting } from "../../domain/Defaulting.ts"
 import { Address, HexBytes, zeroAddress } from "../../domain/Hash.ts"
 import { StrategyName } from "../../domain/planning/Strategy.ts"
-import { FiniteDuration } from "../../domain/FiniteDuration.ts"
+import { ConfiguredWei as amount } from "../../domain/Ether.ts"
+import { FiniteDuration, PositiveDuration } from "../../domain/FiniteDuration.ts"
 import { usualMaxFeePerGas } from "../../domain/outbox/GasPolicy.ts"
-import { defaultConfirmations, HttpUrl, JoinFile, LedgerConfig, readJoinFile, RollupConfig } from "../../chains/JoinFile.ts"
+import { defaultConfirmations, HttpUrl, JoinFile, LedgerConfig, readJoinDocument, RollupConfig } from "../../chains/JoinFile.ts"
+import { Multiaddress, WithBootstrap } from "../../chains/Multiaddress.ts"
 import { JobSize } from "../jobs/Jobs.ts"
 import { defaultBigFrom } from "../jobs/ProofJobs.ts"
 import {
@@ -22,20 +22,22 @@ import {
   fieldsOf,
   file,
   isObject,
+  program,
   readTexts,
   secretFile,
+  textOf,
   valueAt,
   withPathsFrom
 } from "../../platform/config/ConfigurationFields.ts"
-import { ConfigurationUnusable, decodeConfiguration, readJson } from "../../platform/config/ConfigurationFile.ts"
+import { ConfigurationUnusable, decodeDocument, type Document, documentOf, readDocument, readJson } from "../../platform/config/ConfigurationFile.ts"
 import { nearest } from "../../platform/config/Nearest.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import { isNamedLikeKey } from "../../platform/config/PrivateFile.ts"
+import { rewriteJson } from "../../platform/config/TypedJson.ts"
 import { Address as SocketAddress } from "../../platform/net/SecureSocket.ts"
 import { isDatabaseUrl, readDatabaseFile } from "../store/DatabaseUrl.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
-const amount = Schema.BigIntFromString.check(Schema.isGreaterThanOrEqualToBigInt(0n))
 
 export const L1Config = Schema.Struct({
   /** Most questions go to the first provider that works, questions about money to all of them. */
@@ -59,7 +61,7 @@ export const L1Config = Schema.Struct({
     account: field("Work for this registered account, whose key is on another machine", Address),
     authorisation: field("Give hints in its name by this signature from `lignum authorise`", Schema.optionalKey(HexBytes))
   })),
-  pollInterval: field("Ask L1 for a new block this often", defaulting(FiniteDuration, Duration.seconds(2))),
+  pollInterval: field("Ask L1 for a new block this often", defaulting(PositiveDuration, Duration.seconds(2))),
   /** One confirmation means that a transaction is in the newest block. */
   confirmations: field("Wait for this many confirmations, more than L1 ever reorganises", defaulting(natural, defaultConfirmations))
 })
@@ -76,7 +78,7 @@ export const ProvingConfig = Schema.Struct({
   niceness: field("Leave CPU time to other programs: 0 to 19", defaulting(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 19 })), 0)),
   /** Only hosts that accept big jobs get them. */
   bigFrom: field("Count a block's job as big from this much prover gas on", defaulting(ProverGas, defaultBigFrom)),
-  command: field("Prove with this program, which takes rapidsnark's arguments", Schema.optionalKey(Schema.String))
+  command: program("Prove with this program, which takes rapidsnark's arguments", Schema.optionalKey(Schema.String))
 })
 
 export const keyFolders = ({ keys }: Pick<typeof ProvingConfig.Type, "keys">): ReadonlyArray<string> => typeof keys === "string" ? [keys] : keys
@@ -90,12 +92,6 @@ export const WorkConfig = Schema.Struct({
     defaulting(Schema.Array(Schema.Struct({ prover: Address, capacity: natural })), [])
   )
 })
-
-const isMultiaddress = (text: string): boolean => /^\/\w+\/./.test(text) && Result.isSuccess(Result.try(() => multiaddr(text)))
-
-const Multiaddress = Schema.String.check(
-  Schema.makeFilter((text: string) => isMultiaddress(text) || "a multiaddress like /ip4/0.0.0.0/tcp/9000 or /dns4/peer.example/tcp/9000")
-)
 
 export const GossipConfig = Schema.Struct({
   listen: field("Listen on these multiaddresses, like /ip4/0.0.0.0/tcp/9000", Schema.NonEmptyArray(Multiaddress)),
@@ -196,8 +192,10 @@ export class NodeConfig extends Schema.Class<NodeConfig>("lignum/NodeConfig")({
 }) {}
 
 /** Reads a `join.json` as the part of a node's configuration that it replaces. */
-const readCommonPart = Effect.fnUntraced(function*(path: string) {
-  const join = yield* readJoinFile(path)
+const readCommonPart = Effect.fnUntraced(function*(path: string, own: unknown) {
+  const document = yield* readJoinDocument(path)
+  const join = yield* decodeDocument(JoinFile, document)
+  if (valueAt(own, "gossip.bootstrap") === undefined) yield* decodeDocument(WithBootstrap, document, "ignore")
   const { l1: { url, ...l1 }, ledger, rollup, settling } = yield* Effect.orDie(Schema.encodeEffect(JoinFile)(join))
   const { keys, setup } = join.proving
   const at = (folder: string) => resolve(dirname(path), folder)
@@ -212,17 +210,15 @@ const readCommonPart = Effect.fnUntraced(function*(path: string) {
   }
 })
 
-const WithProgram = Schema.Struct({ command: Schema.NonEmptyArray(Schema.String) })
 const WithKeys = Schema.Struct({ proving: Schema.Struct({ keys: Schema.Unknown }) })
 
 /** Refuses key folders that start a program, unless the prover itself names them: others may have written the program, as they have `join.json`. */
 const refusePrograms = Effect.fnUntraced(function*(path: string, folders: ReadonlyArray<string>) {
   for (const folder of folders) {
     const manifest = yield* Effect.orElseSucceed(readJson(resolve(folder, "manifest.json")), () => undefined)
-    if (Schema.is(WithProgram)(manifest)) {
-      const reason = `${folder} starts the program \`${
-        manifest.command.join(" ")
-      }\`, which can read your keys. If you trust it, set \`proving.keys\` to this folder`
+    if (Predicate.hasProperty(manifest, "command")) {
+      const command = [manifest.command].flat().map(textOf).join(" ")
+      const reason = `${folder} starts the program \`${command}\`, which can read your keys. If you trust it, set \`proving.keys\` to this folder`
       return yield* new ConfigurationUnusable({ path, reason })
     }
   }
@@ -265,7 +261,16 @@ export interface Source {
   readonly nameOf: (field: Field) => string
   /** Its fields, with absolute paths. */
   readonly json: unknown
+  /** The configuration file as it was typed, for the lines of its mistakes. */
+  readonly document?: Document
 }
+
+const readOwnFile = Effect.fnUntraced(function*(path: string) {
+  const document = yield* readDocument(path, "lignum init --join join.json")
+  if (!isObject(document.json)) return yield* new ConfigurationUnusable({ path, reason: "Expected fields in { }" })
+  const { json } = rewriteJson(NodeConfig.ast, document.json, document.folder)
+  return { nameOf: () => path, json: withPathsFrom(document.folder, nodeFields, json), document }
+})
 
 /**
  * Reads all places that a node's fields come from: flags, variables, the configuration file and the rollup's `join.json`. Earlier ones take
@@ -276,16 +281,16 @@ export const readSources = Effect.fnUntraced(function*(
   flags: Texts = {}
 ): Effect.fn.Return<ReadonlyArray<Source>, ConfigurationUnusable, FileSystem.FileSystem> {
   yield* refuseUnknownVariables()
-  const texts = Effect.fnUntraced(function*(textOf: (field: Field) => string | undefined, nameOf: (field: Field) => string) {
-    return { nameOf, json: withPathsFrom(process.cwd(), nodeFields, yield* readTexts(nodeFields, textOf, nameOf)) }
+  const texts = Effect.fnUntraced(function*(given: (field: Field) => string | undefined, nameOf: (field: Field) => string) {
+    return { nameOf, json: withPathsFrom(process.cwd(), nodeFields, yield* readTexts(nodeFields, given, nameOf)) }
   })
   const own: ReadonlyArray<Source> = [
     yield* texts(({ name }) => flags[name], ({ flag }) => `--${flag}`),
     yield* texts(({ variable }) => process.env[variable], ({ variable }) => variable),
-    ...(path === undefined ? [] : [{ nameOf: () => path, json: withPathsFrom(dirname(resolve(path)), nodeFields, yield* readJson(path)) }])
+    ...(path === undefined ? [] : [yield* readOwnFile(path)])
   ]
   const join = valueAt(merged(own), "join")
-  return typeof join === "string" ? [...own, { nameOf: () => join, json: yield* readCommonPart(join) }] : own
+  return typeof join === "string" ? [...own, { nameOf: () => join, json: yield* readCommonPart(join, merged(own)) }] : own
 })
 
 /** All fields of several sources. */
@@ -305,7 +310,9 @@ export const readNodeConfig = Effect.fnUntraced(function*(
   const place = path ?? "the configuration"
   const json = merged(sources)
   const wayOut = path === undefined ? "name its file with --config, or the rollup's join.json with --join" : "`lignum init --join join.json` writes a whole one"
-  const config = yield* decodeConfiguration(NodeConfig, place)(json).pipe(
+  // Flags, variables and `join.json` are checked already, so the mistakes that are left are in the file.
+  const document = sources.find((source) => source.document !== undefined)?.document ?? documentOf(place, json)
+  const config = yield* decodeDocument(NodeConfig, { ...document, json }).pipe(
     Effect.mapError((error) => isObject(json) && "rollup" in json ? error : new ConfigurationUnusable({ path: place, reason: `${error.reason}; ${wayOut}` }))
   )
   const own = sources.slice(0, -1)

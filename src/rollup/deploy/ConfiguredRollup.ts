@@ -9,14 +9,14 @@ import type { Creator } from "./ContractCreation.ts"
 import { type DeployOptions, expectedOf, rootOf } from "./Deploy.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { readVerifierCode } from "./VerifierCode.ts"
-import { readRollupFile } from "../RollupFile.ts"
+import { readRollupFileToPublish } from "../RollupFile.ts"
 
 /** The contracts to check others against. */
 export const compiledContracts = buildContracts({ onCompile: Effect.logInfo("compiling the contracts, which takes a minute") })
 
 /** Reads a configuration and the verifiers and contracts that it needs, but not the deployer's key. */
 export const readRollup = Effect.fn("readRollup")(function*(path: string) {
-  const file = yield* readRollupFile(path)
+  const file = yield* readRollupFileToPublish(path)
   /** Where a file is that the configuration names. */
   const at = (name: string) => resolve(dirname(resolve(path)), name)
   const [first, ...others] = yield* Effect.forEach(file.proofSystems, ({ keys }) => readVerifierCode(at(keys)))

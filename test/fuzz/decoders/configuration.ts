@@ -87,7 +87,8 @@ const deployment = new Deployment({
 })
 
 /** A disk on which every file has these bytes. */
-const diskOf = (bytes: Uint8Array) => FileSystem.layerNoop({ readFileString: () => Effect.succeed(Buffer.from(bytes).toString()) })
+const diskOf = (bytes: Uint8Array) =>
+  FileSystem.layerNoop({ stat: () => Effect.succeed({ type: "File", size: BigInt(bytes.length) } as never), readFile: () => Effect.succeed(bytes) })
 
 /** What a quote is asked for. */
 const question = { proverGas: ProverGas.make(16_000n), blocks: 10 }

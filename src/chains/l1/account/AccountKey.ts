@@ -4,7 +4,8 @@
 import { Effect, Option, Redacted } from "effect"
 import { privateKeyToAddress } from "viem/accounts"
 import { AskPassword } from "../../../platform/config/AskPassword.ts"
-import { PrivateFileUnusable, readPrivateFile, readPrivateKey, readSecretText } from "../../../platform/config/PrivateFile.ts"
+import { readingsOf, readPasswords } from "../../../platform/config/Password.ts"
+import { PrivateFileUnusable, privateKeyIn, readPrivateFile } from "../../../platform/config/PrivateFile.ts"
 import { accountIn, decryptKey, isKeystore } from "./Keystore.ts"
 
 export interface KeyFile {
@@ -16,17 +17,20 @@ export interface KeyFile {
 /** Reads the key of an L1 account. Decrypting it takes a second or two. */
 export const readAccountKey = Effect.fnUntraced(function*({ keyFile, passwordFile }: KeyFile) {
   const text = yield* readPrivateFile(keyFile)
-  if (!isKeystore(Redacted.value(text))) return yield* readPrivateKey(keyFile)
+  if (!isKeystore(Redacted.value(text))) return yield* privateKeyIn(keyFile, text)
   const unusable = (reason: string) => new PrivateFileUnusable({ path: keyFile, reason })
-  const password = passwordFile === undefined ? yield* (yield* AskPassword)(keyFile) : Option.some(yield* readSecretText("the password", passwordFile))
-  if (Option.isNone(password))
+  const passwords = passwordFile === undefined
+    ? Option.map(yield* (yield* AskPassword)(keyFile), readingsOf)
+    : Option.some(yield* readPasswords(passwordFile))
+  if (Option.isNone(passwords))
     return yield* unusable(
       "it is encrypted: name the file with its password in `l1.passwordFile` (--l1-password-file), or start lignum in a terminal, which asks for it"
     )
-  const key = yield* Effect.mapError(
-    decryptKey(Redacted.value(text), password.value),
+  const decrypted = yield* Effect.mapError(
+    decryptKey(Redacted.value(text), ...passwords.value),
     ({ reason }) => unusable(passwordFile === undefined ? reason : `${reason}; the password is that of ${passwordFile}`)
   )
+  const key = yield* privateKeyIn(keyFile, decrypted)
   // Commands that only read L1 trust this field, and tell the operator to send ether to it.
   const address = privateKeyToAddress(Redacted.value(key))
   if (Option.exists(accountIn(Redacted.value(text)), (named) => named !== address))

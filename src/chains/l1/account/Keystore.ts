@@ -1,13 +1,14 @@
 /**
- * Encrypted private keys: Web3 Secret Storage, version 3, as geth, Foundry and other wallets write it.
+ * Encrypted private keys: Web3 Secret Storage, version 3, as geth, Foundry, ethers and other wallets write it.
  */
 import { scryptAsync } from "@noble/hashes/scrypt.js"
-import { Effect, Option, Redacted, Schema } from "effect"
+import { Effect, Option, Predicate, Redacted, Result, Schema } from "effect"
 import { createCipheriv, createDecipheriv, pbkdf2, randomBytes, randomUUID, scrypt } from "node:crypto"
 import { promisify } from "node:util"
 import { keccak256 } from "viem"
 import { privateKeyToAddress } from "viem/accounts"
 import { type Address, toAddress } from "../../../domain/Hash.ts"
+import { parseJson } from "../../../platform/config/JsonText.ts"
 
 /** The key cannot be decrypted. The message says why. */
 export class KeystoreLocked extends Schema.TaggedError<KeystoreLocked>()("KeystoreLocked", { reason: Schema.String }) {
@@ -39,15 +40,22 @@ const Pbkdf2 = Schema.Struct({
   salt: Salt
 })
 
-const common = { cipher: Schema.Literal("aes-128-ctr"), cipherparams: Schema.Struct({ iv: Hex16 }), ciphertext: Hex32, mac: Hex32 }
+/** Early releases of geth left out the zero bytes at the beginning of a key. */
+const Ciphertext = digits(/^([0-9a-f]{2}){16,32}$/i)
 
-const Keystore = Schema.fromJsonString(Schema.Struct({
+const common = { cipher: Schema.Literal("aes-128-ctr"), cipherparams: Schema.Struct({ iv: Hex16 }), ciphertext: Ciphertext, mac: Hex32 }
+
+const Keystore = Schema.Struct({
   version: Schema.Literal(3),
   crypto: Schema.Union([
     Schema.Struct({ ...common, kdf: Schema.Literal("scrypt"), kdfparams: Scrypt }),
     Schema.Struct({ ...common, kdf: Schema.Literal("pbkdf2"), kdfparams: Pbkdf2 })
   ])
-}))
+})
+
+/** Parses a keystore's text. ethers and MyEtherWallet write `Crypto` for `crypto`. */
+const parseKeystore = (text: string): Result.Result<unknown, string> =>
+  Result.map(parseJson(text), ({ json }) => Predicate.hasProperty(json, "Crypto") ? { crypto: json.Crypto, ...json } : json)
 
 const fromHex = (text: string) => Buffer.from(text, "hex")
 
@@ -62,30 +70,39 @@ const stretchByScrypt = ({ n, p, r, salt }: typeof Scrypt.Type, password: string
 const macOf = (stretched: Uint8Array, ciphertext: Uint8Array): string => keccak256(Buffer.concat([stretched.subarray(16, 32), ciphertext])).slice(2)
 
 /** Whether a file's text is a keystore, and not a plain key. */
-export const isKeystore = (text: string): boolean => text.startsWith("{")
+export const isKeystore = (text: string): boolean => /^(\{|\/[/*])/.test(text)
 
-const WithAddress = Schema.fromJsonString(Schema.Struct({ address: digits(/^(0x)?[0-9a-f]{40}$/i) }))
+const WithAddress = Schema.Struct({ address: digits(/^(0x)?[0-9a-f]{40}$/i) })
 
 /** The account of an encrypted key, if the file names it. geth does, and `cast wallet` does not. */
 export const accountIn = (text: string): Option.Option<Address> =>
-  Option.map(Schema.decodeOption(WithAddress)(text), ({ address }) => toAddress(`0x${address.replace(/^0x/i, "")}`))
+  Result.getSuccess(parseKeystore(text)).pipe(
+    Option.flatMap(Schema.decodeUnknownOption(WithAddress)),
+    Option.map(({ address }) => toAddress(`0x${address.replace(/^0x/i, "")}`))
+  )
 
-/** Decrypts a private key. Takes a second or two, as is its purpose. */
-export const decryptKey = Effect.fnUntraced(function*(text: string, password: Redacted.Redacted<string>) {
+const stretch = ({ crypto }: typeof Keystore.Type, password: string): Promise<Uint8Array> =>
+  crypto.kdf === "scrypt"
+    ? stretchByScrypt(crypto.kdfparams, password)
+    : promisify(pbkdf2)(password, fromHex(crypto.kdfparams.salt), crypto.kdfparams.c, 32, "sha256")
+
+/** Decrypts a private key with the first password that fits. Each takes a second or two, as is its purpose. */
+export const decryptKey = Effect.fnUntraced(function*(text: string, ...passwords: ReadonlyArray<Redacted.Redacted<string>>) {
+  const json = yield* Effect.mapError(Effect.fromResult(parseKeystore(text)), (reason) => new KeystoreLocked({ reason }))
   // The schema's own message would show the file's content.
-  const { crypto } = yield* Effect.mapError(
-    Schema.decodeEffect(Keystore)(text),
+  const keystore = yield* Effect.mapError(
+    Schema.decodeUnknownEffect(Keystore)(json),
     () => new KeystoreLocked({ reason: "it is damaged, or no encrypted key of version 3, as geth and `cast wallet` write it" })
   )
-  const stretched = yield* Effect.promise(() =>
-    crypto.kdf === "scrypt"
-      ? stretchByScrypt(crypto.kdfparams, Redacted.value(password))
-      : promisify(pbkdf2)(Redacted.value(password), fromHex(crypto.kdfparams.salt), crypto.kdfparams.c, 32, "sha256")
-  )
-  const ciphertext = fromHex(crypto.ciphertext)
-  if (macOf(stretched, ciphertext) !== crypto.mac.toLowerCase()) return yield* new KeystoreLocked({ reason: "the password is wrong, or the file is damaged" })
-  const decipher = createDecipheriv("aes-128-ctr", stretched.subarray(0, 16), fromHex(crypto.cipherparams.iv))
-  return Redacted.make(`0x${decipher.update(ciphertext, undefined, "hex")}` as const)
+  const { cipherparams, mac } = keystore.crypto
+  const ciphertext = fromHex(keystore.crypto.ciphertext)
+  for (const password of passwords) {
+    const stretched = yield* Effect.promise(() => stretch(keystore, Redacted.value(password)))
+    if (macOf(stretched, ciphertext) !== mac.toLowerCase()) continue
+    const decipher = createDecipheriv("aes-128-ctr", stretched.subarray(0, 16), fromHex(cipherparams.iv))
+    return Redacted.make(`0x${decipher.update(ciphertext, undefined, "hex").padStart(64, "0")}` as const)
+  }
+  return yield* new KeystoreLocked({ reason: "the password is wrong, or the file is damaged" })
 })
 
 /** The parameters with which geth protects keys. */

@@ -1,13 +1,12 @@
 /**
  * The addresses file of a deployment, which every node reads.
  */
-import { Effect, FileSystem, Schema } from "effect"
+import { Effect, type FileSystem, Schema } from "effect"
 import type { CertificateDomain } from "../../../domain/Checkpoint.ts"
 import { defaulting } from "../../../domain/Defaulting.ts"
 import { Address, Bytes32, CheckpointId } from "../../../domain/Hash.ts"
 import { ProofSystemId } from "../../../domain/Proof.ts"
-import { writeJson } from "../../../platform/config/ConfigurationFile.ts"
-import { systemFault } from "../../../platform/errors/SystemFault.ts"
+import { decodeDocument, readDocument, writeJson } from "../../../platform/config/ConfigurationFile.ts"
 
 /** The addresses file is missing, damaged or of another version. Restore the file that the deployment wrote, or deploy again. */
 export class DeploymentUnreadable extends Schema.TaggedError<DeploymentUnreadable>()("DeploymentUnreadable", {
@@ -53,16 +52,14 @@ export class Deployment extends Schema.Class<Deployment>("lignum/Deployment")({
 /** The registry of a deployment, with its first validators, for their certificates (CP-2). */
 export const certificateDomainOf = ({ chainId, registry }: Deployment): CertificateDomain => ({ chainId: BigInt(chainId), registry, epoch: 0n })
 
-const DeploymentJson = Schema.fromJsonString(Deployment)
-
 /** Reads an addresses file. */
 export const readDeployment = Effect.fn("readDeployment")(function*(
   path: string
 ): Effect.fn.Return<Deployment, DeploymentUnreadable, FileSystem.FileSystem> {
-  const fs = yield* FileSystem.FileSystem
-  return yield* fs.readFileString(path).pipe(
-    Effect.flatMap(Schema.decodeUnknownEffect(DeploymentJson)),
-    Effect.mapError((error) => new DeploymentUnreadable({ path, reason: systemFault(error)?.reason ?? error.message }))
+  return yield* readDocument(path).pipe(
+    // A `join.json` has more fields.
+    Effect.flatMap((document) => decodeDocument(Deployment, document, "ignore")),
+    Effect.mapError(({ reason }) => new DeploymentUnreadable({ path, reason }))
   )
 })
 

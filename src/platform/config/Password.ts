@@ -1,0 +1,40 @@
+/**
+ * Passwords of encrypted keys. Programs differ in what they take from a file or a prompt, so a key is tried with each reading.
+ */
+import { Array, Effect, Redacted } from "effect"
+import { readSecretBytes } from "./PrivateFile.ts"
+import { decodeText, encodingOf } from "./SmallFile.ts"
+
+type Password = Redacted.Redacted<string>
+
+/** A file's text without the line ends after it. */
+const exactText = (bytes: Uint8Array): string => {
+  const lines = decodeText(bytes).split(/(\r\n?|\n)/)
+  return lines.slice(0, lines.findLastIndex((line) => /^[^\r\n]/.test(line)) + 1).join("")
+}
+
+/** The text itself, then trimmed, then its first line as geth reads it, then normalised as ethers does it. */
+const variantsOf = (text: string): ReadonlyArray<string> => {
+  const [firstLine = ""] = text.split(/[\r\n]/, 1)
+  return [text, text.trim(), firstLine, firstLine.trim(), text.normalize("NFKC")]
+}
+
+const distinct = (texts: ReadonlyArray<string>): ReadonlyArray<Password> => Array.dedupe(texts).map((text) => Redacted.make(text))
+
+/** What a typed password may mean, the exact text first. Usually there is one reading. */
+export const readingsOf = (password: Password): ReadonlyArray<Password> => distinct(variantsOf(Redacted.value(password)))
+
+const readBytes = (path: string) => Effect.map(readSecretBytes("the password", path), Redacted.value)
+
+/** Reads what the password in a file may mean, the exact text first. */
+export const readPasswords = (path: string) =>
+  Effect.map(readBytes(path), (bytes) =>
+    distinct([
+      ...variantsOf(exactText(bytes)),
+      // Keys exist that `lignum init` encrypted with this reading, even of a file in UTF-16.
+      new TextDecoder().decode(bytes).trim(),
+      ...(encodingOf(bytes) === "unknown" ? [new TextDecoder("windows-1252").decode(bytes).trim()] : [])
+    ]))
+
+/** Reads the password for a new key: the file's text without the line ends after it. */
+export const readNewPassword = (path: string) => Effect.map(readBytes(path), (bytes) => Redacted.make(exactText(bytes)))

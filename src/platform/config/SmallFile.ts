@@ -1,0 +1,40 @@
+/**
+ * Reads the small text files that people save: configurations, keys and passwords.
+ */
+import { Effect, FileSystem } from "effect"
+import { isUtf8 } from "node:buffer"
+import { createReadStream } from "node:fs"
+import { buffer } from "node:stream/consumers"
+import { innermostReason } from "../errors/InnermostReason.ts"
+import { systemFault } from "../errors/SystemFault.ts"
+
+const maxBytes = 2 ** 20
+
+export const tooLarge = "it is larger than 1 MB, which no configuration, key or password is: check that this is the right file"
+
+/** Reads a file of at most 1 MB. Fails with the reason, for a message. */
+export const readSmallFile = Effect.fnUntraced(function*(path: string): Effect.fn.Return<Uint8Array, string, FileSystem.FileSystem> {
+  const fs = yield* FileSystem.FileSystem
+  const explain = (error: unknown): string => systemFault(error)?.reason ?? innermostReason(error)
+  const { size, type } = yield* Effect.mapError(fs.stat(path), explain)
+  if (Number(size) > maxBytes) return yield* Effect.fail(tooLarge)
+  // A pipe or a device has no size, and may have no end.
+  const bytes = type === "File"
+    ? yield* Effect.mapError(fs.readFile(path), explain)
+    : yield* Effect.tryPromise({ try: (signal) => buffer(createReadStream(path, { end: maxBytes, signal })), catch: explain })
+  return bytes.length > maxBytes ? yield* Effect.fail(tooLarge) : bytes
+})
+
+/** A file's encoding. UTF-16 begins with its byte order mark, or with a letter of ASCII, of which one byte is 0. */
+export const encodingOf = (bytes: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" | "unknown" => {
+  const [first, second] = bytes
+  if ((first === 0xfe && second === 0xff) || first === 0) return "utf-16be"
+  if ((first === 0xff && second === 0xfe) || second === 0) return "utf-16le"
+  return isUtf8(bytes) ? "utf-8" : "unknown"
+}
+
+/** A file's text without its byte order mark. In an unknown encoding, each letter outside ASCII becomes U+FFFD. */
+export const decodeText = (bytes: Uint8Array): string => {
+  const encoding = encodingOf(bytes)
+  return new TextDecoder(encoding === "unknown" ? "utf-8" : encoding).decode(bytes)
+}

@@ -1,0 +1,25 @@
+/**
+ * Paths as people type them where no shell expands them.
+ */
+import { existsSync } from "node:fs"
+import { homedir } from "node:os"
+import { resolve } from "node:path"
+
+const home = /^(~|\$HOME|\$\{HOME\})(?=\/|$)/
+
+/** Another user's home folder, or a variable of a shell or of Windows. */
+const shellWord = /^(~[a-z_][\w-]*\/|\$\{?[a-z_]|%\w+%)/i
+
+/**
+ * Removes spaces around a path, and expands a leading `~` or `$HOME`. A file that has this very name is meant as it is, so that a node
+ * still finds data in a folder named `~`.
+ *
+ * @param folder at which a relative path starts
+ */
+export const expandPath = (text: string, folder: string): string => {
+  const expanded = text.trim().replace(home, () => homedir())
+  return expanded === text || existsSync(resolve(folder, text)) ? text : expanded
+}
+
+/** Whether a path begins with something that only a shell could expand. */
+export const needsShell = (text: string, folder: string): boolean => shellWord.test(text) && !existsSync(resolve(folder, text))

@@ -1,0 +1,107 @@
+/**
+ * Rewrites one value from the form that a person typed into the form that its schema reads. So the schemas stay strict for peers, the
+ * ledger and L1. A schema says by the annotation `typedAs` if it is an amount of wei, an address, or a text that must stay as it is.
+ */
+import { Result, Schema, type SchemaAST } from "effect"
+import { getAddress } from "viem/utils"
+import { decimalCauses, parseDecimal } from "../../domain/Decimal.ts"
+import { amountForm, parseAmount } from "../../domain/Ether.ts"
+import { expandPath, needsShell } from "./TypedPath.ts"
+
+/** A text in which every character counts, such as an argument of a program. */
+export const Verbatim = Schema.String.annotate({ typedAs: "verbatim" })
+
+/** The value in its strict form, or what was expected and why. A value of quite another kind is left for the schema to refuse. */
+type Rewritten = Result.Result<unknown, string>
+
+/** An annotation of a schema or of its checks. */
+export const annotationOf = (ast: SchemaAST.AST, name: string): unknown =>
+  ast.annotations?.[name] ?? ast.checks?.map(({ annotations }) => annotations?.[name]).find((value) => value !== undefined)
+
+const hasCheck = (ast: SchemaAST.AST, name: string): boolean =>
+  ast.checks?.some(({ annotations }) => annotations?.representation?.id === `effect/schema/${name}`) ?? false
+
+const wei = (value: unknown): Rewritten =>
+  // JSON rounds large numbers, and a small one is hardly meant as wei.
+  typeof value === "string" || value === 0
+    ? Result.map(parseAmount(String(value), "wei"), String)
+    : Result.fail(typeof value === "number" ? `${amountForm}: put the value in quotes, with its unit` : amountForm)
+
+const wholeNumber = (value: unknown): Result.Result<bigint, string> => {
+  const form = "a whole number without a unit, such as 8"
+  if (typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER) return Result.fail(`${form}: put so large a number in quotes`)
+  if (typeof value !== "string" && typeof value !== "number") return Result.fail(form)
+  const text = String(value).trim()
+  const size = Result.mapError(parseDecimal(text.replace(/^-/, ""), 0), (fault) => fault === "tooFine" ? form : form + decimalCauses[fault])
+  return text.startsWith("-") ? Result.map(size, (number) => -number) : size
+}
+
+const number = (text: string): Rewritten =>
+  /^[+-]?\d+(\.\d+)?$/.test(text.trim())
+    ? Result.succeed(Number(text))
+    : Result.fail(`a number, such as 1.5${/\d,\d/.test(text) ? decimalCauses.comma : ""}`)
+
+const switches: ReadonlyMap<string, boolean> = new Map([
+  ...["true", "yes", "on", "1"].map((word) => [word, true] as const),
+  ...["false", "no", "off", "0"].map((word) => [word, false] as const)
+])
+
+const withoutPrefix = (text: string): string => text.trim().replace(/^0x/i, "")
+
+const address = (value: unknown): Rewritten => {
+  const digits = typeof value === "string" ? withoutPrefix(value) : ""
+  if (!/^[0-9a-f]{40}$/i.test(digits)) {
+    const cause = /^[0-9a-f]{64}$/i.test(digits) ? ": this has 64, like a private key, which does not belong here" : ""
+    return Result.fail(`an L1 address of 0x and 40 hexadecimal digits${cause}`)
+  }
+  const checksummed = getAddress(`0x${digits.toLowerCase()}`)
+  // The message does not show the checksum that would fit: it would make a mistyped address look right.
+  return [checksummed.slice(2), digits.toLowerCase(), digits.toUpperCase()].includes(digits)
+    ? Result.succeed(checksummed)
+    : Result.fail("an L1 address with a right checksum (EIP-55): a character is mistyped, so copy the address again")
+}
+
+const hexadecimal = (text: string): Rewritten => {
+  const digits = withoutPrefix(text).toLowerCase()
+  if (text.trim() === "" || /[^0-9a-f]/.test(digits)) return Result.fail("0x and hexadecimal digits")
+  return Result.succeed(`0x${digits}`)
+}
+
+const text = (typed: string, folder: string): Rewritten => {
+  const expanded = expandPath(typed, folder)
+  if (/[^\t\P{Cc}]/u.test(expanded)) return Result.fail("a text without line breaks and control characters; in a path, write / and not \\")
+  return needsShell(expanded, folder) ? Result.fail("a whole path: only ~ and $HOME are expanded") : Result.succeed(expanded)
+}
+
+/**
+ * Rewrites a value that is neither an object nor a list.
+ *
+ * @param ast the encoded side of its schema
+ * @param folder at which a relative path starts
+ */
+export const rewriteValue = (ast: SchemaAST.AST, value: unknown, folder: string): Rewritten => {
+  const typedAs = annotationOf(ast, "typedAs")
+  if (typedAs === "verbatim" || value === null || value === undefined) return Result.succeed(value)
+  if (typedAs === "wei") return wei(value)
+  if (typedAs === "address") return address(value)
+  if (hasCheck(ast, "isStringBigInt")) return Result.map(wholeNumber(value), String)
+  const word = typeof value === "object" ? undefined : String(value).trim().toLowerCase()
+  switch (ast._tag) {
+    case "Boolean":
+      return Result.succeed(switches.get(word ?? "") ?? value)
+    case "Literal":
+      return Result.succeed(String(ast.literal).toLowerCase() === word ? ast.literal : value)
+    case "Number":
+      return typeof value !== "string" ? Result.succeed(value) : hasCheck(ast, "isInt") ? Result.map(wholeNumber(value), Number) : number(value)
+    case "TemplateLiteral":
+      return typeof value === "string" && isHexadecimal(ast) ? hexadecimal(value) : Result.succeed(value)
+    case "String":
+      // A schema that names its form says best what a number lacks.
+      if (typeof value === "number" && ast.annotations?.expected !== undefined) return Result.succeed(String(value))
+      return typeof value === "string" ? text(value, folder) : Result.succeed(value)
+    default:
+      return Result.succeed(value)
+  }
+}
+
+const isHexadecimal = ({ parts: [first] }: SchemaAST.TemplateLiteral): boolean => first?._tag === "Literal" && first.literal === "0x"
