@@ -4,6 +4,7 @@ import { BaseSequencer, type TestSpecification } from "vitest/node"
 import { postgresPrograms } from "./src/devnet/PostgresServer.ts"
 import { buildFolder } from "./src/platform/process/Folders.ts"
 import { chromiumProgram } from "./test/page/Chromium.ts"
+import { opensslProgram, pgbouncerProgram } from "./test/store/programs.ts"
 
 /** Folders whose tests take longest, mostly because they wait for processes and chains. They start first, so that no core is idle at the end. */
 const longest = [
@@ -43,6 +44,8 @@ export default defineConfig({
     // A file gets a tag by a line like `// @module-tag postgres`, and a single test by its option `tags`.
     tags: [
       { name: "postgres", description: "needs PostgreSQL", skip: postgresPrograms() === undefined },
+      { name: "openssl", description: "needs the program openssl", skip: opensslProgram() === undefined },
+      { name: "pgbouncer", description: "needs PgBouncer", skip: pgbouncerProgram() === undefined },
       { name: "browser", description: "needs Chromium", skip: chromiumProgram() === undefined },
       { name: "heavy", description: "runs only by `npm run heavy`", timeout: 1_800_000 }
     ],

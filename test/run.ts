@@ -10,6 +10,7 @@ import { fileURLToPath } from "node:url"
 import type { JsonTestResults } from "vitest/node"
 import { PostgresMissing, postgresPrograms } from "../src/devnet/PostgresServer.ts"
 import { chromiumMissing, chromiumProgram } from "./page/Chromium.ts"
+import { pgbouncerProgram } from "./store/programs.ts"
 
 interface Count {
   readonly passed: number
@@ -148,6 +149,7 @@ for (const stage of stages) {
 rmSync(scratch, { recursive: true, force: true })
 if (size === undefined) console.log("\nThe heavy tests were skipped. `npm run heavy` runs them.")
 if (size !== "--quick" && postgresPrograms() === undefined) console.log(`\nThe tests of several hosts were skipped. ${new PostgresMissing().message}`)
+if (size !== "--quick" && pgbouncerProgram() === undefined) console.log("\nThe tests of a pooler were skipped. They need PgBouncer.")
 if (size !== "--quick" && chromiumProgram() === undefined) console.log(`\nThe tests of the node's page were skipped. ${chromiumMissing}`)
 if (retried.length > 0) console.log(`\nThese tests passed only at their second try:\n${retried.join("\n")}`)
 console.log(`\n${passed} passed, ${failed} failed`)

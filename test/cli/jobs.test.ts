@@ -103,7 +103,7 @@ describe("lignum jobs", () => {
     }))
 
   it("reads the database that an operator's hosts share", () =>
-    inFolder((folder) =>
+    inFolder((folder, config) =>
       Effect.gen(function*() {
         const url = yield* freshDatabase
         const { bad } = yield* filledAt(PostgresDatabase.layer(url))
@@ -111,6 +111,10 @@ describe("lignum jobs", () => {
         assert.deepStrictEqual((lastLine(listed) as { jobs: ReadonlyArray<{ id: string }> }).jobs.map(({ id }) => id), [bad])
         const file = join(folder, "database.url")
         writeFileSync(file, Redacted.value(url), { mode: 0o600 })
+        const cluster = { database: "database.url", listen: { host: "127.0.0.1", port: 0 } }
+        writeFileSync(config, JSON.stringify({ ...JSON.parse(readFileSync(config, "utf8")), cluster }))
+        const ofFirstHost = yield* Effect.promise(() => run("list", "--config", config, "--state", "quarantined", "--json"))
+        assert.deepStrictEqual(lastLine(ofFirstHost), lastLine(listed))
         const replay = yield* Effect.promise(() => run("replay", bad, "--join-file", file))
         assert.strictEqual(replay.code, 2)
         assert.match(replay.stderr, /--keys DIR/)

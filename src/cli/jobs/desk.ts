@@ -10,7 +10,7 @@ import { JobId, OutputCheck, OutputInvalid } from "../../prover/jobs/Jobs.ts"
 import { JobsDesk } from "../../prover/jobs/JobsDesk.ts"
 import * as SqlJobs from "../../prover/jobs/SqlJobs.ts"
 import { RpcFile, rpcFile, storeFile } from "../../prover/node/NodeFiles.ts"
-import type { NodeConfig } from "../../prover/node/NodeConfig.ts"
+import { type NodeConfig, readDatabaseUrl } from "../../prover/node/NodeConfig.ts"
 import { readDatabaseFile } from "../../prover/store/DatabaseUrl.ts"
 import { RoleTransport } from "../../prover/rpc/RoleTransport.ts"
 import { readSecret } from "../../platform/net/SecureSocket.ts"
@@ -90,7 +90,8 @@ export const openDesk = Effect.fnUntraced(function*({ config, fields, joinFile }
   }
   if (Option.isNone(database) && Option.isNone(joinFile)) {
     const node = yield* readConfiguration({ config, fields })
-    return { desk: Context.get(yield* deskOfNode(node), JobsDesk), node, ledger: Effect.succeedSome(node.ledger) }
+    const desk = node.cluster === undefined ? yield* deskOfNode(node) : yield* deskOfHosts(yield* readDatabaseUrl(node.cluster.database))
+    return { desk: Context.get(desk, JobsDesk), node, ledger: Effect.succeedSome(node.ledger) }
   }
   const url = Option.isSome(database) ? Redacted.make(database.value) : yield* readDatabaseFile(Option.getOrThrow(joinFile))
   const ledger = SharedConfig.read.pipe(Effect.map(({ ledger }) => ledger), Effect.provide(PostgresDatabase.layer(url)), Effect.option)

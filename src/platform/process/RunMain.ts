@@ -15,7 +15,7 @@ const fixableFault = (cause: Cause.Cause<unknown>): string | undefined => {
   const error = Cause.squash(cause)
   if (!Cause.hasDies(cause) && !(error instanceof PlatformError.PlatformError)) return undefined
   // Compared by tag, so that commands without a database do not load its module.
-  const database = [...causesOf(error)].find((each): each is Error => "_tag" in each && each._tag === "SqliteOpenError")
+  const database = [...causesOf(error)].find((each): each is Error => "_tag" in each && (each._tag === "SqliteOpenError" || each._tag === "DatabaseUnusable"))
   if (database !== undefined) return database.message
   const fault = systemFault(error)
   return fault && `cannot use ${fault.path ?? "a file"}: ${fault.reason}`

@@ -3,15 +3,18 @@
  */
 import { Effect, type Redacted } from "effect"
 import type { Condition } from "../../domain/Condition.ts"
+import { explanationOf } from "../store/postgres/Failures.ts"
 import { tryConnecting } from "../store/PostgresDatabase.ts"
 import { answerWithin, type Check } from "./Check.ts"
 
-/** Checks whether the database answers, and accepts the user. */
+/** Checks whether the database answers, accepts the user, and lets it do what a host does. */
 export const databaseCheck = (database: Redacted.Redacted<string>): Check => ({
   subject: "the database",
   look: Effect.match(tryConnecting(database, answerWithin), {
     onSuccess: () => undefined,
-    onFailure: ({ isTransient, reason, url }): Condition =>
-      isTransient ? { _tag: "DatabaseUnavailable", reason: `${url}: ${reason}` } : { _tag: "DatabaseRefuses", url, reason }
+    onFailure: (error): Condition => {
+      const [url, reason] = [error.url, explanationOf(error)]
+      return error.isTransient ? { _tag: "DatabaseUnavailable", reason: `${url}: ${reason}` } : { _tag: "DatabaseRefuses", url, reason }
+    }
   })
 })

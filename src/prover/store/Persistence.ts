@@ -6,14 +6,14 @@ import { SqlError } from "effect/sql"
 import { measureDatabase } from "../../platform/telemetry/Measures.ts"
 
 /** The delays between retries. Work resumes at most `longest` after the database is back. */
-export const backoffTo = (longest: Duration.Input) => Schedule.min([Schedule.exponential("20 millis"), Schedule.spaced(longest)])
+const backoffTo = (longest: Duration.Input) => Schedule.min([Schedule.exponential("20 millis"), Schedule.spaced(longest)])
 
 /** The database error that an error is, or that caused it. */
 const sqlErrorOf = (error: unknown): SqlError.SqlError | undefined =>
   SqlError.isSqlError(error) ? error : error instanceof Error ? sqlErrorOf(error.cause) : undefined
 
 /** The first database error in a cause. Defects count too, because an error during the clean-up becomes a defect. */
-const errorIn = (cause: Cause.Cause<unknown>): SqlError.SqlError | undefined =>
+export const errorIn = (cause: Cause.Cause<unknown>): SqlError.SqlError | undefined =>
   cause.reasons.flatMap((reason) => {
     const error = sqlErrorOf(Cause.isFailReason(reason) ? reason.error : Cause.isDieReason(reason) ? reason.defect : undefined)
     return error === undefined ? [] : [error]

@@ -1,15 +1,19 @@
 /**
  * The Postgres that an operator's hosts share. It may restart, and connections may break, at any time.
  */
-import { PgClient } from "@effect/sql-pg"
-import { Context, type Duration, Effect, Layer, Queue, Redacted, Runtime, Schema } from "effect"
+import { type Cause, Context, type Duration, Effect, Layer, Queue, Redacted, Result, Runtime, Schema, type Scope, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { SqlClient, SqlError } from "effect/sql"
 import { maskDatabaseUrl } from "../../platform/errors/MaskedUrl.ts"
+import { retryStream } from "../../platform/telemetry/Retry.ts"
 import { Database, type News, type Topic, topics } from "./Database.ts"
 import { isDatabaseUrl } from "./DatabaseUrl.ts"
 import { makeNewsDesk } from "./NewsDesk.ts"
-import { backoffTo, makePersistence } from "./Persistence.ts"
+import { errorIn, makePersistence } from "./Persistence.ts"
+import { diagnose, type Diagnosis, explanationOf, isForbidden } from "./postgres/Failures.ts"
+import { type Client, unmetRequirement } from "./postgres/Requirements.ts"
+import { clientOf, Sessions } from "./postgres/Sessions.ts"
+import { readTransports, type Transports } from "./postgres/TlsSettings.ts"
 import { makeUnreadableRows } from "./UnreadableRows.ts"
 
 /** The hosts' Postgres cannot be used: it does not answer, refuses the user, or has no room. Nothing was changed. */
@@ -17,13 +21,15 @@ export class DatabaseUnusable extends Schema.TaggedError<DatabaseUnusable>()("Da
   /** Without the password. */
   url: Schema.String,
   reason: Schema.String,
+  /** The server's own words. */
+  serverSays: Schema.optional(Schema.String),
   /** Whether waiting may cure it. */
   isTransient: Schema.Boolean
 }) {
   override readonly [Runtime.errorExitCode]: number = this.isTransient ? 1 : 2
 
   override get message() {
-    return `cannot use the database ${this.url}: ${this.reason}`
+    return `cannot use the database ${this.url}: ${explanationOf(this)}`
   }
 }
 
@@ -36,118 +42,85 @@ const patience = "10 seconds"
 /** The longest delay between retries. The takeover of a dead host's roles and jobs depends on it. */
 const longestPause = "250 millis"
 
-const codeOf = (cause: unknown): string | undefined => {
-  for (let each = cause; typeof each === "object" && each !== null; each = (each as { readonly cause?: unknown }).cause) {
-    if ("code" in each && typeof each.code === "string") return each.code
-  }
-  return undefined
-}
-
 /**
- * Error codes that may pass by themselves: the server stops, starts, is read-only for now, or lacks disk space, memory or connections; it
- * ended a session that was idle in a transaction; or transactions conflicted.
+ * Why a request waits. Once the database has worked, the host waits for every connection that fails, also for one that is refused: the
+ * operator can undo a changed password or certificate while the host runs.
  */
-const passing = /^(08...|57P0[1-5]|53...|58030|25006|25P0[34]|40001|40P01|55P03|57014)$/
-
-const wayOut = (error: SqlError.SqlError): string => {
-  const code = codeOf(error.reason.cause)
-  if (error.reason._tag === "AuthenticationError") return "the user or the password is not what it asks for"
-  if (code === "3D000") return "the server has no database of that name; create it, or choose another"
-  if (code === "ECONNREFUSED") return "nothing answers there; start the server, or correct the address"
-  if (code === "ENOTFOUND" || code === "EAI_AGAIN") return "there is no host of that name"
-  if (code === "53100") return "its disk is full; free some space"
-  if (code === "53300") return "the server has too many clients; raise its max_connections"
-  return `${error.message}${code === undefined ? "" : ` (${code})`}`
+const whyNow = (error: SqlError.SqlError): string | undefined => {
+  const diagnosis = diagnose(error)
+  const { _tag, operation } = error.reason
+  return diagnosis.isTransient || _tag === "ConnectionError" || operation === "connect" ? explanationOf(diagnosis) : undefined
 }
-
-/** Why the server cannot do something now that it may do later. */
-const whyNow = (error: SqlError.SqlError): string | undefined =>
-  error.reason._tag === "ConnectionError" || passing.test(codeOf(error.reason.cause) ?? "") ? wayOut(error) : undefined
 
 const shown = (url: Redacted.Redacted<string>): string => maskDatabaseUrl(Redacted.value(url))
 
-/** Mistakes in the URL. The driver reports them as connection errors, and only its message tells them apart. */
-const mistakeInUrl = /\bURL\b|No username/
-
-const unusable = (url: Redacted.Redacted<string>, error: SqlError.SqlError) =>
-  new DatabaseUnusable({ url: shown(url), reason: wayOut(error), isTransient: whyNow(error) !== undefined && !mistakeInUrl.test(error.message) })
+const unusable = (url: Redacted.Redacted<string>, diagnosis: Diagnosis) => new DatabaseUnusable({ url: shown(url), ...diagnosis })
 
 const silent = new SqlError.SqlError({ reason: new SqlError.ConnectionError({ message: `it has said nothing for ${patience}`, cause: undefined }) })
 
-/**
- * Session settings. A host that stops or disconnects within a transaction must not block others for long. Statements are short and few, so
- * each is planned once and not compiled. Plans must not use sequential scans, because a plan made for a small table would be slow once it
- * has grown.
- */
-const session = { idle_in_transaction_session_timeout: "2s", enable_seqscan: "off", plan_cache_mode: "force_generic_plan", jit: "off" }
+const timedOut: Diagnosis = { reason: "connecting timed out; check the address and the network, and that a pooler has free connections", isTransient: true }
 
-/** The most connections of one process, including one for news and one for the cluster's locks. */
-export const maxConnections = 6
+const transportsOf = (text: string): Result.Result<Transports, string> => {
+  const url = isDatabaseUrl(text) ? URL.parse(text) : null
+  return url === null || url.hostname.includes(",")
+    ? Result.fail("it must be a URL like postgres://user:password@host:5432/name")
+    : readTransports(url, process.env)
+}
 
-const connect = (url: Redacted.Redacted<string>) =>
+const connect = (url: Redacted.Redacted<string>, client: Client, within: Duration.Input): Effect.Effect<Sessions, DatabaseUnusable, Scope.Scope> =>
   Effect.gen(function*() {
-    if (!isDatabaseUrl(Redacted.value(url))) {
-      return yield* new DatabaseUnusable({ url: shown(url), reason: "it must be a URL like postgres://user:password@host:5432/name", isTransient: false })
-    }
-    const client = yield* PgClient.make({
-      url,
-      applicationName: "lignum",
-      startupParameters: session,
-      maxConnections,
-      keepAlive: "5 seconds",
-      maxMessageSize: 1 << 29
-    })
-    yield* client`SELECT 1`
-    return client
-  }).pipe(
-    Effect.catchTag(
-      "SqlError",
-      (error) => Effect.fail(unusable(url, error))
-    )
-  )
+    const transports = transportsOf(Redacted.value(url))
+    if (Result.isFailure(transports)) return yield* unusable(url, { reason: transports.failure, isTransient: false })
+    const sessions = yield* Sessions.make(url, transports.success)
+    const unmet = yield* Effect.timeoutOrElse(unmetRequirement(sessions, client), { duration: within, orElse: () => Effect.succeed(timedOut) })
+    return unmet === undefined ? sessions : yield* unusable(url, unmet)
+  }).pipe(Effect.catchTag("SqlError", (error) => Effect.fail(unusable(url, diagnose(error)))))
 
-/** Connects once, and disconnects again. */
+/** Connects once, checks what a host needs, and disconnects again. */
 export const tryConnecting = (url: Redacted.Redacted<string>, within: Duration.Duration): Effect.Effect<void, DatabaseUnusable> =>
-  connect(url).pipe(
-    Effect.timeoutOrElse({
-      duration: within,
-      orElse: () => Effect.fail(new DatabaseUnusable({ url: shown(url), reason: "connecting timed out; check the address and the network", isTransient: true }))
-    }),
-    Effect.scoped,
-    Effect.provide(Reactivity.layer)
-  )
+  Effect.asVoid(Effect.scoped(connect(url, "host", within)))
+
+const newsIn = ({ payload }: { readonly payload: string }): ReadonlyArray<News> => {
+  const at = payload.indexOf(" ")
+  const topic = payload.slice(0, at) as Topic
+  return topics.includes(topic) ? [[topic, payload.slice(at + 1)]] : []
+}
 
 /** Listens to the news of all hosts until the scope closes, and reconnects when the connection is lost. */
-const listen = Effect.fnUntraced(function*(client: PgClient.PgClient, desk: Effect.Success<typeof makeNewsDesk>) {
-  const hear = Effect.gen(function*() {
-    const heard = yield* client.listen(channel)
+const listen = Effect.fnUntraced(function*(sessions: Sessions, desk: Effect.Success<typeof makeNewsDesk>) {
+  const batches = Stream.unwrap(Effect.gen(function*() {
+    const heard = yield* (yield* sessions.take).listen(channel)
     desk.tellOfGap()
-    return heard
-  })
-  const on = (heard: Queue.Dequeue<{ readonly payload: string }, SqlError.SqlError>) =>
-    Effect.forever(Effect.map(Queue.takeAll(heard), (all) =>
-      desk.tell(all.flatMap(({ payload }): ReadonlyArray<News> => {
-        const at = payload.indexOf(" ")
-        const topic = payload.slice(0, at) as Topic
-        return topics.includes(topic) ? [[topic, payload.slice(at + 1)]] : []
-      }))))
-  yield* Effect.forkScoped(Effect.scoped(Effect.flatMap(hear, on)).pipe(Effect.retry(backoffTo(longestPause)), Effect.ignoreCause), { startImmediately: true })
+    // The empty batch ends the failure before it.
+    return Stream.concat(Stream.succeed([]), Stream.fromEffectRepeat(Queue.takeAll(heard)))
+  }))
+  // Requests fail with the same cause, and raise the alarm.
+  const options = { what: "listen to the database", pause: { first: "20 millis", longest: longestPause }, alarm: () => undefined } as const
+  const hear = Stream.runForEach(retryStream(batches, options), (batch) => Effect.sync(() => desk.tell(batch.flatMap(newsIn))))
+  yield* Effect.forkScoped(Effect.ignoreCause(hear), { startImmediately: true })
 })
 
+/** A missing right is the operator's to grant, so it must not look like a defect of lignum. */
+const explainForbidden = (url: Redacted.Redacted<string>) => <E>(cause: Cause.Cause<E>): Effect.Effect<never, E> => {
+  const error = errorIn(cause)
+  return error !== undefined && isForbidden(error) ? Effect.die(unusable(url, diagnose(error))) : Effect.failCause(cause)
+}
+
 /**
- * Connects to the database behind a URL, and also provides its clients.
+ * Connects to the database behind a URL, and also provides its client.
  *
  * Requests that fail because the connection broke or the server is down are retried. If the URL does not work at the start, the layer fails
  * at once.
  */
-export const layer = (url: Redacted.Redacted<string>): Layer.Layer<Database | SqlClient.SqlClient | PgClient.PgClient, DatabaseUnusable> =>
+export const layer = (url: Redacted.Redacted<string>): Layer.Layer<Database | SqlClient.SqlClient, DatabaseUnusable> =>
   Layer.effectContext(Effect.gen(function*() {
-    const client = yield* connect(url)
+    const sessions = yield* connect(url, "command", patience)
+    const client = yield* clientOf(sessions)
     const desk = yield* makeNewsDesk
     const persistence = makePersistence(whyNow, longestPause)
     const persist = <A, E, R>(work: Effect.Effect<A, E, R>) =>
-      persistence.persist(Effect.timeoutOrElse(work, { duration: patience, orElse: () => Effect.die(silent) }))
-    yield* listen(client, desk)
+      persistence.persist(Effect.timeoutOrElse(work, { duration: patience, orElse: () => Effect.die(silent) })).pipe(Effect.catchCause(explainForbidden(url)))
+    yield* listen(sessions, desk)
     const tell = (news: ReadonlyArray<News>) => {
       const payloads = JSON.stringify(news.map(([topic, payload]) => `${topic} ${payload}`))
       if (news.length === 0) return Effect.void
@@ -164,5 +137,5 @@ export const layer = (url: Redacted.Redacted<string>): Layer.Layer<Database | Sq
       trouble: Effect.map(persistence.trouble, (reason) => reason && `${shown(url)}: ${reason}`),
       unreadable: makeUnreadableRows()
     })
-    return Context.make(Database, database).pipe(Context.add(SqlClient.SqlClient, client), Context.add(PgClient.PgClient, client))
+    return Context.make(Database, database).pipe(Context.add(SqlClient.SqlClient, client))
   })).pipe(Layer.provide(Reactivity.layer))

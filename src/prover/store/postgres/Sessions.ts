@@ -1,0 +1,115 @@
+/**
+ * A pool of Postgres sessions, and the SQL client on it.
+ *
+ * The driver's own client cannot try a second transport, and can send settings only in a connection's
+ * first message, where a pooler refuses or drops them.
+ */
+import { PgClient, type PgConnection, PgPool } from "@effect/sql-pg"
+import { Effect, type Redacted, type Scope } from "effect"
+import type { Reactivity } from "effect/reactivity"
+import { SqlClient, type SqlConnection, SqlError } from "effect/sql"
+import { offersNoTls, refusesTransport } from "./Failures.ts"
+import type { Transport, Transports } from "./TlsSettings.ts"
+
+type Session = PgConnection.PgConnection
+
+/** The most connections of one process, including one for news and one for the cluster's locks. */
+export const maxConnections = 6
+
+/**
+ * A host that stops or disconnects within a transaction must not block others for long. Statements are
+ * short and few, so each is planned once and not compiled. Plans must not use sequential scans, because
+ * a plan made for a small table would be slow once it has grown.
+ */
+const applySettings = `SELECT
+  set_config('idle_in_transaction_session_timeout', '2s', false),
+  set_config('enable_seqscan', 'off', false),
+  set_config('plan_cache_mode', 'force_generic_plan', false),
+  set_config('jit', 'off', false)`
+
+const isRefusal = <E>(error: E): error is E & SqlError.SqlError => SqlError.isSqlError(error) && refusesTransport(error)
+
+export class Sessions {
+  /** One pool for each transport. The one that worked last comes first. */
+  #pools: readonly [PgPool.PgPool, PgPool.PgPool | undefined]
+  readonly #configured = new WeakSet<Session>()
+
+  private constructor(first: PgPool.PgPool, second: PgPool.PgPool | undefined) {
+    this.#pools = [first, second]
+  }
+
+  /** Connects only when a session is needed. */
+  static readonly make = Effect.fnUntraced(function*(
+    url: Redacted.Redacted<string>,
+    [first, second]: Transports
+  ): Effect.fn.Return<Sessions, SqlError.SqlError, Scope.Scope> {
+    const options = { url, applicationName: "lignum", maxConnections, maxMessageSize: 1 << 29 }
+    const poolOf = (ssl: Transport) => PgPool.make({ ...options, keepAlive: "5 seconds", ssl })
+    return new Sessions(yield* poolOf(first), second === undefined ? undefined : yield* poolOf(second))
+  })
+
+  /** Takes a session as it is, without lignum's settings, until the scope closes. */
+  readonly takeUnchanged: Effect.Effect<Session, SqlError.SqlError, Scope.Scope> = this.#negotiate((pool) => pool.get)
+
+  /** Takes a session until the scope closes. */
+  readonly take: Effect.Effect<Session, SqlError.SqlError, Scope.Scope> = Effect.tap(
+    this.takeUnchanged,
+    (session) => this.#configure(session)
+  )
+
+  /** Takes a session for one statement. */
+  use<A, E, R>(work: (session: Session) => Effect.Effect<A, E, R>): Effect.Effect<A, E | SqlError.SqlError, R> {
+    const configured = (session: Session) => Effect.andThen(this.#configure(session), () => work(session))
+    return this.#negotiate((pool) => pool.use(configured))
+  }
+
+  #configure(session: Session): Effect.Effect<void, SqlError.SqlError> {
+    if (this.#configured.has(session)) return Effect.void
+    return Effect.map(session.query(applySettings, [], false), () => void this.#configured.add(session))
+  }
+
+  /** Uses the other transport from now on if the server refuses the current one. */
+  #negotiate<A, E, R>(attempt: (pool: PgPool.PgPool) => Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
+    return Effect.suspend(() => {
+      const [current, other] = this.#pools
+      if (other === undefined) return attempt(current)
+      return Effect.catch(attempt(current), (first) => {
+        if (!isRefusal(first)) return Effect.fail(first)
+        return attempt(other).pipe(
+          Effect.tap(() => Effect.sync(() => void (this.#pools = [other, current]))),
+          Effect.mapError((second) => isRefusal(second) && !offersNoTls(first) ? first : second)
+        )
+      })
+    })
+  }
+}
+
+const connectionOf = (session: Session): SqlConnection.Connection => ({
+  execute: (sql, params) => Effect.map(session.query(sql, params), ({ rows }) => rows),
+  executeUnprepared: (sql, params) => Effect.map(session.query(sql, params, false), ({ rows }) => rows),
+  executeRaw: (sql, params) => session.query(sql, params),
+  executeValues: (sql, params) => session.queryValues(sql, params),
+  executeValuesUnprepared: (sql, params) => session.queryValues(sql, params, false),
+  executeStream: (sql, params) => session.stream(sql, params)
+})
+
+/** Postgres answers the COMMIT of an aborted transaction with ROLLBACK, and with no error. */
+const commit = (connection: SqlConnection.Connection): Effect.Effect<void, SqlError.SqlError> =>
+  Effect.flatMap(connection.executeRaw("COMMIT", []), (result) => {
+    if ((result as PgConnection.Result).command !== "ROLLBACK") return Effect.void
+    const message = "the transaction was aborted before its commit"
+    return Effect.fail(new SqlError.SqlError({ reason: new SqlError.UnknownError({ message, cause: undefined }) }))
+  })
+
+export const clientOf = (sessions: Sessions): Effect.Effect<SqlClient.SqlClient, never, Reactivity.Reactivity> =>
+  SqlClient.make({
+    driver: "pg",
+    compiler: PgClient.makeCompiler(),
+    acquirer: Effect.map(sessions.take, connectionOf),
+    borrower: (work) => sessions.use((session) => work(connectionOf(session))),
+    transactionAcquirer: Effect.map(Effect.flatMap(sessions.take, ({ pin }) => pin), connectionOf),
+    prepareTransactionControls: true,
+    commit,
+    releaseSavepoint: (name) => `RELEASE SAVEPOINT ${name}`,
+    spanAttributes: [["db.system.name", "postgresql"]]
+  })

@@ -1,0 +1,140 @@
+/**
+ * Reads the TLS settings of a Postgres URL as libpq does. The driver knows only whether to use TLS,
+ * and would check every certificate against the public authorities.
+ */
+import { Result } from "effect"
+import { X509Certificate } from "node:crypto"
+import { existsSync, readFileSync, statSync } from "node:fs"
+import { isIP } from "node:net"
+import { join } from "node:path"
+import * as Tls from "node:tls"
+import { systemFault } from "../../../platform/errors/SystemFault.ts"
+
+/** A way to connect: with these options of TLS, or without TLS. */
+export type Transport = Tls.ConnectionOptions | false
+
+/** The way to try first, and the one to try if the server refuses it. */
+export type Transports = readonly [first: Transport, second?: Transport]
+
+type Variables = Readonly<Record<string, string | undefined>>
+
+const modes = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"] as const
+type Mode = (typeof modes)[number]
+
+const defaultFiles = {
+  sslrootcert: "root.crt",
+  sslcrl: "root.crl",
+  sslcert: "postgresql.crt",
+  sslkey: "postgresql.key"
+} as const
+
+/** The parameters of a URL, with libpq's variables and files as their defaults. */
+class Parameters {
+  readonly #query: URLSearchParams
+  readonly #variables: Variables
+
+  constructor(url: URL, variables: Variables) {
+    // libpq does not take a plus for a space.
+    this.#query = new URLSearchParams(url.search.replaceAll("+", "%2B"))
+    this.#variables = variables
+  }
+
+  inUrl(name: string): string | undefined {
+    return this.#query.getAll(name).at(-1) || undefined
+  }
+
+  get(name: string): string | undefined {
+    return this.inUrl(name) ?? (this.#variables[`PG${name.replace("_", "").toUpperCase()}`] || undefined)
+  }
+
+  pathOf(name: keyof typeof defaultFiles): string {
+    return this.get(name) ?? join(this.#variables.HOME ?? "/", ".postgresql", defaultFiles[name])
+  }
+
+  read(name: keyof typeof defaultFiles): Result.Result<Buffer, string> {
+    const path = this.pathOf(name)
+    return Result.try({
+      try: () => readFileSync(path),
+      catch: (error) => `cannot read ${name} ${path}: ${systemFault(error)?.reason ?? String(error)}`
+    })
+  }
+
+  readIfPresent(name: keyof typeof defaultFiles): Result.Result<Buffer | undefined, string> {
+    return existsSync(this.pathOf(name)) ? this.read(name) : Result.succeed(undefined)
+  }
+}
+
+const modeOf = (parameters: Parameters): Result.Result<Mode, string> => {
+  const trustsSystem = parameters.get("sslrootcert") === "system"
+  const inUrl = parameters.inUrl("sslmode") ?? (parameters.inUrl("ssl") === "true" ? "require" : undefined)
+  const given = inUrl ?? parameters.get("sslmode") ?? (trustsSystem ? "verify-full" : "prefer")
+  const mode = modes.find((each) => each === given)
+  if (mode === undefined) return Result.fail(`sslmode is "${given}", but must be one of ${modes.join(", ")}`)
+  if (trustsSystem && mode !== "verify-full") return Result.fail("sslrootcert=system needs sslmode=verify-full")
+  // The driver cannot bind the password to the channel. A checked certificate also keeps an impostor out.
+  const bindsChannel = parameters.get("channel_binding") === "require"
+  return Result.succeed(bindsChannel && mode !== "verify-ca" ? "verify-full" : mode)
+}
+
+/** Node's check of the host's name. libpq also accepts an IP address that is written as a name. */
+const checkHost = (host: string, certificate: Tls.PeerCertificate): Error | undefined => {
+  const names = certificate.subjectaltname?.split(", ") ?? []
+  const hasAddresses = names.some((name) => name.startsWith("IP Address:"))
+  const isNamed = names.includes(`DNS:${host}`) || (!hasAddresses && certificate.subject?.CN === host)
+  return isIP(host) !== 0 && isNamed ? undefined : Tls.checkServerIdentity(host, certificate)
+}
+
+const serverCheck = (parameters: Parameters, mode: Mode): Result.Result<Tls.ConnectionOptions, string> =>
+  Result.gen(function*() {
+    const named = parameters.get("sslrootcert")
+    const strict = { rejectUnauthorized: true, checkServerIdentity: checkHost }
+    if (named === "system") {
+      return { ...strict, ca: [...Tls.getCACertificates("system"), ...Tls.getCACertificates()] }
+    }
+    const verifies = mode.startsWith("verify")
+    const ca = yield* verifies && named !== undefined
+      ? parameters.read("sslrootcert")
+      : parameters.readIfPresent("sslrootcert")
+    // Anyone gets a certificate from a public authority, so it counts only with the right name.
+    if (ca === undefined) return verifies ? strict : { rejectUnauthorized: false }
+    if (Result.isFailure(Result.try(() => new X509Certificate(ca)))) {
+      return yield* Result.fail(`sslrootcert ${parameters.pathOf("sslrootcert")} holds no certificate`)
+    }
+    const crl = yield* parameters.readIfPresent("sslcrl")
+    return { ...strict, ca, crl, ...(mode === "verify-full" ? {} : { checkServerIdentity: () => undefined }) }
+  })
+
+const clientCertificate = (parameters: Parameters): Result.Result<Tls.SecureContextOptions, string> =>
+  Result.gen(function*() {
+    const cert = yield* parameters.readIfPresent("sslcert")
+    if (cert === undefined) return {}
+    const key = yield* parameters.read("sslkey")
+    const path = parameters.pathOf("sslkey")
+    const { mode, uid } = statSync(path)
+    // The group may read a key that belongs to root.
+    if ((mode & (uid === 0 ? 0o037 : 0o077)) !== 0) {
+      return yield* Result.fail(`other users may read sslkey ${path}; run chmod 600 on it`)
+    }
+    return { cert, key, passphrase: parameters.inUrl("sslpassword") }
+  })
+
+const tlsOptions = (parameters: Parameters, mode: Mode): Result.Result<Tls.ConnectionOptions, string> =>
+  Result.gen(function*() {
+    const options = { ...yield* serverCheck(parameters, mode), ...yield* clientCertificate(parameters) }
+    const secureContext = yield* Result.try({
+      try: () => Tls.createSecureContext(options),
+      catch: (error) => `cannot use the files of TLS (${String(error)}); check sslcert, sslkey, sslpassword and sslcrl`
+    })
+    return { ...options, secureContext }
+  })
+
+/** The ways to connect that a URL allows. Fails with the reason if its settings or their files are wrong. */
+export const readTransports = (url: URL, variables: Variables): Result.Result<Transports, string> =>
+  Result.gen(function*() {
+    const parameters = new Parameters(url, variables)
+    const mode = yield* modeOf(parameters)
+    const isUnixSocket = /^(\/|%2f)/i.test(parameters.inUrl("host") ?? url.hostname)
+    if (mode === "disable" || isUnixSocket) return [false] as const
+    const tls = yield* tlsOptions(parameters, mode)
+    return mode === "allow" ? [false, tls] as const : mode === "prefer" ? [tls, false] as const : [tls] as const
+  })
