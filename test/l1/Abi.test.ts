@@ -1,4 +1,4 @@
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { Abi } from "viem"
 import {
@@ -15,6 +15,7 @@ import {
 } from "../../src/chains/l1/contracts/abi.ts"
 import { designations } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { buildContracts, type ContractName } from "../../src/chains/l1/contracts/ContractBuild.ts"
+import { abiModule } from "./abiModule.ts"
 
 interface Parameter {
   readonly name?: string
@@ -53,6 +54,12 @@ const abis = {
 const members = (source: string, name: string) => new RegExp(`enum ${name} \\{([^}]*)\\}`).exec(source)![1]!.split(",").map((each) => each.trim().toLowerCase())
 
 describe("ABIs", () => {
+  it.live("are written from the compiler's output", () =>
+    Effect.flatMap(
+      buildContracts(),
+      ({ contracts }) => Effect.promise(() => expect(abiModule(contracts)).toMatchFileSnapshot("../../src/chains/l1/contracts/abi.ts"))
+    ))
+
   for (const name of Object.keys(abis) as Array<ContractName>) {
     it.live(`${name}'s is what the compiler says`, () =>
       Effect.gen(function*() {
