@@ -1,5 +1,5 @@
 /**
- * Makes the table of a node's fields in `docs/node.md` from their schema.
+ * Makes the table of a node's fields in `docs/configuration.md` from their schema.
  */
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
@@ -10,11 +10,11 @@ import { packageRoot } from "../../src/platform/process/Folders.ts"
 const header = "| field | does | default |\n| --- | --- | --- |\n"
 
 /** The document with the fields that the node has now. */
-export const nodePage = (): string => {
+export const configurationPage = (): string => {
   const rows = nodeFields.map((field) => {
     const fallback = textOf(defaultOf(field))
     return `| \`${field.name}\` | ${field.description} |${fallback === "" ? "" : ` \`${fallback}\``} |\n`
   })
-  const [before, after] = readFileSync(join(packageRoot, "docs", "node.md"), "utf8").split(header)
+  const [before, after] = readFileSync(join(packageRoot, "docs", "configuration.md"), "utf8").split(header)
   return `${before}${header}${rows.join("")}${after!.replace(/^(\|.*\n)+/, "")}`
 }

@@ -107,10 +107,10 @@ export const SettlingConfig = Schema.Struct({
   maxBlocks: field("Cover at most this many blocks by an update", natural),
   patience: field("Wait this long to settle an incomplete or unprofitable update", defaulting(FiniteDuration, Duration.minutes(2))),
   profitableOnly: field("Settle only updates that earn their gas, until `patience` has passed", defaulting(Schema.Boolean, true)),
-  maxFeePerGas: field("Offer at most this fee per gas in any transaction, in wei", defaulting(amount, usualMaxFeePerGas)),
-  maxPriorityFeePerGas: field("Offer at most this priority fee per gas, in wei", defaulting(amount, 5n * 10n ** 9n)),
+  maxFeePerGas: field("Offer at most this fee per gas in any transaction, like `30 gwei`", defaulting(amount, usualMaxFeePerGas)),
+  maxPriorityFeePerGas: field("Offer at most this priority fee per gas, like `2 gwei`", defaulting(amount, 5n * 10n ** 9n)),
   /** The default pays for some sixty updates at 2 gwei. */
-  dailyBudget: field("Spend at most this much wei on L1 gas in 24 hours", defaulting(amount, 10n ** 17n)),
+  dailyBudget: field("Spend at most this much on L1 gas in 24 hours, like `0.1 ETH`", defaulting(amount, 10n ** 17n)),
   replaceAfter: field("Replace a pending transaction after this time, at a higher fee", defaulting(FiniteDuration, Duration.minutes(1))),
   /** In an order drawn for every update. It saves gas and proofs for L1, because those of the losers are wasted. */
   headStart: field("Let the provers of a race start this far apart (default: measured, ST-5)", Schema.optionalKey(FiniteDuration)),

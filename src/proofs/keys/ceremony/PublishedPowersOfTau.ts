@@ -1,7 +1,7 @@
 /**
  * The published powers of tau: files of the public ceremony with 54 contributors and a beacon, which Hermez prepared for phase 2.
  *
- * They are at https://storage.googleapis.com/zkevm/ptau/ and in many other places. snarkjs publishes their hashes.
+ * The README of snarkjs links to them, and publishes their hashes.
  */
 import { Effect, Schema } from "effect"
 import { hashFile } from "../../circom/CircuitCompiler.ts"
