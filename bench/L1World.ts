@@ -17,7 +17,7 @@ import {
 } from "../src/domain/Checkpoint.ts"
 import { type Address, toAddress } from "../src/domain/Hash.ts"
 import type { AncestryProof, Proof } from "../src/domain/Proof.ts"
-import { gasLimit } from "../src/domain/outbox/Budget.ts"
+import { gasLimit } from "../src/domain/outbox/TransactionSize.ts"
 import { certifyDigest, quorumOf } from "../src/domain/QuorumCertificate.ts"
 import { defaultParameters } from "../src/domain/contracts/ProtocolParameters.ts"
 import { checkpointRegistryAbi, proverRegistryAbi } from "../src/chains/l1/contracts/abi.ts"

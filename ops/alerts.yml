@@ -242,6 +242,14 @@ groups:
           summary: "L1 has not taken a transaction of the node for ten minutes."
           description: "Mend what L1 names, or add another L1 provider to l1.url."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumTransactionTooLarge
+        expr: "lignum_condition{code=\"TransactionTooLarge\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "Even the smallest update has more bytes than L1's mempools take."
+          description: "Tell the rollup's team: its proof system must make smaller proofs for L1, or its checkpoints must be closer together."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSignatureMissing
         expr: "lignum_condition{code=\"SignatureMissing\"} == 1"
         labels:

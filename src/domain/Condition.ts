@@ -388,6 +388,13 @@ export const conditions = {
     message: (facts) => explainHold({ _tag: "TransactionRefused", ...facts }),
     cure: () => "Mend what L1 names, or add another L1 provider to l1.url."
   }),
+  TransactionTooLarge: kind({
+    severity: "blocking",
+    meaning: "Even the smallest update has more bytes than L1's mempools take.",
+    facts: alarmingHolds.TransactionTooLarge,
+    message: (facts) => explainHold({ _tag: "TransactionTooLarge", ...facts }),
+    cure: () => "Tell the rollup's team: its proof system must make smaller proofs for L1, or its checkpoints must be closer together."
+  }),
   SignatureMissing: kind({
     severity: "blocking",
     meaning: "The remote signer has given no signature for a minute. The node keeps proving, and sends nothing new.",

@@ -121,6 +121,8 @@ const make = Effect.fnUntraced(function*(account: Address) {
           )
       ),
     sign: (call, nonce, gas, fees) => behind("sign", Effect.sync(() => sign(call, nonce, gas, fees))),
+    // Only the proof has its real size.
+    sizeOf: (call) => (call.kind === "update" ? call.update.proof : call.kind === "redundant" ? call.redundant.proof : "").length / 2,
     checkOwn,
     dryRunSigned: ({ raw }) => dryRun(transactionOf(raw).call, "latest"),
     feesOf: ({ raw }) => {

@@ -4,6 +4,15 @@ import { findUse } from "../../src/chains/l1/OwnTransactions.ts"
 import { prover } from "../domain/builders.ts"
 
 describe("finding the transaction of a nonce", () => {
+  it("says how far it got if the provider keeps the state of 128 blocks", async () => {
+    const request = ({ method, params }: { readonly method: string; readonly params: Array<string> }) => {
+      if (method === "eth_blockNumber") return Promise.resolve("0x3e8")
+      return Number(params[1]) < 1_000 - 128 ? Promise.reject(new Error("missing trie node")) : Promise.resolve("0x1")
+    }
+    const client = createPublicClient({ transport: custom({ request }, { retryCount: 0 }) })
+    assert.deepStrictEqual(await findUse(client, prover(1), 0), { hash: undefined, block: 1_000 - 127 })
+  })
+
   it("stops after one request if the provider names an impossible block", async () => {
     const asked: Array<string> = []
     const request = ({ method }: { readonly method: string }) => {

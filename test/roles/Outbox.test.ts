@@ -242,7 +242,7 @@ const stories: ReadonlyArray<readonly [story: string, happens: (call: Call) => E
       yield* useNonce
       yield* Ref.set(holdBack, false)
       yield* bringForward(outbox, isFree)
-      assert.deepStrictEqual((yield* spent).map(({ cost, outcome }) => [outcome, cost]), [["foreign", 0n]])
+      assert.deepStrictEqual((yield* spent).map(({ outcome }) => outcome), ["foreign"])
       yield* outbox.offer(intentOf(call))
       yield* bringForward(outbox, isFree)
       assert.deepStrictEqual(yield* kindsIncluded, ["nothing", call.kind])

@@ -17,7 +17,7 @@ import { encodeCheckpoint } from "../../domain/Checkpoint.ts"
 import { type Address, type BlockHash, toAddress } from "../../domain/Hash.ts"
 import { encodeTransition } from "../../domain/contracts/Transition.ts"
 import { checkpointRegistryAbi, feeSignalAbi, rewardVaultAbi, settlementErrorsAbi, stateUpdateAbi } from "./contracts/abi.ts"
-import type { Call, RedundantProof, Update } from "./L1.ts"
+import { type Call, type RedundantProof, revertedWithoutReason, type Update } from "./L1.ts"
 
 /** The contracts that a node calls. */
 export interface CallTargets {
@@ -119,7 +119,7 @@ export const revertOf = (error: unknown): string | undefined => {
   if (!(error instanceof BaseError)) return undefined
   const carrier = error.walk((each) => each !== null && typeof each === "object" && "data" in each && isHex(each.data))
   const data = carrier === null ? "0x" : (carrier as unknown as { readonly data: Hex }).data
-  if (data === "0x") return error.walk((each) => each instanceof ExecutionRevertedError) === null ? undefined : "it reverted without a reason"
+  if (data === "0x") return error.walk((each) => each instanceof ExecutionRevertedError) === null ? undefined : revertedWithoutReason
   return Result.getOrElse(
     Result.try(() => {
       const { args, errorName } = decodeErrorResult({ abi: errorsAbi, data })

@@ -32,6 +32,9 @@ export class CallRefused extends Schema.TaggedError<CallRefused>()("CallRefused"
   }
 }
 
+/** The `error` of a call that needs more gas than L1 gives to one transaction, or that reverts as such a call can: without a reason. */
+export const [outOfGas, revertedWithoutReason] = ["it needs more gas than L1 allows", "it reverted without a reason"]
+
 /** L1 does not accept a transaction. `reason` is only for people. To find the cause, check the nonces, the gas price and the balance. */
 export class TransactionRefused extends Schema.TaggedError<TransactionRefused>()("TransactionRefused", { reason: Schema.String }) {
   override get message() {
@@ -127,6 +130,13 @@ export interface Receipt {
   readonly cost: bigint
 }
 
+/** Where an account used a nonce. */
+export interface NonceUse {
+  /** Undefined if L1 lacks the state that would show the transaction. It is then in `block` or before it. */
+  readonly hash: TransactionHash | undefined
+  readonly block: number
+}
+
 /** A prover's weight in the fee signal (FM-3). */
 export interface Reputation {
   /** Prover gas credited on L1, decayed to now. */
@@ -170,7 +180,9 @@ export class L1 extends Context.Service<L1, {
    * The transaction with which the account used a nonce, and its block. None if L1 does not show a transaction signed by the account's key.
    * In that case only the provider's word says that the nonce was used.
    */
-  readonly useOf: (nonce: number) => Effect.Effect<Option.Option<{ readonly hash: TransactionHash; readonly block: number }>, L1Unavailable>
+  readonly useOf: (nonce: number) => Effect.Effect<Option.Option<NonceUse>, L1Unavailable>
+  /** The size of a call's data in bytes. */
+  readonly sizeOf: (call: Call) => number
   /** Signs a call with a gas limit. */
   readonly sign: (call: Call, nonce: number, gas: bigint, fees: Fees) => Effect.Effect<SignedTransaction, SignatureMissing>
   /**
@@ -224,7 +236,7 @@ export const systemNameOf = ({ proofSystems }: Pick<L1["Service"], "proofSystems
   Object.keys(proofSystems).find((name) => proofSystems[name]!.id === id) ?? `system ${id}`
 
 /** The members of the port that ask L1 nothing. */
-const local: ReadonlySet<string> = new Set(["feesOf", "worstCost", "sign", "checkOwn", "resign", "cancel"])
+const local: ReadonlySet<string> = new Set(["sizeOf", "feesOf", "worstCost", "sign", "checkOwn", "resign", "cancel"])
 
 type Request = Effect.Effect<unknown, unknown>
 

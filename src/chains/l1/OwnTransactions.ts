@@ -14,7 +14,7 @@ import {
 } from "viem"
 import { type Address, toAddress, TransactionHash } from "../../domain/Hash.ts"
 import type { EncodedCall } from "./Calls.ts"
-import type { SignedTransaction } from "./L1.ts"
+import type { NonceUse, SignedTransaction } from "./L1.ts"
 
 /** The signer of a transaction. Undefined if the signature is invalid. */
 const signerOf = async (raw: Hex): Promise<Address | undefined> => {
@@ -54,23 +54,29 @@ const bytesOf = (transaction: Transaction): Hex => {
  * Finds the transaction with which an account used a nonce. Returns undefined if L1's blocks show none that the account's key signed for
  * this chain.
  *
- * Searches backwards from the newest block, because only archive nodes have old state.
+ * Searches backwards from the newest block, because only archive nodes have old state. Where the provider gives no older state or block, it
+ * returns how far it got.
  */
-export const findUse = async (client: PublicClient, account: Address, nonce: number) => {
+export const findUse = async (client: PublicClient, account: Address, nonce: number): Promise<NonceUse | undefined> => {
   const isUsedIn = async (number: number) => (await client.getTransactionCount({ address: account, blockNumber: BigInt(number) })) > nonce
   let used = Number(await client.getBlockNumber({ cacheTime: 0 }))
   // The search would take a thousand requests.
   if (!Number.isSafeInteger(used)) throw new Error(`the provider says that L1's newest block is ${used}`)
   if (!(await isUsedIn(used))) return undefined
-  let free = used - 1
-  for (let step = 2; free >= 0 && (await isUsedIn(free)); step *= 2) [used, free] = [free, Math.max(free - step, -1)]
-  while (used - free > 1) {
-    const middle = Math.floor((used + free) / 2)
-    if (await isUsedIn(middle)) used = middle
-    else free = middle
+  const search = async () => {
+    let free = used - 1
+    for (let step = 2; free >= 0 && (await isUsedIn(free)); step *= 2) [used, free] = [free, Math.max(free - step, -1)]
+    while (used - free > 1) {
+      const middle = Math.floor((used + free) / 2)
+      if (await isUsedIn(middle)) used = middle
+      else free = middle
+    }
+    return await client.getBlock({ blockNumber: BigInt(used), includeTransactions: true })
   }
-  const { transactions } = await client.getBlock({ blockNumber: BigInt(used), includeTransactions: true })
-  const found = transactions.find((each) => each.nonce === nonce && toAddress(each.from) === account)
+  // Providers have many ways to say that they lack old state. Any failure here means that the transaction cannot be known.
+  const block = await search().catch(() => undefined)
+  if (block === undefined) return { hash: undefined, block: used }
+  const found = block.transactions.find((each) => each.nonce === nonce && toAddress(each.from) === account)
   if (found === undefined) return undefined
   const raw = bytesOf(found)
   const { chainId } = parseTransaction(raw as TransactionSerialized)

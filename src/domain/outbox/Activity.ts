@@ -27,6 +27,8 @@ export const alarmingHolds = {
   NonceUnexplained: { nonce: Schema.Int, resumesAt: moment },
   /** L1 does not take a transaction, in its own words. */
   TransactionRefused: { reason: Schema.String },
+  /** The call data is larger than L1's mempools take, and cannot be made smaller. */
+  TransactionTooLarge: { kind: OutgoingKind, bytes: Schema.Int, most: Schema.Int },
   /** The remote signer gives no signature, in its own words. */
   SignatureMissing: { reason: Schema.String },
   /** Gas costs more than the transaction may offer. It concerns the operator only where its own limit is the reason. */
@@ -62,6 +64,8 @@ export const explainHold = (hold: Hold): string => {
       return `L1 says that nonce ${hold.nonce} is used, and shows no transaction that used it; the node continues at ${at(hold.resumesAt)} at the latest`
     case "TransactionRefused":
       return `L1 does not take the transaction: ${hold.reason}`
+    case "TransactionTooLarge":
+      return `the smallest transaction to ${deeds[hold.kind]} has ${hold.bytes} bytes, and L1 takes ${hold.most}`
     case "SignatureMissing":
       return `the remote signer gives no signature: ${hold.reason}`
     case "StoredTransactionUnreadable":

@@ -35,16 +35,23 @@ export class Spending extends Schema.Class<Spending>("lignum/Spending")({
 
 export const day = 24 * 60 * 60 * 1_000
 
-/** Gas beyond the estimate that a transaction may use: state can change between estimate and inclusion. */
-export const gasLimit = (estimate: bigint): bigint => (estimate * 12n) / 10n
+/** An amount in wei that counts against the budget from a time on. */
+export type Cost = Pick<Spending, "cost" | "at">
 
 /**
- * The cost that counts: what a receipt says, but at least a quarter of what the transaction could have cost. A fair price is never
- * less than that by much; an L1 provider that invents receipts cannot make the budget more than four times as large.
+ * The cost that counts: what a receipt says, but at least a quarter of the worst cost of anything signed with the nonce. So a provider that
+ * invents receipts cannot make the budget more than four times as large. A fair price is seldom less than that.
+ *
+ * If the provider says that the call was never executed, half counts, because no event of the contracts can confirm that.
  */
-export const countedCost = (paid: bigint, worst: bigint): bigint => paid > worst / 4n ? paid : worst / 4n
+export const countedCost = (outcome: Outcome, paid: bigint, worst: bigint): bigint => {
+  const least = outcome === "done" || outcome === "reverted" ? worst / 4n : worst / 2n
+  return paid > least ? paid : least
+}
 
-const sum = (spendings: ReadonlyArray<Spending>): bigint => spendings.reduce((total, { cost }) => total + cost, 0n)
+const sum = (spendings: ReadonlyArray<Cost>): bigint => spendings.reduce((total, { cost }) => total + cost, 0n)
+
+type BudgetSpent = Extract<Hold, { readonly _tag: "BudgetSpent" }>
 
 /**
  * Why a transaction does not fit into the budget; `undefined` if it does.
@@ -52,21 +59,26 @@ const sum = (spendings: ReadonlyArray<Spending>): bigint => spendings.reduce((to
  * @param spendings those of the last day at least
  * @param needed the most that the transaction can cost
  */
-export const overBudget = (budget: bigint, spendings: ReadonlyArray<Spending>, needed: bigint, now: number): Hold | undefined => {
+export const overBudget = (budget: bigint, spendings: ReadonlyArray<Cost>, needed: bigint, now: number): BudgetSpent | undefined => {
   // An entry more than a day ahead was written while the machine's clock was wrong.
   const counting = spendings.filter(({ at }) => Math.abs(now - at) < day).toSorted((a, b) => a.at - b.at)
   const spent = sum(counting)
   if (spent + needed <= budget) return undefined
   // The oldest costs leave the budget first.
-  const leaving = counting.findIndex((_, i) => sum(counting.slice(i + 1)) + needed <= budget)
-  return { _tag: "BudgetSpent", budget, spent, needed, resumesAt: leaving < 0 ? null : counting[leaving]!.at + day }
+  let left = spent
+  const leaving = counting.find(({ cost }) => (left -= cost) + needed <= budget)
+  return { _tag: "BudgetSpent", budget, spent, needed, resumesAt: leaving === undefined ? null : leaving.at + day }
 }
 
 /** So many reverts in a row, and a kind of transaction rests. */
 const mostReverts = 3
 const firstRest = 10 * 60 * 1_000
 
-/** Until when a kind of transaction rests; `undefined` if it does not. Every further revert doubles the time, up to a day. */
+/**
+ * Until when a kind of transaction rests; `undefined` if it does not. Every further revert doubles the time, up to a day.
+ *
+ * @param spendings with all reverts since the last success, also those that are older than a day
+ */
 export const restOf = (kind: OutgoingKind, spendings: ReadonlyArray<Spending>, now: number): Hold | undefined => {
   const own = spendings.filter((spending) => spending.kind === kind && (spending.outcome === "done" || spending.outcome === "reverted"))
     .toSorted((a, b) => b.nonce - a.nonce)
@@ -80,11 +92,12 @@ export const restOf = (kind: OutgoingKind, spendings: ReadonlyArray<Spending>, n
 /** The number of updates below which a balance is low. */
 export const fewUpdates = 20
 
-/** Estimated gas of an update before one has been paid for. */
+/** Estimated gas of an update, until L1 shows one. */
 export const usualUpdateGas = 800_000n
 
 /** For how many updates a balance lasts at L1's price of gas. */
-export const updatesAt = ({ baseFee, priorityFee }: GasMarket, balance: bigint): number => Number(balance / (usualUpdateGas * (baseFee + priorityFee) || 1n))
+export const updatesAt = ({ baseFee, priorityFee }: GasMarket, balance: bigint, updateGas: bigint = usualUpdateGas): number =>
+  Number(balance / (updateGas * (baseFee + priorityFee) || 1n))
 
 /** For how many updates a balance lasts, by what the latest ones cost; `undefined` before the first. */
 export const updatesLeft = (balance: bigint, spendings: ReadonlyArray<Spending>): number | undefined => {

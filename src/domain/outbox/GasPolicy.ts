@@ -15,6 +15,8 @@ export interface GasMarket {
   readonly baseFee: bigint
   /** The usual priority fee. */
   readonly priorityFee: bigint
+  /** The gas that the newest block can hold, if that is known. */
+  readonly blockGasLimit?: bigint
 }
 
 /** The operator's limits. */
@@ -27,6 +29,12 @@ export interface GasPolicy {
 
 /** The stop-loss of an operator that has chosen none. */
 export const usualMaxFeePerGas = 100n * 10n ** 9n
+
+/** The highest tip of an operator that has chosen none. */
+export const usualMaxPriorityFeePerGas = 5n * 10n ** 9n
+
+/** The lowest tip of an operator that has chosen none. geth builds no block with less, and a provider may suggest 0. */
+export const usualMinPriorityFeePerGas = 10n ** 6n
 
 const amount = Schema.BigIntFromString
 
@@ -92,12 +100,12 @@ const smaller = (a: bigint, b: bigint): bigint => a < b ? a : b
 const tooDear = (price: bigint, bound: PriceBound) => Result.fail<TooDear>({ price, bound })
 
 /**
- * Limits the tip that an operator pays to block builders, also if L1 suggests a higher one. A first offer uses at most half of the limit,
- * because a mempool takes a replacement only if its tip is higher, too.
+ * Brings the tip that L1 suggests between an operator's lowest and highest. A first offer uses at most half of the highest, because a
+ * mempool takes a replacement only if its tip is higher, too.
  */
-export const withTipLimit = ({ baseFee, priorityFee }: GasMarket, maxPriorityFeePerGas: bigint): GasMarket => ({
+export const withTipLimit = ({ baseFee, priorityFee }: GasMarket, highest: bigint, lowest = 0n): GasMarket => ({
   baseFee,
-  priorityFee: smaller(priorityFee, maxPriorityFeePerGas / 2n)
+  priorityFee: larger(smaller(priorityFee, highest / 2n), smaller(lowest, highest))
 })
 
 /** The first offer. It leaves room for the base fee to double, up to the limit. L1 charges only the block's base fee. */
@@ -109,7 +117,7 @@ export const offer = ({ baseFee, priorityFee }: GasMarket, limit: PriceBound): R
 }
 
 /** An eighth more, rounded up: nodes refuse a replacement that offers less than a tenth more. */
-const raised = (fee: bigint): bigint => (fee * 9n + 7n) / 8n || 1n
+export const raised = (fee: bigint): bigint => (fee * 9n + 7n) / 8n || 1n
 
 /**
  * Computes a replacement's fees: an eighth more than before in both parts, or the market's price if that is higher, up to the limits.

@@ -1,34 +1,21 @@
 /**
- * What to do with this node's transactions (ND-3): facts go in, and out comes one step. Pure: no clock, no I/O. The outbox
- * (`prover/roles/Outbox.ts`) reads the facts and does the step.
+ * What to do with this node's transactions (ND-3): facts go in, and out comes one step. Pure: no
+ * clock, no I/O. The outbox (`prover/roles/Outbox.ts`) reads the facts and does the step.
  *
- * A transaction is on its way from its signature until L1 has used its nonce, and meanwhile nothing else is signed with another one. So
- * an L1 provider that withholds what this node signs holds one transaction at a time.
+ * A transaction is pending from its signature until L1 has used its nonce, and meanwhile nothing is
+ * signed with another one. So a provider that withholds what this node signs holds one at a time.
  */
 import { Result } from "effect"
-import {
-  type Fees,
-  type GasMarket,
-  type GasPolicy,
-  offer,
-  type PriceBound,
-  priceLimit,
-  replacementOffer,
-  stopLoss,
-  type TooDear,
-  withTipLimit,
-  worthLimit
-} from "./GasPolicy.ts"
 import type { TransactionHash } from "../Hash.ts"
 import type { Hold, OutboxActivity } from "./Activity.ts"
-import { countedCost, day, gasLimit, type Outcome, overBudget, restOf, type Spending } from "./Budget.ts"
+import { type Bid, bidFor, cancellationBid, type Funds, type NoBid, savesLastRaises, type SenderLimits } from "./Bid.ts"
+import { countedCost, type Outcome, restOf, type Spending } from "./Budget.ts"
+import { type Fees, type GasPolicy, type PriceBound, priceLimit, stopLoss, worthLimit } from "./GasPolicy.ts"
 import type { Outgoing, OutgoingKind } from "./Outgoing.ts"
+import { maxCallBytes } from "./TransactionSize.ts"
 
 /** The operator's settings for the account. */
-export interface OutboxPolicy extends GasPolicy {
-  /** The most that a transaction gives to block builders, in wei per gas. */
-  readonly maxPriorityFeePerGas: bigint
-  /** The most wei that L1 may take for gas in 24 hours. */
+export interface OutboxPolicy extends GasPolicy, SenderLimits {
   readonly dailyBudget: bigint
   /** Milliseconds after which a transaction that L1 does not include is replaced at a higher fee. */
   readonly replaceAfter: number
@@ -37,39 +24,46 @@ export interface OutboxPolicy extends GasPolicy {
 }
 
 /** The account and its surroundings, as of now. */
-export interface AccountFacts {
-  /** Milliseconds since 1970. */
-  readonly now: number
+export interface AccountFacts extends Funds {
   /** L1's newest block. */
   readonly block: { readonly number: number; readonly timestamp: bigint }
   /** The next nonce by the newest block. */
   readonly nextNonce: number
   /** The next nonce after all pending transactions of the account. */
   readonly pendingNonce: number
-  readonly market: GasMarket
-  readonly balance: bigint
-  /** Those of the last day at least. */
+  /** Those of the last day, and the reverts that came in a row before them. */
   readonly spendings: ReadonlyArray<Spending>
 }
 
-/** L1's view of the pending transaction. */
+/** The receipt of one of a transaction's variants. */
+export interface Inclusion {
+  readonly block: number
+  readonly succeeded: boolean
+  readonly cost: bigint
+  readonly cancels: boolean
+}
+
+/** L1's view of the pending transaction. Times are in milliseconds since 1970. */
 export interface FlightFacts {
   readonly outgoing: Outgoing
-  /** The fees of its newest variant, and its highest possible cost. */
+  /** The fees of its newest variant, and the balance that L1 demands for that one. */
   readonly fees: Fees
+  readonly needed: bigint
+  /** The highest possible cost of any of its variants. L1 may include each of them. */
   readonly worst: bigint
-  /** Since when this process has seen its newest variant in the same place: its nonce free, used, or not reached. */
+  /** Since when its newest variant has been in the same place: its nonce free, used, or not reached. */
   readonly since: number
-  /** How L1 included one of its variants. */
-  readonly included: { readonly block: number; readonly succeeded: boolean; readonly cost: bigint; readonly cancels: boolean } | undefined
+  readonly included: Inclusion | undefined
   /** The block with another transaction that this account's key signed with its nonce. */
   readonly foreignIn: number | undefined
+  /** The oldest block in which the nonce is known to be used, if L1 lacks the state before it. */
+  readonly usedBy: number | undefined
   /** The newest of its variants that waits at L1. */
   readonly waiting: TransactionHash | undefined
   /** The gas that its call would use now, or why L1 would refuse it. */
   readonly call: Result.Result<bigint, string>
-  /** L1's reason for refusing the newest variant, if it has just done so. */
-  readonly refused: string | undefined
+  /** If L1 has just refused the newest variant: why, and since when it has taken none. */
+  readonly refused: { readonly reason: string; readonly since: number } | undefined
 }
 
 export type Step =
@@ -77,112 +71,175 @@ export type Step =
   /** Send the newest variant, for the first time or again. `activity` holds if L1 takes it. */
   | { readonly _tag: "Send"; readonly activity: OutboxActivity }
   /** Sign the call once more, or an empty transaction that undoes it, with the same nonce. */
-  | { readonly _tag: "Sign"; readonly undo: boolean; readonly gas: bigint; readonly fees: Fees; readonly because: string }
-  | { readonly _tag: "Conclude"; readonly outcome: Outcome; readonly cost: bigint }
+  | { readonly _tag: "Sign"; readonly undo: boolean; readonly because: string } & Bid
+  /** `cost` counts against the budget. `paid` is what a receipt says. */
+  | { readonly _tag: "Conclude"; readonly outcome: Outcome; readonly cost: bigint; readonly paid: bigint }
 
-/** The gas of an empty transaction. */
-export const emptyGas = 21_000n
-
-/** The highest price of gas for a transaction. */
-const limitOf = (policy: GasPolicy, kind: OutgoingKind, worth: bigint | null, gas: bigint, overdue: boolean): PriceBound =>
-  worth === null ? stopLoss(policy.maxFeePerGas) : kind === "update" ? priceLimit(policy, worth, gas, overdue) : worthLimit(policy, worth, gas)
-
-const failureOf = <E>(result: Result.Result<unknown, E>): E | undefined => Result.isFailure(result) ? result.failure : undefined
-
-const tooDear = (dear: TooDear): Hold => ({ _tag: "GasTooDear", ...dear })
-
-/** Whether the operator's budget and the account's balance allow for a transaction. */
-const affordable = (policy: OutboxPolicy, { balance, now, spendings }: AccountFacts, gas: bigint, fees: Fees): Result.Result<Fees, Hold> => {
-  const needed = gas * fees.maxFeePerGas
-  const hold = overBudget(policy.dailyBudget, spendings, needed, now) ??
-    (balance < needed ? { _tag: "AccountEmpty", balance, needed } as const : undefined)
-  return hold === undefined ? Result.succeed(fees) : Result.fail(hold)
+/** What is known of a transaction before it is signed. */
+export interface Weight {
+  readonly kind: OutgoingKind
+  /** L1's estimate of its gas. */
+  readonly gas: bigint
+  /** The size of its call data, if that is known. */
+  readonly bytes?: number
+  /** What it is worth in wei, if that bounds its price. */
+  readonly worth: bigint | null
 }
 
-/** Why no transaction of a kind is signed now, at any price. */
-const holdOf = ({ nextNonce, now, pendingNonce, spendings }: AccountFacts, kind: OutgoingKind): Hold | undefined =>
-  pendingNonce > nextNonce ? { _tag: "ForeignTransaction", nonce: nextNonce } : restOf(kind, spendings, now)
+/** How long the node waits for L1 to show what used a nonce, in milliseconds. */
+export const unexplainedWait = 10 * 60_000
+
+/** A transaction that L1 refuses for so many times `replaceAfter` is cancelled. */
+const refusedRounds = 3
+
+/** The highest price of gas for a transaction. */
+const boundOf = (policy: GasPolicy, { gas, kind, worth }: Weight, overdue: boolean): PriceBound => {
+  if (worth === null) return stopLoss(policy.maxFeePerGas)
+  return kind === "update" ? priceLimit(policy, worth, gas, overdue) : worthLimit(policy, worth, gas)
+}
 
 /**
  * What to offer for a new transaction, or why it is not signed.
  *
- * @param about its kind, the gas that it would use, and what it is worth in wei, if that bounds its price
  * @param overdue whether an update need not pay for itself any more
  */
 export const firstOffer = (
   policy: OutboxPolicy,
   facts: AccountFacts,
-  { gas, kind, worth }: { readonly kind: OutgoingKind; readonly gas: bigint; readonly worth: bigint | null },
+  weight: Weight,
   overdue: boolean
-): Result.Result<Fees, Hold> => {
-  const hold = holdOf(facts, kind)
-  if (hold !== undefined) return Result.fail(hold)
-  return offer(withTipLimit(facts.market, policy.maxPriorityFeePerGas), limitOf(policy, kind, worth, gas, overdue)).pipe(
-    Result.mapError(tooDear),
-    Result.flatMap((fees) => affordable(policy, facts, gasLimit(gas), fees))
-  )
+): Result.Result<Bid, Hold> => {
+  const { bytes = 0, gas, kind } = weight
+  const { nextNonce, now, pendingNonce, spendings } = facts
+  if (bytes > maxCallBytes) return Result.fail({ _tag: "TransactionTooLarge", kind, bytes, most: maxCallBytes })
+  if (pendingNonce > nextNonce) return Result.fail({ _tag: "ForeignTransaction", nonce: nextNonce })
+  const rest = restOf(kind, spendings, now)
+  if (rest !== undefined) return Result.fail(rest)
+  return bidFor(policy, facts, { gas, bound: boundOf(policy, weight, overdue) })
+}
+
+/** Everything that the next step follows from. */
+interface Situation {
+  readonly policy: OutboxPolicy
+  readonly account: AccountFacts
+  readonly flight: FlightFacts
+  readonly overdue: boolean
 }
 
 /** The next step for the pending transaction, or for one that a reorganisation removed. */
-export const nextStep = (policy: OutboxPolicy, facts: AccountFacts, flight: FlightFacts, overdue: boolean): Step => {
-  const { block, market, nextNonce, now, pendingNonce } = facts
-  const { call, fees, foreignIn, included, outgoing, refused, since, waiting, worst } = flight
-  const { cancelled, expiresAt, kind, newest, nonce, subject, worth } = outgoing
-  const { confirmations, maxFeePerGas, maxPriorityFeePerGas, replaceAfter } = policy
-  const depthOf = (number: number) => block.number - number + 1
-  const wait = (held: Hold | null = null) => ({ _tag: "Wait", activity: { _tag: "Waiting", subject, undone: cancelled, held } }) as const
+export const nextStep = (policy: OutboxPolicy, account: AccountFacts, flight: FlightFacts, overdue: boolean): Step => {
+  const situation = { policy, account, flight, overdue }
+  if (flight.included !== undefined) return whenIncluded(situation, flight.included)
+  if (account.nextNonce > flight.outgoing.nonce) return whenNonceIsUsed(situation)
+  if (account.nextNonce < flight.outgoing.nonce) return whenNonceIsAhead(situation)
+  return whenNonceIsNext(situation)
+}
 
-  if (included !== undefined) {
-    const depth = depthOf(included.block)
-    if (depth < confirmations) return { _tag: "Wait", activity: { _tag: "Confirming", subject, depth, confirmations } }
-    const outcome = included.cancels ? "undone" : included.succeeded ? "done" : "reverted"
-    return { _tag: "Conclude", outcome, cost: countedCost(included.cost, worst) }
+const whenIncluded = ({ account, flight, policy }: Situation, { block, cancels, cost, succeeded }: Inclusion): Step => {
+  const { confirmations } = policy
+  const depth = account.block.number - block + 1
+  if (depth < confirmations) {
+    return { _tag: "Wait", activity: { _tag: "Confirming", subject: flight.outgoing.subject, depth, confirmations } }
   }
-  if (nextNonce > nonce) {
-    if (foreignIn !== undefined)
-      return depthOf(foreignIn) < confirmations ? wait({ _tag: "ForeignTransaction", nonce }) : { _tag: "Conclude", outcome: "foreign", cost: 0n }
-    // One provider's word. The transaction may be valid for ever: it counts as spent, and the node goes on once a day.
-    const resumesAt = since + day
-    return now < resumesAt ? wait({ _tag: "NonceUnexplained", nonce, resumesAt }) : { _tag: "Conclude", outcome: "foreign", cost: worst }
-  }
+  const outcome = cancels ? "undone" : succeeded ? "done" : "reverted"
+  return { _tag: "Conclude", outcome, cost: countedCost(outcome, cost, flight.worst), paid: cost }
+}
 
-  const empty = (because: string): Step => {
-    const limit = stopLoss(maxFeePerGas)
-    // Where L1 has nothing to outbid, the price of the moment will do.
-    const raised = waiting === undefined && !cancelled
-      ? offer(withTipLimit(market, maxPriorityFeePerGas), limit)
-      : replacementOffer(fees, market, limit, maxPriorityFeePerGas)
-    return Result.isSuccess(raised) ? { _tag: "Sign", undo: true, gas: emptyGas, fees: raised.success, because } : wait(tooDear(raised.failure))
+/** L1 says that the nonce is used, and has no receipt of any variant. */
+const whenNonceIsUsed = (situation: Situation): Step => {
+  const { account, flight: { foreignIn, outgoing: { nonce }, since, usedBy, worst }, policy } = situation
+  const isFinal = (block: number) => account.block.number - block + 1 >= policy.confirmations
+  if (foreignIn !== undefined) {
+    if (!isFinal(foreignIn)) return wait(situation, { _tag: "ForeignTransaction", nonce })
+    return { _tag: "Conclude", outcome: "foreign", cost: countedCost("foreign", 0n, worst), paid: 0n }
   }
-  const replace = (): Step => {
-    const because = "L1 did not include it for less"
-    if (cancelled || Result.isFailure(call)) return empty(because)
-    const gas = gasLimit(call.success)
-    const raised = replacementOffer(fees, market, limitOf(policy, kind, worth, call.success, overdue), maxPriorityFeePerGas).pipe(
-      Result.mapError(tooDear),
-      Result.flatMap((dearer) => affordable(policy, facts, gas, dearer))
-    )
-    if (Result.isSuccess(raised)) return { _tag: "Sign", undo: false, gas, fees: raised.success, because }
-    // It would keep updates waiting until gas is as cheap again as it was.
-    return raised.failure._tag === "GasTooDear" && (kind === "claim" || kind === "flag") ? empty("gas has become too dear for it") : wait(raised.failure)
-  }
+  const resumesAt = since + unexplainedWait
+  const cannotKnow = usedBy !== undefined && isFinal(usedBy)
+  if (cannotKnow || account.now >= resumesAt) return writeOff(situation)
+  return wait(situation, { _tag: "NonceUnexplained", nonce, resumesAt })
+}
 
-  const waited = now - since >= replaceAfter
-  if (nextNonce < nonce) {
-    // Empty transactions up to its nonce could cost anything, where a provider named the nonce. It stays valid, and so counts as spent.
-    return waited && pendingNonce === nextNonce ? { _tag: "Conclude", outcome: "foreign", cost: worst } : wait({ _tag: "NonceMissing", nonce: nextNonce })
-  }
+/** An earlier nonce is free. Empty transactions up to this one could cost anything, if a provider invented it. */
+const whenNonceIsAhead = (situation: Situation): Step => {
+  const { nextNonce, pendingNonce } = situation.account
+  if (isLate(situation) && pendingNonce === nextNonce) return writeOff(situation)
+  return wait(situation, { _tag: "NonceMissing", nonce: nextNonce })
+}
+
+const whenNonceIsNext = (situation: Situation): Step => {
+  const { account, flight: { outgoing, refused, waiting } } = situation
   // Another program's transaction has this nonce. The node never replaces it.
-  if (waiting === undefined && pendingNonce > nextNonce) return wait({ _tag: "ForeignTransaction", nonce })
-  const useless = cancelled ? undefined : expiresAt !== null && block.timestamp > expiresAt ? `its time ran out at ${expiresAt}` : failureOf(call)
+  if (waiting === undefined && account.pendingNonce > account.nextNonce) {
+    return wait(situation, { _tag: "ForeignTransaction", nonce: outgoing.nonce })
+  }
+  const useless = whyUseless(situation)
   if (useless !== undefined) {
     // Nothing will include it soon, and where L1 is replacing blocks it may be of use again.
-    return waiting === undefined && !waited ? wait({ _tag: "TransactionRefused", reason: useless }) : empty(useless)
+    if (waiting === undefined && !isLate(situation)) return wait(situation, { _tag: "TransactionRefused", reason: useless })
+    return cancel(situation, useless)
   }
-  const late = waited ? replace() : wait()
-  if (waiting === newest.hash || late._tag !== "Wait") return late
+  const step = isLate(situation) ? speedUp(situation) : wait(situation, null)
+  if (step._tag !== "Wait" || waiting === outgoing.newest.hash) return step
   // It was never sent, or L1 lost it.
-  if (refused === undefined) return { _tag: "Send", activity: late.activity }
-  if (waiting !== undefined || market.baseFee > fees.maxFeePerGas) return replace()
-  return wait(facts.balance < worst ? { _tag: "AccountEmpty", balance: facts.balance, needed: worst } : { _tag: "TransactionRefused", reason: refused })
+  return refused === undefined ? { _tag: "Send", activity: step.activity } : whenRefused(situation, refused)
+}
+
+const whenRefused = (situation: Situation, { reason, since }: NonNullable<FlightFacts["refused"]>): Step => {
+  const { account: { balance, market, now }, flight: { fees, needed, outgoing, waiting }, policy } = situation
+  if (waiting !== undefined || market.baseFee > fees.maxFeePerGas) return replace(situation)
+  if (balance < needed) return wait(situation, { _tag: "AccountEmpty", balance, needed })
+  // Higher fees have not helped. Another provider may still have the transaction, so its nonce must be used.
+  const givesUp = !outgoing.cancelled && now - since >= refusedRounds * policy.replaceAfter
+  if (givesUp) return cancel(situation, `L1 keeps refusing it: ${reason}`)
+  return wait(situation, { _tag: "TransactionRefused", reason })
+}
+
+const isLate = ({ account, flight, policy }: Situation): boolean => account.now - flight.since >= policy.replaceAfter
+
+const whyUseless = ({ account, flight: { call, outgoing: { cancelled, expiresAt } } }: Situation): string | undefined => {
+  if (cancelled) return undefined
+  if (expiresAt !== null && account.block.timestamp > expiresAt) return `its time ran out at ${expiresAt}`
+  return Result.isFailure(call) ? call.failure : undefined
+}
+
+const wait = ({ flight: { outgoing } }: Situation, held: Hold | null): Step => ({
+  _tag: "Wait",
+  activity: { _tag: "Waiting", subject: outgoing.subject, undone: outgoing.cancelled, held }
+})
+
+/** Goes on without proof that the transaction is dead. It may be valid for ever, so it counts in full. */
+const writeOff = ({ flight }: Situation): Step => ({ _tag: "Conclude", outcome: "foreign", cost: flight.worst, paid: 0n })
+
+/** Replaces a late transaction, unless the last possible replacements are saved for later. */
+const speedUp = (situation: Situation): Step => {
+  const saved = savesLastRaises(situation.policy, situation.account.market, situation.flight.fees)
+  return saved === undefined ? replace(situation) : withoutReplacement(situation, saved)
+}
+
+const replace = (situation: Situation): Step => {
+  const { account, flight: { call, fees, outgoing: { cancelled, kind, worth } }, overdue, policy } = situation
+  const because = "L1 did not include it for less"
+  if (cancelled || Result.isFailure(call)) return cancel(situation, because)
+  const gas = call.success
+  return Result.match(bidFor(policy, account, { gas, bound: boundOf(policy, { gas, kind, worth }, overdue) }, fees), {
+    onSuccess: (bid): Step => ({ _tag: "Sign", undo: false, because, ...bid }),
+    onFailure: (hold) => withoutReplacement(situation, hold)
+  })
+}
+
+/** A claim or a flag would keep updates waiting until gas is as cheap again as it was. */
+const withoutReplacement = (situation: Situation, hold: NoBid): Step => {
+  const { cancelled, kind } = situation.flight.outgoing
+  const givesWay = hold._tag === "GasTooDear" && !cancelled && (kind === "claim" || kind === "flag")
+  return givesWay ? cancel(situation, "gas has become too dear for it") : wait(situation, hold)
+}
+
+const cancel = (situation: Situation, because: string): Step => {
+  const { account, flight: { fees, outgoing, waiting, worst }, policy } = situation
+  // Where L1 has nothing to outbid, the price of the moment will do.
+  const pending = waiting === undefined && !outgoing.cancelled ? undefined : fees
+  return Result.match(cancellationBid(policy, account, worst, pending), {
+    onSuccess: (bid): Step => ({ _tag: "Sign", undo: true, because, ...bid }),
+    onFailure: (hold) => wait(situation, hold)
+  })
 }

@@ -10,7 +10,7 @@ import { Address, HexBytes, zeroAddress } from "../../domain/Hash.ts"
 import { StrategyName } from "../../domain/planning/Strategy.ts"
 import { ConfiguredWei as amount } from "../../domain/Ether.ts"
 import { FiniteDuration, PositiveDuration } from "../../domain/FiniteDuration.ts"
-import { usualMaxFeePerGas } from "../../domain/outbox/GasPolicy.ts"
+import { usualMaxFeePerGas, usualMaxPriorityFeePerGas } from "../../domain/outbox/GasPolicy.ts"
 import { defaultConfirmations, HttpUrl, JoinFile, LedgerConfig, readJoinDocument, RollupConfig } from "../../chains/JoinFile.ts"
 import { Multiaddress, WithBootstrap } from "../../chains/Multiaddress.ts"
 import { JobSize } from "../jobs/Jobs.ts"
@@ -108,7 +108,8 @@ export const SettlingConfig = Schema.Struct({
   patience: field("Wait this long to settle an incomplete or unprofitable update", defaulting(FiniteDuration, Duration.minutes(2))),
   profitableOnly: field("Settle only updates that earn their gas, until `patience` has passed", defaulting(Schema.Boolean, true)),
   maxFeePerGas: field("Offer at most this fee per gas in any transaction, like `30 gwei`", defaulting(amount, usualMaxFeePerGas)),
-  maxPriorityFeePerGas: field("Offer at most this priority fee per gas, like `2 gwei`", defaulting(amount, 5n * 10n ** 9n)),
+  maxPriorityFeePerGas: field("Offer at most this priority fee per gas, like `2 gwei`", defaulting(amount, usualMaxPriorityFeePerGas)),
+  minPriorityFeePerGas: field("Offer at least this priority fee per gas (default: 0.001 gwei)", Schema.optionalKey(amount)),
   /** The default pays for some sixty updates at 2 gwei. */
   dailyBudget: field("Spend at most this much on L1 gas in 24 hours, like `0.1 ETH`", defaulting(amount, 10n ** 17n)),
   replaceAfter: field("Replace a pending transaction after this time, at a higher fee", defaulting(FiniteDuration, Duration.minutes(1))),

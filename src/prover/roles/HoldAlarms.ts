@@ -15,6 +15,7 @@ const alarmAfter: Readonly<Record<AlarmingHold["_tag"], number>> = {
   AccountEmpty: 0,
   RepeatedReverts: 0,
   StoredTransactionUnreadable: 0,
+  TransactionTooLarge: 0,
   NonceUnexplained: minute,
   SignatureMissing: minute,
   ForeignTransaction: 10 * minute,
@@ -26,7 +27,10 @@ const forgottenAfter = 2 * minute
 
 /** A transaction that is not worth its gas may wait for ever. One that only the operator's limit holds back may not. */
 const isAlarming = (hold: Hold): hold is AlarmingHold =>
-  hold._tag in alarmingHolds && (hold._tag !== "GasTooDear" || hold.bound._tag === "StopLoss" || hold.bound._tag === "Tip")
+  hold._tag === "GasTooDear" ?
+    hold.bound._tag === "StopLoss" || hold.bound._tag === "Tip"
+    // Only a large update keeps the node from settling.
+    : hold._tag in alarmingHolds && (hold._tag !== "TransactionTooLarge" || hold.kind === "update")
 
 export const makeHoldAlarms = Effect.gen(function*() {
   const alarms = yield* Alarms

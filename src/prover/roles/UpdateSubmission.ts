@@ -1,5 +1,6 @@
 /**
- * Builds a state update from a plan and offers it to the outbox (ST-1, ST-2), unless the outbox would refuse it.
+ * Builds a state update from a plan and offers it to the outbox (ST-1, ST-2), unless the outbox would refuse it. An update that is too large
+ * for L1 is halved before anything is signed.
  */
 import { Clock, Effect, Stream } from "effect"
 import { BlockNumber, Wei } from "../../domain/Amount.ts"
@@ -8,9 +9,12 @@ import type { BlockHash } from "../../domain/Hash.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import type { Activity } from "../../domain/settling/Activity.ts"
 import type { Assembly, OpenCheckpoint, SettlingStep } from "../../domain/settling/Settling.ts"
+import { explainHold } from "../../domain/outbox/Activity.ts"
+import { gasCap, maxCallBytes } from "../../domain/outbox/TransactionSize.ts"
+import { blocksAllowed, cutPlan, halve, type SizeLimit } from "../../domain/settling/SmallerUpdate.ts"
 import type { UpdatePlan } from "../../domain/settling/UpdatePlan.ts"
 import { earningsOf, type SubmissionTerms, updateCredits } from "../../domain/contracts/UpdateRewards.ts"
-import { L1, systemIdOf, type Update } from "../../chains/l1/L1.ts"
+import { type Call, type CallRefused, L1, outOfGas, revertedWithoutReason, systemIdOf, type Update } from "../../chains/l1/L1.ts"
 import { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { reached } from "../../platform/telemetry/Traces.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
@@ -19,6 +23,13 @@ import { ProverPool } from "./ProverPool.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 
 const zero = Wei.make(0n)
+
+type Submit = Extract<SettlingStep, { readonly _tag: "Submit" }>
+
+const isProofInvalid = ({ error }: CallRefused): boolean => error.startsWith("ST3_ProofInvalid")
+
+/** Whether a refusal can mean that the gas ran out. A verifier without gas reverts, or reports an invalid proof. */
+const mayLackGas = (refusal: CallRefused): boolean => refusal.error === outOfGas || refusal.error === revertedWithoutReason || isProofInvalid(refusal)
 
 /**
  * @param say receives the activity (ND-5)
@@ -79,15 +90,43 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
     }
   )
 
-  /** Gas and earnings of the last update that cost too much, kept so that it is not built again at every price check. */
-  let weighed: { readonly end: BlockHash; readonly paid: boolean; readonly gas: bigint; readonly earned: bigint } | undefined
+  /** Gas and earnings of the last update that had to wait, kept so that it is not built again at every check. */
+  let weighed: { readonly end: BlockHash; readonly paid: boolean; readonly gas: bigint; readonly bytes: number; readonly worth: bigint } | undefined
 
-  return Effect.fnUntraced(function*({ open, plan, terms }: Extract<SettlingStep, { readonly _tag: "Submit" }>, atAnyPrice: boolean) {
+  let sizeLimit: SizeLimit | undefined
+  /** Lets the next attempt take half of a plan. Returns false if there is no smaller update. */
+  const shrink = Effect.fnUntraced(function*(plan: UpdatePlan, because: string) {
+    const smaller = halve(plan, yield* Clock.currentTimeMillis, proofs.maxHeaders)
+    if (smaller === undefined) return false
+    sizeLimit = smaller
+    yield* Effect.logInfo(`the update to block ${plan.end.number} is made smaller: ${because}`)
+    return true
+  })
+
+  /** L1's estimate of an update's gas. Undefined if a smaller update comes in its place. */
+  const measure = Effect.fnUntraced(function*(plan: UpdatePlan, call: Call, bytes: number, subject: string) {
+    // No estimate is needed: the outbox refuses it for its bytes, and a provider may not even take the request.
+    if (bytes > maxCallBytes) return (yield* shrink(plan, `it has ${bytes} bytes, and L1 takes ${maxCallBytes}`)) ? undefined : 0n
+    const gas = yield* Effect.catchTag(
+      l1.dryRun(call),
+      "CallRefused",
+      Effect.fnUntraced(function*(refusal) {
+        if (mayLackGas(refusal) && (yield* shrink(plan, refusal.message))) return undefined
+        if (isProofInvalid(refusal)) yield* alarms.raise({ _tag: "ProofRefused", system: proofs.id, subject })
+        return yield* refusal
+      })
+    )
+    if (gas === undefined) return undefined
+    yield* alarms.end("ProofRefused")
+    // The smallest update is sent even above the cap, because the chain may have none.
+    return gas > gasCap && (yield* shrink(plan, `it needs ${gas} gas, and L1 allows ${gasCap}`)) ? undefined : gas
+  })
+
+  const submit = Effect.fnUntraced(function*({ open, plan, terms }: Submit, atAnyPrice: boolean) {
     const subject = `the update to block ${plan.end.number}`
-    const weigh = (gas: bigint, earned: bigint) => outbox.weigh({ kind: "update", subject, gas, worth: earned }, atAnyPrice)
 
     // 1. Check the last update's cost again, before building it.
-    if (weighed?.end === plan.end.hash && weighed.paid === terms.paid) yield* weigh(weighed.gas, weighed.earned)
+    if (weighed?.end === plan.end.hash && weighed.paid === terms.paid) yield* outbox.weigh({ kind: "update", subject, ...weighed }, atAnyPrice)
 
     // 2. Build the update.
     yield* say({
@@ -104,22 +143,20 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
     const { from, leaves, to } = update.statement
     yield* reached("assembled", leaves.map(({ blockHash }) => blockHash), since, { blocks: leaves.length })
 
-    // 3. Compare its gas cost with its earnings.
+    // 3. Compare its size with L1's limits, and its gas cost with its earnings.
+    const call = { kind: "update", update } as const
+    const bytes = l1.sizeOf(call)
     const credits = yield* creditsNow(update, open, terms)
     const earned = earningsOf(credits, l1.account)
-    const call = { kind: "update", update } as const
-    const gas = yield* Effect.tapErrorTag(
-      l1.dryRun(call),
-      "CallRefused",
-      ({ error }) => error.startsWith("ST3_ProofInvalid") ? alarms.raise({ _tag: "ProofRefused", system: proofs.id, subject }) : Effect.void
-    )
-    yield* alarms.end("ProofRefused")
-    weighed = { end: plan.end.hash, paid: terms.paid, gas, earned }
-    yield* weigh(weighed.gas, earned)
+    const gas = yield* measure(plan, call, bytes, subject)
+    if (gas === undefined) return
+    weighed = { end: plan.end.hash, paid: terms.paid, gas, bytes, worth: earned }
+    yield* outbox.weigh({ kind: "update", subject, ...weighed }, atAnyPrice)
 
     // 4. Offer it to the outbox.
     yield* outbox.offer({
       call,
+      gas,
       key: `${from.hash}..${to.hash}`,
       subject,
       block: to.number,
@@ -135,5 +172,15 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
         ...credits.filter(({ kind }) => kind !== "leaf")
       ]
     }, atAnyPrice)
+  })
+
+  return Effect.fnUntraced(function*(step: Submit, atAnyPrice: boolean) {
+    const plan = cutPlan(step.plan, blocksAllowed(sizeLimit, yield* Clock.currentTimeMillis), proofs.maxHeaders)
+    yield* Effect.tapErrorTag(
+      submit({ ...step, plan }, atAnyPrice),
+      "OutboxBusy",
+      // L1 has refused an update of this size. Its limits may be lower than the usual ones.
+      ({ hold }) => hold._tag === "TransactionRefused" ? shrink(plan, explainHold(hold)) : Effect.void
+    )
   })
 })

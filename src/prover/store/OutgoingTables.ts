@@ -65,6 +65,7 @@ export const outgoingTables = Effect.gen(function*() {
   const readEarnings = yield* reading("earnings", "nonce", EarningRow)
   const readSpendings = yield* reading("spendings", "nonce", Schema.Struct({ ...Spending.fields, nonce: SqlInteger, at: SqlInteger }))
   const readCredits = yield* reading("expected_credits", "transaction", Schema.Struct({ transaction: TransactionHash, body: CreditJson, credits: SqlInteger }))
+  const spendingColumns = sql.literal("nonce, kind, outcome, cost, at")
   const forUpdate = sql.literal(dialect === "postgres" ? "FOR UPDATE" : "")
 
   /** Runs a transaction that fails if the caller's role has moved to another host. */
@@ -137,9 +138,11 @@ export const outgoingTables = Effect.gen(function*() {
         const at = yield* now
         yield* sql`UPDATE outgoing SET state = ${state}, ended_at = ${at} WHERE hash = ${id}`
         if (spending === undefined) return
-        // After a reorganisation, a nonce may be used again.
+        // After a reorganisation, a nonce may be used again. L1 may have either transaction, so the higher cost counts.
+        const earlier = yield* readSpendings(sql`SELECT ${spendingColumns} FROM spendings WHERE nonce = (SELECT nonce FROM outgoing WHERE hash = ${id})`)
+        const cost = earlier.reduce((most, { cost }) => cost > most ? cost : most, spending.cost)
         yield* sql`INSERT INTO spendings (nonce, kind, outcome, cost, at)
-          SELECT nonce, kind, ${spending.outcome}, ${String(spending.cost)}, ${at} FROM outgoing WHERE hash = ${id}
+          SELECT nonce, kind, ${spending.outcome}, ${String(cost)}, ${at} FROM outgoing WHERE hash = ${id}
           ON CONFLICT (nonce) DO UPDATE SET kind = excluded.kind, outcome = excluded.outcome, cost = excluded.cost, at = excluded.at`
       })),
     Effect.orDie
@@ -211,7 +214,12 @@ export const outgoingTables = Effect.gen(function*() {
     putAudited,
     pruneOutgoing,
     spendings: Effect.fn("Store.spendings")(function*(since: number) {
-      const rows = yield* readSpendings(read(sql`SELECT nonce, kind, outcome, cost, at FROM spendings WHERE at >= ${since}`))
+      const rows = yield* readSpendings(read(sql`SELECT ${spendingColumns} FROM spendings WHERE at >= ${since}`))
+      return rows.map((row) => new Spending(row))
+    }),
+    revertsInARow: Effect.fn("Store.revertsInARow")(function*(kind: OutgoingKind) {
+      const rows = yield* readSpendings(read(sql`SELECT ${spendingColumns} FROM spendings WHERE kind = ${kind} AND outcome = 'reverted'
+        AND nonce > coalesce((SELECT max(nonce) FROM spendings WHERE kind = ${kind} AND outcome = 'done'), -1) ORDER BY nonce DESC LIMIT 32`))
       return rows.map((row) => new Spending(row))
     }),
     inFlight: Effect.map(select(sql`state = 'pending'`), ([one]) => Option.fromUndefinedOr(one)),

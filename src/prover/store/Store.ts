@@ -87,10 +87,12 @@ export class Store extends Context.Service<Store, {
   readonly putOutgoing: (outgoing: Outgoing, expected: ReadonlyArray<Omit<ExpectedCredit, "transaction">>) => Effect.Effect<boolean>
   /** Stores another transaction with the same nonce, before it is sent. */
   readonly putVariant: (id: TransactionHash, variant: Variant) => Effect.Effect<void>
-  /** Records how a transaction ended, and what L1 charged if its nonce was used. */
+  /** Records how a transaction ended, and what counts for its nonce. That cost never falls, because a provider can name a nonce twice. */
   readonly settleOutgoing: (id: string, state: Outgoing["state"], spending?: Pick<Spending, "outcome" | "cost">) => Effect.Effect<void>
   /** The costs of transactions since a time in milliseconds since 1970, in no particular order. */
   readonly spendings: (since: number) => Effect.Effect<ReadonlyArray<Spending>>
+  /** The newest reverts of a kind since its last success, at most 32. */
+  readonly revertsInARow: (kind: OutgoingKind) => Effect.Effect<ReadonlyArray<Spending>>
   /** The pending transaction. There is at most one. */
   readonly inFlight: Effect.Effect<Option.Option<Outgoing>, TransactionUnreadable>
   /** The transaction of this kind and key that is not abandoned. */

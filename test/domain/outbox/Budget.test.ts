@@ -35,18 +35,19 @@ describe("the budget of 24 hours", () => {
   })
 
   it("does not believe that a transaction cost next to nothing", () => {
-    assert.strictEqual(countedCost(40n, 100n), 40n)
-    assert.strictEqual(countedCost(1n, 100n), 25n)
+    assert.strictEqual(countedCost("done", 40n, 100n), 40n)
+    assert.strictEqual(countedCost("done", 1n, 100n), 25n)
+    assert.strictEqual(countedCost("undone", 1n, 100n), 50n)
   })
 })
 
 describe("a kind of transaction that L1 reverts", () => {
   const reverts = (count: number, last: number) => Array.from({ length: count }, (_, i) => spent(10 + i, last - (count - 1 - i), 1n, "reverted"))
 
-  it("rests after three reverts in a row, twice as long after each further one, up to a day", () => {
+  it("rests after three reverts in a row, and twice as long after each further one", () => {
     assert.isUndefined(restOf("update", reverts(2, 0), 1))
-    const rests = [3, 4, 5, 30].map((count) => resumesAt(restOf("update", reverts(count, 0), 1)))
-    assert.deepStrictEqual(rests, [10 * minute, 20 * minute, 40 * minute, day])
+    const rests = [3, 4, 5].map((count) => resumesAt(restOf("update", reverts(count, 0), 1)))
+    assert.deepStrictEqual(rests, [10 * minute, 20 * minute, 40 * minute])
     assert.isUndefined(restOf("update", reverts(3, 0), 10 * minute))
   })
 

@@ -1,7 +1,8 @@
 /** The life of a transaction as a table: what L1 says, and what to do. */
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
-import { day, gasLimit, Spending } from "../../../src/domain/outbox/Budget.ts"
+import { day, Spending } from "../../../src/domain/outbox/Budget.ts"
+import { gasLimit, maxCallBytes } from "../../../src/domain/outbox/TransactionSize.ts"
 import { type AccountFacts, firstOffer, type FlightFacts, nextStep, type OutboxPolicy, type Step } from "../../../src/domain/outbox/NextStep.ts"
 import { Outgoing, type OutgoingKind, Variant } from "../../../src/domain/outbox/Outgoing.ts"
 import { TransactionHash } from "../../../src/domain/Hash.ts"
@@ -48,10 +49,12 @@ const outgoing = (change: Partial<typeof Outgoing.Type> = {}) =>
 const flight: FlightFacts = {
   outgoing: outgoing(),
   fees: { maxFeePerGas: 21n * gwei, maxPriorityFeePerGas: gwei },
+  needed: 10n ** 16n,
   worst: 10n ** 16n,
   since: account.now,
   included: undefined,
   foreignIn: undefined,
+  usedBy: undefined,
   waiting: undefined,
   call: Result.succeed(400_000n),
   refused: undefined
@@ -78,6 +81,8 @@ const wordsFor = (step: Step): string => {
 const included = { block: 98, succeeded: true, cost: 10n ** 16n, cancels: false }
 const waits = { waiting: hashOf(1), since: account.now - 1_000 }
 const late = { waiting: hashOf(1), since: account.now - 60_000 }
+const refused = { reason: "…", since: account.now }
+const refusedForLong = { reason: "…", since: account.now - 180_000 }
 const undone = { outgoing: outgoing({ variants: [variant(1), variant(2, true)] }) }
 
 const life: ReadonlyArray<readonly [story: string, flight: Partial<FlightFacts>, account: Partial<AccountFacts>, expected: string]> = [
@@ -95,13 +100,29 @@ const life: ReadonlyArray<readonly [story: string, flight: Partial<FlightFacts>,
   ["a dearer one was stored and not sent", { outgoing: outgoing({ variants: [variant(1), variant(2)] }), ...waits }, { pendingNonce: 8 }, "send"],
   [
     "L1 refuses it for the one with its nonce that waits",
-    { outgoing: outgoing({ variants: [variant(1), variant(2)] }), ...waits, refused: "…" },
+    { outgoing: outgoing({ variants: [variant(1), variant(2)] }), ...waits, refused },
     { pendingNonce: 8 },
     "again at 23"
   ],
-  ["L1 refuses it, and its fee is below the base fee", { refused: "…" }, { market: { baseFee: 22n * gwei, priorityFee: gwei } }, "again at 45"],
-  ["L1 refuses it, and the account is empty", { refused: "…" }, { balance: 1n }, "wait: AccountEmpty"],
-  ["L1 refuses it, and nothing tells why", { refused: "…" }, {}, "wait: TransactionRefused"],
+  ["L1 refuses it, and its fee is below the base fee", { refused }, { market: { baseFee: 22n * gwei, priorityFee: gwei } }, "again at 45"],
+  ["L1 refuses it, and the account is empty", { refused }, { balance: 1n }, "wait: AccountEmpty"],
+  ["L1 refuses it, and nothing tells why", { refused }, {}, "wait: TransactionRefused"],
+  ["L1 has refused it for three rounds", { refused: refusedForLong }, {}, "undo at 21"],
+  ["the same, because the account is empty", { refused: refusedForLong }, { balance: 1n }, "wait: AccountEmpty"],
+  ["L1 refuses what undoes it, too", { ...undone, refused: refusedForLong }, {}, "wait: TransactionRefused"],
+  [
+    "it is late, and its last replacements are saved",
+    { ...late, fees: { maxFeePerGas: 21n * gwei, maxPriorityFeePerGas: 3n * gwei } },
+    { pendingNonce: 8 },
+    "wait: GasTooDear"
+  ],
+  [
+    "the same, and the base fee has jumped",
+    { ...late, fees: { maxFeePerGas: 21n * gwei, maxPriorityFeePerGas: 3n * gwei } },
+    { pendingNonce: 8, market: { baseFee: 22n * gwei, priorityFee: gwei } },
+    "again at 45"
+  ],
+  ["L1 says that undoing it cost nothing", { ...undone, included: { ...included, cost: 0n, cancels: true } }, { nextNonce: 8 }, "undone for 5000000000000000"],
   ["somebody else was faster", { ...waits, call: Result.fail("AlreadyProven") }, { pendingNonce: 8 }, "undo at 23"],
   ["L1 lost it, and would refuse it now", { call: Result.fail("CheckpointUnknown") }, {}, "wait: TransactionRefused"],
   ["the same, for too long", { since: account.now - 60_000, call: Result.fail("CheckpointUnknown") }, {}, "undo at 21"],
@@ -117,10 +138,12 @@ const life: ReadonlyArray<readonly [story: string, flight: Partial<FlightFacts>,
   ["the operator's own transaction waits with its nonce", {}, { pendingNonce: 8 }, "wait: ForeignTransaction"],
   ["the same, for a long time", { since: 0 }, { pendingNonce: 8 }, "wait: ForeignTransaction"],
   ["the same, and it has become useless", { call: Result.fail("AlreadyProven") }, { pendingNonce: 8 }, "wait: ForeignTransaction"],
-  ["the operator's own transaction used its nonce", { foreignIn: 98 }, { nextNonce: 8 }, "foreign for 0"],
+  ["the operator's own transaction used its nonce", { foreignIn: 98 }, { nextNonce: 8 }, "foreign for 5000000000000000"],
   ["the same, not deep enough", { foreignIn: 99 }, { nextNonce: 8 }, "wait: ForeignTransaction"],
   ["L1 says that its nonce is used, and shows nothing", {}, { nextNonce: 8 }, "wait: NonceUnexplained"],
-  ["the same, for a day: it counts as spent", { since: account.now - day }, { nextNonce: 8 }, "foreign for 10000000000000000"],
+  ["the same, for ten minutes: it counts as spent", { since: account.now - 600_000 }, { nextNonce: 8 }, "foreign for 10000000000000000"],
+  ["its nonce was used before L1's oldest state: it counts as spent", { usedBy: 98 }, { nextNonce: 8 }, "foreign for 10000000000000000"],
+  ["the same, and that state is too young to be final", { usedBy: 99 }, { nextNonce: 8 }, "wait: NonceUnexplained"],
   ["L1 took back a transaction before it", {}, { nextNonce: 6, pendingNonce: 6 }, "wait: NonceMissing"],
   ["the same, and nobody sends that one again", { since: 0 }, { nextNonce: 6, pendingNonce: 6 }, "foreign for 10000000000000000"],
   ["the same, and it waits at L1", { since: 0 }, { nextNonce: 6, pendingNonce: 7 }, "wait: NonceMissing"]
@@ -153,6 +176,11 @@ describe("ND-3: a new transaction", () => {
     assert.isUndefined(held({ balance: worst }, { dailyBudget: worst }))
     assert.strictEqual(held({}, { dailyBudget: worst - 1n }), "BudgetSpent")
     assert.strictEqual(held({ balance: worst - 1n }), "AccountEmpty")
+  })
+
+  it("is not signed with more bytes than a mempool takes", () => {
+    const holdAt = (bytes: number) => Result.getOrUndefined(Result.flip(firstOffer(policy, account, { ...wanted, bytes }, true)))?._tag
+    assert.deepStrictEqual([holdAt(maxCallBytes), holdAt(maxCallBytes + 1)], [undefined, "TransactionTooLarge"])
   })
 
   it("waits while the operator's own one is on its way, and while its kind rests", () => {

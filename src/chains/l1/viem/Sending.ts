@@ -7,13 +7,14 @@ import {
   type LocalAccount,
   parseTransaction,
   type PublicClient,
+  size,
   TransactionNotFoundError,
   TransactionReceiptNotFoundError,
   type TransactionSerializedEIP1559
 } from "viem"
 import { type Address, HexBytes, toAddress, TransactionHash } from "../../../domain/Hash.ts"
 import type { Fees, GasMarket } from "../../../domain/outbox/GasPolicy.ts"
-import { emptyGas } from "../../../domain/outbox/NextStep.ts"
+import { emptyGas } from "../../../domain/outbox/TransactionSize.ts"
 import { signed } from "../account/Signer.ts"
 import { encodeCall, type EncodedCall, isNodeCall, revertOf, updateRange } from "../Calls.ts"
 import { stateUpdateAbi } from "../contracts/abi.ts"
@@ -22,6 +23,7 @@ import {
   CallRefused,
   type L1,
   type L1Unavailable,
+  outOfGas,
   type Receipt,
   type SignatureMissing,
   type SignedTransaction,
@@ -44,7 +46,7 @@ export interface Sender extends Clients {
 
 const Gas = Schema.BigInt.check(Schema.isGreaterThanBigInt(0n))
 const ReceiptAnswer = Schema.Struct({ block: Count, succeeded: Schema.Boolean, gasUsed: Gas, cost: Amount })
-const MarketAnswer = Schema.Struct({ baseFee: Amount, priorityFee: Amount })
+const MarketAnswer = Schema.Struct({ baseFee: Amount, priorityFee: Amount, blockGasLimit: Amount })
 
 type BlockTag = "latest" | "pending"
 
@@ -71,6 +73,9 @@ const refuseIfProven = async (client: PublicClient, { data, to }: EncodedCall, b
   }
 }
 
+/** How clients say that no allowed gas limit is enough for a call. They have no code for it. */
+const saysOutOfGas = /out ?of ?gas|gas required exceeds|gas limit (is )?too high|exceeds.* gas (limit|cap)|gas (limit|cap).* exceed/i
+
 const estimate = (
   { client, signer }: Sender,
   call: EncodedCall,
@@ -79,22 +84,22 @@ const estimate = (
   Effect.tryPromise({
     try: async () => {
       await refuseIfProven(client, call, blockTag)
-      return Gas.make(await client.estimateGas({ account: signer, ...call, blockTag }))
+      return Gas.make(await client.estimateGas({ account: signer.address, ...call, blockTag }))
     },
     catch: (error) => {
       if (error instanceof CallRefused) return error
-      const revert = revertOf(error)
+      const revert = saysOutOfGas.test(answerIn(error) ?? "") ? outOfGas : revertOf(error)
       return revert === undefined ? unavailable("eth_estimateGas")(error) : new CallRefused({ error: revert })
     }
   })
 
 const gasMarket = (client: PublicClient): Effect.Effect<GasMarket, L1Unavailable> =>
   ask("eth_maxPriorityFeePerGas", async () => {
-    const [{ baseFeePerGas }, priorityFee] = await Promise.all([
+    const [{ baseFeePerGas, gasLimit }, priorityFee] = await Promise.all([
       client.getBlock({ blockTag: "latest" }),
       client.estimateMaxPriorityFeePerGas()
     ])
-    return MarketAnswer.make({ baseFee: baseFeePerGas ?? 0n, priorityFee })
+    return MarketAnswer.make({ baseFee: baseFeePerGas ?? 0n, priorityFee, blockGasLimit: gasLimit })
   })
 
 const sign = (
@@ -128,11 +133,7 @@ const checkOwn = (
 }
 
 const useOf = (client: PublicClient, address: Address, nonce: number): ReturnType<L1["Service"]["useOf"]> =>
-  Effect.tryPromise({ try: () => findUse(client, address, nonce), catch: (error) => error }).pipe(
-    Effect.map(Option.fromUndefinedOr),
-    // The provider may no longer have the state of that block.
-    Effect.catch((error) => answerIn(error) === undefined ? Effect.fail(unavailable("eth_getTransactionCount")(error)) : Effect.succeedNone)
-  )
+  Effect.map(ask("eth_getTransactionCount", () => findUse(client, address, nonce)), Option.fromUndefinedOr)
 
 const knows = (client: PublicClient, hash: TransactionHash): Effect.Effect<boolean, L1Unavailable> =>
   askOptional("eth_getTransactionByHash", () => client.getTransaction({ hash }), TransactionNotFoundError).pipe(
@@ -178,6 +179,7 @@ export const makeSending = (sender: Sender) => {
     pendingNonce: nonceAt(client, address, "pending"),
     balance: ask("eth_getBalance", async () => Amount.make(await witnesses.getBalance({ address }))),
     useOf: (nonce) => useOf(client, address, nonce),
+    sizeOf: (call) => size(encoded(sender, call).data),
     sign: (call, nonce, gas, fees) => sign(sender, encoded(sender, call), nonce, gas, fees),
     checkOwn: (transaction) => checkOwn(sender, transaction),
     feesOf: (transaction) => {

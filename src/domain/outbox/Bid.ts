@@ -1,0 +1,149 @@
+/**
+ * The rules that every sender follows before it signs: the node, `post`, `deploy` and the commands
+ * that move a prover's money (ND-3). Pure: facts go in, and out comes a gas limit with fees, or the
+ * reason to wait.
+ */
+import { Result } from "effect"
+import type { Hold } from "./Activity.ts"
+import { type Cost, overBudget } from "./Budget.ts"
+import {
+  type Fees,
+  type GasMarket,
+  offer,
+  type PriceBound,
+  raised,
+  replacementOffer,
+  stopLoss,
+  type TooDear,
+  usualMinPriorityFeePerGas,
+  withTipLimit
+} from "./GasPolicy.ts"
+import { emptyGas, gasLimit } from "./TransactionSize.ts"
+
+/** An operator's limits. Fees are in wei per gas. */
+export interface SenderLimits {
+  /** The stop-loss: no transaction offers more. */
+  readonly maxFeePerGas: bigint
+  /** The highest tip. It takes precedence over the lowest. */
+  readonly maxPriorityFeePerGas: bigint
+  /** The lowest tip. Default: {@link usualMinPriorityFeePerGas}. */
+  readonly minPriorityFeePerGas?: bigint | undefined
+  /** The most wei that L1 may take for gas in 24 hours. Default: no limit. */
+  readonly dailyBudget?: bigint | undefined
+}
+
+/** What gas costs, and what the account has left for it. */
+export interface Funds {
+  /** Milliseconds since 1970. */
+  readonly now: number
+  readonly market: GasMarket
+  readonly balance: bigint
+  /** Those of the last day at least. */
+  readonly spendings: ReadonlyArray<Cost>
+}
+
+/** A transaction that is not signed yet. */
+export interface Candidate {
+  /** L1's estimate of its gas. */
+  readonly gas: bigint
+  /** The wei that it transfers. They do not count against the budget. Default: 0. */
+  readonly value?: bigint
+  /** The highest price of gas that it is worth. Default: the stop-loss. */
+  readonly bound?: PriceBound
+}
+
+/** The terms to sign a transaction with. */
+export interface Bid {
+  /** The gas limit. */
+  readonly gas: bigint
+  readonly fees: Fees
+}
+
+/** Why there is no bid. */
+export type NoBid = Extract<Hold, { readonly _tag: "GasTooDear" | "BudgetSpent" | "AccountEmpty" }>
+
+/** The most that L1 can charge for a bid, in wei. */
+export const worstCostOf = ({ fees, gas }: Bid): bigint => gas * fees.maxFeePerGas
+
+/** L1's prices, with the suggested tip brought within the operator's limits. */
+export const marketWithin = (limits: SenderLimits, market: GasMarket): GasMarket => {
+  const { maxPriorityFeePerGas, minPriorityFeePerGas = usualMinPriorityFeePerGas } = limits
+  return withTipLimit(market, maxPriorityFeePerGas, minPriorityFeePerGas)
+}
+
+const tooExpensive = (reason: TooDear): NoBid => ({ _tag: "GasTooDear", ...reason })
+
+/** The fees of a first transaction, or of one that must outbid `pending`. */
+const feesFor = (
+  limits: SenderLimits,
+  suggested: GasMarket,
+  bound: PriceBound,
+  pending: Fees | undefined
+): Result.Result<Fees, NoBid> => {
+  const market = marketWithin(limits, suggested)
+  const fees = pending === undefined
+    ? offer(market, bound)
+    : replacementOffer(pending, market, bound, limits.maxPriorityFeePerGas)
+  return Result.mapError(fees, tooExpensive)
+}
+
+const withinBudget = ({ dailyBudget }: SenderLimits, funds: Funds, bid: Bid): Result.Result<Bid, NoBid> => {
+  if (dailyBudget === undefined) return Result.succeed(bid)
+  const hold = overBudget(dailyBudget, funds.spendings, worstCostOf(bid), funds.now)
+  return hold === undefined ? Result.succeed(bid) : Result.fail(hold)
+}
+
+const withinBalance = ({ balance }: Funds, bid: Bid, value: bigint): Result.Result<Bid, NoBid> => {
+  const needed = worstCostOf(bid) + value
+  return needed <= balance ? Result.succeed(bid) : Result.fail({ _tag: "AccountEmpty", balance, needed })
+}
+
+/**
+ * The bid for a transaction. At its worst price, it fits into the budget and the balance.
+ *
+ * @param pending the fees of the transaction that it replaces
+ */
+export const bidFor = (
+  limits: SenderLimits,
+  funds: Funds,
+  { bound = stopLoss(limits.maxFeePerGas), gas, value = 0n }: Candidate,
+  pending?: Fees
+): Result.Result<Bid, NoBid> =>
+  feesFor(limits, funds.market, bound, pending).pipe(
+    Result.map((fees): Bid => ({ gas: gasLimit(gas, funds.market.blockGasLimit), fees })),
+    Result.flatMap((bid) => withinBudget(limits, funds, bid)),
+    Result.flatMap((bid) => withinBalance(funds, bid, value))
+  )
+
+/**
+ * The bid for an empty transaction that takes the place of another one.
+ *
+ * @param committed the worst cost of what is signed with this nonce. Up to it, no budget is needed.
+ * @param pending the fees to outbid, if L1 has the other transaction
+ */
+export const cancellationBid = (
+  limits: SenderLimits,
+  funds: Funds,
+  committed: bigint,
+  pending?: Fees
+): Result.Result<Bid, NoBid> =>
+  feesFor(limits, funds.market, stopLoss(limits.maxFeePerGas), pending).pipe(
+    Result.map((fees): Bid => ({ gas: emptyGas, fees })),
+    Result.flatMap((bid) => worstCostOf(bid) <= committed ? Result.succeed(bid) : withinBudget(limits, funds, bid))
+  )
+
+/**
+ * Why a transaction is not replaced although it is late; `undefined` if it may be.
+ *
+ * Each replacement must raise both fees, so the limits allow only a few. While the pending fees
+ * cover the market, the last two are saved for a jump of the base fee and for a cancellation.
+ */
+export const savesLastRaises = (limits: SenderLimits, suggested: GasMarket, pending: Fees): NoBid | undefined => {
+  const { baseFee, priorityFee } = marketWithin(limits, suggested)
+  if (pending.maxPriorityFeePerGas < priorityFee || pending.maxFeePerGas < baseFee + priorityFee) return undefined
+  const afterThree = (fee: bigint) => raised(raised(raised(fee)))
+  const [price, tip] = [afterThree(pending.maxFeePerGas), afterThree(pending.maxPriorityFeePerGas)]
+  if (price > limits.maxFeePerGas) return tooExpensive({ price, bound: stopLoss(limits.maxFeePerGas) })
+  if (tip <= limits.maxPriorityFeePerGas) return undefined
+  return tooExpensive({ price: tip, bound: { _tag: "Tip", price: limits.maxPriorityFeePerGas } })
+}

@@ -1,0 +1,100 @@
+/**
+ * Reads the facts for `domain/outbox/NextStep.ts` from L1 and the store.
+ */
+import { Clock, Effect, Option, Result } from "effect"
+import type { L1Unavailable } from "../../../chains/l1/L1.ts"
+import { day } from "../../../domain/outbox/Budget.ts"
+import type { AccountFacts, FlightFacts, Inclusion } from "../../../domain/outbox/NextStep.ts"
+import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
+import { type Sender, sighted } from "./Sender.ts"
+
+/** How long the facts of an L1 block may be used for a first estimate, in milliseconds. */
+const freshFor = 15_000
+
+/** The last day's spendings. A row of reverts may reach back further, because its rests grow up to a day. */
+const readSpendings = Effect.fnUntraced(function*({ store }: Sender, now: number) {
+  const recent = yield* store.spendings(now - day)
+  const reverted = new Set(recent.filter(({ outcome }) => outcome === "reverted").map(({ kind }) => kind))
+  const rows = yield* Effect.forEach(reverted, (kind) => store.revertsInARow(kind))
+  return [...recent, ...rows.flat().filter(({ at }) => at < now - day)]
+})
+
+export const readAccount = Effect.fnUntraced(function*(sender: Sender): Effect.fn.Return<AccountFacts, L1Unavailable> {
+  const { l1: { balance, gasMarket, nextNonce, pendingNonce }, memory, view } = sender
+  const { block } = yield* view.present
+  const now = yield* Clock.currentTimeMillis
+  const read = yield* Effect.all(
+    { balance, market: gasMarket, nextNonce, pendingNonce, spendings: readSpendings(sender, now) },
+    { concurrency: "unbounded" }
+  )
+  memory.account = { facts: { now, block, ...read }, blockHash: block.hash }
+  return memory.account.facts
+})
+
+/** The account as of the newest L1 block, from memory if possible. */
+export const recentAccount = Effect.fnUntraced(function*(sender: Sender) {
+  const { block } = yield* sender.view.present
+  const now = yield* Clock.currentTimeMillis
+  const { account } = sender.memory
+  const isRecent = account?.blockHash === block.hash && Math.abs(now - account.facts.now) < freshFor
+  return isRecent ? account.facts : yield* readAccount(sender)
+})
+
+/** Finds the receipt of a transaction, in any of its variants. */
+export const findInclusion = Effect.fnUntraced(
+  function*({ l1 }: Sender, { variants }: Outgoing): Effect.fn.Return<Inclusion | undefined, L1Unavailable> {
+    for (const { cancels, hash } of variants.toReversed()) {
+      const receipt = yield* l1.receipt(hash)
+      if (Option.isSome(receipt)) return { ...receipt.value, cancels }
+    }
+    return undefined
+  }
+)
+
+const unused = { included: undefined, foreignIn: undefined, usedBy: undefined } as const
+const notPending = { waiting: undefined, call: Result.succeed(0n) } as const
+
+/** What has used the nonce of a transaction. */
+const readUse = Effect.fnUntraced(function*(sender: Sender, outgoing: Outgoing) {
+  const included = yield* findInclusion(sender, outgoing)
+  if (included !== undefined) return { ...unused, included }
+  const use = Option.getOrUndefined(yield* sender.l1.useOf(outgoing.nonce))
+  // If it is one of the transaction's own variants, the receipt is not available yet.
+  if (use === undefined || outgoing.variants.some(({ hash }) => hash === use.hash)) return unused
+  return use.hash === undefined ? { ...unused, usedBy: use.block } : { ...unused, foreignIn: use.block }
+})
+
+/** Whether L1's mempool has a transaction, and what its call would do now. */
+const readPending = Effect.fnUntraced(function*({ l1 }: Sender, { cancelled, newest, variants }: Outgoing) {
+  const known = yield* Effect.findFirst(variants.toReversed(), ({ hash }) => l1.knows(hash))
+  const waiting = Option.getOrUndefined(known)?.hash
+  if (cancelled) return { ...notPending, waiting }
+  const call = yield* l1.dryRunSigned(newest).pipe(
+    Effect.map(Result.succeed),
+    Effect.catchTag("CallRefused", ({ message }) => Effect.succeed(Result.fail(message)))
+  )
+  return { waiting, call }
+})
+
+export const readFlight = Effect.fnUntraced(function*(
+  sender: Sender,
+  outgoing: Outgoing,
+  { nextNonce, now }: AccountFacts
+): Effect.fn.Return<FlightFacts, L1Unavailable> {
+  const { l1, memory } = sender
+  const { newest, nonce, variants } = outgoing
+  const place = sighted(memory.place, `${newest.hash} ${Math.sign(nextNonce - nonce)}`, now)
+  memory.place = place
+  const onL1 = nextNonce > nonce
+    ? { ...notPending, ...yield* readUse(sender, outgoing) }
+    : { ...unused, ...yield* readPending(sender, outgoing) }
+  return {
+    ...onL1,
+    outgoing,
+    fees: l1.feesOf(newest),
+    needed: l1.worstCost(newest),
+    worst: variants.map((variant) => l1.worstCost({ ...variant, nonce })).reduce((a, b) => a > b ? a : b),
+    since: place.since,
+    refused: undefined
+  }
+})

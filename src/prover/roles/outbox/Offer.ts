@@ -1,0 +1,86 @@
+/**
+ * Takes a role's transaction: checks it, signs it and stores it. Nothing is sent here.
+ */
+import { Effect, Option, Result } from "effect"
+import type { Call } from "../../../chains/l1/L1.ts"
+import type { BlockNumber } from "../../../domain/Amount.ts"
+import { type AccountFacts, firstOffer, type Weight } from "../../../domain/outbox/NextStep.ts"
+import { Outgoing, Variant } from "../../../domain/outbox/Outgoing.ts"
+import { restAfterRefusal } from "../../../domain/outbox/Refusal.ts"
+import type { ExpectedCredit } from "../../store/Store.ts"
+import { findInclusion, readAccount, recentAccount } from "./Facts.ts"
+import { awaitSignature, holdBack, type Sender } from "./Sender.ts"
+import { storedPending, storedRemoved } from "./Stored.ts"
+
+/** An L1 transaction that a role wants to send. */
+export interface Intent extends Pick<Outgoing, "key" | "subject" | "worth" | "expiresAt"> {
+  readonly call: Call
+  /** L1's estimate of its gas, if the role has just asked for it. */
+  readonly gas?: bigint
+  readonly block: BlockNumber | null
+  /** The credits that it should bring, for all accounts. */
+  readonly expected: ReadonlyArray<Omit<ExpectedCredit, "transaction">>
+}
+
+export type NamedWeight = Weight & Pick<Intent, "subject">
+
+/** The terms for a new transaction. Fails with the reason if it must wait. */
+const termsOf = Effect.fnUntraced(function*(sender: Sender, facts: AccountFacts, weight: NamedWeight, overdue: boolean) {
+  const { memory, policy } = sender
+  const rest = restAfterRefusal(memory.refusals.get(weight.kind), weight.gas, facts.now)
+  if (rest !== undefined) return yield* holdBack(sender, weight.subject, rest)
+  const bid = firstOffer(policy, facts, weight, overdue)
+  if (Result.isSuccess(bid)) return bid.success
+  // The operator must not see an older, higher balance beside this hold.
+  if (bid.failure._tag === "AccountEmpty") memory.balanceCheckedAt = undefined
+  return yield* holdBack(sender, weight.subject, bid.failure)
+})
+
+export const weigh = Effect.fn("Outbox.weigh")(function*(sender: Sender, weight: NamedWeight, overdue: boolean) {
+  yield* termsOf(sender, yield* recentAccount(sender), weight, overdue)
+})
+
+const waitFor = (sender: Sender, { subject }: Intent, other: string) => holdBack(sender, subject, { _tag: "AnotherFirst", subject: other })
+
+/** Fails if a stored transaction has done the same. */
+const expectNew = Effect.fnUntraced(function*(sender: Sender, { call, key, subject }: Intent, nextNonce: number) {
+  const done = holdBack(sender, subject, { _tag: "Done" })
+  // A transaction that cannot be read and is no longer pending counts as done.
+  const same = Option.getOrUndefined(yield* Effect.catch(sender.store.outgoing(call.kind, key), () => done))
+  if (same === undefined) return
+  // If another transaction has used its nonce after a reorganisation, L1 can never include it again.
+  const isDead = nextNonce > same.nonce && (yield* findInclusion(sender, same)) === undefined
+  if (isDead) yield* sender.store.settleOutgoing(same.id, "abandoned")
+  return yield* done
+})
+
+export const offer = Effect.fn("Outbox.offer")(function*(sender: Sender, intent: Intent, overdue: boolean) {
+  const { holds, l1, store } = sender
+  const { block, call, expected, expiresAt, key, subject, worth } = intent
+  const { kind } = call
+
+  // 1. One transaction at a time, and each only once.
+  const pending = yield* storedPending(sender)
+  if (pending !== undefined) return yield* waitFor(sender, intent, pending.subject)
+  const recent = yield* recentAccount(sender)
+  const removed = yield* storedRemoved(sender, recent.nextNonce)
+  if (removed !== undefined) {
+    // The next call of `advance` sends it again.
+    sender.memory.lastLook = undefined
+    return yield* waitFor(sender, intent, removed.subject)
+  }
+  yield* expectNew(sender, intent, recent.nextNonce)
+
+  // 2. The terms. They are decided again on fresh facts, because the operator may just have sent a transaction.
+  const weight = { kind, subject, worth, bytes: l1.sizeOf(call), gas: intent.gas ?? (yield* l1.dryRun(call)) }
+  yield* termsOf(sender, recent, weight, overdue)
+  const present = yield* readAccount(sender)
+  const { fees, gas } = yield* termsOf(sender, present, weight, overdue)
+
+  // 3. Sign and store.
+  const { hash, nonce, raw } = yield* awaitSignature(sender, subject, l1.sign(call, present.nextNonce, gas, fees))
+  const variants = [new Variant({ raw, hash, cancels: false })] as const
+  const outgoing = new Outgoing({ kind, key, subject, block, nonce, state: "pending", worth, expiresAt, variants })
+  if (!(yield* store.putOutgoing(outgoing, expected))) return yield* waitFor(sender, intent, "another transaction")
+  yield* holds.afforded
+})

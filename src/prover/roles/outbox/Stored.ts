@@ -1,0 +1,43 @@
+/**
+ * Reads the stored transactions that L1 may still include. One that cannot be read holds back all
+ * others, because its nonce and its cost are still at stake.
+ */
+import { Effect, Option } from "effect"
+import type { L1Unavailable } from "../../../chains/l1/L1.ts"
+import type { OutboxBusy } from "../../../domain/outbox/Activity.ts"
+import { day } from "../../../domain/outbox/Budget.ts"
+import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
+import type { TransactionUnreadable } from "../../store/Store.ts"
+import { recentAccount } from "./Facts.ts"
+import { holdBack, type Sender, sighted } from "./Sender.ts"
+
+type Stored<A> = Effect.Effect<A, OutboxBusy | L1Unavailable>
+
+/** What L1 charged for a nonce, if it shows that. */
+const spendingOf = Effect.fnUntraced(function*({ l1 }: Sender, nonce: number) {
+  const hash = Option.getOrUndefined(yield* l1.useOf(nonce))?.hash
+  const receipt = hash === undefined ? undefined : Option.getOrUndefined(yield* l1.receipt(hash))
+  return receipt && { outcome: receipt.succeeded ? "done" : "reverted", cost: receipt.cost } as const
+})
+
+/** Abandons an unreadable transaction once its nonce is used, or L1 has shown nothing of it for a day. */
+const abandonUnreadable = Effect.fnUntraced(function*(sender: Sender, { id, nonce, reason }: TransactionUnreadable) {
+  const { memory, store } = sender
+  const { nextNonce, now, pendingNonce } = yield* recentAccount(sender)
+  if (nextNonce > nonce) return yield* store.settleOutgoing(id, "abandoned", yield* spendingOf(sender, nonce))
+  memory.unreadable = sighted(pendingNonce > nextNonce ? undefined : memory.unreadable, id, now)
+  const resumesAt = memory.unreadable.since + day
+  if (now >= resumesAt) return yield* store.settleOutgoing(id, "abandoned")
+  const hold = { _tag: "StoredTransactionUnreadable", id, nonce, reason, resumesAt } as const
+  return yield* holdBack(sender, "the next transaction", hold)
+})
+
+const readable = <A>(sender: Sender, read: Effect.Effect<A, TransactionUnreadable>): Stored<A> =>
+  Effect.catch(read, (unreadable) => Effect.andThen(abandonUnreadable(sender, unreadable), readable(sender, read)))
+
+/** The pending transaction. */
+export const storedPending = (sender: Sender): Stored<Outgoing | undefined> => Effect.map(readable(sender, sender.store.inFlight), Option.getOrUndefined)
+
+/** The first confirmed transaction that a reorganisation has removed. */
+export const storedRemoved = (sender: Sender, nextNonce: number): Stored<Outgoing | undefined> =>
+  Effect.map(readable(sender, sender.store.confirmedFrom(nextNonce)), ([first]) => first)
