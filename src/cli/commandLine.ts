@@ -7,8 +7,11 @@ import { CliError, CliOutput, Command, type HelpDoc } from "effect/cli"
 import packageJson from "../../package.json" with { type: "json" }
 import { AskPassword } from "../platform/config/AskPassword.ts"
 import { nearest } from "../platform/config/Nearest.ts"
+import { inPlainWords } from "../platform/config/PlainWords.ts"
+import { expandPath } from "../platform/config/TypedPath.ts"
 import { exitCode as exitCodeOf, reportFailure } from "../platform/process/RunMain.ts"
 import { lignum } from "./lignum.ts"
+import { withPlainLog } from "./log.ts"
 import { askPassword } from "./passwords.ts"
 
 /** The exit code of the process. Help and a wrong command line end the command with the same kind of error. */
@@ -25,13 +28,20 @@ const meantField = Effect.fnUntraced(function*(error: CliError.NonShowHelpErrors
   return meant === undefined ? "" : ` Did you mean this? --${meant}`
 })
 
+/** An error's message on one line, without the schema library's words. */
+const messageOf = (error: CliError.NonShowHelpErrors): string =>
+  error.message.replace(/\s*\n\s*/g, " ").trim().replace(
+    /Expected:? (?:Schema validation failed: )?(?:Expected )?(.*)$/,
+    (_, expected: string) => `Expected ${inPlainWords(expected)}`
+  )
+
 /** Answers an invalid invocation with one sentence instead of the full help. */
 const presenter = CliOutput.layerPresenter({
   present: Effect.fnUntraced(function*(event) {
     if (event._tag !== "InvalidInvocation") return yield* CliOutput.defaultPresenter.present(event)
     const faults = yield* Effect.forEach(
       event.errors,
-      (error) => Effect.map(meantField(error, event.helpDoc), (meant) => error.message.replace(/\s*\n\s*/g, " ").trim() + meant)
+      (error) => Effect.map(meantField(error, event.helpDoc), (meant) => messageOf(error) + meant)
     )
     yield* Console.error(`lignum: ${faults.join("; ")}\nSee \`lignum ${[...event.commandPath.slice(1), "--help"].join(" ")}\`.`)
   })
@@ -39,10 +49,19 @@ const presenter = CliOutput.layerPresenter({
 
 const report = (cause: Cause.Cause<unknown>) => Cause.squash(cause) instanceof CliError.ShowHelp ? Effect.void : reportFailure("lignum")(cause)
 
+/** Expands `~` where the shell did not: in quotes, after `=`, or in a service's unit. */
+const withHome = (word: string): string =>
+  word.replace(/^(--[\w-]+=)?(~\/.*)$/, (_, flag: string | undefined, path: string) => (flag ?? "") + expandPath(path, "."))
+
+/** Turns `help [COMMAND]` and `version` into their flags. */
+const withFlagsForWords = (words: ReadonlyArray<string>): ReadonlyArray<string> =>
+  words[0] === "help" || words[0] === "version" ? [...words.slice(1), `--${words[0]}`] : words
+
 /** Runs a command line and prints failures to standard error. `exitCode` gives the exit code for the result. */
 export const runCommandLine = (words: ReadonlyArray<string>) =>
   Effect.promise(() => lignum(words)).pipe(
-    Effect.flatMap((command) => Command.runWith(command, { version: packageJson.version })(words)),
+    Effect.flatMap((command) => Command.runWith(command, { version: packageJson.version })(withFlagsForWords(words).map(withHome))),
+    withPlainLog,
     Effect.tapCause(report),
     Effect.provideService(AskPassword, askPassword),
     Effect.provide(Layer.merge(NodeServices.layer, Layer.provide(presenter, NodeServices.layer)))

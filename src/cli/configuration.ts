@@ -3,8 +3,9 @@
  */
 import { Effect, Option, Record } from "effect"
 import { Flag } from "effect/cli"
+import { existsSync } from "node:fs"
 import { ConfigFlags } from "../prover/node/ConfigFlags.ts"
-import { lacksSecretFile, nodeFields, readNodeConfig, readSources } from "../prover/node/NodeConfig.ts"
+import { lacksSecretFile, type NodeConfig, nodeFields, readNodeConfig, readSources } from "../prover/node/NodeConfig.ts"
 import { type Field, isSwitch } from "../platform/config/ConfigurationFields.ts"
 import { isDatabaseUrl } from "../prover/store/DatabaseUrl.ts"
 
@@ -18,7 +19,7 @@ const flagOf = (field: Field): Flag.Flag<Option.Option<string>> => {
 
 export const configuration = {
   config: Flag.String("config").pipe(
-    Flag.withDescription("Configuration file; `lignum config fields` lists flags that replace it"),
+    Flag.withDescription("Configuration file (default prover.json); see `lignum config fields`"),
     Flag.optional
   ),
   fields: Object.fromEntries(nodeFields.map((field) => [field.name, flagOf(field)]))
@@ -40,6 +41,20 @@ export interface Configuration {
   readonly fields: Readonly<Record<string, Option.Option<string>>>
 }
 
+/** The file that `lignum init` writes, unless it is told another one. */
+export const usualFile = "prover.json"
+
+/** Fields that say which node is meant. */
+const identifying = nodeFields.filter(({ name }) => ["join", "data", "rollup"].includes(name))
+
+/** Whether a flag or a variable says which node is meant, so that no file is needed. */
+export const namesNode = ({ fields }: Configuration): boolean =>
+  identifying.some(({ name, variable }) => Option.isSome(fields[name] ?? Option.none()) || (process.env[variable] ?? "") !== "")
+
+/** The configuration file: that of `--config`, or else the usual one in the working directory, if nothing else names a node. */
+export const fileOf = (flags: Configuration): Option.Option<string> =>
+  Option.orElse(flags.config, () => !namesNode(flags) && existsSync(usualFile) ? Option.some(usualFile) : Option.none())
+
 /** Splits `--join`, which may name an operator's database instead of a rollup's `join.json`. */
 export const splitJoin = ({ join = Option.none(), ...fields }: Configuration["fields"]) =>
   Option.exists(join, isDatabaseUrl) ? { database: join, fields } : { database: Option.none<string>(), fields: { join, ...fields } }
@@ -50,7 +65,7 @@ const mayBeSecret = (field: Field, text: string): boolean =>
 
 /** The flags that name the configuration, for commands in messages. Those reach the log and the API, so secrets are masked. */
 export const flagsOf = ({ config, fields }: Configuration): ReadonlyArray<string> => [
-  ...Option.toArray(config).flatMap((file) => ["--config", file]),
+  ...Option.toArray(fileOf({ config, fields })).flatMap((file) => ["--config", file]),
   ...nodeFields.flatMap((field) =>
     Option.toArray(fields[field.name] ?? Option.none()).flatMap((text) =>
       isSwitch(field) ? [text === "true" ? `--${field.flag}` : `--no-${field.flag}`] : [`--${field.flag}`, mayBeSecret(field, text) ? "YOUR_VALUE" : text]
@@ -61,10 +76,20 @@ export const flagsOf = ({ config, fields }: Configuration): ReadonlyArray<string
 /** Lets commands in messages name the configuration as the user did. */
 export const nameConfiguration = (flags: Configuration) => Effect.provideService(ConfigFlags, flagsOf(flags))
 
-const given = ({ config, fields }: Configuration) => [Option.getOrUndefined(config), Record.getSomes(fields)] as const
+const given = (flags: Configuration) => [Option.getOrUndefined(fileOf(flags)), Record.getSomes(flags.fields)] as const
+
+/** A limit below this many wei has probably lost its unit. */
+const suspiciouslyLow = 1_000_000n
+
+const warnOfLowLimits = ({ settling }: NodeConfig): Effect.Effect<void> =>
+  Effect.forEach([["maxFeePerGas", "gwei"], ["dailyBudget", "ETH"]] as const, ([name, unit]) => {
+    const wei = settling[name]
+    if (wei === 0n || wei >= suspiciouslyLow) return Effect.void
+    return Effect.logWarning(`settling.${name} is only ${wei} wei, so the node may send nothing: if you mean ${unit}, write "${wei} ${unit}"`)
+  }, { discard: true })
 
 /** Reads the configuration that the flags, the environment and the file give. */
-export const readConfiguration = (flags: Configuration) => readNodeConfig(...given(flags))
+export const readConfiguration = (flags: Configuration) => Effect.tap(readNodeConfig(...given(flags)), warnOfLowLimits)
 
 /** Reads where the configuration comes from. */
 export const readConfigurationSources = (flags: Configuration) => readSources(...given(flags))

@@ -16,6 +16,7 @@ export const deploy = Command.make(
   },
   Effect.fn(function*({ config, dryRun, json }) {
     const joinFile = yield* withLog("Info", ({ level, message }) => toStderr(level === "INFO" ? message : `${level} ${message}`))(deployRollup(config, dryRun))
+    if (dryRun) toStderr("this was a dry run: nothing was sent, and no file was written. Run the command without --dry-run to deploy")
     if (json && joinFile !== undefined) yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(JoinFile))(joinFile))
   })
 ).pipe(

@@ -7,6 +7,8 @@ import { Command, Flag } from "effect/cli"
 import { defaultDevnet, devnetProofSystems, maxBlocksPerUpdate, maxHosts, maxOperators } from "../devnet/DevnetConfig.ts"
 import { scenarioNames, scenarioSummaries } from "../devnet/scenarios/summaries.ts"
 import { maxValidators } from "../domain/QuorumCertificate.ts"
+import { ProverPrice } from "../domain/Amount.ts"
+import { typedFlag } from "./typedFlag.ts"
 
 /** A flag for a whole number from 1 to `maximum`. Its description ends with the default. */
 const whole = (name: string, description: string, fallback: number, maximum: number) =>
@@ -102,8 +104,7 @@ const flags = {
     Flag.withDescription("Loopback port for `lignum quote`; 0 picks a free one (default: none)"),
     Flag.optional
   ),
-  provingCost: Flag.String("proving-cost").pipe(
-    Flag.withSchema(Schema.BigIntFromString.check(Schema.isBetweenBigInt({ minimum: 0n, maximum: (1n << 64n) - 1n }))),
+  provingCost: typedFlag("proving-cost", ProverPrice).pipe(
     Flag.withDescription("Proving cost in wei per prover gas; nodes flag lower prices (default: never)"),
     Flag.optional
   ),

@@ -16,6 +16,7 @@ import { ConfigurationUnusable, writeJson } from "../platform/config/Configurati
 import { isDevelopmentChain } from "../proofs/keys/DevelopmentKeys.ts"
 import { readNewPassword } from "../platform/config/Password.ts"
 import { PrivateFileUnusable, readPrivateFile, writePrivateFile } from "../platform/config/PrivateFile.ts"
+import { usualFile } from "./configuration.ts"
 import { askNewPassword } from "./passwords.ts"
 
 /** The node needs an L1 provider, and `join.json` cannot choose one. */
@@ -61,11 +62,13 @@ const provideKey = Effect.fnUntraced(function*(files: KeyFile, worthless: boolea
   return privateKeyToAddress(Redacted.value(key))
 })
 
+const plainKeyWarning = "The key is not encrypted, so anyone who gets the file or a copy has the account. `--password-file` encrypts a new key."
+
 export const init = Command.make(
   "init",
   {
     join: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json")),
-    config: Flag.String("config").pipe(Flag.withDescription("File to write (default prover.json)"), Flag.withDefault("prover.json")),
+    config: Flag.String("config").pipe(Flag.withDescription("File to write (default prover.json)"), Flag.withDefault(usualFile)),
     l1: Flag.String("l1").pipe(Flag.withSchema(HttpUrl), Flag.withDescription("JSON-RPC address of L1 (default: ask, or that of a test chain)"), Flag.optional),
     keyFile: Flag.String("key-file").pipe(
       Flag.withDescription("L1 key of the node, made if it does not exist (default l1.key)"),
@@ -99,8 +102,11 @@ export const init = Command.make(
       ...(isDevelopmentChain(rollup.chainId) ? { settling: { dailyBudget: String(parseEther("100")) } } : {})
     }, 0o600)
     const { settling } = yield* readNodeConfig(config)
+    const isEncrypted = isKeystore(Redacted.value(yield* readPrivateFile(keyFile)))
     yield* Console.log(
       `${config} is ready. The prover's account is ${address}.\n` +
+        `Back up ${keyFile}${isEncrypted ? " and its password" : ""} first: no one can restore the account, its bond or its rewards without it.\n` +
+        (isEncrypted || isDevelopmentChain(rollup.chainId) ? "" : `${plainKeyWarning}\n`) +
         `1. Send it ${ether(rollup.rollup.parameters.bond)} for the bond, and ether for gas: the node spends at most ${ether(settling.dailyBudget)} a day.\n` +
         `2. Run ${shellCommand("lignum", "register", "--config", config)}.\n` +
         `3. Run ${shellCommand("lignum", "node", "--config", config)}.`

@@ -1,7 +1,7 @@
 /**
  * Flags of a host that joins an operator. They replace a configuration file.
  */
-import { Duration, Effect, Option, Redacted, Schema } from "effect"
+import { Duration, Effect, Option, Record, Redacted, Schema } from "effect"
 import { Flag } from "effect/cli"
 import { hostname } from "node:os"
 import { resolve } from "node:path"
@@ -19,7 +19,7 @@ const isPlace = Schema.makeFilter((text: string) =>
   Number(placePattern.exec(text)?.[2] ?? Number.POSITIVE_INFINITY) <= 65_535 || "an address like 0.0.0.0:4600, where port 0 picks a free one"
 )
 
-/** Flags of a joining host, beside `--join`, `--join-file` and `--data`. None of them may be combined with a configuration, which has its own fields for them. */
+/** Flags of a joining host, beside `--join`, `--join-file` and `--data`. Beside a configuration, each sets its field. */
 export const joining = {
   role: Flag.Literals("role", ["prover", "control"]).pipe(
     Flag.withDescription("Role of this host: prover or control; repeatable (default: prover)"),
@@ -83,6 +83,25 @@ const placeOf = (text: string): Address => {
 /** Whether any of the flags was given. */
 export const isJoining = ({ keys, role, ...flags }: Omit<Joining, "data">): boolean =>
   keys.length + role.length > 0 || Object.values(flags).some((flag) => Option.isSome<unknown>(flag))
+
+/** The fields of a node's configuration that the flags stand for, as texts. */
+export const asFields = (flags: Omit<Joining, "join" | "joinFile" | "data">): Readonly<Record<string, string>> => {
+  const list = (entries: ReadonlyArray<string>) => entries.length === 0 ? Option.none() : Option.some(JSON.stringify(entries))
+  const listen = Option.map(flags.listen, placeOf)
+  return Record.getSomes({
+    "proving.keys": list(flags.keys),
+    "proving.workers": Option.map(flags.workers, String),
+    "proving.niceness": Option.map(flags.niceness, String),
+    "l1.keyFile": flags.l1Key,
+    "l1.passwordFile": flags.l1Password,
+    "cluster.roles": list(flags.role),
+    "cluster.name": flags.name,
+    "cluster.listen.host": Option.map(listen, ({ host }) => host),
+    "cluster.listen.port": Option.map(listen, ({ port }) => String(port)),
+    "cluster.advertise": flags.advertise,
+    "cluster.drainWithin": Option.map(flags.drainWithin, Schema.encodeSync(FiniteDuration))
+  })
+}
 
 /** Turns the flags into the host's settings. */
 export const settingsOf = Effect.fnUntraced(function*(given: Joining) {

@@ -1,7 +1,8 @@
 /**
  * Formats and writes the log of commands, one line per message, without stack traces.
  */
-import { Effect, Logger, type LogLevel, References, Schema } from "effect"
+import { Effect, Logger, type LogLevel, Option, References, Schema } from "effect"
+import { GlobalFlag } from "effect/cli"
 
 /** A log message as a JSON line. */
 export const LogLine = Schema.Struct({
@@ -29,17 +30,22 @@ const lineOf = ({ date, fiber, logLevel, message }: Logger.Options<unknown>): Lo
   }
 }
 
-/** Formats a message for people: time of day, level unless it is INFO, code, text and facts. */
+/** Formats a message for people: date and time in UTC, level, code, text and facts. */
 export const plainLine = ({ code, facts, level, message, time }: LogLine): string =>
-  `${time.slice(11, 19)} ${level === "INFO" ? "" : `${level} `}${code === undefined ? "" : `${code}: `}${message}` +
+  `${time.slice(0, 19)}Z ${level} ${code === undefined ? "" : `${code}: `}${message}` +
   (facts === undefined ? "" : ` (${Object.entries(facts).map(([name, fact]) => `${name} ${fact}`).join(", ")})`)
 
-/** Runs a program and sends its log to `write`. */
-export const withLog = (minimum: LogLevel.LogLevel, write: (line: LogLine) => void) => <A, E, R>(effect: Effect.Effect<A, E, R>) =>
-  effect.pipe(
-    Effect.provide(Logger.layer([Logger.make((options) => write(lineOf(options)))])),
-    Effect.provideService(References.MinimumLogLevel, minimum)
-  )
+/**
+ * Runs a program and sends its log to `write`.
+ *
+ * @param usual the lowest level, unless `--log-level` names another
+ */
+export const withLog = (usual: LogLevel.LogLevel, write: (line: LogLine) => void) => <A, E, R>(effect: Effect.Effect<A, E, R>) =>
+  Effect.flatMap(Effect.serviceOption(GlobalFlag.LogLevel), (flag) =>
+    effect.pipe(
+      Effect.provide(Logger.layer([Logger.make((options) => write(lineOf(options)))])),
+      Effect.provideService(References.MinimumLogLevel, Option.getOrElse(Option.flatten(flag), () => usual))
+    ))
 
 export const toStderr = (line: string) => {
   process.stderr.write(`${line}\n`)

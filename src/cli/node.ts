@@ -1,13 +1,13 @@
 /**
  * `lignum node`: runs a prover node, or one host of an operator, until it is stopped.
  */
-import { Duration, Effect, Option } from "effect"
+import { Duration, Effect, Option, Record } from "effect"
 import { Command, Flag } from "effect/cli"
 import { HostUnfit } from "../prover/cluster/HostSettings.ts"
 import { useLittleMemory } from "../platform/process/Memory.ts"
 import { tellServiceManager } from "../platform/process/ServiceManager.ts"
-import { configurationOrOperator, nameConfiguration, readConfiguration, splitJoin, type Configuration } from "./configuration.ts"
-import { isJoining, type Joining, joining, settingsOf } from "./joining.ts"
+import { configurationOrOperator, fileOf, nameConfiguration, namesNode, readConfiguration, splitJoin, type Configuration } from "./configuration.ts"
+import { asFields, isJoining, type Joining, joining, settingsOf } from "./joining.ts"
 import { plainLine, toStderr, withLog } from "./log.ts"
 import { endAtSecondSignal } from "./signals.ts"
 
@@ -31,13 +31,21 @@ const shutdownGrace = Duration.seconds(10)
 const boundStop = (drainWithin: Duration.Duration) =>
   endAtSecondSignal(0, () => void setTimeout(() => process.exit(1), Duration.toMillis(Duration.sum(drainWithin, shutdownGrace))).unref())
 
+/** Adds the fields that a host's flags set, such as `--workers`, to those of their own flags, such as `--proving-workers`. */
+const withHostFlags = Effect.fnUntraced(function*(fields: Configuration["fields"], texts: Readonly<Record<string, string>>) {
+  const twice = Object.keys(texts).find((name) => Option.isSome(fields[name] ?? Option.none()))
+  if (twice !== undefined) return yield* new HostUnfit({ reason: `two flags set \`${twice}\`: give only one of them` })
+  return { ...fields, ...Record.map(texts, Option.some) }
+})
+
 /** Starts the node or host, which runs until the scope closes. */
 const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configuration & Omit<Joining, "join" | "data">) {
   // Imported here, so that an invalid flag is refused before the node's code is loaded.
   const load = Effect.promise(() => Promise.all([import("../prover/cluster/OperatorHost.ts"), import("../prover/Node.ts")]).finally(useLittleMemory))
   const { database, fields: { data = Option.none(), ...others } } = splitJoin(fields)
   const host = { ...flags, join: database }
-  if (isJoining(host)) {
+  const isConfigured = Option.isSome(fileOf({ config, fields })) || namesNode({ config, fields })
+  if (Option.isSome(database) || Option.isSome(flags.joinFile) || (isJoining(host) && !isConfigured)) {
     if (Option.isSome(config) || Object.values(others).some(Option.isSome)) {
       return yield* new HostUnfit({ reason: "a host that joins an operator takes its configuration from there: omit --config and its fields" })
     }
@@ -46,9 +54,10 @@ const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configur
     const [{ joinOperator }] = yield* load
     return yield* joinOperator(settings)
   }
-  const told = yield* readConfiguration({ config, fields })
+  const own = { config, fields: yield* withHostFlags(fields, asFields(flags)) }
+  const told = yield* readConfiguration(own)
   const [{ startFirstHost }, { startNode }] = yield* load
-  const named = nameConfiguration({ config, fields })
+  const named = nameConfiguration(own)
   if (told.cluster === undefined) return (yield* named(startNode(told))).unfit
   yield* boundStop(told.cluster.drainWithin)
   return yield* named(startFirstHost(told, told.cluster))

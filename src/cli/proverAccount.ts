@@ -4,7 +4,6 @@
 import { Effect, Option, Runtime, Schema } from "effect"
 import { Flag } from "effect/cli"
 import { resolve } from "node:path"
-import { isAddress } from "viem"
 import { providersCheck } from "../prover/checks/L1Checks.ts"
 import { NodeUnfit } from "../domain/Condition.ts"
 import { Address, toAddress } from "../domain/Hash.ts"
@@ -13,6 +12,7 @@ import { accountOf, openSigner, type SignerConfig } from "../chains/l1/account/S
 import type { NodeConfig } from "../prover/node/NodeConfig.ts"
 import type { PaidContracts, RollupContracts } from "../chains/l1/account/Registration.ts"
 import { type Configuration, configuration, readConfiguration } from "./configuration.ts"
+import { typedFlag } from "./typedFlag.ts"
 
 /** The node's key is not that of the prover's account. */
 class ProversKeyMissing extends Schema.TaggedError<ProversKeyMissing>()("ProversKeyMissing", { account: Address }) {
@@ -33,8 +33,7 @@ class ProvidersSilent extends Schema.TaggedError<ProvidersSilent>()("ProvidersSi
 /** Flags of commands that only read L1. */
 export const watchedProver = {
   ...configuration,
-  account: Flag.String("account").pipe(
-    Flag.withSchema(Schema.String.check(Schema.makeFilter((text: string) => isAddress(text) || "an L1 address"))),
+  account: typedFlag("account", Address).pipe(
     Flag.withDescription("Account of another prover (default: the node's)"),
     Flag.optional
   )

@@ -8,6 +8,7 @@ import { ether } from "../domain/Ether.ts"
 import { Quote } from "../domain/fees/Quote.ts"
 import { FeeControllerRpcs } from "../prover/roles/FeeController.ts"
 import { knock } from "../prover/rpc/HttpDoor.ts"
+import { typedFlag } from "./typedFlag.ts"
 
 const isWebAddress = Schema.makeFilter((text: string) =>
   (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || "an address like http://127.0.0.1:8645"
@@ -58,8 +59,7 @@ export const quote = Command.make(
       Flag.withSchema(Schema.String.check(isWebAddress)),
       Flag.withDescription("URL of a running node, as `devnet --rpc-port` prints it")
     ),
-    proverGas: Flag.String("prover-gas").pipe(
-      Flag.withSchema(amount((1n << 32n) - 1n)),
+    proverGas: typedFlag("prover-gas", amount((1n << 32n) - 1n)).pipe(
       Flag.withDescription("Prover gas of the transaction (a transfer: 11000)")
     ),
     blocks: Flag.Int("blocks").pipe(
@@ -67,18 +67,15 @@ export const quote = Command.make(
       Flag.withDescription("Number of blocks for which the signed cap must suffice (default 10)"),
       Flag.withDefault(10)
     ),
-    overdue: Flag.String("overdue").pipe(
-      Flag.withSchema(amount((1n << 64n) - 1n)),
+    overdue: typedFlag("overdue", amount((1n << 64n) - 1n)).pipe(
       Flag.withDescription("Highest overdue prover gas to allow for (default: any backlog)"),
       Flag.optional
     ),
-    highestSignal: Flag.String("highest-signal").pipe(
-      Flag.withSchema(Schema.BigIntFromString.check(Schema.isBetweenBigInt({ minimum: 1_000_000n, maximum: (1n << 32n) - 1n }))),
+    highestSignal: typedFlag("highest-signal", Schema.BigIntFromString.check(Schema.isBetweenBigInt({ minimum: 1_000_000n, maximum: (1n << 32n) - 1n }))).pipe(
       Flag.withDescription("Highest L1 signal to allow for, in millionths (default: any)"),
       Flag.optional
     ),
-    executionGas: Flag.String("execution-gas").pipe(
-      Flag.withSchema(amount((1n << 64n) - 1n)),
+    executionGas: typedFlag("execution-gas", amount((1n << 64n) - 1n)).pipe(
       Flag.withDescription("Execution gas, if the rollup charges for execution"),
       Flag.optional
     ),

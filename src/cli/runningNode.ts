@@ -9,7 +9,7 @@ import { merged } from "../prover/node/NodeConfig.ts"
 import { HttpUrl } from "../chains/JoinFile.ts"
 import { apiFile } from "../prover/node/NodeFiles.ts"
 import { valueAt } from "../platform/config/ConfigurationFields.ts"
-import { type Configuration, configuration, readConfigurationSources } from "./configuration.ts"
+import { type Configuration, configuration, fileOf, readConfigurationSources } from "./configuration.ts"
 
 /** Flags that select a running node. */
 export const runningNode = {
@@ -25,10 +25,12 @@ interface Given extends Configuration {
   readonly url: Option.Option<string>
 }
 
+const usualUrl = "http://127.0.0.1:7710"
+
 /** The address that a running node has published in its data folder. Without a folder, it is the usual one. */
 const published = Effect.fnUntraced(function*(given: Configuration) {
   const data = valueAt(merged(yield* readConfigurationSources(given)), "data")
-  if (typeof data !== "string") return "http://127.0.0.1:7710"
+  if (typeof data !== "string") return usualUrl
   const fs = yield* FileSystem.FileSystem
   const file = join(data, apiFile)
   return yield* Effect.mapError(fs.readFileString(file), () => new NodeSilent({ url: file, reason: "the file does not exist" }))
@@ -36,5 +38,8 @@ const published = Effect.fnUntraced(function*(given: Configuration) {
 
 /** Makes a client of the node that the flags select. */
 export const askNode = Effect.fnUntraced(function*({ url, ...given }: Given) {
-  return yield* connectApi(Option.isSome(url) ? url.value : yield* published(given))
+  if (Option.isSome(url)) return yield* connectApi(url.value)
+  // A file that merely lies in the working directory may be of a node that does not run.
+  const isGuessed = Option.isNone(given.config) && Option.isSome(fileOf(given))
+  return yield* connectApi(yield* isGuessed ? Effect.orElseSucceed(published(given), () => usualUrl) : published(given))
 })

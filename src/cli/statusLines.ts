@@ -4,7 +4,7 @@
 import sliceAnsi from "slice-ansi"
 import type { NodeState } from "../prover/api/NodeState.ts"
 import { bold, chainLine, childMark, dim, green, label, provingLine, red, yellow } from "../prover/api/TerminalParts.ts"
-import { ether } from "../domain/Ether.ts"
+import { ether, shortAmount } from "../domain/Ether.ts"
 
 /** Labels the first of some lines. */
 const section = (name: string, lines: ReadonlyArray<string>): ReadonlyArray<string> => lines.map((line, i) => `${label(i === 0 ? name : "")} ${line}`)
@@ -65,7 +65,7 @@ const moneyLines = ({ earnings, price }: NodeState): ReadonlyArray<string> => [
   ...section(
     "price",
     price === null ? starting : [
-      `${price.price} wei per prover gas${price.reservationPrice === 0n ? "" : `; this node asks for ${price.reservationPrice}`}` +
+      `${shortAmount(price.price)} per prover gas${price.reservationPrice === 0n ? "" : `; this node asks for ${shortAmount(price.reservationPrice)}`}` +
       (price.flagging === null ? "" : `; ${price.flagging}`)
     ]
   )

@@ -2,7 +2,7 @@
  * Amounts as people read and write them.
  */
 import { Result, Schema, SchemaTransformation } from "effect"
-import { formatEther } from "viem/utils"
+import { formatEther, formatUnits } from "viem/utils"
 import { decimalCauses, parseDecimal } from "./Decimal.ts"
 
 /** An amount of wei in ether, for people. */
@@ -12,6 +12,18 @@ export const ether = (wei: bigint): string => `${formatEther(wei)} ETH`
 export const gwei = (wei: bigint): string => {
   const [whole, part] = [wei / 10n ** 9n, wei % 10n ** 9n]
   return `${whole}${part === 0n ? "" : `.${`${part}`.padStart(9, "0").slice(0, 3)}`} gwei`
+}
+
+/** A number of small units in a larger one, rounded to three significant digits, or to a whole number if that is finer. */
+const rounded = (amount: bigint, decimals: number): string => {
+  const step = 10n ** BigInt(Math.min(Math.max(String(amount).length - 3, 0), decimals))
+  return formatUnits((amount + step / 2n) / step * step, decimals)
+}
+
+/** An amount or a price that people only compare, rounded, in the unit that suits it: "0.000576 ETH", "1.25 gwei" or "7 wei". */
+export const shortAmount = (wei: bigint): string => {
+  if (wei < 0n) return `-${shortAmount(-wei)}`
+  return wei < 10n ** 6n ? `${wei} wei` : wei < 10n ** 12n ? `${rounded(wei, 9)} gwei` : `${rounded(wei, 18)} ETH`
 }
 
 const roughly = 10n ** 14n

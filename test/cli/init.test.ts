@@ -37,6 +37,7 @@ describe("lignum init", () => {
     for (const name of ["l1.key", "prover.json"]) assert.strictEqual(statSync(at(name)).mode & 0o777, 0o600, name)
     const account = /The prover's account is (0x[0-9a-fA-F]{40})/.exec(stdout)![1]!
     assert.match(stdout, /Send it 1 ETH for the bond.*at most 0\.1 ETH a day/)
+    assert.match(stdout, /Back up \S+l1\.key first.*\nThe key is not encrypted/)
     assert.notInclude(stdout, readFileSync(at("l1.key"), "utf8").trim())
 
     const again = await init("--l1", l1)
@@ -51,6 +52,7 @@ describe("lignum init", () => {
     const encrypted = await init("--l1", l1, "--password-file", at("password"))
     assert.strictEqual(encrypted.code, 0, encrypted.stderr)
     assert.deepStrictEqual(JSON.parse(readFileSync(at("prover.json"), "utf8")).l1, { url: l1, keyFile: "l1.key", passwordFile: "password" })
+    assert.match(encrypted.stdout, /Back up \S+l1\.key and its password first.*\n1\. /)
     const { address } = JSON.parse(readFileSync(at("l1.key"), "utf8"))
     assert.match(encrypted.stdout, new RegExp(`The prover's account is 0x${address}`, "i"))
     const key = readAccountKey({ keyFile: at("l1.key"), passwordFile: at("password") }).pipe(Effect.provide(NodeServices.layer))

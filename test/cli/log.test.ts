@@ -12,7 +12,7 @@ describe("a command's log", () => {
         { code: "ProofMade", message: "job is done", facts: { subject: "block 7", seconds: 4.2, wei: "10" } },
         { code: undefined, message: "plain words", facts: undefined }
       ])
-      assert.match(plainLine(lines[0]!), /^\S+ ProofMade: job is done \(subject block 7, seconds 4.2, wei 10\)$/)
+      assert.match(plainLine(lines[0]!), /^1970-01-01T00:00:00Z INFO ProofMade: job is done \(subject block 7, seconds 4.2, wei 10\)$/)
       assert.match(plainLine(lines[1]!), /^\S+ WARN plain words$/)
     }))
 })

@@ -52,7 +52,7 @@ export const inFolder = async (use: (folder: string, config: string) => Promise<
         l1: { url: "http://127.0.0.1:9", addressesFile: "addresses.json", keyFile: "l1.key" },
         ledger: { url: "http://127.0.0.1:9" },
         proving: { keys: devnetKeysDirectory, workers: 1 },
-        settling: { blocksPerUpdate: 3, maxBlocks: 16, patience: Duration.minutes(2), maxFeePerGas: 1n },
+        settling: { blocksPerUpdate: 3, maxBlocks: 16, patience: Duration.minutes(2), maxFeePerGas: 1_000_000n },
         rpc: { host: "127.0.0.1", port: 0, secretFile: "rpc.secret" },
         api: { host: "127.0.0.1", port: 0 }
       }))

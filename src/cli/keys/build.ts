@@ -9,6 +9,7 @@ import type { BlockProgram } from "../../proofs/circom/CircuitParameters.ts"
 import { encodeHonkManifest } from "../../proofs/honk/HonkManifest.ts"
 import { keyProgress } from "./progress.ts"
 import { parametersFrom, size, sizes } from "./sizes.ts"
+import { digitsFlag } from "../typedFlag.ts"
 
 /** A circom circuit was given for UltraHonk keys. */
 class CircuitNotInNoir extends Schema.TaggedError<CircuitNotInNoir>()("CircuitNotInNoir", { program: Schema.String }) {
@@ -62,7 +63,7 @@ export const keysBuild = Command.make(
     ),
     contributions: size("contributions", "Contributions to each key, all made here", 1),
     entropy: Flag.String("entropy").pipe(Flag.withDescription("Text to mix into the system's randomness"), Flag.optional),
-    beacon: Flag.String("beacon").pipe(
+    beacon: digitsFlag("beacon").pipe(
       Flag.withDescription("Public random value in hex for the setup's final contribution"),
       Flag.withSchema(Beacon.fields.hash),
       Flag.optional

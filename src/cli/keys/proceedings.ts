@@ -6,6 +6,7 @@ import { Argument, Flag } from "effect/cli"
 import { type Ceremony, type KeyManifest, parametersOf } from "../../proofs/keys/CircuitManifest.ts"
 import { circuitOptions } from "../../proofs/circom/CircuitParameters.ts"
 import { CeremonyRecord, nextContributor } from "../../proofs/keys/ceremony/CeremonyRecord.ts"
+import { digitsFlag } from "../typedFlag.ts"
 
 export const file = Argument.String("file").pipe(Argument.withDescription("The latest file of the ceremony"))
 export const output = Flag.String("output").pipe(Flag.withDescription("New file to write"))
@@ -13,7 +14,7 @@ export const ptau = Flag.String("ptau").pipe(Flag.withDescription("The ceremony'
 export const json = Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object as the last line"), Flag.withDefault(false))
 
 /** A contribution's hash, as `lignum keys contribute` prints it. */
-export const contribution = Flag.String("contribution").pipe(
+export const contribution = digitsFlag("contribution").pipe(
   Flag.withSchema(Schema.String.check(Schema.makeFilter((text: string) => /^[0-9a-f]{64}$/.test(text) || "64 hexadecimal digits"))),
   Flag.withDescription("Fail unless the contribution with this hash is included"),
   Flag.optional

@@ -7,6 +7,7 @@ import { Result, Schema } from "effect"
 import type { ProverPrice } from "../Amount.ts"
 import type { Header } from "../Block.ts"
 import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
+import { shortAmount } from "../Ether.ts"
 
 const amount = Schema.BigIntFromString
 
@@ -69,9 +70,11 @@ export type Flagging = typeof Flagging.Type
 export const explainFlagging = (state: Flagging): string => {
   switch (state._tag) {
     case "PaysEnough":
-      return `no flag: the price leaves at least ${state.minMargin} wei per prover gas`
+      return `no flag: the price leaves at least ${shortAmount(state.minMargin)} per prover gas`
     case "LowForMoments":
-      return `no flag yet: the price leaves ${state.margin} wei per prover gas, below ${state.minMargin}, for ${state.lasted} of ${state.flagAfter} s`
+      return `no flag yet: the price leaves ${shortAmount(state.margin)} per prover gas, below ${
+        shortAmount(state.minMargin)
+      }, for ${state.lasted} of ${state.flagAfter} s`
     case "FlaggedAlready":
       return `flagged in epoch ${state.epoch} already; the next epoch may have another`
     case "NotRegistered":

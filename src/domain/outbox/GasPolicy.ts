@@ -2,7 +2,7 @@
  * Decides which fees to offer for a transaction, and when it is not worth its gas. Pure: settler and outbox act on the result.
  */
 import { Result, Schema } from "effect"
-import { gwei } from "../Ether.ts"
+import { gwei, shortAmount } from "../Ether.ts"
 
 /** The fees that a transaction offers, in wei per gas. */
 export interface Fees {
@@ -51,14 +51,14 @@ export const PriceBound = Schema.TaggedUnion({
 })
 export type PriceBound = typeof PriceBound.Type
 
-const explainBound = (bound: PriceBound): string => {
+const explainBound = (bound: PriceBound, price: bigint): string => {
   switch (bound._tag) {
     case "StopLoss":
       return `the operator's stop-loss of ${gwei(bound.price)} (maxFeePerGas)`
     case "Earnings":
-      return `the ${gwei(bound.price)} at which its ${bound.gas} gas cost the ${bound.earned} wei that it earns; it is sent all the same once patience runs out`
+      return `${gwei(bound.price)}: it costs ${shortAmount(price * bound.gas)}, earns ${shortAmount(bound.earned)}, and is sent anyway once patience runs out`
     case "Worth":
-      return `the ${gwei(bound.price)} at which its ${bound.gas} gas cost the ${bound.worth} wei that it is worth`
+      return `${gwei(bound.price)}: it costs ${shortAmount(price * bound.gas)}, and is worth ${shortAmount(bound.worth)}`
     case "Tip":
       return `the ${gwei(bound.price)} that the operator gives to block builders at most (maxPriorityFeePerGas)`
   }
@@ -70,7 +70,7 @@ export interface TooDear {
   readonly bound: PriceBound
 }
 
-export const explainPrice = ({ bound, price }: TooDear): string => `${gwei(price)} is above ${explainBound(bound)}`
+export const explainPrice = ({ bound, price }: TooDear): string => `${gwei(price)} is above ${explainBound(bound, price)}`
 
 /**
  * The highest price of gas for an update: the stop-loss, or less where the update would cost more than it brings.

@@ -9,6 +9,7 @@ import type { PassedOver } from "./ReservationPrice.ts"
 import { type Atom, describeRange, type Range } from "./Atom.ts"
 import type { Claim } from "./Peers.ts"
 import type { Member, Rendezvous } from "./Rendezvous.ts"
+import { shortAmount } from "../Ether.ts"
 
 /** Why an atom is taken or skipped. Times are in milliseconds. */
 export const Reason = Schema.TaggedUnion({
@@ -63,7 +64,7 @@ export const explain = (reason: Reason): string => {
     case "LeftTo":
       return `it is left to ${reason.holder} for now`
     case "DoesNotPay":
-      return `it pays ${reason.pays} wei, and the reservation price is ${reason.asked} wei`
+      return `it pays ${shortAmount(reason.pays)}, and the reservation price is ${shortAmount(reason.asked)}`
     case "Quarantined":
       return "it waits in quarantine for the operator"
   }

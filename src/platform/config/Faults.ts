@@ -4,6 +4,7 @@
 import { Array, type SchemaAST, SchemaIssue } from "effect"
 import { type ParsedJson, type Path, placeOf } from "./JsonText.ts"
 import { nearest } from "./Nearest.ts"
+import { inPlainWords } from "./PlainWords.ts"
 import { encodedOf, type Fault, schemaWithin, sectionsOf } from "./TypedJson.ts"
 import { annotationOf } from "./TypedValues.ts"
 
@@ -11,20 +12,6 @@ const maxShown = 20
 
 const isMissing = "this field is missing"
 const isUnknown = "there is no such field"
-
-/** Replacements for the words of the schema library's checks. */
-const plainWords: ReadonlyArray<readonly [RegExp, string]> = [
-  [/^an integer$/, "a whole number"],
-  [/^a value with a length of at least 1$/, "a value that is not empty"],
-  [/^a value with a length of (.*)/, "$1 entries"],
-  [/^a value greater than or equal to/, "at least"],
-  [/^a value less than or equal to/, "at most"],
-  [/^a string matching the RegExp/, "a text of the pattern"],
-  [/^a string representing a bigint$/, "a whole number"],
-  [/(?<=\b\d+)n\b/g, ""]
-]
-
-const inPlainWords = (expected: string): string => plainWords.reduce((text, [words, plain]) => text.replace(words, plain), expected)
 
 /** What kind of value a schema reads. */
 const kindOf = (schema: SchemaAST.AST): string => {

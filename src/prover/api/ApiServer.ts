@@ -17,6 +17,7 @@ import { Api, Authorised, Explained, RequestInvalid, TokenMissing, Unknown } fro
 import type { ApiPort } from "./ApiPort.ts"
 import { type EventLog, makeEventLog } from "./EventLog.ts"
 import { metricsOf, metricsType } from "./Metrics.ts"
+import { withDebugLog } from "./DebugLog.ts"
 import { nodeChanges } from "./nodeChanges.ts"
 import { type Health, probes, starting } from "./Probes.ts"
 
@@ -151,7 +152,7 @@ export const serveApi = Effect.fnUntraced(function*(
   token: Secret
 ): Effect.fn.Return<void, never, Roles | NodeService | Jobs | LedgerSource | Scope.Scope> {
   const services = yield* Effect.context<Roles | NodeService | Jobs>()
-  const log = yield* makeEventLog(nodeChanges)
+  const log = yield* makeEventLog(withDebugLog(nodeChanges))
   const api = HttpApiBuilder.layer(Api, { openapiPath: "/api/v1/openapi.json" }).pipe(
     Layer.provide([reading(log), acting(log)]),
     Layer.provide([explained, authorised(token), JobsDesk.layer]),

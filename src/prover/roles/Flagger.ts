@@ -8,6 +8,7 @@ import { L1 } from "../../chains/l1/L1.ts"
 import { Store } from "../store/Store.ts"
 import { makeObstacleOf } from "./obstacleOf.ts"
 import { Outbox } from "./Outbox.ts"
+import { shortAmount } from "../../domain/Ether.ts"
 
 /** The operator's flagging policy. */
 export interface FlagOptions extends FlagPolicy {
@@ -48,7 +49,9 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions) {
     const subject = `the flag of epoch ${epoch.success}`
     yield* outbox.offer({ call: { kind: "flag" }, key, subject, block: null, worth: options.maxCost ?? null, expiresAt: null, expected: [] })
     yield* Effect.logInfo(
-      `flagging in epoch ${epoch.success}: the price leaves a margin of ${wanted.success.margin} wei per prover gas, below ${options.minMargin}`
+      `flagging in epoch ${epoch.success}: the price leaves a margin of ${shortAmount(wanted.success.margin)} per prover gas, below ${
+        shortAmount(options.minMargin)
+      }`
     )
     return { _tag: "FlagSent", epoch: epoch.success, again: false } satisfies Flagging
   })

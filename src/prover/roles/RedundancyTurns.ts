@@ -18,6 +18,7 @@ import { type Failure, makeObstacleOf } from "./obstacleOf.ts"
 import { Outbox } from "./Outbox.ts"
 import { ProverPool } from "./ProverPool.ts"
 import { TreePlanner } from "./TreePlanner.ts"
+import { shortAmount } from "../../domain/Ether.ts"
 
 /** A lower bound for the gas that any proof system needs. If a turn does not pay for this much, it is not worth proving. */
 const leastGas = 200_000n
@@ -171,7 +172,7 @@ export const makeRedundancy = Effect.fnUntraced(function*(
         }]
       )
     })
-    yield* Effect.logInfo(`${subject} earns ${earned} wei for ${gas} gas`)
+    yield* Effect.logInfo(`${subject} earns ${shortAmount(earned)} for ${gas} gas`)
     return { _tag: "TurnUsed", ...blocks, confirmed: false }
   })
 

@@ -10,6 +10,7 @@ import { type Outgoing, Variant } from "../../../domain/outbox/Outgoing.ts"
 import { afterRefusal } from "../../../domain/outbox/Refusal.ts"
 import { countTransaction } from "../../../platform/telemetry/Measures.ts"
 import { awaitSignature, type Sender, sighted } from "./Sender.ts"
+import { shortAmount } from "../../../domain/Ether.ts"
 
 /** Callbacks about the state of a transaction, for the caller of `advance`. */
 export interface OutboxNews {
@@ -82,7 +83,7 @@ const sign = Effect.fnUntraced(function*(sender: Sender, { account, flight }: Ro
   if (undo && !cancelled && refused !== undefined && Result.isSuccess(call)) {
     refusals.set(kind, afterRefusal(refusals.get(kind), call.success, refused.reason, account.now))
   }
-  yield* Effect.logInfo(`${subject} is ${undo ? "cancelled" : "sent"} at ${fees.maxFeePerGas} wei per gas: ${because}`)
+  yield* Effect.logInfo(`${subject} is ${undo ? "cancelled" : "sent"} at ${shortAmount(fees.maxFeePerGas)} per gas: ${because}`)
 })
 
 const conclude = Effect.fnUntraced(function*(
@@ -98,7 +99,7 @@ const conclude = Effect.fnUntraced(function*(
   memory.verified.clear()
   yield* countTransaction(kind, outcome, paid)
   yield* news.ended(outgoing, outcome === "done")
-  if (outcome === "undone") yield* Effect.logInfo(`${subject} was cancelled at a cost of ${paid} wei`)
+  if (outcome === "undone") yield* Effect.logInfo(`${subject} was cancelled at a cost of ${shortAmount(paid)}`)
   if (outcome === "reverted") yield* Effect.logWarning(`${subject} was reverted on L1`)
   if (outcome === "foreign") {
     yield* Effect.logWarning(

@@ -1,0 +1,17 @@
+/**
+ * Flags whose values have the same forms as in a configuration file.
+ */
+import { Effect, type Schema } from "effect"
+import { CliError, Flag } from "effect/cli"
+import { decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
+
+/** A flag with an amount, a large number or an address. */
+export const typedFlag = <S extends Schema.Codec<unknown, unknown>>(name: string, schema: S): Flag.Flag<S["Type"]> =>
+  Flag.mapEffect(Flag.String(name), (value) =>
+    Effect.mapError(
+      decodeConfiguration(schema, `--${name}`)(value),
+      ({ reason }) => new CliError.InvalidValue({ option: name, value, expected: reason, kind: "flag" })
+    ))
+
+/** A flag with a hash, for a schema that reads lower-case digits without `0x`. */
+export const digitsFlag = (name: string): Flag.Flag<string> => Flag.map(Flag.String(name), (text) => text.trim().toLowerCase().replace(/^0x/, ""))

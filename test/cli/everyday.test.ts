@@ -1,0 +1,68 @@
+/** What operators type without reading the manual. */
+import { describe, expect, it, onTestFinished, vi } from "vitest"
+import { writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { least, leastJoin } from "../node/configurations.ts"
+import { lastLine, lignumHere } from "./lignum.ts"
+import { inFolder } from "./nodeProcess.ts"
+
+const valueIn = (shown, name) => lastLine(shown).fields.find((field) => field.name === name).value
+
+/** Works in a folder until the test ends. */
+const enter = (folder) => {
+  const before = process.cwd()
+  process.chdir(folder)
+  onTestFinished(() => process.chdir(before))
+}
+
+describe("lignum", () => {
+  it("knows `help` and `version`", async () => {
+    expect(await lignumHere(["help", "claim"])).toEqual(await lignumHere(["claim", "--help"]))
+    expect(await lignumHere(["version"])).toEqual({ ...await lignumHere(["--version"]), code: 0 })
+  })
+
+  it("finds the file that `init` wrote, unless flags name another node", () =>
+    inFolder(async (folder, other) => {
+      enter(folder)
+      writeFileSync("join.json", JSON.stringify(leastJoin))
+      await lignumHere(["init", "--join", "join.json", "--l1", "http://127.0.0.1:9"])
+      expect(valueIn(await lignumHere(["config", "show", "--json"]), "data")).toBe(join(folder, "prover"))
+      expect(valueIn(await lignumHere(["config", "show", "--json", "--config", other]), "data")).toBe(join(folder, "data"))
+      expect((await lignumHere(["config", "show", "--join", "join.json", "--data", "mine"])).stderr).toMatch(/l1\.url: this field is missing/)
+    }))
+
+  it("expands ~ in a flag, and warns of a limit that has lost its unit", () =>
+    inFolder(async (folder) => {
+      vi.stubEnv("HOME", folder)
+      onTestFinished(() => void vi.unstubAllEnvs())
+      writeFileSync(join(folder, "mine.json"), JSON.stringify(least))
+      const shown = await lignumHere(["config", "show", "--json", "--config=~/mine.json", "--settling-max-fee-per-gas", "30"])
+      expect(valueIn(shown, "settling.maxFeePerGas")).toBe("30")
+      expect(shown.stderr).toMatch(/WARN settling\.maxFeePerGas is only 30 wei.*write "30 gwei"/)
+    }))
+
+  it("explains a flag's value in plain words", async () => {
+    const said = async (...words) => (await lignumHere(words)).stderr.split("\n")[0]
+    expect(await said("quote", "--rpc", "http://127.0.0.1:9", "--prover-gas", "1,5")).toMatch(/--prover-gas: "1,5"\. Expected a whole number.*comma/)
+    expect(await said("register", "--max-bond", "2")).toMatch(/"2"\. Expected an amount with its unit/)
+    expect(await said("rewards", "--days", "many")).toMatch(/"many"\. Expected a number$/)
+    expect(await said("balance", "--account", `0x${"aB".repeat(20)}`)).toMatch(/right checksum/)
+  })
+})
+
+describe("lignum node", () => {
+  it("takes a host's flags beside its configuration", () =>
+    inFolder(async (folder, config) => {
+      const said = async (...flags) => (await lignumHere(["node", "--config", config, ...flags])).stderr
+      expect(await said("--workers", "2", "--keys", join(folder, "none"))).toMatch(/none\/manifest\.json/)
+      expect(await said("--workers", "2", "--proving-workers", "3")).toMatch(/two flags set `proving\.workers`/)
+      expect(await said("--join", "postgres://127.0.0.1:9/lignum")).toMatch(/omit --config/)
+    }))
+
+  it("logs from the level that --log-level names", () =>
+    inFolder(async (_, config) => {
+      const logUntil = async (level, line) => (await lignumHere(["node", "--config", config, "--log-level", level], { until: (log) => line.test(log) })).stderr
+      expect(await logUntil("error", / ERROR /)).not.toMatch(/ (INFO|WARN) /)
+      expect(await logUntil("debug", / DEBUG peers: /)).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ INFO NodeRunning: /m)
+    }))
+})
