@@ -5,7 +5,7 @@ import { Context, Duration, Effect, Option, Schema, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import { parseEther } from "viem"
 import { BlockNumber } from "../domain/Amount.ts"
-import { AmountWithUnit, ether } from "../domain/Ether.ts"
+import { AmountWithUnit, shortAmount } from "../domain/Ether.ts"
 import { zeroAddress } from "../domain/Hash.ts"
 import { outlookOf } from "../domain/planning/Outlook.ts"
 import { checkpointRegistryAbi, stateUpdateAbi } from "../chains/l1/contracts/abi.ts"
@@ -121,13 +121,15 @@ export const price = Command.make(
       yield* print(json, { ...outlook, costPerHour }, [
         ...table([
           ["proofs", `${proofsPerHour} an hour, one in ${(proofTime / 1_000).toFixed(1)} s`],
-          ["cost", `${ether(costPerProof)} for a proof, ${ether(costPerHour)} an hour`],
+          ["cost", `${shortAmount(costPerProof)} for a proof, ${shortAmount(costPerHour)} an hour`],
           [
             "earnings",
-            `${ether(earnedPerProof)} for a proof at the present price of ${price} wei, and ${ether(earnedPerHour)} an hour if no other prover is faster`
+            `${shortAmount(earnedPerProof)} for a proof at the present price of ${shortAmount(price)}, and ${
+              shortAmount(earnedPerHour)
+            } an hour before L1 gas, if no other prover is faster`
           ],
-          ["your price", `${reservationPrice} wei per prover gas, as blocks have ${proverGas} prover gas`],
-          ["break-even", `${breakEvenPrice} wei per prover gas, if you also pay for the machine while it waits for blocks`]
+          ["your price", `${shortAmount(reservationPrice)} per prover gas, as blocks have ${proverGas} prover gas`],
+          ["break-even", `${shortAmount(breakEvenPrice)} per prover gas, if you also pay for the machine while it waits for blocks`]
         ]),
         "",
         `next: add this to the configuration, and the node skips blocks that pay less:`,

@@ -76,6 +76,11 @@ describe("an encrypted key", () => {
     expect(await run(reading(keystoreOf("open", digits.slice(4)), "open"))).toBe(`0x0000${digits.slice(4)}`)
   })
 
+  it("is refused with the field that is damaged", async () => {
+    const { crypto, version } = keystoreOf("open")
+    expect(await refusal(reading({ version, crypto: { ...crypto, mac: "00" } }, "open"))).toMatch(/it is damaged.*`crypto\.mac` is missing or wrong/)
+  })
+
   it("is refused if it has the key 0", async () => {
     expect(await refusal(reading(keystoreOf("open", "0".repeat(64)), "open"))).toMatch(/its number is 0/)
   })

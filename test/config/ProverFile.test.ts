@@ -125,6 +125,7 @@ describe("what is ambiguous or dangerous gets its file, line and cause", () => {
     ["settling.dailyBudget", "-1 ETH", /cannot be negative/],
     ["settling.dailyBudget", "1.000 wei", /a whole number of wei/],
     ["settling.dailyBudget", "0.0000000001 gwei", /a whole number of wei/],
+    ["settling.dailyBudget", null, /an amount with its unit/],
     ["settling.dailyBudget", "100 USD", /an amount with its unit/],
     ["settling.dailyBudget", "1 mwei", /an amount with its unit/],
     ["settling.patience", "-5 seconds", /cannot be negative/],

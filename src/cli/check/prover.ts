@@ -14,6 +14,7 @@ import { fetchOnce, witnessFilesFrom } from "../../prover/witnesses/LedgerFiles.
 import { json } from "../output.ts"
 import { report } from "./Findings.ts"
 import { proverChecks } from "./ProverChecks.ts"
+import { decodeText } from "../../platform/config/SmallFile.ts"
 
 /** The check has no blocks to prove. */
 export class WitnessesMissing extends Schema.TaggedError<WitnessesMissing>()("WitnessesMissing", { reason: Schema.String }) {
@@ -27,7 +28,7 @@ const Witnesses = Schema.NonEmptyArray(BlockWitness).check(
 )
 
 const readWitnesses = (file: string) =>
-  Effect.tryPromise({ try: async () => new TextDecoder().decode(await fs.readFile(file)), catch: (error) => error as Error }).pipe(
+  Effect.tryPromise({ try: async () => decodeText(await fs.readFile(file)), catch: (error) => error as Error }).pipe(
     Effect.flatMap(Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.toCodecJson(Witnesses)))),
     Effect.mapError(({ message }) => new WitnessesMissing({ reason: `${file} is no JSON list of witnesses: ${message}` }))
   )

@@ -4,6 +4,7 @@
 import { Effect, FileSystem, Schema } from "effect"
 import { dirname } from "node:path"
 import { decodeProverGasTable, encodeProverGasTable, type ProverGasTable, ProverGasTableUnusable } from "../../devnet/payments/ProverGasTable.ts"
+import { decodeText, readSmallFile } from "../../platform/config/SmallFile.ts"
 
 /** The table cannot be written to this file. Nothing was changed. */
 export class TableNotWritable extends Schema.TaggedError<TableNotWritable>()("TableNotWritable", {
@@ -17,9 +18,8 @@ export class TableNotWritable extends Schema.TaggedError<TableNotWritable>()("Ta
 
 /** Reads and validates a table. */
 export const readProverGasTable = Effect.fnUntraced(function*(file: string) {
-  const files = yield* FileSystem.FileSystem
-  const text = yield* Effect.mapError(files.readFileString(file), (error) => new ProverGasTableUnusable({ source: file, reason: error.message }))
-  return yield* Effect.fromResult(decodeProverGasTable(text, file))
+  const bytes = yield* Effect.mapError(readSmallFile(file), (reason) => new ProverGasTableUnusable({ source: file, reason }))
+  return yield* Effect.fromResult(decodeProverGasTable(decodeText(bytes), file))
 })
 
 /** Fails unless a table can be written to this file. It is checked before minutes are spent on measuring. */

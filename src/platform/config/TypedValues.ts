@@ -61,6 +61,8 @@ const address = (value: unknown): Rewritten => {
     : Result.fail("an L1 address with a right checksum (EIP-55): a character is mistyped, so copy the address again")
 }
 
+const isHexadecimal = ({ parts: [first] }: SchemaAST.TemplateLiteral): boolean => first?._tag === "Literal" && first.literal === "0x"
+
 const hexadecimal = (text: string): Rewritten => {
   const digits = withoutPrefix(text).toLowerCase()
   if (text.trim() === "" || /[^0-9a-f]/.test(digits)) return Result.fail("0x and hexadecimal digits")
@@ -69,7 +71,7 @@ const hexadecimal = (text: string): Rewritten => {
 
 const text = (typed: string, folder: string): Rewritten => {
   const expanded = expandPath(typed, folder)
-  if (/[^\t\P{Cc}]/u.test(expanded)) return Result.fail("a text without line breaks and control characters; in a path, write / and not \\")
+  if (/[^\t\P{Cc}]/u.test(expanded)) return Result.fail("one line without control characters, such as \\n or \\r")
   return needsShell(expanded, folder) ? Result.fail("a whole path: only ~ and $HOME are expanded") : Result.succeed(expanded)
 }
 
@@ -81,7 +83,7 @@ const text = (typed: string, folder: string): Rewritten => {
  */
 export const rewriteValue = (ast: SchemaAST.AST, value: unknown, folder: string): Rewritten => {
   const typedAs = annotationOf(ast, "typedAs")
-  if (typedAs === "verbatim" || value === null || value === undefined) return Result.succeed(value)
+  if (typedAs === "verbatim" || value === undefined) return Result.succeed(value)
   if (typedAs === "wei") return wei(value)
   if (typedAs === "address") return address(value)
   if (hasCheck(ast, "isStringBigInt")) return Result.map(wholeNumber(value), String)
@@ -103,5 +105,3 @@ export const rewriteValue = (ast: SchemaAST.AST, value: unknown, folder: string)
       return Result.succeed(value)
   }
 }
-
-const isHexadecimal = ({ parts: [first] }: SchemaAST.TemplateLiteral): boolean => first?._tag === "Literal" && first.literal === "0x"

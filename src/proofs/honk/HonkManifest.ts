@@ -7,6 +7,7 @@ import path from "node:path"
 import { Bytes32 } from "../../domain/Hash.ts"
 import { KeyFile, KeyFileDamaged, KeyFileMissing, Sha256 } from "../keys/CircuitManifest.ts"
 import { BlockProgram } from "../circom/CircuitParameters.ts"
+import { decodeText } from "../../platform/config/SmallFile.ts"
 
 export const manifestFile = "manifest.json"
 
@@ -49,7 +50,10 @@ export const encodeHonkManifest = (manifest: HonkManifest): string => `${JSON.st
 /** Reads the manifest of a key folder. */
 export const readHonkManifest = Effect.fn("readHonkManifest")(function*(directory: string) {
   const file = path.join(directory, manifestFile)
-  const text = yield* Effect.tryPromise({ try: () => fs.readFile(file, "utf8"), catch: (error) => new KeyFileMissing({ path: file, reason: String(error) }) })
+  const text = yield* Effect.tryPromise({
+    try: async () => decodeText(await fs.readFile(file)),
+    catch: (error) => new KeyFileMissing({ path: file, reason: String(error) })
+  })
   return yield* Effect.mapError(
     Schema.decodeUnknownEffect(Schema.fromJsonString(ManifestJson))(text),
     ({ message }) => new KeyFileDamaged({ path: file, expected: "a manifest of UltraHonk keys", found: message })

@@ -14,6 +14,7 @@ import { shellCommand } from "../../domain/ShellCommand.ts"
 import { systemFault } from "../../platform/errors/SystemFault.ts"
 import { sha256 } from "../circom/CircuitCompiler.ts"
 import { type BlockParameters, type CircuitName, KeyParameters } from "../circom/CircuitParameters.ts"
+import { decodeText } from "../../platform/config/SmallFile.ts"
 
 /** The keys that come with the project. */
 export const devnetKeysDirectory = fileURLToPath(new URL("../../../circuits/keys/devnet", import.meta.url))
@@ -222,7 +223,7 @@ export const readManifest = Effect.fn("readManifest")(function*(
   directory: string
 ): Effect.fn.Return<KeyManifest, KeyFileError> {
   const file = path.join(directory, "manifest.json")
-  return yield* decodeManifest((yield* readKeyDirectoryFile(file)).toString("utf8")).pipe(
+  return yield* decodeManifest(decodeText(yield* readKeyDirectoryFile(file))).pipe(
     Effect.mapError((error) => new KeyFileDamaged({ path: file, expected: "a key manifest", found: error.message }))
   )
 })

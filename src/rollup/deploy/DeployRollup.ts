@@ -21,7 +21,7 @@ import { findProblem } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import { readerOf, withAccount } from "../../chains/l1/account/Inclusion.ts"
 import { defaultConfirmations, JoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
-import { decodeConfiguration, readJson, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import { readPrivateKey } from "../../platform/config/PrivateFile.ts"
 import { configuredDeployment, readRollup } from "./ConfiguredRollup.ts"
@@ -112,7 +112,7 @@ const checkReach = Effect.fnUntraced(function*({ at, file: { checkpointInterval,
 const planOrResume = Effect.fnUntraced(function*({ options }: Deployable, path: string) {
   const fs = yield* FileSystem.FileSystem
   const start = yield* startDeployment(options)
-  const started = (yield* fs.exists(path)) ? yield* Effect.flatMap(readJson(path), decodeConfiguration(Started, path)) : undefined
+  const started = (yield* fs.exists(path)) ? yield* readConfigurationFile(Started, path) : undefined
   const plan = planDeployment(options, started ?? start)
   const account = toAddress(options.account.address)
   const contracts = keccak256(concat(plan.creations.map(({ data }) => data)))

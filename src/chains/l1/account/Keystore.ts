@@ -8,7 +8,8 @@ import { promisify } from "node:util"
 import { keccak256 } from "viem"
 import { privateKeyToAddress } from "viem/accounts"
 import { type Address, toAddress } from "../../../domain/Hash.ts"
-import { parseJson } from "../../../platform/config/JsonText.ts"
+import { faultsOf } from "../../../platform/config/Faults.ts"
+import { parseJson, placeOf } from "../../../platform/config/JsonText.ts"
 
 /** The key cannot be decrypted. The message says why. */
 export class KeystoreLocked extends Schema.TaggedError<KeystoreLocked>()("KeystoreLocked", { reason: Schema.String }) {
@@ -92,7 +93,11 @@ export const decryptKey = Effect.fnUntraced(function*(text: string, ...passwords
   // The schema's own message would show the file's content.
   const keystore = yield* Effect.mapError(
     Schema.decodeUnknownEffect(Keystore)(json),
-    () => new KeystoreLocked({ reason: "it is damaged, or no encrypted key of version 3, as geth and `cast wallet` write it" })
+    ({ issue }) => {
+      const place = placeOf(faultsOf(issue)[0]?.path ?? [])
+      const field = place === "" ? "" : `: \`${place}\` is missing or wrong`
+      return new KeystoreLocked({ reason: `it is damaged, or no encrypted key of version 3, as geth and \`cast wallet\` write it${field}` })
+    }
   )
   const { cipherparams, mac } = keystore.crypto
   const ciphertext = fromHex(keystore.crypto.ciphertext)

@@ -19,6 +19,7 @@ import { CeremonyFileRefused, packCeremony, unpackCeremony } from "./CeremonyFil
 import { beaconFrom, type CeremonyRecord, contributionHash, nextContributor } from "./CeremonyRecord.ts"
 import { type CeremonyError, examination, examine, keyIn } from "./Examination.ts"
 import { identifyPowersOfTau, PowersOfTauUnpublished } from "./PublishedPowersOfTau.ts"
+import { decodeText } from "../../../platform/config/SmallFile.ts"
 
 /** The ceremony's plan has a mistake. Correct it, and start again. */
 export class PlanUnusable extends Schema.TaggedError<PlanUnusable>()("PlanUnusable", { reason: Schema.String }) {
@@ -252,7 +253,7 @@ export interface FinishOptions extends FileOptions {
 const attested = Effect.fnUntraced(function*({ ceremony }: CeremonyRecord, files: ReadonlyArray<string>) {
   let { contributors } = ceremony
   for (const file of files) {
-    const text = yield* fileStep(`reading ${file}`, () => fs.readFile(file, "utf8"))
+    const text = yield* fileStep(`reading ${file}`, async () => decodeText(await fs.readFile(file)))
     const index = contributors.findIndex(({ hash }) => hash !== undefined && text.includes(hash))
     if (index < 0) {
       return yield* new CeremonyFileRefused({
