@@ -4,7 +4,7 @@
  * Certificates are real: validators sign with BLS keys, and L1 and every node check them (CP-2).
  */
 import { Context, Duration, Effect, Layer, Queue, Ref, Stream } from "effect"
-import { type Checkpoint, checkpointDigest, nextCheckpoint, type QuorumCertificate } from "../domain/Checkpoint.ts"
+import { CertifiedCheckpoint, type Checkpoint, checkpointDigest, nextCheckpoint, type QuorumCertificate } from "../domain/Checkpoint.ts"
 import { type Address, type CheckpointId, toAddress, type TransactionHash } from "../domain/Hash.ts"
 import { ValidatorSet } from "../domain/QuorumCertificate.ts"
 import { generationOf, type Registry } from "../domain/contracts/Registry.ts"
@@ -104,7 +104,9 @@ const make = Effect.fnUntraced(function*(options: ModelConsensusOptions) {
     yield* Effect.sleep(options.lag)
     const checkpoint = yield* next
     if (checkpoint === undefined) return
-    last = yield* sendAs(consensusAccount, { kind: "checkpoint", checkpoint, certificate: certified(checkpoint) })
+    const certificate = certified(checkpoint)
+    yield* ledger.addCheckpoint(new CertifiedCheckpoint({ checkpoint, certificate }))
+    last = yield* sendAs(consensusAccount, { kind: "checkpoint", checkpoint, certificate })
   })
 
   yield* Effect.forkScoped(Stream.runForEach(Stream.merge(ledger.changes, chain.changes), () => Queue.offer(news, undefined)))

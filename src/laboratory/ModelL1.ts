@@ -9,6 +9,7 @@ import { observe } from "../domain/contracts/Settlement.ts"
 import { CallRefused, L1, type L1Block, L1Unavailable, mapRequests, type SignedTransaction, TransactionForeign, TransactionRefused } from "../chains/l1/L1.ts"
 import { deploymentBlock, type ModelBlock, ModelChain, modelContracts, nonceIn } from "./ModelChain.ts"
 import { modelProofSystems } from "./ModelProofs.ts"
+import { modelSnapshot } from "./ModelSnapshot.ts"
 import { errorOf } from "./ModelExecution.ts"
 import { hashOf, type ModelCall, modelGas, ModelTransaction, rawOf, transactionOf } from "./ModelTransaction.ts"
 
@@ -161,6 +162,7 @@ const make = Effect.fnUntraced(function*(account: Address) {
         const { accounts: [own], balance, protocolReserve, redundancyReserve, unallocated } = observe(state, timestamp, [account])
         return Effect.succeed({ credit: own!.credit, unallocated, redundancyReserve, protocolReserve, balance })
       }),
+    ...modelSnapshot(chain.blocks, account),
     takesProofs: (system) => Effect.map(chain.head, ({ state }) => state.systems.has(system)),
     turn: Effect.map(pendingView, ({ turn: { endsAt, holder, inFallback, index } }) => ({
       inFallback,

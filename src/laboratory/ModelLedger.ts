@@ -9,7 +9,7 @@ import { Clock, Context, Duration, Effect, Layer, Ref, Semaphore, Stream, Subscr
 import { BlockNumber, ProverGas, Wei } from "../domain/Amount.ts"
 import { BlockRef, Header, noInbox, signalOne } from "../domain/Block.ts"
 import { BlockWitness } from "../domain/BlockWitness.ts"
-import { addBlocks, noTotals, type ProverTotals } from "../domain/Checkpoint.ts"
+import { addBlocks, type CertifiedCheckpoint, noTotals, type ProverTotals } from "../domain/Checkpoint.ts"
 import { BlockHash, fieldOrder, StateRoot, toHex32, TransactionsRoot } from "../domain/Hash.ts"
 import { nextExcess, type PriceRule, proverFee, snapshotPrice } from "../domain/fees/ProverPrice.ts"
 import { devnetPriceRule } from "../devnet/ledger/DevnetLedgerConfig.ts"
@@ -82,6 +82,8 @@ export class ModelLedger extends Context.Service<ModelLedger, {
   readonly changes: Stream.Stream<ModelRollup>
   /** Follows a revert that left the proven tip at a number. Once for each generation, however often it is told. */
   readonly rebuild: (tip: number, generation: number) => Effect.Effect<void>
+  /** Serves a checkpoint of `ModelConsensus`. It replaces all checkpoints after its parent. */
+  readonly addCheckpoint: (certified: CertifiedCheckpoint) => Effect.Effect<void>
   /** Stops making blocks, or goes on with it. */
   readonly halted: Ref.Ref<boolean>
   /** How many streams of blocks end in a defect at their next block, one each: it crashes the role that reads them. */
@@ -156,6 +158,7 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
   const first = startRollup(options, yield* seconds)
   const genesis = first.blocks[0]!.header
   const state = yield* SubscriptionRef.make(first)
+  const certified = yield* SubscriptionRef.make<ReadonlyArray<CertifiedCheckpoint>>([])
   const writer = yield* Semaphore.make(1)
   const halted = yield* Ref.make(false)
   const breaks = yield* Ref.make(0)
@@ -203,8 +206,12 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
         return yield* new LedgerUnavailable({ number, reason: `the newest block is ${genesis.number + blocks.length - 1}` })
       return new BlockWitness({ parent: parent.header, header: made.header, data: null })
     }),
-    // Here, checkpoints are made where they are brought to L1: by `ModelConsensus`.
-    checkpoints: () => Stream.never
+    checkpoints: (after) =>
+      SubscriptionRef.changes(certified).pipe(
+        Stream.map((all, changes) => changes === 0 ? all.filter(({ checkpoint }) => checkpoint.number > after) : all.slice(-1)),
+        Stream.flattenIterable,
+        Stream.tap(({ checkpoint }) => answering(checkpoint.number))
+      )
   })
 
   const ledger = ModelLedger.of({
@@ -218,6 +225,8 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
         const blocks = unprovable < 0 ? now.blocks : now.blocks.slice(0, unprovable)
         return { blocks, rebuilds: [...now.rebuilds, genesis.number + blocks.length - 1] }
       })),
+    addCheckpoint: (next) =>
+      SubscriptionRef.update(certified, (all) => [...all.slice(0, all.findLastIndex(({ checkpoint }) => checkpoint.id === next.checkpoint.parent) + 1), next]),
     halted,
     breaks,
     sick

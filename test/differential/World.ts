@@ -181,6 +181,11 @@ export class World {
     return this.#chain.at
   }
 
+  /** Where the contracts were deployed. */
+  get addresses(): Addresses {
+    return this.#addresses
+  }
+
   /** Where the contracts are while a state update is in office. */
   #in({ office }: State): Addresses {
     return { ...this.#addresses, state: office.stateUpdate }

@@ -31,6 +31,11 @@ export interface FollowerOptions<S> {
   readonly resume?: Mark<S> | undefined
   /** Receives states at final blocks, from which another follower can resume. */
   readonly finalized?: (mark: Mark<S>) => Effect.Effect<void>
+  /**
+   * Is asked before the follower reads blocks that are final already, because a provider may lack their logs. Returns the state to read on
+   * from: `base`, or another one.
+   */
+  readonly startFrom?: (base: Mark<S>, latest: L1Block) => Effect.Effect<Mark<S>>
   /** The most L1 blocks that can be replaced, and so the number of states to keep. Default: 64. */
   readonly remember?: number
 }
@@ -69,6 +74,11 @@ export const followL1 = Effect.fnUntraced(function*<S>(options: FollowerOptions<
       )
     }
 
+    if (options.startFrom !== undefined && (tail.at(-1) ?? base).upTo < latest.number - remember) {
+      const start = yield* options.startFrom(base, latest)
+      if (start !== base) return void ([base, tail] = [start, []])
+    }
+
     /** Whether a block is on the chain. If it is, so are all older ones. Undefined if the provider lacks the block. */
     const isOnChain = ({ hash, number }: NonNullable<Mark<S>["anchor"]>) =>
       number > latest.number
@@ -85,7 +95,7 @@ export const followL1 = Effect.fnUntraced(function*<S>(options: FollowerOptions<
     if (tail.length === 0 && base.anchor !== null) {
       const found = yield* isOnChain(base.anchor)
       if (found === undefined) return
-      if (!found) base = deployment
+      if (!found) return void (base = deployment)
     }
     let at = tail[tail.length - 1] ?? base
     if (newest !== undefined && at !== newest) yield* Effect.logWarning(`L1 replaced block ${newest.upTo}: resuming from block ${at.upTo}`)

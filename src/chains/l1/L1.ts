@@ -7,10 +7,11 @@ import type { VaultBalances } from "../../domain/contracts/Audit.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import type { SignalStanding } from "../../domain/fees/FlagPolicy.ts"
 import type { Fees, GasMarket } from "../../domain/outbox/GasPolicy.ts"
-import type { Address, BlockHash, Bytes32, HexBytes, TransactionHash } from "../../domain/Hash.ts"
+import type { Address, BlockHash, Bytes32, CheckpointId, HexBytes, TransactionHash } from "../../domain/Hash.ts"
 import type { ProofSystemId, Statement } from "../../domain/Proof.ts"
 import type { Transition } from "../../domain/contracts/Transition.ts"
 import type { Turn } from "../../domain/settling/Turn.ts"
+import type { ContractState, StoredCheckpoint } from "./ContractState.ts"
 import type { L1Event } from "./Events.ts"
 
 /** L1 did not answer, or its answer was invalid. Nothing was changed. Try again later. */
@@ -212,6 +213,10 @@ export class L1 extends Context.Service<L1, {
   readonly creditOf: (account: Address) => Effect.Effect<Wei, L1Unavailable>
   /** The vault's balances and this account's credit, as of one L1 block. Providers have this state for recent blocks only. */
   readonly balances: (block: L1Block) => Effect.Effect<VaultBalances, L1Unavailable>
+  /** What the contracts store as of a recent block. Without it and `recordsAt`, a view needs all events since the deployment. */
+  readonly stateAt?: (block: L1Block) => Effect.Effect<ContractState, L1Unavailable>
+  /** What the registry stores of some checkpoints, as of a recent block. */
+  readonly recordsAt?: (block: L1Block, ids: ReadonlyArray<CheckpointId>) => Effect.Effect<ReadonlyArray<StoredCheckpoint>, L1Unavailable>
   /**
    * Whether a state update verifies proofs that were made with these keys.
    *

@@ -20,7 +20,12 @@ export const LiveCheckpoint = Schema.Struct({
   /** The epoch of the validators that certified it (CP-3). */
   epoch: Schema.BigIntFromString,
   /** When L1 registered it, in seconds since 1970. The age of its blocks is counted from here (RW-6). */
-  registeredAt: Schema.BigIntFromString
+  registeredAt: Schema.BigIntFromString,
+  /**
+   * Whether a snapshot found it in the registry. L1 has checked its certificate, and no longer stores the validators of that time. So
+   * `certificate` and `epoch` need not fit.
+   */
+  inSnapshot: Schema.optionalKey(Schema.Boolean)
 })
 export type LiveCheckpoint = typeof LiveCheckpoint.Type
 
@@ -68,6 +73,11 @@ export const Deed = Schema.Struct({
 export type Deed = typeof Deed.Type
 
 export const RollupState = Schema.Struct({
+  /**
+   * The L1 block of the snapshot that the fold continues (`RollupSnapshot.ts`). Absent if it began with the deployment. After a snapshot,
+   * totals since the deployment are lower bounds, and all balances are exact.
+   */
+  snapshotAt: Schema.optionalKey(Schema.Int),
   /** The last proven block, and the newest checkpoint that is not beyond it. `null` before the contracts are deployed. */
   tip: Schema.NullOr(BlockRef),
   behind: Schema.NullOr(Checkpoint),
@@ -101,7 +111,7 @@ export const RollupState = Schema.Struct({
   short: Schema.Array(BlockNumber),
   /** About this node's own account. */
   own: Schema.Struct({
-    /** What it paid to the vault for blocks, without its payments to the protocol reserve. */
+    /** What it paid to the vault for blocks, without its payments to the protocol reserve. A snapshot counts what any account paid. */
     funded: Schema.BigIntFromString,
     /** The last transaction in which it paid. */
     payment: Schema.NullOr(TransactionHash),
@@ -140,7 +150,7 @@ export const beforeDeployment: RollupState = {
 }
 
 /** The most entries in a list of the newest. It exceeds the depth of any reorganisation, and the number of updates in a redundancy window. */
-const kept = 64
+export const kept = 64
 
 const newest = <A>(list: ReadonlyArray<A>, one: A): ReadonlyArray<A> => [...list.slice(1 - kept), one]
 

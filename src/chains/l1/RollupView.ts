@@ -1,17 +1,21 @@
 /**
  * The only reader of the rollup's state on L1 in a process. All roles use its view.
  *
- * It stores its state as of a final L1 block, so that a restart reads only newer blocks.
+ * It stores its state as of a final L1 block, so that a restart reads only newer blocks. Where the provider lacks events, or they are too
+ * many, it starts from the contracts' state and the `LedgerSource` of its context (`ViewStart.ts`).
  */
-import { Clock, Context, Duration, Effect, Layer, Option, Queue, Result, Schema, Stream, SubscriptionRef } from "effect"
+import { Clock, Context, Duration, Effect, Layer, Option, Queue, Result, Stream, SubscriptionRef } from "effect"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { verifyCertificate } from "../../domain/QuorumCertificate.ts"
-import { followL1, type Mark } from "./Follower.ts"
+import { followL1 } from "./Follower.ts"
 import { L1, type L1Block } from "./L1.ts"
-import { afterEvent, beforeDeployment, type LiveCheckpoint, RollupState } from "./RollupState.ts"
+import { afterEvent, beforeDeployment, type LiveCheckpoint, type RollupState } from "./RollupState.ts"
+import { makeViewBase } from "./ViewBase.ts"
 import { oneLine } from "../../platform/errors/Failure.ts"
 import { measureL1Delay } from "../../platform/telemetry/Measures.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
+
+export { RollupMemory } from "./ViewBase.ts"
 
 /** The rollup's state as of one L1 block. */
 export interface Rollup extends RollupState {
@@ -27,51 +31,11 @@ export interface Rollup extends RollupState {
 /** Verifies a certificate. Simulations with many nodes in one process replace it, to verify each certificate only once. */
 export const CertificateCheck = Context.Reference<typeof verifyCertificate>("lignum/CertificateCheck", { defaultValue: () => verifyCertificate })
 
-/** Stores a view's state for the next process. */
-export interface RollupMemory {
-  readonly recall: (name: string) => Effect.Effect<Option.Option<string>>
-  readonly remember: (name: string, text: string) => Effect.Effect<void>
-}
-
-/** By default the state is not stored, and the next process reads L1 from deployment on. */
-export const RollupMemory = Context.Reference<RollupMemory | undefined>("lignum/RollupMemory", { defaultValue: () => undefined })
-
-/** Increase this number when the fold or its events change. Stored states of other versions are ignored. */
-const version = 7
-
 /** Number of checkpoints beyond the tip whose certificates are checked. */
 const checkedAhead = 256
 
-/** Number of L1 blocks between two stored states. */
-const rememberEvery = 64
-
 /** The minimum time between two doubts about the view. */
 const doubtPause = Duration.toMillis("1 hour")
-
-const MarkJson = Schema.fromJsonString(Schema.toCodecJson(Schema.Struct({
-  upTo: Schema.Int,
-  anchor: Schema.NullOr(Schema.Struct({ number: Schema.Int, hash: Schema.String })),
-  state: RollupState
-})))
-
-/** The newest state at a final block, loaded from an earlier process if there is one. */
-const finalState = Effect.gen(function*() {
-  const { account, chainId, deployedAt, registry } = yield* L1
-  const memory = yield* RollupMemory
-  const name = `rollup ${version} ${chainId} ${registry} ${deployedAt} ${account}`
-  let last = memory === undefined ? undefined : Option.getOrUndefined(Option.flatMap(yield* memory.recall(name), Schema.decodeUnknownOption(MarkJson)))
-  return {
-    resume: (): Mark<RollupState> | undefined => last,
-    forget: () => {
-      last = undefined
-    },
-    finalized: (mark: Mark<RollupState>) => {
-      if (last !== undefined && mark.upTo < last.upTo + rememberEvery) return Effect.void
-      last = mark
-      return memory === undefined ? Effect.void : Effect.flatMap(Effect.orDie(Schema.encodeEffect(MarkJson)(mark)), (text) => memory.remember(name, text))
-    }
-  }
-})
 
 export class RollupView extends Context.Service<RollupView, {
   /** The current view, as soon as L1 has been read, then every change. */
@@ -82,7 +46,7 @@ export class RollupView extends Context.Service<RollupView, {
   readonly onceABlock: <A, E>(ask: Effect.Effect<A, E>) => Effect.Effect<A, E>
   /**
    * Reads L1 again, because the view contradicts the contracts: the provider may have left out events. Starts from the newest final state, and
-   * an hour later, if the view is still in doubt, from deployment. Returns false, and does nothing, within an hour of the last doubt.
+   * an hour later, if the view is still in doubt, from as far back as the provider allows. Returns false, and does nothing, within an hour of the last doubt.
    */
   readonly doubt: Effect.Effect<boolean>
 }>()("lignum/RollupView") {
@@ -92,14 +56,14 @@ export class RollupView extends Context.Service<RollupView, {
       const { account, chainId, deployedAt, registry } = yield* L1
       const alarms = yield* Alarms
       const check = yield* CertificateCheck
-      const { finalized, forget, resume } = yield* finalState
+      const base = yield* makeViewBase
       const view = yield* SubscriptionRef.make<Rollup | undefined>(undefined)
 
       const verdicts = new WeakMap<LiveCheckpoint, boolean>()
       let [checked, disbelieved] = [0, 0]
       /** Whether a checkpoint's certificate is valid. L1 has checked it too, but this node checks it again (CP-2). */
       const isCertified = Effect.fnUntraced(function*({ validators }: RollupState, live: LiveCheckpoint) {
-        const known = verdicts.get(live)
+        const known = live.inSnapshot ?? verdicts.get(live)
         if (known !== undefined) return known
         const set = validators.find(({ epoch }) => epoch === live.epoch)
         const holds = set !== undefined && Result.isSuccess(check(set, { chainId, registry, epoch: live.epoch }, live.checkpoint, live.certificate))
@@ -124,6 +88,7 @@ export class RollupView extends Context.Service<RollupView, {
         const refused = oldest.filter((live) => !checkpoints.includes(live)).map(({ checkpoint }) => checkpoint.number)
         yield* refused.length === 0 ? alarms.end("CertificateInvalid") : alarms.raise({ _tag: "CertificateInvalid", checkpoints: refused })
         yield* measureL1Delay(block.timestamp)
+        base.reached(block)
         yield* SubscriptionRef.set(view, { ...state, tip, behind, block, checkpoints, disbelieved })
       })
 
@@ -132,9 +97,9 @@ export class RollupView extends Context.Service<RollupView, {
       const doubt = Effect.gen(function*() {
         const now = yield* Clock.currentTimeMillis
         if (Math.abs(now - doubtedAt) < doubtPause) return false
-        if (now - doubtedAt < 2 * doubtPause) forget()
+        if (now - doubtedAt < 2 * doubtPause) base.forget()
         doubtedAt = now
-        yield* Effect.logWarning(`the events on L1 do not explain the contracts' state: reading them again from block ${resume()?.upTo ?? deployedAt}`)
+        yield* Effect.logWarning(`the events on L1 do not explain the contracts' state: reading them again from block ${base.resume()?.upTo ?? deployedAt}`)
         return yield* Queue.offer(doubts, undefined)
       })
 
@@ -143,8 +108,9 @@ export class RollupView extends Context.Service<RollupView, {
           initial: beforeDeployment,
           step: (state, event) => afterEvent(state, event, account),
           publish,
-          resume: resume(),
-          finalized
+          resume: base.resume(),
+          finalized: base.finalized,
+          startFrom: base.startFrom
         })
       ).pipe(
         Effect.raceFirst(Queue.take(doubts)),

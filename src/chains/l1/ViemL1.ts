@@ -10,6 +10,7 @@ import { makeProviders } from "./Providers.ts"
 import { ask, makeClients } from "./viem/Clients.ts"
 import { makeReading } from "./viem/Reading.ts"
 import { makeSending } from "./viem/Sending.ts"
+import { makeSnapshot } from "./viem/Snapshot.ts"
 import { makeStateUpdate } from "./viem/StateUpdate.ts"
 import { makeVault } from "./viem/Vault.ts"
 
@@ -43,6 +44,7 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
     const office = makeOffice(clients.witnesses, options, ask)
     const sender = toAddress(signer.address)
     const account = options.prover ?? sender
+    const money = makeVault({ ...clients, account, sender, vault, provers, feeSignal })
     return L1.of({
       account,
       chainId: BigInt(chainId),
@@ -53,7 +55,8 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
       ...makeReading(clients.client, office, [registry, provers, vault, feeSignal]),
       ...makeSending({ ...clients, signer, chainId, office, vault, feeSignal }),
       ...makeStateUpdate(clients.client, office),
-      ...makeVault({ ...clients, account, sender, vault, provers, feeSignal })
+      ...money,
+      ...makeSnapshot({ ...options, ...clients, balances: money.balances })
     })
   })
 )

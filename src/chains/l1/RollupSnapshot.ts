@@ -1,0 +1,158 @@
+/**
+ * Makes the rollup's state from what the contracts store at one L1 block, without older events.
+ */
+import { Array, Effect, Option } from "effect"
+import { signalOne } from "../../domain/Block.ts"
+import type { Checkpoint } from "../../domain/Checkpoint.ts"
+import type { Books, VaultBalances } from "../../domain/contracts/Audit.ts"
+import { type Address, toHex32, TransactionHash } from "../../domain/Hash.ts"
+import type { LedgerSource, LedgerUnavailable } from "../ledger/LedgerSource.ts"
+import type { ContractState } from "./ContractState.ts"
+import { CheckpointsReverted, type L1Event, L1Position } from "./Events.ts"
+import type { L1, L1Block, L1Unavailable } from "./L1.ts"
+import { type CheckpointUnknown, endsWithRevert, findLiveChain, type LiveChain } from "./LiveChain.ts"
+import { kept, type RedundancyTurn, type RollupState, type SeenRevert, type SeenUpdate } from "./RollupState.ts"
+
+export interface SnapshotSources {
+  readonly l1: Required<Pick<L1["Service"], "account" | "deployedAt" | "events" | "stateAt" | "recordsAt">>
+  readonly ledger: LedgerSource["Service"]
+}
+
+const max = (one: bigint, other: bigint): bigint => one > other ? one : other
+
+/** The seconds of an L1 block, and the fewest and most blocks whose events a snapshot looks at. */
+const recent = { slot: 12, fewest: 128, most: 2_000 }
+
+/** The events of one redundancy window up to a block, or as many of the newest as the provider gives. */
+const recentEvents = Effect.fnUntraced(function*(
+  { deployedAt, events }: SnapshotSources["l1"],
+  { number }: L1Block,
+  { redundancyWindow }: ContractState
+): Effect.fn.Return<ReadonlyArray<L1Event>> {
+  const wanted = Math.min(Math.max(Math.ceil(redundancyWindow / recent.slot), recent.fewest), recent.most)
+  for (let blocks = wanted; blocks >= 4; blocks = Math.floor(blocks / 4)) {
+    const found = yield* Effect.option(events(Math.max(number - blocks, deployedAt), number))
+    if (Option.isSome(found)) return found.value
+  }
+  return []
+})
+
+/** The updates among some events whose checkpoints are known. */
+const updatesIn = (events: ReadonlyArray<L1Event>, { behind, beyond }: LiveChain): ReadonlyArray<SeenUpdate> => {
+  const registered = [...events.filter((event) => event._tag === "CheckpointRegistered"), ...beyond]
+  const checkpoints = new Map([behind, ...registered.map(({ checkpoint }) => checkpoint)].map((each) => [each.id, each]))
+  const proofs = events.filter((event) => event._tag === "Credited").filter(({ kind }) => kind === "leaf" || kind === "bonus")
+  const paid = Map.groupBy(proofs, ({ at }) => at.transaction)
+  return events.filter((event) => event._tag === "StateUpdated").flatMap((event) => {
+    let continuedBy: Checkpoint | undefined
+    // An update may name more checkpoints than it needs.
+    for (let at = checkpoints.get(event.continuedBy); at && at.number >= event.to.number; at = checkpoints.get(at.parent)) {
+      continuedBy = at
+    }
+    const provers = Array.dedupe(paid.get(event.at.transaction)?.map(({ account }) => account) ?? [])
+    return continuedBy === undefined ? [] : [{ event, continuedBy, provers }]
+  })
+}
+
+/** An account's redundancy turns that some events open and do not end (RW-4). */
+const turnsIn = (events: ReadonlyArray<L1Event>, account: Address): ReadonlyArray<RedundancyTurn> => {
+  const inOffice = events.slice(events.findLastIndex(({ _tag }) => _tag === "SuccessorInstalled") + 1)
+  const used = new Set(inOffice.flatMap((event) => event._tag === "RedundancyProven" ? [event.to] : []))
+  const updates = new Map(inOffice.flatMap((event) => event._tag === "StateUpdated" ? [[event.to.hash, event]] : []))
+  return inOffice.filter((event) => event._tag === "RedundancyOpened").flatMap((opened) => {
+    const update = updates.get(opened.to)
+    if (update === undefined || opened.holder !== account || used.has(opened.to)) return []
+    return [{ from: update.from, to: update.to, system: update.system, opened }]
+  })
+}
+
+/**
+ * The revert that the ledger may still have to follow (CP-4). It has followed all earlier ones,
+ * or L1 would have no later checkpoint. The snapshot's block stands for the revert's own.
+ */
+const openReverts = (block: L1Block, contracts: ContractState, { reverted }: LiveChain): ReadonlyArray<SeenRevert> => {
+  if (!endsWithRevert(contracts)) return []
+  const { floor, generation, head, headId, tip } = contracts
+  const at = new L1Position({
+    block: block.number,
+    blockHash: block.hash,
+    timestamp: block.timestamp,
+    transaction: TransactionHash.make(toHex32(0n))
+  })
+  const event = new CheckpointsReverted({ at, generation, head: headId, headNumber: head.number, tip: floor })
+  return [{ event, tip, oldest: reverted }]
+}
+
+/** An epoch without a quorum has the multiplier that a quorum in the epoch before could have left (FM-3). */
+const raiseOf = ({ epoch, multiplier, raised }: ContractState["signal"]): RollupState["raise"] =>
+  raised ? { epoch, multiplier } : multiplier === signalOne ? null : { epoch: epoch - 1n, multiplier }
+
+/**
+ * Books that explain the vault's balances. No getter has the sum of all credits, so all other
+ * ether counts as credited. If that does not even cover this account, the audit finds the shortfall.
+ */
+const booksOf = (vault: VaultBalances, debts: bigint, { claimed }: Books): Books => {
+  const { balance, credit, protocolReserve, redundancyReserve, unallocated } = vault
+  const uncredited = unallocated + redundancyReserve + protocolReserve
+  const credited = claimed + max(balance - uncredited, credit)
+  return { funded: credited + uncredited, credited, claimed, debts, redundancyReserve, protocolReserve }
+}
+
+/** The account's totals go on from earlier ones. What it earned and claimed in between is not known. */
+const ownOf = ({ debts, settledFees, vault }: ContractState, before: RollupState["own"]) => {
+  const credited = max(before.credited, before.claimed + vault.credit)
+  // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block.
+  const funded = vault.unallocated + settledFees - debts
+  return { funded, payment: null, credited, claimed: credited - vault.credit, deeds: before.deeds }
+}
+
+/**
+ * Reads the state as of a block.
+ *
+ * @param before an older state, whose totals go on
+ */
+export const readSnapshot = Effect.fnUntraced(function*(
+  { l1, ledger }: SnapshotSources,
+  block: L1Block,
+  before: RollupState
+): Effect.fn.Return<RollupState, CheckpointUnknown | L1Unavailable | LedgerUnavailable> {
+  const contracts = yield* l1.stateAt(block)
+  const events = yield* recentEvents(l1, block, contracts)
+  const logged = events.filter((event) => event._tag === "CheckpointRegistered")
+  const chain = yield* findLiveChain({ ledger, logged, records: (ids) => l1.recordsAt(block, ids) }, contracts)
+  const { generation, head, inOfficeSince, validators } = contracts
+  const updates = updatesIn(events, chain)
+  const { dead } = before.counts
+  return {
+    snapshotAt: block.number,
+    tip: contracts.tip,
+    behind: chain.behind,
+    beyond: chain.beyond.map((live) => ({
+      ...live,
+      epoch: validators.epoch,
+      registeredAt: max(live.registeredAt, inOfficeSince),
+      inSnapshot: true
+    })),
+    validators: [validators],
+    updatedAt: contracts.updatedAt,
+    revertDueAt: contracts.revertDueAt,
+    successor: contracts.successor,
+    predecessors: contracts.predecessors,
+    switchedOff: contracts.switchedOff,
+    generation,
+    counts: {
+      checkpoints: head.depth + dead,
+      dead,
+      updates: Math.max(before.counts.updates, updates.length),
+      reverts: generation
+    },
+    updates: updates.slice(-kept),
+    reverts: openReverts(block, contracts, chain),
+    provers: contracts.provers,
+    raise: raiseOf(contracts.signal),
+    books: booksOf(contracts.vault, contracts.debts, before.books),
+    short: before.short,
+    own: { ...ownOf(contracts, before.own), turns: turnsIn(events, l1.account).slice(-kept) },
+    turn: null
+  }
+})

@@ -1,0 +1,124 @@
+/**
+ * Chooses the state from which a view reads on when it is far behind L1: its own, if the provider
+ * has the events since then, and otherwise a snapshot of the contracts at a recent block.
+ *
+ * A provider that lacks old logs may answer with an empty list. So it must first show an event
+ * that is known to exist. Providers delete the oldest logs first, so it then has all later ones.
+ */
+import { Effect, Option, Result } from "effect"
+import { retry, retryForever } from "../../platform/telemetry/Retry.ts"
+import type { LedgerSource } from "../ledger/LedgerSource.ts"
+import { type Mark, replaceable } from "./Follower.ts"
+import { type L1, type L1Block, L1Unavailable } from "./L1.ts"
+import { readSnapshot, type SnapshotSources } from "./RollupSnapshot.ts"
+import type { RollupState } from "./RollupState.ts"
+
+type Port = L1["Service"]
+type Start = Mark<RollupState>
+
+/** The logs of so many of the newest blocks are taken for granted. */
+export const recentBlocks = 2 * replaceable
+
+/** A first start reads all events only if that takes at most so many requests. */
+const mostRequests = 25
+
+/** Ranges of blocks to ask for, until the provider accepts one. */
+const widths = [2_000, 200, 10]
+
+/**
+ * How far behind the newest block a snapshot is taken. The first is final, and ordinary providers
+ * keep its state. The second is for one that keeps less, and for a ledger that has just replaced
+ * its checkpoints. The newest block itself may not be complete (`VaultAudit.ts`).
+ */
+const depths = [replaceable, 2]
+
+/** The first checkpoint that the provider shows, asking for so many blocks at once. */
+const firstCheckpoint = Effect.fnUntraced(function*({ deployedAt, events }: Port, latest: L1Block, width: number) {
+  // Other contracts are deployed before the registry, and have no events.
+  const last = Math.min(latest.number, deployedAt + mostRequests * width)
+  for (let from = deployedAt; from <= last; from += width) {
+    const found = yield* events(from, Math.min(from + width - 1, last))
+    const first = found.find((event) => event._tag === "CheckpointRegistered")
+    if (first !== undefined) return first.checkpoint
+  }
+  return undefined
+})
+
+/** The widest range in which the provider shows the genesis checkpoint, or 0 if it does not. */
+const deploymentRange = Effect.fnUntraced(function*(l1: Port, latest: L1Block) {
+  for (const width of widths) {
+    const first = yield* Effect.option(firstCheckpoint(l1, latest, width))
+    if (Option.isSome(first)) return first.value !== undefined && BigInt(first.value.parent) === 0n ? width : 0
+  }
+  return 0
+})
+
+const showsEventsOf = ({ events }: Port, block: number): Effect.Effect<boolean> =>
+  Effect.suspend(() => events(block, block)).pipe(
+    retry({ what: `read the events of L1 block ${block}`, pause: "1 second", times: 1 }),
+    Effect.match({ onFailure: () => false, onSuccess: ({ length }) => length > 0 })
+  )
+
+/** Whether the provider has all events after a state. */
+const hasEventsAfter = (l1: Port, { anchor, state }: Start, latest: L1Block): Effect.Effect<boolean> => {
+  if (anchor === null || state.tip === null) return Effect.map(deploymentRange(l1, latest), (width) => width > 0)
+  // An anchor is the last block that had events, unless it is the block of a snapshot.
+  const update = anchor.number === state.snapshotAt ? state.updates.at(-1) : undefined
+  return showsEventsOf(l1, update?.event.at.block ?? anchor.number)
+}
+
+/** Whether to read all events of a rollup that this process knows nothing of. */
+const isYoung = Effect.fnUntraced(function*(l1: Port, latest: L1Block) {
+  const blocks = latest.number - l1.deployedAt
+  if (blocks <= replaceable) return true
+  return blocks <= mostRequests * widths[0]! && blocks <= mostRequests * (yield* deploymentRange(l1, latest))
+})
+
+const snapshotAt = Effect.fnUntraced(function*(l1: Port, sources: SnapshotSources, number: number, before: RollupState) {
+  const block = Option.getOrUndefined(yield* l1.block(number))
+  if (block === undefined) {
+    return yield* new L1Unavailable({ operation: "eth_getBlockByNumber", reason: `it lacks block ${number}` })
+  }
+  const anchor = { number, hash: block.hash }
+  return { upTo: number, anchor, state: yield* readSnapshot(sources, block, before) } satisfies Start
+})
+
+export interface StartQuestion {
+  /** The state that the view has: a stored one, or the one before the deployment. */
+  readonly known: Start
+  /** The newest state that it ever had. A snapshot continues its totals. */
+  readonly before: RollupState
+  /**
+   * Set if the view contradicts the contracts. A snapshot would hide the difference. So the view
+   * reads all events again if it can, however many there are, or else those after its own snapshot.
+   */
+  readonly doubted?: { readonly snapshot: Start | undefined } | undefined
+}
+
+/** Failures of a snapshot after which the view reads all events instead, if the provider has them. */
+const patience = 5
+
+/** Returns the state to read on from. Asks until L1 and the ledger have answered. */
+export const chooseStart = (
+  l1: Port,
+  ledger: LedgerSource["Service"] | undefined,
+  { before, doubted, known }: StartQuestion
+): Effect.Effect<Start> => {
+  const { recordsAt, stateAt } = l1
+  if (ledger === undefined || stateAt === undefined || recordsAt === undefined) return Effect.succeed(known)
+  const sources = { l1: { ...l1, stateAt, recordsAt }, ledger }
+  let failures = 0
+  return Effect.gen(function*() {
+    const latest = yield* l1.latest
+    const isFirst = known.state.tip === null && doubted === undefined && failures < patience
+    if (yield* isFirst ? isYoung(l1, latest) : hasEventsAfter(l1, known, latest)) return known
+    const own = doubted?.snapshot
+    if (own !== undefined && (yield* hasEventsAfter(l1, own, latest))) return own
+    const snapshot = yield* Effect.result(
+      Effect.firstSuccessOf(depths.map((depth) => snapshotAt(l1, sources, latest.number - depth, before)))
+    )
+    // Without its ledger, a node has no work that a long reading would bring forward.
+    if (Result.isFailure(snapshot) && snapshot.failure._tag !== "LedgerUnavailable") failures++
+    return yield* Effect.fromResult(snapshot)
+  }).pipe(retryForever({ what: "start from the contracts' state", pause: { first: "1 second", longest: "30 seconds" } }))
+}

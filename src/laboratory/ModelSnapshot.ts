@@ -1,0 +1,60 @@
+/**
+ * What the model's contracts store, as the L1 port gives it to a view that starts without old events.
+ */
+import { Effect } from "effect"
+import type { ContractState } from "../chains/l1/ContractState.ts"
+import { type L1, type L1Block, L1Unavailable } from "../chains/l1/L1.ts"
+import { BlockNumber } from "../domain/Amount.ts"
+import { BlockRef } from "../domain/Block.ts"
+import { observe, type State } from "../domain/contracts/Settlement.ts"
+import type { Address } from "../domain/Hash.ts"
+import type { ValidatorSet } from "../domain/QuorumCertificate.ts"
+import type { ModelBlock } from "./ModelChain.ts"
+import { modelProofSystems } from "./ModelProofs.ts"
+
+const unregistered = { number: BlockNumber.make(0), registeredAt: 0n, depth: 0, generation: 0 }
+
+const stateOf = (state: State, time: bigint, account: Address, validators: ValidatorSet): ContractState => {
+  const { office, parameters, registry, signal, systems, tip } = state
+  const seen = observe(state, time, [account])
+  const { balance, protocolReserve, redundancyReserve, unallocated } = seen
+  return {
+    tip: new BlockRef(seen.tip),
+    headId: registry.headId,
+    head: registry.records.get(registry.headId)!,
+    generation: seen.generation,
+    floor: registry.floor,
+    validators,
+    updatedAt: tip.updatedAt,
+    revertDueAt: seen.revertDueAt === 0n ? null : seen.revertDueAt,
+    inOfficeSince: office.since,
+    predecessors: office.predecessors.length,
+    successor: office.named === undefined ? null : { contract: seen.successor, dueAt: seen.successorDueAt },
+    switchedOff: Object.values(modelProofSystems).map(({ id }) => id).filter((id) => !systems.has(id)),
+    redundancyWindow: parameters.redundancyWindow,
+    provers: seen.provers.map(({ prover }) => prover),
+    signal,
+    vault: { credit: seen.accounts[0]!.credit, unallocated, redundancyReserve, protocolReserve, balance },
+    settledFees: seen.claimed.fees,
+    debts: seen.owed
+  }
+}
+
+/** The model's state has only the number of the validators. Their keys are in the last event about them. */
+const validatorsAfter = (blocks: ReadonlyArray<ModelBlock>): ValidatorSet =>
+  blocks.flatMap(({ events }) => events).findLast((event) => event._tag === "ValidatorSetChanged")!.validators
+
+export const modelSnapshot = (
+  chain: Effect.Effect<ReadonlyArray<ModelBlock>>,
+  account: Address
+): Required<Pick<L1["Service"], "stateAt" | "recordsAt">> => {
+  const upTo = ({ hash, number }: L1Block) =>
+    Effect.flatMap(chain, (blocks) =>
+      blocks[number]?.hash === hash
+        ? Effect.succeed(blocks.slice(0, number + 1))
+        : Effect.fail(new L1Unavailable({ operation: "stateAt", reason: "the block was replaced" })))
+  return {
+    stateAt: (block) => Effect.map(upTo(block), (blocks) => stateOf(blocks.at(-1)!.state, block.timestamp, account, validatorsAfter(blocks))),
+    recordsAt: (block, ids) => Effect.map(upTo(block), (blocks) => ids.map((id) => blocks.at(-1)!.state.registry.records.get(id) ?? unregistered))
+  }
+}
