@@ -10,6 +10,7 @@ import { Address, toAddress } from "../domain/Hash.ts"
 import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
 import { accountOf, openSigner, type SignerConfig } from "../chains/l1/account/Signer.ts"
 import type { NodeConfig } from "../prover/node/NodeConfig.ts"
+import { budgetInMemory } from "../chains/l1/account/GasBudget.ts"
 import type { PaidContracts, RollupContracts } from "../chains/l1/account/Registration.ts"
 import { type Configuration, configuration, readConfiguration } from "./configuration.ts"
 import { typedFlag } from "./typedFlag.ts"
@@ -87,7 +88,10 @@ const keyOf = ({ l1 }: NodeConfig, { fields, keyFile }: Given): SignerConfig =>
 export const paying = Effect.fnUntraced(function*(given: Given) {
   const node = yield* readConfiguration(given)
   const { account } = yield* openSigner(keyOf(node, given))
-  const contracts: PaidContracts = { ...yield* contractsIn(node), account, maxFeePerGas: node.settling.maxFeePerGas, shared: !given.replacePending }
+  const { dailyBudget, maxFeePerGas, maxPriorityFeePerGas, minPriorityFeePerGas, replaceAfter } = node.settling
+  // A running node locks its database, so a command counts only its own transactions.
+  const limits = { budget: budgetInMemory(dailyBudget), maxFeePerGas, maxPriorityFeePerGas, minPriorityFeePerGas, replaceAfter }
+  const contracts: PaidContracts = { ...yield* contractsIn(node), account, ...limits, shared: !given.replacePending }
   const prover = (Option.isSome(given.keyFile) ? undefined : node.l1.prover?.account) ?? toAddress(account.address)
   return { contracts, prover, earnings: node.l1.earnings ?? prover }
 })

@@ -2,7 +2,7 @@
  * Posts certified checkpoints to the registry, and pays the prover fees of their blocks to the vault. It belongs to consensus, not to a
  * prover's node.
  */
-import { Effect, Schedule, Stream } from "effect"
+import { Effect, Stream } from "effect"
 import { encodeFunctionData } from "viem"
 import { BlockNumber } from "../domain/Amount.ts"
 import { type CertifiedCheckpoint, encodeCheckpoint } from "../domain/Checkpoint.ts"
@@ -11,6 +11,7 @@ import { checkpointRegistryAbi, rewardVaultAbi } from "../chains/l1/contracts/ab
 import { L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.ts"
 import { offerNext, readerOf, withAccount } from "../chains/l1/account/Inclusion.ts"
 import { L1 } from "../chains/l1/L1.ts"
+import { retryStream } from "../platform/telemetry/Retry.ts"
 import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
 import { RollupView } from "../chains/l1/RollupView.ts"
 import { compareVault, readAsOf } from "../chains/l1/VaultAudit.ts"
@@ -77,17 +78,14 @@ export const postCheckpoints = Effect.fnUntraced(function*(contracts: PaidContra
     }).pipe(withAccount(payer), Effect.repeat({ until: (isPosted) => isPosted }))
   })
 
-  const post = Effect.gen(function*() {
+  const missing = Effect.gen(function*() {
     const { head } = yield* readL1
     const { number } = yield* onL1Step("reading the registry's head", () => client.readContract({ ...registry, functionName: "record", args: [head] }))
-    yield* Stream.runForEach(ledger.checkpoints(BlockNumber.make(Number(number))), postOne)
+    return ledger.checkpoints(BlockNumber.make(Number(number)))
   })
 
-  return yield* post.pipe(
-    Effect.tapError((error) => Effect.logWarning(error.message)),
-    Effect.retry(Schedule.min([Schedule.exponential("250 millis"), Schedule.spaced("5 seconds")])),
-    // The schedule and the ledger's streams never end.
-    Effect.orDie,
-    Effect.andThen(Effect.never)
-  )
+  const pause = { first: "250 millis", longest: "5 seconds" } as const
+  const posted = retryStream(Stream.mapEffect(Stream.unwrap(missing), postOne), { what: "post the next checkpoint", pause, reportAfter: 0 })
+  // Neither the retries nor the ledger's streams end.
+  return yield* Effect.andThen(Effect.orDie(Stream.runDrain(posted)), Effect.never)
 })

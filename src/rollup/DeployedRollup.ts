@@ -1,13 +1,12 @@
 /**
  * A deployed rollup: its configuration, with the files that `lignum deploy` wrote beside it.
  */
-import { Effect, Redacted } from "effect"
+import { Effect } from "effect"
 import { dirname, resolve } from "node:path"
-import { privateKeyToAccount } from "viem/accounts"
 import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
 import { defaultConfirmations, readJoinFile } from "../chains/JoinFile.ts"
 import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
-import { readPrivateKey } from "../platform/config/PrivateFile.ts"
+import { openRollupAccount } from "./RollupAccount.ts"
 import { readRollupFile } from "./RollupFile.ts"
 
 /** Reads a rollup that was deployed with `lignum deploy --config path`. */
@@ -22,9 +21,8 @@ export const readDeployedRollup = Effect.fn("readDeployedRollup")(function*(path
     ledger: file.ledger,
     url: file.l1.url,
     deployment: yield* readDeployment(at("join.json")),
-    /** The account that paid for the deployment. It also pays for the rollup's transactions. */
-    account: privateKeyToAccount(Redacted.value(yield* readPrivateKey(at(file.l1.keyFile)))),
-    maxFeePerGas: file.l1.maxFeePerGas,
+    // The account that paid for the deployment also pays for the rollup's transactions.
+    ...yield* openRollupAccount(file, at),
     confirmations: l1.confirmations ?? defaultConfirmations,
     /** Returns the path of a file beside the configuration. */
     at

@@ -7,8 +7,8 @@ import { BlockNumber, ProverGas, ProverPrice, Wei } from "../domain/Amount.ts"
 import { Header, noInbox, rootsFitHashing, signalOne } from "../domain/Block.ts"
 import { defaulting } from "../domain/Defaulting.ts"
 import { AmountWithUnit } from "../domain/Ether.ts"
-import { FiniteDuration } from "../domain/FiniteDuration.ts"
-import { BlockHash, HexBytes, toHex32, TransactionsRoot } from "../domain/Hash.ts"
+import { FiniteDuration, PositiveDuration } from "../domain/FiniteDuration.ts"
+import { Address, BlockHash, HexBytes, toHex32, TransactionsRoot } from "../domain/Hash.ts"
 import { maxValidators, ValidatorKey } from "../domain/QuorumCertificate.ts"
 import { defaultParameters, ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { RewardShares } from "../domain/contracts/Rewards.ts"
@@ -138,12 +138,23 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
     url: HttpUrl,
     /** The deployment stops if the URL is of another chain. */
     chainId: natural,
-    /** File with the private key of the account that pays for the deployment. It has no rights afterwards. */
-    keyFile: Schema.String,
+    /** File with the key of the account that pays for the deployment, plain or encrypted. It has no rights afterwards. */
+    keyFile: Schema.optionalKey(Schema.String),
+    /** File with the password of an encrypted key. By default, a command asks in the terminal. */
+    passwordFile: Schema.optionalKey(Schema.String),
+    /** A remote signer in the place of `keyFile`. */
+    signer: Schema.optionalKey(Schema.Struct({ url: HttpUrl, account: Address })),
     /** Confirmations that the contracts and the provers' transactions need. Default: 3, and 1 on a development chain. */
     confirmations: Schema.optionalKey(natural),
     /** Highest fee per gas that the account pays. Default: 100 gwei, and for the deployment at most four times the price at its start. */
-    maxFeePerGas: Schema.optionalKey(AmountWithUnit)
+    maxFeePerGas: Schema.optionalKey(AmountWithUnit),
+    /** Highest and lowest tip. Defaults: 5 gwei and 0.001 gwei. */
+    maxPriorityFeePerGas: Schema.optionalKey(AmountWithUnit),
+    minPriorityFeePerGas: Schema.optionalKey(AmountWithUnit),
+    /** The most that gas may cost in 24 hours. Default: no limit. */
+    dailyBudget: Schema.optionalKey(AmountWithUnit),
+    /** How long a transaction may stay pending before it is replaced at a higher fee. Default: a minute. */
+    replaceAfter: Schema.optionalKey(PositiveDuration)
   }),
   genesis: Genesis,
   /** The first validators, in the order of the signer bitmap. In the file, each one may be the name of a file with these fields. */

@@ -1,6 +1,7 @@
 /**
  * `lignum/rollup`: what a rollup's consensus does so that provers prove and settle its blocks. The devnet is built on the same modules.
  */
+export { budgetInFile, type GasBudget } from "../chains/l1/account/GasBudget.ts"
 export { fillReserve, leaveRegistry, type PaidContracts, registerProver, withdrawBond } from "../chains/l1/account/Registration.ts"
 export { buildContracts, compileContract } from "../chains/l1/contracts/ContractBuild.ts"
 export { Deployment, readDeployment, writeDeployment } from "../chains/l1/contracts/Deployment.ts"

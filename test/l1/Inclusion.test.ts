@@ -1,11 +1,14 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, Logger } from "effect"
+import { Effect, Fiber, FileSystem, Logger, type Scope } from "effect"
 import { createTestClient, http, publicActions } from "viem"
 import { mnemonicToAccount } from "viem/accounts"
 import { anvil } from "viem/chains"
 import { toAddress } from "../../src/domain/Hash.ts"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
-import { offerUntil, type Payer, ReplaceAfter, withAccount } from "../../src/chains/l1/account/Inclusion.ts"
+import { offerNext, offerUntil, type Payer, ReplaceAfter, withAccount } from "../../src/chains/l1/account/Inclusion.ts"
+import { budgetInFile } from "../../src/chains/l1/account/GasBudget.ts"
+import { startHostileProvider } from "../attacks/hostileProvider.ts"
 
 const account = mnemonicToAccount("test test test test test test test test test test test junk")
 const recipient = toAddress(`0x${"12".repeat(20)}`)
@@ -23,6 +26,8 @@ const setting = Effect.gen(function*() {
       await chain.mine({ blocks: 1 })
     })
   return {
+    chain,
+    url,
     mine,
     pay: (options: Partial<Payer> = {}) =>
       offerUntil(
@@ -39,10 +44,11 @@ const setting = Effect.gen(function*() {
 })
 
 const log: Array<string> = []
-const live = (name: string, test: (its: Effect.Success<typeof setting>) => Effect.Effect<void, unknown>) =>
+const live = (name: string, test: (its: Effect.Success<typeof setting>) => Effect.Effect<void, unknown, Scope.Scope | FileSystem.FileSystem>) =>
   it.live(name, () =>
     Effect.flatMap(setting, test).pipe(
       Effect.scoped,
+      Effect.provide(NodeServices.layer),
       Effect.provideService(ReplaceAfter, "300 millis"),
       Effect.provide(Logger.layer([Logger.make(({ message }) => void log.push(String(message)))]))
     ))
@@ -82,6 +88,16 @@ describe("transactions that get stuck at L1", () => {
       assert.strictEqual(yield* paid, 10n ** 18n)
     }))
 
+  live("are sent again if L1 loses them after the last replacement", ({ chain, isSent, mine, paid, pay }) =>
+    Effect.gen(function*() {
+      // No replacement fits below this limit.
+      const run = yield* Effect.forkChild(pay({ maxPriorityFeePerGas: gwei, minPriorityFeePerGas: gwei }))
+      yield* isSent
+      yield* Effect.promise(() => chain.request({ method: "anvil_dropAllTransactions" } as never))
+      yield* Effect.repeat(Effect.andThen(mine(gwei), Effect.delay(paid, "100 millis")), { until: (wei) => wei > 0n })
+      yield* Fiber.join(run)
+    }))
+
   it.live("are one program's at a time, and another one says that it waits", () => {
     const said: Array<string> = []
     const use = (name: string, time: "4 seconds" | "1 millis") =>
@@ -94,4 +110,47 @@ describe("transactions that get stuck at L1", () => {
       assert.deepStrictEqual(said, ["first", `waiting until another program on this machine has finished its transactions from ${account.address}`, "second"])
     }).pipe(Effect.provide(Logger.layer([Logger.make(({ message }) => void said.push(String(message)))])))
   })
+})
+
+describe("an account without a node follows the node's rules", () => {
+  const call = (nonce: number) => ({ nonce, to: recipient, data: "0x01" }) as const
+
+  live("for the lowest and highest tip, and the margin on gas", ({ chain, url }) =>
+    Effect.gen(function*() {
+      yield* Effect.promise(() => chain.setAutomine(true))
+      const provider = yield* startHostileProvider(url)
+      const sent = []
+      for (const [nonce, suggested] of [90n * gwei, 0n].entries()) {
+        provider.lie("eth_maxPriorityFeePerGas", () => `0x${suggested.toString(16)}`)
+        yield* offerNext({ url: provider.url, chainId: anvil.id, account }, "the call", call(nonce))
+        sent.push(...(yield* Effect.promise(() => chain.getBlock({ includeTransactions: true }))).transactions)
+      }
+      assert.deepStrictEqual(sent.map(({ maxPriorityFeePerGas }) => maxPriorityFeePerGas), [2_500_000_000n, 1_000_000n])
+      const { gasUsed } = yield* Effect.promise(() => chain.getTransactionReceipt({ hash: sent[0]!.hash }))
+      assert.isTrue(10n * sent[0]!.gas > 11n * gasUsed)
+    }))
+
+  live("for the budget, over restarts, also if its provider says that gas cost nothing", ({ chain, url }) =>
+    Effect.gen(function*() {
+      yield* Effect.promise(() => chain.setAutomine(true))
+      const fs = yield* FileSystem.FileSystem
+      const file = `${yield* fs.makeTempDirectoryScoped()}/spendings.json`
+      const provider = yield* startHostileProvider(url)
+      provider.lie("eth_getTransactionReceipt", async (_, ask) => ({ ...await ask() as object, effectiveGasPrice: "0x1" }))
+      const daily = 150_000n * gwei
+      const balance = Effect.promise(() => chain.getBalance({ address: account.address }))
+      const before = yield* balance
+      let nonce = 0
+      const send = Effect.flatMap(
+        budgetInFile(daily, file),
+        (budget) => offerNext({ url: provider.url, chainId: anvil.id, account, budget }, "the call", call(nonce++))
+      )
+      const { message } = yield* Effect.flip(Effect.repeat(send, { times: 40 }))
+      assert.match(message, /of the 0\.00015 ETH for 24 hours are spent\. Wait until 2\d+-.*, or raise dailyBudget/)
+      const lost = before - (yield* balance)
+      assert.isTrue(nonce > 3 && lost < 4n * daily, `${nonce} transactions cost ${lost} wei`)
+
+      yield* fs.writeFileString(file, "{")
+      assert.match((yield* Effect.flip(Effect.andThen(Effect.sync(() => nonce--), send))).message, /Repair .*spendings\.json, or delete it/)
+    }))
 })

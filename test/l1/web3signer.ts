@@ -19,7 +19,7 @@ export interface Asked extends Readonly<Record<"from" | "to" | "data" | "nonce" 
 export const transactionIn = ({ data, gas, maxFeePerGas, maxPriorityFeePerGas, nonce, to, value = "0x0" }: Asked): TransactionSerializable => ({
   type: "eip1559",
   chainId,
-  to: getAddress(to),
+  ...(to === undefined ? {} : { to: getAddress(to) }),
   data,
   value: BigInt(value),
   nonce: Number(nonce),

@@ -6,11 +6,9 @@
  */
 import { Effect } from "effect"
 import { getContractAddress, type Hex } from "viem"
-import { ether, roughEther } from "../../domain/Ether.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
-import { offer } from "../../domain/outbox/GasPolicy.ts"
 import { attempt, DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
-import { explainTooDear, limitOf, marketOf, offerUntil, type Payer, readerOf } from "../../chains/l1/account/Inclusion.ts"
+import { offerUntil, type Payer, readerOf } from "../../chains/l1/account/Inclusion.ts"
 
 /** The account that creates contracts. */
 export interface Creator extends Payer {
@@ -80,63 +78,4 @@ export const createContracts = Effect.fn("createContracts")(function*(
   }
   // This also creates again what a reorganisation of L1 has removed.
   if (confirmations > 1) { for (const creation of creations) yield* create(creation, confirmations) }
-})
-
-/** What creations cost. */
-export interface CreationCost {
-  /** Number of contracts that L1 does not have yet. */
-  readonly contracts: number
-  readonly gas: bigint
-  /** At L1's present price of gas. */
-  readonly wei: bigint
-  /** The creator's limit, or else twice the first offer, so that a transaction can be replaced, up to the usual limit. */
-  readonly maxFeePerGas: bigint
-}
-
-/**
- * Executes the creations that L1 does not have yet, without sending them. So a constructor's refusal, or an account without enough ether, is
- * known before anything is spent.
- *
- * @param payments what the account pays afterwards, in wei
- */
-export const rehearse = Effect.fn("rehearse")(function*(
-  by: Creator,
-  creations: ReadonlyArray<Creation>,
-  payments: bigint
-): Effect.fn.Return<CreationCost, DeploymentFailed> {
-  const client = readerOf(by)
-  const account = by.account.address
-  const included = yield* attempt("asking L1 for the account's nonce", () => client.getTransactionCount({ address: account }))
-  const created: Array<{ readonly address: Address; readonly code: Hex }> = []
-  let gas = 0n
-  for (const { address, data, name } of creations.filter(({ nonce }) => nonce >= included)) {
-    const stateOverride = [...created]
-    const [needed, { data: code }] = yield* attempt(
-      `trying ${name}`,
-      () => Promise.all([client.estimateGas({ data, stateOverride }), client.call({ data, stateOverride })])
-    )
-    created.push({ address, code: code! })
-    gas += needed
-  }
-  const step = "comparing the cost with the account's balance"
-  const [market, balance] = yield* attempt(step, () => Promise.all([marketOf(client), client.getBalance({ address: account })]))
-  const limit = limitOf(by)
-  const { maxFeePerGas } = yield* Effect.mapError(
-    Effect.fromResult(offer(market, limit)),
-    (dear) => new DeploymentFailed({ step, reason: explainTooDear(dear) })
-  )
-  const wei = gas * (market.baseFee + market.priorityFee)
-  const needed = gas * maxFeePerGas + payments
-  if (balance < needed) {
-    const reason = `${account} has ${ether(balance)}, and needs ${roughEther(needed)}, because gas may become dearer meanwhile. At the present price, it pays ${
-      roughEther(wei + payments)
-    }`
-    return yield* new DeploymentFailed({ step, reason })
-  }
-  return {
-    contracts: created.length,
-    gas,
-    wei,
-    maxFeePerGas: by.maxFeePerGas === undefined && 2n * maxFeePerGas < limit.price ? 2n * maxFeePerGas : limit.price
-  }
 })

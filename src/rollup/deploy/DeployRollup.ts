@@ -2,10 +2,9 @@
  * Deploys a rollup as its configuration says, and writes the files that its provers need. The process can be killed at any moment: the next run
  * completes the same deployment.
  */
-import { Duration, Effect, FileSystem, Redacted, Schema } from "effect"
+import { Duration, Effect, FileSystem, Schema } from "effect"
 import { dirname, join, resolve } from "node:path"
 import { concat, keccak256 } from "viem"
-import { privateKeyToAccount } from "viem/accounts"
 import { ProverGas, type Wei } from "../../domain/Amount.ts"
 import { explainCondition } from "../../domain/Condition.ts"
 import { beyondReach } from "../../domain/settling/Reach.ts"
@@ -14,7 +13,7 @@ import { ether, roughEther } from "../../domain/Ether.ts"
 import { settlementGasOf } from "../../domain/fees/Quote.ts"
 import { usualRule } from "../../domain/fees/ProverPrice.ts"
 import { Address, Bytes32, toAddress } from "../../domain/Hash.ts"
-import { rehearse } from "./ContractCreation.ts"
+import { rehearse } from "./Rehearsal.ts"
 import { carryOut, type DeployOptions, expectChain, planDeployment, startDeployment } from "./Deploy.ts"
 import { Deployment, readDeployment, writeDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { findProblem } from "../../chains/l1/contracts/DeploymentCheck.ts"
@@ -23,7 +22,7 @@ import { readerOf, withAccount } from "../../chains/l1/account/Inclusion.ts"
 import { defaultConfirmations, JoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
 import { readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
-import { readPrivateKey } from "../../platform/config/PrivateFile.ts"
+import { openRollupAccount } from "../RollupAccount.ts"
 import { configuredDeployment, readRollup } from "./ConfiguredRollup.ts"
 import { fillReserve } from "../../chains/l1/account/Registration.ts"
 
@@ -54,14 +53,13 @@ export class DeploymentDiffers extends Schema.TaggedError<DeploymentDiffers>()("
 /** Reads a configuration and the deployer's key. */
 const readDeployable = Effect.fnUntraced(function*(path: string) {
   const rollup = yield* readRollup(path)
-  const { chainId, confirmations = isDevelopmentChain(chainId) ? 1 : defaultConfirmations, keyFile, maxFeePerGas, url } = rollup.file.l1
+  const { chainId, confirmations = isDevelopmentChain(chainId) ? 1 : defaultConfirmations, url } = rollup.file.l1
   const options = {
     ...rollup.contracts,
     url,
     chainId,
     confirmations,
-    ...(maxFeePerGas === undefined ? {} : { maxFeePerGas }),
-    account: privateKeyToAccount(Redacted.value(yield* readPrivateKey(rollup.at(keyFile))))
+    ...yield* openRollupAccount(rollup.file, rollup.at)
   } satisfies DeployOptions
   return { ...rollup, options }
 })

@@ -8,6 +8,9 @@ import type { Wei } from "../../../domain/Amount.ts"
 import { ether } from "../../../domain/Ether.ts"
 import { type Address, toAddress, zeroAddress } from "../../../domain/Hash.ts"
 import { defaultParameters } from "../../../domain/contracts/ProtocolParameters.ts"
+import { marketWithin } from "../../../domain/outbox/Bid.ts"
+import { gasLimit } from "../../../domain/outbox/TransactionSize.ts"
+import { limitsOf } from "./Bidding.ts"
 import { proverRegistryAbi, rewardVaultAbi } from "../contracts/abi.ts"
 import { L1StepFailed, onL1Step } from "./AccountSteps.ts"
 import type { Deployment } from "../contracts/Deployment.ts"
@@ -21,15 +24,9 @@ export interface RollupContracts {
 }
 
 /** The contracts, and the account that pays for the rollup's transactions. */
-export interface PaidContracts extends RollupContracts, Pick<Payer, "account" | "maxFeePerGas" | "shared"> {}
+export interface PaidContracts extends RollupContracts, Omit<Payer, "url" | "chainId"> {}
 
-export const payerOf = ({ account, deployment: { chainId }, maxFeePerGas, shared, url }: PaidContracts): Payer => ({
-  url,
-  chainId,
-  account,
-  maxFeePerGas,
-  shared
-})
+export const payerOf = (contracts: PaidContracts): Payer => ({ ...contracts, chainId: contracts.deployment.chainId })
 
 /**
  * Sends a transaction unless L1 shows that it is not needed. Returns what it paid.
@@ -90,8 +87,10 @@ const bondDue = (contracts: PaidContracts, maxBond: bigint) => async (client: Pu
   return bond
 }
 
-/** Gas for naming the payee and registering, doubled because an offer allows for a higher base fee. */
-const joiningGas = 400_000n
+const registration = ({ deployment: { provers } }: PaidContracts) => ({
+  to: provers,
+  data: encodeFunctionData({ abi: proverRegistryAbi, functionName: "register" })
+})
 
 /** Fails as {@link registerProver} would, and sends nothing. */
 export const expectRegistrable = (contracts: PaidContracts, maxBond: bigint) =>
@@ -99,8 +98,13 @@ export const expectRegistrable = (contracts: PaidContracts, maxBond: bigint) =>
     const client = readerOf(payerOf(contracts))
     const bond = await bondDue(contracts, maxBond)(client, await client.getBlockNumber())
     if (bond === undefined) return
-    const [balance, { baseFee, priorityFee }] = await Promise.all([client.getBalance({ address: contracts.account.address }), marketOf(client)])
-    const gas = joiningGas * (baseFee + priorityFee)
+    const { address } = contracts.account
+    const [balance, market] = await Promise.all([client.getBalance({ address }), marketOf(client)])
+    if (balance < bond) throw new Error(`it has ${ether(balance)}, and needs ${ether(bond)} for the bond, and more for gas. Send ether to it`)
+    const estimate = await client.estimateGas({ account: address, ...registration(contracts), value: bond })
+    const { baseFee, priorityFee } = marketWithin(limitsOf(contracts), market)
+    // Naming the payee takes less gas than registering. An offer allows for twice the base fee.
+    const gas = 2n * gasLimit(estimate) * (2n * baseFee + priorityFee)
     if (balance < bond + gas) throw new Error(`it has ${ether(balance)}, and needs ${ether(bond)} for the bond and ${ether(gas)} for gas. Send ether to it`)
   })
 
@@ -109,10 +113,8 @@ export const expectRegistrable = (contracts: PaidContracts, maxBond: bigint) =>
  *
  * @param maxBond the most that it pays, because the contracts may be hostile
  */
-export const registerProver = (contracts: PaidContracts, maxBond: bigint = defaultParameters.bond) => {
-  const call = { to: contracts.deployment.provers, data: encodeFunctionData({ abi: proverRegistryAbi, functionName: "register" }) }
-  return sendOnce(contracts, `registering prover ${contracts.account.address}`, call, bondDue(contracts, maxBond))
-}
+export const registerProver = (contracts: PaidContracts, maxBond: bigint = defaultParameters.bond) =>
+  sendOnce(contracts, `registering prover ${contracts.account.address}`, registration(contracts), bondDue(contracts, maxBond))
 
 /**
  * Lets L1 pay out a prover's rewards to another address, unless it does already (RW-5). Only that address can change it afterwards.

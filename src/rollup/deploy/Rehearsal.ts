@@ -1,0 +1,112 @@
+/**
+ * Tries a deployment without sending it. So a constructor's refusal, or too little ether, is known
+ * before anything is spent.
+ */
+import { Clock, Effect, Result } from "effect"
+import { type Hex, type PublicClient, size } from "viem"
+import { explainNoBid, limitsOf, marketOf } from "../../chains/l1/account/Bidding.ts"
+import { spendingsBeside } from "../../chains/l1/account/GasBudget.ts"
+import { readerOf } from "../../chains/l1/account/Inclusion.ts"
+import { revertOf } from "../../chains/l1/Calls.ts"
+import { attempt, DeploymentFailed, reasonOf } from "../../chains/l1/contracts/DeploymentFailed.ts"
+import { ether, roughEther } from "../../domain/Ether.ts"
+import { type Address, toAddress } from "../../domain/Hash.ts"
+import { bidFor, marketWithin } from "../../domain/outbox/Bid.ts"
+import type { Creation, Creator } from "./ContractCreation.ts"
+
+/** What creations cost. */
+export interface CreationCost {
+  /** Number of contracts that L1 does not have yet. */
+  readonly contracts: number
+  readonly gas: bigint
+  /** At L1's present price of gas. */
+  readonly wei: bigint
+  /** The creator's limit, or else twice the first offer, so that a transaction can be replaced, up to the usual limit. */
+  readonly maxFeePerGas: bigint
+}
+
+/** The contracts that a creation finds on L1, if all before it have succeeded. */
+type Earlier = Array<{ readonly address: Address; readonly code: Hex }>
+
+/**
+ * Makes a request that pretends that the earlier contracts exist. Returns undefined if the provider
+ * does not take it, because such a state override is not part of the standard.
+ */
+const ifSupported = <A>(step: string, request: () => Promise<A>): Effect.Effect<A | undefined, DeploymentFailed> =>
+  Effect.catch(
+    Effect.tryPromise({ try: request, catch: (error) => error }),
+    (error) => revertOf(error) === undefined ? Effect.undefined : Effect.fail(new DeploymentFailed({ step, reason: reasonOf(error) }))
+  )
+
+/** Executes a creation. Returns its gas and its code, as far as the provider tells them. */
+const tryCreation = Effect.fnUntraced(function*(client: PublicClient, { data, name }: Creation, earlier: Earlier | undefined) {
+  const step = `trying ${name}`
+  if (earlier?.length === 0) {
+    const [gas, { data: code }] = yield* attempt(step, () => Promise.all([client.estimateGas({ data }), client.call({ data })]))
+    return { gas, code }
+  }
+  const stateOverride = earlier && [...earlier]
+  const called = stateOverride && (yield* ifSupported(step, () => client.call({ data, stateOverride })))
+  // A failed estimate says nothing: the provider may have refused or ignored the earlier contracts.
+  const estimate = (more: { stateOverride?: Earlier }) => Effect.orElseSucceed(attempt(step, () => client.estimateGas({ data, ...more })), () => undefined)
+  const gas = (stateOverride && (yield* estimate({ stateOverride }))) ?? (yield* estimate({}))
+  return { gas, code: called?.data }
+})
+
+/** The gas of all creations. Those that L1 cannot estimate count by their size. */
+const estimateAll = Effect.fnUntraced(function*(client: PublicClient, creations: ReadonlyArray<Creation>) {
+  let earlier: Earlier | undefined = []
+  const known = { gas: 0n, bytes: 0n }
+  const unknown: Array<Creation> = []
+  for (const creation of creations) {
+    const { code, gas }: Effect.Success<ReturnType<typeof tryCreation>> = yield* tryCreation(client, creation, earlier)
+    earlier = code === undefined ? undefined : earlier && [...earlier, { address: creation.address, code }]
+    if (gas === undefined) unknown.push(creation)
+    else Object.assign(known, { gas: known.gas + gas, bytes: known.bytes + BigInt(size(creation.data)) })
+  }
+  if (unknown.length === 0) return known.gas
+  const names = unknown.map(({ name }) => name).join(", ")
+  yield* Effect.logWarning(`L1's provider cannot estimate ${names} before the other contracts exist, so the cost is approximate`)
+  return known.gas + unknown.reduce((sum, { data }) => sum + BigInt(size(data)), 0n) * known.gas / known.bytes
+})
+
+/**
+ * Executes the creations that L1 does not have yet, and compares their cost with the account's limits.
+ *
+ * @param payments what the account pays afterwards, in wei
+ */
+export const rehearse = Effect.fn("rehearse")(function*(
+  by: Creator,
+  creations: ReadonlyArray<Creation>,
+  payments: bigint
+): Effect.fn.Return<CreationCost, DeploymentFailed> {
+  const client = readerOf(by)
+  const { address } = by.account
+  const next = yield* attempt("asking L1 for the account's nonce", () => client.getTransactionCount({ address }))
+  const missing = creations.filter(({ nonce }) => nonce >= next)
+  const gas = yield* estimateAll(client, missing)
+
+  const step = "comparing the cost with the account's balance"
+  const [market, balance] = yield* attempt(step, () => Promise.all([marketOf(client), client.getBalance({ address })]))
+  const spendings = yield* Effect.mapError(
+    spendingsBeside(by.budget, { account: toAddress(address), nonce: next }),
+    ({ reason, step }) => new DeploymentFailed({ step, reason })
+  )
+  const limits = limitsOf(by)
+  const { baseFee, priorityFee } = marketWithin(limits, market)
+  const wei = gas * (baseFee + priorityFee)
+  // All creations count as one transaction here. They need not fit into one block.
+  const funds = { now: yield* Clock.currentTimeMillis, market: { baseFee, priorityFee }, balance, spendings }
+  const bid = bidFor(limits, funds, { gas, value: payments })
+  if (Result.isFailure(bid)) {
+    const hold = bid.failure
+    const reason = hold._tag !== "AccountEmpty" ? explainNoBid(hold, address) : (
+      `${address} has ${ether(balance)}, and needs ${roughEther(hold.needed)}, because gas may become dearer meanwhile. ` +
+      `At the present price, it pays ${roughEther(wei + payments)}`
+    )
+    return yield* new DeploymentFailed({ step, reason })
+  }
+  const doubled = 2n * bid.success.fees.maxFeePerGas
+  const maxFeePerGas = by.maxFeePerGas === undefined && doubled < limits.maxFeePerGas ? doubled : limits.maxFeePerGas
+  return { contracts: missing.length, gas, wei, maxFeePerGas }
+})
