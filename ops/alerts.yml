@@ -34,6 +34,22 @@ groups:
           summary: "The disk of the data folder has less than 1 GB left."
           description: "Free at least 1 GB on the disk of FOLDER."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSettlingStalled
+        expr: "lignum_condition{code=\"SettlingStalled\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "Checkpoints wait, nothing brings the next update closer, and no other alarm explains it."
+          description: "Do what the alarm says. It names what the node waits for."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumJobQuarantined
+        expr: "lignum_condition{code=\"JobQuarantined\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "The node has given up a job, and the tip cannot pass its block without it."
+          description: "Fix what the failure names, and run `lignum jobs retry JOB`."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRoleFailing
         expr: "lignum_condition{code=\"RoleFailing\"} == 1"
         labels:

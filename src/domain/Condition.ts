@@ -177,6 +177,21 @@ export const conditions = {
     message: ({ folder, free }) => `the disk of ${folder} has ${Math.floor(free / 1e6)} MB left`,
     cure: ({ folder }) => `Free at least 1 GB on the disk of ${folder}.`
   }),
+  SettlingStalled: kind({
+    severity: "blocking",
+    meaning: "Checkpoints wait, nothing brings the next update closer, and no other alarm explains it.",
+    facts: { tip: BlockNumber, reason: Schema.String, cure: Schema.String },
+    message: ({ reason, tip }) => `checkpoints wait, and the tip stays at block ${tip}: ${reason}`,
+    cure: ({ cure }) => cure,
+    usualCure: "Do what the alarm says. It names what the node waits for."
+  }),
+  JobQuarantined: kind({
+    severity: "blocking",
+    meaning: "The node has given up a job, and the tip cannot pass its block without it.",
+    facts: { job: Schema.String, subject: Schema.String, failure: Schema.String },
+    message: ({ failure, subject }) => `${subject} is quarantined, and the tip cannot pass it: ${failure}`,
+    cure: ({ job }) => `Fix what the failure names, and run ${shellCommand("lignum", "jobs", "retry", job)}.`
+  }),
   RoleFailing: kind({
     severity: "blocking",
     meaning: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures.",

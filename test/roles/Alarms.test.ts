@@ -2,6 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
+import { scopedAlarms } from "../../src/platform/telemetry/ScopedAlarms.ts"
 
 const present = Effect.gen(function*() {
   const { changes } = yield* Alarms
@@ -38,5 +39,17 @@ describe("Alarms", () => {
       assert.deepStrictEqual(yield* told, [["the ledger does not answer: no witnesses", 0]])
       yield* alarms.end("LedgerUnavailable", "", "witnesses")
       assert.deepStrictEqual(yield* told, [])
+    }).pipe(Effect.provide(Alarms.layer)))
+
+  it.effect("end two minutes after their role, unless its next life finds them again", () =>
+    Effect.gen(function*() {
+      const alarms = yield* Alarms
+      const [gone, lasting] = [{ _tag: "ClockOff", behind: 30 }, { _tag: "ProofsNotTaken", system: "groth16" }]
+      yield* Effect.scoped(Effect.flatMap(scopedAlarms(alarms), ({ raise }) => Effect.andThen(raise(gone), raise(lasting))))
+      yield* TestClock.adjust("1 minute")
+      yield* (yield* scopedAlarms(alarms)).raise(lasting)
+      assert.lengthOf(yield* present, 2)
+      yield* TestClock.adjust("1 minute")
+      assert.deepStrictEqual((yield* present).map(({ cause, since }) => [cause, since]), [[lasting, 0]])
     }).pipe(Effect.provide(Alarms.layer)))
 })

@@ -2,11 +2,14 @@
  * Holds the node's alarms. An alarm is one record from start to end. The log has a line for its start and its end, and a reminder every
  * hour in between.
  */
-import { Clock, Context, Duration, Effect, Layer, Schedule, Stream, SubscriptionRef } from "effect"
+import { Clock, Context, Duration, Effect, FiberMap, Layer, Schedule, Stream, SubscriptionRef } from "effect"
 import { Alarm } from "../../domain/Alarm.ts"
 import { type Condition, type ConditionCode, subjectOf } from "../../domain/Condition.ts"
 
 const reminderInterval = Duration.hours(1)
+
+/** Long enough for a role to restart and to find a condition again. */
+const releaseDelay = Duration.minutes(2)
 
 const withCode = (code: ConditionCode, log: Effect.Effect<void>) => Effect.annotateLogs(log, { code })
 
@@ -34,6 +37,8 @@ export class Alarms extends Context.Service<Alarms, {
   readonly raise: (cause: Condition, finder?: string) => Effect.Effect<void>
   /** Ends an alarm for a finder. `subject` is the one of `subjectOf`. */
   readonly end: (code: ConditionCode, subject?: string, finder?: string) => Effect.Effect<void>
+  /** Ends an alarm after two minutes, unless its finder raises it again. It is for a finder that stops, and may start again. */
+  readonly release: (code: ConditionCode, subject?: string, finder?: string) => Effect.Effect<void>
   /** The active alarms, oldest first: the current ones at once, then every change. */
   readonly changes: Stream.Stream<ReadonlyArray<Alarm>>
 }>()("lignum/Alarms") {
@@ -52,26 +57,34 @@ export class Alarms extends Context.Service<Alarms, {
       })
       yield* Effect.forkScoped(Effect.repeat(Effect.delay(remind, reminderInterval), Schedule.forever))
 
+      const released = yield* FiberMap.make<string>()
+      const end = Effect.fnUntraced(function*(code: ConditionCode, subject = "", finder = "") {
+        const key = keyOf(code, subject)
+        const known = (yield* SubscriptionRef.get(on)).get(key)
+        const alarm = known?.get(finder)
+        if (known === undefined || alarm === undefined) return
+        yield* SubscriptionRef.update(on, (all) => without(all, key, finder))
+        if (known.size > 1) return
+        const lasted = Duration.format(Duration.millis((yield* Clock.currentTimeMillis) - alarm.since))
+        yield* withCode(code, Effect.logInfo(`the alarm is over after ${lasted}: ${alarm.message}`))
+      })
+
       return Alarms.of({
         raise: Effect.fnUntraced(function*(cause, finder = "") {
           const now = yield* Clock.currentTimeMillis
           const key = keyOf(cause._tag, subjectOf(cause))
+          yield* FiberMap.remove(released, `${key} ${finder}`)
           const known = (yield* SubscriptionRef.get(on)).get(key) ?? new Map<string, Alarm>()
           const alarm = new Alarm({ cause, since: [...known.values()][0]?.since ?? now })
           if (known.get(finder)?.message === alarm.message) return
           yield* SubscriptionRef.update(on, (all) => new Map(all).set(key, new Map(all.get(key)).set(finder, alarm)))
           if (known.size === 0) yield* withCode(cause._tag, Effect.logError(`${alarm.message}. ${alarm.cure}`))
         }),
-        end: Effect.fnUntraced(function*(code, subject = "", finder = "") {
-          const key = keyOf(code, subject)
-          const known = (yield* SubscriptionRef.get(on)).get(key)
-          const alarm = known?.get(finder)
-          if (known === undefined || alarm === undefined) return
-          yield* SubscriptionRef.update(on, (all) => without(all, key, finder))
-          if (known.size > 1) return
-          const lasted = Duration.format(Duration.millis((yield* Clock.currentTimeMillis) - alarm.since))
-          yield* withCode(code, Effect.logInfo(`the alarm is over after ${lasted}: ${alarm.message}`))
-        }),
+        end,
+        release: (code, subject = "", finder = "") => {
+          const endLater = Effect.interruptible(Effect.delay(end(code, subject, finder), releaseDelay))
+          return Effect.asVoid(FiberMap.run(released, `${keyOf(code, subject)} ${finder}`, endLater, { onlyIfMissing: true }))
+        },
         changes: Stream.map(SubscriptionRef.changes(on), shown)
       })
     })

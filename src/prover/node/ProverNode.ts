@@ -11,11 +11,13 @@ import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { scopedAlarms } from "../../platform/telemetry/ScopedAlarms.ts"
 import { CheckpointWatcher, CheckpointWatcherRpcs } from "../roles/CheckpointWatcher.ts"
 import { FeeController, FeeControllerRpcs, type FeeOptions } from "../roles/FeeController.ts"
 import { watchedL1 } from "../roles/L1Watch.ts"
 import { Outbox, OutboxOptions } from "../roles/Outbox.ts"
 import { watchDatabase, watchRows } from "../roles/Outages.ts"
+import { ProgressMemory } from "../roles/ProgressWatch.ts"
 import { ProofExchange, ProofExchangeRpcs } from "../roles/ProofExchange.ts"
 import { ProverPool, ProverPoolRpcs } from "../roles/ProverPool.ts"
 import { RewardAuditor, RewardAuditorRpcs } from "../roles/RewardAuditor.ts"
@@ -78,11 +80,12 @@ const child = <Self, R>(
   name: RoleName,
   server: Layer.Layer<never, never, Self | RoleTransport>,
   layer: Layer.Layer<Self, never, R>
-): Child<Exclude<R, RoleFibers> | RoleTransport> => ({
+): Child<Exclude<R, RoleFibers> | RoleTransport | Alarms> => ({
   name,
   start: Layer.build(server.pipe(Layer.provide(layer), Layer.provideMerge(RoleFibers.layer))).pipe(
-    Effect.map((built) => Context.get(built, RoleFibers).failure)
-  ) as Child<Exclude<R, RoleFibers> | RoleTransport>["start"]
+    Effect.map((built) => Context.get(built, RoleFibers).failure),
+    Effect.provideServiceEffect(Alarms, Effect.flatMap(Alarms, scopedAlarms))
+  ) as Child<Exclude<R, RoleFibers> | RoleTransport | Alarms>["start"]
 })
 
 /** Failures in a row after which the operator is told that this host cannot prove. */
@@ -130,7 +133,7 @@ export const alarmed = (alarms: Alarms["Service"], options: SupervisorOptions = 
 })
 
 /** The services that the children need beside the ports. */
-export type RoleSurroundings = Roles | RollupView | Outbox | Alarms | ProofGossip | L1 | SystemsInUse
+export type RoleSurroundings = Roles | RollupView | Outbox | Alarms | ProofGossip | L1 | SystemsInUse | ProgressMemory
 
 /** The seven roles as supervised children, in the order in which they are started. */
 export const roleChildren: ReadonlyArray<Child<NodePorts | RoleSurroundings | RoleTransport>> = [
@@ -149,11 +152,15 @@ export const roleChildren: ReadonlyArray<Child<NodePorts | RoleSurroundings | Ro
  * them.
  */
 export const roleSurroundings: Effect.Effect<Context.Context<RoleSurroundings>, never, NodePorts | RoleTransport | Scope.Scope> = Effect.gen(function*() {
-  const alarms = Option.match(yield* Effect.serviceOption(Alarms), { onNone: () => Alarms.layer, onSome: Layer.succeed(Alarms) })
+  const alarms = Option.match(yield* Effect.serviceOption(Alarms), {
+    onNone: () => Alarms.layer,
+    onSome: (given) => Layer.effect(Alarms, scopedAlarms(given))
+  })
   const { note, putNote } = yield* Store
   const roles = yield* Layer.build(
-    Layer.merge(
+    Layer.mergeAll(
       connectRoles,
+      ProgressMemory.layer,
       Layer.merge(outbox, SystemsInUse.layer).pipe(Layer.provideMerge(RollupView.layer), Layer.provideMerge(watchedL1), Layer.provideMerge(alarms))
     )
   ).pipe(

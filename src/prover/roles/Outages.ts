@@ -20,15 +20,19 @@ const interval = Duration.seconds(10)
 export const makeOutage = Effect.fnUntraced(function*(code: OutageCode, finder?: string, alarmAfter = grace) {
   const alarms = yield* Alarms
   let since: number | undefined
+  /** The role may have raised the alarm before it restarted. */
+  let mayBeOn = true
   return {
     goesOn: Effect.fnUntraced(function*(reason: string, invalid = false) {
       const now = yield* Clock.currentTimeMillis
       since ??= now
+      mayBeOn = true
       if (now - since >= Duration.toMillis(alarmAfter)) yield* alarms.raise({ _tag: code, reason, ...(invalid && { invalid }) }, finder)
     }),
     over: Effect.suspend(() => {
-      if (since === undefined) return Effect.void
+      if (!mayBeOn) return Effect.void
       since = undefined
+      mayBeOn = false
       return alarms.end(code, "", finder)
     })
   }

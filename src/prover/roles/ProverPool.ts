@@ -128,17 +128,21 @@ const missingHostGrace = Duration.minutes(1)
 const whyIdle = ({ hosts }: JobsView): Idle =>
   hosts.length === 0 ? { _tag: "NoHost" } : hosts.every(({ draining }) => draining) ? { _tag: "HostsStopping" } : { _tag: "NothingWaits" }
 
+/** The proofs that the hosts work on. */
+export const runningProofs = ({ hosts }: JobsView): ReadonlyArray<RunningProof> =>
+  hosts.flatMap(({ name, running }) =>
+    running.flatMap(({ fraction, job, since, stage }) =>
+      Option.toArray(Option.map(aboutOf(job), ({ block, kind }) => ({ kind, block: block.number, host: name, stage, fraction, since })))
+    )
+  )
+
 const statusOf = (view: JobsView): PoolStatus => {
   const { counts, hosts } = view
   const capacity = hosts.reduce((sum, { can, draining }) => sum + (draining ? 0 : can.slots - (can.forUpdates ?? 0)), 0)
   return new PoolStatus({
     capacity,
     hosts: hosts.map(({ can: { slots }, draining, name }) => ({ name, slots, draining })),
-    running: hosts.flatMap(({ name, running }) =>
-      running.flatMap(({ fraction, job, since, stage }) =>
-        Option.toArray(Option.map(aboutOf(job), ({ block, kind }) => ({ kind, block: block.number, host: name, stage, fraction, since })))
-      )
-    ),
+    running: runningProofs(view),
     waiting: counts.ready,
     quarantined: counts.quarantined,
     idle: counts.running < capacity || capacity === 0 ? whyIdle(view) : null

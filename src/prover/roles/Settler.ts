@@ -31,6 +31,7 @@ import { logEvent } from "../../platform/telemetry/Log.ts"
 import { makeObstacleOf } from "./obstacleOf.ts"
 import { watchOffice } from "./OfficeWatch.ts"
 import { Outbox, type OutboxNews, type OutboxOptions } from "./Outbox.ts"
+import { ProgressWatch } from "./ProgressWatch.ts"
 import { makeRedundancy } from "./RedundancyTurns.ts"
 import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { TreePlanner } from "./TreePlanner.ts"
@@ -137,7 +138,12 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
       const status = yield* SubscriptionRef.make(
         new SettlerStatus({ activity: { _tag: "Starting" }, redundancy: null, turn: null, balance: null, inFlight: null, lastSettled: null })
       )
-      const change = (part: Partial<typeof SettlerStatus.Type>) => SubscriptionRef.update(status, (now) => new SettlerStatus({ ...now, ...part }))
+      const progress = yield* ProgressWatch.start({ patience: options.patience, parameters, tick })
+      const change = (part: Partial<typeof SettlerStatus.Type>) =>
+        SubscriptionRef.update(status, (now) => {
+          if (part.activity !== undefined) progress.hearActivity(part.activity)
+          return new SettlerStatus({ ...now, ...part })
+        })
       const say = (activity: Activity) => change({ activity })
 
       const trace = makeUpdateTrace()
@@ -243,7 +249,8 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
         const [proof] = yield* store.proofPage(tip.number, undefined, 1, id)
         if (proof !== undefined) memory = { provenAtStart: tip.hash }
         // The tick makes time limits expire, and repeats requests that L1 did not answer.
-        yield* Stream.zipLatest(rollup.changes, planner.changes()).pipe(
+        const plans = Stream.tap(planner.changes(), (view) => Effect.sync(() => progress.hearPlanner(view)))
+        yield* Stream.zipLatest(rollup.changes, plans).pipe(
           Stream.zipLatest(Stream.fromSchedule(Schedule.spaced(tick))),
           Stream.buffer({ capacity: 1, strategy: "sliding" }),
           Stream.runForEach(([[seen, known]]) => settle(seen, known))

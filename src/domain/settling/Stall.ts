@@ -1,0 +1,45 @@
+/**
+ * Decides whether settling has stalled, and which quarantined job holds it up (ND-5). It is pure.
+ *
+ * Each step has a time of its own, which only progress in that step resets. So a long wait that is
+ * in order does not count against the next step, and a loop over several steps is still noticed.
+ */
+import type { PlannerView } from "../planning/PlannerView.ts"
+import type { Awaited } from "./Awaited.ts"
+
+/** What is known since the tip last moved. */
+export interface StallMemory {
+  /** By step: its furthest progress, and the milliseconds spent in the step since then. */
+  readonly steps: ReadonlyMap<string, { readonly progress: number; readonly spent: number }>
+  /** The step that has run out of time, if one has. */
+  readonly stalledAt: Awaited | undefined
+  /** The milliseconds since the node last waited for that step. */
+  readonly awayFor: number
+}
+
+export const noStall: StallMemory = { steps: new Map(), stalledAt: undefined, awayFor: 0 }
+
+/** A loop comes back to its step within this many milliseconds. */
+const longestLoop = 2 * 60_000
+
+/** Counts some milliseconds of waiting. A stall ends with progress, or when its step is left for good. */
+export const afterWaiting = (memory: StallMemory, awaited: Awaited, elapsed: number): StallMemory => {
+  const { allowed, progress, step } = awaited
+  const known = memory.steps.get(step)
+  const advances = known === undefined || progress > known.progress
+  const record = advances ? { progress, spent: 0 } : { ...known, spent: known.spent + elapsed }
+  const steps = new Map(memory.steps).set(step, record)
+  const awayFor = memory.awayFor + elapsed
+  const isInLoop = !advances && memory.stalledAt !== undefined && memory.stalledAt.step !== step && awayFor <= longestLoop
+  if (isInLoop) return { steps, stalledAt: memory.stalledAt, awayFor }
+  return { steps, stalledAt: record.spent > allowed ? awaited : undefined, awayFor: 0 }
+}
+
+/** Whether the tip cannot pass a quarantined job's last block. Another prover's proof may replace it. */
+export const blocksTheTip = (
+  { block, kind }: { readonly kind: string; readonly block: number },
+  { completeTo, provenTo, quarantined, tip }: Pick<PlannerView, "tip" | "provenTo" | "completeTo" | "quarantined">
+): boolean =>
+  kind === "block"
+    ? block === provenTo.number + 1 && quarantined.some((number) => number === block)
+    : block > (kind === "merge" ? completeTo : tip.number) && block <= provenTo.number
