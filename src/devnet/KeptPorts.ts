@@ -1,12 +1,13 @@
 /**
  * The loopback ports of a devnet. Its data folder keeps them, so that nodes that joined the devnet find it again after a restart.
  */
-import { Effect, FileSystem, Schedule, Schema } from "effect"
+import { Effect, FileSystem, Schema } from "effect"
 import { join } from "node:path"
 import { defaulting } from "../domain/Defaulting.ts"
 import { readConfigurationFile, writeJson } from "../platform/config/ConfigurationFile.ts"
 import { freePorts, tryPort } from "../platform/net/FreePorts.ts"
 import type { DevnetConfig } from "./DevnetConfig.ts"
+import { retry } from "../platform/telemetry/Retry.ts"
 
 const Port = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 }))
 
@@ -30,7 +31,7 @@ export class PortTaken extends Schema.TaggedError<PortTaken>()("PortTaken", { po
 /** Waits until a port is free. If an earlier run of the devnet was killed, its processes may need a few seconds to end. */
 const awaitFree = (port: number, path: string) =>
   Effect.tryPromise({ try: () => tryPort(port), catch: () => new PortTaken({ port, path }) }).pipe(
-    Effect.retry({ schedule: Schedule.spaced("250 millis"), times: 40 })
+    retry({ what: `use port ${port}`, pause: "250 millis", times: 40 })
   )
 
 const fileIn = (folder: string) => join(folder, "ports.json")

@@ -2,13 +2,14 @@
  * Runs the PostgreSQL that is installed on this machine, as a child process that ends when this process ends, even if it is killed.
  * Acknowledged data survives that, and a power failure.
  */
-import { Effect, Exit, FileSystem, Redacted, Schedule, Schema, Scope } from "effect"
+import { Effect, Exit, FileSystem, Redacted, Schema, Scope } from "effect"
 import { spawn } from "node:child_process"
 import { randomBytes } from "node:crypto"
 import { existsSync, readdirSync, realpathSync } from "node:fs"
 import { delimiter, dirname, join, resolve } from "node:path"
 import { freePorts } from "../platform/net/FreePorts.ts"
 import { runWatched } from "../platform/process/Watched.ts"
+import { retry } from "../platform/telemetry/Retry.ts"
 
 /** Postgres did not start. The message includes its output. */
 export class PostgresFailed extends Schema.TaggedError<PostgresFailed>()("PostgresFailed", { folder: Schema.String, output: Schema.String }) {
@@ -144,7 +145,7 @@ export const startPostgres = Effect.fnUntraced(function*(options: {
     startAgain: Effect.gen(function*() {
       life = yield* Scope.fork(outer)
       // After a crash, the remaining processes of the old server must end first.
-      yield* run.pipe(Effect.retry({ schedule: Schedule.spaced("200 millis"), times: 100 }), Effect.orDie)
+      yield* Effect.orDie(retry(run, { what: "start Postgres again", pause: "200 millis", times: 100 }))
     })
   }
 })

@@ -1,12 +1,13 @@
 /**
  * Signs checkpoints for a validator, so that a rollup in any language can collect certificates (CP-2).
  */
-import { Effect, Schedule, Schema } from "effect"
+import { Effect, Schema } from "effect"
 import { CertifiedCheckpoint, Checkpoint, checkpointDigest, QuorumCertificate } from "../domain/Checkpoint.ts"
 import { CheckpointId } from "../domain/Hash.ts"
 import { addSignature, certifyDigest } from "../domain/QuorumCertificate.ts"
 import { readCertification } from "./Certification.ts"
 import { readValidatorKey } from "./ValidatorKeyFile.ts"
+import { retry } from "../platform/telemetry/Retry.ts"
 
 /** The validator cannot sign this checkpoint, for example because its key is not in office. */
 export class CheckpointUnsigned extends Schema.TaggedError<CheckpointUnsigned>()("CheckpointUnsigned", { reason: Schema.String }) {
@@ -33,8 +34,7 @@ export const checkpointSigner = Effect.fn("checkpointSigner")(function*(keyFile:
     Effect.gen(function*() {
       // Read each time, because others may take office at any time (CP-3).
       const { domain, validators } = yield* readCertification(config).pipe(
-        Effect.tapErrorTag("L1StepFailed", (error) => Effect.logWarning(error.message)),
-        Effect.retry({ schedule: Schedule.spaced("5 seconds"), while: ({ _tag }) => _tag === "L1StepFailed" })
+        retry({ what: "read the validators", pause: "5 seconds", reportAfter: 0, while: ({ _tag }) => _tag === "L1StepFailed" })
       )
       const index = validators.publicKeys.indexOf(publicKey)
       if (index < 0) return yield* Effect.fail(new Error(`the key in ${keyFile} is of none of the validators that are in office on L1`))

@@ -8,7 +8,8 @@ import { genesisCheckpoint } from "../domain/Checkpoint.ts"
 import { CheckpointId } from "../domain/Hash.ts"
 import type { L1 } from "../chains/l1/L1.ts"
 import * as ViemL1 from "../chains/l1/ViemL1.ts"
-import { askAgain } from "../chains/ledger/Follower.ts"
+import { askingLedger } from "../chains/ledger/Follower.ts"
+import { retryForever } from "../platform/telemetry/Retry.ts"
 import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
 import { RollupView } from "../chains/l1/RollupView.ts"
@@ -41,12 +42,7 @@ export class GenesisDiffers extends Schema.TaggedError<GenesisDiffers>()("Genesi
 
 /** Connects the `LedgerSource` to L1 until the scope closes. Waits for the ledger. Returns the rollup's state on L1. */
 export const connectToL1 = Effect.fnUntraced(function*(options: L1ConnectionOptions) {
-  const genesis = yield* Effect.flatMap(LedgerSource, (ledger) => ledger.genesis).pipe(
-    Effect.tapError((error) => Effect.logWarning(error.message)),
-    Effect.retry(askAgain),
-    // The schedule never ends, so no error remains.
-    Effect.orDie
-  )
+  const genesis = yield* retryForever((yield* LedgerSource).genesis, { ...askingLedger(), reportAfter: 0 })
   const { id } = genesisCheckpoint(genesis.ref, genesis.stateRoot)
   if (id !== options.deployment.genesis) return yield* new GenesisDiffers({ ledger: id, contracts: options.deployment.genesis })
   const view = yield* Layer.build(layerView(options, options.account))

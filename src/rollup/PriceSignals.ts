@@ -2,7 +2,7 @@
  * Reads what L1 says about the price of proving: the overdue prover gas (FM-2) and the multiplier of the provers' fee signal (FM-3). Both go
  * into the next header. They are consensus' business, so it reads L1 directly and not through a prover's node.
  */
-import { Effect, Schedule, Stream } from "effect"
+import { Effect, Stream } from "effect"
 import { BlockNumber } from "../domain/Amount.ts"
 import { GasTotals, overdueGas } from "../domain/fees/Backlog.ts"
 import { epochOf, multiplierIn, quietSignal } from "../domain/fees/FeeSignal.ts"
@@ -10,6 +10,7 @@ import type { PriceSignals } from "../domain/fees/NextHeader.ts"
 import type { ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
 import { type Rollup, RollupView } from "../chains/l1/RollupView.ts"
+import { retryStream } from "../platform/telemetry/Retry.ts"
 
 /** Answers at once, from what it read last. Nothing is overdue and the multiplier is unknown until {@link PriceSignalReader.follow} has read L1. */
 export interface PriceSignalReader extends PriceSignals {
@@ -25,17 +26,16 @@ export const makePriceSignals = (parameters: ProtocolParameters): PriceSignalRea
   const gas = new GasTotals()
   let last: Rollup | undefined
 
-  const readLedger = Effect.gen(function*() {
+  const blocks = Stream.unwrap(Effect.gen(function*() {
     const ledger = yield* LedgerSource
     const { tip } = yield* (yield* RollupView).present
     const genesis = yield* ledger.genesis
     // A stream that broke may have missed replaced blocks (CP-4). These are beyond the tip, so they are read again.
-    const blocks = ledger.blocks(BlockNumber.make(Math.max(genesis.number, tip.number - before)))
-    yield* Stream.runForEach(blocks, (header) => Effect.sync(() => gas.record(header.number, header.proverGasUsed)))
-  }).pipe(
-    Effect.tapError((error) => Effect.logWarning(error.message)),
-    Effect.retry(Schedule.spaced("1 second")),
-    // The schedule never ends, so no error remains.
+    return ledger.blocks(BlockNumber.make(Math.max(genesis.number, tip.number - before)))
+  }))
+  const readLedger = retryStream(blocks, { what: "read the ledger's blocks", pause: "1 second", reportAfter: 0 }).pipe(
+    Stream.runForEach((header) => Effect.sync(() => gas.record(header.number, header.proverGasUsed))),
+    // It is repeated without a limit, so no error remains.
     Effect.orDie
   )
 

@@ -2,11 +2,12 @@
  * Makes consensus certify the unproven blocks again after L1 has reverted their checkpoints (CP-4). It belongs to consensus, so it reads L1 directly
  * and not through a prover's node.
  */
-import { Effect, Queue, Schedule, Stream } from "effect"
+import { Effect, Queue, Stream } from "effect"
 import type { SeenRevert } from "../chains/l1/RollupState.ts"
 import type { LedgerUnavailable } from "../chains/ledger/LedgerSource.ts"
 import type { Reverted } from "./ledger/LedgerTables.ts"
 import { RollupView } from "../chains/l1/RollupView.ts"
+import { retry } from "../platform/telemetry/Retry.ts"
 
 export interface RevertFollowerOptions {
   /**
@@ -45,8 +46,7 @@ export const followReverts = Effect.fnUntraced(function*(
       Effect.tap((rebuilt) =>
         rebuilt ? Effect.logWarning(`L1 reverted the checkpoints after ${event.headNumber}: the blocks after ${tip.number} get new ones`) : Effect.void
       ),
-      Effect.tapErrorTag("LedgerUnavailable", (error) => Effect.logWarning(error.message)),
-      Effect.retry({ schedule: Schedule.spaced("1 second"), while: ({ _tag }) => _tag === "LedgerUnavailable" }),
+      retry({ what: "follow a revert", pause: "1 second", reportAfter: 0, while: ({ _tag }) => _tag === "LedgerUnavailable" }),
       Effect.catch((error) => Effect.logError(error.message))
     )
 

@@ -3,7 +3,7 @@
  * them, serves them to provers, posts their checkpoints to L1, and follows reverts.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Context, Effect, Layer, Schedule, Schema, Stream } from "effect"
+import { Context, Effect, Layer, Schema, Stream } from "effect"
 import { ProverGas } from "../domain/Amount.ts"
 import { Header } from "../domain/Block.ts"
 import type { CertificateDomain } from "../domain/Checkpoint.ts"
@@ -27,6 +27,7 @@ import type { RollupContracts } from "../chains/l1/account/Registration.ts"
 import { readRollupFile } from "./RollupFile.ts"
 import { openSequencerTables, type StoredTypes } from "./SequencerTables.ts"
 import { viewFile } from "./ViewFile.ts"
+import { retryForever } from "../platform/telemetry/Retry.ts"
 
 /** What a rollup makes of a block's inputs. */
 export interface ExecutedBlock<State> {
@@ -111,12 +112,7 @@ const makeCertifier = (rollup: RollupContracts, pairs: ReadonlyArray<ValidatorKe
   return {
     /** Fails if keys are missing. L1 may be out of reach. */
     check: Effect.catchTag(present, "L1StepFailed", (error) => Effect.logWarning(error.message)),
-    domain: present.pipe(
-      Effect.tapError((error) => Effect.logWarning(error.message)),
-      Effect.retry(Schedule.spaced("5 seconds")),
-      // The schedule never ends, so no error remains.
-      Effect.orDie
-    ),
+    domain: retryForever(present, { what: "read the validators", pause: "5 seconds", reportAfter: 0 }),
     certify: (digest: Bytes32, { epoch }: CertificateDomain) => Effect.sync(() => certifyDigest(digest, signers.get(epoch)!))
   }
 }

@@ -1,25 +1,37 @@
 /**
  * Reads the ledger's blocks without an end, and asks again when the ledger fails or its connection breaks.
  */
-import { Effect, Schedule, Stream } from "effect"
+import { Effect, Stream } from "effect"
 import type { BlockNumber } from "../../domain/Amount.ts"
 import { hashingChange, type Header } from "../../domain/Block.ts"
 import type { BlockHash } from "../../domain/Hash.ts"
 import { type LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"
+import { retryForever, type RetryForeverOptions, retryStream } from "../../platform/telemetry/Retry.ts"
 
-/** Delays between questions to a ledger that has no answer. */
-export const askAgain = Schedule.min([Schedule.exponential("100 millis"), Schedule.spaced("2 seconds")])
+/**
+ * Repeats a question to a ledger. An outage of half a minute raises no alarm, because servers are restarted now and then.
+ *
+ * @param wanted what the question is for, such as "witness of block 6". Default: the blocks.
+ */
+export const askingLedger = (wanted?: string): RetryForeverOptions<Pick<LedgerUnavailable, "reason" | "invalid">> => ({
+  what: `read the ledger's ${wanted ?? "blocks"}`,
+  pause: { first: "100 millis", longest: "2 seconds" },
+  reportAfter: "30 seconds",
+  alarm: ({ invalid, reason }) => ({
+    _tag: "LedgerUnavailable",
+    reason: wanted === undefined ? reason : `it gives no ${wanted}: ${reason}`,
+    ...(invalid === true && { invalid })
+  })
+})
 
 /** Asks for the first block until the ledger answers. */
-export const awaitGenesis = (ledger: LedgerSource["Service"]): Effect.Effect<Header> =>
-  // The schedule never ends, so no error remains.
-  Effect.orDie(Effect.retry(ledger.genesis, askAgain))
+export const awaitGenesis = (ledger: LedgerSource["Service"]): Effect.Effect<Header> => retryForever(ledger.genesis, askingLedger())
 
 export interface FollowOptions {
   /** Returns where to begin a new stream: at the first block that may still be replaced. */
   readonly from: () => BlockNumber
   /** Is called with the reason when the ledger fails, and with `null` for every new block. */
-  readonly onTrouble?: (reason: string | null, invalid?: boolean) => Effect.Effect<void>
+  readonly onTrouble?: (reason: string | null) => Effect.Effect<void>
 }
 
 /**
@@ -60,9 +72,9 @@ export const followBlocks = (ledger: LedgerSource["Service"], { from, onTrouble 
       Stream.filterEffect(isNew),
       // Known blocks do not show that the trouble is over: the ledger may fail again at the same place.
       Stream.tap(() => onTrouble(null)),
-      Stream.tapError(({ invalid, reason }) => onTrouble(reason, invalid)),
-      Stream.retry(askAgain),
-      // The schedule never ends, so no error remains.
+      Stream.tapError(({ reason }) => onTrouble(reason)),
+      (blocks) => retryStream(blocks, askingLedger()),
+      // It is repeated without a limit, so no error remains.
       Stream.orDie
     )
   })

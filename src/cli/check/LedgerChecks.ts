@@ -2,7 +2,7 @@
  * Checks a ledger's HTTP server for its implementer, in the order of `docs/ledger.md`. Most questions go through the client that nodes use,
  * so the answers are judged as nodes judge them.
  */
-import { Duration, Effect, Fiber, Option, Result, Schedule, Schema, type Scope, Stream, SubscriptionRef } from "effect"
+import { Duration, Effect, Fiber, Option, Result, Schema, type Scope, Stream, SubscriptionRef } from "effect"
 import type { HttpClient } from "effect/http"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { hashingChange, type Header } from "../../domain/Block.ts"
@@ -13,6 +13,7 @@ import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import type { Certification } from "../../rollup/Certification.ts"
 import { faultOfFile } from "./WitnessFileCheck.ts"
 import { type Check, Finding, Unchecked } from "./Findings.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
 
 /** The sentences of `docs/ledger.md` that a server can break. */
 export const ledgerRules = {
@@ -54,7 +55,7 @@ const patience = Duration.seconds(30)
 const lineWithin = Duration.seconds(11)
 
 /** A ledger that replaces blocks may have no witness until the new ones are made. */
-const whileReplaced = Schedule.spaced("1 second").pipe(Schedule.upTo({ times: 10 }))
+const whileReplaced = { what: "read a witness", pause: "1 second", times: 10 } as const
 
 /** No ledger has so many blocks. */
 const farAhead = 1_000_000_000
@@ -168,7 +169,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
 
   const witnesses = Effect.gen(function*() {
     for (const { hash, number, parentHash } of chain.slice(1, blocks + 1)) {
-      const { header, parent } = yield* Effect.mapError(Effect.retry(ledger.witness(number), whileReplaced), refused("witness"))
+      const { header, parent } = yield* Effect.mapError(retry(ledger.witness(number), whileReplaced), refused("witness"))
       yield* expectTold(
         number,
         header.hash,
@@ -185,7 +186,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
 
   const witnessFiles = Effect.gen(function*() {
     for (const { number } of chain.slice(1, blocks + 1)) {
-      yield* Effect.mapError(Effect.retry(faultOfFile(ledger, number), whileReplaced), refused("file")).pipe(
+      yield* Effect.mapError(retry(faultOfFile(ledger, number), whileReplaced), refused("file")).pipe(
         Effect.flatMap((fault) => fault === undefined ? Effect.void : finding("file", fault))
       )
     }

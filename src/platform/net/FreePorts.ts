@@ -4,6 +4,7 @@
 import { Effect, Random } from "effect"
 import { once } from "node:events"
 import { createServer } from "node:net"
+import { retry } from "../telemetry/Retry.ts"
 
 /** Listens at a port for a moment. Rejects if that fails, for instance because another program uses the port. */
 export const tryPort = async (port: number, host = "127.0.0.1"): Promise<void> => {
@@ -15,7 +16,11 @@ export const tryPort = async (port: number, host = "127.0.0.1"): Promise<void> =
 /** Linux gives the ports from 32768 on to outgoing connections. A server that starts later, or restarts, could find such a port in use. */
 const unassignedPort = Random.nextIntBetween(12_000, 32_767)
 
-const freePort = unassignedPort.pipe(Effect.tap((port) => Effect.tryPromise(() => tryPort(port))), Effect.retry({ times: 100 }), Effect.orDie)
+const freePort = unassignedPort.pipe(
+  Effect.tap((port) => Effect.tryPromise(() => tryPort(port))),
+  retry({ what: "find a free port", pause: 0, times: 100 }),
+  Effect.orDie
+)
 
 /**
  * Finds free loopback ports. They stay free unless another program asks for the same number.

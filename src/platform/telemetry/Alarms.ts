@@ -2,7 +2,7 @@
  * Holds the node's alarms. An alarm is one record from start to end. The log has a line for its start and its end, and a reminder every
  * hour in between.
  */
-import { Clock, Context, Duration, Effect, FiberMap, Layer, Schedule, Stream, SubscriptionRef } from "effect"
+import { Clock, Context, Duration, Effect, Layer, Schedule, Stream, SubscriptionRef } from "effect"
 import { Alarm } from "../../domain/Alarm.ts"
 import { type Condition, type ConditionCode, subjectOf } from "../../domain/Condition.ts"
 
@@ -57,7 +57,9 @@ export class Alarms extends Context.Service<Alarms, {
       })
       yield* Effect.forkScoped(Effect.repeat(Effect.delay(remind, reminderInterval), Schedule.forever))
 
-      const released = yield* FiberMap.make<string>()
+      const scope = yield* Effect.scope
+      /** The newest release of each finder's alarm. Raising the alarm again withdraws it. */
+      const releases = new Map<string, symbol>()
       const end = Effect.fnUntraced(function*(code: ConditionCode, subject = "", finder = "") {
         const key = keyOf(code, subject)
         const known = (yield* SubscriptionRef.get(on)).get(key)
@@ -73,7 +75,7 @@ export class Alarms extends Context.Service<Alarms, {
         raise: Effect.fnUntraced(function*(cause, finder = "") {
           const now = yield* Clock.currentTimeMillis
           const key = keyOf(cause._tag, subjectOf(cause))
-          yield* FiberMap.remove(released, `${key} ${finder}`)
+          releases.delete(`${key} ${finder}`)
           const known = (yield* SubscriptionRef.get(on)).get(key) ?? new Map<string, Alarm>()
           const alarm = new Alarm({ cause, since: [...known.values()][0]?.since ?? now })
           if (known.get(finder)?.message === alarm.message) return
@@ -81,10 +83,12 @@ export class Alarms extends Context.Service<Alarms, {
           if (known.size === 0) yield* withCode(cause._tag, Effect.logError(`${alarm.message}. ${alarm.cure}`))
         }),
         end,
-        release: (code, subject = "", finder = "") => {
-          const endLater = Effect.interruptible(Effect.delay(end(code, subject, finder), releaseDelay))
-          return Effect.asVoid(FiberMap.run(released, `${keyOf(code, subject)} ${finder}`, endLater, { onlyIfMissing: true }))
-        },
+        release: Effect.fnUntraced(function*(code, subject = "", finder = "") {
+          const [name, release] = [`${keyOf(code, subject)} ${finder}`, Symbol()]
+          releases.set(name, release)
+          const endIfDue = Effect.suspend(() => releases.get(name) === release && releases.delete(name) ? end(code, subject, finder) : Effect.void)
+          yield* Effect.forkIn(Effect.delay(endIfDue, releaseDelay), scope, { uninterruptible: false })
+        }),
         changes: Stream.map(SubscriptionRef.changes(on), shown)
       })
     })

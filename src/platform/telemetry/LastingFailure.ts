@@ -22,6 +22,8 @@ export interface LastingFailure<E> {
   readonly record: (error: E) => Effect.Effect<void>
   /** Ends the failure and its alarm. Call it after a success, and when the loop ends. */
   readonly clear: Effect.Effect<void>
+  /** Whether the last attempt has failed. */
+  readonly isOn: () => boolean
 }
 
 const reminderInterval = Duration.toMillis(Duration.minutes(10))
@@ -70,6 +72,8 @@ class Tracker<E> implements LastingFailure<E> {
     const ended = this.#endAlarm()
     return logged ? Effect.andThen(ended, Effect.logInfo(`no longer waits to ${this.#report.what}`)) : ended
   })
+
+  readonly isOn = () => this.#failingSince !== undefined
 
   #raise(alarms: Alarms["Service"], condition: Condition): Effect.Effect<void> {
     const before = this.#raised?.condition

@@ -34,7 +34,8 @@ const attemptAgain = <A, E, R>(attempt: Effect.Effect<A, E, R>, options: RetryOp
     let error = first
     for (let failures = 1; failures <= times && mayPass(error); failures++) {
       yield* failure.record(error)
-      yield* Effect.sleep(pauseAfter(pause, failures))
+      const delay = pauseAfter(pause, failures)
+      if (delay > 0) yield* Effect.sleep(delay)
       const result = yield* Effect.result(attempt)
       if (Result.isSuccess(result)) return result.success
       error = result.failure
@@ -61,6 +62,9 @@ export const retryForever: {
   <A, E, R>(attempt: Effect.Effect<A, E, R>, options: RetryForeverOptions<E>) => Effect.orDie(retry(attempt, options))
 )
 
+/** A stream that has run for so long works, although it has nothing to say. Silent connections break sooner. */
+const steadyAfter = Duration.seconds(45)
+
 /** Starts a stream again when it fails. An element ends the failure, and resets pause and count. */
 export const retryStream = <A, E, R>(
   stream: Stream.Stream<A, E, R>,
@@ -74,7 +78,10 @@ export const retryStream = <A, E, R>(
       Schedule.while(({ attempt, input }) => attempt <= times && mayPass(input) ? Effect.as(failure.record(input), true) : Effect.succeed(false)),
       Schedule.modifyDelay(({ attempt }) => Effect.succeed(pauseAfter(pause, attempt)))
     )
-    return stream.pipe(
+    const watchedRun = Effect.suspend(() =>
+      failure.isOn() ? Effect.as(Effect.forkScoped(Effect.delay(failure.clear, steadyAfter)), stream) : Effect.succeed(stream)
+    )
+    return Stream.unwrap(watchedRun).pipe(
       Stream.mapArrayEffect((elements) => Effect.as(failure.clear, elements)),
       Stream.retry(schedule),
       Stream.ensuring(failure.clear)

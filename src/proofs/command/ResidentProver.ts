@@ -14,6 +14,7 @@ import type { CommandProver, CommandSettings } from "./CommandProver.ts"
 import { keptRunning } from "./KeptRunning.ts"
 import { localWitness } from "./LocalWitness.ts"
 import type { Answer, Part, Request } from "./Messages.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
 
 /** The largest output of `encode`. The gas of one transaction pays for less calldata. */
 const largestUpdate = 2 * 2 ** 20
@@ -83,7 +84,9 @@ export const residentProver = Effect.fnUntraced(function*(
   /** Why the verifier refuses a proof, or undefined. A crash may have had another cause, so a new process gets the proof once more. */
   const objection = Effect.fnUntraced(function*(range: ProvenRange) {
     const part = yield* writePart(path.join(yield* makeFolder, "proof"), range)
-    const answer = yield* Effect.retry(askVerifier({ request: "verify", ...part }, () => Effect.void), {
+    const answer = yield* retry(askVerifier({ request: "verify", ...part }, () => Effect.void), {
+      what: "verify a proof",
+      pause: 0,
       times: 1,
       while: ({ crashed }) => crashed
     })

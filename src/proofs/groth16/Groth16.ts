@@ -5,7 +5,7 @@
  * (RW-2).
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Effect, Fiber, Layer, Option, Schedule, Scope } from "effect"
+import { Effect, Fiber, Layer, Option, Scope } from "effect"
 import os from "node:os"
 import { bytesToHex, hexToBytes } from "viem/utils"
 import type { Header } from "../../domain/Block.ts"
@@ -24,6 +24,7 @@ import { VerifiedClaims } from "../VerifiedClaims.ts"
 import { verifyingKeysHash } from "../keys/VerifierKeys.ts"
 import * as WorkerPool from "../WorkerPool.ts"
 import { circuitMemory } from "../ProofMemory.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
 
 export interface Groth16Options {
   /** From `loadKeys`: proving keys lie in shared memory, one copy for all threads. */
@@ -94,7 +95,7 @@ const makeVerification = Effect.fn("Groth16.makeVerification")(function*(verifie
       }
       // Runs in a fiber of its own: a caller that is interrupted must not end the thread that other callers wait for. It takes very little time.
       const refutation = yield* verifiers.run(request).pipe(
-        Effect.retry(Schedule.exponential("200 millis").pipe(Schedule.upTo({ times: 5 }))),
+        retry({ what: "verify a proof", pause: { first: "200 millis", longest: "5 seconds" }, times: 5 }),
         Effect.orDie,
         Effect.forkIn(scope),
         Effect.flatMap(Fiber.join)

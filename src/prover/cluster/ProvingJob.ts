@@ -4,12 +4,13 @@
  *
  * The state of a job is only in `Jobs`. A command that runs twice, for instance because its host died, does no harm.
  */
-import { Effect, Layer, Option, Schedule, Schema, Struct } from "effect"
+import { Effect, Layer, Option, Schema, Struct } from "effect"
 import { type ClusterError, ClusterSchema, Entity, EntityAddress, EntityId, MessageStorage, Sharding } from "effect/cluster"
 import { Rpc } from "effect/rpc"
 import { dropBlobs, hashOf, putBlobs } from "../jobs/JobRows.ts"
 import { type JobId, Jobs, type JobSize, JobSpec, JobUnknown } from "../jobs/Jobs.ts"
 import { Database } from "../store/Database.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
 
 /** A job whose input is given by its hash. The input is written to the database once and not sent with commands. */
 const Submission = Schema.Struct({ ...Struct.omit(JobSpec.fields, ["input"]), input: Schema.String })
@@ -55,9 +56,11 @@ const isUnsent = (error: { readonly _tag: string }): error is Unsent => unsent.i
 
 /** Retries a command that was not delivered. That is safe, because all commands are idempotent. */
 const insist = <A, E extends { readonly _tag: string }>(command: Effect.Effect<A, E>): Effect.Effect<A, Exclude<E, Unsent>> =>
-  command.pipe(
-    Effect.retry({ while: isUnsent, schedule: Schedule.min([Schedule.exponential("50 millis"), Schedule.spaced("1 second")]) })
-  ) as Effect.Effect<A, Exclude<E, Unsent>>
+  retry(command, {
+    what: "hand a job to a host",
+    pause: { first: "50 millis", longest: "1 second" },
+    while: isUnsent
+  }) as Effect.Effect<A, Exclude<E, Unsent>>
 
 /** The most concurrent commands. */
 const atOnce = { concurrency: 64, discard: true } as const

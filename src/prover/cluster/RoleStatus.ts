@@ -4,6 +4,7 @@
 import { Context, Effect, Layer, Option, Schema, Stream } from "effect"
 import { ChildStatus } from "../node/Supervisor.ts"
 import { Database } from "../store/Database.ts"
+import { createTable } from "./createTable.ts"
 
 const Body = Schema.fromJsonString(ChildStatus)
 const decode = Schema.decodeUnknownOption(Body)
@@ -18,11 +19,7 @@ export class RoleStatus extends Context.Service<RoleStatus, {
     RoleStatus,
     Effect.gen(function*() {
       const { commit, news, read, sql } = yield* Database
-      yield* Effect.orDie(read(Effect.retry(
-        sql`CREATE TABLE IF NOT EXISTS role_status (role TEXT PRIMARY KEY, epoch BIGINT NOT NULL, body TEXT NOT NULL)`,
-        // Another host may create the table at the same moment.
-        { times: 3 }
-      )))
+      yield* Effect.orDie(read(createTable(sql`CREATE TABLE IF NOT EXISTS role_status (role TEXT PRIMARY KEY, epoch BIGINT NOT NULL, body TEXT NOT NULL)`)))
       const all = Effect.map(
         Effect.orDie(read(sql<{ body: string }>`SELECT body FROM role_status ORDER BY role`)),
         (rows) => rows.flatMap(({ body }) => Option.toArray(decode(body)))

@@ -6,6 +6,7 @@ import { Context, Duration, Effect, Layer, Option, Schedule, Schema, Stream } fr
 import { Alarm } from "../../domain/Alarm.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { Database } from "../store/Database.ts"
+import { createTable } from "./createTable.ts"
 
 const Body = Schema.fromJsonString(Schema.toCodecJson(Schema.Array(Alarm)))
 const decode = Schema.decodeUnknownOption(Body)
@@ -20,11 +21,7 @@ export const layer = (host: string, interval: Duration.Duration = Duration.secon
     Effect.gen(function*() {
       const { commit, news, now, read, sql } = yield* Database
       const own = Context.get(yield* Layer.build(Layer.fresh(Alarms.layer)), Alarms)
-      yield* Effect.orDie(read(Effect.retry(
-        sql`CREATE TABLE IF NOT EXISTS host_alarms (host TEXT PRIMARY KEY, body TEXT NOT NULL, said_at FLOAT8 NOT NULL)`,
-        // Another host may create the table at the same moment.
-        { times: 3 }
-      )))
+      yield* Effect.orDie(read(createTable(sql`CREATE TABLE IF NOT EXISTS host_alarms (host TEXT PRIMARY KEY, body TEXT NOT NULL, said_at FLOAT8 NOT NULL)`)))
 
       const say = Effect.fnUntraced(function*(alarms: ReadonlyArray<Alarm>) {
         const body = yield* Effect.orDie(Schema.encodeEffect(Body)(alarms))

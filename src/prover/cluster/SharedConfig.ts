@@ -13,6 +13,7 @@ import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { ApiConfig, L1Config, NodeConfig, ProvingConfig } from "../node/NodeConfig.ts"
 import type { Secret } from "../../platform/net/SecureSocket.ts"
 import { Database } from "../store/Database.ts"
+import { createTable } from "./createTable.ts"
 
 const Bytes = Schema.Uint8ArrayFromHex
 
@@ -51,11 +52,7 @@ const Body = Schema.fromJsonString(Schema.toCodecJson(SharedConfig))
 
 const table = Effect.fnUntraced(function*() {
   const { read, sql } = yield* Database
-  yield* read(Effect.retry(
-    sql`CREATE TABLE IF NOT EXISTS operator_config (one BOOLEAN PRIMARY KEY CHECK (one), body TEXT NOT NULL)`,
-    // Another host may create the table at the same moment.
-    { times: 3 }
-  ))
+  yield* read(createTable(sql`CREATE TABLE IF NOT EXISTS operator_config (one BOOLEAN PRIMARY KEY CHECK (one), body TEXT NOT NULL)`))
   return sql
 })
 

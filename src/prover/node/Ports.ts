@@ -2,7 +2,7 @@
  * Builds the ports below a node's roles from its configuration. A single node and a host of a cluster use the same ones.
  */
 import type { PrivateKey } from "@libp2p/interface"
-import { Array, Context, Effect, Layer, Order, Redacted, Schedule } from "effect"
+import { Array, Context, Effect, Layer, Order, Redacted } from "effect"
 import { type LocalAccount, toHex } from "viem"
 import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
 import { HexBytes, toAddress } from "../../domain/Hash.ts"
@@ -24,6 +24,7 @@ import { ConfigFlags } from "./ConfigFlags.ts"
 import { keyFolders, type L1Config, type NodeConfig, type ProvingConfig } from "./NodeConfig.ts"
 import type { Costs } from "./NodeService.ts"
 import { type RoleDecisions, roleSettings } from "./RoleSettings.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
 
 const unfit = (condition: Condition) => new NodeUnfit({ condition })
 
@@ -137,14 +138,15 @@ export const hintSecretOf = ({ key }: Signer, identity: PrivateKey): Redacted.Re
 
 /** Lets the remote signer vouch for the hint key, once at the node's start. Waits until the signer answers. */
 const vouchRemotely = Effect.fnUntraced(function*(domain: HintDomain, secret: Redacted.Redacted<`0x${string}`>, { account }: Signer) {
-  const alarms = yield* Alarms
   const voucher = yield* signed(() => account.signTypedData(voucherData(domain, publicHintKey(secret)))).pipe(
-    Effect.tapError(({ answered, reason }) =>
-      answered ? Effect.void : alarms.raise({ _tag: "SignatureMissing", reason: `${reason}; the node waits to start` })
-    ),
-    Effect.retry({ schedule: Schedule.spaced("5 seconds"), while: ({ answered }) => !answered })
+    retry({
+      what: "get the remote signer's voucher",
+      pause: "5 seconds",
+      while: ({ answered }) => !answered,
+      reportAfter: 0,
+      alarm: ({ reason }) => ({ _tag: "SignatureMissing", reason: `${reason}; the node waits to start` })
+    })
   )
-  yield* alarms.end("SignatureMissing")
   return { prover: toAddress(account.address), voucher: HexBytes.make(voucher) }
 })
 

@@ -1,48 +1,23 @@
 /**
- * Raises alarms when the ledger or the database is unavailable. Roles wait for them and resume by themselves. `RollupView` handles L1.
+ * Raises alarms when the database is unavailable or has damaged rows. Roles wait for it and resume by themselves.
  */
-import { Clock, Duration, Effect, Schedule } from "effect"
+import { Duration, Effect, Schedule } from "effect"
 import { Database } from "../store/Database.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
-
-/** Shorter outages raise no alarm, because servers are restarted now and then. */
-const grace = Duration.seconds(30)
-
-type OutageCode = "LedgerUnavailable" | "DatabaseUnavailable"
+import { trackFailure } from "../../platform/telemetry/LastingFailure.ts"
 
 const interval = Duration.seconds(10)
-
-/**
- * Tracks one outage, which becomes an alarm after half a minute, unless another time is given.
- *
- * @param finder separates what finds the outage from others that may find it
- */
-export const makeOutage = Effect.fnUntraced(function*(code: OutageCode, finder?: string, alarmAfter = grace) {
-  const alarms = yield* Alarms
-  let since: number | undefined
-  /** The role may have raised the alarm before it restarted. */
-  let mayBeOn = true
-  return {
-    goesOn: Effect.fnUntraced(function*(reason: string, invalid = false) {
-      const now = yield* Clock.currentTimeMillis
-      since ??= now
-      mayBeOn = true
-      if (now - since >= Duration.toMillis(alarmAfter)) yield* alarms.raise({ _tag: code, reason, ...(invalid && { invalid }) }, finder)
-    }),
-    over: Effect.suspend(() => {
-      if (!mayBeOn) return Effect.void
-      since = undefined
-      mayBeOn = false
-      return alarms.end(code, "", finder)
-    })
-  }
-})
 
 /** Checks every ten seconds whether the database works. */
 export const watchDatabase: Effect.Effect<never, never, Alarms | Database> = Effect.gen(function*() {
   const { trouble } = yield* Database
-  const { goesOn, over } = yield* makeOutage("DatabaseUnavailable")
-  const look = Effect.flatMap(trouble, (reason) => reason === undefined ? over : goesOn(reason))
+  const outage = trackFailure<string>({
+    what: "use the database",
+    // Servers are restarted now and then.
+    reportAfter: "30 seconds",
+    alarm: (reason) => ({ _tag: "DatabaseUnavailable", reason })
+  })
+  const look = Effect.flatMap(trouble, (reason) => reason === undefined ? outage.clear : outage.record(reason))
   return yield* Effect.andThen(Effect.repeat(look, Schedule.spaced(interval)), Effect.never)
 })
 

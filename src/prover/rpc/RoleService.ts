@@ -9,12 +9,14 @@
  * So every method of a role must be idempotent, and no error type contains a passed deadline. A caller that will not wait for ever must use
  * `Effect.timeout` (ND-1, ND-3).
  */
-import { Cause, type Context, Duration, Effect, Layer, Schedule, Schema, type Scope, Semaphore, Stream } from "effect"
+import { Cause, type Context, Duration, Effect, Layer, Schema, type Scope, Semaphore, Stream } from "effect"
 import { type Headers } from "effect/http"
 import { type Rpc, RpcClient, RpcClientError, type RpcGroup, type RpcSchema, RpcServer } from "effect/rpc"
 import { deadlineOf, headersFor, stopAtDeadline } from "./Deadline.ts"
 import { maxCalls, maxWaits } from "./MessageLimits.ts"
 import { type ServiceName, RoleTransport } from "./RoleTransport.ts"
+import { retry, type RetryOptions, retryStream } from "../../platform/telemetry/Retry.ts"
+import { oneLine } from "../../platform/errors/Failure.ts"
 
 /** The service that an RPC group describes. It has one method per RPC, which returns a stream if the RPC does. */
 export type RoleShape<Group> = {
@@ -64,10 +66,19 @@ export const serveRole = <Rpcs extends Rpc.Any, Self>(
 }
 
 /** The server stopped during a stream. Start a new one. */
-class ServiceLost extends Schema.TaggedError<ServiceLost>()("ServiceLost", {}) {}
+class ServiceLost extends Schema.TaggedError<ServiceLost>()("ServiceLost", { reason: Schema.String }) {
+  override get message() {
+    return this.reason
+  }
+}
 
-/** Delays between retries after a server was lost. */
-const reconnect = Schedule.min([Schedule.exponential("20 millis"), Schedule.spaced("2 seconds")])
+/** Repeats what a lost server did not answer. A role that keeps failing has an alarm of its own, which comes first. */
+const reconnect = (service: ServiceName): RetryOptions<unknown> => ({
+  what: `reach the ${service}`,
+  pause: { first: "20 millis", longest: "2 seconds" },
+  while: (error) => error instanceof ServiceLost,
+  reportAfter: "5 minutes"
+})
 
 /**
  * A killed server breaks the connection. A server that stops cleanly interrupts its calls first. The caller treats both alike. If the
@@ -75,27 +86,25 @@ const reconnect = Schedule.min([Schedule.exponential("20 millis"), Schedule.spac
  */
 const isLost = (cause: Cause.Cause<unknown>): boolean => Cause.hasInterruptsOnly(cause) || Cause.squash(cause) instanceof RpcClientError.RpcClientError
 
-const lostOr = (cause: Cause.Cause<unknown>) => isLost(cause) ? Cause.fail(new ServiceLost()) : cause
+const lostOr = (cause: Cause.Cause<unknown>) =>
+  isLost(cause) ? Cause.fail(new ServiceLost({ reason: Cause.hasInterruptsOnly(cause) ? "it has stopped" : oneLine(cause) })) : cause
 
 /** Treats a call as lost when its deadline has passed. */
 const inTime = (call: Effect.Effect<unknown, unknown>, name: string, deadline: Duration.Duration) =>
   Duration.isFinite(deadline)
     ? Effect.timeoutOrElse(call, {
       duration: deadline,
-      orElse: () => Effect.andThen(Effect.logWarning(`${name} was not answered within ${Duration.format(deadline)}; retrying`), Effect.fail(new ServiceLost()))
+      orElse: () => {
+        const reason = `${name} was not answered within ${Duration.format(deadline)}`
+        return Effect.andThen(Effect.logWarning(`${reason}; retrying`), Effect.fail(new ServiceLost({ reason })))
+      }
     })
     : call
 
-const untilAnswered = (call: Effect.Effect<unknown, unknown>) =>
-  call.pipe(
-    Effect.catchCause((cause) => Effect.failCause(lostOr(cause))),
-    Effect.retry({ schedule: reconnect, while: (error) => error instanceof ServiceLost })
-  )
+const untilAnswered = (service: ServiceName, call: Effect.Effect<unknown, unknown>) =>
+  retry(Effect.catchCause(call, (cause) => Effect.failCause(lostOr(cause))), reconnect(service))
 
 const untilLost = (stream: Stream.Stream<unknown, unknown>) => stream.pipe(Stream.catchCause((cause) => Stream.failCause(lostOr(cause))))
-
-const startedOver = <A, E>(stream: Stream.Stream<A, E | ServiceLost>) =>
-  stream.pipe(Stream.retry(reconnect.pipe(Schedule.while(({ input }) => Effect.succeed(input instanceof ServiceLost)))))
 
 /** The client's view of a service while one server lives. Streams also end when the server stops. */
 type ClientShape<Group> = {
@@ -128,7 +137,7 @@ const connectService = <Rpcs extends Rpc.Any>(
       methods[name] = (payload) => {
         const result = client[name]!(payload, options)
         return Effect.isEffect(result)
-          ? untilAnswered(places.withPermit(inTime(result, `${name} of the ${service}`, deadline)))
+          ? untilAnswered(service, places.withPermit(inTime(result, `${name} of the ${service}`, deadline)))
           : untilLost(result)
       }
     }
@@ -148,7 +157,7 @@ export const connectRole = <Rpcs extends Rpc.Any, Self>(
       for (const [name, method] of Object.entries(client as Record<string, Method>)) {
         methods[name] = (payload) => {
           const result = method(payload)
-          return Effect.isEffect(result) ? result : startedOver(result)
+          return Effect.isEffect(result) ? result : retryStream(result, reconnect(role))
         }
       }
       return methods as never

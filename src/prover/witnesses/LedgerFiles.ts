@@ -1,7 +1,8 @@
 /**
  * Gives a process's proof systems their witness files, from the rollup's ledger.
  */
-import { Context, Duration, Effect, Equal, Exit, FiberMap, Layer, Schedule, Scope } from "effect"
+import { Context, Duration, Effect, Equal, Exit, FiberMap, Layer, Scope } from "effect"
+import { askingLedger } from "../../chains/ledger/Follower.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import type { Header } from "../../domain/Block.ts"
@@ -13,11 +14,11 @@ import { ProvingFailed } from "../../proofs/ProofSystem.ts"
 import { type FetchWitnessFile, WitnessFiles } from "../../proofs/WitnessFile.ts"
 import { type NodeConfig } from "../node/NodeConfig.ts"
 import { defaultMaxWitnessFile } from "../../chains/JoinFile.ts"
-import { makeOutage } from "../roles/Outages.ts"
 import { download, type DownloadError, type DownloadOptions } from "./Download.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
 
 /** Delays between downloads that break. They are longer than for other questions, which cost less. */
-const downloadAgain = Schedule.min([Schedule.exponential("500 millis"), Schedule.spaced("30 seconds")])
+const downloadAgain = { first: "500 millis", longest: "30 seconds" } as const
 
 /** How long the alarm about a refused file lasts, unless the right file comes. Another prover may prove its block. */
 const refusalAlarm = Duration.minutes(30)
@@ -81,11 +82,14 @@ export const fetchPatiently = Effect.fnUntraced(function*(options: DownloadOptio
   const fetch: FetchWitnessFile = Effect.fnUntraced(function*(header, file) {
     const { number } = header
     const finder = `the file of block ${number}`
-    const outage = yield* makeOutage("LedgerUnavailable", finder)
+    const asking = askingLedger(`witness file of block ${number}`)
     return yield* fetchCurrent(options, header, file).pipe(
-      Effect.tapErrorTag("LedgerUnavailable", ({ reason }) => outage.goesOn(`it gives no witness file of block ${number}: ${reason}`)),
-      Effect.retry({ schedule: downloadAgain, while: ({ _tag }) => _tag === "LedgerUnavailable" }),
-      Effect.ensuring(outage.over),
+      retry({
+        ...asking,
+        pause: downloadAgain,
+        while: ({ _tag }) => _tag === "LedgerUnavailable",
+        alarm: (error) => error._tag === "LedgerUnavailable" ? asking.alarm?.(error) : undefined
+      }),
       Effect.tapErrorTag("FileRefused", ({ condition }) => alarmAbout(number, condition)),
       Effect.tap(alarms.end("WitnessFileDiffers", "", finder)),
       Effect.mapError(asFailure(header))

@@ -4,7 +4,7 @@
  *
  * The rollup makes the blocks and keeps its state. What it stores of its state is written in the same transactions as the blocks.
  */
-import { Cause, Effect, type Layer, Schedule, Semaphore, Stream, SubscriptionRef } from "effect"
+import { Cause, Effect, type Layer, Semaphore, Stream, SubscriptionRef } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
 import type { BlockNumber } from "../../domain/Amount.ts"
 import { type BlockRef, hashingChange, type Header } from "../../domain/Block.ts"
@@ -26,6 +26,7 @@ import { type ChainOptions, news, type Reached, streamChain } from "./ChainStrea
 import { LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import { damaged, type LedgerDamaged, openLedgerTables, type RebuildRefused, type Reverted, type StoredBlock } from "./LedgerTables.ts"
 import { type WitnessBytes, witnessFolder } from "./WitnessFolder.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
 
 /** How a rollup keeps the state that its next block is made from, in the ledger's database. */
 export interface StateTables<State> {
@@ -185,7 +186,7 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
     }
   }).pipe(
     Effect.tapCause((cause) => Cause.hasInterruptsOnly(cause) ? Effect.void : Effect.logWarning("certifying starts again", cause)),
-    Effect.retry(Schedule.spaced("1 second"))
+    retry({ what: "certify checkpoints", pause: "1 second" })
   )
 
   /** Reads checkpoints from a number on. A hand-over of the validators voids their older certificates (CP-3), so they get new ones. */

@@ -1,0 +1,57 @@
+/**
+ * The operator's settings for planning.
+ */
+import { Context, Effect } from "effect"
+import { ProverPrice } from "../../../domain/Amount.ts"
+import { defaultParameters } from "../../../domain/contracts/ProtocolParameters.ts"
+import type { Address } from "../../../domain/Hash.ts"
+import type { LedgerPlannerSettings } from "../../../domain/planning/LedgerPlanner.ts"
+import { defaultHintRules, type HintRules } from "../../../domain/planning/Peers.ts"
+import type { Member } from "../../../domain/planning/Rendezvous.ts"
+import type { WorkPolicy } from "../../../domain/planning/ReservationPrice.ts"
+import type { StrategyName } from "../../../domain/planning/Strategy.ts"
+import type { ProofSystem } from "../../../proofs/ProofSystem.ts"
+
+export interface PlannerOptions extends Pick<WorkPolicy, "shares" | "bonus"> {
+  /** The current reservation price, in wei per prover gas. Work that pays less is skipped until it pays more (OC-3). */
+  readonly reservationPrice: Effect.Effect<ProverPrice>
+  /** Strategy for choosing the next atoms. */
+  readonly strategy: StrategyName
+  /** Provers to expect before their first hint, for the lifetime of one hint. */
+  readonly peers: ReadonlyArray<Member>
+  /** How far to trust peers' hints. */
+  readonly hints: HintRules
+  /** The most blocks in a merged proof, if the proof system merges. An update of fewer blocks could not use it. */
+  readonly mergeUpTo: number
+  /** The most blocks in an update of this node. Longer proofs are of no use to it. */
+  readonly maxBlocks: number
+}
+
+/** By default a node divides the work among the known provers by rendezvous, and proves at any price. */
+export const PlannerOptions = Context.Reference<PlannerOptions>("lignum/PlannerOptions", {
+  defaultValue: () => ({
+    reservationPrice: Effect.succeed(ProverPrice.make(0n)),
+    shares: defaultParameters.shares,
+    bonus: defaultParameters,
+    strategy: "rendezvous",
+    peers: [],
+    hints: defaultHintRules,
+    mergeUpTo: 64,
+    maxBlocks: Number.POSITIVE_INFINITY
+  })
+})
+
+/** The planner's settings, within the limits of the proof system. */
+export const settingsOf = (options: PlannerOptions, me: Address, proofs: ProofSystem["Service"]): LedgerPlannerSettings => {
+  const maxLeaves = Math.min(options.maxBlocks, proofs.maxLeaves)
+  return {
+    me,
+    strategy: options.strategy,
+    peers: options.peers,
+    rules: options.hints,
+    pay: { shares: options.shares, bonus: options.bonus, mergeWork: proofs.mergeWork },
+    maxLeaves,
+    mergeUpTo: proofs.mergeWork ? Math.min(options.mergeUpTo, maxLeaves) : 0,
+    maxAppended: proofs.append?.maxAppended ?? 0
+  }
+}

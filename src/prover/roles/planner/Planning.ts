@@ -1,0 +1,170 @@
+/**
+ * Performs the planner's decisions: asks the pool for proofs, cancels them, keeps the results, and
+ * publishes the view.
+ */
+import { Clock, Effect, PubSub, Schedule, Schema, type Scope, SubscriptionRef } from "effect"
+import { L1 } from "../../../chains/l1/L1.ts"
+import type { BlockRef } from "../../../domain/Block.ts"
+import { type Atom, describeRange } from "../../../domain/planning/Atom.ts"
+import { type LedgerPlan, LedgerPlanner, type PlannedWork } from "../../../domain/planning/LedgerPlanner.ts"
+import type { Hint } from "../../../domain/planning/Peers.ts"
+import { PlannerView } from "../../../domain/planning/PlannerView.ts"
+import { describeDecision } from "../../../domain/planning/Strategy.ts"
+import type { Proof, ProofSystemId } from "../../../domain/Proof.ts"
+import { pauseAfter } from "../../../platform/telemetry/Retry.ts"
+import { reached } from "../../../platform/telemetry/Traces.ts"
+import { ProofSystem } from "../../../proofs/ProofSystem.ts"
+import { type PoolStatus, ProverPool } from "../ProverPool.ts"
+import { AskedProofs } from "./AskedProofs.ts"
+import { PlannerOptions, settingsOf } from "./PlannerOptions.ts"
+import { makePlanPace } from "./PlanPace.ts"
+
+/** Buffer size for each listener of new proofs. A slower listener misses the oldest ones and can read them from the store. */
+const keptAhead = 4_096
+
+/** The pause grows while every proof fails, because then the prover is broken and not the block. */
+const afterFailure = { first: "1 second", longest: "1 minute" } as const
+
+const isSameView = Schema.toEquivalence(PlannerView)
+
+interface Parts {
+  readonly planner: LedgerPlanner
+  readonly pace: Effect.Success<typeof makePlanPace>
+  readonly asked: AskedProofs
+  readonly pool: ProverPool["Service"]
+  readonly system: ProofSystemId
+  readonly options: PlannerOptions
+  /** Undefined until the first plan. */
+  readonly view: SubscriptionRef.SubscriptionRef<PlannerView | undefined>
+  /** Every new proof, and whether this node made it. */
+  readonly kept: PubSub.PubSub<{ readonly proof: Proof; readonly own: boolean }>
+}
+
+export class Planning {
+  readonly parts: Parts
+  /** Whether the passage of time alone can change the plan. */
+  #waits = false
+  #failuresInRow = 0
+
+  constructor(parts: Parts) {
+    this.parts = parts
+  }
+
+  static readonly make: Effect.Effect<Planning, never, L1 | ProofSystem | ProverPool | Scope.Scope> = Effect.gen(function*() {
+    const [options, proofs, pool] = [yield* PlannerOptions, yield* ProofSystem, yield* ProverPool]
+    const { account } = yield* L1
+    return new Planning({
+      planner: new LedgerPlanner(settingsOf(options, account, proofs), yield* Clock.currentTimeMillis),
+      pace: yield* makePlanPace,
+      asked: yield* AskedProofs.make(pool),
+      pool,
+      system: proofs.id,
+      options,
+      view: yield* SubscriptionRef.make<PlannerView | undefined>(undefined),
+      kept: yield* PubSub.sliding<{ readonly proof: Proof; readonly own: boolean }>(keptAhead)
+    })
+  })
+
+  /** Adds a verified and stored proof to the forest. Returns whether it is new. */
+  readonly keep = Effect.fnUntraced(function*(this: Planning, proof: Proof, own: boolean) {
+    const { kept, pace, planner } = this.parts
+    if (!planner.add(proof, yield* Clock.currentTimeMillis)) return false
+    yield* PubSub.publish(kept, { proof, own })
+    yield* own ? pace.now : pace.soon
+    return true
+  })
+
+  hearHint(hint: Hint): Effect.Effect<void> {
+    return Effect.flatMap(Clock.currentTimeMillis, (now) => {
+      this.parts.planner.hear(hint, now)
+      return this.parts.pace.hinted
+    })
+  }
+
+  hearPool(status: PoolStatus): Effect.Effect<void> {
+    return Effect.suspend(() => this.parts.planner.resize(status) ? this.parts.pace.now : Effect.void)
+  }
+
+  /** Proves a settled block for a redundancy turn (RW-4). The planner leaves a worker to it meanwhile. */
+  proveAgain(block: BlockRef, system: ProofSystemId): ReturnType<ProverPool["Service"]["proveBlock"]> {
+    const { asked, pace, planner, pool } = this.parts
+    const begin = Effect.flatMap(Clock.currentTimeMillis, (now) => {
+      planner.beginTurn(block.number, now)
+      asked.leave(block)
+      return pace.now
+    })
+    return Effect.acquireUseRelease(begin, () => pool.proveBlock({ block, system }), () => {
+      planner.endTurn(block.number)
+      return pace.now
+    })
+  }
+
+  /** Skipped blocks pay more as they age, and blocks that are left to other provers may become free again. */
+  watchTime(): Effect.Effect<unknown> {
+    return Effect.repeat(Effect.suspend(() => this.#waits ? this.parts.pace.soon : Effect.void), Schedule.spaced("1 second"))
+  }
+
+  /** Plans now, and then whenever a plan is due. */
+  run(): Effect.Effect<never> {
+    const { pace } = this.parts
+    return Effect.andThen(pace.now, pace.follow(Effect.suspend(() => this.#plan())))
+  }
+
+  readonly #plan = Effect.fnUntraced(function*(this: Planning) {
+    const { asked, options, pace, planner } = this.parts
+    const now = yield* Clock.currentTimeMillis
+    yield* asked.takeOver({
+      tip: planner.tip.number,
+      hashAt: (number) => planner.hashAt(number),
+      adopt: (number) => planner.adopt(number, now),
+      prove: (atom, work) => this.#prove(atom, work)
+    })
+    const plan = planner.decide(now, yield* options.reservationPrice)
+    yield* this.#perform(plan, now)
+    if (plan.start.length + plan.stop.length > 0 || pace.showsAgain(now)) yield* this.#publish(now)
+    else this.#waits = true
+  })
+
+  readonly #perform = Effect.fnUntraced(function*(this: Planning, { start, stop }: LedgerPlan, now: number) {
+    const { asked } = this.parts
+    for (const { atom, why } of stop) {
+      yield* Effect.logDebug(`${describeRange(atom)} is cancelled: ${why}`)
+      yield* asked.drop(atom, why)
+    }
+    for (const { atom, reason, work } of start) {
+      const decision = describeDecision({ atom, reason, take: true })
+      yield* Effect.logDebug(decision)
+      if (work.kind === "block") yield* reached("planned", [work.block.hash], now, { decision })
+      yield* asked.ask(atom, work, this.#prove(atom, work))
+    }
+  })
+
+  readonly #publish = Effect.fnUntraced(function*(this: Planning, now: number) {
+    const { pace, planner, view } = this.parts
+    pace.shown(now)
+    const seen = planner.look(now)
+    this.#waits = seen.waits
+    // Most plans change nothing. A view holds whole proofs, and wakes the settler.
+    const shown = yield* SubscriptionRef.get(view)
+    if (shown === undefined || !isSameView(shown, seen.view)) yield* SubscriptionRef.set(view, seen.view)
+  })
+
+  /** Waits until the proof exists or has been given up. After a failure, the next plan starts the work again. */
+  readonly #prove = Effect.fnUntraced(function*(this: Planning, atom: Atom, work: PlannedWork) {
+    const { pace, planner, pool, system } = this.parts
+    yield* (work.kind === "block" ? pool.proveBlock({ block: work.block, system }) : pool.merge(work)).pipe(
+      Effect.flatMap((proof) => {
+        this.#failuresInRow = 0
+        return this.keep(proof, true)
+      }),
+      Effect.catchTags({
+        ProvingFailed: ({ message }) => Effect.andThen(Effect.logWarning(message), Effect.sleep(pauseAfter(afterFailure, ++this.#failuresInRow))),
+        // The ledger is about to deliver the new block. Until then there is nothing to do.
+        BlockReplaced: () => Effect.sleep("1 second"),
+        Quarantined: ({ message }) => Effect.map(Effect.logError(message), () => planner.quarantine(atom))
+      })
+    )
+    planner.ended(atom)
+    yield* pace.now
+  })
+}
