@@ -5,7 +5,9 @@ import { Effect, Option } from "effect"
 import { Command } from "effect/cli"
 import { ether, gwei } from "../domain/Ether.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
-import type { NodeConfig } from "../prover/node/NodeConfig.ts"
+import { measuredGas, updateGasOf } from "../domain/fees/MeasuredGas.ts"
+import { readerOf } from "../chains/l1/account/Inclusion.ts"
+import { readRecentGas } from "../chains/l1/RecentGas.ts"
 import { type ProverFunds, readFunds } from "../chains/l1/account/ProverFunds.ts"
 import { flagsOf } from "./configuration.ts"
 import { json, print, table } from "./output.ts"
@@ -24,10 +26,6 @@ const bondText = ({ amount, state, unlocksAt }: ProverFunds["bond"]): string => 
   }
 }
 
-/** The gas of a usual state update. */
-const updateGasOf = ({ rollup: { settlementGas: { block, update } }, settling: { blocksPerUpdate } }: NodeConfig): bigint =>
-  update + BigInt(blocksPerUpdate) * block
-
 /** What the operator should do next, if anything. */
 const nextStep = ({ bond: { state }, claimable }: ProverFunds, unaffordable: string | undefined, payer: string, flags: ReadonlyArray<string>) => {
   const run = (command: string, why: string) => ["", `next: ${shellCommand("lignum", command, ...flags)} ${why}`]
@@ -45,7 +43,10 @@ export const balance = Command.make(
     const funds = yield* readFunds(contracts, prover, payer)
     const { account, balance, bond, claimable, gasPrice, payee } = funds
     const { dailyBudget } = node.settling
-    const updates = (balance < dailyBudget ? balance : dailyBudget) / (updateGasOf(node) * gasPrice || 1n)
+    const { block, chainId, registry } = contracts.deployment
+    const samples = yield* Effect.promise(() => readRecentGas(readerOf({ chainId, url: contracts.url }), registry, block))
+    const updateGas = updateGasOf(measuredGas(node.rollup.settlementGas, samples), node.settling.blocksPerUpdate)
+    const updates = (balance < dailyBudget ? balance : dailyBudget) / (updateGas * gasPrice || 1n)
     const lacksBond = bond.state === "none" && payer === prover && balance <= node.rollup.parameters.bond
     const unaffordable = lacksBond ? `the bond of ${ether(node.rollup.parameters.bond)} and gas` : updates === 0n ? "an update" : undefined
     yield* print(json, { ...funds, payer, dailyBudget, updatesToday: updates }, [

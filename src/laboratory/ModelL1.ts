@@ -3,6 +3,7 @@
  */
 import { Context, Effect, Layer, Option, Ref, Result } from "effect"
 import { Wei } from "../domain/Amount.ts"
+import { noSamples } from "../domain/fees/MeasuredGas.ts"
 import type { Fees } from "../domain/outbox/GasPolicy.ts"
 import { type Address, type TransactionHash, zeroAddress } from "../domain/Hash.ts"
 import { observe } from "../domain/contracts/Settlement.ts"
@@ -105,6 +106,8 @@ const make = Effect.fnUntraced(function*(account: Address) {
     events: (from, to) => behind("events", Effect.map(chain.blocks, (blocks) => blocks.slice(from, to + 1).flatMap(({ events }) => events))),
     dryRun: (call) => dryRun(call, "pending"),
     gasMarket: chain.gasMarket,
+    // The model's prices of calls never change, so the configured figures stay.
+    recentGas: Effect.succeed(noSamples),
     nextNonce,
     pendingNonce: chain.pendingNonce(account),
     balance: Effect.zipWith(Ref.get(line.funds), chain.head, (funds, { paid }) => funds - (paid.get(account) ?? 0n)),

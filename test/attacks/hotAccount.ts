@@ -12,6 +12,7 @@ import { HexBytes, TransactionHash } from "../../src/domain/Hash.ts"
 import type { OutboxActivity } from "../../src/domain/outbox/Activity.ts"
 import { Outgoing, Variant } from "../../src/domain/outbox/Outgoing.ts"
 import { L1PollInterval } from "../../src/chains/l1/Follower.ts"
+import { L1, outOfGas } from "../../src/chains/l1/L1.ts"
 import { l1Port } from "../../src/prover/node/Ports.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { type Intent, Outbox, OutboxOptions } from "../../src/prover/roles/Outbox.ts"
@@ -75,6 +76,8 @@ const victim = Effect.fnUntraced(function*({ honest = false }: { readonly honest
     world,
     provider,
     client,
+    update,
+    l1: Context.get(built, L1),
     last: Ref.get(last),
     store: Context.get(built, Store),
     alarms: Effect.map(Stream.runHead(Context.get(built, Alarms).changes), (all) => Option.getOrThrow(all).map(({ cause }) => cause._tag)),
@@ -286,6 +289,40 @@ const namesAFarNonce = Effect.gen(function*() {
   assert.deepStrictEqual(yield* attacked.alarms, [])
 })
 
+/** The operator replaces a stuck update with a wallet. The node sees that only when its provider no longer has the state of that block. */
+const replacesByHand = Effect.gen(function*() {
+  const attacked = yield* victim()
+  const { client, insist, provider, store, world } = attacked
+  const until = <E>(holds: Effect.Effect<boolean, E>) => Effect.repeat(Effect.andThen(insist(1), holds), { until: (done) => done, times: 60 })
+  provider.lie("eth_sendRawTransaction", ([raw]) => keccak256(raw as Hex))
+  yield* until(Effect.map(store.inFlight, Option.isSome))
+  yield* Effect.promise(async () => {
+    const wallet = createWalletClient({ account: proverAccount, transport: http(world.url) })
+    await client.waitForTransactionReceipt({ hash: await wallet.sendTransaction({ chain: null, to: prover }) })
+    await client.request({ method: "anvil_mine", params: ["0xc8", "0x0"] } as never)
+  })
+  const newest = Number(yield* Effect.promise(() => client.getBlockNumber({ cacheTime: 0 })))
+  provider.lie("eth_getTransactionCount", ([, block], ask) => {
+    if (Number(block) < newest - 128) throw new RpcRefusal("missing trie node")
+    return ask()
+  })
+  provider.lie("eth_sendRawTransaction", undefined)
+  yield* until(Effect.map(store.spendings(0), (all) => all.length === 2))
+  assert.deepStrictEqual((yield* store.spendings(0)).map(({ outcome }) => outcome).toSorted(), ["done", "foreign"])
+
+  const { checkpoints, updates } = yield* attacked.l1.recentGas
+  assert.deepStrictEqual([checkpoints.length, updates.map(({ blocks }) => blocks)], [1, [1]], "L1 shows the gas of both")
+})
+
+/** An estimate fails because no gas limit is enough, in the words of several clients. */
+const runsOutOfGas = Effect.gen(function*() {
+  const { l1, provider, update } = yield* victim()
+  for (const words of ["gas required exceeds allowance (16777216)", "out of gas", "EVM error OutOfGas", "Out of gas: gas required exceeds: 16777216"]) {
+    provider.lie("eth_estimateGas", () => Promise.reject(new RpcRefusal(words)))
+    assert.containSubset(yield* Effect.flip(l1.dryRun(update.call)), { _tag: "CallRefused", error: outOfGas })
+  }
+})
+
 export const attacks: Attacks<NodeServices> = {
   "a provider gathers signed transactions": gathersTransactions,
   "one of two providers invents receipts": inventsReceipts,
@@ -294,5 +331,7 @@ export const attacks: Attacks<NodeServices> = {
   "a provider estimates too little gas": estimatesTooLittle,
   "a writer to the database has a transfer signed": writesToTheDatabase,
   "the operator's own transfer is outbid": sharesItsAccount,
+  "the operator replaces an update, and the provider has pruned that block": replacesByHand,
+  "an estimate runs out of gas": runsOutOfGas,
   "a transaction is stuck behind a client with other words": speaksBesu
 }

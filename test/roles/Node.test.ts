@@ -266,6 +266,18 @@ describe("a node under a virtual clock", () => {
       assert.isTrue((yield* store.allOutgoing).every(({ id }) => id !== hash), "it is abandoned")
     }).pipe(Effect.provide(world)))
 
+  virtual("FM-5: a quote takes the gas of settlement from L1", () =>
+    Effect.gen(function*() {
+      let asked = 0
+      const recentGas = Effect.sync(() => ({ updates: [{ blocks: 3, gas: 960_000n }], checkpoints: [asked++ === 0 ? 400_000n : 600_000n] }))
+      yield* Effect.provideService(startRoles(), L1, L1.of({ ...yield* L1, recentGas }))
+      yield* pass(7)
+      const gasPerBlock = Effect.map((yield* FeeController).quote({ proverGas: 11_000n as never, blocks: 1 }), ({ parts }) => parts.settlement?.gasPerBlock)
+      assert.deepStrictEqual([yield* gasPerBlock, yield* gasPerBlock, asked], [520_000n, 520_000n, 1])
+      yield* pass(6)
+      assert.strictEqual(yield* gasPerBlock, 620_000n)
+    }).pipe(Effect.provide(world)))
+
   virtual("FM-5: a quote's cap covers the dearest course of the next blocks", () =>
     Effect.gen(function*() {
       yield* startRoles()

@@ -6,6 +6,7 @@ import type { Wei } from "../../domain/Amount.ts"
 import type { VaultBalances } from "../../domain/contracts/Audit.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import type { SignalStanding } from "../../domain/fees/FlagPolicy.ts"
+import type { GasSamples } from "../../domain/fees/MeasuredGas.ts"
 import type { Fees, GasMarket } from "../../domain/outbox/GasPolicy.ts"
 import type { Address, BlockHash, Bytes32, CheckpointId, HexBytes, TransactionHash } from "../../domain/Hash.ts"
 import type { ProofSystemId, Statement } from "../../domain/Proof.ts"
@@ -171,6 +172,8 @@ export class L1 extends Context.Service<L1, {
   readonly dryRun: (call: Call) => Effect.Effect<bigint, CallRefused | L1Unavailable>
   /** Current gas prices on L1. */
   readonly gasMarket: Effect.Effect<GasMarket, L1Unavailable>
+  /** The gas that the newest updates and checkpoints have used, as far as L1 shows them. */
+  readonly recentGas: Effect.Effect<GasSamples, L1Unavailable>
   /** The nonce of the account's next transaction, as of the latest block. */
   readonly nextNonce: Effect.Effect<number, L1Unavailable>
   /** The next nonce after all pending transactions, including those that this node did not send. */

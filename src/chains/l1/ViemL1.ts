@@ -5,6 +5,7 @@ import { Context, Effect, Layer } from "effect"
 import type { LocalAccount } from "viem"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import { L1, type ProofSystems } from "./L1.ts"
+import { readRecentGas } from "./RecentGas.ts"
 import { makeOffice } from "./Office.ts"
 import { makeProviders } from "./Providers.ts"
 import { ask, makeClients } from "./viem/Clients.ts"
@@ -53,6 +54,7 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
       proofSystems,
       deployedAt,
       ...makeReading(clients.client, office, [registry, provers, vault, feeSignal]),
+      recentGas: Effect.promise(() => readRecentGas(clients.client, registry, deployedAt)),
       ...makeSending({ ...clients, signer, chainId, office, vault, feeSignal }),
       ...makeStateUpdate(clients.client, office),
       ...money,

@@ -22,7 +22,10 @@ export interface SettlementGas {
   readonly blocksPerCheckpoint: number
 }
 
-/** L1 gas of settling, measured with four validators. Proof systems that were not measured count like Groth16. */
+/**
+ * L1 gas of settling until L1 shows its own figures (`MeasuredGas.ts`). Measured under Osaka with four validators. Proof systems that were
+ * not measured count like Groth16.
+ */
 export const settlementGasOf = (system: ProofSystemId, pace: Pick<SettlementGas, "blocksPerUpdate" | "blocksPerCheckpoint">): SettlementGas => ({
   ...system === "ultrahonk" ? { update: 967_000n, block: 13_700n } : { update: 340_000n, block: 57_000n },
   checkpoint: 196_000n,

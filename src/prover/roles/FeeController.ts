@@ -16,6 +16,7 @@ import { connectRole, type RoleShape } from "../rpc/RoleService.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
 import { CheckpointWatcher } from "./CheckpointWatcher.ts"
 import { type FlagOptions, makeFlagger } from "./Flagger.ts"
+import { makeGasMeter } from "./GasMeter.ts"
 
 /** The parts of the rollup's price rule that a quote needs, and the operator's flagging policy. The price rule is consensus. */
 export interface FeeOptions {
@@ -24,6 +25,7 @@ export interface FeeOptions {
   readonly blockGas: ProverGas
   /** L1 gas of settlement. Without it, quotes do not include settlement. */
   readonly settlement?: {
+    /** Used until L1 shows other figures. */
     readonly gas: SettlementGas
     /** Wei per L1 gas, or none while it is unknown. Quotes wait for this effect, so it must complete quickly. */
     readonly l1GasPrice: Effect.Effect<Option.Option<bigint>>
@@ -141,6 +143,7 @@ export class FeeController extends Context.Service<FeeController, RoleShape<type
         )
       }
 
+      const settlementGas = options.settlement && (yield* makeGasMeter(options.settlement.gas))
       const answer = Effect.fn("FeeController.quote")(function*(
         asked: {
           readonly proverGas: ProverGas
@@ -152,6 +155,7 @@ export class FeeController extends Context.Service<FeeController, RoleShape<type
       ) {
         const { execution, settlement, signal } = options
         const l1GasPrice = settlement === undefined ? Option.none<bigint>() : yield* settlement.l1GasPrice
+        const gas = settlementGas && (yield* settlementGas)
         const { block, price, signalMultiplier } = yield* Effect.orDie(Effect.flatMap(Stream.runHead(changes), Effect.fromOption))
         const highestSignal = asked.highestSignal ?? (signal === undefined ? undefined : highestSignalWithin(signalMultiplier, asked.blocks, signal))
         return quote(
@@ -166,7 +170,7 @@ export class FeeController extends Context.Service<FeeController, RoleShape<type
           },
           {
             ...(execution === undefined ? {} : { execution: { gas: asked.executionGas ?? execution.gas, price: execution.price } }),
-            ...(settlement === undefined || Option.isNone(l1GasPrice) ? {} : { settlement: { gas: settlement.gas, l1GasPrice: l1GasPrice.value } })
+            ...(gas === undefined || Option.isNone(l1GasPrice) ? {} : { settlement: { gas, l1GasPrice: l1GasPrice.value } })
           }
         )
       })

@@ -1,0 +1,51 @@
+/**
+ * Reads how much gas the rollup's newest updates and checkpoints have used, for quotes and budgets.
+ */
+import { getAbiItem, type Hash, isAddressEqual, type PublicClient } from "viem"
+import { type GasSamples, noSamples, samplesWanted } from "../../domain/fees/MeasuredGas.ts"
+import type { Address } from "../../domain/Hash.ts"
+import { checkpointRegistryAbi, stateUpdateAbi } from "./contracts/abi.ts"
+
+/** The L1 blocks to search: an hour of Ethereum, and ten hours if that has nothing. */
+const spans = [300n, 3_000n]
+
+const updated = getAbiItem({ abi: stateUpdateAbi, name: "StateUpdated" })
+const registered = getAbiItem({ abi: checkpointRegistryAbi, name: "CheckpointRegistered" })
+
+interface Logged {
+  readonly address: `0x${string}`
+  readonly transactionHash: Hash
+}
+
+/** The newest logs with the gas of their transactions. One that came through another contract may have done more. */
+const sample = async <Log extends Logged>(client: PublicClient, logsIn: (span: bigint) => Promise<Array<Log>>) => {
+  let logs: Array<Log> = []
+  for (const span of spans) if (logs.length === 0) logs = await logsIn(span)
+  const samples = await Promise.all(
+    logs.slice(-samplesWanted).map(async (log) => {
+      const { gasUsed: gas, to } = await client.getTransactionReceipt({ hash: log.transactionHash })
+      return to !== null && isAddressEqual(to, log.address) && gas > 0n ? [{ log, gas }] : []
+    })
+  )
+  return samples.flat()
+}
+
+const read = async (client: PublicClient, registry: Address, deployedAt: number): Promise<GasSamples> => {
+  const [toBlock, stateUpdate] = await Promise.all([
+    client.getBlockNumber(),
+    client.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" })
+  ])
+  const range = (span: bigint) => ({ fromBlock: BigInt(Math.max(Number(toBlock - span), deployedAt)), toBlock, strict: true } as const)
+  const [updates, checkpoints] = await Promise.all([
+    sample(client, (span) => client.getLogs({ address: stateUpdate, event: updated, ...range(span) })),
+    sample(client, (span) => client.getLogs({ address: registry, event: registered, ...range(span) }))
+  ])
+  return {
+    updates: updates.map(({ gas, log: { args } }) => ({ blocks: Number(args.toNumber - args.fromNumber), gas })),
+    checkpoints: checkpoints.map(({ gas }) => gas)
+  }
+}
+
+/** Finds no samples if the provider does not give them. Callers then keep the figures that they have. */
+export const readRecentGas = (client: PublicClient, registry: Address, deployedAt: number): Promise<GasSamples> =>
+  read(client, registry, deployedAt).catch(() => noSamples)
