@@ -13,5 +13,7 @@ export const typedFlag = <S extends Schema.Codec<unknown, unknown>>(name: string
       ({ reason }) => new CliError.InvalidValue({ option: name, value, expected: reason, kind: "flag" })
     ))
 
+const digitsOf = (text: string): string => text.trim().toLowerCase().replace(/^0x/, "")
+
 /** A flag with a hash, for a schema that reads lower-case digits without `0x`. */
-export const digitsFlag = (name: string): Flag.Flag<string> => Flag.map(Flag.String(name), (text) => text.trim().toLowerCase().replace(/^0x/, ""))
+export const digitsFlag = (name: string): Flag.Flag<string> => Flag.map(Flag.String(name), digitsOf)

@@ -26,7 +26,8 @@ export const parseDecimal = (text: string, decimals: number): Result.Result<bigi
   if (text.length > maxLength) return Result.fail("noNumber")
   const plain = text.trim().replace(grouped, (digits) => digits.replace(/\D/g, "")).replace(/(?<=\d)_(?=\d)/g, "")
   const match = decimal.exec(plain)
-  if (match === null) return Result.fail(/^[-−]\s*[\d.]/.test(plain) ? "negative" : /\d,\d/.test(plain) ? "comma" : "noNumber")
+  if (match === null)
+    return Result.fail(/^[-−]\s*[\d.]/.test(plain) ? "negative" : /\d,\d/.test(plain) ? "comma" : "noNumber")
   const [, whole = "", fraction = "", exponent] = match
   // Where only whole numbers make sense, "1.000" may be a thousand.
   if (decimals === 0 && fraction.length === 3 && exponent === undefined) return Result.fail("tooFine")

@@ -14,13 +14,19 @@ export const gwei = (wei: bigint): string => {
   return `${whole}${part === 0n ? "" : `.${`${part}`.padStart(9, "0").slice(0, 3)}`} gwei`
 }
 
-/** A number of small units in a larger one, rounded to three significant digits, or to a whole number if that is finer. */
+/**
+ * A number of small units in a larger one, rounded to three significant digits, or to a whole number if that is
+ * finer.
+ */
 const rounded = (amount: bigint, decimals: number): string => {
   const step = 10n ** BigInt(Math.min(Math.max(String(amount).length - 3, 0), decimals))
   return formatUnits((amount + step / 2n) / step * step, decimals)
 }
 
-/** An amount or a price that people only compare, rounded, in the unit that suits it: "0.000576 ETH", "1.25 gwei" or "7 wei". */
+/**
+ * An amount or a price that people only compare, rounded, in the unit that suits it: "0.000576 ETH", "1.25 gwei" or
+ * "7 wei".
+ */
 export const shortAmount = (wei: bigint): string => {
   if (wei < 0n) return `-${shortAmount(-wei)}`
   return wei < 10n ** 6n ? `${wei} wei` : wei < 10n ** 12n ? `${rounded(wei, 9)} gwei` : `${rounded(wei, 18)} ETH`
@@ -54,11 +60,14 @@ export const parseAmount = (text: string, usualUnit?: "wei"): Result.Result<bigi
 
 /** An amount of wei, written with its unit: "1 ETH", "0.5 gwei" or "7 wei". */
 export const AmountWithUnit = Schema.String.annotate({ expected: amountForm }).check(
-  Schema.makeFilter((text: string) => Result.match(parseAmount(text), { onSuccess: () => true, onFailure: (form) => form }))
+  Schema.makeFilter((text: string) => Result.merge(Result.map(parseAmount(text), () => true)))
 ).pipe(
   Schema.decodeTo(
     Schema.BigInt,
-    SchemaTransformation.transform({ decode: (text) => Result.getOrThrow(parseAmount(text)), encode: (wei) => `${wei} wei` })
+    SchemaTransformation.transform({
+      decode: (text) => Result.getOrThrow(parseAmount(text)),
+      encode: (wei) => `${wei} wei`
+    })
   )
 )
 

@@ -27,7 +27,8 @@ const sumOfParts = (text: string): Option.Option<Duration.Duration> => {
   if (parts.length === 0 || parts.map(([all]) => all).join("") !== text) return Option.none()
   const units = parts.map(([, , unit]) => spellings.findIndex(([, spelling]) => spelling.test(unit!)))
   if (units.some((unit, i) => unit <= (units[i - 1] ?? -1))) return Option.none()
-  const durations = parts.map(([, count], i) => Duration.fromInput(`0${count} ${spellings[units[i]!]![0]}` as Duration.Input))
+  const inputs = parts.map(([, count], i) => `0${count} ${spellings[units[i]!]![0]}` as Duration.Input)
+  const durations = inputs.map((input) => Duration.fromInput(input))
   return Option.map(Option.all(durations), (all) => all.reduce((sum, each) => Duration.sum(sum, each)))
 }
 
@@ -43,7 +44,8 @@ const causeOf = (text: string): string => {
 /** Reads a duration. Fails with the right form and the cause. */
 const parse = (typed: string): Result.Result<Duration.Duration, string> => {
   const spaced = typed.trim().replace(/\s+/g, " ")
-  if (/^[\d.]+ ?M$/.test(spaced)) return Result.fail(`${form}: "M" may mean minutes or months, so write "min" or count days`)
+  if (/^[\d.]+ ?M$/.test(spaced))
+    return Result.fail(`${form}: "M" may mean minutes or months, so write "min" or count days`)
   const text = spaced.toLowerCase()
   if (text === "0") return Result.succeed(Duration.zero)
   const duration = text.startsWith("p") ? Duration.fromIso(text.toUpperCase()) : sumOfParts(text)
@@ -51,7 +53,13 @@ const parse = (typed: string): Result.Result<Duration.Duration, string> => {
 }
 
 /** The units in which lignum writes durations, with their length in milliseconds, the longest first. */
-const written = [["days", 86_400_000], ["hours", 3_600_000], ["minutes", 60_000], ["seconds", 1_000], ["millis", 1]] as const
+const written = [
+  ["days", 86_400_000],
+  ["hours", 3_600_000],
+  ["minutes", 60_000],
+  ["seconds", 1_000],
+  ["millis", 1]
+] as const
 
 const encode = (duration: Duration.Duration): string => {
   const millis = Duration.toMillis(duration)
@@ -63,10 +71,15 @@ const encode = (duration: Duration.Duration): string => {
 
 /** A finite duration that is not negative, written like "5 seconds", "5s", "1h30m" or "PT5S". */
 export const FiniteDuration = Schema.String.annotate({ expected: form }).check(
-  Schema.makeFilter((text: string) => Result.match(parse(text), { onSuccess: () => true, onFailure: (right) => right }))
-).pipe(Schema.decodeTo(Schema.Duration, SchemaTransformation.transform({ decode: (text) => Result.getOrThrow(parse(text)), encode })))
+  Schema.makeFilter((text: string) => Result.merge(Result.map(parse(text), () => true)))
+).pipe(
+  Schema.decodeTo(
+    Schema.Duration,
+    SchemaTransformation.transform({ decode: (text) => Result.getOrThrow(parse(text)), encode })
+  )
+)
 
 /** Such a duration above 0, for a time limit or the pause between repeated requests. */
 export const PositiveDuration = FiniteDuration.check(
-  Schema.makeFilter((duration: Duration.Duration) => Duration.isPositive(duration) || `a duration above 0, such as "2 seconds"`)
+  Schema.makeFilter((duration) => Duration.isPositive(duration) || `a duration above 0, such as "2 seconds"`)
 )

@@ -218,7 +218,7 @@ describe("a file beyond the limits is refused in a few lines", () => {
   })
 
   it("100,000 unknown fields, and fewer", async () => {
-    expect(await refused(unknownFields(100_000))).toMatch(/^[^\n]*more than 20000 values[^\n]*$/)
+    expect(await refused(unknownFields(100_000))).toMatch(/^[^\n]*more than 10000 values[^\n]*$/)
     const lines = (await refused(unknownFields(1_000))).split("\n")
     expect([lines.length, lines.at(-1)]).toEqual([22, "  and 980 more"])
   })

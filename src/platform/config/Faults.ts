@@ -1,5 +1,6 @@
 /**
- * Explains why a schema refuses a configuration, in words for the person who wrote it. No message repeats a value: it may be a secret.
+ * Explains why a schema refuses a configuration, in words for the person who wrote it. No message repeats a value:
+ * it may be a secret.
  */
 import { Array, type SchemaAST, SchemaIssue } from "effect"
 import { type ParsedJson, type Path, placeOf } from "./JsonText.ts"
@@ -48,10 +49,14 @@ export const faultsOf = (issue: SchemaIssue.Issue, path: Path = []): ReadonlyArr
     case "Encoding":
       return faultsOf(issue.issue, path)
     case "Filter":
-      return issue.issue._tag === "InvalidValue" ? fault(`Expected ${expectationOf(issue)}`) : faultsOf(issue.issue, path)
+      return issue.issue._tag === "InvalidValue"
+        ? fault(`Expected ${expectationOf(issue)}`)
+        : faultsOf(issue.issue, path)
     case "Composite":
     case "AnyOf":
-      return issue.issues.length === 0 ? fault(`Expected ${kindOf(issue.ast)}`) : issue.issues.flatMap((each) => faultsOf(each, path))
+      return issue.issues.length === 0
+        ? fault(`Expected ${kindOf(issue.ast)}`)
+        : issue.issues.flatMap((each) => faultsOf(each, path))
     case "InvalidType":
       return fault(`Expected ${kindOf(issue.ast)}`)
     case "MissingKey":
@@ -71,7 +76,8 @@ const hintForUnknown = (root: SchemaAST.AST, path: Path): string => {
   const elsewhere = sectionsOf(root).flatMap(([outer, ast]) =>
     sectionsOf(ast).some(([name]) => name === typed) ? [`${outer}.${typed}`] : outer === typed ? [outer] : []
   )
-  if (elsewhere.length === 1) return `; it belongs at \`${elsewhere[0]}\`${elsewhere[0] === typed ? ", outside this section" : ""}`
+  if (elsewhere.length === 1)
+    return elsewhere[0] === typed ? "; it belongs outside this section" : `; it belongs at \`${elsewhere[0]}\``
   const meant = nearest(typed, names)
   if (meant !== undefined) return `; did you mean \`${meant}\`?`
   return names.length === 0 ? "" : `; the fields here are ${names.join(", ")}`
@@ -91,13 +97,21 @@ const lineOf = (lines: ParsedJson["lines"], path: Path): number | undefined =>
   path.length === 0 ? undefined : lines.get(placeOf(path)) ?? lineOf(lines, path.slice(0, -1))
 
 /** Describes faults, one on each line, and only the first one of each value. */
-export const describeFaults = (root: SchemaAST.AST, faults: ReadonlyArray<Fault>, lines: ParsedJson["lines"]): string => {
+export const describeFaults = (
+  root: SchemaAST.AST,
+  faults: ReadonlyArray<Fault>,
+  lines: ParsedJson["lines"]
+): string => {
   const firsts = Object.values(Array.groupBy(faults, ({ path }) => `.${placeOf(path)}`)).map(([first]) => first)
-  const all = [...groupMissing(firsts.filter(({ message }) => message === isMissing)), ...firsts.filter(({ message }) => message !== isMissing)]
+  const all = [
+    ...groupMissing(firsts.filter(({ message }) => message === isMissing)),
+    ...firsts.filter(({ message }) => message !== isMissing)
+  ]
   const shown = all.slice(0, maxShown).map(({ message, path }) => {
     const line = lineOf(lines, path)
     const place = path.length === 0 ? "" : `${placeOf(path).replace(/\p{Cc}/gu, " ")}: `
-    return place + message + (message === isUnknown ? hintForUnknown(root, path) : "") + (line === undefined ? "" : ` (line ${line})`)
+    const hint = message === isUnknown ? hintForUnknown(root, path) : ""
+    return place + message + hint + (line === undefined ? "" : ` (line ${line})`)
   })
   const more = all.length > maxShown ? [`and ${all.length - maxShown} more`] : []
   return shown.length === 1 ? shown[0]! : ["", ...shown, ...more].join("\n  ")

@@ -8,8 +8,10 @@ import { excerpt } from "../errors/Excerpt.ts"
 /** The way to a value: names of fields, and positions in lists. */
 export type Path = ReadonlyArray<PropertyKey>
 
+const stepOf = (key: PropertyKey): string => typeof key === "number" ? `[${key}]` : `.${String(key)}`
+
 /** A path as people write it: `gossip.bootstrap[0]`. A dotted name has the same place as its nested form. */
-export const placeOf = (path: Path): string => path.map((key, i) => typeof key === "number" ? `[${key}]` : `${i === 0 ? "" : "."}${String(key)}`).join("")
+export const placeOf = (path: Path): string => path.map(stepOf).join("").replace(/^\./, "")
 
 export interface ParsedJson {
   readonly json: unknown
@@ -19,7 +21,7 @@ export interface ParsedJson {
 
 const maxLevels = 64
 /** With this limit, even a file that has nothing but mistakes is refused quickly. */
-const maxValues = 20_000
+const maxValues = 10_000
 const maxPlaceLength = 1_000
 
 const syntaxCauses: Readonly<Record<string, string>> = {
@@ -69,18 +71,22 @@ export const parseJson = (text: string, isLossy = false): Result.Result<ParsedJs
   const note = (path: Path, line: number): void => {
     const place = placeOf(path)
     if (place.length > maxPlaceLength) refuse("a field's name is far too long", line)
-    if (lines.size === maxValues) refuse(`it has more than ${maxValues} values: check that this is the right file`, line)
+    if (lines.size === maxValues)
+      refuse(`it has more than ${maxValues} values: check that this is the right file`, line)
     const first = lines.get(place)
-    if (first !== undefined) refuse(`${excerpt(place)}: it is given twice, first in line ${first}; merge both into one`, line)
+    if (first !== undefined)
+      refuse(`${excerpt(place)}: it is given twice, first in line ${first}; merge both into one`, line)
     lines.set(place, line + 1)
   }
   const add = (value: unknown, path: Path, line: number): void => {
     if (typeof path.at(-1) === "number") note(path, line)
-    if (isLossy && typeof value === "string" && value.includes("\ufffd")) refuse("a letter is in an unknown encoding: save the file as UTF-8", line)
+    if (isLossy && typeof value === "string" && value.includes("\ufffd"))
+      refuse("a letter is in an unknown encoding: save the file as UTF-8", line)
     open.at(-1)!.push([path.at(-1) ?? "", value])
   }
   const begin = (_offset: number, _length: number, line: number, _column: number, path: () => Path): void => {
-    if (open.length > maxLevels) refuse(`it is nested more than ${maxLevels} levels deep: check that this is the right file`, line)
+    if (open.length > maxLevels)
+      refuse(`it is nested more than ${maxLevels} levels deep: check that this is the right file`, line)
     add(undefined, path(), line)
     open.push([])
   }
@@ -105,7 +111,8 @@ export const parseJson = (text: string, isLossy = false): Result.Result<ParsedJs
           const [name, word] = [printParseErrorCode(code), text.slice(offset, offset + length).trim()]
           // Text that was copied from a web page is indented with no-break spaces.
           if (name === "InvalidSymbol" && word === "") return
-          throw new Refusal(`it is not JSON: ${syntaxCauses[name] ?? causeOfWord(word)} (line ${line + 1} column ${column + 1})`)
+          const cause = syntaxCauses[name] ?? causeOfWord(word)
+          throw new Refusal(`it is not JSON: ${cause} (line ${line + 1} column ${column + 1})`)
         }
       },
       { allowTrailingComma: true }

@@ -1,5 +1,6 @@
 /**
- * Passwords of encrypted keys. Programs differ in what they take from a file or a prompt, so a key is tried with each reading.
+ * Passwords of encrypted keys. Programs differ in what they take from a file or a prompt, so a key is tried with
+ * each reading.
  */
 import { Array, Effect, Redacted } from "effect"
 import { readSecretBytes } from "./PrivateFile.ts"
@@ -19,10 +20,10 @@ const variantsOf = (text: string): ReadonlyArray<string> => {
   return [text, text.trim(), firstLine, firstLine.trim(), text.normalize("NFKC")]
 }
 
-const distinct = (texts: ReadonlyArray<string>): ReadonlyArray<Password> => Array.dedupe(texts).map((text) => Redacted.make(text))
+const distinct = (texts: ReadonlyArray<string>) => Array.dedupe(texts).map((text) => Redacted.make(text))
 
 /** What a typed password may mean, the exact text first. Usually there is one reading. */
-export const readingsOf = (password: Password): ReadonlyArray<Password> => distinct(variantsOf(Redacted.value(password)))
+export const readingsOf = (password: Password) => distinct(variantsOf(Redacted.value(password)))
 
 const readBytes = (path: string) => Effect.map(readSecretBytes("the password", path), Redacted.value)
 

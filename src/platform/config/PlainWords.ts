@@ -15,4 +15,6 @@ const plainWords: ReadonlyArray<readonly [RegExp, string]> = [
 ]
 
 /** Rewords what a check of the library expects. Other texts stay as they are. */
-export const inPlainWords = (expected: string): string => plainWords.reduce((text, [words, plain]) => text.replace(words, plain), expected)
+export const inPlainWords = (expected: string): string => {
+  return plainWords.reduce((text, [words, plain]) => text.replace(words, plain), expected)
+}

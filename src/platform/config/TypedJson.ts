@@ -1,7 +1,8 @@
 /**
- * Rewrites JSON that a person typed into the JSON that a schema reads: it nests dotted names, and gives each value its strict form.
+ * Rewrites JSON that a person typed into the JSON that a schema reads: it nests dotted names, and gives each value
+ * its strict form.
  */
-import { Result, Schema, SchemaAST } from "effect"
+import { Predicate, Result, Schema, SchemaAST } from "effect"
 import type { Path } from "./JsonText.ts"
 import { rewriteValue } from "./TypedValues.ts"
 
@@ -19,7 +20,7 @@ export interface Rewritten {
 
 type JsonObject = Readonly<Record<string, unknown>>
 
-export const isObject = (value: unknown): value is JsonObject => typeof value === "object" && value !== null && !Array.isArray(value)
+export const isObject = (value: unknown): value is JsonObject => Predicate.isObject(value)
 
 /** What a schema reads at its top level. The schemas of its fields and entries stay whole. */
 export const encodedOf = (ast: SchemaAST.AST): SchemaAST.AST => {
@@ -46,7 +47,10 @@ const nestDotted = (ast: SchemaAST.AST, object: JsonObject): ReadonlyMap<string,
     const dotted = [...fields].filter(([key]) => key.startsWith(`${name}.`) && schemaWithin(ast, key) === undefined)
     if (dotted.length === 0 || !isObject(own) || encodedOf(section)._tag !== "Objects") continue
     for (const [key] of dotted) fields.delete(key)
-    fields.set(name, { ...own, ...Object.fromEntries(dotted.map(([key, value]) => [key.slice(name.length + 1), value])) })
+    fields.set(name, {
+      ...own,
+      ...Object.fromEntries(dotted.map(([key, value]) => [key.slice(name.length + 1), value]))
+    })
   }
   return fields
 }
@@ -60,20 +64,27 @@ export const sectionsOf = (outer: SchemaAST.AST): ReadonlyArray<readonly [string
 const unchanged = (json: unknown): Rewritten => ({ json, faults: [] })
 
 /** Rewrites the fields of an object or the entries of a list. */
-const rewriteEntries = <K extends PropertyKey>(ast: SchemaAST.AST, entries: Iterable<readonly [K, unknown]>, folder: string) => {
+const rewriteEntries = <K extends PropertyKey>(
+  ast: SchemaAST.AST,
+  entries: Iterable<readonly [K, unknown]>,
+  folder: string
+) => {
   const rewritten = [...entries].map(([key, value]) => {
     const schema = schemaWithin(ast, key)
     return { key, ...(schema === undefined ? unchanged(value) : rewriteJson(schema, value, folder)) }
   })
   return {
     entries: rewritten.map(({ json, key }) => [key, json] as const),
-    faults: rewritten.flatMap(({ faults, key }) => faults.map(({ message, path }) => ({ message, path: [key, ...path] })))
+    faults: rewritten.flatMap(({ faults, key }) => faults.map((each) => ({ ...each, path: [key, ...each.path] })))
   }
 }
 
 const shapeOfValue = (value: unknown): string => Array.isArray(value) ? "Arrays" : isObject(value) ? "Objects" : "other"
 
-const shapeOfSchema = (ast: SchemaAST.AST): string => ["Arrays", "Objects"].find((tag) => tag === encodedOf(ast)._tag) ?? "other"
+const shapeOfSchema = (ast: SchemaAST.AST): string => {
+  const { _tag } = encodedOf(ast)
+  return _tag === "Arrays" || _tag === "Objects" ? _tag : "other"
+}
 
 /** Whether the encoded side of a schema has this JSON, without faults. */
 export const fits = (ast: SchemaAST.AST, { faults, json }: Rewritten): boolean =>
@@ -83,7 +94,8 @@ export const fits = (ast: SchemaAST.AST, { faults, json }: Rewritten): boolean =
 const rewriteUnion = ({ types }: SchemaAST.Union, value: unknown, folder: string): Rewritten => {
   const members = types.filter((ast) => shapeOfSchema(ast) === shapeOfValue(value))
   const attempts = members.map((ast) => rewriteJson(ast, value, folder))
-  return attempts.find((attempt, i) => fits(members[i]!, attempt)) ?? (attempts.length === 1 ? attempts[0]! : unchanged(value))
+  if (attempts.length === 1) return attempts[0]!
+  return attempts.find((attempt, i) => fits(members[i]!, attempt)) ?? unchanged(value)
 }
 
 /**

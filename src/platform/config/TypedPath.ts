@@ -11,8 +11,8 @@ const home = /^(~|\$HOME|\$\{HOME\})(?=\/|$)/
 const shellWord = /^(~[a-z_][\w-]*\/|\$\{?[a-z_]|%\w+%)/i
 
 /**
- * Removes spaces around a path, and expands a leading `~` or `$HOME`. A file that has this very name is meant as it is, so that a node
- * still finds data in a folder named `~`.
+ * Removes spaces around a path, and expands a leading `~` or `$HOME`. A file that has this very name is meant as it
+ * is, so that a node still finds data in a folder named `~`.
  *
  * @param folder at which a relative path starts
  */
@@ -22,4 +22,4 @@ export const expandPath = (text: string, folder: string): string => {
 }
 
 /** Whether a path begins with something that only a shell could expand. */
-export const needsShell = (text: string, folder: string): boolean => shellWord.test(text) && !existsSync(resolve(folder, text))
+export const needsShell = (text: string, folder: string) => shellWord.test(text) && !existsSync(resolve(folder, text))

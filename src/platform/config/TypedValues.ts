@@ -1,6 +1,7 @@
 /**
- * Rewrites one value from the form that a person typed into the form that its schema reads. So the schemas stay strict for peers, the
- * ledger and L1. A schema says by the annotation `typedAs` if it is an amount of wei, an address, or a text that must stay as it is.
+ * Rewrites one value from the form that a person typed into the form that its schema reads. So the schemas stay
+ * strict for peers, the ledger and L1. A schema says by the annotation `typedAs` if it is an amount of wei, an
+ * address, or a text that must stay as it is.
  */
 import { Result, Schema, type SchemaAST } from "effect"
 import { getAddress } from "viem/utils"
@@ -11,12 +12,15 @@ import { expandPath, needsShell } from "./TypedPath.ts"
 /** A text in which every character counts, such as an argument of a program. */
 export const Verbatim = Schema.String.annotate({ typedAs: "verbatim" })
 
-/** The value in its strict form, or what was expected and why. A value of quite another kind is left for the schema to refuse. */
+/**
+ * The value in its strict form, or what was expected and why. A value of quite another kind is left for the schema
+ * to refuse.
+ */
 type Rewritten = Result.Result<unknown, string>
 
 /** An annotation of a schema or of its checks. */
 export const annotationOf = (ast: SchemaAST.AST, name: string): unknown =>
-  ast.annotations?.[name] ?? ast.checks?.map(({ annotations }) => annotations?.[name]).find((value) => value !== undefined)
+  [ast, ...ast.checks ?? []].map(({ annotations }) => annotations?.[name]).find((value) => value !== undefined)
 
 const hasCheck = (ast: SchemaAST.AST, name: string): boolean =>
   ast.checks?.some(({ annotations }) => annotations?.representation?.id === `effect/schema/${name}`) ?? false
@@ -29,10 +33,14 @@ const wei = (value: unknown): Rewritten =>
 
 const wholeNumber = (value: unknown): Result.Result<bigint, string> => {
   const form = "a whole number without a unit, such as 8"
-  if (typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER) return Result.fail(`${form}: put so large a number in quotes`)
+  if (typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER)
+    return Result.fail(`${form}: put so large a number in quotes`)
   if (typeof value !== "string" && typeof value !== "number") return Result.fail(form)
   const text = String(value).trim()
-  const size = Result.mapError(parseDecimal(text.replace(/^-/, ""), 0), (fault) => fault === "tooFine" ? form : form + decimalCauses[fault])
+  const size = Result.mapError(
+    parseDecimal(text.replace(/^-/, ""), 0),
+    (fault) => fault === "tooFine" ? form : form + decimalCauses[fault]
+  )
   return text.startsWith("-") ? Result.map(size, (number) => -number) : size
 }
 
@@ -61,7 +69,7 @@ const address = (value: unknown): Rewritten => {
     : Result.fail("an L1 address with a right checksum (EIP-55): a character is mistyped, so copy the address again")
 }
 
-const isHexadecimal = ({ parts: [first] }: SchemaAST.TemplateLiteral): boolean => first?._tag === "Literal" && first.literal === "0x"
+const isHexadecimal = (prefix?: SchemaAST.AST): boolean => prefix?._tag === "Literal" && prefix.literal === "0x"
 
 const hexadecimal = (text: string): Rewritten => {
   const digits = withoutPrefix(text).toLowerCase()
@@ -72,7 +80,9 @@ const hexadecimal = (text: string): Rewritten => {
 const text = (typed: string, folder: string): Rewritten => {
   const expanded = expandPath(typed, folder)
   if (/[^\t\P{Cc}]/u.test(expanded)) return Result.fail("one line without control characters, such as \\n or \\r")
-  return needsShell(expanded, folder) ? Result.fail("a whole path: only ~ and $HOME are expanded") : Result.succeed(expanded)
+  return needsShell(expanded, folder)
+    ? Result.fail("a whole path: only ~ and $HOME are expanded")
+    : Result.succeed(expanded)
 }
 
 /**
@@ -94,9 +104,10 @@ export const rewriteValue = (ast: SchemaAST.AST, value: unknown, folder: string)
     case "Literal":
       return Result.succeed(String(ast.literal).toLowerCase() === word ? ast.literal : value)
     case "Number":
-      return typeof value !== "string" ? Result.succeed(value) : hasCheck(ast, "isInt") ? Result.map(wholeNumber(value), Number) : number(value)
+      if (typeof value !== "string") return Result.succeed(value)
+      return hasCheck(ast, "isInt") ? Result.map(wholeNumber(value), Number) : number(value)
     case "TemplateLiteral":
-      return typeof value === "string" && isHexadecimal(ast) ? hexadecimal(value) : Result.succeed(value)
+      return typeof value === "string" && isHexadecimal(ast.parts[0]) ? hexadecimal(value) : Result.succeed(value)
     case "String":
       // A schema that names its form says best what a number lacks.
       if (typeof value === "number" && ast.annotations?.expected !== undefined) return Result.succeed(String(value))

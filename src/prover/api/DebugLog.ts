@@ -7,8 +7,12 @@ import type { NodeState, StateChange } from "./NodeState.ts"
 
 /** One sentence for each topic that the state knows. */
 const sentencesOf = ({ chain, peers, settling, work }: NodeState): ReadonlyArray<string> => [
-  ...chain === null ? [] : [`chain: block ${chain.head.number}, proven to ${chain.provenTo.number}, settled to ${chain.tip.number}`],
-  ...work === null ? [] : [`proving: ${work.running.length} running${work.idle === null ? "" : `; idle: ${work.idle}`}`],
+  ...chain === null
+    ? []
+    : [`chain: block ${chain.head.number}, proven to ${chain.provenTo.number}, settled to ${chain.tip.number}`],
+  ...work === null
+    ? []
+    : [`proving: ${work.running.length} running${work.idle === null ? "" : `; idle: ${work.idle}`}`],
   ...settling === null ? [] : [`settling: ${settling.activity}`],
   ...settling?.redundancy ? [`redundancy: ${settling.redundancy.activity}`] : [],
   ...peers === null ? [] : [`peers: ${peers.connected.length} connected, ${peers.registered.length} provers registered`]

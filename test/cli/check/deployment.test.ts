@@ -36,6 +36,9 @@ describe("lignum check deployment", () => {
   live("names each fault, with the rule that it breaks", ({ at, chain, configuration, configure, deploy, url }) =>
     Effect.gen(function*() {
       configure({ reserve: "0 wei" })
+      const rehearsed = yield* Effect.promise(() => lignumHere(["deploy", "--config", at("rollup.json"), "--dry-run"]))
+      assert.match(rehearsed.stderr, /nothing was sent/)
+      assert.strictEqual(yield* Effect.promise(() => chain.getTransactionCount(account)), 0)
       yield* deploy
       const addresses = JSON.parse(readFileSync(at("addresses.json"), "utf8")) as Addresses
       const { groth16 } = addresses.proofSystems

@@ -71,7 +71,7 @@ const stretchByScrypt = ({ n, p, r, salt }: typeof Scrypt.Type, password: string
 const macOf = (stretched: Uint8Array, ciphertext: Uint8Array): string => keccak256(Buffer.concat([stretched.subarray(16, 32), ciphertext])).slice(2)
 
 /** Whether a file's text is a keystore, and not a plain key. */
-export const isKeystore = (text: string): boolean => /^(\{|\/[/*])/.test(text)
+export const isKeystore = (text: string): boolean => /^[{/]/.test(text) && text.includes("{")
 
 const WithAddress = Schema.Struct({ address: digits(/^(0x)?[0-9a-f]{40}$/i) })
 
