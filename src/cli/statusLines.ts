@@ -57,7 +57,7 @@ const moneyLines = ({ earnings, price }: NodeState): ReadonlyArray<string> => [
   ...section(
     "earnings",
     earnings === null ? starting : [
-      `${bold(ether(earnings.claimable))} to claim, ${ether(earnings.credited)} earned in all` +
+      `${bold(ether(earnings.claimable))} to claim, ${earnings.snapshotAt === undefined ? "" : "at least "}${ether(earnings.credited)} earned in all` +
       (earnings.expected === 0n ? "" : `, ${ether(earnings.expected)} on the way`) +
       (earnings.balance === null ? "" : `; ${ether(earnings.balance)} for gas`)
     ]

@@ -23,7 +23,7 @@ import { type PaidContracts, payerOf } from "../chains/l1/account/Registration.t
  * reasons.
  *
  * The account owes the prover fees of all blocks up to a checkpoint, minus everything that it ever paid. So the fees of blocks that were dropped
- * after a revert count towards those of the blocks that replace them.
+ * after a revert count towards those of the blocks that replace them. A view that starts from the contracts' state counts what any account paid.
  *
  * It pays nothing for a checkpoint that L1 would refuse, because the ledger may be faulty, and L1 returns no payment.
  *

@@ -7,7 +7,7 @@ import type { RollupMemory } from "../chains/l1/RollupView.ts"
 
 const Content = Schema.Struct({ name: Schema.String, view: Schema.String })
 
-/** Keeps the newest view in a file. Deleting the file loses nothing: L1 is read from the deployment on. */
+/** Keeps the newest view in a file. Deleting the file does no harm: the next run starts like the first. */
 export const viewFile = Effect.fnUntraced(function*(path: string): Effect.fn.Return<RollupMemory, never, FileSystem.FileSystem> {
   const fs = yield* FileSystem.FileSystem
   return {

@@ -18,7 +18,9 @@ import type { L1Event } from "./Events.ts"
 /** L1 did not answer, or its answer was invalid. Nothing was changed. Try again later. */
 export class L1Unavailable extends Schema.TaggedError<L1Unavailable>()("L1Unavailable", {
   operation: Schema.String,
-  reason: Schema.String
+  reason: Schema.String,
+  /** Whether no provider has the old logs, blocks or state that the request needs. Then waiting does not help. */
+  historyMissing: Schema.optional(Schema.Boolean)
 }) {
   override get message() {
     return `L1 did not answer ${this.operation}: ${this.reason}`

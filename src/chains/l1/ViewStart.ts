@@ -1,15 +1,14 @@
 /**
  * Chooses the state from which a view reads on when it is far behind L1: its own, if the provider
  * has the events since then, and otherwise a snapshot of the contracts at a recent block.
- *
- * A provider that lacks old logs may answer with an empty list. So it must first show an event
- * that is known to exist. Providers delete the oldest logs first, so it then has all later ones.
+ * The provider must first show an event that is known to exist (`LogDepth.ts`).
  */
 import { Effect, Option, Result } from "effect"
 import { retry, retryForever } from "../../platform/telemetry/Retry.ts"
 import type { LedgerSource } from "../ledger/LedgerSource.ts"
 import { type Mark, replaceable } from "./Follower.ts"
 import { type L1, type L1Block, L1Unavailable } from "./L1.ts"
+import { deploymentWidth, widths } from "./LogDepth.ts"
 import { readSnapshot, type SnapshotSources } from "./RollupSnapshot.ts"
 import type { RollupState } from "./RollupState.ts"
 
@@ -22,9 +21,6 @@ export const recentBlocks = 2 * replaceable
 /** A first start reads all events only if that takes at most so many requests. */
 const mostRequests = 25
 
-/** Ranges of blocks to ask for, until the provider accepts one. */
-const widths = [2_000, 200, 10]
-
 /**
  * How far behind the newest block a snapshot is taken. The first is final, and ordinary providers
  * keep its state. The second is for one that keeps less, and for a ledger that has just replaced
@@ -32,26 +28,9 @@ const widths = [2_000, 200, 10]
  */
 const depths = [replaceable, 2]
 
-/** The first checkpoint that the provider shows, asking for so many blocks at once. */
-const firstCheckpoint = Effect.fnUntraced(function*({ deployedAt, events }: Port, latest: L1Block, width: number) {
-  // Other contracts are deployed before the registry, and have no events.
-  const last = Math.min(latest.number, deployedAt + mostRequests * width)
-  for (let from = deployedAt; from <= last; from += width) {
-    const found = yield* events(from, Math.min(from + width - 1, last))
-    const first = found.find((event) => event._tag === "CheckpointRegistered")
-    if (first !== undefined) return first.checkpoint
-  }
-  return undefined
-})
-
-/** The widest range in which the provider shows the genesis checkpoint, or 0 if it does not. */
-const deploymentRange = Effect.fnUntraced(function*(l1: Port, latest: L1Block) {
-  for (const width of widths) {
-    const first = yield* Effect.option(firstCheckpoint(l1, latest, width))
-    if (Option.isSome(first)) return first.value !== undefined && BigInt(first.value.parent) === 0n ? width : 0
-  }
-  return 0
-})
+/** The widest range in which the provider shows the deployment's events, or 0 if it does not. */
+const deploymentRange = (l1: Port, latest: L1Block): Effect.Effect<number> =>
+  Effect.match(deploymentWidth(l1, latest.number), { onFailure: () => 0, onSuccess: (width) => width ?? 0 })
 
 const showsEventsOf = ({ events }: Port, block: number): Effect.Effect<boolean> =>
   Effect.suspend(() => events(block, block)).pipe(
@@ -71,7 +50,7 @@ const hasEventsAfter = (l1: Port, { anchor, state }: Start, latest: L1Block): Ef
 const isYoung = Effect.fnUntraced(function*(l1: Port, latest: L1Block) {
   const blocks = latest.number - l1.deployedAt
   if (blocks <= replaceable) return true
-  return blocks <= mostRequests * widths[0]! && blocks <= mostRequests * (yield* deploymentRange(l1, latest))
+  return blocks <= mostRequests * widths[0] && blocks <= mostRequests * (yield* deploymentRange(l1, latest))
 })
 
 const snapshotAt = Effect.fnUntraced(function*(l1: Port, sources: SnapshotSources, number: number, before: RollupState) {

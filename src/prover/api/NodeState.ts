@@ -117,6 +117,8 @@ export const EarningsSection = Schema.Struct({
   expected: Amount,
   /** All credit since deployment. */
   credited: Amount,
+  /** The L1 block from whose state the node started without the events before it. Then `credited` and `claimed` are lower bounds. */
+  snapshotAt: Schema.optionalKey(Schema.Int),
   claimable: Amount,
   claimed: Amount,
   claiming: Schema.String,

@@ -14,6 +14,7 @@ import type { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { answerWithin, type Check } from "./Check.ts"
 import { databaseCheck } from "./DatabaseCheck.ts"
 import { attemptCheck, diskCheck, fileChecks } from "./FileChecks.ts"
+import { historyCheck } from "./HistoryCheck.ts"
 import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, providersCheck, registrationCheck, verifiersCheck } from "./L1Checks.ts"
 import { expectFree, expectFreePorts, ledgerCheck, peersCheck } from "./NetworkChecks.ts"
 import { reachCheck } from "./ReachCheck.ts"
@@ -92,6 +93,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     peersCheck(config.gossip?.bootstrap ?? []),
     ...machineChecks(config),
     verifiersCheck(l1.url, contracts, proving),
+    historyCheck({ deployment: contracts, url: [l1.url].flat().join(",") }),
     reachCheck(config),
     ...(Result.isSuccess(sender) ? [gasCheck(config, sender.success)] : []),
     ...(account === undefined ? [] : proverChecks(l1, contracts, account))

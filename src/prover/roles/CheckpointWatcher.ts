@@ -54,7 +54,10 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   checkpoints: Schema.Array(Schema.Struct({ checkpoint: Checkpoint, registeredAt: Schema.BigIntFromString })),
   /** The number of all live checkpoints beyond the tip. */
   waiting: Schema.Int,
-  /** Number of checkpoints, state updates and reverts since deployment. Reverted checkpoints count; genesis does not. */
+  /**
+   * Number of checkpoints, state updates and reverts since deployment. Reverted checkpoints count; genesis does not. The first two are
+   * lower bounds if the node started from the contracts' state.
+   */
   registered: Schema.Int,
   updates: Schema.Int,
   /** The newest state updates, oldest first. */

@@ -62,6 +62,8 @@ export class AuditReport extends Schema.Class<AuditReport>("lignum/AuditReport")
     expected: WeiSum,
     /** Total credit since deployment. */
     credited: WeiSum,
+    /** The L1 block from whose state this node started without the events before it. Then `credited` and `claimed` are lower bounds. */
+    snapshotAt: Schema.optionalKey(Schema.Int),
     /** Credit that has not been claimed yet. */
     claimable: WeiSum,
     claimed: WeiSum
@@ -159,7 +161,8 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
           // The alarm stays on if L1 did not answer.
           if (vault.notCompared === null) yield* alarms.end("MoneyDiffers")
         } else if (!readsAgain) yield* alarms.raise({ _tag: "MoneyDiffers", differences })
-        const { books, own: { claimed, credited }, short } = seen
+        const { books, own: { claimed, credited }, short, snapshotAt } = seen
+        const totals = { credited, claimable: credited - claimed, claimed, ...(snapshotAt === undefined ? {} : { snapshotAt }) }
         yield* SubscriptionRef.set(
           report,
           new AuditReport({
@@ -170,7 +173,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
             checkedBlocks: deeds.checkedBlocks,
             books,
             unallocated: unallocated(books),
-            own: { account: l1.account, expected: yield* expectedOf(seen, expected), credited, claimable: credited - claimed, claimed },
+            own: { account: l1.account, expected: yield* expectedOf(seen, expected), ...totals },
             short,
             claiming
           })

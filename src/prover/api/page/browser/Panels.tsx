@@ -101,7 +101,7 @@ export const EarningsPanel = () => {
   return (
     <Panel title="Earnings">
       <p class="figure">
-        <Ether wei={now.credited} /> <span class="unit">ETH credited</span>
+        <Ether wei={now.credited} /> <span class="unit">ETH credited{now.snapshotAt === undefined ? "" : ", at least"}</span>
       </p>
       <Flow parts={parts} />
       <dl class="amounts">
