@@ -34,7 +34,9 @@ export const slot = 12
 export const longL1 = (options: HistoryOptions) => {
   const history = historyOf(options)
   const asked = new Map<Question, number>()
+  /** The blocks whose events were asked for. Those of the newest ranges overlap, and count once. */
   let blocksRead = 0
+  let readUpTo = 0
   const counted = <A>(question: Question, answer: Effect.Effect<A>) =>
     Effect.suspend(() => {
       asked.set(question, (asked.get(question) ?? 0) + 1)
@@ -53,7 +55,8 @@ export const longL1 = (options: HistoryOptions) => {
       counted(
         "events",
         Effect.suspend(() => {
-          blocksRead += to - from + 1
+          blocksRead += Math.max(0, to - Math.max(from - 1, readUpTo))
+          readUpTo = Math.max(readUpTo, to)
           return Effect.orDie(decodeInTurns(history.logs(from, to)))
         })
       ),
@@ -73,7 +76,7 @@ export const longL1 = (options: HistoryOptions) => {
       const requests = [...asked].reduce((sum, [question, times]) => sum + times * requestsOf[question], 0)
       const found = { requests, blocksRead, asked: Object.fromEntries(asked) }
       asked.clear()
-      blocksRead = 0
+      blocksRead = readUpTo = 0
       return found
     }
   }

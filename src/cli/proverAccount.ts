@@ -4,7 +4,7 @@
 import { Effect, Option, Runtime, Schema } from "effect"
 import { Flag } from "effect/cli"
 import { resolve } from "node:path"
-import { providersCheck } from "../prover/checks/L1Checks.ts"
+import { providersCheck } from "../prover/checks/ProvidersCheck.ts"
 import { NodeUnfit } from "../domain/Condition.ts"
 import { Address, toAddress } from "../domain/Hash.ts"
 import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
@@ -53,17 +53,15 @@ export const proverAccount = {
   )
 }
 
-/** Reads the rollup's contracts, and chooses the first L1 provider that answers. */
-export const contractsIn = Effect.fnUntraced(function*({ l1: { addressesFile, url: urls } }: NodeConfig) {
+/** Reads the rollup's contracts, and checks that one of the L1 providers works. */
+export const contractsIn = Effect.fnUntraced(function*({ l1: { addressesFile, url } }: NodeConfig) {
   const deployment = yield* readDeployment(addressesFile)
-  const reasons: Array<string> = []
-  for (const url of [urls].flat()) {
-    const condition = yield* providersCheck(url, deployment).look
-    if (condition === undefined) return { deployment, url } satisfies RollupContracts
-    if (condition._tag !== "L1Unavailable") return yield* new NodeUnfit({ condition })
-    reasons.push(condition.reason)
+  const condition = yield* providersCheck(url, deployment).look
+  if (condition === undefined || condition._tag === "ProviderFailing") {
+    return { deployment, url: [url].flat().join(",") } satisfies RollupContracts
   }
-  return yield* new ProvidersSilent({ reasons })
+  if (condition._tag === "L1Unavailable") return yield* new ProvidersSilent({ reasons: [condition.reason] })
+  return yield* new NodeUnfit({ condition })
 })
 
 /** Reads a node's configuration, the rollup's contracts, the prover's account, and the account that pays for its gas. */

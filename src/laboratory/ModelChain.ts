@@ -125,6 +125,8 @@ export const nonceIn = ({ nonces }: ModelBlock, account: Address): number => non
 /** The L1 that all nodes of a simulation share. */
 export class ModelChain extends Context.Service<ModelChain, {
   readonly chainId: bigint
+  /** Whether it makes empty blocks as often as Ethereum. */
+  readonly fillsSlots: boolean
   /** Every block; a block's number is its place. */
   readonly blocks: Effect.Effect<ReadonlyArray<ModelBlock>>
   readonly head: Effect.Effect<ModelBlock>
@@ -329,6 +331,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
 
   return ModelChain.of({
     chainId,
+    fillsSlots: Duration.toSeconds(options.emptyBlocks) <= 12,
     blocks: SubscriptionRef.get(chain),
     head,
     changes: Stream.map(SubscriptionRef.changes(chain), headOf),

@@ -101,6 +101,7 @@ const make = Effect.fnUntraced(function*(account: Address) {
     feeSignal: modelContracts.feeSignal,
     proofSystems: modelProofSystems,
     deployedAt: deploymentBlock,
+    fillsSlots: chain.fillsSlots,
     latest: behind("latest", Effect.map(chain.head, headerOf)),
     block: (number) => Effect.map(chain.blocks, (blocks) => Option.map(Option.fromUndefinedOr(blocks[number]), headerOf)),
     events: (from, to) => behind("events", Effect.map(chain.blocks, (blocks) => blocks.slice(from, to + 1).flatMap(({ events }) => events))),

@@ -78,6 +78,8 @@ export interface VirtualTimeOptions {
   readonly start?: number
   /** Does what a fiber does until it lets others have their turn. A bench measures here how long that takes. */
   readonly step?: (work: () => void) => void
+  /** Resolves when the program waits for nothing outside. With it, time stands still while a real server answers. */
+  readonly outside?: () => Promise<void>
 }
 
 /**
@@ -87,7 +89,7 @@ export interface VirtualTimeOptions {
  */
 export const runVirtual = async <A, E>(
   program: Effect.Effect<A, E>,
-  { seed, start = 0, step = (work) => work() }: VirtualTimeOptions
+  { outside, seed, start = 0, step = (work) => work() }: VirtualTimeOptions
 ): Promise<Exit.Exit<A, E>> => {
   const ready = new RunQueue()
   const sleeps = new BinaryHeap<Sleep>(isBefore)
@@ -138,7 +140,12 @@ export const runVirtual = async <A, E>(
   })
   for (let count = 1; exit === undefined; count++) {
     if (count % tasksPerTurn === 0) await turn()
-    const task = ready.take()
+    let task = ready.take()
+    if (task === undefined && outside !== undefined) {
+      await outside()
+      if (exit !== undefined) break
+      task = ready.take()
+    }
     if (task !== undefined) {
       step(task)
       continue

@@ -87,13 +87,13 @@ const build = Effect.fnUntraced(function*<E>(
   // The lock on the store shows that no other node has its address in this folder.
   yield* announceIn(join(config.data, apiFile), doors.apiPort.url)
   const costs: Costs = { reservationPrice: config.work.reservationPrice, provingCost: config.flagging?.provingCost ?? 0n }
-  const [ports, decisions, roles] = yield* Effect.all([
+  const [ports, roles] = yield* Effect.all([
     Effect.flatMap(portsOf(config, signer, deploying, options), (ports) => Layer.build(Layer.provideMerge(ports, Layer.succeedContext(file)))),
-    roleOptions(config, costs),
     Layer.build(Layer.provideMerge(connectRoles, MemoryTransport.layer))
   ])
   const l1 = Context.get(ports, L1)
   const { account } = l1
+  const decisions = yield* roleOptions(config, costs, Number(l1.chainId))
   const traces = yield* exportTraces({ url: config.telemetry?.otlp, operator: account, host: hostname() })
   const files = yield* witnessFilesFrom(config, fetchPatiently)
   const node = roles.pipe(Context.merge(files), Context.merge(ports), Context.merge(decisions), Context.merge(traces))

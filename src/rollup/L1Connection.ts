@@ -7,6 +7,7 @@ import type { LocalAccount } from "viem"
 import { genesisCheckpoint } from "../domain/Checkpoint.ts"
 import { CheckpointId } from "../domain/Hash.ts"
 import type { L1 } from "../chains/l1/L1.ts"
+import { watchedL1 } from "../chains/l1/L1Watch.ts"
 import * as ViemL1 from "../chains/l1/ViemL1.ts"
 import { askingLedger } from "../chains/ledger/Follower.ts"
 import { retryForever } from "../platform/telemetry/Retry.ts"
@@ -29,7 +30,8 @@ export const layerView = (
   account: LocalAccount
 ): Layer.Layer<RollupView | L1> => {
   const options = Layer.succeed(ViemL1.ViemL1Options, { ...contracts, url, signer: account, deployedAt: block })
-  return Layer.provide(Layer.provideMerge(RollupView.layer, Layer.provide(ViemL1.layer, options)), Alarms.layer)
+  const l1 = watchedL1.pipe(Layer.provide(ViemL1.layer), Layer.provide(options))
+  return Layer.provide(Layer.provideMerge(RollupView.layer, l1), Alarms.layer)
 }
 
 /** The contracts belong to another rollup. Use the genesis header and the addresses file of the same deployment. */

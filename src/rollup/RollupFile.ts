@@ -1,7 +1,7 @@
 /**
  * The file behind `lignum deploy --config FILE`: what a rollup's team decides about its rollup.
  */
-import { Duration, Effect, Schema, SchemaTransformation } from "effect"
+import { Duration, Effect, Schema, SchemaGetter, SchemaTransformation } from "effect"
 import { resolve } from "node:path"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../domain/Amount.ts"
 import { Header, noInbox, rootsFitHashing, signalOne } from "../domain/Block.ts"
@@ -13,6 +13,7 @@ import { maxValidators, ValidatorKey } from "../domain/QuorumCertificate.ts"
 import { defaultParameters, ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { RewardShares } from "../domain/contracts/Rewards.ts"
 import { HttpUrl, LedgerConfig } from "../chains/JoinFile.ts"
+import { urlsOf } from "../chains/l1/Providers.ts"
 import { WithBootstrap } from "../chains/Multiaddress.ts"
 import { decodeDocument, readConfigurationFile, readDocument } from "../platform/config/ConfigurationFile.ts"
 import { isObject } from "../platform/config/TypedJson.ts"
@@ -131,11 +132,22 @@ const Validator = Schema.Struct({
   possession: HexBytes
 })
 
+/** One URL or a list. Programs get a list as one text, with commas between the URLs. */
+const Providers = Schema.Union([HttpUrl, Schema.NonEmptyArray(HttpUrl)]).pipe(
+  Schema.decodeTo(Schema.String, {
+    decode: SchemaGetter.transform((urls) => [urls].flat().join(",")),
+    encode: SchemaGetter.transform((text) => {
+      const [first = text, ...others] = urlsOf(text)
+      return others.length === 0 ? first : [first, ...others] as const
+    })
+  })
+)
+
 /** The configuration of a deployment. Durations and amounts are texts with units. */
 export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
   l1: Schema.Struct({
-    /** JSON-RPC over HTTP. */
-    url: HttpUrl,
+    /** JSON-RPC over HTTP: one provider, or several in order of preference. */
+    url: Providers,
     /** The deployment stops if the URL is of another chain. */
     chainId: natural,
     /** File with the key of the account that pays for the deployment, plain or encrypted. It has no rights afterwards. */

@@ -92,7 +92,7 @@ describe("commands about a prover's money", () => {
       response.writeHead(401, { "content-type": "application/json" }).end(JSON.stringify({ error: { code: -32_000, message: `no quota for ${request.url}` } }))
     )
     assert.match((await run("doctor", "--l1-url", `${refusing},${url}`)).stdout, /no quota for \/v3\/…\n[^]*✓ the contracts\n/)
-    const { any } = await Effect.runPromise(makeProviders([refusing, url]))
+    const { any } = await Effect.runPromise(makeProviders([refusing, url], { chainId: 31_337 }))
     assert.strictEqual(await createPublicClient({ transport: any }).getChainId(), 31_337)
 
     const echoing = await serveProvider((request, response) => response.writeHead(404).end(`Cannot POST ${request.url}`))

@@ -21,13 +21,18 @@ const scene = Effect.fnUntraced(function*(remember?: number) {
   const world = yield* freshWorld("follower", genesis, 1)
   const ranges = yield* Ref.make<ReadonlyArray<number>>([])
   const published = yield* Ref.make<{ readonly numbers: ReadonlyArray<number>; readonly block: string }>({ numbers: [], block: "" })
+  const folded: Array<number> = []
   const watched = L1.of({
     ...world.l1,
     events: (from, to) => Effect.andThen(Ref.update(ranges, (all) => [...all, from]), world.l1.events(from, to))
   })
   yield* followL1<ReadonlyArray<number>>({
     initial: [],
-    step: (numbers, event) => event._tag === "CheckpointRegistered" ? [...numbers, event.checkpoint.number] : numbers,
+    step: (numbers, event) => {
+      if (event._tag !== "CheckpointRegistered") return numbers
+      folded.push(event.checkpoint.number)
+      return [...numbers, event.checkpoint.number]
+    },
     publish: (numbers, { hash }) => Ref.set(published, { numbers, block: hash }),
     ...(remember === undefined ? {} : { remember })
   }).pipe(Effect.provideService(L1, watched), Effect.provideService(L1PollInterval, "20 millis"), Effect.forkScoped)
@@ -39,7 +44,7 @@ const scene = Effect.fnUntraced(function*(remember?: number) {
     if (block !== hash) return yield* Effect.fail("the follower is behind")
     return numbers
   }).pipe(Effect.retry({ schedule: Schedule.spaced("20 millis"), times: 500 }))
-  return { world, heard, ranges }
+  return { world, heard, ranges, folded }
 })
 
 /** The newest transaction, signed, so that it can be included again. */
@@ -51,20 +56,19 @@ const newestRaw = ({ url }: World) =>
   })
 
 describe("a follower of a chain that takes blocks back", () => {
-  it.live("forgets what was taken back, reads from the fork only, and hears it again when it comes again", () =>
+  it.live("forgets what was taken back, goes on from the fork, and hears it again when it comes again", () =>
     Effect.gen(function*() {
-      const { heard, ranges, world } = yield* scene()
+      const { folded, heard, world } = yield* scene()
       const [two, four] = [behind(first, 2), behind(behind(first, 2), 4)]
       yield* register(world, two)
       yield* register(world, four)
       assert.deepStrictEqual(yield* heard, [0, 2, 4])
-      const before = (yield* Ref.get(ranges)).length
-      const fork = (yield* world.l1.latest).number - 1
+      const before = folded.length
       yield* reorg(world.url, 1)
       assert.deepStrictEqual(yield* heard, [0, 2])
       yield* register(world, four)
       assert.deepStrictEqual(yield* heard, [0, 2, 4])
-      assert.isTrue((yield* Ref.get(ranges)).slice(before).every((from) => from > fork), "blocks before the fork are not read again")
+      assert.deepStrictEqual(folded.slice(before), [4], "it goes on from the state at the fork")
     }).pipe(Effect.provide(NodeServices.layer)))
 
   it.live("hears what comes differently, and what comes in another block", () =>

@@ -24,7 +24,7 @@ const sicknesses: Readonly<Record<string, { readonly code?: ConditionCode; reado
     }
   },
   "syncs from its first block on": {
-    code: "L1Unreadable",
+    code: "L1Unavailable",
     members: (l1) => ({ latest: Effect.map(l1.block(0), Option.getOrThrow), block: (number) => number === 0 ? l1.block(0) : Effect.succeedNone })
   },
   "refuses what only the settler asks": { code: "L1Unavailable", members: () => ({ turn: refused("turn") }) },

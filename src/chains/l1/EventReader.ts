@@ -7,7 +7,10 @@
  * - If it fails again although L1 answers other requests, the range is too wide. The reader halves it, then widens it by an eighth after
  *   each success.
  */
-import { Duration, Effect, Option, Schedule } from "effect"
+import { Duration, Effect, Result } from "effect"
+import type { Condition } from "../../domain/Condition.ts"
+import { trackFailure } from "../../platform/telemetry/LastingFailure.ts"
+import { retryForever } from "../../platform/telemetry/Retry.ts"
 import type { L1, L1Unavailable } from "./L1.ts"
 
 /** The most L1 blocks per request. */
@@ -22,8 +25,16 @@ const rest = Duration.seconds(1)
 /** Delay between requests after one that came too soon, in milliseconds, and the factor by which each later success reduces it. */
 const pauses = { first: 50, most: 2_000, kept: 0.95 }
 
-/** Retries without limit, after a quarter second at first and every ten seconds at most. */
-export const untilAnswered = Schedule.min([Schedule.exponential("250 millis"), Schedule.spaced("10 seconds")])
+/** The alarm for a request to L1 that keeps failing. */
+export const l1Alarm = ({ message }: L1Unavailable): Condition => ({ _tag: "L1Unavailable", reason: message })
+
+/**
+ * Repeats a request until L1 answers, after a quarter second at first and every ten seconds at most.
+ *
+ * @param what completes "cannot …"
+ */
+export const untilAnswered = <A>(request: Effect.Effect<A, L1Unavailable>, what: string): Effect.Effect<A> =>
+  retryForever(request, { what, alarm: l1Alarm, pause: { first: "250 millis", longest: "10 seconds" } })
 
 /** Where the events come from: all events of the `L1` service, or a part of them. */
 export interface EventSource<A> extends Pick<L1["Service"], "latest"> {
@@ -31,13 +42,17 @@ export interface EventSource<A> extends Pick<L1["Service"], "latest"> {
   readonly events: (from: number, to: number) => Effect.Effect<ReadonlyArray<A>, L1Unavailable>
 }
 
+/** A reader retries until L1 answers, and reports a failure that lasts. It fails only if no provider has the logs any more. */
 export interface EventReader<A> {
-  /** Reads the events from block `from` on, up to `last` at most. Returns them with the last block that was read. Retries until L1 answers. */
-  readonly read: (from: number, last: number) => Effect.Effect<{ readonly events: ReadonlyArray<A>; readonly upTo: number }>
+  /** Reads the events from block `from` on, up to `last` at most. Returns them with the last block that was read. */
+  readonly read: (from: number, last: number) => Effect.Effect<{ readonly events: ReadonlyArray<A>; readonly upTo: number }, L1Unavailable>
+  /** Reads all events from block `from` to `last`, inclusive. */
+  readonly readAll: (from: number, last: number) => Effect.Effect<ReadonlyArray<A>, L1Unavailable>
 }
 
 /** Makes a reader, which remembers the range and the rate that the provider accepts. */
 export const makeEventReader = <A>(l1: EventSource<A>): EventReader<A> => {
+  const failure = trackFailure({ what: "read the contracts' events", alarm: l1Alarm })
   let width = widest
   /** The last accepted width, while a wider one is being tried. */
   let proven: number | undefined
@@ -58,7 +73,7 @@ export const makeEventReader = <A>(l1: EventSource<A>): EventReader<A> => {
     width = Math.min(widest, Math.ceil(width * 9 / 8))
   }
 
-  const refused = Effect.gen(function*() {
+  const refused = Effect.fnUntraced(function*(blocks: number) {
     if (proven !== undefined) {
       width = proven
       proven = undefined
@@ -69,35 +84,41 @@ export const makeEventReader = <A>(l1: EventSource<A>): EventReader<A> => {
     yield* Effect.sleep(rest)
     // A single failure may be a coincidence.
     if (++refusals < 2) return
-    yield* l1.latest.pipe(Effect.retry(untilAnswered), Effect.orDie)
+    yield* untilAnswered(l1.latest, "read L1's newest block")
     yield* Effect.sleep(rest)
-    width = Math.max(1, Math.floor(width / 2))
+    // A single block is not too wide, so its failure has another cause.
+    if (blocks === 1) return yield* Effect.sleep(Duration.times(rest, Math.min(refusals, 8)))
+    width = Math.floor(blocks / 2)
     acceptedBeforeTrying = 1
   })
 
-  return {
-    read: Effect.fnUntraced(function*(from, last) {
-      while (true) {
-        const upTo = Math.min(from + width - 1, last)
-        const found = yield* Effect.option(Effect.delay(l1.events(from, upTo), pause))
-        if (Option.isSome(found)) {
-          answered(upTo < last)
-          return { events: found.value, upTo }
-        }
-        yield* refused
+  const read: EventReader<A>["read"] = Effect.fnUntraced(function*(from, last) {
+    while (true) {
+      const upTo = Math.min(from + width - 1, last)
+      const found = yield* Effect.result(Effect.delay(l1.events(from, upTo), pause))
+      if (Result.isSuccess(found)) {
+        answered(upTo < last)
+        return { events: found.success, upTo }
       }
-    })
-  }
+      if (found.failure.historyMissing === true) return yield* found.failure
+      yield* failure.record(found.failure)
+      yield* refused(upTo - from + 1)
+    }
+  }, Effect.ensuring(failure.clear))
+
+  const readAll: EventReader<A>["readAll"] = Effect.fnUntraced(function*(from, last) {
+    const all: Array<A> = []
+    for (let next = from; next <= last;) {
+      const { events, upTo } = yield* read(next, last)
+      for (const event of events) all.push(event)
+      next = upTo + 1
+    }
+    return all
+  })
+
+  return { read, readAll }
 }
 
-/** Reads all events from block `from` to `last`, inclusive. */
-export const readEvents = Effect.fnUntraced(function*<A>(source: EventSource<A>, from: number, last: number): Effect.fn.Return<ReadonlyArray<A>> {
-  const reader = makeEventReader(source)
-  const all: Array<A> = []
-  for (let next = from; next <= last;) {
-    const { events, upTo } = yield* reader.read(next, last)
-    for (const event of events) all.push(event)
-    next = upTo + 1
-  }
-  return all
-})
+/** Reads all events from block `from` to `last`, inclusive. Fails only if no provider has them any more. */
+export const readEvents = <A>(source: EventSource<A>, from: number, last: number): Effect.Effect<ReadonlyArray<A>, L1Unavailable> =>
+  Effect.suspend(() => makeEventReader(source).readAll(from, last))

@@ -1,16 +1,30 @@
 /**
- * Reads the contracts' events continuously from deployment on, and rolls back to the fork when L1 reorganises.
+ * Reads the contracts' events continuously, and rolls back to the fork when L1 reorganises.
  */
-import { Context, type Duration, Effect, Option } from "effect"
-import { makeEventReader, untilAnswered } from "./EventReader.ts"
+import { Clock, Context, type Duration, Effect, Option } from "effect"
+import { type LastingFailure, trackFailure } from "../../platform/telemetry/LastingFailure.ts"
+import { type EventReader, l1Alarm, makeEventReader, untilAnswered } from "./EventReader.ts"
 import type { L1Event } from "./Events.ts"
-import { L1, type L1Block, type L1Unavailable } from "./L1.ts"
+import { L1, type L1Block, L1Unavailable } from "./L1.ts"
+import { PollPace } from "./PollPace.ts"
+import { blocksOf, type EventBlock, fold, type FoldedBlock, isAmong, merge } from "./RecentBlocks.ts"
 
-/** How often to ask for the latest L1 block. */
-export const L1PollInterval = Context.Reference<Duration.Input>("lignum/L1PollInterval", { defaultValue: () => "2 seconds" })
+/** How often to ask for the latest L1 block. By default, the requests follow L1's slots (`PollPace.ts`). */
+export const L1PollInterval = Context.Reference<Duration.Input | undefined>("lignum/L1PollInterval", {
+  defaultValue: () => undefined
+})
 
 /** The most L1 blocks that a reorganisation can replace. Ethereum finalizes after two epochs. */
 export const replaceable = 64
+
+/**
+ * The number of newest blocks that each request for events covers: the most, and the fewest for a
+ * provider that refuses more. After a refusal, the most is tried again `retryAfter` blocks later.
+ */
+const overlap = { most: 32, fewest: 4, retryAfter: 256 }
+
+/** If no new block comes, the newest ones are read again so many times, after so many milliseconds each. */
+const rereading = { times: 2, after: 20_000 }
 
 /** The state after an L1 block. */
 export interface Mark<S> {
@@ -25,7 +39,7 @@ export interface FollowerOptions<S> {
   readonly initial: S
   /** Returns a new state. States are immutable. */
   readonly step: (state: S, event: L1Event) => S
-  /** Receives the state as of the latest L1 block, each time a new block has been read. */
+  /** Receives the state as of the latest L1 block, each time a new block or a late event has been read. */
   readonly publish: (state: S, block: L1Block) => Effect.Effect<void>
   /** The state of an earlier follower at a final block. */
   readonly resume?: Mark<S> | undefined
@@ -40,93 +54,214 @@ export interface FollowerOptions<S> {
   readonly remember?: number
 }
 
+type Anchor = NonNullable<Mark<unknown>["anchor"]>
+
+const unusable = (operation: string, reason: string) => new L1Unavailable({ operation, reason })
+
+class Follower<S> {
+  readonly #l1: L1["Service"]
+  readonly #options: FollowerOptions<S>
+  readonly #reader: EventReader<L1Event>
+  readonly #deployment: Mark<S>
+  /** The state at a final block. */
+  #base: Mark<S>
+  /** The newer blocks that have events or were once the latest, oldest first. */
+  #tail: ReadonlyArray<FoldedBlock<S>> = []
+  #overlap = { blocks: overlap.most, until: 0 }
+  /** When the newest block was last read, and how often it is still to be read again. */
+  #reread = { at: 0, left: 0 }
+  readonly #shortChain: LastingFailure<L1Unavailable> = trackFailure({
+    what: "follow L1",
+    alarm: ({ reason }) => ({ _tag: "L1Unreadable", failure: reason })
+  })
+  /** The block of the last published state. */
+  published: L1Block | undefined
+
+  constructor(l1: L1["Service"], options: FollowerOptions<S>) {
+    this.#l1 = l1
+    this.#options = options
+    this.#reader = makeEventReader(l1)
+    this.#deployment = { upTo: l1.deployedAt - 1, anchor: null, state: options.initial }
+    this.#base = options.resume ?? this.#deployment
+  }
+
+  /** Ends the follower's alarm. */
+  get close(): Effect.Effect<void> {
+    return this.#shortChain.clear
+  }
+
+  /** Reads up to a block that the provider calls the latest. Fails if its answers do not fit together. */
+  readonly follow = (latest: L1Block): Effect.Effect<void, L1Unavailable> =>
+    Effect.gen({ self: this }, function*() {
+      if (latest.number < this.#base.upTo) {
+        const reason = `L1 ends at block ${latest.number}, and block ${this.#base.upTo} was final: ` +
+          "the provider is syncing, or serves another chain"
+        return yield* this.#shortChain.record(unusable("eth_getBlockByNumber", reason))
+      }
+      yield* this.#shortChain.clear
+      const now = yield* Clock.currentTimeMillis
+      const isKnown = this.#tail.at(-1)?.hash === latest.hash
+      if (isKnown && (this.#reread.left === 0 || Math.abs(now - this.#reread.at) < rereading.after)) return
+      if (!isKnown && ((yield* this.#startsAnew(latest)) || !(yield* this.#rollBack(latest)))) return
+      yield* this.#finalize(latest)
+      const changed = yield* this.#readRecent(latest)
+      this.#reread = { at: now, left: isKnown ? this.#reread.left - 1 : rereading.times }
+      if (!changed) return
+      this.published = latest
+      yield* this.#options.publish(this.#tail.at(-1)!.state, latest)
+    })
+
+  get #upTo(): number {
+    return this.#tail.at(-1)?.number ?? this.#base.upTo
+  }
+
+  /** Whether a block is on the chain of `latest`. If it is, so are all older ones. */
+  #isOnChain({ hash, number }: Anchor, latest: L1Block): Effect.Effect<boolean, L1Unavailable> {
+    if (number === latest.number) return Effect.succeed(hash === latest.hash)
+    if (number === latest.number - 1 && latest.parentHash !== undefined) return Effect.succeed(hash === latest.parentHash)
+    return Effect.map(this.#hashOf(number), (found) => found === hash)
+  }
+
+  #hashOf(number: number): Effect.Effect<string, L1Unavailable> {
+    return Effect.flatMap(
+      untilAnswered(this.#l1.block(number), `read L1 block ${number}`),
+      Option.match({
+        onNone: () => Effect.fail(unusable("eth_getBlockByNumber", `the provider lacks block ${number}`)),
+        onSome: ({ hash }) => Effect.succeed(hash)
+      })
+    )
+  }
+
+  /** Lets the caller choose another state to read on from, if blocks that were never read are final. */
+  #startsAnew(latest: L1Block): Effect.Effect<boolean> {
+    const { remember = replaceable, startFrom } = this.#options
+    if (startFrom === undefined || this.#upTo >= latest.number - remember) return Effect.succeed(false)
+    return Effect.map(startFrom(this.#base, latest), (start) => {
+      if (start === this.#base) return false
+      this.#base = start
+      this.#tail = []
+      return true
+    })
+  }
+
+  /**
+   * Drops the blocks that L1 has replaced. Returns whether to read on: not if the provider is only
+   * behind. A lower head is no reorganisation, but another hash is.
+   */
+  #rollBack(latest: L1Block): Effect.Effect<boolean, L1Unavailable> {
+    return Effect.gen({ self: this }, function*() {
+      const newest = this.#upTo
+      const comparable = this.#tail.filter(({ number }) => number <= latest.number)
+      let kept = comparable.length
+      while (kept > 0 && !(yield* this.#isOnChain(comparable[kept - 1]!, latest))) kept--
+      const { anchor } = this.#base
+      const isBaseReplaced = kept === 0 && anchor !== null && !(yield* this.#isOnChain(anchor, latest))
+      if (kept === comparable.length && !isBaseReplaced) return latest.number >= newest
+      if (isBaseReplaced) this.#base = this.#deployment
+      this.#tail = comparable.slice(0, kept)
+      yield* Effect.logWarning(`L1 replaced block ${newest}: resuming from block ${this.#upTo}`)
+      return !isBaseReplaced
+    })
+  }
+
+  /** Moves the base on: over blocks that are final already, and otherwise once in a while. */
+  #finalize(latest: L1Block): Effect.Effect<void, L1Unavailable> {
+    return Effect.gen({ self: this }, function*() {
+      const { finalized = () => Effect.void, remember = replaceable, step } = this.#options
+      const final = latest.number - remember
+      if (this.#upTo >= final && this.#base.upTo + remember > final) return
+      while (this.#base.upTo < final) {
+        const { blocks, upTo } = yield* this.#readFinal(final)
+        const last = fold(this.#base.state, step, blocks).at(-1)
+        const anchor = last === undefined ? this.#base.anchor : { number: last.number, hash: last.hash }
+        this.#base = { upTo, anchor, state: last === undefined ? this.#base.state : last.state }
+        this.#tail = fold(this.#base.state, step, this.#tail.filter(({ number }) => number > upTo))
+        yield* finalized(this.#base)
+      }
+    })
+  }
+
+  /** Reads the next final blocks that have events. It is the last chance for a late event. */
+  #readFinal(final: number) {
+    return Effect.gen({ self: this }, function*() {
+      const [from, known] = [this.#base.upTo + 1, Math.min(this.#upTo, final)]
+      const { events, upTo } = yield* this.#reader.read(from, final).pipe(
+        // A provider that has pruned these blocks has nothing to add to their first reading.
+        Effect.catch((error) => known >= from ? Effect.succeed({ events: [], upTo: known }) : Effect.fail(error))
+      )
+      const read = blocksOf(events)
+      const isRead = ({ number }: EventBlock) => read.some((block) => block.number === number)
+      const held = yield* Effect.filter(
+        this.#tail.filter(({ events, number }) => number <= upTo && events.length > 0),
+        (block) => isRead(block) ? Effect.succeed(true) : Effect.map(this.#hashOf(block.number), (hash) => hash === block.hash)
+      )
+      return { blocks: merge(held, read), upTo }
+    })
+  }
+
+  /** Reads the new blocks, and with them the newest known ones again. Returns whether that changed anything. */
+  #readRecent(latest: L1Block): Effect.Effect<boolean, L1Unavailable> {
+    return Effect.gen({ self: this }, function*() {
+      const read = blocksOf(yield* this.#recentEvents(latest))
+      const head: EventBlock = { number: latest.number, hash: latest.hash, events: [] }
+      const known = merge(this.#tail, [head])
+      yield* this.#expectOneChain(read.filter((block) => !isAmong(known, block)), latest)
+      const blocks = merge(known, read)
+      if (blocks.length === this.#tail.length && blocks.every((block, i) => block === this.#tail[i])) return false
+      this.#tail = fold(this.#base.state, this.#options.step, blocks, this.#tail)
+      return true
+    })
+  }
+
+  /** Checks that blocks with unknown hashes are on the chain of `latest`. Logs may come from a client on another fork. */
+  #expectOneChain(unknown: ReadonlyArray<EventBlock>, latest: L1Block): Effect.Effect<void, L1Unavailable> {
+    const newest = unknown.at(-1)
+    if (newest === undefined) return Effect.void
+    return Effect.gen({ self: this }, function*() {
+      if ((yield* this.#isOnChain(newest, latest)) && (yield* this.#hashOf(latest.number)) === latest.hash) return
+      return yield* unusable("eth_getLogs", `the provider's logs are not of the chain of its block ${latest.number}`)
+    })
+  }
+
+  #recentEvents(latest: L1Block): Effect.Effect<ReadonlyArray<L1Event>, L1Unavailable> {
+    return Effect.gen({ self: this }, function*() {
+      const next = this.#upTo + 1
+      if (latest.number >= this.#overlap.until) this.#overlap = { blocks: overlap.most, until: 0 }
+      const { blocks } = this.#overlap
+      const from = Math.max(this.#base.upTo + 1, Math.min(latest.number + 1 - blocks, next - Math.ceil(blocks / 4)))
+      if (from < next) {
+        const found = yield* Effect.option(this.#l1.events(from, latest.number))
+        if (Option.isSome(found)) return found.value
+        this.#overlap = { blocks: Math.max(blocks / 2, overlap.fewest), until: latest.number + overlap.retryAfter }
+      }
+      return yield* this.#reader.readAll(next, latest.number)
+    })
+  }
+}
+
 /**
  * Folds all events into a state, and publishes it after every L1 block that was read.
  *
  * L1 does not announce the logs that a reorganisation removes. So the follower keeps the states after the newest blocks, with the blocks'
  * hashes. After a reorganisation it resumes from the newest state whose block is still on the chain.
  *
- * A provider that has not got a new block yet may answer without its logs, and without an error. So blocks are read a second time once they
- * are final, and only that reading is kept for good.
+ * A provider that has not got a new block yet may answer without its logs, and without an error. So each request for a new block also covers
+ * the blocks before it, which costs no further request. All blocks are read once more when they are final.
  */
 export const followL1 = Effect.fnUntraced(function*<S>(options: FollowerOptions<S>): Effect.fn.Return<never, never, L1> {
   const l1 = yield* L1
   const interval = yield* L1PollInterval
-  const { finalized = () => Effect.void, remember = replaceable } = options
-  const reader = makeEventReader(l1)
-  const deployment: Mark<S> = { upTo: l1.deployedAt - 1, anchor: null, state: options.initial }
-  /** The state at a final block. */
-  let base = options.resume ?? deployment
-  /** The states after newer blocks, oldest first. */
-  let tail: ReadonlyArray<Mark<S>> = []
-
-  /** Retries a request until L1 answers. Only this request is repeated, not the ones before it. */
-  const answerTo = <A>(question: Effect.Effect<A, L1Unavailable>): Effect.Effect<A> =>
-    // The schedule never ends, so no error remains.
-    Effect.orDie(Effect.retry(question, untilAnswered))
+  const follower = new Follower(l1, options)
+  const pace = new PollPace()
+  const failure = trackFailure({ what: "follow L1", alarm: l1Alarm })
 
   const poll = Effect.gen(function*() {
-    const latest = yield* answerTo(l1.latest)
-    if (tail[tail.length - 1]?.anchor?.hash === latest.hash) return
-    if (latest.number < base.upTo) {
-      return yield* Effect.die(
-        new Error(`L1 ends at block ${latest.number}, and block ${base.upTo} was final: the provider is syncing, or serves another chain`)
-      )
-    }
-
-    if (options.startFrom !== undefined && (tail.at(-1) ?? base).upTo < latest.number - remember) {
-      const start = yield* options.startFrom(base, latest)
-      if (start !== base) return void ([base, tail] = [start, []])
-    }
-
-    /** Whether a block is on the chain. If it is, so are all older ones. Undefined if the provider lacks the block. */
-    const isOnChain = ({ hash, number }: NonNullable<Mark<S>["anchor"]>) =>
-      number > latest.number
-        ? Effect.succeed(false)
-        : Effect.map(answerTo(l1.block(number)), (block) => Option.isSome(block) ? block.value.hash === hash : undefined)
-
-    const newest = tail[tail.length - 1]
-    while (tail.length > 0) {
-      const found = yield* isOnChain(tail[tail.length - 1]!.anchor!)
-      if (found === undefined) return
-      if (found) break
-      tail = tail.slice(0, -1)
-    }
-    if (tail.length === 0 && base.anchor !== null) {
-      const found = yield* isOnChain(base.anchor)
-      if (found === undefined) return
-      if (!found) return void (base = deployment)
-    }
-    let at = tail[tail.length - 1] ?? base
-    if (newest !== undefined && at !== newest) yield* Effect.logWarning(`L1 replaced block ${newest.upTo}: resuming from block ${at.upTo}`)
-
-    const final = latest.number - remember
-    if (at.upTo < final || base.upTo + remember <= final) {
-      at = base
-      tail = []
-    }
-    /** States after blocks that L1 may still replace. */
-    const read: Array<Mark<S>> = []
-    while (at.upTo < latest.number) {
-      const { events, upTo } = yield* reader.read(at.upTo + 1, at.upTo < final ? final : latest.number)
-      let { anchor, state } = at
-      for (const [i, event] of events.entries()) {
-        state = options.step(state, event)
-        anchor = { number: event.at.block, hash: event.at.blockHash }
-        if (event.at.block > final && events[i + 1]?.at.block !== event.at.block) read.push({ upTo: event.at.block, anchor, state })
-      }
-      at = { upTo, anchor, state }
-      if (upTo <= final) {
-        base = at
-        yield* finalized(at)
-      }
-    }
-    // If the chain changed during the reading, the events may come from two forks. Then only final blocks count.
-    if (!(yield* isOnChain(latest))) return
-    const end: Mark<S> = { upTo: latest.number, anchor: latest, state: at.state }
-    tail = [...tail, ...read.filter(({ upTo }) => upTo < latest.number), end]
-    yield* options.publish(end.state, latest)
+    const began = yield* Clock.currentTimeMillis
+    const latest = yield* untilAnswered(l1.latest, "read L1's newest block")
+    yield* Effect.matchEffect(follower.follow(latest), { onFailure: failure.record, onSuccess: () => failure.clear })
+    if (interval !== undefined) return yield* Effect.sleep(interval)
+    const taken = Math.max(0, (yield* Clock.currentTimeMillis) - began)
+    yield* Effect.sleep(Math.max(0, pace.after(follower.published, began) - taken))
   })
-
-  return yield* Effect.forever(Effect.andThen(poll, Effect.sleep(interval)))
+  return yield* Effect.ensuring(Effect.forever(poll), Effect.andThen(failure.clear, follower.close))
 })

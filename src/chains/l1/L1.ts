@@ -69,6 +69,8 @@ export interface L1Block {
   readonly number: number
   readonly hash: Bytes32
   readonly timestamp: bigint
+  /** With it, a follower needs no further request to see that the chain goes on. */
+  readonly parentHash?: Bytes32 | undefined
 }
 
 /** The proof systems that the contracts were deployed with, by name, and their numbers in the contracts' calls (ST-3). */
@@ -162,6 +164,8 @@ export class L1 extends Context.Service<L1, {
   readonly proofSystems: ProofSystems
   /** The L1 block in which the contracts were deployed. Events are read from here on. */
   readonly deployedAt: number
+  /** Whether L1 makes a block in nearly every slot, also an empty one. Undefined for a development chain, which may or may not. */
+  readonly fillsSlots?: boolean | undefined
   readonly latest: Effect.Effect<L1Block, L1Unavailable>
   /** The block with this number, or none if the chain is shorter. */
   readonly block: (number: number) => Effect.Effect<Option.Option<L1Block>, L1Unavailable>

@@ -2,11 +2,12 @@
  * Reads the L1 gas price for quotes (FM-5).
  */
 import { Effect, type Option } from "effect"
-import { createPublicClient, fallback, http } from "viem"
+import { createPublicClient } from "viem"
+import { type ProviderUrls, sharedTransport } from "./Providers.ts"
 
-/** Wei per gas, cached for five seconds. None if L1 does not answer quickly, because quotes must not wait for it. */
-export const makeL1GasPrice = (url: string | ReadonlyArray<string>): Effect.Effect<Effect.Effect<Option.Option<bigint>>> => {
-  const providers = [url].flat().map((one) => http(one, { retryCount: 0, timeout: 2_000 }))
-  const client = createPublicClient({ transport: fallback(providers, { retryCount: 0 }), cacheTime: 0 })
-  return Effect.cachedWithTTL(Effect.option(Effect.tryPromise(() => client.getGasPrice())), "5 seconds")
+/** Wei per gas, cached for a slot. None if L1 does not answer quickly, because quotes must not wait for it. */
+export const makeL1GasPrice = (urls: ProviderUrls, chainId: number): Effect.Effect<Effect.Effect<Option.Option<bigint>>> => {
+  const client = createPublicClient({ transport: sharedTransport(urls, chainId), cacheTime: 0 })
+  const price = Effect.tryPromise(() => client.getGasPrice()).pipe(Effect.timeout("5 seconds"), Effect.option)
+  return Effect.cachedWithTTL(price, "12 seconds")
 }

@@ -9,7 +9,7 @@ import type { L1Event } from "./Events.ts"
 import type { L1Unavailable } from "./L1.ts"
 
 /** How long an answer is used. Events tell of a successor earlier. */
-const lifetime = Duration.toMillis("1 minute")
+const lifetime = Duration.toMillis("10 minutes")
 
 /** The most successions that a node follows. A faulty provider could name predecessors without end. */
 const longestHistory = 1_000

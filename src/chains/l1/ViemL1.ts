@@ -3,6 +3,7 @@
  */
 import { Context, Effect, Layer } from "effect"
 import type { LocalAccount } from "viem"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import { L1, type ProofSystems } from "./L1.ts"
 import { readRecentGas } from "./RecentGas.ts"
@@ -41,7 +42,7 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
   Effect.gen(function*() {
     const options = yield* ViemL1Options
     const { chainId, deployedAt, feeSignal, proofSystems, provers, registry, signer, vault } = options
-    const clients = makeClients(chainId, yield* makeProviders([options.url].flat()))
+    const clients = makeClients(chainId, yield* makeProviders(options.url, { chainId, contract: registry }))
     const office = makeOffice(clients.witnesses, options, ask)
     const sender = toAddress(signer.address)
     const account = options.prover ?? sender
@@ -53,6 +54,7 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
       feeSignal,
       proofSystems,
       deployedAt,
+      fillsSlots: isDevelopmentChain(chainId) ? undefined : true,
       ...makeReading(clients.client, office, [registry, provers, vault, feeSignal]),
       recentGas: Effect.promise(() => readRecentGas(clients.client, registry, deployedAt)),
       ...makeSending({ ...clients, signer, chainId, office, vault, feeSignal }),

@@ -50,7 +50,7 @@ export const checkDeployment = Command.make(
   "deployment",
   {
     file: Argument.String("file").pipe(Argument.withDescription("join.json or addresses.json of the rollup")),
-    l1: Flag.String("l1").pipe(Flag.withSchema(HttpUrl), Flag.withDescription("JSON-RPC URL of L1")),
+    l1: Flag.String("l1").pipe(Flag.withSchema(HttpUrl), Flag.withDescription("JSON-RPC URL of L1. Repeat it for further providers"), Flag.atLeast(1)),
     config: Flag.String("config").pipe(Flag.withDescription("rollup.json, to compare its values and keys, too"), Flag.optional),
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object"), Flag.withDefault(false))
   },

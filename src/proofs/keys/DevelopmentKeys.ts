@@ -2,13 +2,10 @@
  * Where development keys may be used. Their maker can forge proofs, and with them take all money that a rollup holds.
  */
 import { Effect } from "effect"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import type { KeyManifest } from "./CircuitManifest.ts"
 
-/** Chain ids of L1s that run on a developer's machine: the defaults of anvil and of geth. */
-const developmentChains: ReadonlyArray<number> = [31_337, 1_337]
-
-/** Whether a chain is for trying out, so that nothing on it has a value. */
-export const isDevelopmentChain = (chainId: number): boolean => developmentChains.includes(chainId)
+export { isDevelopmentChain }
 
 /** The name of a public chain whose money has value. Undefined for testnets and unknown chains. */
 const realChain = async (chainId: number): Promise<string | undefined> =>

@@ -1,8 +1,8 @@
 /**
- * Checks L1: its providers, the rollup's contracts, and the prover's accounts there.
+ * Checks L1: the rollup's contracts and the prover's accounts there.
  */
 import { Array, Clock, Duration, Effect, type FileSystem, Record, Result, type Scope } from "effect"
-import { createPublicClient, http, type PublicClient } from "viem"
+import type { PublicClient } from "viem"
 import { clockTolerance } from "../../domain/ClockError.ts"
 import type { Condition } from "../../domain/Condition.ts"
 import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
@@ -12,8 +12,9 @@ import type { ProtocolParameters } from "../../domain/contracts/ProtocolParamete
 import { checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi } from "../../chains/l1/contracts/abi.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { lacksOf, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
-import { marketOf } from "../../chains/l1/account/Inclusion.ts"
-import { reasonOf } from "../../chains/l1/Providers.ts"
+import { marketOf, readerOf } from "../../chains/l1/account/Inclusion.ts"
+import { firstHost, reasonOf, urlsOf } from "../../chains/l1/Providers.ts"
+import { httpProvider } from "../../chains/l1/providers/HttpProvider.ts"
 import { ConfigFlags } from "../node/ConfigFlags.ts"
 import { keyFolders, type NodeConfig } from "../node/NodeConfig.ts"
 import { takeMachineLock } from "../../platform/process/MachineLock.ts"
@@ -22,63 +23,34 @@ import { answerWithin, type Check } from "./Check.ts"
 
 type Urls = NodeConfig["l1"]["url"]
 
-const timeout = Duration.toMillis(answerWithin)
-
-/** Asks a provider for its chain. The answer also says what time it is there. */
-const introductionOf = (url: string) => {
-  const provider = new URL(url).host
-  return Effect.tryPromise({
-    try: async () => {
-      let date: string | null = null
-      const transport = http(url, { timeout, retryCount: 0, onFetchResponse: ({ headers }) => void (date = headers.get("date")) })
-      const found = await createPublicClient({ transport }).getChainId()
-      return { provider, found, time: Date.parse(date ?? "") }
-    },
-    catch: (error) => ({ provider, reason: reasonOf(error) })
-  })
-}
-
-/** Checks whether the providers answer, and serve the contracts' chain. */
-export const providersCheck = (urls: Urls, { chainId: expected }: Deployment): Check => ({
-  subject: "L1",
-  look: Effect.gen(function*(): Effect.fn.Return<Condition | undefined> {
-    const answers = yield* Effect.forEach([urls].flat(), (url) => Effect.result(introductionOf(url)), { concurrency: "unbounded" })
-    for (const { found, provider } of answers.filter(Result.isSuccess).map(({ success }) => success))
-      if (found !== expected) return { _tag: "ChainDiffers", provider, found, expected }
-    const failures = answers.filter(Result.isFailure).map(({ failure }) => failure)
-    return failures.length === answers.length
-      ? { _tag: "L1Unavailable", reason: failures.map(({ provider, reason }) => `the L1 provider ${provider} does not answer: ${reason}`).join("; ") }
-      : failures[0] && { _tag: "ProviderFailing", ...failures[0] }
-  })
-})
-
 const unanswered = (reason: string): Condition => ({ _tag: "L1Unavailable", reason: `L1 does not answer: ${reason}` })
+
+/** A provider's time, in milliseconds since 1970. It is in the header of each answer. */
+const timeAt = (url: string) =>
+  Effect.gen(function*() {
+    let date: string | null = null
+    yield* httpProvider(url, ({ headers }) => void (date = headers.get("date"))).request({ method: "eth_chainId" })
+    return Date.parse(date ?? "")
+  }).pipe(Effect.timeoutOrElse({ duration: answerWithin, orElse: () => Effect.fail({ reason: "the request timed out" }) }))
 
 /** Compares this machine's clock with that of the first L1 provider that answers. */
 export const clockCheck = (urls: Urls): Check => ({
   subject: "the clock",
   needs: "L1",
   look: Effect.gen(function*(): Effect.fn.Return<Condition | undefined, { readonly reason: string }> {
-    const { time } = yield* Effect.firstSuccessOf([urls].flat().map(introductionOf))
+    const time = yield* Effect.firstSuccessOf(urlsOf(urls).map(timeAt))
     const behind = time - (yield* Clock.currentTimeMillis)
     return Math.abs(behind) > clockTolerance ? { _tag: "ClockOff", behind: Math.round(behind / 1_000) } : undefined
   }).pipe(Effect.catch(({ reason }) => Effect.succeed(unanswered(reason))))
 })
 
-const clientOf = (url: string): PublicClient => createPublicClient({ transport: http(url, { timeout, retryCount: 0 }), cacheTime: 0 })
-
-/** Asks one provider after the other, each within a time limit. If none answers, that is the condition. */
+/** Looks at L1 through its providers. If none answers, that is the condition. */
 const answered = <R>(
-  urls: Urls,
+  url: Urls,
+  { chainId }: Pick<Deployment, "chainId">,
   look: (client: PublicClient) => Effect.Effect<Condition | undefined, { readonly reason: string }, R>
-): Effect.Effect<Condition | undefined, never, R> => {
-  const attempts = [urls].flat().map((url) =>
-    look(clientOf(url)).pipe(
-      Effect.timeoutOrElse({ duration: answerWithin, orElse: () => Effect.fail({ reason: "the request timed out" }) })
-    )
-  )
-  return Effect.catch(Effect.firstSuccessOf(attempts), ({ reason }) => Effect.succeed(unanswered(reason)))
-}
+): Effect.Effect<Condition | undefined, never, R> =>
+  Effect.catch(Effect.suspend(() => look(readerOf({ url, chainId }))), ({ reason }) => Effect.succeed(unanswered(reason)))
 
 const ask = <A>(question: () => Promise<A>) => Effect.tryPromise({ try: question, catch: (error) => ({ reason: reasonOf(error) }) })
 
@@ -86,10 +58,10 @@ const ask = <A>(question: () => Promise<A>) => Effect.tryPromise({ try: question
 export const contractsCheck = (urls: Urls, deployment: Deployment, parameters: ProtocolParameters): Check => ({
   subject: "the contracts",
   needs: "L1",
-  remark: Effect.firstSuccessOf([urls].flat().map((url) => Effect.suspend(() => lacksOf(clientOf(url), deployment)))).pipe(
+  remark: Effect.suspend(() => lacksOf(readerOf({ url: urls, chainId: deployment.chainId }), deployment)).pipe(
     Effect.orElseSucceed(() => undefined)
   ),
-  look: answered(urls, (client) => Effect.gen(function*() {
+  look: answered(urls, deployment, (client) => Effect.gen(function*() {
     for (const { name, problem } of requirementsOf(client, deployment, { parameters })) {
       // The validators may have replaced the verifiers since the deployment (ST-11).
       const found = name === "verifiers" ? undefined : yield* problem
@@ -104,37 +76,41 @@ export const accountCheck = (urls: Urls, account: Address): Check<Scope.Scope> =
   subject: "the L1 account",
   needs: "L1",
   look: Effect.map(
-    takeMachineLock(`node-${account}-${new URL([urls].flat()[0]!).host}`),
+    takeMachineLock(`node-${account}-${firstHost(urls)}`),
     (taken) => taken ? undefined : { _tag: "AccountShared", account }
   )
 })
 
 /** Checks whether a prover is registered for turns (ST-6). */
-export const registrationCheck = (urls: Urls, { provers }: Deployment, account: Address): Check => ({
+export const registrationCheck = (urls: Urls, deployment: Deployment, account: Address): Check => ({
   subject: "the registration",
   needs: "the contracts",
-  look: answered(urls, (client) => Effect.gen(function*() {
-    const registered = yield* ask(() => client.readContract({ address: provers, abi: proverRegistryAbi, functionName: "isRegistered", args: [account] }))
+  look: answered(urls, deployment, (client) => Effect.gen(function*() {
+    const registered = yield* ask(() =>
+      client.readContract({ address: deployment.provers, abi: proverRegistryAbi, functionName: "isRegistered", args: [account] })
+    )
     return registered ? undefined : { _tag: "NotRegistered", account, flags: yield* ConfigFlags }
   }))
 })
 
 /** Checks whether L1 pays out a prover's rewards to the address that the operator wants (RW-5). */
-export const earningsCheck = (urls: Urls, { vault }: Deployment, account: Address, earnings: Address): Check => ({
+export const earningsCheck = (urls: Urls, deployment: Deployment, account: Address, earnings: Address): Check => ({
   subject: "the address for rewards",
   needs: "the contracts",
-  look: answered(urls, (client) => Effect.gen(function*() {
-    const named = toAddress(yield* ask(() => client.readContract({ address: vault, abi: rewardVaultAbi, functionName: "payoutOf", args: [account] })))
+  look: answered(urls, deployment, (client) => Effect.gen(function*() {
+    const named = toAddress(
+      yield* ask(() => client.readContract({ address: deployment.vault, abi: rewardVaultAbi, functionName: "payoutOf", args: [account] }))
+    )
     const payee = named === zeroAddress ? account : named
     return payee === earnings ? undefined : { _tag: "EarningsElsewhere", account, payee, earnings, flags: yield* ConfigFlags }
   }))
 })
 
 /** Checks whether the account that sends transactions can pay for updates within the operator's limits. */
-export const gasCheck = ({ l1, settling }: Pick<NodeConfig, "l1" | "settling">, account: Address): Check => ({
+export const gasCheck = ({ l1, settling }: Pick<NodeConfig, "l1" | "settling">, deployment: Deployment, account: Address): Check => ({
   subject: "the gas of updates",
   needs: "L1",
-  look: answered(l1.url, (client) => Effect.gen(function*() {
+  look: answered(l1.url, deployment, (client) => Effect.gen(function*() {
     const [balance, market, block] = yield* ask(() => Promise.all([client.getBalance({ address: account }), marketOf(client), client.getBlock()]))
     const facts = { balance, market, block: { number: Number(block.number), timestamp: block.timestamp }, now: yield* Clock.currentTimeMillis }
     const policy = { ...settling, confirmations: l1.confirmations, replaceAfter: Duration.toMillis(settling.replaceAfter) }
@@ -149,7 +125,7 @@ export const gasCheck = ({ l1, settling }: Pick<NodeConfig, "l1" | "settling">, 
 export const verifiersCheck = (urls: Urls, deployment: Deployment, proving: NodeConfig["proving"]): Check<FileSystem.FileSystem> => ({
   subject: "the verifiers on L1",
   needs: "the contracts",
-  look: answered(urls, (client) => Effect.gen(function*() {
+  look: answered(urls, deployment, (client) => Effect.gen(function*() {
     const inOffice = yield* ask(() => client.readContract({ address: deployment.registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" }))
     const folders = Array.getSomes(yield* Effect.forEach(keyFolders(proving), (folder) => Effect.option(readKeyFolder(folder))))
     const problems = yield* Effect.forEach(folders, ({ system }) => {

@@ -15,8 +15,9 @@ import { answerWithin, type Check } from "./Check.ts"
 import { databaseCheck } from "./DatabaseCheck.ts"
 import { attemptCheck, diskCheck, fileChecks } from "./FileChecks.ts"
 import { historyCheck } from "./HistoryCheck.ts"
-import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, providersCheck, registrationCheck, verifiersCheck } from "./L1Checks.ts"
+import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, registrationCheck, verifiersCheck } from "./L1Checks.ts"
 import { expectFree, expectFreePorts, ledgerCheck, peersCheck } from "./NetworkChecks.ts"
+import { providersCheck } from "./ProvidersCheck.ts"
 import { reachCheck } from "./ReachCheck.ts"
 import { signerChecks } from "./SignerChecks.ts"
 import { awaitSound, keepWatching } from "./Watch.ts"
@@ -95,7 +96,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     verifiersCheck(l1.url, contracts, proving),
     historyCheck({ deployment: contracts, url: [l1.url].flat().join(",") }),
     reachCheck(config),
-    ...(Result.isSuccess(sender) ? [gasCheck(config, sender.success)] : []),
+    ...(Result.isSuccess(sender) ? [gasCheck(config, contracts, sender.success)] : []),
     ...(account === undefined ? [] : proverChecks(l1, contracts, account))
   ]
 })

@@ -87,7 +87,7 @@ const optionsOf = (config: SharedConfig.SharedConfig) =>
         Effect.flatMap(({ work }) => setCosts(costs)(work.reservationPrice)),
         Effect.ignore
       )))
-    return yield* roleOptions(config, costs)
+    return yield* roleOptions(config, costs, config.deployment.chainId)
   }))
 
 /** Starts a host. Returns an effect that fails if a check finds what waiting cannot cure. */

@@ -61,7 +61,7 @@ export const L1Config = Schema.Struct({
     account: field("Work for this registered account, whose key is on another machine", Address),
     authorisation: field("Give hints in its name by this signature from `lignum authorise`", Schema.optionalKey(HexBytes))
   })),
-  pollInterval: field("Ask L1 for a new block this often", defaulting(PositiveDuration, Duration.seconds(2))),
+  pollInterval: field("Ask L1 for a new block this often (default: once in each slot)", Schema.optionalKey(PositiveDuration)),
   /** One confirmation means that a transaction is in the newest block. */
   confirmations: field("Wait for this many confirmations, more than L1 ever reorganises", defaulting(natural, defaultConfirmations))
 })

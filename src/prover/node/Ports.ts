@@ -10,7 +10,6 @@ import { type HintDomain, HintSigner, isVouched, makeHintSigner, publicHintKey, 
 import * as Libp2pGossip from "../gossip/Libp2pGossip.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { makeL1GasPrice } from "../../chains/l1/L1GasPrice.ts"
-import { ProvidersWatch } from "../../chains/l1/Providers.ts"
 import { type Signer, signed } from "../../chains/l1/account/Signer.ts"
 import * as ViemL1 from "../../chains/l1/ViemL1.ts"
 import { loadKeys } from "../../proofs/keys/CircuitKeys.ts"
@@ -19,7 +18,6 @@ import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
 import * as Groth16 from "../../proofs/groth16/Groth16.ts"
 import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
-import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { ConfigFlags } from "./ConfigFlags.ts"
 import { keyFolders, type L1Config, type NodeConfig, type ProvingConfig } from "./NodeConfig.ts"
 import type { Costs } from "./NodeService.ts"
@@ -100,17 +98,6 @@ export const inRollupsOrder = Effect.fnUntraced(function*(systems: ReadonlyArray
   return Array.isReadonlyArrayNonEmpty(sorted) ? systemsContext(sorted) : yield* unfit({ _tag: "KeysMissing" })
 })
 
-/** Raises alarms for L1 providers that fail or disagree. */
-const watchProviders = Layer.effect(
-  ProvidersWatch,
-  Effect.map(Alarms, ({ end, raise }) => ({
-    fails: (provider, reason) => raise({ _tag: "ProviderFailing", provider, reason }),
-    answers: (provider) => end("ProviderFailing", provider),
-    disagree: ({ providers, question }) => raise({ _tag: "ProvidersDisagree", providers, question }),
-    agree: (question) => end("ProvidersDisagree", question)
-  }))
-)
-
 /** L1, as the operator's account. */
 export const l1Port = (
   { prover, url }: Pick<typeof L1Config.Type, "url" | "prover">,
@@ -124,7 +111,7 @@ export const l1Port = (
     deployedAt: block,
     ...(prover === undefined ? {} : { prover: prover.account })
   }
-  return ViemL1.layer.pipe(Layer.provide([Layer.succeed(ViemL1.ViemL1Options, options), watchProviders]))
+  return ViemL1.layer.pipe(Layer.provide(Layer.succeed(ViemL1.ViemL1Options, options)))
 }
 
 /** The rollup that hints refer to. Its first state update names it, also after a successor took office (ST-10). */
@@ -181,5 +168,5 @@ export interface Decisions extends RoleDecisions {
 }
 
 /** Converts the operator's settings into the options of the roles. */
-export const roleOptions = (decisions: Decisions, costs: Costs) =>
-  Effect.map(makeL1GasPrice(decisions.l1.url), (l1GasPrice) => roleSettings(decisions, costs, l1GasPrice))
+export const roleOptions = (decisions: Decisions, costs: Costs, chainId: number) =>
+  Effect.map(makeL1GasPrice(decisions.l1.url, chainId), (l1GasPrice) => roleSettings(decisions, costs, l1GasPrice))

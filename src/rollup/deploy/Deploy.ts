@@ -15,6 +15,7 @@ import { createContracts, type Creation, type Creator, listCreations } from "./C
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { checkDeployment, type Expected, type Genesis } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { attempt, DeploymentFailed, expect } from "../../chains/l1/contracts/DeploymentFailed.ts"
+import { firstHost } from "../../chains/l1/Providers.ts"
 import { readerOf } from "../../chains/l1/account/Inclusion.ts"
 import { needsPoseidon2 } from "../../domain/Proof.ts"
 import type { VerifierCode } from "./VerifierCode.ts"
@@ -115,7 +116,7 @@ const addVerifiers = ({ contracts: build, verifiers }: Pick<DeployOptions, "cont
 export const expectChain = Effect.fnUntraced(function*(l1: Pick<Creator, "chainId" | "url">) {
   const step = "asking L1 for its chain id"
   const found = yield* attempt(step, () => readerOf(l1).getChainId())
-  yield* expect(step, found === l1.chainId, `${new URL(l1.url).host} is chain ${found}, not ${l1.chainId}`)
+  yield* expect(step, found === l1.chainId, `${firstHost(l1.url)} is chain ${found}, not ${l1.chainId}`)
 })
 
 /** The precompile that adds two points of G1 (EIP-2537). */

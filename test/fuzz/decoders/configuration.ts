@@ -104,7 +104,7 @@ export const nodeConfig: Decoder = {
 
     const start = Effect.fnUntraced(function*(config: NodeConfig) {
       yield* Layer.build(Layer.provide(l1Port(config.l1, deployment, signer), Alarms.layer))
-      const options = yield* roleOptions(config, { reservationPrice: config.work.reservationPrice, provingCost: config.flagging?.provingCost ?? 0n })
+      const options = yield* roleOptions(config, { reservationPrice: config.work.reservationPrice, provingCost: config.flagging?.provingCost ?? 0n }, 31_337)
       const { settlement, ...fees } = yield* Effect.provideContext(FeeOptions, options)
       return yield* Effect.gen(function*() {
         const { failure } = yield* RoleFibers

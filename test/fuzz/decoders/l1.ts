@@ -2,20 +2,12 @@
  * What the L1 provider answers. It is somebody else's server: it may be broken, and it may lie.
  */
 import { Clock, Context, Effect, Layer, Option, Schema } from "effect"
-import { type Abi, type AbiFunction, encodeErrorResult, encodeFunctionResult, multicall3Abi, toFunctionSelector, zeroAddress } from "viem"
+import { type Abi, type AbiFunction, concat, encodeErrorResult, encodeFunctionResult, multicall3Abi, toFunctionSelector, zeroAddress } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { Wei } from "../../../src/domain/Amount.ts"
 import { offer, priceLimit, replacementOffer, worthLimit } from "../../../src/domain/outbox/GasPolicy.ts"
 import { Address, Bytes32, toHex32 } from "../../../src/domain/Hash.ts"
-import {
-  checkpointRegistryAbi,
-  feeSignalAbi,
-  groth16BatchVerifierAbi,
-  proverRegistryAbi,
-  rewardVaultAbi,
-  settlementErrorsAbi,
-  stateUpdateAbi
-} from "../../../src/chains/l1/contracts/abi.ts"
+import { checkpointRegistryAbi, groth16BatchVerifierAbi, rewardVaultAbi, settlementErrorsAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { L1, type SignedTransaction } from "../../../src/chains/l1/L1.ts"
 import * as ViemL1 from "../../../src/chains/l1/ViemL1.ts"
 import { checkpoint, prover, range, ref } from "../../domain/builders.ts"
@@ -102,11 +94,6 @@ const calls = new Map(([
   [rewardVaultAbi, "creditOf", 5n],
   [rewardVaultAbi, "reputationOf", [16_000n, 3n]],
   [rewardVaultAbi, "totalReputation", 16_000n],
-  [feeSignalAbi, "epoch", 12],
-  [feeSignalAbi, "multiplier", 1_000_000n],
-  [feeSignalAbi, "hasFlagged", false],
-  [feeSignalAbi, "minUpdates", 3],
-  [proverRegistryAbi, "isRegistered", true],
   [checkpointRegistryAbi, "stateUpdate", prover(106)],
   [checkpointRegistryAbi, "predecessorOf", prover(102)],
   [stateUpdateAbi, "verifierOf", prover(107)],
@@ -116,13 +103,21 @@ const calls = new Map(([
   return [`eth_call ${toFunctionSelector(item)}`, { functionName, result: encodeFunctionResult({ abi, functionName, result } as never) }] as const
 }))
 
-/** Four questions in one, to no contract. */
+/** Several questions in one, to no contract: four about the vault, or six about the fee signal. */
 const multicall = "eth_call 0x60806040"
-const words = [5n, 5n, 5n, 5n].map((word) => ({ success: true, returnData: toHex32(word) }))
+const signalCall = "eth_call signal"
+const hasFlagged = toFunctionSelector("hasFlagged(address)").slice(2)
+const answerToAll = (...results: ReadonlyArray<ReadonlyArray<bigint>>) =>
+  encodeFunctionResult({
+    abi: multicall3Abi,
+    functionName: "aggregate3",
+    result: results.map((words) => ({ success: true, returnData: concat(words.map((word) => toHex32(word))) }))
+  })
 
 /** What L1 answers to a request when nothing is wrong. */
 const answers: Readonly<Record<string, unknown>> = {
   eth_blockNumber: "0x7",
+  eth_chainId: "0x7a69",
   eth_getBlockByNumber: block,
   eth_getTransactionReceipt: receipt,
   eth_getTransactionByHash: transaction,
@@ -131,7 +126,8 @@ const answers: Readonly<Record<string, unknown>> = {
   eth_estimateGas: "0x5208",
   eth_sendRawTransaction: hash,
   eth_getBalance: "0xde0b6b3a7640000",
-  [multicall]: encodeFunctionResult({ abi: multicall3Abi, functionName: "aggregate3", result: words }),
+  [multicall]: answerToAll([5n], [5n], [5n], [5n]),
+  [signalCall]: answerToAll([12n], [1_000_000n], [0n], [3n], [1n], [16_000n, 3n]),
   ...Object.fromEntries([...calls].map(([key, { result }]) => [key, result]))
 }
 
@@ -205,6 +201,7 @@ const operations = (signed: SignedTransaction): Readonly<Record<string, Operatio
     send: ["eth_sendRawTransaction", (l1) => l1.send(signed)],
     receipt: ["eth_getTransactionReceipt", (l1) => Effect.tap(l1.receipt(signed.hash), ifSome(receiptSound))],
     balances: [multicall, (l1) => l1.balances(newest)],
+    signal: [signalCall, (l1) => l1.signal],
     vaultBalance: ["eth_getBalance", (l1) => l1.balances(newest)],
     ...Object.fromEntries([...calls].map(([request, { functionName }]): [string, Operation] => [functionName, [request, readings[functionName]!]]))
   }
@@ -230,11 +227,6 @@ const readings: Readonly<Record<string, Operation[1]>> = {
   creditOf: (l1) => Effect.tap(l1.creditOf(prover(1)), sound(Wei)),
   reputationOf: (l1) => l1.reputationOf(prover(1)),
   totalReputation: (l1) => l1.totalReputation,
-  epoch: (l1) => l1.signal,
-  multiplier: (l1) => l1.signal,
-  hasFlagged: (l1) => l1.signal,
-  minUpdates: (l1) => l1.signal,
-  isRegistered: (l1) => l1.signal,
   stateUpdate: (l1) => muchLater(l1.turn),
   predecessorOf: (l1) => muchLater(l1.turn),
   verifierOf: (l1) => l1.takesProofs(1, hash),
@@ -253,7 +245,8 @@ const withProvider = Effect.gen(function*() {
           readonly method: string
           readonly params: ReadonlyArray<{ readonly data: string }>
         }
-        const request = method === "eth_call" ? `eth_call ${params[0]!.data.slice(0, 10)}` : method
+        const data = method === "eth_call" ? params[0]!.data : undefined
+        const request = data === undefined ? method : data.includes(hasFlagged) ? signalCall : `eth_call ${data.slice(0, 10)}`
         const body = changed?.request === request ? changed.body : JSON.stringify({ jsonrpc: "2.0", id, result: answers[request] })
         return Promise.resolve(new Response(body as BodyInit, { headers: { "content-type": "application/json" } }))
       }

@@ -5,8 +5,9 @@
  * earlier offers, and is executed only once.
  */
 import { Clock, Context, Duration, Effect, Fiber } from "effect"
-import { createPublicClient, defineChain, http, type PublicClient } from "viem"
+import { createPublicClient, defineChain, type PublicClient } from "viem"
 import { withMachineLock } from "../../../platform/process/MachineLock.ts"
+import { firstHost, type ProviderUrls, sharedTransport } from "../Providers.ts"
 import { onL1Step } from "./AccountSteps.ts"
 import { bid, type Bidder, type Bidding, countIncluded, hasNonce, type NumberedTransaction } from "./Bidding.ts"
 
@@ -14,7 +15,7 @@ export { marketOf, type NumberedTransaction } from "./Bidding.ts"
 
 /** An account that pays for transactions. Unless it is `shared`, no other program may send transactions from it meanwhile. */
 export interface Payer extends Bidder {
-  /** JSON-RPC address of L1. */
+  /** JSON-RPC address of L1, or several with commas between them. */
   readonly url: string
   readonly chainId: number
   /** How long a transaction may stay pending before it is replaced. Default: {@link ReplaceAfter}. */
@@ -32,22 +33,21 @@ export const withAccount =
     Effect.gen(function*() {
       const notice = Effect.logInfo(`waiting until another program on this machine has finished its transactions from ${account.address}`)
       const waiting = yield* Effect.forkChild(Effect.delay(notice, "2 seconds"))
-      return yield* withMachineLock(`account-${account.address}-${new URL(url).host}`, urgent)(Effect.andThen(Fiber.interrupt(waiting), work))
+      return yield* withMachineLock(`account-${account.address}-${firstHost(url)}`, urgent)(Effect.andThen(Fiber.interrupt(waiting), work))
     })
 
 /** How long a transaction may stay pending before it is replaced at a higher fee. */
 export const ReplaceAfter = Context.Reference<Duration.Input>("lignum/ReplaceAfter", { defaultValue: () => "1 minute" })
 
 /** Makes a client that reads L1. */
-export const readerOf = ({ chainId, url }: Pick<Payer, "chainId" | "url">): PublicClient => {
+export const readerOf = ({ chainId, url }: { readonly chainId: number; readonly url: ProviderUrls }): PublicClient => {
   const chain = defineChain({
     id: chainId,
     name: `L1 ${chainId}`,
     nativeCurrency: { name: "Ether", symbol: "ETH", decimals: 18 },
-    rpcUrls: { default: { http: [url] } }
+    rpcUrls: { default: { http: [] } }
   })
-  // Estimating a registry with 64 validators takes a busy L1 client longer than viem's ten seconds.
-  return createPublicClient({ chain, transport: http(url, { timeout: 60_000 }), cacheTime: 0 })
+  return createPublicClient({ chain, transport: sharedTransport(url, chainId), cacheTime: 0 })
 }
 
 /** Time between looks at L1, in milliseconds. It grows while nothing happens. */

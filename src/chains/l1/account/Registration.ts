@@ -17,7 +17,7 @@ import type { Deployment } from "../contracts/Deployment.ts"
 import { marketOf, type NumberedTransaction, offerNext, type Payer, readerOf } from "./Inclusion.ts"
 import { answerIn } from "../Providers.ts"
 
-/** A deployment, and the URL of its L1. */
+/** A deployment, and the URL of its L1, or several with commas between them. */
 export interface RollupContracts {
   readonly url: string
   readonly deployment: Deployment

@@ -7,7 +7,7 @@ import { defaulting } from "../../../domain/Defaulting.ts"
 import { excerpt } from "../../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../../platform/errors/InnermostReason.ts"
 import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, settlementErrorsAbi } from "./abi.ts"
-import { answerIn } from "../Providers.ts"
+import { answerIn, unansweredIn } from "../Providers.ts"
 
 /** The deployment failed. Contracts that were already deployed are harmless and stay unused. Fix the reason, then deploy again. */
 export class DeploymentFailed extends Schema.TaggedError<DeploymentFailed>()("DeploymentFailed", {
@@ -31,6 +31,8 @@ export const reasonOf = (error: unknown): string => {
     return `L1 has no contract at ${error.contractAddress} with the function ${error.functionName}. ` +
       "Either this is another chain than the one of the deployment, or a test chain that was started without its old state"
   }
+  const unanswered = unansweredIn(error)
+  if (unanswered !== undefined) return unanswered.message
   // The body of an HTTP error may repeat the URL, with the provider's API key.
   const refused = error.walk((each) => each instanceof HttpRequestError)
   if (refused instanceof HttpRequestError && refused.status !== undefined) return `the provider answers with HTTP status ${refused.status}`

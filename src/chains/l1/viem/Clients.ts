@@ -4,7 +4,7 @@
 import { Effect, Schema, SchemaIssue } from "effect"
 import { BaseError, createPublicClient, defineChain, type PublicClient, type Transport } from "viem"
 import { L1Unavailable } from "../L1.ts"
-import { reasonOf } from "../Providers.ts"
+import { lacksHistory, reasonOf } from "../Providers.ts"
 
 export interface Clients {
   /** Asks one provider. */
@@ -36,7 +36,9 @@ const shortReason = (error: unknown): string => {
 }
 
 /** Converts what viem throws to the port's error. */
-export const unavailable = (operation: string) => (error: unknown): L1Unavailable => new L1Unavailable({ operation, reason: shortReason(error) })
+export const unavailable = (operation: string) => (error: unknown): L1Unavailable => {
+  return new L1Unavailable({ operation, reason: shortReason(error), historyMissing: lacksHistory(error) })
+}
 
 /** Makes a request with viem. */
 export const ask = <A>(operation: string, request: () => Promise<A>): Effect.Effect<A, L1Unavailable> =>

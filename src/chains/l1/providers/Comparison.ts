@@ -1,0 +1,153 @@
+/**
+ * Asks all providers about money. An answer counts only if they agree, because one of them could
+ * lie. A provider that fails does not disagree: it cannot know.
+ */
+import { Effect } from "effect"
+import { type Member, uptime } from "./Member.ts"
+import { includes, isAnswer, type Pool, resultOf, type Statement } from "./Pool.ts"
+import { type Ask, ProvidersDisagree, type RpcRequest, SecondProviderMissing, type Unanswered } from "./Provider.ts"
+import { ProvidersWatch } from "./ProvidersWatch.ts"
+import { type Answer, failure, isEmpty, paramsOf, type Reply, type RpcPlace } from "./Replies.ts"
+import { mostBehind } from "./Survey.ts"
+
+/** Providers receive a new block at different times. So answers must differ so many times to count as different. */
+const mostDifferences = 4
+
+/** Milliseconds between two comparisons: the first and the longest. */
+const pause = { first: 500, longest: 4_000 }
+
+/** The fields of a receipt that determine the result of a transaction. */
+const receiptParts = ["blockHash", "status", "gasUsed", "effectiveGasPrice"]
+
+const isReceipt = ({ method }: RpcRequest): boolean => method === "eth_getTransactionReceipt"
+
+const comparable = (request: RpcRequest, answer: Answer): string =>
+  answer._tag === "Refusal"
+    ? "refused"
+    : JSON.stringify(answer.value, isReceipt(request) ? receiptParts : undefined).toLowerCase()
+
+/** The request as of a block. */
+const asOf = (request: RpcRequest, block: number): RpcRequest => ({
+  method: request.method,
+  params: paramsOf(request).map((each) => each === "latest" ? `0x${block.toString(16)}` : each)
+})
+
+/** Turns an empty answer into a failure if the provider only lacks what another one has. */
+const weighEmpty = Effect.fnUntraced(function*(request: RpcRequest, member: Member, empty: Reply, full: Answer) {
+  const lacking = failure(`its answer to ${request.method} is empty`)
+  if (!isReceipt(request) || full._tag !== "Result") return lacking
+  const receipt = { ...full.value as RpcPlace, transactionHash: String(paramsOf(request)[0]) }
+  const isIncluded = yield* includes(member, receipt)
+  if (isIncluded === undefined) return failure(`it does not have block ${Number(receipt.blockNumber)} yet`, "lag")
+  // If its own block lacks the transaction, it contradicts the receipt.
+  return isIncluded ? lacking : empty
+})
+
+export class Comparison {
+  readonly #pool: Pool
+  readonly #trustAloneAfter: number
+  /** The requests that providers answer differently, by method. */
+  readonly #disputes = new Map<string, RpcRequest>()
+
+  /** @param trustAloneAfter for how many milliseconds all other providers must have failed */
+  constructor(pool: Pool, trustAloneAfter: number) {
+    this.#pool = pool
+    this.#trustAloneAfter = trustAloneAfter
+  }
+
+  readonly read: Ask = (request) =>
+    Effect.gen({ self: this }, function*() {
+      const answer = yield* this.#compare(request)
+      for (const disputed of new Map(this.#disputes).values()) {
+        // Every signature needs the nonce. So no nonce is given while any other answer is in dispute.
+        if (request.method === "eth_getTransactionCount") yield* this.#reopen(disputed)
+        else if (request.method === disputed.method) yield* Effect.ignore(this.#reopen(disputed))
+      }
+      return yield* resultOf(answer)
+    })
+
+  #reopen(disputed: RpcRequest): Effect.Effect<unknown, Unanswered> {
+    return Effect.catchTag(this.#compare(disputed), "HistoryMissing", () => this.#agreed(disputed))
+  }
+
+  #compare(request: RpcRequest): Effect.Effect<Answer, Unanswered> {
+    return Effect.gen({ self: this }, function*() {
+      const began = yield* uptime
+      let differences = 0
+      for (let round = 0;; round++) {
+        if (round > 1) yield* Effect.sleep(Math.min(pause.first * 2 ** (round - 2), pause.longest))
+        const heard = yield* this.#hear(request, round > 0)
+        const answers = heard.filter(isAnswer)
+        const isAgreed = new Set(answers.map(({ reply }) => comparable(request, reply))).size <= 1
+        if (isAgreed && answers.length > 1) return yield* Effect.as(this.#agreed(request), answers[0]!.reply)
+        // A provider that lacks the block soon has it, or counts as behind.
+        const lags = heard.some(({ reply }) => reply._tag === "Failure" && reply.cause === "lag")
+        if (isAgreed && (!lags || (yield* uptime) - began > 2 * mostBehind)) return yield* this.#alone(request, heard)
+        if (isAgreed) continue
+        if (++differences === mostDifferences) return yield* this.#disagreed(request, answers)
+        if (differences === 2) answers.forEach(({ member }) => member.doubt())
+      }
+    })
+  }
+
+  /**
+   * Asks the available providers, unless there are fewer than two.
+   *
+   * @param inStep whether to ask as of the newest block that all of them have
+   */
+  #hear(request: RpcRequest, inStep: boolean): Effect.Effect<ReadonlyArray<Statement>> {
+    return Effect.gen({ self: this }, function*() {
+      if (inStep) yield* this.#pool.survey.check(yield* this.#pool.available(request))
+      const members = yield* this.#pool.available(request)
+      if (members.length < 2) return []
+      const pinned = inStep ? asOf(request, Math.min(...members.map(({ head }) => head!.number))) : request
+      const heard = yield* this.#pool.askEach(members, pinned)
+      const full = heard.filter(isAnswer).find(({ reply }) => !isEmpty(reply))?.reply
+      return yield* Effect.forEach(
+        heard,
+        Effect.fnUntraced(function*({ member, reply }) {
+          const weighed = full !== undefined && isEmpty(reply) ? yield* weighEmpty(request, member, reply, full) : reply
+          // Empty answers of all do not show that a provider has stopped giving them wrongly.
+          if (!isEmpty(weighed)) yield* member.record(request, weighed)
+          return { member, reply: weighed }
+        })
+      )
+    })
+  }
+
+  /** Takes one provider's answer, if all others have failed for long enough. */
+  #alone(request: RpcRequest, heard: ReadonlyArray<Statement>): Effect.Effect<Answer, Unanswered> {
+    return Effect.gen({ self: this }, function*() {
+      const available = yield* this.#pool.available(request)
+      const given = heard.find(isAnswer)
+      if (given === undefined && available.length === 1) yield* this.#expectOthersGone(request, available[0]!)
+      const { member, reply } = given ?? (yield* this.#pool.firstAnswer(request, available, heard))
+      yield* this.#expectOthersGone(request, member)
+      yield* this.#agreed(request)
+      return reply
+    })
+  }
+
+  #expectOthersGone(request: RpcRequest, trusted: Member): Effect.Effect<void, SecondProviderMissing> {
+    return Effect.flatMap(uptime, (now) => {
+      const isGone = (member: Member) =>
+        member.health.failingFor(now) >= this.#trustAloneAfter ||
+        (member.isOld(request) && member.health.faultOf(member.kindOf(request))?.cause === "history")
+      const missing = this.#pool.members.find((member) => member !== trusted && !isGone(member))
+      return missing === undefined ? Effect.void : Effect.fail(new SecondProviderMissing({ provider: missing.name }))
+    })
+  }
+
+  #agreed(request: RpcRequest): Effect.Effect<void> {
+    const { method } = request
+    if (JSON.stringify(this.#disputes.get(method)) !== JSON.stringify(request)) return Effect.void
+    this.#disputes.delete(method)
+    return ProvidersWatch.use((watch) => watch.agree(method))
+  }
+
+  #disagreed(request: RpcRequest, answers: ReadonlyArray<Statement>): Effect.Effect<never, ProvidersDisagree> {
+    this.#disputes.set(request.method, request)
+    const error = new ProvidersDisagree({ question: request.method, providers: answers.map(({ member }) => member.name) })
+    return Effect.andThen(ProvidersWatch.use((watch) => watch.disagree(error)), Effect.fail(error))
+  }
+}

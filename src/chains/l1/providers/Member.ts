@@ -1,0 +1,201 @@
+/**
+ * One provider of a pool, with what is known about it.
+ */
+import { Clock, Duration, Effect, Option, Result } from "effect"
+import type { Address } from "../../../domain/Hash.ts"
+import { Health } from "./Health.ts"
+import type { Provider, RpcRequest } from "./Provider.ts"
+import { ProvidersWatch } from "./ProvidersWatch.ts"
+import { blocksOf, type Failure, failure, recentBlocks, type Reply, replyToError, replyToResult, type RpcBlock } from "./Replies.ts"
+
+/** Milliseconds of monotonic time. The machine's clock may be set. */
+export const uptime: Effect.Effect<number> = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1e6)
+
+/** What a provider must serve, and how fast. */
+export interface Expectations {
+  readonly chainId: number
+  /** A contract that it must have. That tells the rollup's chain from another one with the same id. */
+  readonly contract?: Address | undefined
+  /** The time limit of a request. Default: 10 seconds. */
+  readonly timeout?: Duration.Input | undefined
+  /** The time limit of a request that executes a call. Default: `timeout`. */
+  readonly callTimeout?: Duration.Input | undefined
+}
+
+/** A provider's newest block. */
+export interface Head {
+  readonly block: RpcBlock
+  readonly number: number
+  /** Its time in milliseconds since 1970, but no later than when it was first seen. */
+  readonly madeAt: number
+  /** When it was first seen, in monotonic time. */
+  readonly seenAt: number
+}
+
+export const latestBlock: RpcRequest = { method: "eth_getBlockByNumber", params: ["latest", false] }
+
+/** The kind of request that decides whether a provider is of any use. */
+const headKind = "head"
+
+/** How often a provider is asked for its chain without a reason for doubt, in milliseconds. */
+const identityInterval = 10 * 60_000
+
+const usualTimeout = 10_000
+
+const timedOut = failure("the request timed out")
+
+/** Whether a block can follow the head on the same chain, so many milliseconds later. */
+const canFollow = ({ block, number }: Head, next: RpcBlock, elapsed: number): boolean => {
+  const ahead = Number(next.number) - number
+  if (ahead === 0) return next.hash === block.hash
+  return ahead === 1 ? (next.parentHash ?? block.hash) === block.hash : ahead > 0 && ahead <= 16 + elapsed / 12_000
+}
+
+export class Member {
+  readonly name: string
+  readonly health = new Health()
+  head: Head | undefined
+  /** When it was last asked for its newest block, in monotonic time. */
+  checkedAt = Number.NEGATIVE_INFINITY
+  /** How often it has been asked for it. */
+  checks = 0
+  /** Whether another request has timed out since the last check. */
+  hasTimedOut = false
+  /** The id of its chain, if that is the wrong one. */
+  otherChain: number | undefined
+  readonly #provider: Provider
+  readonly #expected: Expectations
+  #identifiedAt = Number.NEGATIVE_INFINITY
+  #height: number | undefined
+  #reported: string | undefined
+
+  constructor(provider: Provider, name: string, expected: Expectations) {
+    this.#provider = provider
+    this.name = name
+    this.#expected = expected
+  }
+
+  /** Whether it serves the right chain and follows it, as of the last check. */
+  get isUp(): boolean {
+    return this.head !== undefined && this.outage === undefined
+  }
+
+  /** The number of its newest block, as far as it is known. */
+  get height(): number {
+    return this.#height ?? 0
+  }
+
+  /** Why it failed the last check. */
+  get outage(): Failure | undefined {
+    return this.health.faultOf(headKind)
+  }
+
+  awaitsCheck(now: number): boolean {
+    return !this.isUp && !this.health.backsOff(headKind, now)
+  }
+
+  /** Whether a request is about blocks that a sound provider may have pruned. */
+  isOld(request: RpcRequest): boolean {
+    const from = blocksOf(request)?.from
+    return from !== undefined && from < this.height - recentBlocks
+  }
+
+  /** Health is kept for each method, and apart for old blocks. */
+  kindOf(request: RpcRequest): string {
+    return this.isOld(request) ? `old ${request.method}` : request.method
+  }
+
+  /** Makes a request, and leaves the provider's health as it is. */
+  readonly send = (request: RpcRequest): Effect.Effect<Reply> => {
+    const { timeout = usualTimeout, callTimeout = timeout } = this.#expected
+    const executes = request.method === "eth_call" || request.method === "eth_estimateGas"
+    return this.#provider.request(request).pipe(
+      Effect.result,
+      Effect.timeoutOption(executes ? callTimeout : timeout),
+      Effect.map(Option.match({
+        onNone: () => timedOut,
+        onSome: Result.match({
+          onFailure: (error) => replyToError(request, error, this.#height),
+          onSuccess: (value) => replyToResult(request, value)
+        })
+      })),
+      Effect.tap((reply) => Effect.sync(() => this.#noteHeight(request, reply)))
+    )
+  }
+
+  /** Notes a reply in the provider's health. */
+  readonly record = (request: RpcRequest, reply: Reply): Effect.Effect<void> => {
+    if (reply._tag === "Failure" && reply.cause === "lag") return Effect.void
+    this.hasTimedOut ||= reply === timedOut
+    const isOrdinary = reply._tag === "Failure" && (reply.cause === "size" || this.isOld(request))
+    return this.#note(this.kindOf(request), reply._tag === "Failure" ? reply : undefined, isOrdinary)
+  }
+
+  /**
+   * Asks for the newest block, and for the chain if there is doubt. Returns the failure, if any.
+   *
+   * @param patience ends the wait for a provider that is not known to work
+   */
+  readonly readHead = (patience: Effect.Effect<void>): Effect.Effect<Failure | undefined> => Effect.gen({ self: this }, function*() {
+    const asked = this.send(latestBlock)
+    const reply = yield* !this.isUp || this.hasTimedOut ? Effect.raceFirst(asked, Effect.as(patience, timedOut)) : asked
+    const now = yield* uptime
+    const elapsed = now - this.checkedAt
+    this.checkedAt = now
+    this.checks++
+    this.hasTimedOut = false
+    if (reply._tag !== "Result") return reply._tag === "Failure" ? reply : failure(reply.error.reason)
+    const block = reply.value as RpcBlock
+    const isTrusted = this.isUp && canFollow(this.head!, block, elapsed) && now - this.#identifiedAt < identityInterval
+    const mismatch = isTrusted ? undefined : yield* this.#identify(block)
+    if (mismatch !== undefined) return mismatch
+    this.#height = Number(block.number)
+    if (block.hash !== this.head?.block.hash) {
+      const madeAt = Math.min(1_000 * Number(block.timestamp), yield* Clock.currentTimeMillis)
+      this.head = { block, number: this.#height, madeAt, seenAt: now }
+    }
+    return undefined
+  })
+
+  /** Notes the result of a check. */
+  readonly recordCheck = (outage: Failure | undefined): Effect.Effect<void> => this.#note(headKind, outage, false)
+
+  /** Makes the next check ask for the chain, too. */
+  doubt(): void {
+    this.#identifiedAt = Number.NEGATIVE_INFINITY
+  }
+
+  #identify({ number }: RpcBlock): Effect.Effect<Failure | undefined> {
+    return Effect.gen({ self: this }, function*() {
+      const { chainId, contract } = this.#expected
+      const reply = yield* this.send({ method: "eth_chainId" })
+      if (reply._tag === "Failure") return reply
+      const found = reply._tag === "Result" ? Number(reply.value) : chainId
+      this.otherChain = found === chainId ? undefined : found
+      if (found !== chainId) return failure(`it is chain ${found}, not ${chainId}`)
+      const code = contract && (yield* this.send({ method: "eth_getCode", params: [contract, "latest"] }))
+      if (code?._tag === "Result" && code.value === "0x") {
+        return failure(`it is at block ${Number(number)}, and has no contract at ${contract}: it is syncing, or serves another chain`)
+      }
+      this.#identifiedAt = yield* uptime
+      return undefined
+    })
+  }
+
+  #noteHeight({ method }: RpcRequest, reply: Reply): void {
+    if (method === "eth_blockNumber" && reply._tag === "Result") this.#height = Number(reply.value)
+  }
+
+  #note(kind: string, fault: Failure | undefined, isOrdinary: boolean): Effect.Effect<void> {
+    return Effect.gen({ self: this }, function*() {
+      const now = yield* uptime
+      if (fault === undefined) this.health.succeed(kind)
+      else this.health.fail(kind, fault, { now, isOrdinary, waited: fault === timedOut ? usualTimeout : 0 })
+      const lasting = this.health.lastingFault(now)
+      if (lasting === this.#reported) return
+      this.#reported = lasting
+      const watch = yield* ProvidersWatch
+      yield* lasting === undefined ? watch.answers(this.name) : watch.fails(this.name, lasting)
+    })
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * Sends requests to a list of providers: a read to the first one that answers it, and a
+ * transaction to all.
+ */
+import { Effect } from "effect"
+import { type Expectations, latestBlock, Member, uptime } from "./Member.ts"
+import { type Ask, HistoryMissing, type L1Refuses, type Provider, ProvidersFail, type RpcRequest } from "./Provider.ts"
+import { type Answer, failure, isEmpty, paramsOf, type Reply, type RpcPlace, type RpcBlock } from "./Replies.ts"
+import { Survey } from "./Survey.ts"
+
+/** A provider and its reply. */
+export interface Statement<R extends Reply = Reply> {
+  readonly member: Member
+  readonly reply: R
+}
+
+export const isAnswer = (statement: Statement): statement is Statement<Answer> => statement.reply._tag !== "Failure"
+
+export const resultOf = (answer: Answer): Effect.Effect<unknown, L1Refuses> =>
+  answer._tag === "Result" ? Effect.succeed(answer.value) : Effect.fail(answer.error)
+
+/** A provider that has failed for this long is not waited for, in milliseconds. */
+export const outageGrace = 2 * 60_000
+
+/** Whether a provider's own block contains a transaction. Undefined if it does not show the block. */
+export const includes = (member: Member, place: RpcPlace): Effect.Effect<boolean | undefined> =>
+  Effect.map(member.send({ method: "eth_getBlockByNumber", params: [place.blockNumber, false] }), (reply) => {
+    const block = reply._tag === "Result" ? reply.value as RpcBlock | null : null
+    return block?.transactions?.some((hash) => String(hash).toLowerCase() === place.transactionHash.toLowerCase())
+  })
+
+/** Numbers the providers that have the same host. */
+const namesOf = (providers: ReadonlyArray<Provider>): ReadonlyArray<string> =>
+  providers.map(({ name }, i) => {
+    const before = providers.slice(0, i).filter((other) => other.name === name).length
+    return before === 0 ? name : `${name} (${before + 1})`
+  })
+
+export class Pool {
+  /** In order of preference. */
+  readonly members: ReadonlyArray<Member>
+  readonly survey: Survey
+
+  constructor(providers: ReadonlyArray<Provider>, expected: Expectations) {
+    // A single provider cannot be passed over. Its missing contracts are found where they are read.
+    const each = providers.length > 1 ? expected : { ...expected, contract: undefined }
+    this.members = namesOf(providers).map((name, i) => new Member(providers[i]!, name, each))
+    this.survey = new Survey(this.members)
+  }
+
+  /** The providers that are up, and do not back off from this kind of request. */
+  readonly available = (request: RpcRequest): Effect.Effect<ReadonlyArray<Member>> =>
+    Effect.gen({ self: this }, function*() {
+      const began = yield* uptime
+      yield* this.survey.refresh()
+      if (!this.members.some(({ isUp }) => isUp)) yield* this.survey.lastResort(began)
+      const now = yield* uptime
+      return this.members.filter((member) => member.isUp && !member.health.backsOff(member.kindOf(request), now))
+    })
+
+  /** Asks these providers at once, and leaves their health as it is. */
+  readonly askEach = (members: ReadonlyArray<Member>, request: RpcRequest): Effect.Effect<ReadonlyArray<Statement>> =>
+    Effect.forEach(
+      members,
+      (member) => Effect.map(member.send(request), (reply) => ({ member, reply })),
+      { concurrency: "unbounded" }
+    )
+
+  /**
+   * Asks one provider after the other, until one has an answer that is not empty. Those that back
+   * off are asked only if no other one answers.
+   */
+  readonly firstAnswer = (
+    request: RpcRequest,
+    preferred: ReadonlyArray<Member>,
+    failed: ReadonlyArray<Statement> = []
+  ): Effect.Effect<Statement<Answer>, ProvidersFail | HistoryMissing> =>
+    Effect.gen({ self: this }, function*() {
+      const heard = [...failed]
+      for (const member of new Set([...preferred, ...this.members])) {
+        const isSpare = !preferred.includes(member)
+        if (!member.isUp || heard.some((each) => each.member === member || (isSpare && isAnswer(each)))) continue
+        const statement = { member, reply: yield* member.send(request) }
+        heard.push(statement)
+        if (isAnswer(statement) && !isEmpty(statement.reply)) break
+      }
+      const answers = heard.filter(isAnswer)
+      const best = answers.find(({ reply }) => !isEmpty(reply)) ?? answers[0]
+      for (const { member, reply } of heard.slice(failed.length)) {
+        const isRefuted = isEmpty(reply) && !isEmpty(best!.reply) && request.method !== "eth_getTransactionByHash"
+        yield* member.record(request, isRefuted ? failure(`its answer to ${request.method} is empty`) : reply)
+      }
+      return best ?? (yield* this.#unanswered(heard))
+    })
+
+  /** Reads from one provider. */
+  readonly any: Ask = (request) =>
+    Effect.gen({ self: this }, function*() {
+      const [block, withTransactions] = paramsOf(request)
+      if (request.method === latestBlock.method && block === "latest" && withTransactions !== true) return yield* this.latest
+      const available = yield* this.available(request)
+      const { otherChain } = this.members[0]!
+      // The caller wants to find out which chain this is, and tells the user itself.
+      if (request.method === "eth_chainId" && available.length === 0 && otherChain !== undefined) {
+        return `0x${otherChain.toString(16)}`
+      }
+      return yield* resultOf((yield* this.firstAnswer(request, available)).reply)
+    })
+
+  /** Sends a transaction to all providers, so that none can withhold it. Succeeds if one accepts it. */
+  readonly broadcast: Ask = (request) =>
+    Effect.gen({ self: this }, function*() {
+      const heard = yield* this.askEach(yield* this.available(request), request)
+      for (const { member, reply } of heard) yield* member.record(request, reply)
+      const answers = heard.filter(isAnswer)
+      const best = answers.find(({ reply }) => reply._tag === "Result") ?? answers[0]
+      return yield* resultOf((best ?? (yield* this.firstAnswer(request, [], heard))).reply)
+    })
+
+  /** The newest block of the first provider that follows the chain. Asking for it checks the provider. */
+  readonly latest: Effect.Effect<RpcBlock, ProvidersFail | HistoryMissing> = Effect.gen({ self: this }, function*() {
+    const began = yield* uptime
+    const first = () => this.members.find(({ isUp }) => isUp)
+    const asked = new Map(this.members.map((member) => [member, member.checks]))
+    yield* this.survey.refresh(first())
+    for (let member = first(); member !== undefined && member.checks === asked.get(member); member = first()) {
+      yield* this.survey.check([member])
+    }
+    if (first() === undefined) yield* this.survey.lastResort(began)
+    return first()?.head?.block ?? (yield* this.#unanswered([]))
+  })
+
+  #unanswered(heard: ReadonlyArray<Statement>): Effect.Effect<never, ProvidersFail | HistoryMissing> {
+    return Effect.flatMap(uptime, (now): Effect.Effect<never, ProvidersFail | HistoryMissing> => {
+      const all = this.members.map((member) => {
+        const reply = heard.find((each) => each.member === member)?.reply
+        const { cause, reason } = (reply?._tag === "Failure" ? reply : member.outage) ?? failure("no answer")
+        return { provider: member.name, reason, cause, isGone: member.health.failingFor(now) >= outageGrace }
+      })
+      const failures = all.map(({ provider, reason }) => ({ provider, reason }))
+      // A provider that has only just failed may still have what the others lack.
+      const isMissing = all.some(({ cause }) => cause === "history") &&
+        all.every(({ cause, isGone }) => cause === "history" || (isGone && cause === "fault"))
+      return Effect.fail(isMissing ? new HistoryMissing({ failures }) : new ProvidersFail({ failures }))
+    })
+  }
+}

@@ -1,0 +1,196 @@
+/**
+ * Tells L1's answers from a provider's failures.
+ *
+ * Only a result of the right form, a revert and a refused transaction are answers. Providers share
+ * no error codes, so everything else is a failure, and the next provider is asked.
+ */
+import { Schema } from "effect"
+import { L1Refuses, type ProviderError, type RpcRequest } from "./Provider.ts"
+
+/**
+ * Why a provider gave no answer:
+ * - `history`: it no longer has the logs, the block or the state
+ * - `size`: the request covers more blocks or logs than it allows
+ * - `lag`: it does not have the block yet
+ * - `fault`: any other reason
+ */
+export type FailureCause = "history" | "size" | "lag" | "fault"
+
+export interface Failure {
+  readonly _tag: "Failure"
+  readonly cause: FailureCause
+  readonly reason: string
+}
+
+export type Answer =
+  | { readonly _tag: "Result"; readonly value: unknown }
+  | { readonly _tag: "Refusal"; readonly error: L1Refuses }
+
+export type Reply = Answer | Failure
+
+export const failure = (reason: string, cause: FailureCause = "fault"): Failure => ({ _tag: "Failure", cause, reason })
+
+const hex = (pattern: RegExp) => Schema.String.check(Schema.isPattern(pattern))
+const Quantity = hex(/^0x[0-9a-f]{1,64}$/i)
+/** A quantity that is a safe integer. */
+const Count = hex(/^0x0*[0-9a-f]{1,13}$/i)
+const Hash = hex(/^0x[0-9a-f]{64}$/i)
+const Bytes = hex(/^0x[0-9a-f]*$/i).check(Schema.makeFilter((text: string) => text.length % 2 === 0))
+/** Contracts return whole words. Only the code that a creation returns has any length. */
+const Words = Bytes.check(Schema.makeFilter((text: string) => text.length % 64 === 2))
+
+export const RpcBlock = Schema.Struct({
+  number: Count,
+  hash: Hash,
+  timestamp: Count,
+  parentHash: Schema.optionalKey(Hash),
+  logsBloom: Schema.optionalKey(Schema.String),
+  transactions: Schema.optionalKey(Schema.Array(Schema.Unknown))
+})
+export type RpcBlock = typeof RpcBlock.Type
+
+/** Where a log or a receipt is on the chain. */
+export const RpcPlace = Schema.Struct({ blockNumber: Count, blockHash: Hash, transactionHash: Hash })
+export type RpcPlace = typeof RpcPlace.Type
+
+const RpcLog = Schema.Struct({
+  ...RpcPlace.fields,
+  address: hex(/^0x[0-9a-f]{40}$/i),
+  topics: Schema.Array(Hash),
+  data: Bytes
+})
+const RpcReceipt = Schema.Struct({ ...RpcPlace.fields, status: Count, gasUsed: Quantity, effectiveGasPrice: Quantity })
+
+const forms: Readonly<Record<string, (value: unknown) => boolean>> = {
+  eth_blockNumber: Schema.is(Count),
+  eth_chainId: Schema.is(Count),
+  eth_estimateGas: Schema.is(Quantity.check(Schema.makeFilter((text: string) => Number(text) > 0))),
+  eth_gasPrice: Schema.is(Quantity),
+  eth_getBalance: Schema.is(Quantity),
+  eth_getBlockByNumber: Schema.is(Schema.NullOr(RpcBlock)),
+  eth_getBlockReceipts: Schema.is(Schema.NullOr(Schema.Array(Schema.Struct({ logs: Schema.Array(RpcLog) })))),
+  eth_getCode: Schema.is(Bytes),
+  eth_getLogs: Schema.is(Schema.Array(RpcLog)),
+  eth_getStorageAt: Schema.is(Quantity),
+  eth_getTransactionByHash: Schema.is(Schema.NullOr(Schema.Struct({ hash: Hash }))),
+  eth_getTransactionCount: Schema.is(Count),
+  eth_getTransactionReceipt: Schema.is(Schema.NullOr(RpcReceipt)),
+  eth_maxPriorityFeePerGas: Schema.is(Quantity),
+  eth_sendRawTransaction: Schema.is(Bytes)
+}
+const [isBytes, isWords] = [Schema.is(Bytes), Schema.is(Words)]
+
+export const paramsOf = ({ params }: RpcRequest): ReadonlyArray<unknown> => Array.isArray(params) ? params : []
+
+/** The fields of a request's first parameter: a call, or a filter for logs. */
+const fieldsOf = (request: RpcRequest): Readonly<Record<string, unknown>> => Object(paramsOf(request)[0])
+
+const numberOf = (block: unknown): number | undefined => typeof block === "string" && /^0x[0-9a-f]{1,13}$/i.test(block) ? Number(block) : undefined
+
+/** The methods that read state, and the position of their block parameter. */
+const stateMethods: Readonly<Record<string, number>> = {
+  eth_call: 1,
+  eth_estimateGas: 1,
+  eth_getBalance: 1,
+  eth_getCode: 1,
+  eth_getStorageAt: 2,
+  eth_getTransactionCount: 1
+}
+
+/** The oldest and the newest block that a request names by number. */
+export const blocksOf = (request: RpcRequest): { readonly from: number; readonly to: number } | undefined => {
+  const isRange = request.method === "eth_getLogs"
+  const from = numberOf(isRange ? fieldsOf(request)["fromBlock"] : paramsOf(request)[stateMethods[request.method] ?? 0])
+  const to = isRange ? numberOf(fieldsOf(request)["toBlock"]) ?? Number.POSITIVE_INFINITY : from
+  return from === undefined || to === undefined ? undefined : { from, to }
+}
+
+/** Whether a result is about the blocks that were asked for. */
+const fitsRequest = (request: RpcRequest, value: unknown): boolean => {
+  const { from = 0, to = Number.POSITIVE_INFINITY } = blocksOf(request) ?? {}
+  const isWithin = (number: string) => Number(number) >= from && Number(number) <= to
+  switch (request.method) {
+    case "eth_getLogs":
+      return (value as ReadonlyArray<RpcPlace>).every(({ blockNumber }) => isWithin(blockNumber))
+    case "eth_getBlockByNumber":
+      return value === null ? paramsOf(request)[0] !== "latest" : isWithin((value as RpcBlock).number)
+    case "eth_call":
+      return (fieldsOf(request)["to"] === undefined ? isBytes : isWords)(value)
+    default:
+      return value !== undefined
+  }
+}
+
+export const replyToResult = (request: RpcRequest, value: unknown): Reply =>
+  (forms[request.method]?.(value) ?? true) && fitsRequest(request, value)
+    ? { _tag: "Result", value }
+    : failure(`its answer to ${request.method} is ${value === null || value === undefined ? "empty" : "invalid"}`)
+
+/** Whether a result may only mean that the provider lacks something. */
+export const isEmpty = (reply: Reply): boolean => reply._tag === "Result" && (reply.value === null || reply.value === "0x")
+
+const anyOf = (...phrases: ReadonlyArray<string>): RegExp => new RegExp(phrases.join("|"), "i")
+
+/** How providers say that the plan or the key is the problem. */
+const limited = anyOf("rate.?limit", "too many requests", "quota", "credit", "capacity", "api.?key", "unauthori", "payment")
+
+const reverted = anyOf("revert", "vm execution error")
+
+/** How clients say that a call fails without a revert. */
+const halted = anyOf(
+  "out.?of.?(gas|funds)",
+  "gas required exceeds",
+  "insufficient funds",
+  "intrinsic gas",
+  "gas (limit|cap)",
+  "invalid.{0,3}(opcode|jump)",
+  "evm error",
+  "code.?size",
+  "base.?fee"
+)
+
+const pruned = anyOf(
+  "prun",
+  "missing trie node",
+  "histor",
+  "archive",
+  "(state|receipts?|logs).*(not available|unavailable)",
+  "no state",
+  "BlockOutOfRange"
+)
+
+const tooLarge = anyOf("range", "too (many|large|big|wide)", "more than", "response size", "max(imum)? .*(results|logs)")
+
+/** Whether an error is L1's refusal of a transaction. Each client has its own words for it. */
+const refusesTransaction = ({ code = 0, reason, status }: ProviderError): boolean =>
+  anyOf("nonce", "underpriced", "known", "replace", "funds", "gas", "fee", "oversized").test(reason) &&
+    !/unknown/i.test(reason) && (status === undefined || status === 400) ||
+  status === undefined && code <= -32_000 && code > -32_100 && code !== -32_005
+
+const isRefusal = ({ method }: RpcRequest, error: ProviderError): boolean => {
+  const { code, reason } = error
+  if (method === "eth_sendRawTransaction") return !limited.test(reason) && refusesTransaction(error)
+  if (method !== "eth_call" && method !== "eth_estimateGas") return false
+  const hasRevertData = code === 3 && typeof error.data === "string"
+  return hasRevertData || reverted.test(reason) || (!limited.test(reason) && halted.test(reason))
+}
+
+/** Providers keep the state of at least so many blocks. Requests for older ones are judged apart. */
+export const recentBlocks = 40
+
+const causeOf = (request: RpcRequest, { code, reason, status }: ProviderError, head: number | undefined): FailureCause => {
+  if (limited.test(reason) || (status !== undefined && status !== 400 && status !== 413)) return "fault"
+  const { from = head ?? 0, to = 0 } = blocksOf(request) ?? {}
+  const readsState = request.method in stateMethods
+  if (code !== undefined && readsState && head !== undefined && to > head) return "lag"
+  if (blocksOf(request) !== undefined && (code === 4_444 || pruned.test(reason))) return "history"
+  if (request.method === "eth_getLogs") return status === 413 || tooLarge.test(reason) ? "size" : "fault"
+  return code === -32_000 && readsState && head !== undefined && from < head - recentBlocks ? "history" : "fault"
+}
+
+/** @param head the number of the provider's newest block, as far as it is known */
+export const replyToError = (request: RpcRequest, error: ProviderError, head: number | undefined): Reply => {
+  const { code, data, reason, status } = error
+  if (code !== undefined && isRefusal(request, error)) return { _tag: "Refusal", error: new L1Refuses({ reason, code, data }) }
+  return failure(code !== undefined && status !== undefined ? `HTTP status ${status}, ${reason}` : reason, causeOf(request, error, head))
+}

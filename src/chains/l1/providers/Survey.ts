@@ -1,0 +1,73 @@
+/**
+ * Finds out which providers follow the chain, by comparing their newest blocks.
+ */
+import { Effect, Latch, Semaphore } from "effect"
+import { type Member, uptime } from "./Member.ts"
+import { type Failure, failure } from "./Replies.ts"
+
+/** A provider that lacks a block for longer than this is not used, in milliseconds. It is over three slots. */
+export const mostBehind = 40_000
+
+/**
+ * Milliseconds between two checks of a provider: usually, and while the first one has shown no new
+ * block for `quietFor`.
+ */
+const interval = { usual: 60_000, quiet: 12_000 }
+const quietFor = 30_000
+
+/** How long a check waits for a provider that is not known to work, if another one is. */
+const shortWait = "4 seconds"
+
+/**
+ * Why a provider that was just asked counts as behind. Block numbers alone do not decide it, and
+ * no block counts as newer than the present. Otherwise a liar could make honest providers look
+ * behind, and be trusted alone.
+ */
+const lagOf = ({ head }: Member, others: ReadonlyArray<Member>, now: number): Failure | undefined => {
+  if (head === undefined) return undefined
+  const ahead = others.flatMap((other) => other.head !== undefined && other.head.number > head.number ? [other.head] : [])
+  const standsStill = now - head.seenAt > mostBehind
+  const isBehind = ahead.some(({ madeAt }) => standsStill || madeAt - head.madeAt > mostBehind)
+  return isBehind ? failure(`it is at block ${head.number}, behind the other providers`) : undefined
+}
+
+export class Survey {
+  readonly #members: ReadonlyArray<Member>
+  readonly #running = Semaphore.makeUnsafe(1)
+
+  constructor(members: ReadonlyArray<Member>) {
+    this.#members = members
+  }
+
+  /** Asks these providers for their newest blocks, and judges them. */
+  readonly check = (members: ReadonlyArray<Member>): Effect.Effect<void> =>
+    Effect.gen({ self: this }, function*() {
+      const oneIsUp = Latch.makeUnsafe(this.#members.some((member) => member.isUp && !members.includes(member)))
+      const patience = Effect.andThen(oneIsUp.await, Effect.sleep(shortWait))
+      const read = (member: Member) => Effect.tap(member.readHead(patience), (failed) => failed ? Effect.void : oneIsUp.open)
+      const failures = yield* Effect.forEach(members, read, { concurrency: "unbounded" })
+      const now = yield* uptime
+      const others = this.#members.filter(({ otherChain }) => otherChain === undefined)
+      for (const [i, member] of members.entries()) yield* member.recordCheck(failures[i] ?? lagOf(member, others, now))
+    })
+
+  /** Checks the providers that are due, unless another request is doing so. */
+  readonly refresh = (except?: Member): Effect.Effect<void> =>
+    Effect.flatMap(uptime, (now) => {
+      const due = this.#members.filter((member) => member !== except && this.#isDue(member, now))
+      return due.length === 0 ? Effect.void : Effect.asVoid(this.#running.withPermitsIfAvailable(1)(this.check(due)))
+    })
+
+  /** Checks the providers that are down, also during their back-off, unless that has happened since `since`. */
+  readonly lastResort = (since: number): Effect.Effect<void> =>
+    this.#running.withPermit(Effect.suspend(() => {
+      return this.check(this.#members.filter(({ checkedAt, isUp }) => !isUp && checkedAt < since))
+    }))
+
+  #isDue(member: Member, now: number): boolean {
+    if (!member.isUp) return member.awaitsCheck(now)
+    if (member.hasTimedOut && this.#members.length > 1) return true
+    const isQuiet = now - this.#members.find(({ isUp }) => isUp)!.head!.seenAt > quietFor
+    return this.#members.length > 1 && now - member.checkedAt >= (isQuiet ? interval.quiet : interval.usual)
+  }
+}

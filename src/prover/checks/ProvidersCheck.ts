@@ -1,0 +1,65 @@
+/**
+ * Checks each L1 provider: that it answers, serves the rollup's chain, and has caught up with it.
+ */
+import { Clock, Duration, Effect } from "effect"
+import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { type ProviderUrls, urlsOf } from "../../chains/l1/Providers.ts"
+import { httpProvider } from "../../chains/l1/providers/HttpProvider.ts"
+import type { Member } from "../../chains/l1/providers/Member.ts"
+import { Pool } from "../../chains/l1/providers/Pool.ts"
+import type { Condition } from "../../domain/Condition.ts"
+import { answerWithin, type Check } from "./Check.ts"
+
+/** A provider whose newest block is older than this has not caught up. */
+const syncingAge = Duration.toMillis("10 minutes")
+
+/** What is wrong with a provider. */
+interface Finding {
+  readonly member: Member
+  readonly reason: string
+  /** Whether it follows a chain that lacks the contracts. If all providers do, the configuration is wrong. */
+  readonly lacksContracts?: boolean
+}
+
+const examine = Effect.fnUntraced(function*(member: Member, { registry }: Deployment) {
+  if (member.outage !== undefined) return [{ member, reason: member.outage.reason }]
+  const code = yield* member.send({ method: "eth_getCode", params: [registry, "latest"] })
+  if (code._tag === "Failure") return [{ member, reason: code.reason }]
+  if (code._tag === "Refusal" || code.value !== "0x") return []
+  const { madeAt, number } = member.head!
+  const isSyncing = (yield* Clock.currentTimeMillis) - madeAt > syncingAge
+  const reason = `it is ${isSyncing ? "syncing, " : ""}at block ${number}, and has no contract at ${registry}`
+  return [{ member, reason, lacksContracts: !isSyncing }]
+})
+
+const conditionOf = (findings: ReadonlyArray<Finding>, providers: number, expected: number): Condition | undefined => {
+  const [first] = findings
+  if (first === undefined) return undefined
+  const { name: provider, otherChain: found } = first.member
+  if (findings.length < providers) return { _tag: "ProviderFailing", provider, reason: first.reason }
+  if (found !== undefined && findings.every(({ member }) => member.otherChain !== undefined)) {
+    return { _tag: "ChainDiffers", provider, found, expected }
+  }
+  // The check of the contracts says what is missing.
+  if (findings.every(({ lacksContracts }) => lacksContracts === true)) return undefined
+  const reasons = findings.map(({ member, reason }) => `the L1 provider ${member.name} does not answer: ${reason}`)
+  return { _tag: "L1Unavailable", reason: reasons.join("; ") }
+}
+
+/** One sound provider is enough: a fault of the others is only a warning. */
+export const providersCheck = (urls: ProviderUrls, deployment: Deployment): Check => {
+  const { chainId } = deployment
+  const pool = new Pool(urlsOf(urls).map((url) => httpProvider(url)), { chainId, timeout: answerWithin })
+  let findings: ReadonlyArray<Finding> = []
+  return {
+    subject: "L1",
+    look: Effect.gen(function*() {
+      // While the check waits for a faulty provider, it does not use up the quota of the others.
+      const members = findings.length > 0 ? findings.map(({ member }) => member) : pool.members
+      yield* pool.survey.check(members)
+      const examined = yield* Effect.forEach(members, (member) => examine(member, deployment), { concurrency: "unbounded" })
+      findings = examined.flat()
+      return conditionOf(findings, pool.members.length, chainId)
+    })
+  }
+}
