@@ -12,7 +12,7 @@ import { createHmac, createPrivateKey, createPublicKey, type KeyObject, sign, ve
 import { bytesToHex, hashTypedData, hexToBytes } from "viem/utils"
 import { privateKeyToAddress, publicKeyToAddress } from "viem/accounts"
 import { type Address, Bytes32, HexBytes, toAddress } from "../../domain/Hash.ts"
-import { type Hint, HintMessage, messageVersion } from "./Messages.ts"
+import { type Hint, HintMessage, messageVersion, type PeerClaim } from "./Messages.ts"
 
 /** The rollup that hints refer to. */
 export interface HintDomain {
@@ -44,6 +44,10 @@ export const vouch = (domain: HintDomain, key: Bytes32, account: Redacted.Redact
 const textOf = ({ chainId, stateUpdate }: HintDomain, { atoms, capacity, expiresAt, issuedAt, prover }: Hint): Uint8Array =>
   Buffer.from(JSON.stringify([String(chainId), stateUpdate, prover, capacity, atoms.map(({ from, to }) => [from, to]), issuedAt, expiresAt]))
 
+/** The text of a claim. Its first word keeps it apart from every hint. */
+const claimText = ({ chainId, stateUpdate }: HintDomain, { issuedAt, peer, prover }: Pick<PeerClaim, "issuedAt" | "peer" | "prover">): Uint8Array =>
+  Buffer.from(JSON.stringify(["peer", String(chainId), stateUpdate, prover, peer, issuedAt]))
+
 /** Recovers the account that made a signature of 65 bytes. Returns undefined if the signature is invalid. */
 const recoverAccount = (digest: Uint8Array, signature: HexBytes): Address | undefined => {
   const bytes = hexToBytes(signature)
@@ -57,11 +61,11 @@ const recoverAccount = (digest: Uint8Array, signature: HexBytes): Address | unde
   }
 }
 
-/** Makes a function that checks whether the named prover signed a hint. It caches the last valid key of each prover. */
-export const makeHintCheck = (domain: HintDomain): (hint: HintMessage) => boolean => {
+/** Makes a function that checks whether the named prover signed a message. It caches the last valid key of each prover. */
+const makeCheck = <M extends HintMessage | PeerClaim>(domain: HintDomain, text: (domain: HintDomain, message: M) => Uint8Array): (message: M) => boolean => {
   const known = new Map<Address, { readonly voucher: string; readonly key: KeyObject }>()
-  return (hint) => {
-    const { key, prover, signature, voucher } = hint
+  return (message) => {
+    const { key, prover, signature, voucher } = message
     const vouched = known.get(prover)
     const isKnown = vouched?.voucher === key + voucher
     if (!isKnown && recoverAccount(voucherDigest(domain, key), voucher) !== prover) return false
@@ -70,7 +74,7 @@ export const makeHintCheck = (domain: HintDomain): (hint: HintMessage) => boolea
         ? vouched.key
         : createPublicKey({ format: "jwk", key: { kty: "OKP", crv: "Ed25519", x: Buffer.from(hexToBytes(key)).toString("base64url") } })
       if (!isKnown) known.set(prover, { voucher: key + voucher, key: publicKey })
-      return verify(null, textOf(domain, hint), publicKey, hexToBytes(signature))
+      return verify(null, text(domain, message), publicKey, hexToBytes(signature))
     } catch {
       // The prover vouched for bytes that are not a valid key.
       return false
@@ -78,11 +82,17 @@ export const makeHintCheck = (domain: HintDomain): (hint: HintMessage) => boolea
   }
 }
 
+export const makeHintCheck = (domain: HintDomain): (hint: HintMessage) => boolean => makeCheck<HintMessage>(domain, textOf)
+
+export const makeClaimCheck = (domain: HintDomain): (claim: PeerClaim) => boolean => makeCheck<PeerClaim>(domain, claimText)
+
 /** Signs this node's hints. */
 export interface HintSigner {
   readonly domain: HintDomain
   readonly prover: Address
   readonly sign: (hint: Omit<Hint, "prover">) => HintMessage
+  /** Signs that a peer is the prover's node. */
+  readonly claim: (peer: string, issuedAt: number) => PeerClaim
 }
 
 /** Without a signer, a node neither sends nor accepts hints. */
@@ -134,6 +144,10 @@ export const makeHintSigner = (
       const hint = { ...fields, prover }
       const signature = HexBytes.make(bytesToHex(sign(null, textOf(domain, hint), secret)))
       return new HintMessage({ version: messageVersion, kind: "hint", ...hint, key, voucher, signature })
+    },
+    claim: (peer, issuedAt) => {
+      const claim = { prover, peer, issuedAt }
+      return { ...claim, key, voucher, signature: HexBytes.make(bytesToHex(sign(null, claimText(domain, claim), secret))) }
     }
   }
 }

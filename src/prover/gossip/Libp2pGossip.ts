@@ -7,13 +7,20 @@
 import { TopicValidatorResult } from "@libp2p/gossipsub"
 import type { Connection, Stream } from "@libp2p/interface"
 import { peerIdFromPrivateKey } from "@libp2p/peer-id"
-import { Effect, FiberSet, Layer, Schema, type Scope, Semaphore } from "effect"
+import { Clock, Effect, FiberSet, Layer, Schema, type Scope, Semaphore } from "effect"
+import { AddressBook } from "./discovery/AddressBook.ts"
+import { Dialer } from "./discovery/Dialer.ts"
+import { PeerExchange } from "./discovery/PeerExchange.ts"
+import { collectRecords } from "./discovery/PeerRecords.ts"
+import { peersProtocol } from "./discovery/PeersProtocol.ts"
+import { ProverPeers } from "./discovery/ProverPeers.ts"
+import { systemResolver } from "./discovery/Resolver.ts"
 import { AnswerFailed, fetchFrom } from "./Fetching.ts"
-import { type AddressMalformed, keepAcquaintances, parseAddress } from "./libp2p/Acquaintances.ts"
+import { type AddressMalformed, parseAddress } from "./libp2p/Addresses.ts"
 import { answerOn, ask, fetchProtocol } from "./libp2p/FetchProtocol.ts"
 import { askForFile, fileProtocol, FileServer } from "./libp2p/FileProtocol.ts"
 import { ephemeralIdentity, type IdentityUnusable, loadIdentity } from "./libp2p/Identity.ts"
-import { idOf, type Node, startNode, topicOf } from "./libp2p/Node.ts"
+import { idOf, type Node, type NodeHooks, startNode, topicOf } from "./libp2p/Node.ts"
 import { defaultLibp2pGossip, type Libp2pGossipOptions } from "./libp2p/Options.ts"
 import { type FetchRequest, messageCodec } from "./Messages.ts"
 import { type FileAnswer, PeerId, ProofGossip, type Verdict } from "./ProofGossip.ts"
@@ -95,14 +102,39 @@ export const make = Effect.fnUntraced(function*(
     }
   })
 
-  const started = yield* Effect.acquireRelease(
+  const clock = yield* Clock.Clock
+  const provers = new ProverPeers(options.domain)
+  const book = new AddressBook((peer) => provers.has(peer))
+  const dialer = new Dialer(
+    { ...options, bootstrap },
+    {
+      self,
+      book,
+      connections,
+      dial: (address, signal) => started.dial(address, { signal }),
+      resolve: systemResolver(),
+      refuses: (peer) => reception.scores.refuses(peer),
+      hasJoined: (peer) => subscribers().has(peer),
+      isProver: (peer) => provers.has(peer)
+    }
+  )
+  const hooks: NodeHooks = {
+    connections,
+    isPreferred: (peer) => dialer.isBootstrap(peer) || provers.has(peer),
+    onLocalPeer: ({ id, multiaddrs }) =>
+      dialer.learn({ peer: idOf(id), addresses: multiaddrs.map(String), sequence: 0n }, "local", clock.currentTimeMillisUnsafe())
+  }
+
+  const started: Node = yield* Effect.acquireRelease(
     Effect.tryPromise({
-      try: () => startNode(options, privateKey, reception, connections),
+      try: () => startNode(options, privateKey, reception, hooks),
       catch: (cause) => new GossipUnavailable({ reason: whyNot(options.listen, cause) })
     }),
     (started) => Effect.ignore(Effect.timeout(Effect.tryPromise(() => Promise.resolve(started.stop())), stopTime))
   )
   node = started
+  const joined = () => peers().map(({ connection }) => connection)
+  const exchange = new PeerExchange(options, { self, book, dialer, provers, reception, connections: joined, records: collectRecords(started) })
   const { pubsub } = started.services
   started.addEventListener("peer:disconnect", () => reception.changed())
   // Several connections may have been admitted at the same moment and exceed the limit together.
@@ -150,10 +182,9 @@ export const make = Effect.fnUntraced(function*(
     { maxInboundStreams: 10, maxOutboundStreams: 10 },
     (stream, id, onBytes) => fileAnswer && files.answerOn(stream, id, fileAnswer, onBytes)
   )
+  yield* handle(peersProtocol, { maxInboundStreams: 2, maxOutboundStreams: 2 }, (stream, id, onBytes) => exchange.answerOn(stream, id, onBytes))
 
-  yield* Effect.forkScoped(
-    keepAcquaintances(started, { ...options, bootstrap }, { refuses: (peer) => reception.scores.refuses(peer), hasJoined: (peer) => subscribers().has(peer) })
-  )
+  yield* Effect.forkScoped(dialer.run())
 
   const askPeer = ({ connection, id }: ReturnType<typeof peers>[number], request: FetchRequest) =>
     ask((signal) => connection.newStream(fetchProtocol, { signal }), request, times, (bytes) => reception.answered(id, bytes))
@@ -186,6 +217,7 @@ export const make = Effect.fnUntraced(function*(
         }))
       ),
     fetch: (request, judge) => Effect.suspend(() => fetchFrom(peers(), reception, askPeer, request, judge)),
+    discover: (discovery) => exchange.run(discovery),
     changes: reception.changes
   })
 })

@@ -68,6 +68,18 @@ export class HintMessage extends Schema.Class<HintMessage>("lignum/HintMessage")
   signature: HexBytes
 }) {}
 
+/** A prover's statement that a peer is its node. It is signed like a hint. */
+export const PeerClaim = Schema.Struct({
+  prover: Address,
+  peer: Schema.String.check(Schema.isPattern(/^\w{1,64}$/)),
+  /** Milliseconds since 1970. A prover's newest claim replaces all earlier ones. */
+  issuedAt: Milliseconds,
+  key: Bytes32,
+  voucher: HexBytes,
+  signature: HexBytes
+})
+export type PeerClaim = typeof PeerClaim.Type
+
 export const GossipMessage = Schema.Union([ProofMessage, HintMessage])
 export type GossipMessage = typeof GossipMessage.Type
 
@@ -115,7 +127,11 @@ export class MalformedMessage extends Schema.TaggedError<MalformedMessage>()("Ma
 const Envelope = Schema.Struct({ version: Schema.Int })
 const readEnvelope = Schema.decodeUnknownOption(Envelope)
 
-const codec = <S extends Schema.Top & { readonly DecodingServices: never; readonly EncodingServices: never }>(schema: S, versions: ReadonlyArray<number>) => {
+/** Encodes and decodes JSON with a version. */
+export const codec = <S extends Schema.Top & { readonly DecodingServices: never; readonly EncodingServices: never }>(
+  schema: S,
+  versions: ReadonlyArray<number>
+) => {
   const wire = Schema.toCodecJson(schema)
   const toJson = Schema.encodeUnknownSync(wire)
   const fromJson = Schema.decodeUnknownResult(wire)

@@ -4,8 +4,9 @@
  * It carries messages and keeps statistics about peers. The receiver validates each message, and only accepted messages are relayed.
  */
 import { Context, Effect, type Option, Schema, Stream } from "effect"
-import type { ProofId } from "../../domain/Hash.ts"
+import type { Address, ProofId } from "../../domain/Hash.ts"
 import type { Proof } from "../../domain/Proof.ts"
+import type { HintSigner } from "./HintSignature.ts"
 import type { FetchRequest, GossipMessage } from "./Messages.ts"
 
 /** A peer's id: the hash of its public key. Anyone can create any number of them. */
@@ -30,6 +31,16 @@ export type Judge = (message: GossipMessage, from: PeerId, fetchFile: FetchFile)
 
 /** Loads the file of a proof for a peer. */
 export type FileAnswer = (id: ProofId) => Effect.Effect<Option.Option<Uint8Array>>
+
+/** What a network needs from its node to find peers, and to prefer those of provers. */
+export interface Discovery {
+  readonly signer: HintSigner | undefined
+  /** Whether a prover is registered on L1 now. */
+  readonly isRegistered: (prover: Address) => boolean
+  /** The text that was last remembered, also by an earlier process. */
+  readonly recall: Effect.Effect<Option.Option<string>>
+  readonly remember: (text: string) => Effect.Effect<void>
+}
 
 /** Totals since the start. */
 export const GossipCounters = Schema.Struct({
@@ -125,6 +136,8 @@ export class ProofGossip extends Context.Service<ProofGossip, {
    * @returns the number of accepted proofs
    */
   readonly fetch: (request: FetchRequest, judge: Judge) => Effect.Effect<number>
+  /** Exchanges the addresses of peers for as long as it runs. Absent in a network whose connections are fixed. */
+  readonly discover?: (discovery: Discovery) => Effect.Effect<never>
   /** The current status, then every change. A slow reader misses some. */
   readonly changes: Stream.Stream<GossipStatus>
 }>()("lignum/ProofGossip") {}

@@ -35,6 +35,7 @@ import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import { isNamedLikeKey } from "../../platform/config/PrivateFile.ts"
 import { rewriteJson } from "../../platform/config/TypedJson.ts"
 import { Address as SocketAddress } from "../../platform/net/SecureSocket.ts"
+import { endpointOf } from "../gossip/discovery/AddressRule.ts"
 import { isDatabaseUrl, readDatabaseFile } from "../store/DatabaseUrl.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
@@ -93,8 +94,15 @@ export const WorkConfig = Schema.Struct({
   )
 })
 
+const isDialable = (text: string): boolean => !["0.0.0.0", "::", undefined].includes(endpointOf(text)?.host)
+
+const Announced = Schema.String.check(
+  Schema.makeFilter((text: string) => isDialable(text) || "an address that others can dial, like /dns4/prover.example/tcp/9000")
+)
+
 export const GossipConfig = Schema.Struct({
   listen: field("Listen on these multiaddresses, like /ip4/0.0.0.0/tcp/9000", Schema.NonEmptyArray(Multiaddress)),
+  announce: field("Tell peers to dial these multiaddresses (default: those of `listen`)", Schema.optionalKey(Schema.Array(Announced))),
   /** Without well-chosen ones, an attacker with many identities can surround the node. */
   bootstrap: field("Stay connected to the peers at these multiaddresses", defaulting(Schema.Array(Multiaddress), [])),
   startedWithin: field("Give those peers this long to start before the first alarm", defaulting(FiniteDuration, Duration.zero)),

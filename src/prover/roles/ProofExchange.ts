@@ -57,6 +57,9 @@ export const ProofExchangeRpcs = RpcGroup.make(
   Rpc.make("changes", { success: ExchangeView, stream: true })
 )
 
+/** Name of the note with the peers that the node knows. */
+const peersNote = "peers"
+
 const hashesOf = ({ statement }: Proof) => statement.leaves.map(({ blockHash }) => blockHash)
 
 export class ProofExchange extends Context.Service<ProofExchange, RoleShape<typeof ProofExchangeRpcs>>()("lignum/ProofExchange") {
@@ -82,9 +85,10 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
       const miss = Effect.asVoid(Queue.offer(missing, undefined))
       const proofs = yield* makeProofJudge(miss)
       const clock = yield* makeClockWatch
+      const isRegistered = (prover: Address) => SubscriptionRef.getUnsafe(registered).has(prover)
       const hints = signer === undefined
         ? () => Effect.succeed<Verdict>("ignore")
-        : makeHintJudge(signer.domain, (prover) => SubscriptionRef.getUnsafe(registered).has(prover), (hint) => planner.hint({ hint }), clock.hear)
+        : makeHintJudge(signer.domain, isRegistered, (hint) => planner.hint({ hint }), clock.hear)
 
       const judge = (asked: boolean) =>
         Effect.fnUntraced(function*(message: GossipMessage, from: PeerId, fetchFile: FetchFile) {
@@ -186,7 +190,7 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
       const publishHints = ({ prover, sign }: HintSigner) =>
         work.pipe(
           Stream.switchMap((one) => Stream.as(Stream.tick(options.hintEvery), one)),
-          Stream.filter(() => SubscriptionRef.getUnsafe(registered).has(prover)),
+          Stream.filter(() => isRegistered(prover)),
           // Peers accept hints at a limited rate, so only the newest one is kept.
           Stream.buffer({ capacity: 1, strategy: "sliding" }),
           Stream.runForEach((atoms) =>
@@ -211,6 +215,9 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
         )
       )
       yield* fibers.fork(gossip.serveFiles((yield* ProofFiles).get))
+      if (gossip.discover !== undefined) {
+        yield* fibers.fork(gossip.discover({ signer, isRegistered, recall: store.note(peersNote), remember: (text) => store.putNote(peersNote, text) }))
+      }
       yield* fibers.fork(noticeGaps)
       yield* fibers.fork(tellPeers)
       yield* fibers.fork(clock.follow)

@@ -32,6 +32,14 @@ describe("OC-1: places for connections that others open", () => {
     assert.strictEqual(new Set(left).size, 20)
   })
 
+  it("OC-1: provers and bootstrap peers keep their places, and get one at once", () => {
+    const [prover, fresh] = [{ ...guest(0, 0), isPreferred: true }, guest(minute - 1, 0)]
+    const [good, better, best] = [guest(1, 10), guest(2, 20), guest(3, 30)]
+    assert.strictEqual(whoLeaves([prover, good, better, best], 4, minute), good)
+    assert.isUndefined(whoLeaves([prover, fresh], 2, minute))
+    assert.strictEqual(whoLeaves([prover, fresh], 2, minute, true), fresh)
+  })
+
   it("OC-1: one delivered proof is worth a place for minutes, not for days", () => {
     let now = 0
     const scores = new PeerScores(defaultScores, () => now, () => undefined)

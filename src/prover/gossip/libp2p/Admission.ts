@@ -24,15 +24,23 @@ export interface Guest {
   readonly since: number
   readonly score: number
   readonly hasMerits: boolean
+  /** Whether it is a bootstrap peer, or that of a registered prover. */
+  readonly isPreferred?: boolean
 }
 
 /**
  * Chooses the connection to close when all places are taken and a new peer arrives. It is the oldest one that is past its probation and not
- * among the best. Returns undefined if the new one must be refused instead.
+ * among the best, who are the preferred peers and then those with merits. Returns undefined if the new one must be refused instead.
+ *
+ * @param isForPreferred whether the new peer is a preferred one. It need not wait for the end of a probation.
  */
-export const whoLeaves = <G extends Guest>(guests: ReadonlyArray<G>, places: number, now: number): G | undefined => {
-  const best = new Set(guests.filter(({ hasMerits }) => hasMerits).sort((left, right) => right.score - left.score).slice(0, Math.floor(keptPart * places)))
-  return guests.filter((guest) => !best.has(guest) && Math.abs(now - guest.since) > probation).sort((left, right) => left.since - right.since)[0]
+export const whoLeaves = <G extends Guest>(guests: ReadonlyArray<G>, places: number, now: number, isForPreferred = false): G | undefined => {
+  const ranked = guests
+    .filter(({ hasMerits, isPreferred }) => hasMerits || isPreferred)
+    .sort((left, right) => Number(right.isPreferred ?? false) - Number(left.isPreferred ?? false) || right.score - left.score)
+  const best = new Set(ranked.slice(0, Math.floor(keptPart * places)))
+  const mayLeave = (guest: G) => !best.has(guest) && (isForPreferred || Math.abs(now - guest.since) > probation)
+  return guests.filter(mayLeave).sort((left, right) => left.since - right.since)[0]
 }
 
 /** The network of an address. For IPv6 it is the first half of the address, because one host may use all addresses below it. */
@@ -49,11 +57,13 @@ export const networkOf = (address: Multiaddr): string => {
  *
  * @param connections returns the node's current connections
  * @param places number of incoming connections allowed
+ * @param isPreferred whether a peer is a bootstrap peer, or that of a registered prover
  */
 export const makeAdmission = (
   connections: () => ReadonlyArray<Connection>,
   places: number,
-  { scores }: Reception
+  { scores }: Reception,
+  isPreferred: (peer: PeerId) => boolean
 ): Pick<ConnectionGater, "denyInboundConnection" | "denyInboundEncryptedConnection" | "denyInboundUpgradedConnection"> => {
   const idOf = (peer: { readonly toString: () => string }) => PeerId.make(peer.toString())
   /** Connections in their handshake, oldest first, with their networks. */
@@ -67,7 +77,7 @@ export const makeAdmission = (
   const guests = () =>
     connections().filter(({ direction, status }) => direction === "inbound" && status === "open").map((connection) => {
       const peer = idOf(connection.remotePeer)
-      return { connection, since: connection.timeline.open, score: scores.scoreOf(peer), hasMerits: scores.hasMerits(peer) }
+      return { connection, since: connection.timeline.open, score: scores.scoreOf(peer), hasMerits: scores.hasMerits(peer), isPreferred: isPreferred(peer) }
     })
 
   return {
@@ -87,11 +97,11 @@ export const makeAdmission = (
     },
     denyInboundEncryptedConnection: (peer) => scores.refuses(idOf(peer)) || connections().filter(({ remotePeer }) => remotePeer.equals(peer)).length >= 2,
     // Only a connection with a complete handshake may replace another one.
-    denyInboundUpgradedConnection: (_, connection) => {
+    denyInboundUpgradedConnection: (peer, connection) => {
       pending.delete(connection)
       const present = guests()
       if (present.length < places) return false
-      const leaving = whoLeaves(present, places, Date.now())
+      const leaving = whoLeaves(present, places, Date.now(), isPreferred(idOf(peer)))
       leaving?.connection.abort(new Error("replaced by a newer connection"))
       return leaving === undefined
     }

@@ -3,7 +3,7 @@
  */
 import { gossipsub, type GossipSub, StrictNoSign } from "@libp2p/gossipsub"
 import { identify } from "@libp2p/identify"
-import type { Connection, Libp2p, PrivateKey } from "@libp2p/interface"
+import type { Connection, Libp2p, PeerInfo, PrivateKey } from "@libp2p/interface"
 import { mdns } from "@libp2p/mdns"
 import { noise } from "@libp2p/noise"
 import { tcp } from "@libp2p/tcp"
@@ -59,6 +59,7 @@ const makeGossipsub = (options: Libp2pGossipOptions, reception: Reception) => {
       gossipThreshold: -40,
       publishThreshold: -60,
       graylistThreshold: -80,
+      // No peer reaches this score, so gossipsub never dials an address that a peer names.
       acceptPXThreshold: 1_000,
       opportunisticGraftThreshold: 5
     },
@@ -110,20 +111,35 @@ export type Node = Libp2p<{ pubsub: GossipSub }>
 /** Time limit for the handshake of an incoming connection, in milliseconds. */
 const handshakeTime = 5_000
 
-/** @param connections returns the node's current connections, and an empty list while it starts */
+/** What the node asks and tells the gossip above it. */
+export interface NodeHooks {
+  /** Returns the node's current connections, and an empty list while it starts. */
+  readonly connections: () => ReadonlyArray<Connection>
+  /** Whether a peer keeps its place among the incoming connections. */
+  readonly isPreferred: (peer: PeerId) => boolean
+  readonly onLocalPeer: (peer: PeerInfo) => void
+}
+
+/** Reports only the peers that mDNS finds. libp2p's own event also has the addresses that any stranger claims. */
+const localDiscovery = (onPeer: NodeHooks["onLocalPeer"]): ReturnType<typeof mdns> => (components) => {
+  const discovery = mdns()(components)
+  discovery.addEventListener("peer", ({ detail }) => onPeer(detail))
+  return discovery
+}
+
 export const startNode = (
   options: Libp2pGossipOptions,
   privateKey: PrivateKey,
   reception: Reception,
-  connections: () => ReadonlyArray<Connection>
+  { connections, isPreferred, onLocalPeer }: NodeHooks
 ): Promise<Node> =>
   createLibp2p({
     privateKey,
-    addresses: { listen: [...options.listen] },
+    addresses: { listen: [...options.listen], announce: [...options.announce ?? []] },
     transports: [tcp()],
     connectionEncrypters: [noise()],
     streamMuxers: [yamux({ maxInboundStreams: 16, maxOutboundStreams: 64, streamOptions: { maxStreamWindowSize: longestFrame } })],
-    peerDiscovery: options.mdns ? [mdns()] : [],
+    peerDiscovery: options.mdns ? [localDiscovery(onLocalPeer)] : [],
     connectionManager: {
       maxConnections: options.inbound + 2 * options.outbound,
       inboundConnectionThreshold: options.inboundPerSecond,
@@ -133,7 +149,7 @@ export const startNode = (
     },
     connectionGater: {
       denyDialPeer: (peer) => reception.scores.refuses(idOf(peer)),
-      ...makeAdmission(connections, options.inbound, reception)
+      ...makeAdmission(connections, options.inbound, reception, isPreferred)
     },
     services: { identify: identify(), pubsub: makeGossipsub(options, reception) }
   })

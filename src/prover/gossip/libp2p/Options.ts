@@ -16,6 +16,8 @@ export interface Libp2pGossipOptions {
   readonly identity?: PrivateKey
   /** Multiaddresses to listen on. */
   readonly listen: ReadonlyArray<string>
+  /** Multiaddresses at which others reach this node. Default: those on which it listens. */
+  readonly announce?: ReadonlyArray<string> | undefined
   /** Multiaddresses of peers to stay connected to. Without any, an attacker with many identities can surround the node. */
   readonly bootstrap: ReadonlyArray<string>
   /** Whether to look for peers on the local network. */

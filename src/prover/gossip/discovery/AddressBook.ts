@@ -1,0 +1,144 @@
+/**
+ * The peers that a node could dial. Each source has limited room, so none can push out the others.
+ */
+import { Array, Order, Schema } from "effect"
+import { PeerId } from "../ProofGossip.ts"
+import { endpointOf, rangeOf } from "./AddressRule.ts"
+import { isTrusted, type Source } from "./Places.ts"
+
+/** The most entries: in all, of one source, and of one source in one address range. Provers always get in. */
+export const mostEntries = { inAll: 256, ofSource: 32, ofRange: 8 } as const
+
+const mostAddresses = 8
+
+const day = 24 * 60 * 60_000
+
+/** A peer is forgotten when no source has named it for so many days. */
+const daysRemembered = 30
+
+/** Where a peer can be reached. */
+export interface Listing {
+  readonly peer: PeerId
+  readonly addresses: ReadonlyArray<string>
+  /** A listing replaces those with a lower number. */
+  readonly sequence: bigint
+}
+
+/** What the book keeps over a restart. */
+export const StoredEntry = Schema.Struct({
+  peer: PeerId,
+  addresses: Schema.Array(Schema.String),
+  sequence: Schema.BigInt,
+  source: Schema.Union([Schema.Literals(["bootstrap", "local", "inbound"]), PeerId]),
+  /** The last day on which a source named it, counted from 1970. */
+  namedOn: Schema.Int
+})
+export type StoredEntry = typeof StoredEntry.Type
+
+/** When to dial again. */
+export interface Backoff {
+  failures: number
+  /** In milliseconds since 1970. */
+  nextTry: number
+}
+
+export interface Entry extends Listing, Backoff {
+  sequence: bigint
+  source: Source
+  namedOn: number
+  /** That of its first address, and then that of the one that was dialled last. */
+  range: string | undefined
+}
+
+const entryOf = (stored: StoredEntry): Entry => {
+  const range = rangeOf(endpointOf(stored.addresses[0] ?? "")?.host ?? "")
+  return { ...stored, range, failures: 0, nextTry: 0 }
+}
+
+const worstOf = (entries: ReadonlyArray<Entry>): Entry | undefined => {
+  return Array.sortWith(entries, ({ failures }) => failures, Order.Number).at(-1)
+}
+
+export class AddressBook {
+  readonly #entries = new Map<PeerId, Entry>()
+  readonly #isProver: (peer: PeerId) => boolean
+
+  constructor(isProver: (peer: PeerId) => boolean) {
+    this.#isProver = isProver
+  }
+
+  get entries(): ReadonlyArray<Entry> {
+    return [...this.#entries.values()]
+  }
+
+  get(peer: PeerId): Entry | undefined {
+    return this.#entries.get(peer)
+  }
+
+  /** The source of the peers that a peer names. */
+  sourceBehind(peer: PeerId): Source {
+    const source = this.#entries.get(peer)?.source ?? "inbound"
+    return isTrusted(source) ? peer : source
+  }
+
+  /** Adds a peer if its source has room, or updates it. */
+  add(listing: Listing, source: Source, now: number): void {
+    const { peer, sequence } = listing
+    const addresses = listing.addresses.slice(0, mostAddresses)
+    const namedOn = Math.floor(now / day)
+    const known = this.#entries.get(peer)
+    if (known === undefined) return this.#insert(entryOf({ peer, addresses, sequence, source, namedOn }))
+    known.namedOn = namedOn
+    // Otherwise a stranger could name honest peers first, and they would all share its places.
+    if (source === "bootstrap" && known.source !== "local") known.source = source
+    // Listings by mDNS have no number.
+    if (sequence <= known.sequence && !(source === "local" && known.source === "local")) return
+    const hasMoved = addresses.join() !== known.addresses.join()
+    if (hasMoved) this.#entries.set(peer, entryOf({ ...known, addresses, sequence }))
+    else known.sequence = sequence
+  }
+
+  remove(peer: PeerId): void {
+    this.#entries.delete(peer)
+  }
+
+  /** Removes the peers that have been gone for long. */
+  expire(now: number): void {
+    for (const { failures, namedOn, peer } of this.entries) {
+      if (failures > 0 && now / day - namedOn > daysRemembered) this.remove(peer)
+    }
+  }
+
+  /** Peers of the local network are left out: mDNS finds them again, as long as it is switched on. */
+  get stored(): ReadonlyArray<StoredEntry> {
+    return this.entries.filter(({ source }) => source !== "local")
+  }
+
+  restore(stored: ReadonlyArray<StoredEntry>): void {
+    for (const each of stored) if (!this.#entries.has(each.peer)) this.#entries.set(each.peer, entryOf(each))
+  }
+
+  #insert(entry: Entry): void {
+    const strangers = this.entries.filter(({ peer }) => !this.#isProver(peer))
+    const rivals = this.#isProver(entry.peer) ? undefined : rivalsOf(entry, strangers)
+    if (rivals !== undefined) {
+      // Only a peer that could not be reached makes room for another one of its kind.
+      const worst = worstOf(rivals)!
+      if (worst.failures === 0) return
+      this.remove(worst.peer)
+    } else if (this.#entries.size >= mostEntries.inAll) {
+      const bySource = Object.values(Array.groupBy(strangers, ({ source }): string => source))
+      const worst = worstOf(bySource.toSorted((left, right) => right.length - left.length)[0] ?? [])
+      if (worst !== undefined) this.remove(worst.peer)
+    }
+    this.#entries.set(entry.peer, entry)
+  }
+}
+
+/** The entries that fill the room which a new one needs. Undefined if there is room. */
+const rivalsOf = ({ range, source }: Entry, entries: ReadonlyArray<Entry>): ReadonlyArray<Entry> | undefined => {
+  const ofSource = entries.filter((each) => each.source === source)
+  const ofRange = ofSource.filter((each) => range !== undefined && each.range === range)
+  if (ofRange.length >= mostEntries.ofRange) return ofRange
+  return ofSource.length >= mostEntries.ofSource ? ofSource : undefined
+}

@@ -1,0 +1,213 @@
+/**
+ * Maintains the outgoing connections. An attacker with many identities can fill all incoming ones,
+ * but cannot cut the node off from the peers that it dials itself.
+ */
+import type { Connection } from "@libp2p/interface"
+import { type Multiaddr, multiaddr } from "@multiformats/multiaddr"
+import { Clock, type Duration, Effect, Option, Random } from "effect"
+import { isIPv4 } from "node:net"
+import { pauseAfter } from "../../../platform/telemetry/Retry.ts"
+import { PeerId } from "../ProofGossip.ts"
+import type { AddressBook, Backoff, Entry, Listing } from "./AddressBook.ts"
+import { endpointOf, isNamed, mayDial, privateZones, rangeOf, type Zone, zoneOf } from "./AddressRule.ts"
+import { type Applicant, fillPlaces, type Source } from "./Places.ts"
+import type { Resolver } from "./Resolver.ts"
+
+export interface DialerOptions {
+  /** Peers to stay connected to. */
+  readonly bootstrap: ReadonlyArray<Multiaddr>
+  /** Target number of outgoing connections, including those to `bootstrap`. */
+  readonly outbound: number
+  /** How often to check for missing connections. */
+  readonly redial: Duration.Input
+  /** Time limit for a connected peer to join the rollup's gossip, in milliseconds. */
+  readonly joinTime: number
+}
+
+/** The node that dials, and what its gossip knows about peers. */
+export interface DialerPorts {
+  readonly self: PeerId
+  readonly connections: () => ReadonlyArray<Connection>
+  readonly dial: (address: Multiaddr, signal: AbortSignal) => Promise<Connection>
+  readonly book: AddressBook
+  readonly resolve: Resolver
+  readonly refuses: (peer: PeerId) => boolean
+  readonly hasJoined: (peer: PeerId) => boolean
+  readonly isProver: (peer: PeerId) => boolean
+}
+
+interface BootstrapPeer extends Backoff {
+  readonly address: Multiaddr
+  /** Unknown until the first connection, unless the address ends with it. */
+  peer: PeerId | undefined
+}
+
+const bootstrapPause = { first: "1 second", longest: "1 minute" } as const
+const entryPause = { first: "1 second", longest: "5 minutes" } as const
+
+/** Time limit for dialling, and for resolving a name. */
+const dialTime = "5 seconds"
+
+const localZones: ReadonlySet<Zone> = new Set(privateZones)
+
+export const peerOf = ({ remotePeer }: Connection): PeerId => PeerId.make(remotePeer.toString())
+
+const hostOf = (address: Multiaddr): string => endpointOf(`${address}`)?.host ?? ""
+
+const bootstrapPeerAt = (address: Multiaddr): BootstrapPeer => {
+  const id = address.getComponents().findLast(({ name }) => name === "p2p")?.value
+  return { address, peer: id === undefined ? undefined : PeerId.make(id), failures: 0, nextTry: 0 }
+}
+
+const postpone = (target: BootstrapPeer | Entry, now: number): void => {
+  target.nextTry = now + pauseAfter("address" in target ? bootstrapPause : entryPause, target.failures + 1)
+}
+
+export class Dialer {
+  readonly #options: DialerOptions
+  readonly #ports: DialerPorts
+  readonly #bootstrap: ReadonlyArray<BootstrapPeer>
+  /** The zones of the bootstrap addresses. */
+  readonly #openZones = new Set<Zone>()
+  /** The outgoing connections beside those to bootstrap peers. A long list of these leaves half of them. */
+  readonly #places: number
+
+  constructor(options: DialerOptions, ports: DialerPorts) {
+    this.#options = options
+    this.#ports = ports
+    const distinct = new Map(options.bootstrap.map(bootstrapPeerAt).map((it) => [it.peer ?? `${it.address}`, it]))
+    distinct.delete(ports.self)
+    this.#bootstrap = [...distinct.values()]
+    this.#places = Math.max(options.outbound - distinct.size, Math.floor(options.outbound / 2))
+    for (const address of options.bootstrap) this.#openZones.add(zoneOf(hostOf(address)))
+  }
+
+  isBootstrap(peer: PeerId): boolean {
+    return this.#bootstrap.some((each) => each.peer === peer)
+  }
+
+  /** Puts a peer into the address book, with those of its addresses that this node may dial. */
+  learn(listing: Listing, source: Source, now: number): void {
+    const addresses = listing.addresses.filter((address) => {
+      const endpoint = endpointOf(address)
+      return endpoint !== undefined && (isNamed(endpoint) || mayDial(endpoint.host, this.#zonesFor(source)))
+    })
+    if (addresses.length === 0 || listing.peer === this.#ports.self || this.isBootstrap(listing.peer)) return
+    this.#ports.book.add({ ...listing, addresses }, source, now)
+  }
+
+  /** Dials missing peers for as long as it runs. */
+  run(): Effect.Effect<never> {
+    const round = Effect.gen({ self: this }, function*() {
+      const now = yield* Clock.currentTimeMillis
+      this.#closeUnjoined(now)
+      const kept = this.#closeSurplus()
+      const bootstrap = this.#bootstrap.filter((each) => this.#isDue(each, now))
+      const entries = yield* this.#chooseEntries(kept, now)
+      const dials = [...bootstrap.map((it) => this.#dialBootstrap(it)), ...entries.map((it) => this.#dialEntry(it))]
+      yield* Effect.all(dials, { concurrency: "unbounded", discard: true })
+    })
+    return Effect.forever(Effect.andThen(round, Effect.sleep(this.#options.redial)))
+  }
+
+  #zonesFor(source: Source): ReadonlySet<Zone> {
+    return source === "local" ? localZones : this.#openZones
+  }
+
+  #isDue({ nextTry, peer }: BootstrapPeer | Entry, now: number): boolean {
+    const { connections, refuses } = this.#ports
+    if (nextTry > now) return false
+    return peer === undefined || (!refuses(peer) && !connections().some((each) => peerOf(each) === peer))
+  }
+
+  #applicant(peer: PeerId, range: string | undefined): Applicant {
+    return { isProver: this.#ports.isProver(peer), source: this.#ports.book.get(peer)?.source ?? "inbound", range }
+  }
+
+  /**
+   * Closes the connections of peers that do not join the gossip. They are dialled again: libp2p identifies
+   * a peer and opens gossipsub's stream only once for a connection, and both can time out on a busy machine.
+   */
+  #closeUnjoined(now: number): void {
+    const { book, connections, hasJoined } = this.#ports
+    for (const connection of connections()) {
+      const peer = peerOf(connection)
+      const target = this.#bootstrap.find((each) => each.peer === peer) ?? book.get(peer)
+      if (hasJoined(peer)) {
+        if (target !== undefined) target.failures = 0
+      } else if (Math.abs(now - connection.timeline.open) > this.#options.joinTime) {
+        connection.abort(new Error("it did not join the gossip in time"))
+        if (target === undefined) continue
+        target.failures++
+        postpone(target, now)
+      }
+    }
+  }
+
+  /** Closes the outgoing connections that have no place, the newest first. Returns the others. */
+  #closeSurplus(): ReadonlyArray<Applicant> {
+    const outgoing = this.#ports.connections()
+      .filter((connection) => connection.direction === "outbound" && !this.isBootstrap(peerOf(connection)))
+      .toSorted((left, right) => left.timeline.open - right.timeline.open)
+      .map((it) => ({ ...this.#applicant(peerOf(it), rangeOf(hostOf(it.remoteAddr))), connection: it }))
+    const kept = fillPlaces(outgoing, this.#places)
+    for (const each of outgoing) if (!kept.includes(each)) each.connection.abort(new Error("its place is needed"))
+    return kept
+  }
+
+  /** The entries that would get a place. Those that failed come last, so that they block no others. */
+  #chooseEntries(connected: ReadonlyArray<Applicant>, now: number): Effect.Effect<ReadonlyArray<Entry>> {
+    const due = this.#ports.book.entries.filter((entry) => !this.isBootstrap(entry.peer) && this.#isDue(entry, now))
+    return Effect.map(Random.shuffle(due), (shuffled) => {
+      const waiting = shuffled
+        .toSorted((left, right) => left.failures - right.failures)
+        .map((entry) => ({ ...this.#applicant(entry.peer, entry.range), entry }))
+      const placed = fillPlaces([...connected, ...waiting], this.#places)
+      return waiting.filter((each) => placed.includes(each)).map(({ entry }) => entry)
+    })
+  }
+
+  #dialBootstrap(target: BootstrapPeer): Effect.Effect<void> {
+    const openZones = Effect.map(this.#resolve(`${target.address}`), (ips) => {
+      for (const ip of ips) this.#openZones.add(zoneOf(ip))
+    })
+    const dial = Effect.map(this.#dial(target, target.address), (connection) => {
+      if (connection === undefined) return
+      target.peer = peerOf(connection)
+      this.#ports.book.remove(target.peer)
+    })
+    return Effect.all([openZones, dial], { concurrency: 2, discard: true })
+  }
+
+  /** Tries one address, and after a failure the next. It dials the IP address that it checked, never a name. */
+  #dialEntry(entry: Entry): Effect.Effect<unknown> {
+    const address = entry.addresses[entry.failures % entry.addresses.length] ?? ""
+    return Effect.flatMap(this.#resolve(address), (ips) => {
+      const allowed = ips.filter((ip) => mayDial(ip, this.#zonesFor(entry.source)))
+      const ip = allowed[Math.floor(entry.failures / entry.addresses.length) % allowed.length]
+      if (ip === undefined) return this.#dial(entry, undefined)
+      entry.range = rangeOf(ip)
+      const { port } = endpointOf(address)!
+      return this.#dial(entry, `/${isIPv4(ip) ? "ip4" : "ip6"}/${ip}/tcp/${port}/p2p/${entry.peer}`)
+    })
+  }
+
+  #resolve(address: string): Effect.Effect<ReadonlyArray<string>> {
+    const endpoint = endpointOf(address)
+    const ips = endpoint === undefined ? Effect.succeed([]) : this.#ports.resolve(endpoint)
+    return Effect.map(Effect.timeoutOption(ips, dialTime), Option.getOrElse(() => []))
+  }
+
+  /** Counts a failure if the address is missing or does not answer. */
+  #dial(target: BootstrapPeer | Entry, address: Multiaddr | string | undefined): Effect.Effect<Connection | undefined> {
+    return Effect.gen({ self: this }, function*() {
+      const dial = Effect.tryPromise((signal) => this.#ports.dial(multiaddr(address), signal))
+      const connection = address === undefined
+        ? undefined
+        : yield* Effect.orElseSucceed(Effect.timeout(dial, dialTime), () => undefined)
+      if (connection === undefined) target.failures++
+      postpone(target, yield* Clock.currentTimeMillis)
+      return connection
+    })
+  }
+}

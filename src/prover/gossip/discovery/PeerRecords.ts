@@ -1,0 +1,43 @@
+/**
+ * libp2p's signed peer records. Every peer sends one when it connects (`identify`), and anyone can pass
+ * it on, but none can change its addresses.
+ */
+import type { Connection, IdentifyResult, Libp2p } from "@libp2p/interface"
+import { peerIdFromPublicKey } from "@libp2p/peer-id"
+import { PeerRecord, RecordEnvelope } from "@libp2p/peer-record"
+import { Effect } from "effect"
+import { PeerId } from "../ProofGossip.ts"
+import type { Listing } from "./AddressBook.ts"
+
+/** The largest record. It has room for some forty addresses. */
+export const maxRecordBytes = 1_024
+
+export interface SignedListing extends Listing {
+  readonly record: Uint8Array
+}
+
+const open = async (record: Uint8Array): Promise<SignedListing | undefined> => {
+  if (record.length > maxRecordBytes) return undefined
+  const { payload, publicKey } = await RecordEnvelope.openAndCertify(record, PeerRecord.DOMAIN)
+  const { multiaddrs, peerId, seqNumber } = PeerRecord.createFromProtobuf(payload)
+  if (!peerId.equals(peerIdFromPublicKey(publicKey))) return undefined
+  return { peer: PeerId.make(peerId.toString()), addresses: multiaddrs.map(String), sequence: seqNumber, record }
+}
+
+/** Reads a record. Undefined unless the peer that it describes has signed it. */
+export const openRecord = (record: Uint8Array): Effect.Effect<SignedListing | undefined> => {
+  return Effect.promise(() => open(record).catch(() => undefined))
+}
+
+/** Collects the record that came with each connection. Peers would blame this node for one that is not valid. */
+export const collectRecords = (node: Libp2p): WeakMap<Connection, SignedListing> => {
+  const records = new WeakMap<Connection, SignedListing>()
+  const collect = async ({ connection, peerId }: IdentifyResult) => {
+    const { peerRecordEnvelope } = await node.peerStore.get(peerId)
+    const listing = peerRecordEnvelope && await open(peerRecordEnvelope)
+    if (listing !== undefined) records.set(connection, listing)
+  }
+  // A peer without a valid record is not passed on.
+  node.addEventListener("peer:identify", ({ detail }) => void collect(detail).catch(() => undefined))
+  return records
+}

@@ -1,0 +1,41 @@
+/**
+ * Who gets a node's outgoing connections, beside its bootstrap peers. Identities are free, so the
+ * limits count what is not: address ranges, and the peers that told the node of others.
+ */
+import type { PeerId } from "../ProofGossip.ts"
+
+/**
+ * How the node heard of a peer: from a bootstrap peer, by mDNS, because the peer connected to it, or
+ * through another peer. A peer's source is also the source of the peers that it names, unless the
+ * operator chose that source. So a stranger cannot multiply its share by naming its own identities.
+ */
+export type Source = "bootstrap" | "local" | "inbound" | PeerId
+
+/** Whether the operator chose a source. */
+export const isTrusted = (source: Source): boolean => source === "bootstrap" || source === "local"
+
+export interface Applicant {
+  /** Whether a registered prover has claimed it. */
+  readonly isProver: boolean
+  readonly source: Source
+  readonly range: string | undefined
+}
+
+/** The most places of peers that are not provers, for one source and for one address range. */
+export const mostPlaces = { ofSource: 4, ofRange: 3 } as const
+
+const fits = ({ range, source }: Applicant, taken: ReadonlyArray<Applicant>): boolean => {
+  const others = taken.filter(({ isProver }) => !isProver)
+  return (isTrusted(source) || others.filter((each) => each.source === source).length < mostPlaces.ofSource) &&
+    (range === undefined || others.filter((each) => each.range === range).length < mostPlaces.ofRange)
+}
+
+/** Gives the places to provers, and the rest to the first other applicants that are within the limits. */
+export const fillPlaces = <A extends Applicant>(applicants: ReadonlyArray<A>, places: number): ReadonlyArray<A> => {
+  const taken = applicants.filter(({ isProver }) => isProver).slice(0, places)
+  for (const applicant of applicants) {
+    if (taken.length >= places) break
+    if (!applicant.isProver && fits(applicant, taken)) taken.push(applicant)
+  }
+  return taken
+}

@@ -1,0 +1,46 @@
+/**
+ * Which peers belong to registered provers. A prover has a bond, so its peer keeps its place among a
+ * node's connections. Each prover has one such peer: the one of its newest claim.
+ */
+import type { Address } from "../../../domain/Hash.ts"
+import { type HintDomain, makeClaimCheck } from "../HintSignature.ts"
+import type { PeerClaim } from "../Messages.ts"
+import type { PeerId } from "../ProofGossip.ts"
+
+export class ProverPeers {
+  /** Whether a prover is registered on L1 now. Until the node has read L1, none is. */
+  isRegistered: (prover: Address) => boolean = () => false
+  readonly #claims = new Map<Address, PeerClaim>()
+  readonly #isSigned: (claim: PeerClaim) => boolean
+
+  constructor(domain: HintDomain) {
+    this.#isSigned = makeClaimCheck(domain)
+  }
+
+  get claims(): ReadonlyArray<PeerClaim> {
+    return [...this.#claims.values()]
+  }
+
+  claimTo(peer: PeerId): PeerClaim | undefined {
+    return this.claims.find((claim) => claim.peer === peer && this.isRegistered(claim.prover))
+  }
+
+  has(peer: PeerId): boolean {
+    return this.claimTo(peer) !== undefined
+  }
+
+  /** Keeps a claim that is new. Returns false if its signature is not valid. */
+  add(claim: PeerClaim): boolean {
+    const { issuedAt, prover } = claim
+    if (!this.isRegistered(prover) || issuedAt <= (this.#claims.get(prover)?.issuedAt ?? -1)) return true
+    if (!this.#isSigned(claim)) return false
+    for (const known of this.#claims.keys()) if (!this.isRegistered(known)) this.#claims.delete(known)
+    this.#claims.set(prover, claim)
+    return true
+  }
+
+  /** Takes claims that this node has checked before. */
+  restore(claims: ReadonlyArray<PeerClaim>): void {
+    for (const claim of claims) if (!this.#claims.has(claim.prover)) this.#claims.set(claim.prover, claim)
+  }
+}
