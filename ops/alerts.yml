@@ -23,7 +23,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "None of the peers in `gossip.bootstrap` can be reached. The node keeps dialling them, and works alone unless others find it."
+          summary: "None of the peers in `gossip.bootstrap` can be reached. The node keeps dialling them, and shares with the other peers that it knows."
           description: "Check this machine's network, and name provers that are running in `gossip.bootstrap`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDiskLow

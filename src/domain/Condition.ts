@@ -138,10 +138,10 @@ export const conditions = {
   }),
   DatabaseRefuses: kind({
     severity: "fatal",
-    meaning: "The hosts' Postgres refuses the user, or has no database of the configured name.",
+    meaning: "The hosts' Postgres refuses the user, lacks the database or a trusted certificate, or is behind a pooler that shares sessions.",
     facts: { url: Schema.String, reason: Schema.String },
     message: ({ reason, url }) => `cannot use the database ${url}: ${reason}`,
-    cure: () => "Check the URL in `cluster.database` or `--join`."
+    cure: () => "Check the URL in `cluster.database` or `--join`, and see docs/postgres.md."
   }),
   NotRegistered: kind({
     severity: "warning",
@@ -164,7 +164,7 @@ export const conditions = {
   }),
   PeersUnreachable: kind({
     severity: "warning",
-    meaning: "None of the peers in `gossip.bootstrap` can be reached. The node keeps dialling them, and works alone unless others find it.",
+    meaning: "None of the peers in `gossip.bootstrap` can be reached. The node keeps dialling them, and shares with the other peers that it knows.",
     facts: { peers: Schema.Array(Schema.String) },
     message: ({ peers }) => `no peer in gossip.bootstrap can be reached: ${peers.join(", ")}`,
     cure: () => "Check this machine's network, and name provers that are running in `gossip.bootstrap`."
