@@ -10,6 +10,7 @@ import { HttpUrl } from "../chains/JoinFile.ts"
 import { apiFile } from "../prover/node/NodeFiles.ts"
 import { valueAt } from "../platform/config/ConfigurationFields.ts"
 import { type Configuration, configuration, fileOf, readConfigurationSources } from "./configuration.ts"
+import { hasCode, reasonOf } from "../platform/errors/SystemFault.ts"
 
 /** Flags that select a running node. */
 export const runningNode = {
@@ -33,7 +34,10 @@ const published = Effect.fnUntraced(function*(given: Configuration) {
   if (typeof data !== "string") return usualUrl
   const fs = yield* FileSystem.FileSystem
   const file = join(data, apiFile)
-  return yield* Effect.mapError(fs.readFileString(file), () => new NodeSilent({ url: file, reason: "the file does not exist" }))
+  return yield* Effect.mapError(
+    fs.readFileString(file),
+    (error) => new NodeSilent({ url: file, reason: hasCode(error, "ENOENT") ? "the file does not exist" : reasonOf(error) })
+  )
 })
 
 /** Makes a client of the node that the flags select. */

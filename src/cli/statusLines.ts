@@ -5,6 +5,7 @@ import sliceAnsi from "slice-ansi"
 import type { NodeState } from "../prover/api/NodeState.ts"
 import { bold, chainLine, childMark, dim, green, label, provingLine, red, yellow } from "../prover/api/TerminalParts.ts"
 import { ether, shortAmount } from "../domain/Ether.ts"
+import { countWorkers } from "../prover/api/Workers.ts"
 
 /** Labels the first of some lines. */
 const section = (name: string, lines: ReadonlyArray<string>): ReadonlyArray<string> => lines.map((line, i) => `${label(i === 0 ? name : "")} ${line}`)
@@ -36,10 +37,10 @@ const chainLines = ({ chain, forest }: NodeState, columns: number): ReadonlyArra
 const provingLines = ({ work }: NodeState, now: number): ReadonlyArray<string> => {
   if (work === null) return section("proving", starting)
   const { hosts, idle, quarantined, running } = work
-  const slots = hosts.reduce((sum, host) => sum + host.slots, 0)
+  const { all, busy } = countWorkers(work)
   return section("proving", [
     ...running.map((proof) => provingLine(proof, hosts.length > 1, now)),
-    ...idle === null ? [] : [dim(`${slots - running.length} of ${slots} workers idle: ${idle}`)],
+    ...idle === null ? [] : [dim(`${all - busy} of ${all} workers idle: ${idle}`)],
     ...quarantined === 0 ? [] : [yellow(`${quarantined} jobs failed and wait for you: lignum jobs list --state quarantined`)]
   ])
 }

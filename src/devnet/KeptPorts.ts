@@ -8,6 +8,8 @@ import { readConfigurationFile, writeJson } from "../platform/config/Configurati
 import { freePorts, tryPort } from "../platform/net/FreePorts.ts"
 import type { DevnetConfig } from "./DevnetConfig.ts"
 import { retry } from "../platform/telemetry/Retry.ts"
+import { innermostReason } from "../platform/errors/InnermostReason.ts"
+import { hasCode } from "../platform/errors/SystemFault.ts"
 
 const Port = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 }))
 
@@ -22,15 +24,25 @@ const KeptPorts = Schema.Struct({
 type KeptPorts = typeof KeptPorts.Type
 
 /** Another program uses a port of the devnet. */
-export class PortTaken extends Schema.TaggedError<PortTaken>()("PortTaken", { port: Port, path: Schema.String }) {
+export class PortTaken extends Schema.TaggedError<PortTaken>()("PortTaken", {
+  port: Port,
+  path: Schema.String,
+  /** Absent if another program uses the port. */
+  reason: Schema.optionalKey(Schema.String)
+}) {
   override get message() {
+    if (this.reason !== undefined)
+      return `port ${this.port} of this devnet cannot be used (${this.reason}): delete ${this.path}, and the devnet chooses free ports`
     return `port ${this.port} of this devnet is in use by another program: end that program, or delete ${this.path}, and the devnet chooses free ports`
   }
 }
 
 /** Waits until a port is free. If an earlier run of the devnet was killed, its processes may need a few seconds to end. */
 const awaitFree = (port: number, path: string) =>
-  Effect.tryPromise({ try: () => tryPort(port), catch: () => new PortTaken({ port, path }) }).pipe(
+  Effect.tryPromise({
+    try: () => tryPort(port),
+    catch: (error) => new PortTaken({ port, path, ...(!hasCode(error, "EADDRINUSE") && { reason: innermostReason(error) }) })
+  }).pipe(
     retry({ what: `use port ${port}`, pause: "250 millis", times: 40 })
   )
 

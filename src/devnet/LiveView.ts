@@ -6,6 +6,7 @@ import { bold, chainLine, childMark, clock, dim, green, label, provingLine, red,
 import { ether } from "../domain/Ether.ts"
 import { furthestChain, leavesOf, nameOf, type OperatorPicture, type Picture, withNames } from "./Feed.ts"
 import { grouped } from "./PlainView.ts"
+import { countWorkers } from "../prover/api/Workers.ts"
 
 export interface Frame {
   readonly title: string
@@ -25,9 +26,9 @@ const provingLines = (picture: Picture, now: number): ReadonlyArray<string> =>
     const work = operator.state?.work
     if (!work) return [`${prefixOf(picture, operator)}${dim("starting")}`]
     const { hosts, idle, running } = work
-    const slots = hosts.reduce((sum, host) => sum + host.slots, 0)
+    const { all, busy } = countWorkers(work)
     const lines = running.map((proof) => provingLine(proof, hosts.length > 1, now))
-    const rest = idle === null ? [] : [dim(`${slots - Math.min(slots, running.length)} of ${slots} workers idle: ${withNames(picture, idle)}`)]
+    const rest = idle === null ? [] : [dim(`${all - busy} of ${all} workers idle: ${withNames(picture, idle)}`)]
     return [...lines, ...rest].map((line) => `${prefixOf(picture, operator)}${line}`)
   }).map((line, i) => `${label(i === 0 ? "proving" : "")} ${line}`)
 

@@ -20,6 +20,7 @@ import type { DevnetConfig } from "./DevnetConfig.ts"
 import { clusterOf, hostFolder, hostNiceness, makeHosts, reachHosts, type SharedDatabase } from "./Hosts.ts"
 import { commonSettings, gossipAddress, type Surroundings } from "./Joining.ts"
 import { makeHostProcess } from "./OperatorProcess.ts"
+import { hasCode, reasonOf } from "../platform/errors/SystemFault.ts"
 
 /** Name of an operator for display. */
 export const operatorName = (index: number): string => `prover-${index + 1}`
@@ -48,7 +49,7 @@ const reachLoneHost = Effect.fnUntraced(function*(folder: string, index: number)
   yield* fs.remove(rpc, { force: true })
   const secret = yield* provideSecret(secretFile)
   const locate = fs.readFileString(rpc).pipe(
-    Effect.mapError(() => ({ message: `${operatorName(index)} has not started yet` })),
+    Effect.mapError((error) => ({ message: hasCode(error, "ENOENT") ? `${operatorName(index)} has not started yet` : `${rpc}: ${reasonOf(error)}` })),
     Effect.flatMap(Schema.decodeEffect(RpcFile))
   )
   return SocketTransport.connecting({ secret, locate })

@@ -1,7 +1,7 @@
 /**
  * A proof system as the roles see it: proves blocks, puts neighbours together, verifies, and encodes for L1 (ST-3, ST-7).
  */
-import { Context, Effect, Schema } from "effect"
+import { Context, Duration, Effect, Schema } from "effect"
 import type { Header } from "../domain/Block.ts"
 import type { BlockWitness } from "../domain/BlockWitness.ts"
 import type { Address, Bytes32, HexBytes } from "../domain/Hash.ts"
@@ -15,7 +15,9 @@ import type { MemoryRule } from "./ProofMemory.ts"
 export class ProvingFailed extends Schema.TaggedError<ProvingFailed>()("ProvingFailed", {
   subject: Schema.String,
   reason: Schema.String,
-  retry: Schema.Boolean
+  retry: Schema.Boolean,
+  /** Whether the ledger has caused the failure. Then it says nothing about the host's prover. */
+  byLedger: Schema.optionalKey(Schema.Boolean)
 }) {
   override get message() {
     return `proving ${this.subject} failed: ${this.reason}`
@@ -31,7 +33,10 @@ export class ProofInvalid extends Schema.TaggedError<ProofInvalid>()("ProofInval
   }
 }
 
-/** Hears how far a running proof is, from 0 to 1, and what it is doing. */
+/** How long a job may report no progress, unless its proof system or the operator says otherwise. */
+export const usualTimeLimit = Duration.hours(6)
+
+/** Hears how far a running proof is, from 0 to 1, and what it is doing. While it waits for its turn, the stage begins with "waiting". */
 export type OnProgress = (progress: { readonly fraction: number; readonly stage: string }) => Effect.Effect<void>
 
 /** A block that is proven inside the proof that adds it to others. */
@@ -68,6 +73,8 @@ export class ProofSystem extends Context.Service<ProofSystem, {
   readonly maxProofBytes?: number
   /** The memory that a host needs for a proof. Undefined if any host may try. */
   readonly memoryFor?: MemoryRule
+  /** How long a job may report no progress before it counts as hung. Default: `usualTimeLimit`. */
+  readonly timeLimit?: Duration.Duration
   /** Proves one block in the name of `prover`. Interrupting it stops the work at once (OC-4). */
   readonly proveBlock: (witness: BlockWitness, prover: Address, onProgress: OnProgress) => Effect.Effect<Proof, ProvingFailed>
   /**

@@ -27,11 +27,13 @@ import { logEvent } from "../platform/telemetry/Log.ts"
 import { exportTraces } from "../platform/telemetry/TraceExport.ts"
 import { fetchPatiently, witnessFilesFrom } from "./witnesses/LedgerFiles.ts"
 import { openDoors, prepareDoors } from "./Doors.ts"
+import { ProvingHost } from "./jobs/ProvingWorker.ts"
 
 /** Reads the deployment's addresses. Waits for the file for up to `deployedWithin`. */
 export const awaitDeployment = Effect.fnUntraced(function*({ addressesFile, deployedWithin }: NodeConfig["l1"]) {
   const fs = yield* FileSystem.FileSystem
-  const isThere = Effect.orElseSucceed(fs.exists(addressesFile), () => false)
+  // If the file cannot even be looked for, reading it says why.
+  const isThere = Effect.orElseSucceed(fs.exists(addressesFile), () => true)
   if (!Duration.isZero(deployedWithin) && !(yield* isThere)) {
     yield* Effect.logInfo(`waiting for the contracts: ${addressesFile} does not exist yet`)
     yield* isThere.pipe(
@@ -97,7 +99,8 @@ const build = Effect.fnUntraced(function*<E>(
   const traces = yield* exportTraces({ url: config.telemetry?.otlp, operator: account, host: hostname() })
   const files = yield* witnessFilesFrom(config, fetchPatiently)
   const node = roles.pipe(Context.merge(files), Context.merge(ports), Context.merge(decisions), Context.merge(traces))
-  const supervisor = yield* Effect.provideContext(startRoles(), node)
+  const host = { ...yield* ProvingHost, timeLimit: config.proving.timeLimit }
+  const supervisor = yield* Effect.provideContext(startRoles(), Context.add(node, ProvingHost, host))
   const service = yield* Effect.provideContext(NodeService.make(l1, supervisor, setCosts(costs)), node)
   yield* openDoors(config, doors, Context.add(node, NodeService, service))
   yield* logEvent("NodeRunning", `prover ${account} is running`)

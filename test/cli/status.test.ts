@@ -6,6 +6,11 @@ import { startingState, state } from "../api/states.ts"
 const textOf = (...shown: Parameters<typeof statusLines>) => stripVTControlCharacters(statusLines(...shown).join("\n"))
 
 describe("lignum status", () => {
+  it("does not count the slot for L1's proofs as a worker", () => {
+    const work = { ...state.work, hosts: [{ name: "a", slots: 2, forUpdates: 1, busy: 0, draining: false }], running: [], idle: "no block waits" }
+    assert.include(textOf({ ...state, work }, 100_000, 120), "1 of 1 workers idle")
+  })
+
   it("first says whether the node is well, or what its operator must do", () => {
     assert.match(textOf(startingState, 1_000, 120), /^○ starting +prover 0x/)
     assert.match(textOf({ ...state, node: { ...state.node, alarms: [] } }, 100_000, 120), /^● all is well/)

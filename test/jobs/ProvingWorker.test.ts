@@ -10,6 +10,7 @@ import { ProvingHost, ProvingWorker } from "../../src/prover/jobs/ProvingWorker.
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { RoleFibers } from "../../src/platform/process/RoleFibers.ts"
 import { ProofSystem, ProvingFailed } from "../../src/proofs/ProofSystem.ts"
+import { witnessFile, WitnessFiles } from "../../src/proofs/WitnessFile.ts"
 import { modelBlockProof } from "../../src/laboratory/ModelProofs.ts"
 import { account, firstRollup, headerOf, Knobs, modelPorts, refOf, strangersProof } from "../roles/model.ts"
 import { pass, virtual } from "../simulation/virtual.ts"
@@ -51,7 +52,69 @@ const proofOf = (number: number, owner: Address) => modelBlockProof(refOf(number
 
 const begun = Effect.flatMap(Knobs, (knobs) => Ref.get(knobs.begun))
 
+/** A worker whose prover does `before` at the start of each block. */
+const startWorkerWith = (before, fields = {}, host = {}) =>
+  Effect.updateService(startWorker(host), ProofSystem, (system) => ({
+    ...system,
+    ...fields,
+    proveBlock: (witness, prover, onProgress) => Effect.andThen(before(onProgress, witness), system.proveBlock(witness, prover, onProgress))
+  }))
+
+/** The minutes that the attempts of a job took, with their outcomes. */
+const minutesOf = (job: JobId) =>
+  Effect.map(
+    Effect.flatMap(Effect.flatMap(Jobs, (jobs) => jobs.get(job)), Effect.fromOption),
+    ({ attempts }) => attempts.map(({ endedAt, outcome, startedAt }) => `${outcome} after ${Math.round((endedAt - startedAt) / 60_000)}`)
+  )
+
+describe("ND-4: a job's time limit", () => {
+  const timeLimit = Duration.minutes(5)
+
+  virtual("ends a silent proof, and doubles for one that is only slow", () =>
+    Effect.gen(function*() {
+      const [{ id }] = yield* submit(1)
+      let ended = 0
+      yield* startWorkerWith(() => Effect.onInterrupt(Effect.sleep("12 minutes"), () => Effect.sync(() => ended++)), { timeLimit })
+      yield* pass("30 minutes")
+      assert.deepStrictEqual([yield* minutesOf(id), ended], [["failed after 5", "failed after 10", "done after 12"], 2])
+      const { attempts } = yield* Effect.flatMap((yield* Jobs).get(id), Effect.fromOption)
+      assert.strictEqual(attempts[0].reason, "it was ended after 5m without progress; `proving.timeLimit` can allow more")
+    }).pipe(Effect.provide(modelPorts)))
+
+  virtual("is the operator's for every attempt, if one is configured", () =>
+    Effect.gen(function*() {
+      const [{ id }] = yield* submit(1)
+      yield* startWorkerWith(() => Effect.never, {}, { timeLimit })
+      yield* pass("11 minutes")
+      assert.deepStrictEqual((yield* minutesOf(id)).slice(0, 2), ["failed after 5", "failed after 5"])
+    }).pipe(Effect.provide(modelPorts)))
+
+  const patient = {
+    "reports progress": (onProgress) => Effect.repeat(Effect.delay(onProgress({ fraction: 0.5, stage: "proving" }), "4 minutes"), { times: 4 }),
+    "waits for its turn": (onProgress) => Effect.andThen(onProgress({ fraction: 0, stage: "waiting" }), Effect.sleep("20 minutes")),
+    "waits for its witness file": (_, { header }) => Effect.scoped(witnessFile({ header, file: {} }))
+  }
+  for (const [what, before] of Object.entries(patient)) {
+    virtual(`ends no proof that ${what}`, () =>
+      Effect.gen(function*() {
+        const [{ id }] = yield* submit(1)
+        yield* Effect.provideService(startWorkerWith(before, {}, { timeLimit }), WitnessFiles, () => Effect.as(Effect.sleep("20 minutes"), "file"))
+        yield* pass("21 minutes")
+        assert.deepStrictEqual(yield* minutesOf(id), ["done after 20"])
+      }).pipe(Effect.provide(modelPorts)))
+  }
+})
+
 describe("a proving worker", () => {
+  virtual("does not count the ledger's faults against its host", () =>
+    Effect.gen(function*() {
+      const [{ id }] = yield* submit(1)
+      const worker = yield* startWorkerWith(() => Effect.fail(new ProvingFailed({ subject: "block 1", reason: "a bad file", retry: true, byLedger: true })))
+      yield* pass("2 minutes")
+      assert.isAbove((yield* attemptsOf(id)).length, 5)
+      assert.strictEqual((yield* statusOf(worker)).failures, 0)
+    }).pipe(Effect.provide(modelPorts)))
+
   virtual("takes as many jobs as it has slots, in order, and its outputs are the proofs", () =>
     Effect.gen(function*() {
       const specs = yield* submit(3)

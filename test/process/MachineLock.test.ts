@@ -1,15 +1,25 @@
 import { afterAll, assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber } from "effect"
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
+import { vi } from "vitest"
+import { tryLockFile } from "../../src/platform/files/FileLock.ts"
+import { scratchFolder } from "../../src/platform/files/ScratchFolder.ts"
+import { Effect, Fiber, Logger } from "effect"
+import { existsSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { onceOnMachine, withMachineLock } from "../../src/platform/process/MachineLock.ts"
+import { onceOnMachine, takeMachineLock, withMachineLock } from "../../src/platform/process/MachineLock.ts"
 
 /** Other runs of this test on the machine have locks of their own. */
 const name = `test-${process.pid}`
 
 afterAll(() => {
   for (const file of readdirSync(tmpdir())) if (file.includes(`-${name}`) && file.endsWith(".lock")) rmSync(join(tmpdir(), file))
+})
+
+/** Points `TMPDIR` to a path that does not exist yet. */
+const inTemporaryFolder = Effect.fnUntraced(function*(entry) {
+  const folder = join(yield* scratchFolder(tmpdir()), entry)
+  yield* Effect.acquireRelease(Effect.sync(() => vi.stubEnv("TMPDIR", folder)), () => Effect.sync(() => vi.unstubAllEnvs()))
+  return folder
 })
 
 describe("a lock of the machine", () => {
@@ -26,6 +36,29 @@ describe("a lock of the machine", () => {
       yield* Fiber.interrupt(waiting[1]!)
       for (const fiber of [first, urgent, waiting[0]!]) yield* Fiber.join(fiber)
       assert.deepStrictEqual(order, ["first", "urgent", "second"])
+    }).pipe(Effect.scoped))
+
+  it.live("needs no room on the disk, and makes a temporary folder that is missing", () =>
+    Effect.gen(function*() {
+      const folder = yield* inTemporaryFolder("missing")
+      assert.deepStrictEqual([yield* takeMachineLock(name), yield* takeMachineLock(name)], [true, false])
+      const [file, ...others] = readdirSync(folder)
+      assert.deepStrictEqual([statSync(join(folder, file)).size, others], [0, []])
+      assert.isUndefined(tryLockFile(join(folder, file)))
+    }).pipe(Effect.scoped))
+
+  it.live("does not take an unusable folder for another holder", () =>
+    Effect.gen(function*() {
+      const folder = yield* inTemporaryFolder("file")
+      writeFileSync(folder, "")
+      assert.include((yield* Effect.flip(takeMachineLock(name))).message, `cannot write ${folder}/`)
+      const lines = []
+      const noting = Logger.layer([Logger.make(({ message }) => {
+        lines.push(String(message))
+        if (lines.length === 1) rmSync(folder)
+      })])
+      yield* Effect.provide(withMachineLock(name, false, Effect.die("it is not busy"))(Effect.void), noting).pipe(Effect.timeout("1 minute"))
+      assert.include(lines[0], `cannot take a lock in the temporary folder, and keeps trying: cannot write ${folder}/`)
     }).pipe(Effect.scoped))
 
   it.live("lets one make what several need", () =>

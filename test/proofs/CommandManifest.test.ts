@@ -3,14 +3,15 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { temporaryFolders } from "../../src/platform/process/TemporaryFolders.ts"
+import { tmpdir } from "node:os"
+import { scratchFolder } from "../../src/platform/files/ScratchFolder.ts"
 import { readKeyFolder } from "../../src/proofs/KeyFolder.ts"
 
 const named = { system: "mine", verifyingKeys: `0x${"1".repeat(64)}`, developmentOnly: true }
 const textWith = (changes) => JSON.stringify({ ...named, command: ["prover"], verifier: "Mine.sol", ...changes }, null, 2)
 
 const read = Effect.fnUntraced(function*(text) {
-  const folder = yield* Effect.flatten(temporaryFolders("lignum-manifest-"))
+  const folder = yield* scratchFolder(tmpdir())
   writeFileSync(join(folder, "manifest.json"), text)
   return yield* readKeyFolder(folder)
 }, Effect.scoped)

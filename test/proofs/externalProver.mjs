@@ -8,7 +8,8 @@ switch (mode) {
   case "prove": {
     const { proof, publicSignals } = await groth16.prove(zkey, witness)
     const { curve: _, ...asRapidsnark } = proof
-    fs.writeFileSync(proofFile, JSON.stringify(asRapidsnark))
+    // rapidsnark 0.0.7 writes its whole buffer.
+    fs.writeFileSync(proofFile, JSON.stringify(asRapidsnark).padEnd(810, "\0"))
     fs.writeFileSync(publicFile, JSON.stringify(publicSignals))
     fs.copyFileSync(proofFile, `${process.env.PROVER_HOME}/last.json`)
     break

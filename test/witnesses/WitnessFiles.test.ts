@@ -110,7 +110,7 @@ describe("a host that proves", () => {
     let sent = changed
     const { folder, read } = yield* host({ witnessFile: () => Stream.sync(() => sent) })
     const failure = yield* Effect.flip(read())
-    assert.isTrue(failure.retry)
+    assert.deepStrictEqual([failure.retry, failure.byLedger], [true, true])
     for (const { message } of [failure, (yield* alarms)[0]]) {
       for (const part of ["block 1", refOf(bytes).sha256, refOf(changed).sha256]) assert.include(message, part)
     }

@@ -2,13 +2,14 @@
  * What a key folder's command and verifier must do, checked with a few real blocks.
  */
 import { type Array, Effect, Fiber, type Scope } from "effect"
+import { tmpdir } from "node:os"
 import { join, resolve } from "node:path"
 import { concat } from "viem/utils"
 import { ProverGas, Wei } from "../../domain/Amount.ts"
 import type { BlockWitness } from "../../domain/BlockWitness.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import { blockStatement, type Leaf } from "../../domain/Proof.ts"
-import { temporaryFolders } from "../../platform/process/TemporaryFolders.ts"
+import { scratchFolder } from "../../platform/files/ScratchFolder.ts"
 import { startProcess } from "../../proofs/command/CommandProcess.ts"
 import type { OpenCommand } from "../../proofs/command/CommandProofs.ts"
 import { localWitness } from "../../proofs/command/LocalWitness.ts"
@@ -64,7 +65,7 @@ const flipped = (proof: Uint8Array, at: number): Uint8Array => Uint8Array.from(p
 /** Checks that need a process of their own. They come first, so that two provers never run at once. */
 const processChecks = ({ settings }: OpenCommand, witness: BlockWitness): ReadonlyArray<Check> => {
   const cancel = Effect.gen(function*() {
-    const output = join(yield* Effect.flatten(temporaryFolders("lignum-check-")), "output")
+    const output = join(yield* scratchFolder(tmpdir()), "output")
     const request = { request: "prove", statement: claimOf(witness, rival), witness: yield* localWitness(witness), output } as const
     const { ask, spent } = yield* startProcess({ ...settings, role: "prove", recycleAfter: 1 })
     yield* Fiber.interrupt(yield* Effect.forkChild(ask(request, quiet), { startImmediately: true }))

@@ -21,6 +21,7 @@ import * as SqliteDatabase from "../../prover/store/SqliteDatabase.ts"
 import { type Configuration, readConfiguration, splitJoin } from "../configuration.ts"
 import type { Database } from "../../prover/store/Database.ts"
 import * as ProofFileTable from "../../prover/store/ProofFileTable.ts"
+import { hasCode, reasonOf } from "../../platform/errors/SystemFault.ts"
 
 /** The flags do not select one set of jobs, or the jobs cannot be reached. Nothing was changed. */
 export class JobsOutOfReach extends Schema.TaggedError<JobsOutOfReach>()("JobsOutOfReach", { reason: Schema.String }) {
@@ -53,7 +54,9 @@ const askNode = Effect.fnUntraced(function*({ data, rpc }: NodeConfig) {
   }
   const secret = yield* readSecret(rpc.secretFile)
   const locate = Effect.flatMap(
-    Effect.mapError(fs.readFileString(join(data, rpcFile)), () => ({ message: `${join(data, rpcFile)} does not exist` })),
+    Effect.mapError(fs.readFileString(join(data, rpcFile)), (error) => ({
+      message: `${join(data, rpcFile)}${hasCode(error, "ENOENT") ? " does not exist" : `: ${reasonOf(error)}`}`
+    })),
     Schema.decodeEffect(RpcFile)
   )
   const desk = yield* Layer.build(JobsDesk.layerRemote).pipe(Effect.provideService(RoleTransport, SocketTransport.connecting({ secret, locate })))
@@ -69,7 +72,7 @@ const askNode = Effect.fnUntraced(function*({ data, rpc }: NodeConfig) {
 const deskOfNode = Effect.fnUntraced(function*(config: NodeConfig) {
   const fs = yield* FileSystem.FileSystem
   const file = join(config.data, storeFile)
-  if (!(yield* Effect.orElseSucceed(fs.exists(file), () => false))) {
+  if (!(yield* Effect.mapError(fs.exists(file), (error) => new JobsOutOfReach({ reason: `${file}: ${reasonOf(error)}` })))) {
     return yield* new JobsOutOfReach({ reason: `${file} does not exist: check \`data\` in the configuration, or start the node once` })
   }
   const sqlite = layerSqlite(file, { exclusive: true, busyTimeout: "1 second" })

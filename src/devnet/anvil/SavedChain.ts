@@ -10,6 +10,7 @@ import { Readable, Transform } from "node:stream"
 import { pipeline } from "node:stream/promises"
 import { createGunzip } from "node:zlib"
 import { createPublicClient, createTestClient, http } from "viem"
+import { hasCode } from "../../platform/errors/SystemFault.ts"
 
 /** Number of journal blocks after which to take a new snapshot. Restoring a block takes about 10 ms. */
 const journalled = 1_000
@@ -188,7 +189,7 @@ export const makeKeeper = (url: string, file: string): ChainKeeper => {
 /** Makes the journal's blocks again, on a chain that was started from the snapshot. */
 export const replayJournal = Effect.fnUntraced(function*(url: string, file: string) {
   const fs = yield* FileSystem.FileSystem
-  const text = yield* Effect.orElseSucceed(fs.readFileString(journalOf(file)), () => "")
+  const text = yield* Effect.catch(fs.readFileString(journalOf(file)), (error) => hasCode(error, "ENOENT") ? Effect.succeed("") : Effect.die(error))
   const { latest, request } = clientOf(url)
   let head = yield* Effect.promise(latest)
   // The last line may be incomplete if the process was killed while writing it.

@@ -1,6 +1,7 @@
 /**
  * Explains operating system errors and how to fix them.
  */
+import { innermostReason } from "./InnermostReason.ts"
 
 const explanations: Readonly<Record<string, string>> = {
   ENOENT: "the file or folder does not exist",
@@ -43,3 +44,9 @@ export const systemFault = (error: unknown): { readonly path: string | undefined
   const path = links.flatMap((link) => [link.pathOrDescriptor, link.path]).find((each) => typeof each === "string" && each !== "")
   return { path: path as string | undefined, reason: explanations[code]! }
 }
+
+/** Why an operation on a file failed, for any error. */
+export const reasonOf = (error: unknown): string => systemFault(error)?.reason ?? innermostReason(error)
+
+/** Whether an error has this code of the operating system, such as `ENOENT`. */
+export const hasCode = (error: unknown, code: string): boolean => [...causesOf(error)].some((link: Link) => link.code === code)

@@ -5,8 +5,7 @@ import { Effect, Schema, Stream } from "effect"
 import { createHash } from "node:crypto"
 import { open } from "node:fs/promises"
 import type { Bytes32 } from "../../domain/Hash.ts"
-import { innermostReason } from "../errors/InnermostReason.ts"
-import { systemFault } from "../errors/SystemFault.ts"
+import { reasonOf } from "../errors/SystemFault.ts"
 
 /** A file or folder cannot be written, for instance because its disk is full. */
 export class WriteFailed extends Schema.TaggedError<WriteFailed>()("WriteFailed", {
@@ -18,12 +17,11 @@ export class WriteFailed extends Schema.TaggedError<WriteFailed>()("WriteFailed"
   }
 }
 
+/** Explains the error of an operation that writes to a path. */
+export const writeFailed = (path: string) => (error: unknown): WriteFailed => new WriteFailed({ path, reason: reasonOf(error) })
+
 /** Runs an operation that writes to a path, and explains its failure. */
-export const writing = <A>(path: string, write: () => Promise<A>): Effect.Effect<A, WriteFailed> =>
-  Effect.tryPromise({
-    try: write,
-    catch: (error) => new WriteFailed({ path, reason: systemFault(error)?.reason ?? innermostReason(error) })
-  })
+export const writing = <A>(path: string, write: () => Promise<A>): Effect.Effect<A, WriteFailed> => Effect.tryPromise({ try: write, catch: writeFailed(path) })
 
 export interface Written {
   readonly size: number

@@ -1,32 +1,24 @@
 /**
- * Temporary folders for large files, which even a killed process does not leave behind for good.
+ * Temporary folders, which even a killed process does not leave behind for good.
  *
- * The owner of a folder holds SQLite's lock on an empty database in it. The system releases that
+ * The owner of a folder holds a lock on a file in it. The system releases that
  * lock when the process ends, so any process can tell which folders are abandoned.
  */
-import { Effect, type Scope } from "effect"
-import { accessSync, constants } from "node:fs"
+import { Effect, Scope, Semaphore } from "effect"
+import { spawn } from "node:child_process"
+import { accessSync, constants, existsSync } from "node:fs"
 import { mkdir, mkdtemp, readdir, rename, rm } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { basename, join } from "node:path"
-import { DatabaseSync } from "node:sqlite"
+import { type FileLock, tryLockFile } from "./FileLock.ts"
 import { type WriteFailed, writing } from "./HashedFile.ts"
 
 const prefix = "lignum-scratch-"
+const lockName = ".lock"
 
-/** Throws if another owner has the lock. */
-const lock = (folder: string): DatabaseSync => {
-  const database = new DatabaseSync(join(folder, ".lock"), { timeout: 0 })
-  try {
-    database.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE")
-    return database
-  } catch (error) {
-    database.close()
-    throw error
-  }
-}
+const lock = (folder: string): FileLock | undefined => tryLockFile(join(folder, lockName))
 
-const remove = (folder: string): Promise<void> => rm(folder, { recursive: true, force: true })
+const remove = (folder: string): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 2 })
 
 /** Where a process without a data folder keeps large files. /tmp is often in memory, /var/tmp is not. */
 export const temporaryDisk = (): string => {
@@ -57,10 +49,40 @@ export const scratchFolder = (parent: string): Effect.Effect<string, WriteFailed
       }
     }),
     ({ folder, held }) =>
-      writing(folder, () => remove(folder).finally(() => held.close())).pipe(
+      writing(folder, () => remove(folder).finally(() => held?.close())).pipe(
         Effect.catch(({ reason }) => Effect.logWarning(`cannot delete ${folder}: ${reason}`))
       )
   ).pipe(Effect.map(({ folder }) => folder))
+
+/** A shell script that deletes a folder when its input closes. A dying program may still write there. */
+const deleteAtEnd = `read -r _; rm -rf -- "$1" || { sleep 1; rm -rf -- "$1"; }`
+
+/** A scratch folder that also goes at once if this process is killed. If the watcher fails, the next start deletes it. */
+const watchedFolder = Effect.fnUntraced(function*(parent: string) {
+  const folder = yield* scratchFolder(parent)
+  const watch = () => spawn("sh", ["-c", deleteAtEnd, "sh", folder], { detached: true, stdio: ["pipe", "ignore", "ignore"] })
+  yield* Effect.acquireRelease(Effect.sync(() => watch().on("error", () => {})), (watcher) => Effect.sync(() => watcher.kill()))
+  return folder
+})
+
+/** Returns a maker of many short-lived folders. They share one scratch folder, which is made when it is needed. */
+export const scratchFolders = Effect.fnUntraced(function*(
+  parent: string
+): Effect.fn.Return<Effect.Effect<string, WriteFailed, Scope.Scope>, never, Scope.Scope> {
+  yield* removeAbandoned(parent)
+  // It closes after all that the caller starts later, however late the root is made.
+  const scope = yield* Scope.fork(yield* Effect.scope)
+  const oneAtATime = yield* Semaphore.make(1)
+  let [root, count] = ["", 0]
+  const make = Effect.gen(function*() {
+    // The system may have deleted a root that was not used for days.
+    if (root === "" || !existsSync(join(root, lockName))) root = yield* Scope.provide(watchedFolder(parent), scope)
+    const folder = join(root, "files", String(++count))
+    yield* writing(folder, () => mkdir(folder, { recursive: true, mode: 0o700 }))
+    return folder
+  })
+  return Effect.acquireRelease(oneAtATime.withPermit(make), (folder) => Effect.ignore(writing(folder, () => remove(folder))))
+})
 
 /** Deletes the folders in `parent` whose processes have ended. */
 export const removeAbandoned = (parent: string): Effect.Effect<void> =>
@@ -68,10 +90,11 @@ export const removeAbandoned = (parent: string): Effect.Effect<void> =>
     const entries = await readdir(parent, { withFileTypes: true }).catch(() => [])
     for (const entry of entries.filter((each) => each.isDirectory() && each.name.startsWith(prefix))) {
       try {
-        lock(join(parent, entry.name)).close()
-        await remove(join(parent, entry.name))
+        const held = lock(join(parent, entry.name))
+        held?.close()
+        if (held !== undefined) await remove(join(parent, entry.name))
       } catch {
-        // It is in use, or belongs to another user.
+        // A folder that this user cannot lock or delete stays.
       }
     }
   })

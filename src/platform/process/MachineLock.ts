@@ -1,57 +1,63 @@
 /**
  * A lock that all processes of a machine share. Several prover operators on one machine use it, so that large proofs do not run at the same
- * time and use up the memory.
- *
- * It is SQLite's lock on an empty database. The system releases it when its process ends, even if the process is killed.
+ * time and use up the memory. It is a file in the temporary folder.
  */
-import { Effect, type Scope } from "effect"
-import { existsSync } from "node:fs"
+import { Effect, Scope } from "effect"
+import { existsSync, mkdirSync } from "node:fs"
 import { tmpdir, userInfo } from "node:os"
 import { join } from "node:path"
-import { DatabaseSync } from "node:sqlite"
+import { type FileLock, tryLockFile } from "../files/FileLock.ts"
+import { type WriteFailed, writeFailed } from "../files/HashedFile.ts"
+import { retryForever } from "../telemetry/Retry.ts"
 
-/** Returns the locked database, or undefined while another holder has the lock. */
-const tryLock = (name: string): DatabaseSync | undefined => {
-  const database = new DatabaseSync(join(tmpdir(), `lignum-${userInfo().uid}-${name}.lock`), { timeout: 0 })
-  try {
-    database.exec("BEGIN EXCLUSIVE")
-    return database
-  } catch {
-    database.close()
-    return undefined
-  }
-}
-
-/** Runs an effect while a lock is held. Tries again until it has the lock, and can be interrupted meanwhile. */
-const holding = (lock: () => DatabaseSync | undefined) => <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => {
-  const acquire: Effect.Effect<DatabaseSync> = Effect.suspend(() => {
-    const database = lock()
-    return database === undefined ? Effect.andThen(Effect.interruptible(Effect.sleep("200 millis")), acquire) : Effect.succeed(database)
+/** Returns the lock, or undefined while another holder has it. */
+const tryLock = (name: string): Effect.Effect<FileLock | undefined, WriteFailed> =>
+  Effect.suspend(() => {
+    const file = join(tmpdir(), `lignum-${userInfo().uid}-${name}.lock`)
+    const lock = () => {
+      mkdirSync(tmpdir(), { recursive: true, mode: 0o700 })
+      return tryLockFile(file)
+    }
+    return Effect.try({ try: lock, catch: writeFailed(file) })
   })
-  return Effect.acquireUseRelease(acquire, () => work, (database) => Effect.sync(() => database.close()))
+
+/** Keeps a lock, if it gets it. Returns whether it did. */
+const untilScopeCloses = (lock: ReturnType<typeof tryLock>): Effect.Effect<boolean, WriteFailed, Scope.Scope> =>
+  Effect.uninterruptible(Effect.flatMap(
+    lock,
+    (held) => held === undefined ? Effect.succeed(false) : Effect.as(Effect.addFinalizer(() => Effect.sync(() => held.close())), true)
+  ))
+
+/** Runs an effect while a lock is held. Waits until it has the lock, and can be interrupted meanwhile. */
+const holding = (lock: ReturnType<typeof tryLock>, onBusy: Effect.Effect<void>) => <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => {
+  const acquire = Effect.fnUntraced(function*(scope: Scope.Scope) {
+    const attempt = Scope.provide(untilScopeCloses(lock), scope)
+    while (!(yield* retryForever(attempt, { what: "take a lock in the temporary folder", pause: "1 second", reportAfter: 0 }))) {
+      yield* Effect.andThen(onBusy, Effect.sleep("200 millis"))
+    }
+  })
+  return Effect.scopedWith((scope) => Effect.andThen(acquire(scope), work))
 }
 
 /** Takes this machine's lock until the scope closes. Returns false if another holder has it. */
-export const takeMachineLock = (name: string): Effect.Effect<boolean, never, Scope.Scope> =>
-  Effect.map(
-    Effect.acquireRelease(Effect.sync(() => tryLock(name)), (database) => Effect.sync(() => database?.close())),
-    (database) => database !== undefined
-  )
+export const takeMachineLock = (name: string): Effect.Effect<boolean, WriteFailed, Scope.Scope> => untilScopeCloses(tryLock(name))
 
 /**
- * Runs an effect while this machine's lock is held.
+ * Runs an effect while this machine's lock is held. While the temporary folder cannot be used, it says so and waits.
  *
  * @param urgent whether it goes before all work that is not urgent, except for the work that has begun
+ * @param onBusy runs each time that another holder has the lock
  */
-export const withMachineLock = (name: string, urgent = false) => <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => {
-  const urgentName = `${name}-urgent`
-  if (urgent) return holding(() => tryLock(urgentName))(holding(() => tryLock(name))(work))
-  return holding(() => {
-    const nothingUrgent = tryLock(urgentName)
-    nothingUrgent?.close()
-    return nothingUrgent && tryLock(name)
-  })(work)
-}
+export const withMachineLock =
+  (name: string, urgent = false, onBusy: Effect.Effect<void> = Effect.void) => <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => {
+    const urgentLock = tryLock(`${name}-urgent`)
+    if (urgent) return holding(urgentLock, onBusy)(holding(tryLock(name), onBusy)(work))
+    const unlessUrgent = Effect.flatMap(urgentLock, (nothingUrgent) => {
+      nothingUrgent?.close()
+      return nothingUrgent === undefined ? Effect.undefined : tryLock(name)
+    })
+    return holding(unlessUrgent, onBusy)(work)
+  }
 
 /** Makes a file or folder unless it exists. If several processes need it, one makes it, and the others wait. */
 export const onceOnMachine = <E, R>(file: string, lock: string, make: Effect.Effect<unknown, E, R>): Effect.Effect<void, E, R> => {

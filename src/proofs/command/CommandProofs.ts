@@ -1,13 +1,13 @@
 /**
  * A proof system that is a command, such as the prover of a zkVM.
  */
-import { Effect, Layer, Schema, type Scope } from "effect"
+import { Duration, Effect, Layer, Schema, type Scope } from "effect"
 import { findProgram } from "../../platform/process/RunProgram.ts"
 import { type BinaryBlock, type BlockClaim, bundledBinaryProofs } from "../BundledProofs.ts"
 import type { KeyFileError } from "../keys/CircuitManifest.ts"
 import { mergedProofs, type ProvenRange, type RangeClaim, rangeClaim } from "../MergedProofs.ts"
 import { usualProofLimit } from "../ProofFiles.ts"
-import { ProofSystem } from "../ProofSystem.ts"
+import { ProofSystem, usualTimeLimit } from "../ProofSystem.ts"
 import { type CommandManifest, readCommandManifest } from "./CommandManifest.ts"
 import type { CommandProver, CommandSettings } from "./CommandProver.ts"
 import { oneShotProver } from "./OneShotProver.ts"
@@ -57,25 +57,32 @@ const claimOf = ({ parentHash, ...leaf }: BlockClaim): RangeClaim => rangeClaim(
 
 const rangeOf = ({ proof, statement }: BinaryBlock): ProvenRange => ({ statement: claimOf(statement), proof })
 
+/** A job's limit ends nothing that the manifest allows. A request may wait for those of all other workers. */
+const timeLimitFor = ({ encode, merge, prove, start }: CommandManifest["timeouts"], workers: number): Duration.Duration =>
+  Duration.max(usualTimeLimit, Duration.sum(start, Duration.times([prove, merge, encode].reduce((a, b) => Duration.max(a, b)), workers + 2)))
+
 const make = Effect.fn("CommandProofs.make")(function*(options: CommandOptions) {
   const { manifest, prover: { encode, merge, prove, verify } } = yield* openCommand(options)
   const { maxBlocks, maxHeaders, maxProofBytes, memory, merges, system: id, verifyingKeys } = manifest
   const limits = { id, verifyingKeys, workers: options.workers, maxBlocks, maxHeaders, maxProofBytes, memory }
+  const timeLimit = timeLimitFor(manifest.timeouts, options.workers)
   if (merges && merge !== undefined) {
-    return yield* mergedProofs({
+    const merged = yield* mergedProofs({
       ...limits,
       prove,
       merge,
       verify,
       encode: ({ range, ...update }, onProgress) => encode({ ...update, parts: [range] }, onProgress)
     })
+    return { ...merged, timeLimit }
   }
-  return yield* bundledBinaryProofs({
+  const bundled = yield* bundledBinaryProofs({
     ...limits,
     prove: (statement, witness, onProgress) => prove(claimOf(statement), witness, onProgress),
     verify: (block) => verify(rangeOf(block)),
     encode: ({ blocks, ...update }, onProgress) => encode({ ...update, parts: blocks.map(rangeOf) }, onProgress)
   })
+  return { ...bundled, timeLimit }
 })
 
 /** Proves and verifies with the command of a key folder. Fails if the folder cannot be used, or if the command is not installed. */

@@ -16,8 +16,10 @@ export interface Listener {
 interface OpenRequest {
   readonly kind: Request["request"]
   readonly listener: Listener
-  /** When it became the oldest open request. */
+  /** When it became the oldest open request, or last got further. */
   turnSince: number
+  /** The highest progress that it has reported. */
+  furthest: number
   cancelledAt: number | undefined
 }
 
@@ -61,7 +63,7 @@ export class Conversation {
   /** Notes a new request, and returns its id. */
   open(kind: Request["request"], listener: Listener, now: number): number {
     if (this.isIdle) this.#heardAt = now
-    this.#open.set(++this.#asked, { kind, listener, turnSince: now, cancelledAt: undefined })
+    this.#open.set(++this.#asked, { kind, listener, turnSince: now, furthest: 0, cancelledAt: undefined })
     return this.#asked
   }
 
@@ -87,8 +89,11 @@ export class Conversation {
     // An answer and a cancel may cross, so a closed request may get another line.
     if (request === undefined) return Result.void
     this.#heardAt = now
-    if ("progress" in message) request.listener.onProgress(message)
-    else {
+    if ("progress" in message) {
+      if (message.progress > request.furthest && request.cancelledAt === undefined) request.turnSince = now
+      request.furthest = Math.max(request.furthest, message.progress)
+      request.listener.onProgress(message)
+    } else {
       this.#close(message.id, now)
       request.listener.onAnswer(message)
     }

@@ -4,10 +4,12 @@
  */
 import { Effect, Fiber, FiberSet, type Scope, Semaphore } from "effect"
 import fs from "node:fs/promises"
+import { tmpdir } from "node:os"
 import path from "node:path"
 import type { HexBytes } from "../../domain/Hash.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
-import { temporaryFolders } from "../../platform/process/TemporaryFolders.ts"
+import { hasCode } from "../../platform/errors/SystemFault.ts"
+import { scratchFolders } from "../../platform/files/ScratchFolder.ts"
 import type { ProvenRange } from "../MergedProofs.ts"
 import { type OnProgress, ProofInvalid, ProvingFailed } from "../ProofSystem.ts"
 import type { CommandProver, CommandSettings } from "./CommandProver.ts"
@@ -34,7 +36,7 @@ export const residentProver = Effect.fnUntraced(function*(
 ): Effect.fn.Return<CommandProver, never, Scope.Scope> {
   const { keys, maxProofBytes, system, workers } = options
   // The scope closes in reverse order: processes end first, which ends all requests, and then their files go.
-  const makeFolder = yield* temporaryFolders("lignum-command-")
+  const makeFolder = yield* scratchFolders(tmpdir())
   const requests = yield* FiberSet.make()
   const askProver = yield* keptRunning({ ...options, role: "prove" })
   const askVerifier = yield* keptRunning({ ...options, role: "verify", workers: 1, niceness: 0, recycleAfter: undefined })
@@ -70,7 +72,7 @@ export const residentProver = Effect.fnUntraced(function*(
       const answer = yield* askProver(yield* prepare(output, folder), onProgress)
       if ("invalid" in answer) return yield* refused(excerpt(answer.invalid))
       if (!("done" in answer)) return yield* Effect.fail(faultIn(answer))
-      const file = yield* Effect.promise(() => fs.stat(output).catch(() => undefined))
+      const file = yield* onDisk(() => fs.stat(output).catch((error: unknown) => hasCode(error, "ENOENT") ? undefined : Promise.reject(error)))
       if (!file?.isFile()) return yield* Effect.fail(new Error("it answered `done`, and wrote no file to `output`"))
       if (file.size > largest) return yield* refused(`its proof has ${file.size} bytes, and ${limit} at most ${largest}`)
       return yield* onDisk(() => fs.readFile(output))

@@ -5,7 +5,9 @@
  * stranger's proof.
  */
 import { Effect, FileSystem, Schema, Semaphore } from "effect"
+import { tmpdir } from "node:os"
 import path from "node:path"
+import { scratchFolders } from "../../platform/files/ScratchFolder.ts"
 import { explainEnd, findProgram, runProgram } from "../../platform/process/RunProgram.ts"
 import type { CircuitName } from "../circom/CircuitParameters.ts"
 import { circuitNames } from "../circom/CircuitParameters.ts"
@@ -56,7 +58,9 @@ const decodeProofFile = Schema.decodeUnknownEffect(ProofFile)
 
 /** The bytes of a proof that a program wrote as `proof.json`. */
 export const readProofFile = Effect.fnUntraced(function*(text: string): Effect.fn.Return<Uint8Array, MalformedProof | Schema.SchemaError> {
-  const proof = yield* decodeProofFile(text)
+  // rapidsnark 0.0.7 fills the file up with zero bytes.
+  const [json] = text.split("\0", 1)
+  const proof = yield* decodeProofFile(json)
   try {
     return encodeProof({ ...proof, curve: "bn128" })
   } catch (error) {
@@ -100,7 +104,8 @@ export const make = Effect.fn("ExternalProver.make")(function*(
   const failed = (fault: ExternalProverFailed["fault"], detail: string) => new ExternalProverFailed({ command: program, fault, detail })
   const failing = (fault: ExternalProverFailed["fault"]) => Effect.mapError((error: { readonly message: string }) => failed(fault, error.message))
 
-  const directory = yield* files.makeTempDirectoryScoped({ prefix: "lignum-prover-" }).pipe(failing("files"))
+  const makeFolder = failing("files")(yield* scratchFolders(tmpdir()))
+  const directory = yield* makeFolder
   const keyFile = (circuit: CircuitName) => path.join(directory, `${circuit}.zkey`)
   for (const circuit of circuitNames) yield* files.writeFile(keyFile(circuit), provingKeys[circuit]).pipe(failing("files"))
 
@@ -121,7 +126,7 @@ export const make = Effect.fn("ExternalProver.make")(function*(
   /** One proof, in a directory of its own. */
   const proveWitness = (circuit: CircuitName, witness: Uint8Array) =>
     Effect.gen(function*() {
-      const job = yield* files.makeTempDirectoryScoped({ directory, prefix: "job-" }).pipe(failing("files"))
+      const job = yield* makeFolder
       const witnessFile = path.join(job, "witness.wtns")
       const proofFile = path.join(job, "proof.json")
       yield* files.writeFile(witnessFile, witness).pipe(failing("files"))

@@ -5,7 +5,7 @@
  * (RW-2).
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Effect, Fiber, Layer, Option, Scope } from "effect"
+import { Duration, Effect, Fiber, Layer, Option, Scope } from "effect"
 import os from "node:os"
 import { bytesToHex, hexToBytes } from "viem/utils"
 import type { Header } from "../../domain/Block.ts"
@@ -216,6 +216,7 @@ const make = Effect.fn("Groth16.make")(function*(options: Groth16Options) {
     verifyingKeys: keysHash,
     capacity: circuits.capacity,
     memoryFor: circuitMemory,
+    timeLimit: timeLimitFor(Math.max(keys.block.provingKey.length, keys.ancestry.provingKey.length)),
     mergeWork: false,
     updateWork: false,
     maxLeaves,
@@ -230,6 +231,9 @@ const make = Effect.fn("Groth16.make")(function*(options: Groth16Options) {
     verifyForL1: (submission, bytes) => bytes === forL1(submission) ? Effect.void : Effect.fail(new ProofInvalid({ reason: "it is not the sum of its proofs" }))
   })
 })
+
+/** A proof's time grows with its key: a slow machine needs about half a second for each MB. The limit is 30 times that. */
+const timeLimitFor = (keyBytes: number): Duration.Duration => Duration.max(Duration.minutes(5), Duration.seconds(Math.ceil(15 * keyBytes / 1e6)))
 
 /** Share of a block's progress that is over when the proof comes out and is yet to be verified. */
 const provingShare = 0.99

@@ -57,7 +57,14 @@ export const ChainSection = Schema.Struct({
 
 /** Proving: the hosts, what they do, and why some do nothing. */
 export const WorkSection = Schema.Struct({
-  hosts: Schema.Array(Schema.Struct({ name: Schema.String, slots: Schema.Int, busy: Schema.Int, draining: Schema.Boolean })),
+  hosts: Schema.Array(Schema.Struct({
+    name: Schema.String,
+    slots: Schema.Int,
+    /** The slots that are kept for the proofs that L1 verifies. The others are the host's workers. Default: none. */
+    forUpdates: Schema.optionalKey(Schema.Int),
+    busy: Schema.Int,
+    draining: Schema.Boolean
+  })),
   running: Schema.Array(Schema.Struct({
     kind: Schema.String,
     /** The last block to prove. */

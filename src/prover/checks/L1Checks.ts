@@ -75,10 +75,10 @@ export const contractsCheck = (urls: Urls, deployment: Deployment, parameters: P
 export const accountCheck = (urls: Urls, account: Address): Check<Scope.Scope> => ({
   subject: "the L1 account",
   needs: "L1",
-  look: Effect.map(
-    takeMachineLock(`node-${account}-${firstHost(urls)}`),
-    (taken) => taken ? undefined : { _tag: "AccountShared", account }
-  )
+  look: Effect.match(takeMachineLock(`node-${account}-${firstHost(urls)}`), {
+    onSuccess: (taken) => taken ? undefined : { _tag: "AccountShared", account },
+    onFailure: ({ message }) => ({ _tag: "FileUnusable", problem: message, cure: "Fix the temporary folder, or name another one in `TMPDIR`." })
+  })
 })
 
 /** Checks whether a prover is registered for turns (ST-6). */

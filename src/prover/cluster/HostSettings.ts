@@ -14,7 +14,7 @@ export interface HostSettings extends Pick<ClusterConfig, "listen" | "roles" | "
   readonly advertise?: string | undefined
   /** Folder in which the host publishes its address while it runs. Default: none. */
   readonly data: string | undefined
-  readonly proving: Omit<typeof ProvingConfig.Type, "bigFrom" | "developmentKeys">
+  readonly proving: Omit<typeof ProvingConfig.Type, "bigFrom" | "developmentKeys" | "timeLimit">
   /** The key of the operator's L1 account. A control host that joins needs it, unless the operator has a remote signer. */
   readonly l1?: KeyFile | undefined
 }

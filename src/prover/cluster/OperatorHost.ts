@@ -119,7 +119,9 @@ const start = Effect.fnUntraced(
         gossip: gossip && (yield* Effect.provide(peersPort(gossip, identityFrom(peerKey), deployment, { signer, prover: l1.prover }), Alarms.layer)),
         beside: [nodeItself(config, announce)]
       },
-      proving: proves ? { sizes: settings.sizes, cores: settings.cores ?? machine.cores, memory: settings.memory ?? machine.memory } : undefined
+      proving: proves
+        ? { sizes: settings.sizes, cores: settings.cores ?? machine.cores, memory: settings.memory ?? machine.memory, timeLimit: config.proving.timeLimit }
+        : undefined
     }).pipe(Effect.provideContext(Context.merge(yield* inRollupsOrder(systems, deployment), traces)))
     if (data !== undefined) yield* announceIn(join(data, rpcFile), yield* Effect.orDie(Schema.encodeEffect(RpcFile)({ ...host.address, pid: process.pid })))
     if (signer === undefined) return Effect.never

@@ -22,7 +22,7 @@ export class SharedConfig extends Schema.Class<SharedConfig>("lignum/SharedConfi
   account: Address,
   ...Struct.pick(NodeConfig.fields, ["rollup", "ledger", "work", "gossip", "settling", "flagging", "quotePort", "telemetry"]),
   l1: Schema.Struct(Struct.pick(L1Config.fields, ["url", "prover", "earnings", "signer", "pollInterval", "confirmations"])),
-  proving: Schema.Struct(Struct.pick(ProvingConfig.fields, ["bigFrom", "developmentKeys"])),
+  proving: Schema.Struct(Struct.pick(ProvingConfig.fields, ["bigFrom", "developmentKeys", "timeLimit"])),
   deployment: Deployment,
   /** The operator's identity among peers. It does not depend on the host of the proof exchange. */
   peerKey: Bytes,

@@ -2,7 +2,7 @@
  * The proving worker of a host. It takes jobs that the host can do, runs as many at once as it has slots, and reports the results (ND-4).
  * It keeps no important state. When it stops, it returns its jobs. When it is killed, its leases expire.
  */
-import { Clock, Context, Duration, Effect, FiberHandle, FiberMap, FiberSet, Layer, Option, Queue, Stream, SubscriptionRef } from "effect"
+import { Clock, Context, type Duration, Effect, FiberHandle, FiberMap, FiberSet, Layer, Option, Queue, Stream, SubscriptionRef } from "effect"
 import os from "node:os"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { allSystems, ProvingFailed } from "../../proofs/ProofSystem.ts"
@@ -11,11 +11,15 @@ import { measureProof } from "../../platform/telemetry/Measures.ts"
 import { reached } from "../../platform/telemetry/Traces.ts"
 import { type Capabilities, Jobs, type Lease } from "./Jobs.ts"
 import { aboutOf, perform, proofSystemOf } from "./ProofJobs.ts"
+import { timeLimitOf, withTimeLimit } from "./TimeLimit.ts"
+import { pauseAfter } from "../../platform/telemetry/Retry.ts"
 
 /** This process as a proving host. Its proof systems determine what it can prove, and how many proofs at once. */
 export interface ProvingHost extends Pick<Capabilities, "sizes" | "cores" | "memory"> {
   /** Name of this host for the operator's other hosts. */
   readonly name: string
+  /** How long a job may report no progress. By default, its proof system says so. */
+  readonly timeLimit?: Duration.Duration | undefined
 }
 
 /** By default, a host accepts jobs of any size and may use the whole machine. */
@@ -42,8 +46,8 @@ export interface WorkerStatus {
   readonly draining: boolean
 }
 
-/** The longest back-off of a slot after a failure, in seconds. */
-const longestRest = 60
+/** The back-off of a slot after a failure. */
+const restPause = { first: "1 second", longest: "1 minute" } as const
 
 const keyOf = ({ attempt, job }: Pick<Lease, "attempt" | "job">) => `${job}#${attempt}`
 
@@ -59,7 +63,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       const jobs = yield* Jobs
       const systems = yield* allSystems
       const fibers = yield* RoleFibers
-      const { name, ...machine } = yield* ProvingHost
+      const { name, timeLimit, ...machine } = yield* ProvingHost
       const slots = Math.max(...systems.map(({ capacity }) => capacity))
       const host = yield* jobs.host({
         name,
@@ -73,12 +77,15 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       const change = (next: (now: WorkerStatus) => Partial<WorkerStatus>) =>
         Effect.tap(SubscriptionRef.updateAndGet(status, (now) => ({ ...now, ...next(now) })), Queue.offer(changed, undefined))
 
-      /** Makes a slot back off, longer with every failure until the next success. Another host may do the job meanwhile. */
-      const rest = Effect.fnUntraced(function*(lastFailure: string) {
-        const { failures } = yield* change((now) => ({ resting: now.resting + 1, failures: now.failures + 1, lastFailure }))
-        const pause = Duration.seconds(Math.min(2 ** (failures - 1), longestRest))
-        yield* FiberSet.run(rests, Effect.andThen(Effect.sleep(pause), change(({ resting }) => ({ resting: resting - 1 }))))
+      /** Makes a slot back off, longer with every failure. Another host may do the job meanwhile. */
+      const rest = Effect.fnUntraced(function*(failures: number) {
+        yield* change(({ resting }) => ({ resting: resting + 1 }))
+        yield* FiberSet.run(rests, Effect.delay(change(({ resting }) => ({ resting: resting - 1 })), pauseAfter(restPause, failures)))
       })
+
+      /** Counts a failure against this host, until its next success. */
+      const countFailure = (lastFailure: string) =>
+        Effect.flatMap(change(({ failures }) => ({ failures: failures + 1, lastFailure })), ({ failures }) => rest(failures))
 
       const work = Effect.fnUntraced(
         function*(lease: Lease) {
@@ -86,7 +93,8 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           const since = yield* Clock.currentTimeMillis
           const onProgress = (at: { readonly fraction: number; readonly stage: string }) => host.progress({ job, attempt, since, ...at })
           yield* onProgress({ fraction: 0, stage: "starting" })
-          const output = yield* perform(systems, spec, onProgress).pipe(
+          const limit = timeLimitOf(timeLimit, systems.find((system) => proofSystemOf(system) === spec.requires.proofSystem), attempt)
+          const output = yield* withTimeLimit({ subject: spec.subject, limit }, onProgress, (hear) => perform(systems, spec, hear)).pipe(
             Effect.catchDefect((defect) => Effect.fail(new ProvingFailed({ subject: spec.subject, reason: String(defect), retry: true }))),
             measureProof(spec.kind)
           )
@@ -100,13 +108,13 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
         (proving, lease) =>
           proving.pipe(
             Effect.catchTags({
-              ProvingFailed: ({ message, reason, retry }) =>
+              ProvingFailed: ({ byLedger, message, reason, retry }) =>
                 Effect.andThen(
                   Effect.andThen(Effect.logWarning(message), host.failed(lease, reason, retry)),
                   // If the inputs cannot succeed, the host is not at fault.
-                  retry ? rest(message) : Effect.void
+                  !retry ? Effect.void : byLedger === true ? rest(lease.attempt) : countFailure(message)
                 ),
-              OutputInvalid: ({ message }) => Effect.andThen(Effect.logWarning(message), rest(message))
+              OutputInvalid: ({ message }) => Effect.andThen(Effect.logWarning(message), countFailure(message))
             }),
             Effect.onInterrupt(() => host.giveBack([lease])),
             Effect.ensuring(change(({ running }) => ({ running: running - 1 })))

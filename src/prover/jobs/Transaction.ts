@@ -10,22 +10,27 @@ import { putOutputs } from "./JobRows.ts"
 import type { AttemptOutcome, JobSpec, JobState } from "./Jobs.ts"
 import { whyGivenUp } from "./Quarantine.ts"
 
-/** The columns of a job that reports and submissions may change. */
+/** The columns of a job that reports and submissions look at. */
 export interface Standing {
   readonly id: string
   readonly seq: number
   state: JobState
   reason: string
-  priority: number
+  readonly priority: number
   /** Number of the newest attempt, which may still be running. */
-  attempts: number
+  readonly attempts: number
   /** Number of failed or lost attempts. If it is not zero, the transaction checks whether to quarantine the job. */
   troubles: number
   /** The session that holds the job, or held it last. */
-  session: string | null
+  readonly session: string | null
   /** The session and attempt that ended it. */
   ended_by: string | null
 }
+
+/** The columns that `flush` writes, with their types. */
+const written = { state: "text", reason: "text", troubles: "int4", ended_by: "text" } as const
+
+type Change = Partial<Pick<Standing, keyof typeof written>>
 
 /** The output of a job. */
 export interface Output {
@@ -83,7 +88,7 @@ export class Transaction {
     }
   })
 
-  change(row: Standing, to: Partial<Omit<Standing, "id" | "seq">>): void {
+  change(row: Standing, to: Change): void {
     Object.assign(row, to)
     this.changed.add(row)
     if (to.state === "ready") this.noteReady()
@@ -91,7 +96,7 @@ export class Transaction {
   }
 
   /** Ends a job's running attempt. `to` is the job's new state. */
-  endAttempt(row: Standing, outcome: AttemptOutcome, reason: string, to: Partial<Omit<Standing, "id" | "seq">>): void {
+  endAttempt(row: Standing, outcome: AttemptOutcome, reason: string, to: Change): void {
     this.ends.push({ job: row.id, number: row.attempts, outcome, reason })
     const troubles = outcome === "failed" || outcome === "lost" ? row.troubles + 1 : row.troubles
     if (troubles > row.troubles) this.troubled.add(row)
@@ -141,9 +146,8 @@ export class Transaction {
   })
 
   private writeRows(rows: ReadonlyArray<Standing>) {
-    const columns = { id: "text", state: "text", reason: "text", troubles: "int4", ended_by: "text" } as const
     return this.sql`UPDATE jobs SET state = given.state, reason = given.reason, troubles = given.troubles, ended_by = given.ended_by
-      FROM ${jsonRows(this.sql, columns, rows)} WHERE jobs.id = given.id`
+      FROM ${jsonRows(this.sql, { id: "text", ...written }, rows)} WHERE jobs.id = given.id`
   }
 
   /** The news to publish after the commit. */

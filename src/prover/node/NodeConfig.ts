@@ -77,6 +77,10 @@ export const ProvingConfig = Schema.Struct({
   developmentKeys: field("Accept development keys on a testnet whose deployment does, too", defaulting(Schema.Boolean, false)),
   workers: field("Make this many proofs at once", defaulting(natural, 1)),
   niceness: field("Leave CPU time to other programs: 0 to 19", defaulting(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 19 })), 0)),
+  timeLimit: field(
+    "End a job that reports no progress for this long (default: by its system)",
+    Schema.optionalKey(FiniteDuration.check(Schema.makeFilter((limit) => Duration.isPositive(limit) || "a duration above 0")))
+  ),
   /** Only hosts that accept big jobs get them. */
   bigFrom: field("Count a block's job as big from this much prover gas on", defaulting(ProverGas, defaultBigFrom)),
   command: program("Prove with this program, which takes rapidsnark's arguments", Schema.optionalKey(Schema.String))

@@ -57,7 +57,7 @@ export type RunningProof = typeof RunningProof.Type
 export class PoolStatus extends Schema.Class<PoolStatus>("lignum/PoolStatus")({
   /** Number of concurrent proofs on all hosts that accept jobs. */
   capacity: Schema.Int,
-  hosts: Schema.Array(Schema.Struct({ name: Schema.String, slots: Schema.Int, draining: Schema.Boolean })),
+  hosts: Schema.Array(Schema.Struct({ name: Schema.String, slots: Schema.Int, forUpdates: Schema.optionalKey(Schema.Int), draining: Schema.Boolean })),
   running: Schema.Array(RunningProof),
   /** Jobs that wait for a host. */
   waiting: Schema.Int,
@@ -141,7 +141,7 @@ const statusOf = (view: JobsView): PoolStatus => {
   const capacity = hosts.reduce((sum, { can, draining }) => sum + (draining ? 0 : can.slots - (can.forUpdates ?? 0)), 0)
   return new PoolStatus({
     capacity,
-    hosts: hosts.map(({ can: { slots }, draining, name }) => ({ name, slots, draining })),
+    hosts: hosts.map(({ can: { forUpdates = 0, slots }, draining, name }) => ({ name, slots, ...(forUpdates > 0 && { forUpdates }), draining })),
     running: runningProofs(view),
     waiting: counts.ready,
     quarantined: counts.quarantined,

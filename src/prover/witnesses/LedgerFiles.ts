@@ -20,8 +20,8 @@ import { retry } from "../../platform/telemetry/Retry.ts"
 /** Delays between downloads that break. They are longer than for other questions, which cost less. */
 const downloadAgain = { first: "500 millis", longest: "30 seconds" } as const
 
-/** How long the alarm about a refused file lasts, unless the right file comes. Another prover may prove its block. */
-const refusalAlarm = Duration.minutes(30)
+/** How long the alarm about a refused file lasts, unless the right file comes. Another prover may prove its block. Each attempt renews it. */
+const refusalAlarm = Duration.minutes(5)
 
 /** Keeps a download until the caller's scope closes, but deletes a failed one at once. */
 const attempt = Effect.fnUntraced(function*(options: DownloadOptions, header: Header, file: WitnessFileRef) {
@@ -41,7 +41,7 @@ const fetchCurrent = (options: DownloadOptions, header: Header, file: WitnessFil
       const now = yield* (yield* LedgerSource).witness(header.number)
       if (now.header.hash !== header.hash) {
         const reason = "the ledger has replaced the block, and its witness file with it"
-        return yield* new ProvingFailed({ subject: `block ${header.number}`, reason, retry: true })
+        return yield* new ProvingFailed({ subject: `block ${header.number}`, reason, retry: true, byLedger: true })
       }
       if (now.file === undefined || Equal.equals(now.file, file)) return yield* refusal
       return yield* attempt(options, header, now.file)
@@ -53,7 +53,8 @@ const asFailure = ({ number }: Header) => (error: DownloadError | ProvingFailed)
   error._tag === "ProvingFailed" ? error : new ProvingFailed({
     subject: `block ${number}`,
     reason: error.message,
-    retry: error._tag !== "FileRefused" || error.condition._tag !== "WitnessFileTooLarge"
+    retry: error._tag !== "FileRefused" || error.condition._tag !== "WitnessFileTooLarge",
+    byLedger: error._tag !== "WriteFailed"
   })
 
 /** For a command: fails if the ledger is out of reach. */

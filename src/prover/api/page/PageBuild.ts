@@ -26,7 +26,7 @@ export class PageNotBuilt extends Schema.TaggedError<PageNotBuilt>()("PageNotBui
 const hashSources = async (): Promise<string> => {
   const files = [
     ...(await fs.readdir(sources)).sort().map((name) => path.join(sources, name)),
-    ...["src/prover/api/afterChange.ts", "package-lock.json"].map((name) => path.join(packageRoot, name))
+    ...["src/prover/api/afterChange.ts", "src/prover/api/Workers.ts", "package-lock.json"].map((name) => path.join(packageRoot, name))
   ]
   const hash = createHash("sha256")
   for (const file of files) hash.update(`${path.basename(file)}\n`).update(await fs.readFile(file))

@@ -7,6 +7,7 @@ import { earnings, node, peers, price, scene, settling, type State, work } from 
 import { clockTime, count, countdown, ether, sentence, short, shortAddress, whole } from "./Format.ts"
 import { shares } from "./Scene.ts"
 import { Prover } from "./Species.tsx"
+import { countWorkers } from "../../Workers.ts"
 
 const Panel = ({ children, title }: { readonly title: string; readonly children: ComponentChildren }) => (
   <section class="panel">
@@ -181,12 +182,11 @@ export const WorkPanel = () => {
         <Waiting />
       </Panel>
     )
-  const slots = now.hosts.reduce((sum, host) => sum + host.slots, 0)
-  const busy = now.hosts.reduce((sum, host) => sum + host.busy, 0)
+  const { all, busy } = countWorkers(now)
   return (
     <Panel title="Proving">
       <p class="figure">
-        {busy} <span class="unit">of {count(slots, "worker")} busy</span>
+        {busy} <span class="unit">of {count(all, "worker")} busy</span>
       </p>
       <ul class="running">{now.running.map((job) => <Running key={`${job.kind}${job.block}`} {...job} />)}</ul>
       <dl>
@@ -208,10 +208,10 @@ export const WorkPanel = () => {
             <dd>{count(now.quarantined, "job")} failed too often. `lignum jobs list` shows why.</dd>
           </>
         )}
-        {now.hosts.length > 1 && now.hosts.map(({ busy, draining, name, slots }) => (
+        {now.hosts.length > 1 && now.hosts.map(({ busy, draining, forUpdates = 0, name, slots }) => (
           <>
             <dt>{name}</dt>
-            <dd>{busy} of {slots} busy{draining && ", stops soon"}</dd>
+            <dd>{Math.min(busy, slots - forUpdates)} of {slots - forUpdates} busy{draining && ", stops soon"}</dd>
           </>
         ))}
       </dl>

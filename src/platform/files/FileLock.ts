@@ -1,0 +1,36 @@
+/**
+ * SQLite's lock on an empty database. The system releases it when its process ends, even if the
+ * process is killed.
+ */
+import { writeFileSync } from "node:fs"
+import { DatabaseSync } from "node:sqlite"
+
+export interface FileLock {
+  close(): void
+}
+
+const sqliteBusy = 5
+
+/** Makes the file unless it exists. SQLite would not say why it cannot. Closing a file that exists would drop this process's lock on it. */
+const create = (file: string): void => {
+  try {
+    writeFileSync(file, "", { flag: "wx" })
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error
+  }
+}
+
+/** Returns the lock, or undefined while another holder has it. Throws if it fails for any other reason. */
+export const tryLockFile = (file: string): FileLock | undefined => {
+  create(file)
+  const database = new DatabaseSync(file, { timeout: 0 })
+  try {
+    // A journal on the disk would need room there.
+    database.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE")
+    return database
+  } catch (error) {
+    database.close()
+    if ((error as { readonly errcode?: number }).errcode === sqliteBusy) return undefined
+    throw error
+  }
+}

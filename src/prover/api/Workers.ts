@@ -1,0 +1,10 @@
+interface Work {
+  readonly hosts: ReadonlyArray<{ readonly slots: number; readonly forUpdates?: number }>
+  readonly running: ReadonlyArray<{ readonly kind: string }>
+}
+
+/** Counts the workers that the operator has configured. The slots for the proofs that L1 verifies are none of them. */
+export const countWorkers = ({ hosts, running }: Work): { readonly all: number; readonly busy: number } => {
+  const all = hosts.reduce((sum, { forUpdates = 0, slots }) => sum + slots - forUpdates, 0)
+  return { all, busy: Math.min(all, running.filter(({ kind }) => kind !== "submission").length) }
+}

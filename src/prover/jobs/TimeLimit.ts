@@ -1,0 +1,53 @@
+/**
+ * Ends a job that hangs, with any kind of prover (ND-4). The limit is on the time without a report
+ * of progress, so a proof that keeps reporting may take any time.
+ */
+import { Duration, Effect, Option, Queue } from "effect"
+import { type OnProgress, type ProofSystem, ProvingFailed, usualTimeLimit } from "../../proofs/ProofSystem.ts"
+import { WitnessFiles } from "../../proofs/WitnessFile.ts"
+
+/** The most times that a default limit doubles. */
+const mostDoublings = 3
+
+/**
+ * The limit of an attempt. A default doubles with each further attempt, in case the proof was only slow.
+ *
+ * @param configured the setting `proving.timeLimit`
+ */
+export const timeLimitOf = (
+  configured: Duration.Duration | undefined,
+  system: ProofSystem["Service"] | undefined,
+  attempt: number
+): Duration.Duration => configured ?? Duration.times(system?.timeLimit ?? usualTimeLimit, 2 ** Math.min(attempt - 1, mostDoublings))
+
+/** Runs a job's work, and interrupts it when it has reported no progress for `limit`. */
+export const withTimeLimit = Effect.fnUntraced(function*<A>(
+  { limit, subject }: { readonly subject: string; readonly limit: Duration.Duration },
+  onProgress: OnProgress,
+  work: (onProgress: OnProgress) => Effect.Effect<A, ProvingFailed>
+): Effect.fn.Return<A, ProvingFailed> {
+  /** After each sign of life, the time until the next one. */
+  const signs = yield* Queue.sliding<Duration.Duration>(1)
+  // A proof that waits for its turn is not at fault.
+  const forTurn = Duration.max(limit, usualTimeLimit)
+  const hear: OnProgress = (progress) => Effect.andThen(Queue.offer(signs, progress.stage.startsWith("waiting") ? forTurn : limit), onProgress(progress))
+
+  const expiry = Effect.gen(function*() {
+    let allowed = limit
+    while (true) {
+      const next = yield* Effect.timeoutOption(Queue.take(signs), allowed)
+      if (Option.isNone(next)) break
+      allowed = next.value
+    }
+    const reason = `it was ended after ${Duration.format(allowed)} without progress; \`proving.timeLimit\` can allow more`
+    return yield* new ProvingFailed({ subject, reason, retry: true })
+  })
+
+  // The download of a witness file has limits and alarms of its own.
+  const working = Effect.updateService(work(hear), WitnessFiles, (fetch) => (header, file) =>
+    Queue.offer(signs, Duration.infinity).pipe(
+      Effect.andThen(fetch(header, file)),
+      Effect.ensuring(Queue.offer(signs, limit))
+    ))
+  return yield* Effect.raceFirst(working, expiry)
+})
