@@ -2,7 +2,7 @@
  * Reports a failure that lasts. `Retry.ts` uses it, and so does a loop that polls or that changes
  * its request after a failure.
  */
-import { Clock, Duration, Effect, Option } from "effect"
+import { Cause, Clock, Duration, Effect, Option } from "effect"
 import { type Condition, subjectOf } from "../../domain/Condition.ts"
 import { excerpt } from "../errors/Excerpt.ts"
 import { innermostReason } from "../errors/InnermostReason.ts"
@@ -26,10 +26,12 @@ export interface LastingFailure<E> {
   readonly isOn: () => boolean
 }
 
-const reminderInterval = Duration.toMillis(Duration.minutes(10))
+/** The milliseconds until the log has a failure again: the same one, or another one. */
+const reminders = { same: 60 * 60_000, other: 10 * 60_000 }
 
 /** An error in one line. Many errors only say what failed, and their cause says why. */
 export const describeError = (error: unknown): string => {
+  if (Cause.isCause(error)) return describeError(Cause.squash(error))
   const outer = error instanceof Error ? error.message : ""
   const inner = innermostReason(error)
   return excerpt(outer.includes(inner) ? outer : outer === "" ? inner : `${outer}: ${inner}`)
@@ -42,7 +44,7 @@ class Tracker<E> implements LastingFailure<E> {
   /** Keeps this loop's alarm apart from those of others with the same condition. */
   readonly #finder = `loop ${++finders}`
   #failingSince: number | undefined
-  #loggedAt: number | undefined
+  #logged: { readonly at: number; readonly failure: string } | undefined
   #raised: { readonly alarms: Alarms["Service"]; readonly condition: Condition } | undefined
 
   constructor(report: FailureReport<E>) {
@@ -60,15 +62,16 @@ class Tracker<E> implements LastingFailure<E> {
       const alarms = yield* Effect.serviceOption(Alarms)
       if (condition !== undefined && Option.isSome(alarms)) return yield* this.#raise(alarms.value, condition)
       yield* this.#endAlarm()
-      if (this.#loggedAt !== undefined && now - this.#loggedAt < reminderInterval) return
-      this.#loggedAt = now
+      const last = this.#logged
+      if (last !== undefined && now - last.at < (last.failure === failure ? reminders.same : reminders.other)) return
+      this.#logged = { at: now, failure }
       yield* Effect.logWarning(`cannot ${what}, and keeps trying: ${failure}`)
     })
 
   readonly clear = Effect.suspend(() => {
     if (this.#failingSince === undefined) return Effect.void
-    const logged = this.#loggedAt !== undefined
-    this.#failingSince = this.#loggedAt = undefined
+    const logged = this.#logged !== undefined
+    this.#failingSince = this.#logged = undefined
     const ended = this.#endAlarm()
     return logged ? Effect.andThen(ended, Effect.logInfo(`no longer waits to ${this.#report.what}`)) : ended
   })

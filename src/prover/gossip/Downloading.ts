@@ -2,13 +2,14 @@
  * Fetches the file of an announced proof. The announcer is asked first. If it fails or is slow, other peers are
  * asked beside it, because every peer that has verified a proof serves it. This part does not depend on the network.
  */
-import { Duration, Effect, Exit, Fiber, Option, Random, Schedule } from "effect"
+import { Duration, Effect, Exit, Fiber, Option, Random } from "effect"
 import type { Proof } from "../../domain/Proof.ts"
 import { describeFile } from "../../proofs/ProofFiles.ts"
 import { AnswerFailed } from "./Fetching.ts"
 import { type FileRequest, fileRequest } from "./Messages.ts"
 import type { PeerScores } from "./PeerScores.ts"
 import type { PeerId } from "./ProofGossip.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
 
 /** How long one peer has a download to itself. */
 const patience = Duration.seconds(5)
@@ -68,7 +69,9 @@ export class Download {
 
   /** None if no peer sends the file. */
   run(): Effect.Effect<Option.Option<Delivery>> {
-    const others = (isFirstOpen: () => boolean) => Effect.retry(this.#fromOthers(), { while: isFirstOpen, schedule: Schedule.spaced(roundPause) })
+    const others = (isFirstOpen: () => boolean) =>
+      // The announcer may send a large file for a long time, and other peers need not have it.
+      retry(this.#fromOthers(), { what: "fetch a proof from other peers", pause: roundPause, while: isFirstOpen, reportAfter: "1 hour" })
     return hedged(this.#from(this.#announcer), others).pipe(
       Effect.option,
       Effect.tap((delivery) => Effect.sync(() => this.#judgeAnnouncer(Option.isSome(delivery))))

@@ -8,9 +8,17 @@ import type { RollupState } from "../../chains/l1/RollupState.ts"
 import { allSystems } from "../../proofs/ProofSystem.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
+import { retry, type RetryOptions } from "../../platform/telemetry/Retry.ts"
 
 /** What the validators decided about the state update. */
 export type Office = Pick<RollupState, "predecessors" | "successor" | "switchedOff">
+
+const asking: RetryOptions<L1Unavailable> = {
+  what: "ask L1 which proofs it takes",
+  pause: "15 seconds",
+  reportAfter: "5 minutes",
+  alarm: ({ message }) => ({ _tag: "L1Unavailable", reason: message })
+}
 
 /** Asks L1 when the validators have decided about the state update. */
 export const followOffice = Effect.fnUntraced(function*(ask: (office: Office) => Effect.Effect<void, L1Unavailable>) {
@@ -19,7 +27,7 @@ export const followOffice = Effect.fnUntraced(function*(ask: (office: Office) =>
     Stream.map(({ predecessors, successor, switchedOff }): Office => ({ predecessors, successor, switchedOff })),
     Stream.changesWith((left, right) => Equal.equals(left, right)),
     // A provider that is behind may answer for the state before the change. So the node asks again, also without one.
-    Stream.switchMap((office) => Stream.fromEffectSchedule(Effect.retry(ask(office), Schedule.spaced("15 seconds")), Schedule.spaced("5 minutes"))),
+    Stream.switchMap((office) => Stream.fromEffectSchedule(retry(ask(office), asking), Schedule.spaced("5 minutes"))),
     Stream.runDrain
   )
 })

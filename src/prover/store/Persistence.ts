@@ -1,12 +1,10 @@
 /**
  * Retries database requests while the server is down or the disk is full.
  */
-import { Cause, type Duration, Effect, Schedule } from "effect"
+import { Cause, type Duration, Effect } from "effect"
 import { SqlError } from "effect/sql"
 import { measureDatabase } from "../../platform/telemetry/Measures.ts"
-
-/** The delays between retries. Work resumes at most `longest` after the database is back. */
-const backoffTo = (longest: Duration.Input) => Schedule.min([Schedule.exponential("20 millis"), Schedule.spaced(longest)])
+import { retry } from "../../platform/telemetry/Retry.ts"
 
 /** The database error that an error is, or that caused it. */
 const sqlErrorOf = (error: unknown): SqlError.SqlError | undefined =>
@@ -38,8 +36,10 @@ export const makePersistence = (whyNow: (error: SqlError.SqlError) => string | u
         const me = {}
         return work.pipe(
           Effect.sandbox,
-          Effect.retry({
-            schedule: backoffTo(longestPause),
+          retry({
+            what: "use the database",
+            pause: { first: "20 millis", longest: longestPause },
+            alarm: () => ({ _tag: "DatabaseUnavailable", reason: waiting.get(me)! }),
             while: (cause) => {
               const error = Cause.hasInterrupts(cause) ? undefined : errorIn(cause)
               const reason = error && whyNow(error)
