@@ -14,6 +14,7 @@ import { layerNetwork, MemoryNetwork } from "../../src/laboratory/MemoryGossip.t
 import { messageCodec, proofMessage } from "../../src/prover/gossip/Messages.ts"
 import { ProofGossip } from "../../src/prover/gossip/ProofGossip.ts"
 import { ProofExchange } from "../../src/prover/roles/ProofExchange.ts"
+import { TreePlanner } from "../../src/prover/roles/TreePlanner.ts"
 import { makeOperator } from "../../src/laboratory/EagerOperator.ts"
 import { type Operator, type OperatorOptions } from "../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"
@@ -54,7 +55,11 @@ describe("merged proofs", () => {
         const { leaf = 0n, merge = 0n } = yield* creditsOf(account)
         assert.isTrue(leaf > 0n && merge > 0n, `${account} was paid ${leaf} wei for blocks and ${merge} wei for merges`)
       }
-      for (const operator of operators) yield* assertSound(operator)
+      for (const operator of operators) {
+        yield* assertSound(operator)
+        const [{ provers }] = yield* Stream.runCollect(Stream.take(Context.get(operator.roles, TreePlanner).changes(), 1))
+        assert.deepStrictEqual(provers.map(({ capacity }) => capacity), [1, 1], "no hint counts the slot for updates")
+      }
     }).pipe(Effect.provide(Layer.merge(
       worldOf("merges", { provers: accounts, ledger: { blockTime: Duration.minutes(1), checkpointInterval: 4, length: 16 } }),
       layerNetwork()

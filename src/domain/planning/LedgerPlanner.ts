@@ -273,6 +273,7 @@ export class LedgerPlanner {
         work.to - work.from === 1 && this.#isQuarantined(work) ? [BlockNumber.make(work.to)] : []
       ),
       strategy: this.#settings.strategy,
+      capacity: this.#hosts.capacity,
       provers: planner.members(now),
       elsewhere: planner.elsewhere.map(({ prover, ...range }) => ({ prover, ...blockNumbers(range) })),
       reservationPrice: this.#reservationPrice,

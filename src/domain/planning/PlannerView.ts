@@ -27,6 +27,8 @@ export class PlannerView extends Schema.Class<PlannerView>("lignum/PlannerView")
   /** Quarantined blocks, which wait for the operator (ND-4). */
   quarantined: Schema.Array(BlockNumber),
   strategy: StrategyName,
+  /** How many proofs this operator's hosts make at once. Absent in the view of an older host. */
+  capacity: Schema.optionalKey(Schema.Int),
   /** The provers that share the work, including this node, with their assumed number of concurrent proofs. */
   provers: Schema.Array(Schema.Struct({ prover: Address, capacity: Schema.Int })),
   /** What other provers say that they are proving. */

@@ -6,6 +6,7 @@ import { Clock, Context, Duration, Effect, Layer, Option, Queue, Random, Schema,
 import { Rpc, RpcGroup } from "effect/rpc"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { Address } from "../../domain/Hash.ts"
+import type { PlannerView } from "../../domain/planning/PlannerView.ts"
 import type { Proof } from "../../domain/Proof.ts"
 import { maxAnswerProofs } from "../gossip/Fetching.ts"
 import { HintSigner } from "../gossip/HintSignature.ts"
@@ -62,6 +63,15 @@ const peersNote = "peers"
 
 const hashesOf = ({ statement }: Proof) => statement.leaves.map(({ blockHash }) => blockHash)
 
+/**
+ * The atoms beyond the tip that this node works on, and how many it could. Peers divide the work by that number, and take the node for idle
+ * while it names fewer atoms. So it is the planner's own, without the slot that a host keeps for updates.
+ */
+const hintedWork = ({ capacity = 1, running, tip }: PlannerView): { readonly atoms: ReadonlyArray<HintedAtom>; readonly capacity: number } => {
+  const atoms = running.flatMap(({ from, to }) => to > tip.number ? [{ from, to }] : []).slice(0, maxCapacity)
+  return { atoms, capacity: Math.min(Math.max(capacity, atoms.length, 1), maxCapacity) }
+}
+
 export class ProofExchange extends Context.Service<ProofExchange, RoleShape<typeof ProofExchangeRpcs>>()("lignum/ProofExchange") {
   /** Client of the role through the transport, in this or another process. */
   static readonly layerRemote: Layer.Layer<ProofExchange, never, RoleTransport> = connectRole("proof-exchange", ProofExchangeRpcs, ProofExchange)
@@ -71,7 +81,7 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
     Effect.gen(function*() {
       const gossip = yield* ProofGossip
       const planner = yield* TreePlanner
-      const { capacity, id } = yield* ProofSystem
+      const { id } = yield* ProofSystem
       const store = yield* Store
       const fibers = yield* RoleFibers
       const options = yield* ExchangeOptions
@@ -173,12 +183,8 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
         if (accepted > 0) yield* SubscriptionRef.update(counts, (all) => ({ ...all, fetched: all.fetched + accepted }))
       })
 
-      const mostAtoms = Math.min(capacity, maxCapacity)
-      /** The atoms beyond the tip that this node works on. */
       const work = planner.changes().pipe(
-        Stream.map(({ running, tip }) =>
-          running.flatMap(({ from, to }): ReadonlyArray<HintedAtom> => (to > tip.number ? [{ from, to }] : [])).slice(0, mostAtoms)
-        ),
+        Stream.map(hintedWork),
         Stream.changesWith((left, right) => JSON.stringify(left) === JSON.stringify(right))
       )
       const hintLifetime = Duration.toMillis(Duration.fromInputUnsafe(options.hintLifetime))
@@ -193,10 +199,10 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
           Stream.filter(() => isRegistered(prover)),
           // Peers accept hints at a limited rate, so only the newest one is kept.
           Stream.buffer({ capacity: 1, strategy: "sliding" }),
-          Stream.runForEach((atoms) =>
+          Stream.runForEach(({ atoms, capacity }) =>
             Effect.gen(function*() {
               const issuedAt = Math.floor(yield* Clock.currentTimeMillis)
-              yield* gossip.publish(sign({ capacity: mostAtoms, atoms, issuedAt, expiresAt: issuedAt + hintLifetime }))
+              yield* gossip.publish(sign({ capacity, atoms, issuedAt, expiresAt: issuedAt + hintLifetime }))
               usedUntil = hintPace.after(usedUntil, issuedAt)
               yield* Effect.sleep(Duration.millis(Math.max(hintPace.next(usedUntil) - issuedAt, 1)))
             })
