@@ -20,6 +20,15 @@ describe("OC-3: the race of provers that do not talk first", () => {
     assert.deepStrictEqual([run({ capacities: [1] }).ratio, run({ capacities: [1], mergeUpTo: 16 }).waste], [1, 0])
   })
 
+  it("takes slow blocks in their order, so that none waits behind a long proof", () => {
+    const blocks = backlog(30).map((block, i) => ({ ...block, work: i === 7 ? 300_000 : 50_000 + 1_777 * (i % 11) }))
+    const { provenAt, waste } = run({ capacities: [1, 1, 1], blocks })
+    const begunAt = provenAt.map((at, i) => 1_000 * at - blocks[i].work)
+    // A holder that is expected to finish about now keeps its block.
+    for (let i = 1; i < blocks.length; i++) assert.isAtLeast(begunAt[i], begunAt[i - 1] - 10_000, `block ${i + 1}`)
+    assert.isBelow(waste, 0.01)
+  })
+
   it("the naive race wastes what all but one do", () => {
     const { ratio, waste } = run({ strategy: "greedy", blocks: backlog(20) })
     assert.deepStrictEqual([ratio, waste], [10, 0.9])

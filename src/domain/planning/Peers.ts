@@ -280,6 +280,20 @@ export class Peers {
     return peer?.idleSince !== undefined && !peer.letsWait
   }
 
+  /** How long this node's proofs usually take; undefined before its first one. */
+  get usualTime(): number | undefined {
+    return this.#pace.expect(0n)
+  }
+
+  /** Whether all workers of a peer are busy, and none of them is expected to finish about now. */
+  isBusy(prover: Address, now: number): boolean {
+    const peer = this.#peers.get(prover)
+    if (peer === undefined || peer.idleSince !== undefined || peer.claims.size === 0) return false
+    return Array.from(peer.claims.values()).every(({ range, since, withdrawnAt }) =>
+      withdrawnAt !== undefined || Math.abs(since + this.#timeFor(this.#atoms.proverGas(range), peer) - now) > this.#rules.grace
+    )
+  }
+
   /**
    * The provers that take part, including this node. A prover without a delivered proof counts as one that runs one job at a time. The
    * same holds for this node, because its peers count it so. The array stays the same one until a member changes.

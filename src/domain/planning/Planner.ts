@@ -335,6 +335,8 @@ export class Planner<P extends Piece> {
       rendezvous: this.#rendezvous,
       grace: this.#rules.grace,
       idle: () => this.#idle,
+      usualTime: this.#peers.usualTime,
+      isBusy: (prover) => this.#peers.isBusy(prover, now),
       atoms: (horizon) => this.#atoms(horizon),
       leftSince: (range) => this.#leftSince.get(atomKey(range)) ?? now,
       claim: (range) => this.#peers.claims(range, now)[0],

@@ -52,8 +52,18 @@ interface Left<P extends Piece> {
 }
 
 /**
+ * Whether this node takes a busy holder's block at once, before later blocks of its own. Then blocks are proven in their order, as by one
+ * queue. It is safe only if workers become free so seldom that each hears what the one before has taken.
+ */
+const takesInOrder = <P extends Piece>(situation: PlanningSituation<P>, { atom, holder }: Left<P>): boolean => {
+  const { grace, idle, isBusy, me, rendezvous, usualTime = 0 } = situation
+  return atom.kind === "block" && usualTime / rendezvous.capacity >= 2 * grace && isBusy?.(holder) === true &&
+    comeBefore(me, atom, idle(), holder) === 0
+}
+
+/**
  * Takes the atoms that are assigned to this node by rendezvous, the most critical first. Others are left to their holders, unless these
- * fall two rounds behind.
+ * fall two rounds behind, or {@link takesInOrder} holds.
  *
  * An idle node helps with atoms whose holders are busy, that idle holders do not start, or that a peer has claimed for too long. Helpers
  * start one after the other, so that the next one hears of the first. So every atom is taken eventually, however many provers die or lie.
@@ -95,6 +105,9 @@ const rendezvous: Strategy = {
         const isMyTurn = claim.turn !== undefined && comeBefore(me, atom, members, claim.prover) === claim.turn % (members.length - 1)
         if (isMyTurn) overdue.push({ atom, take: true, reason: { _tag: "Overdue", holder: claim.prover } })
         yield { atom, take: false, reason: inFlight(claim) }
+      } else if (holder !== me && takesInOrder(situation, { atom, holder })) {
+        wanted++
+        yield { atom, take: true, reason: { _tag: "Helps", holder } }
       } else if (holder !== me) {
         left = [...left, { atom, holder }]
         yield { atom, take: false, reason: { _tag: "LeftTo", holder } }

@@ -105,6 +105,10 @@ export interface PlanningSituation<P extends Piece = Piece> {
   readonly rendezvous: Rendezvous
   /** The members that report spare capacity, and this node. */
   readonly idle: () => ReadonlyArray<Member>
+  /** How long this node's proofs usually take. Undefined before its first one. */
+  readonly usualTime?: number | undefined
+  /** Whether all workers of a peer are busy, and none of them is expected to finish about now. */
+  readonly isBusy?: (prover: Address) => boolean
   /** How long to wait for a holder before others help, and between one helper and the next. */
   readonly grace: number
 }
