@@ -54,7 +54,13 @@ export const modelSnapshot = (
         ? Effect.succeed(blocks.slice(0, number + 1))
         : Effect.fail(new L1Unavailable({ operation: "stateAt", reason: "the block was replaced" })))
   return {
-    stateAt: (block) => Effect.map(upTo(block), (blocks) => stateOf(blocks.at(-1)!.state, block.timestamp, account, validatorsAfter(blocks))),
-    recordsAt: (block, ids) => Effect.map(upTo(block), (blocks) => ids.map((id) => blocks.at(-1)!.state.registry.records.get(id) ?? unregistered))
+    stateAt: Effect.fnUntraced(function*(block) {
+      const blocks = yield* upTo(block)
+      return stateOf(blocks.at(-1)!.state, block.timestamp, account, validatorsAfter(blocks))
+    }),
+    recordsAt: Effect.fnUntraced(function*(block, ids) {
+      const { records } = (yield* upTo(block)).at(-1)!.state.registry
+      return ids.map((id) => records.get(id) ?? unregistered)
+    })
   }
 }

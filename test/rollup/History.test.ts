@@ -100,7 +100,7 @@ for (const answer of prunedAnswers) {
 
         const month = yield* run("rewards")
         assert.deepStrictEqual([month.code, month.stdout], [2, ""])
-        assert.match(month.stderr, /lacks old logs: it is only known to have those from block \d+ on .* --days 2$/m)
+        assert.match(month.stderr, /lacks old logs: it is known to have those from block \d+ on .* --days 2$/m)
         assert.match((yield* run("rewards", "--days", "2")).stdout, /credited nothing in the last 2 days/)
         assert.match((yield* run("rewards", "--l1-url", l1)).stdout, /credited nothing in the last 30 days/)
         assert.match((yield* run("doctor")).stdout, /✓ the logs on L1: the L1 provider lacks old logs/)

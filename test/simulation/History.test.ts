@@ -25,7 +25,7 @@ const pruned = (answer: "an error" | "an empty list") => (port: L1["Service"]): 
   const unlessOlder = <A>(blocks: number, number: number, ask: Effect.Effect<A, L1Unavailable>) =>
     Effect.flatMap(
       l1.latest,
-      (latest) => number < latest.number - blocks ? new L1Unavailable({ operation: "a request", reason: "pruned history unavailable" }) : ask
+      (latest) => number < latest.number - blocks ? new L1Unavailable({ operation: "a request", reason: "it is pruned", historyMissing: true }) : ask
     )
   return {
     ...l1,
@@ -103,24 +103,28 @@ for (const answer of ["an error", "an empty list"] as const) {
         assert.deepStrictEqual(codes, new Set())
       }).pipe(Effect.provide(world(answer))))
 
-    virtual("a running prover goes on after its provider was away for longer", () =>
-      Effect.gen(function*() {
-        let isAway = false
-        const provider = (port: L1["Service"]) =>
-          mapRequests(
-            pruned(answer)(port),
-            (operation, request) => Effect.suspend(() => isAway ? new L1Unavailable({ operation, reason: "the quota is used up" }) : request)
-          )
-        const [node, rival] = [yield* makeOperator({ name: "alice", account: simulatedAccount(1), provider }), yield* operator(2)]
-        const codes = yield* watch(node)
-        yield* Effect.all([node.start, settlesAgain, pass(30)])
-        isAway = true
-        yield* Effect.all([rival.start, settlesAgain, rival.stop, age])
-        isAway = false
-        yield* Effect.all([settlesAgain, pass(30)])
-        yield* assertSound(node)
-        assert.deepStrictEqual([codes.has("MoneyDiffers"), yield* alarmsOf(node)], [false, []])
-      }).pipe(Effect.provide(world(answer))))
+    for (const refused of ["events", "everything"])
+      virtual(`a running prover goes on after its provider refused ${refused} for longer`, () =>
+        Effect.gen(function*() {
+          let isAway = false
+          const provider = (port: L1["Service"]) =>
+            mapRequests(
+              pruned(answer)(port),
+              (operation, request) =>
+                Effect.suspend(() =>
+                  isAway && [operation, "everything"].includes(refused) ? new L1Unavailable({ operation, reason: "the quota is used up" }) : request
+                )
+            )
+          const [node, rival] = [yield* makeOperator({ name: "alice", account: simulatedAccount(1), provider }), yield* operator(2)]
+          const codes = yield* watch(node)
+          yield* Effect.all([node.start, settlesAgain, pass(30)])
+          isAway = true
+          yield* Effect.all([rival.start, settlesAgain, rival.stop, age])
+          isAway = false
+          yield* Effect.all([settlesAgain, pass(30)])
+          yield* assertSound(node)
+          assert.deepStrictEqual([codes.has("MoneyDiffers"), yield* alarmsOf(node)], [false, []])
+        }).pipe(Effect.provide(world(answer))))
   })
 }
 

@@ -5,10 +5,10 @@ import { Array, Effect, Option } from "effect"
 import { signalOne } from "../../domain/Block.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import type { Books, VaultBalances } from "../../domain/contracts/Audit.ts"
-import { type Address, toHex32, TransactionHash } from "../../domain/Hash.ts"
+import { type Address, type CheckpointId, toHex32, TransactionHash } from "../../domain/Hash.ts"
 import type { LedgerSource, LedgerUnavailable } from "../ledger/LedgerSource.ts"
 import type { ContractState } from "./ContractState.ts"
-import { CheckpointsReverted, type L1Event, L1Position } from "./Events.ts"
+import { CheckpointsReverted, type L1Event, L1Position, type StateUpdated } from "./Events.ts"
 import type { L1, L1Block, L1Unavailable } from "./L1.ts"
 import { type CheckpointUnknown, endsWithRevert, findLiveChain, type LiveChain } from "./LiveChain.ts"
 import { kept, type RedundancyTurn, type RollupState, type SeenRevert, type SeenUpdate } from "./RollupState.ts"
@@ -37,18 +37,25 @@ const recentEvents = Effect.fnUntraced(function*(
   return []
 })
 
+/** The first checkpoint that continues an update. The update may name more than it needs. */
+const continuationOf = ({ continuedBy, to }: StateUpdated, known: ReadonlyMap<CheckpointId, Checkpoint>) => {
+  let first: Checkpoint | undefined
+  for (let at = known.get(continuedBy); at !== undefined && at.number >= to.number; at = known.get(at.parent)) {
+    first = at
+  }
+  return first
+}
+
 /** The updates among some events whose checkpoints are known. */
 const updatesIn = (events: ReadonlyArray<L1Event>, { behind, beyond }: LiveChain): ReadonlyArray<SeenUpdate> => {
   const registered = [...events.filter((event) => event._tag === "CheckpointRegistered"), ...beyond]
-  const checkpoints = new Map([behind, ...registered.map(({ checkpoint }) => checkpoint)].map((each) => [each.id, each]))
-  const proofs = events.filter((event) => event._tag === "Credited").filter(({ kind }) => kind === "leaf" || kind === "bonus")
+  const checkpoints = [behind, ...registered.map(({ checkpoint }) => checkpoint)]
+  const known = new Map(checkpoints.map((checkpoint) => [checkpoint.id, checkpoint]))
+  const credits = events.filter((event) => event._tag === "Credited")
+  const proofs = credits.filter(({ kind }) => kind === "leaf" || kind === "bonus")
   const paid = Map.groupBy(proofs, ({ at }) => at.transaction)
   return events.filter((event) => event._tag === "StateUpdated").flatMap((event) => {
-    let continuedBy: Checkpoint | undefined
-    // An update may name more checkpoints than it needs.
-    for (let at = checkpoints.get(event.continuedBy); at && at.number >= event.to.number; at = checkpoints.get(at.parent)) {
-      continuedBy = at
-    }
+    const continuedBy = continuationOf(event, known)
     const provers = Array.dedupe(paid.get(event.at.transaction)?.map(({ account }) => account) ?? [])
     return continuedBy === undefined ? [] : [{ event, continuedBy, provers }]
   })

@@ -102,7 +102,7 @@ export class ViewBase {
     const start = `starting from the contracts' state at L1 block ${upTo}`
     if (this.#newest === undefined) return Effect.logInfo(`${start}, without the events before it`)
     return this.#isDoubted
-      ? Effect.logError(`the L1 provider lacks the events that could explain the difference, so the audit begins anew: ${start}`)
+      ? Effect.logError(`the L1 provider lacks the events that could explain the difference: ${start}`)
       : Effect.logWarning(`the L1 provider may lack events after block ${this.#newest.upTo}: ${start}`)
   }
 
@@ -124,6 +124,7 @@ export const makeViewBase: Effect.Effect<ViewBase, never, L1> = Effect.gen(funct
     // A state without validators was read from a provider that had lost the first events.
     Option.filter(({ state }) => state.validators.length > 0)
   )
-  const store = (base: Base) => Effect.flatMap(Effect.orDie(Schema.encodeEffect(MarkJson)(base)), (text) => memory.remember(name, text))
+  const encode = Schema.encodeEffect(MarkJson)
+  const store = (base: Base) => Effect.flatMap(Effect.orDie(encode(base)), (text) => memory.remember(name, text))
   return new ViewBase(l1, ledger, Option.getOrUndefined(stored), store)
 })

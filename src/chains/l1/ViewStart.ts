@@ -53,14 +53,16 @@ const isYoung = Effect.fnUntraced(function*(l1: Port, latest: L1Block) {
   return blocks <= mostRequests * widths[0] && blocks <= mostRequests * (yield* deploymentRange(l1, latest))
 })
 
-const snapshotAt = Effect.fnUntraced(function*(l1: Port, sources: SnapshotSources, number: number, before: RollupState) {
-  const block = Option.getOrUndefined(yield* l1.block(number))
-  if (block === undefined) {
-    return yield* new L1Unavailable({ operation: "eth_getBlockByNumber", reason: `it lacks block ${number}` })
+const snapshotAt = Effect.fnUntraced(
+  function*(l1: Port, sources: SnapshotSources, number: number, before: RollupState) {
+    const block = Option.getOrUndefined(yield* l1.block(number))
+    if (block === undefined) {
+      return yield* new L1Unavailable({ operation: "eth_getBlockByNumber", reason: `it lacks block ${number}` })
+    }
+    const anchor = { number, hash: block.hash }
+    return { upTo: number, anchor, state: yield* readSnapshot(sources, block, before) } satisfies Start
   }
-  const anchor = { number, hash: block.hash }
-  return { upTo: number, anchor, state: yield* readSnapshot(sources, block, before) } satisfies Start
-})
+)
 
 export interface StartQuestion {
   /** The state that the view has: a stored one, or the one before the deployment. */
@@ -99,5 +101,7 @@ export const chooseStart = (
     // Without its ledger, a node has no work that a long reading would bring forward.
     if (Result.isFailure(snapshot) && snapshot.failure._tag !== "LedgerUnavailable") failures++
     return yield* Effect.fromResult(snapshot)
-  }).pipe(retryForever({ what: "start from the contracts' state", pause: { first: "1 second", longest: "30 seconds" } }))
+  }).pipe(
+    retryForever({ what: "start from the contracts' state", pause: { first: "1 second", longest: "30 seconds" } })
+  )
 }

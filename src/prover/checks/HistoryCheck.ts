@@ -16,7 +16,7 @@ export const historyCheck = (contracts: RollupContracts): Check => ({
     Effect.catch((error) =>
       Effect.succeed(
         error._tag === "LogsMissing"
-          ? `${error.finding}. The node does not need older ones, but \`lignum rewards\` and \`lignum updates explain\` do`
+          ? `${error.finding}. Only \`lignum rewards\` and \`lignum updates explain\` need older ones`
           : `it is not known how far back they reach: ${error.message}`
       )
     )

@@ -8,7 +8,13 @@ import type { Address } from "../../../domain/Hash.ts"
 import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../contracts/abi.ts"
 import { addTimes, decodeInTurns } from "../EventDecoder.ts"
 import { type EventSource, makeEventReader, readEvents } from "../EventReader.ts"
-import { type CheckpointRegistered, type L1Event, L1Position, type StateUpdated, type UpdatedInTurn } from "../Events.ts"
+import {
+  type CheckpointRegistered,
+  type L1Event,
+  L1Position,
+  type StateUpdated,
+  type UpdatedInTurn
+} from "../Events.ts"
 import type { L1Block, L1Unavailable } from "../L1.ts"
 import { logsReach } from "../LogDepth.ts"
 import { makeOffice } from "../Office.ts"
@@ -29,7 +35,7 @@ export class LogsMissing extends Schema.TaggedError<LogsMissing>()("LogsMissing"
   get finding(): string {
     if (this.oldest === undefined) return "the L1 provider shows no old logs of the rollup"
     const time = new Date(1_000 * Number(this.oldest.timestamp)).toISOString()
-    return `the L1 provider lacks old logs: it is only known to have those from block ${this.oldest.block} on (${time})`
+    return `the L1 provider lacks old logs: it is known to have those from block ${this.oldest.block} on (${time})`
   }
 
   override get message() {
@@ -55,7 +61,10 @@ const openHistory = ({ deployment, url }: RollupContracts): Effect.Effect<Histor
 }
 
 /** The events of some logs. */
-const eventsIn = ({ client }: History, logsOf: (range: Range) => Promise<ReadonlyArray<Log>>): EventSource<L1Event> => ({
+const eventsIn = (
+  { client }: History,
+  logsOf: (range: Range) => Promise<ReadonlyArray<Log>>
+): EventSource<L1Event> => ({
   latest: latestBlock(client),
   events: (from, to) =>
     ask("eth_getLogs", () => logsOf({ fromBlock: BigInt(from), toBlock: BigInt(to) })).pipe(
@@ -71,7 +80,7 @@ const timeOf = ({ client }: History, block: number): Effect.Effect<bigint | unde
     Effect.catchIf(({ historyMissing }) => historyMissing === true, () => Effect.undefined)
   )
 
-/** The first block of the contracts' history from a time on. It is the deployment's if the provider lacks the blocks of that time. */
+/** The first block of the history from a time on, or the deployment's if the provider lacks that time's blocks. */
 const firstSince = Effect.fnUntraced(function*(history: History, time: bigint) {
   const deployedAt = history.deployment.block
   let [first, isKnown] = [deployedAt, true]
@@ -89,14 +98,20 @@ const checkpointRegistered = getAbiItem({ abi: checkpointRegistryAbi, name: "Che
 /** Fails unless the providers have all logs from a block on. */
 const requireLogs = Effect.fnUntraced(function*(history: History, from: number, subject: string) {
   const { client, deployment: { block, registry }, latest } = history
-  const { events } = eventsIn(history, (range) => client.getLogs({ ...range, address: registry, event: checkpointRegistered }))
+  const { events } = eventsIn(
+    history,
+    (range) => client.getLogs({ ...range, address: registry, event: checkpointRegistered })
+  )
   const depth = yield* logsReach({ deployedAt: block, events }, from, latest.number)
   if (!depth.isEnough) return yield* new LogsMissing({ subject, oldest: depth.oldest })
 })
 
 /** Fails unless the providers have all logs since the deployment. */
 export const checkHistory = (contracts: RollupContracts): Effect.Effect<void, LogsMissing | L1Unavailable> =>
-  Effect.flatMap(openHistory(contracts), (history) => requireLogs(history, history.deployment.block, "the rollup's history"))
+  Effect.flatMap(
+    openHistory(contracts),
+    (history) => requireLogs(history, history.deployment.block, "the rollup's history")
+  )
 
 const day = 24n * 60n * 60n
 
@@ -105,13 +120,22 @@ export const readCredits = Effect.fnUntraced(function*(contracts: RollupContract
   const history = yield* openHistory(contracts)
   const { client, deployment: { vault: address }, latest } = history
   const first = yield* firstSince(history, latest.timestamp - BigInt(seconds))
-  yield* Effect.catchTag(requireLogs(history, first, "the credits of that period"), "LogsMissing", ({ oldest, subject }) => {
-    const days = oldest === undefined ? 0n : (latest.timestamp - oldest.timestamp) / day
-    const alternative = days > 0n ? `ask for less with --days ${days}` : "see the present credit with `lignum balance`"
-    return new LogsMissing({ subject, oldest, alternative })
-  })
+  yield* Effect.catchTag(
+    requireLogs(history, first, "the credits of that period"),
+    "LogsMissing",
+    ({ oldest, subject }) => {
+      const days = oldest === undefined ? 0n : (latest.timestamp - oldest.timestamp) / day
+      const alternative = days > 0n
+        ? `ask for less with --days ${days}`
+        : "see the present credit with `lignum balance`"
+      return new LogsMissing({ subject, oldest, alternative })
+    }
+  )
   const event = getAbiItem({ abi: rewardVaultAbi, name: "Credited" })
-  const credits = eventsIn(history, (range) => client.getLogs({ ...range, address, event, args: { account } }).then((logs) => logs))
+  const credits = eventsIn(
+    history,
+    (range) => client.getLogs({ ...range, address, event, args: { account } }).then((logs) => logs)
+  )
   const found = yield* readEvents(credits, first, latest.number)
   return found.filter((event) => event._tag === "Credited")
 })
@@ -132,7 +156,8 @@ const updateAmong = (events: ReadonlyArray<L1Event>, block: number): UpdateOnL1 
     update,
     checkpoint: events.filter((event) => event._tag === "CheckpointRegistered")
       .find(({ checkpoint }) => checkpoint.id === update.continuedBy),
-    turn: events.filter((event) => event._tag === "UpdatedInTurn").find(({ at }) => at.transaction === update.at.transaction)
+    turn: events.filter((event) => event._tag === "UpdatedInTurn")
+      .find(({ at }) => at.transaction === update.at.transaction)
   }
 }
 
@@ -149,7 +174,10 @@ export const findUpdate = Effect.fnUntraced(function*(contracts: RollupContracts
   const { client, deployment, latest } = history
   const office = makeOffice(client, deployment, ask)
   const inOffice = yield* office.present
-  const [, tip] = yield* ask("StateUpdate.tip", () => client.readContract({ address: inOffice, abi: stateUpdateAbi, functionName: "tip" }))
+  const [, tip] = yield* ask(
+    "StateUpdate.tip",
+    () => client.readContract({ address: inOffice, abi: stateUpdateAbi, functionName: "tip" })
+  )
   if (block > tip) return undefined
   const first = yield* firstSince(history, madeAt - clockSkew)
   yield* requireLogs(history, first, `how block ${block} was settled`)

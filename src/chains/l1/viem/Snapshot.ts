@@ -40,7 +40,8 @@ const callsAtOnce = 64
 const most = { predecessors: 1_000, provers: 100_000 }
 
 /** The request includes the code that makes its calls, so the chain needs no multicall contract. */
-const together = ({ blockNumber }: Reader) => ({ blockNumber, deployless: true, allowFailure: false, batchSize: 0 }) as const
+const oneRequest = { deployless: true, allowFailure: false, batchSize: 0 } as const
+const together = ({ blockNumber }: Reader) => ({ ...oneRequest, blockNumber })
 
 const registryOf = ({ registry }: Reader) => ({ address: registry, abi: checkpointRegistryAbi }) as const
 
