@@ -48,3 +48,9 @@ it("a cycle fails the linter, and so does a module of Node in the domain", () =>
   }
   assert.deepStrictEqual(reported(files), ["src/domain/file.ts", "src/proofs/a.ts", "src/proofs/b.ts"])
 })
+
+it("only the retry helper may retry", () => {
+  const using = (call: string) => `import { Effect, Stream } from "effect"\nexport const y = () => [Effect, Stream, ${call}]\n`
+  const files = { "src/chains/a.ts": using("Effect.retry"), "src/prover/b.ts": using("Stream.retry"), "src/rollup/c.ts": using("Effect.eventually") }
+  assert.deepStrictEqual(reported({ ...files, "src/platform/telemetry/Retry.ts": using("Stream.retry") }), Object.keys(files))
+})

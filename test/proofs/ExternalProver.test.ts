@@ -1,11 +1,13 @@
 import { assert, describe, it, layer } from "@effect/vitest"
-import { Effect, Fiber, Layer } from "effect"
+import { Clock, Duration, Effect, Fiber, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import fs from "node:fs"
 import os from "node:os"
 import path from "node:path"
 import { fileURLToPath } from "node:url"
 import { PaymentWitness } from "../../src/devnet/payments/PaymentWitness.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
+import { withTimeLimit } from "../../src/prover/jobs/TimeLimit.ts"
 import { isRunning } from "../process/isRunning.ts"
 import { alice, groth16, headers, payments, quiet } from "./fixture.ts"
 
@@ -72,6 +74,25 @@ layer(groth16({ externalProver: { command } }), { excludeTestServices: true })("
       assert.isTrue(isRunning(pid))
       yield* Fiber.interrupt(fiber)
       while (isRunning(pid)) yield* Effect.sleep("10 millis")
+    }))
+
+  it.effect("ND-4: is killed with its children when its job's time is up", () =>
+    Effect.gen(function*() {
+      yield* behave("hang with a child")
+      const pidFile = path.join(home, "pids")
+      const { proveAncestry, timeLimit } = yield* ProofSystem
+      assert.strictEqual(Duration.toMinutes(timeLimit), 5)
+      const clock = yield* TestClock.make()
+      const job = yield* withTimeLimit({ subject: "the ancestry", limit: timeLimit }, quiet, (hear) => proveAncestry(headers.slice(0, 2), hear)).pipe(
+        Effect.provideService(Clock.Clock, clock),
+        Effect.flip,
+        Effect.forkScoped
+      )
+      while (!fs.existsSync(pidFile) || fs.readFileSync(pidFile, "utf8") === "") yield* Effect.sleep("20 millis")
+      yield* clock.adjust(timeLimit)
+      assert.include(yield* Fiber.join(job), { retry: true, reason: "it was ended after 5m without progress; `proving.timeLimit` can allow more" })
+      const pids = JSON.parse(fs.readFileSync(pidFile, "utf8"))
+      while (pids.some(isRunning)) yield* Effect.sleep("10 millis")
     }))
 })
 

@@ -1,4 +1,5 @@
 // A prover with rapidsnark's command line, on snarkjs. A file `mode` beside its wrapper makes it misbehave.
+import { spawn } from "node:child_process"
 import fs from "node:fs"
 import { groth16 } from "snarkjs"
 
@@ -32,5 +33,8 @@ switch (mode) {
     fs.writeFileSync(`${process.env.PROVER_HOME}/pid`, String(process.pid))
     setInterval(() => {}, 1000)
     break
+  case "hang with a child":
+    fs.writeFileSync(`${process.env.PROVER_HOME}/pids`, JSON.stringify([process.pid, spawn("sleep", ["600"]).pid]))
+    break
 }
-if (mode !== "hang") process.exit(0)
+if (!mode.startsWith("hang")) process.exit(0)

@@ -4,7 +4,7 @@
  * L1 includes only one transaction with each nonce. So a transaction can be offered again and again, also by a process that knows nothing of
  * earlier offers, and is executed only once.
  */
-import { Clock, Context, Duration, Effect, Fiber } from "effect"
+import { Clock, Context, Duration, Effect } from "effect"
 import { createPublicClient, defineChain, type PublicClient } from "viem"
 import { withMachineLock } from "../../../platform/process/MachineLock.ts"
 import { firstHost, type ProviderUrls, sharedTransport } from "../Providers.ts"
@@ -32,8 +32,10 @@ export const withAccount =
   ({ account, url }: Pick<Payer, "account" | "url">, urgent = false) => <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
     Effect.gen(function*() {
       const notice = Effect.logInfo(`waiting until another program on this machine has finished its transactions from ${account.address}`)
-      const waiting = yield* Effect.forkChild(Effect.delay(notice, "2 seconds"))
-      return yield* withMachineLock(`account-${account.address}-${firstHost(url)}`, urgent)(Effect.andThen(Fiber.interrupt(waiting), work))
+      const noticeOnce = yield* Effect.cached(notice)
+      const since = yield* Clock.currentTimeMillis
+      const onBusy = Effect.flatMap(Clock.currentTimeMillis, (now) => now - since >= 2_000 ? noticeOnce : Effect.void)
+      return yield* withMachineLock(`account-${account.address}-${firstHost(url)}`, urgent, onBusy)(work)
     })
 
 /** How long a transaction may stay pending before it is replaced at a higher fee. */
