@@ -61,7 +61,7 @@ describe("a proof system of the rollup's own", () => {
         const messages = lines.map(({ message }) => message)
         assert.lengthOf(messages.filter((message) => /^proving update \d+ failed: out of luck$/.test(message)), attempts)
         assert.lengthOf(messages, new Set(messages).size)
-        assert.deepStrictEqual((yield* alarms).map(({ cause }) => cause._tag), retry ? ["ProverFailing"] : [])
+        assert.deepStrictEqual((yield* alarms).map(({ cause }) => cause._tag), [retry ? "ProverFailing" : "JobQuarantined"])
         assert.strictEqual(messages.some((message) => message.includes("lignum jobs show submission:")), !retry)
       }).pipe(Effect.provide(world), withLog("Warn", (line) => void lines.push(line)))
     })
