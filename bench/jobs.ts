@@ -10,7 +10,7 @@ import { join } from "node:path"
 import { startPostgres } from "../src/devnet/PostgresServer.ts"
 import type { Jobs } from "../src/prover/jobs/Jobs.ts"
 import { runWatched } from "../src/platform/process/Watched.ts"
-import type { Database } from "../src/prover/store/Database.ts"
+import { Database } from "../src/prover/store/Database.ts"
 import * as PostgresDatabase from "../src/prover/store/PostgresDatabase.ts"
 import { layerSqlite } from "../src/platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../src/prover/store/SqliteDatabase.ts"
@@ -78,17 +78,31 @@ const onSqlite = Effect.fnUntraced(function*(synchronous: "NORMAL" | "FULL", pro
   return yield* measureWorld(yield* openWorld(SqliteDatabase.layer.pipe(Layer.provide(file)), "here"), `SQLite, synchronous = ${synchronous}`, progress)
 }, Effect.scoped)
 
+/** Rows of a job's size that Postgres commits in a second, each by itself, with 64 under way. It measures the machine. */
+const bareInserts = Effect.gen(function*() {
+  const { sql } = yield* Database
+  yield* sql`CREATE TABLE bare (id BIGSERIAL PRIMARY KEY, bytes BYTEA NOT NULL)`
+  const insert = sql`INSERT INTO bare (bytes) VALUES (${new Uint8Array(jobBytes)})`
+  const run = (count: number) => Effect.replicateEffect(insert, count, { concurrency: 64, discard: true })
+  yield* run(counts[64])
+  const start = performance.now()
+  yield* run(3 * counts[64])
+  return rounded(3 * counts[64] / (performance.now() - start) * 1_000)
+})
+
 const onPostgres = Effect.fnUntraced(function*(progress: BenchOptions["progress"]) {
   const { url } = yield* startPostgres({ folder: yield* temporaryFolder, settings: { synchronous_commit: "on", fsync: "on" } })
+  const inserts = yield* Effect.provide(bareInserts, PostgresDatabase.layer(url))
+  progress(`Postgres, bare inserts: ${inserts}`)
   const world = yield* openWorld(PostgresDatabase.layer(url), "there")
   const worker = yield* runWatched([process.execPath, "--no-warnings", new URL("jobs/worker.ts", import.meta.url).pathname, Redacted.value(url)])
   worker.stderr.pipe(process.stderr)
   yield* Effect.promise(() => once(worker.stdout, "data"))
-  return yield* measureWorld(world, "Postgres, worker in another process", progress)
+  return { postgres: yield* measureWorld(world, "Postgres, worker in another process", progress), inserts }
 }, Effect.scoped)
 
 const measureJobs = async ({ progress, runs }: BenchOptions): Promise<Measurements> => {
-  const measured: Array<Readonly<Record<"sqlite" | "sqliteFull" | "postgres", Effect.Success<ReturnType<typeof measureWorld>>>>> = []
+  const measured: Array<Readonly<Record<"sqlite" | "sqliteFull" | "postgres", Record<number, number>> & { inserts: number }>> = []
   for (let run = 0; run < runs; run++) {
     measured.push(
       await Effect.runPromise(
@@ -96,7 +110,7 @@ const measureJobs = async ({ progress, runs }: BenchOptions): Promise<Measuremen
           return {
             sqlite: yield* onSqlite("NORMAL", progress),
             sqliteFull: yield* onSqlite("FULL", progress),
-            postgres: yield* onPostgres(progress)
+            ...yield* onPostgres(progress)
           }
         }).pipe(Effect.provide(NodeServices.layer))
       )
@@ -108,7 +122,7 @@ const measureJobs = async ({ progress, runs }: BenchOptions): Promise<Measuremen
       { id: "jobs-sqlite-1", value: of(({ sqlite }) => sqlite[1]!), unit: "jobs/s", atLeast: 100 },
       { id: "jobs-postgres-1", value: of(({ postgres }) => postgres[1]!), unit: "jobs/s", atLeast: 33 },
       { id: "jobs-sqlite-64", value: of(({ sqlite }) => sqlite[64]!), unit: "jobs/s", atLeast: 3_200 },
-      { id: "jobs-postgres-64", value: of(({ postgres }) => postgres[64]!), unit: "jobs/s", atLeast: 1_500 }
+      { id: "jobs-postgres-64", value: rounded(of(({ inserts, postgres }) => postgres[64]! / inserts)), unit: "jobs per bare insert", atLeast: 0.2 }
     ],
     details: { inputBytes: jobBytes, counts, measured }
   }
