@@ -22,6 +22,7 @@ const parts: Readonly<Record<string, ReadonlyArray<string>>> = {
   "mutants contracts": ["mutants", "--", "contracts"],
   differential: ["differential", "--", "--histories", "2000"],
   chaos: ["chaos"],
+  universe: ["universe", "--", "--seeds", "500"],
   kills: ["kills"],
   scenarios: ["scenarios"],
   zkvm: ["zkvm"],

@@ -299,7 +299,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
     yield* Queue.take(work)
     while (pool.length > 0) {
       const now = yield* Clock.currentTimeMillis
-      yield* Effect.sleep(Duration.millis(nextSlot(now) - now))
+      yield* Effect.sleep(Math.ceil(nextSlot(now) - now))
       yield* produce(false)
     }
   })))
@@ -308,7 +308,8 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
     yield* Effect.forkScoped(Effect.forever(Effect.gen(function*() {
       const now = yield* Clock.currentTimeMillis
       const due = Number((yield* head).timestamp) * 1_000 + most
-      yield* due > now ? Effect.sleep(Duration.millis(due - now)) : produce(true)
+      // A sleep of a tiny fraction of a millisecond would not move the clock.
+      yield* due > now ? Effect.sleep(Math.ceil(due - now)) : produce(true)
     })))
   }
 

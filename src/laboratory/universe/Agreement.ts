@@ -1,0 +1,140 @@
+/**
+ * The state of a node at rest: its roles and its store agree with L1 and with the ledger, and it has
+ * no work and no alarm left.
+ */
+import { Context, Effect, Ref } from "effect"
+import { sumOf } from "../../domain/Amount.ts"
+import { isWaiting } from "../../domain/settling/Activity.ts"
+import { CheckpointWatcher } from "../../prover/roles/CheckpointWatcher.ts"
+import { FeeController } from "../../prover/roles/FeeController.ts"
+import { ProofExchange } from "../../prover/roles/ProofExchange.ts"
+import { ProverPool } from "../../prover/roles/ProverPool.ts"
+import { AuditorOptions, RewardAuditor } from "../../prover/roles/RewardAuditor.ts"
+import { Settler } from "../../prover/roles/Settler.ts"
+import { TreePlanner } from "../../prover/roles/TreePlanner.ts"
+import { ModelChain } from "../ModelChain.ts"
+import { ModelLedger } from "../ModelLedger.ts"
+import { eventsIn } from "./ChainChecks.ts"
+import { duties } from "./Duties.ts"
+import type { Node, Run } from "./Node.ts"
+import type { Plan } from "./Plan.ts"
+import { type Comparison, hasMet, ownTransactions, type Part, present } from "./Truth.ts"
+
+const watcher: Part = Effect.fnUntraced(function*({ blocks, head, node }) {
+  const view = yield* present(Context.get(node.operator.roles, CheckpointWatcher).changes())
+  return {
+    "L1 block": [view.l1Block, Math.max(view.l1Block, head.number - 1)],
+    tip: [view.tip.hash, head.state.tip.hash],
+    "waiting checkpoints": [view.waiting, 0],
+    updates: [view.updates, eventsIn(blocks, "StateUpdated").length],
+    checkpoints: [view.registered, eventsIn(blocks, "CheckpointRegistered").length - 1],
+    reverts: [view.reverts, eventsIn(blocks, "CheckpointsReverted").length],
+    "invalid certificates": [view.disbelieved, 0]
+  } as const
+})
+
+/** A node stops counting on a peer whose announced proofs do not come (OC-3). */
+const trustsAll = ({ faults, gossipLoss }: Plan): boolean =>
+  gossipLoss === 0 && faults.every(({ _tag }) => ["Reorg", "MempoolLost", "FeeSpike", "WalletSends", "ClaimAsked"].includes(_tag))
+
+const planner: Part = Effect.fnUntraced(function*({ head, node, plan, rollup }) {
+  const view = yield* present(Context.get(node.operator.roles, TreePlanner).changes())
+  const newest = rollup.blocks.at(-1)!.header
+  return {
+    tip: [view.tip.hash, head.state.tip.hash],
+    "newest block": [view.head.hash, newest.hash],
+    "last proven block": [view.provenTo.number, newest.number],
+    "running proofs": [view.running.length, 0],
+    ...trustsAll(plan) && { "provers that share the work": [view.provers.length, plan.provers.length] }
+  } as const
+})
+
+const pool: Part = Effect.fnUntraced(function*({ node }) {
+  const status = yield* present(Context.get(node.operator.roles, ProverPool).changes())
+  return {
+    hosts: [status.hosts.length, 1],
+    "running jobs": [status.running.length, 0],
+    "waiting jobs": [status.waiting, 0],
+    "reason to be idle": [status.idle?._tag, "NothingWaits"]
+  } as const
+})
+
+const exchange: Part = Effect.fnUntraced(function*({ node, plan: { provers } }) {
+  const { gossip, registered } = yield* present(Context.get(node.operator.roles, ProofExchange).changes())
+  return {
+    peers: [gossip.peers.length, provers.length - 1],
+    "honest peers that it cut off": [gossip.cutOff.length, 0],
+    "registered provers": [registered.length, provers.length]
+  } as const
+})
+
+const fees: Part = Effect.fnUntraced(function*({ head, node, rollup }) {
+  const view = yield* present(Context.get(node.operator.roles, FeeController).changes())
+  const headers = rollup.blocks.map(({ header }) => header)
+  const unproven = headers.filter(({ number }) => number > head.state.tip.number)
+  return {
+    "newest block": [view.block, headers.at(-1)!.number],
+    price: [view.price, headers.at(-1)!.proverPrice],
+    "unproven gas": [view.unproven, sumOf(unproven.map(({ proverGasUsed }) => proverGasUsed))]
+  } as const
+})
+
+const settler: Part = Effect.fnUntraced(function*(truth) {
+  const { head, node } = truth
+  const status = yield* present(Context.get(node.operator.roles, Settler).changes())
+  // A node that flags has a transaction in every epoch.
+  if (status.inFlight?.kind === "flag") return {}
+  const updates = ownTransactions(truth).flatMap(({ error, transaction: { call } }) =>
+    call.kind === "update" && error === undefined ? [call.update.statement.to.number] : []
+  )
+  const balance = (yield* Ref.get(node.operator.line.funds)) - (head.paid.get(node.operator.account) ?? 0n)
+  return {
+    ...!hasMet(truth, "Kill", "Crash", "Reorg") && { "last update": [status.lastSettled, updates.at(-1) ?? null] },
+    ...!hasMet(truth, "WalletSends", "Crash", "Reorg", "Provider") && { balance: [status.balance, balance] },
+    "pending transaction": [status.inFlight?.subject, undefined],
+    activity: [isWaiting(status.activity) ? "waiting" : status.activity._tag, "waiting"],
+    "turn on L1": [status.turn?.inFallback, false]
+  } as const
+})
+
+const auditor: Part = Effect.fnUntraced(function*({ blocks, head, node }) {
+  const { account, ports, roles } = node.operator
+  const { differences, notCompared, own } = yield* present(Context.get(roles, RewardAuditor).changes())
+  const credits = eventsIn(blocks, "Credited").filter((credit) => credit.account === account)
+  const claimable = head.state.vault.accounts.get(account)?.credit ?? 0n
+  return {
+    "reason not to compare": [notCompared, null],
+    differences: [differences.length, 0],
+    credited: [own.credited, sumOf(credits.map(({ amount }) => amount))],
+    claimable: [own.claimable, claimable],
+    "credit is worth a claim": [claimable >= Context.get(ports, AuditorOptions).claimAtLeast, false],
+    "expected credit": [own.expected, 0n]
+  } as const
+})
+
+const alarms: Part = ({ node }) => Effect.succeed({ on: [node.alarms.map(({ cause, message }) => `${cause._tag}: ${message}`).join("; "), ""] })
+
+const parts = { alarms, watcher, planner, pool, exchange, fees, settler, auditor, ...duties }
+
+const differencesIn = (name: string, comparison: Comparison): ReadonlyArray<string> =>
+  Object.entries(comparison).flatMap(([what, [said, truth]]) => said === truth ? [] : [`${name}: ${what} is "${said}", and should be "${truth}"`])
+
+/** The first thing in which a node is not at rest. */
+export const disagreement = Effect.fnUntraced(function*(
+  run: Run,
+  node: Node
+): Effect.fn.Return<string | undefined, never, ModelChain | ModelLedger> {
+  const blocks = yield* (yield* ModelChain).blocks
+  const truth = { ...run, node, blocks, head: blocks.at(-1)!, rollup: yield* (yield* ModelLedger).rollup }
+  for (const [name, part] of Object.entries(parts)) {
+    const [first] = yield* part(truth).pipe(
+      Effect.timeout("1 second"),
+      Effect.match({
+        onSuccess: (comparison) => differencesIn(name, comparison),
+        onFailure: (error) => [`${name} does not answer: ${error}`]
+      })
+    )
+    if (first !== undefined) return `${node.name}, ${first}`
+  }
+  return undefined
+})

@@ -1,0 +1,99 @@
+/**
+ * The invariants about alarms: every alarm has a cause in the plan, and a node that cannot work says
+ * so in time. The checks are pure.
+ */
+import type { Alarm } from "../../domain/Alarm.ts"
+import type { ConditionCode } from "../../domain/Condition.ts"
+import { endOf, type Fault, faultsOf, hits, type Plan, type ProviderFault } from "./Plan.ts"
+
+/** A node and its surroundings at one moment. Times are in seconds. */
+export interface Moment {
+  readonly plan: Plan
+  readonly now: number
+  readonly prover: number
+  readonly runsSince: number
+  readonly alarms: ReadonlyArray<Alarm>
+  /** When it last had an alarm. */
+  readonly alarmedUntil: number
+  /** Since when a checkpoint has waited on L1 while the tip has not moved. Infinite if none waits. */
+  readonly stallsSince: number
+  /** When the last such wait of a minute or more has ended. */
+  readonly stalledUntil: number
+}
+
+const minute = 60
+
+/** The faults that explain an alarm, and how long it may outlast them. */
+interface Explanation {
+  readonly by: ReadonlyArray<Fault["_tag"] | ProviderFault>
+  readonly lingers: number
+}
+
+/** Every other alarm is false in all plans. */
+const explanations: Readonly<Partial<Record<ConditionCode, Explanation>>> = {
+  // The supervisor wants five minutes without a failure.
+  RoleFailing: { by: ["Crash", "LedgerBreaks"], lingers: 6 * minute },
+  // Only the next proof can show that the prover works again.
+  ProverFailing: { by: ["ProverFails", "ProverHangs", "UnprovableBlock"], lingers: Infinity },
+  JobQuarantined: { by: ["ProverFails", "ProverHangs", "UnprovableBlock"], lingers: Infinity },
+  LedgerUnavailable: { by: ["LedgerOutage"], lingers: 3 * minute },
+  DatabaseUnavailable: { by: ["DiskFull"], lingers: minute },
+  L1Unavailable: { by: ["Provider"], lingers: 6 * minute },
+  L1Unreadable: { by: ["Provider"], lingers: 6 * minute },
+  ProviderFailing: { by: ["Provider"], lingers: 6 * minute },
+  ProvidersDisagree: { by: ["Provider"], lingers: 6 * minute },
+  StepFailing: { by: ["Provider", "LedgerOutage", "DiskFull"], lingers: 3 * minute },
+  NonceUnexplained: { by: ["Provider"], lingers: 3 * minute },
+  BudgetSpent: { by: ["FeeSpike"], lingers: 3 * minute },
+  GasTooDear: { by: ["FeeSpike"], lingers: 3 * minute }
+}
+
+const isOfKind = (fault: Fault, kind: Explanation["by"][number]): boolean => fault._tag === kind || (fault._tag === "Provider" && fault.how === kind)
+
+const hasCause = ({ now, plan, prover, stalledUntil, stallsSince }: Moment, { cause }: Alarm): boolean => {
+  const recently = ({ by, lingers }: Explanation) =>
+    plan.faults.some((fault) => hits(fault, prover) && by.some((kind) => isOfKind(fault, kind)) && fault.at <= now && now <= endOf(fault) + lingers)
+  if (cause._tag === "SettlingStalled") {
+    const stalls = now - stallsSince >= minute || now - stalledUntil <= minute
+    // A node without L1's news cannot know that the tip has moved.
+    return stalls || recently({ by: ["Provider", "DiskFull"], lingers: 3 * minute })
+  }
+  const explanation = explanations[cause._tag]
+  return explanation !== undefined && recently(explanation)
+}
+
+/** Finds an alarm that no fault explains, or that has outlived its fault. */
+export const alarmWithoutCause = (moment: Moment): string | undefined => {
+  const found = moment.alarms.find((alarm) => !hasCause(moment, alarm))
+  return found && `${found.cause._tag}: ${found.message}`
+}
+
+/** For how long the tip may stand while a node that runs all the time has no alarm. */
+const longestSilence = ({ plan, prover, runsSince }: Moment): number => {
+  // A process that has not finished a proof yet does not know how long one takes.
+  const hangsAtFirst = faultsOf(plan, "ProverHangs").some((fault) => hits(fault, prover) && fault.at < runsSince + 2 * minute)
+  if (hangsAtFirst) return 65 * minute
+  return faultsOf(plan, "FeeSpike").length > 0 ? 25 * minute : 20 * minute
+}
+
+/** Provider faults after which no request about L1's newest block is answered. */
+const outages: ReadonlyArray<ProviderFault> = ["unreachable", "hangs", "quotaSpent", "webPage"]
+
+/** Finds a stall or an outage that has lasted without an alarm. */
+export const silentStall = (moment: Moment): string | undefined => {
+  const { alarmedUntil, alarms, now, plan, prover, runsSince, stallsSince } = moment
+  if (alarms.length > 0) return undefined
+  const hasLasted = (since: number, seconds: number) => now - Math.max(since, runsSince) > seconds
+  const lasts = (seconds: number) => (fault: Fault) => hits(fault, prover) && hasLasted(fault.at, seconds) && now < endOf(fault)
+  if (hasLasted(Math.max(stallsSince, alarmedUntil), longestSilence(moment))) {
+    return `the tip has stood since second ${stallsSince}`
+  }
+  // A node asks the ledger only when the next block is there.
+  if (faultsOf(plan, "LedgerOutage").some(lasts(2 * minute))) return "the ledger has been away for two minutes"
+  const away = faultsOf(plan, "Provider").filter(lasts(2 * minute)).filter(({ how }) => outages.includes(how))
+  const lost = away.find(lasts(4 * minute))?.providers.find((place) => place < plan.provers[prover]!.providers)
+  if (lost !== undefined) return `provider-${lost} has been away for four minutes`
+  const places = Array.from({ length: plan.provers[prover]!.providers }, (_, place) => place)
+  const areAllAway = places.every((place) => away.some(({ providers }) => providers.includes(place)))
+  return areAllAway ? "all L1 providers have been away for two minutes" : undefined
+}

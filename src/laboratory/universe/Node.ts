@@ -1,0 +1,141 @@
+/**
+ * One prover of a plan: a whole node with the default configuration, its proving machines, its L1
+ * providers and its place in the gossip network.
+ */
+import { Context, Duration, Effect, Exit, Option, Redacted, Ref, Scope, Stream } from "effect"
+import type { Alarm } from "../../domain/Alarm.ts"
+import { remembered } from "../../domain/Remembered.ts"
+import { HintSigner, makeHintSigner } from "../../prover/gossip/HintSignature.ts"
+import { ProofGossip } from "../../prover/gossip/ProofGossip.ts"
+import { SettlerOptions } from "../../prover/roles/Settler.ts"
+import { MemoryNetwork } from "../MemoryGossip.ts"
+import { ModelChain, modelContracts } from "../ModelChain.ts"
+import type { ModelProofsOptions } from "../ModelProofs.ts"
+import { makeOperator, type Operator, type OperatorOptions } from "../Simulation.ts"
+import { checkedL1 } from "./Conduct.ts"
+import type { Journal } from "./Journal.ts"
+import { Machines } from "./Machines.ts"
+import type { Plan } from "./Plan.ts"
+import { viewOf } from "./providers/ChainView.ts"
+import { makeProviders } from "./providers/Providers.ts"
+import { accountOf, keyOf, type World } from "./World.ts"
+
+/** What all parts of a run share. */
+export interface Run {
+  readonly plan: Plan
+  readonly journal: Journal
+  /** The blocks that no node can prove now. */
+  readonly unprovable: ReadonlySet<number>
+}
+
+const hintDomain = { chainId: 1n, stateUpdate: modelContracts.stateUpdate }
+const hintSignerOf = remembered(
+  (prover: number) => makeHintSigner(hintDomain, Redacted.make(keyOf(prover))),
+  String
+)
+
+const merging = { system: "ultrahonk", mergeTime: Duration.seconds(6) } as const
+const proofSystems: Readonly<Record<Plan["proofs"], Partial<ModelProofsOptions>>> = {
+  joined: {},
+  merged: merging,
+  appended: { ...merging, maxAppended: 3 }
+}
+
+/** Costs that no price covers. */
+const flagging = { costPerGas: 10n ** 18n, minMargin: 0n, leafShare: 7_500, flagAfter: 20n }
+
+const optionsOf = (plan: Plan, prover: number, machines: Machines): OperatorOptions => ({
+  name: `prover-${prover}`,
+  account: accountOf(prover),
+  proofs: {
+    ...proofSystems[plan.proofs],
+    seed: plan.seed,
+    capacity: plan.provers[prover]!.workers,
+    jitter: 0.5,
+    blockTime: machines.begin
+  },
+  settling: { blocksPerUpdate: plan.blocksPerUpdate },
+  ...plan.provers[prover]!.flags && { fees: { flagging } }
+})
+
+export class Node {
+  /** Its place in the plan's provers. */
+  readonly prover: number
+  readonly operator: Operator
+  /** The alarms that are on. */
+  alarms: ReadonlyArray<Alarm> = []
+  /** The second at which an alarm last ended. */
+  alarmedUntil = -Infinity
+  readonly #journal: Journal
+  #process: { readonly scope: Scope.Closeable; readonly since: number } | undefined
+
+  constructor(prover: number, operator: Operator, journal: Journal) {
+    this.prover = prover
+    this.operator = operator
+    this.#journal = journal
+  }
+
+  static readonly make = Effect.fnUntraced(function*(
+    run: Run,
+    prover: number
+  ): Effect.fn.Return<Node, never, World | Scope.Scope> {
+    const chain = yield* ModelChain
+    const machines = new Machines(run, prover)
+    const connect = makeProviders(run, chain, prover)
+    const options = optionsOf(run.plan, prover, machines)
+    const operator: Operator = yield* makeOperator({
+      ...options,
+      provider: (model) => checkedL1(run, node, connect(model, operator.alarms))
+    }).pipe(Effect.provideService(ModelChain, viewOf(chain)), Effect.annotateLogs({ node: options.name }))
+    yield* Ref.set(operator.prover.failure, machines.end)
+    const node: Node = new Node(prover, operator, run.journal)
+    yield* Effect.forkScoped(Stream.runForEach(operator.alarms.changes, (alarms) =>
+      Effect.sync(() => {
+        if (node.alarms.length > 0) node.alarmedUntil = run.journal.now
+        node.alarms = alarms
+      })))
+    yield* Effect.addFinalizer(() => node.stop)
+    return node
+  })
+
+  get name(): string {
+    return this.operator.name
+  }
+
+  get settings(): SettlerOptions {
+    return Context.get(this.operator.ports, SettlerOptions)
+  }
+
+  /** The second at which its process started. Infinite while none runs. */
+  get runsSince(): number {
+    return this.#process?.since ?? Infinity
+  }
+
+  /** Starts its process, unless one runs. */
+  readonly start: Effect.Effect<void, never, MemoryNetwork> = Effect.gen({ self: this }, function*() {
+    if (this.#process !== undefined) return
+    const scope = yield* Scope.make()
+    const gossip = yield* Scope.provide((yield* MemoryNetwork).join(this.name), scope)
+    yield* Scope.addFinalizer(scope, this.operator.stop)
+    this.#journal.write(this.name, "starts")
+    this.#process = { scope, since: this.#journal.now }
+    yield* this.operator.start.pipe(
+      Effect.provideService(ProofGossip, gossip),
+      Effect.provideService(HintSigner, hintSignerOf(this.prover)),
+      Effect.annotateLogs({ node: this.name })
+    )
+  })
+
+  readonly stop: Effect.Effect<void> = Effect.suspend(() => {
+    const scope = this.#process?.scope
+    this.#process = undefined
+    return scope === undefined ? Effect.void : Scope.close(scope, Exit.void)
+  })
+
+  /** The last failure of each role of the present process that has failed. */
+  readonly roleFailures: Effect.Effect<ReadonlyArray<string>> = Effect.gen({ self: this }, function*() {
+    const supervisor = yield* this.operator.supervisor
+    const roles = Option.isSome(supervisor) ? yield* supervisor.value.status : []
+    return roles.flatMap(({ lastFailure, name }) => lastFailure === null ? [] : [`${name}: ${lastFailure}`])
+  })
+}

@@ -1,0 +1,121 @@
+/**
+ * What must happen once the faults are over: settling catches up, and then all nodes come to rest.
+ */
+import { Duration, Effect, Ref } from "effect"
+import { JobId } from "../../prover/jobs/Jobs.ts"
+import { ModelChain } from "../ModelChain.ts"
+import { ModelLedger } from "../ModelLedger.ts"
+import { disagreement } from "./Agreement.ts"
+import type { Invariant } from "./Journal.ts"
+import type { Node, Run } from "./Node.ts"
+import { endOf, faultsOf } from "./Plan.ts"
+import { blockTime, parameters, type World } from "./World.ts"
+
+const minute = 60
+
+/** The ledger makes blocks for at least so long, so that a plan without faults has some updates. */
+const shortestRun = 4 * minute
+
+/** After so long, the ledger makes no blocks until the faults are over. */
+const longestBusyRun = 8 * minute
+
+/** The time to prove and settle what the faults have left. */
+const catchUpTime = 15 * minute
+
+/** The time until a node ends a proof that hangs. */
+const hangTime = 65 * minute
+
+/** The time for one revert: the deadline, the announcement's turn, and the nodes' patience (CP-4). */
+const revertTime = parameters.proofDeadline + parameters.turnLength + 4 * minute
+
+/** The time for the last confirmations, redundancy turns and alarms to end. */
+const restTime = 8 * minute
+
+/** Does what the alarm about a quarantined job tells its operator, if that can help. */
+const retryQuarantined = ({ journal, unprovable }: Run, { alarms, name, operator }: Node) =>
+  Effect.forEach(alarms, ({ cause }) => {
+    if (cause._tag !== "JobQuarantined") return Effect.void
+    if ([...unprovable].some((number) => cause.job.startsWith(`block:${number}:`))) return Effect.void
+    journal.write(name, `its operator retries ${cause.job}`)
+    return Effect.ignore(operator.jobs.retry(JobId.make(cause.job)))
+  })
+
+/** Waits until nothing is amiss. What still is after some seconds violates an invariant. */
+const expectWithin = Effect.fnUntraced(function*(
+  { journal }: Run,
+  seconds: number,
+  invariant: Invariant,
+  amiss: Effect.Effect<string | undefined, never, World>
+) {
+  const deadline = journal.now + seconds
+  for (let found = yield* amiss; found !== undefined; found = yield* amiss) {
+    if (journal.now >= deadline) return journal.violate(invariant, `after ${seconds} s, ${found}`)
+    // Looks drift against L1's slots. One right after a block would always find nodes behind.
+    yield* Effect.sleep("11 seconds")
+  }
+})
+
+const awaitEndOfFaults = Effect.fnUntraced(function*({ journal, plan }: Run) {
+  const end = Math.max(0, ...plan.faults.map(endOf))
+  // Further blocks would add nothing to a long fault, but much work to its end.
+  const ledgerPauses = Math.max(longestBusyRun, ...faultsOf(plan, "LedgerOutage").map(endOf))
+  yield* Effect.sleep(Duration.seconds(Math.min(end, ledgerPauses)))
+  if (end > ledgerPauses) {
+    yield* Ref.set((yield* ModelLedger).halted, true)
+    yield* Effect.sleep(Duration.seconds(end - ledgerPauses))
+  }
+  journal.write("RUN", "the faults are over")
+})
+
+/** Lets the ledger go on until a new checkpoint has shown that the nodes follow it, and halts it. */
+const finishLedger = Effect.fnUntraced(function*({ journal, plan }: Run) {
+  const { halted } = yield* ModelLedger
+  yield* Ref.set(halted, false)
+  const oneCheckpoint = (plan.checkpointInterval + 0.5) * blockTime
+  yield* Effect.sleep(Duration.seconds(Math.max(oneCheckpoint, shortestRun - journal.now)))
+  yield* Ref.set(halted, true)
+  journal.write("RUN", "the ledger halts")
+})
+
+const unsettled = Effect.gen(function*() {
+  const ledger = yield* ModelLedger
+  const newest = (yield* ledger.rollup).blocks.length - 1
+  const goal = newest - newest % ledger.options.checkpointInterval
+  const { tip } = (yield* (yield* ModelChain).head).state
+  return tip.number >= goal ? undefined : `the tip is at block ${tip.number} of ${goal}`
+})
+
+const unreplaced = Effect.fnUntraced(function*({ unprovable }: Run) {
+  const { length } = (yield* (yield* ModelLedger).rollup).blocks
+  const block = [...unprovable].find((number) => number < length)
+  return block === undefined ? undefined : `block ${block} cannot be proven, and is not reverted`
+})
+
+const restless = Effect.fnUntraced(function*(run: Run, nodes: ReadonlyArray<Node>) {
+  for (const node of nodes) {
+    const found = yield* disagreement(run, node)
+    if (found !== undefined) return found
+  }
+  return undefined
+})
+
+/** Waits for the end of the faults, and checks the recovery. */
+export const expectRecovery = Effect.fnUntraced(function*(
+  run: Run,
+  nodes: ReadonlyArray<Node>
+): Effect.fn.Return<void, never, World> {
+  const { journal, plan, unprovable } = run
+  yield* awaitEndOfFaults(run)
+  const help = Effect.forEach(nodes, (node) => retryQuarantined(run, node))
+  const limit = catchUpTime + (faultsOf(plan, "ProverHangs").some(({ forEver }) => forEver) ? hangTime : 0)
+
+  yield* finishLedger(run)
+  if (unprovable.size > 0) {
+    yield* expectWithin(run, limit + revertTime, "progress", Effect.andThen(help, unreplaced(run)))
+    yield* finishLedger(run)
+  }
+  yield* expectWithin(run, limit, "progress", Effect.andThen(help, unsettled))
+  journal.write("RUN", "all checkpoints are settled")
+  yield* expectWithin(run, restTime + limit - catchUpTime, "agreement", Effect.andThen(help, restless(run, nodes)))
+  journal.write("RUN", "all nodes are at rest")
+})

@@ -1,0 +1,26 @@
+/**
+ * A prover's L1 providers, and its way to them.
+ */
+import { Effect } from "effect"
+import { type L1, mapRequests } from "../../../chains/l1/L1.ts"
+import { connect } from "../../../chains/l1/providers/Connection.ts"
+import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import { type ModelChain, modelContracts } from "../../ModelChain.ts"
+import type { Run } from "../Node.ts"
+import { connectedL1 } from "./ConnectedL1.ts"
+import { FaultyProvider } from "./FaultyProvider.ts"
+
+/** Returns the function that connects a new process of the prover. The providers outlive it. */
+export const makeProviders = (run: Run, chain: ModelChain["Service"], prover: number) => {
+  const providers = Array.from(
+    { length: run.plan.provers[prover]!.providers },
+    (_, place) => new FaultyProvider(run, chain, prover, place)
+  )
+  const expected = { chainId: Number(chain.chainId), contract: modelContracts.registry }
+  return (model: L1["Service"], alarms: Alarms["Service"]): L1["Service"] =>
+    mapRequests(
+      connectedL1(model, connect(providers, expected)),
+      // As in a real node, the providers' alarms belong to the process, and not to the role that asks.
+      (_, request) => Effect.provideService(request, Alarms, alarms)
+    )
+}
