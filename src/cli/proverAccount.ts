@@ -48,7 +48,7 @@ export const proverAccount = {
     Flag.optional
   ),
   replacePending: Flag.Boolean("replace-pending").pipe(
-    Flag.withDescription("Outbid the account's pending transaction after a minute, even the node's"),
+    Flag.withDescription("Outbid the account's pending transaction once it is late, even the node's"),
     Flag.withDefault(false)
   )
 }

@@ -1,7 +1,7 @@
 /** An operator's commands about its money, when something is in their way. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe } from "@effect/vitest"
-import { Context, Effect } from "effect"
+import { Effect } from "effect"
 import { once } from "node:events"
 import { readFileSync, writeFileSync } from "node:fs"
 import { createServer, type RequestListener } from "node:http"
@@ -12,13 +12,12 @@ import { registrationCheck } from "../../src/prover/checks/L1Checks.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
 import { readDeployment } from "../../src/chains/l1/contracts/Deployment.ts"
 import { reasonOf } from "../../src/chains/l1/contracts/DeploymentFailed.ts"
-import { ReplaceAfter } from "../../src/chains/l1/account/Inclusion.ts"
 import { makeProviders } from "../../src/chains/l1/Providers.ts"
 import { live, type setting } from "../rollup/deploying.ts"
 import { lastLine, lignumHere } from "./lignum.ts"
 
 const cold = toAddress(`0x${"c0".repeat(20)}`)
-const settings = Context.make(ReplaceAfter, "100 millis")
+const impatient = ["--settling-replace-after", "100 millis"]
 
 interface Operator extends Effect.Success<typeof setting> {
   readonly config: string
@@ -32,7 +31,7 @@ const operator = (name: string, test: (its: Operator) => Promise<void>) =>
       its.deploy,
       Effect.promise(async () => {
         const config = its.at("my prover.json")
-        const run: Operator["run"] = (command, ...flags) => lignumHere([command, "--config", config, ...flags], { settings })
+        const run: Operator["run"] = (command, ...flags) => lignumHere([command, "--config", config, ...flags])
         await run("init", "--join", its.at("join.json"), "--key-file", its.at("deployer.key"), "--l1", its.url)
         await test({ ...its, config, run })
       })
@@ -73,10 +72,10 @@ describe("commands about a prover's money", () => {
     await chain.setAutomine(false)
     const hash = await wallet.sendTransaction({ to: cold, value: 1n })
     const pending = async () => Object.values(Object.values((await chain.getTxpoolContent()).pending)[0] ?? {})[0]?.hash
-    await lignumHere(["register", "--config", config], { settings, until: (log) => log.split(" waits").length > 5 })
+    await lignumHere(["register", "--config", config, ...impatient], { until: (log) => log.split(" waits").length > 5 })
     assert.strictEqual(await pending(), hash)
 
-    const replacing = run("register", "--replace-pending")
+    const replacing = run("register", "--replace-pending", ...impatient)
     await Effect.runPromise(Effect.repeat(Effect.delay(Effect.promise(pending), "50 millis"), { until: (now) => now !== undefined && now !== hash }))
     await chain.mine({ blocks: 1 })
     assert.include((await replacing).stdout, "is registered")

@@ -96,7 +96,7 @@ export const fewUpdates = 20
 export const usualUpdateGas = 800_000n
 
 /** For how many updates a balance lasts at L1's price of gas. */
-export const updatesAt = ({ baseFee, priorityFee }: GasMarket, balance: bigint, updateGas: bigint = usualUpdateGas): number =>
+export const updatesAt = ({ baseFee, priorityFee }: GasMarket, balance: bigint, updateGas: bigint): number =>
   Number(balance / (updateGas * (baseFee + priorityFee) || 1n))
 
 /** For how many updates a balance lasts, by what the latest ones cost; `undefined` before the first. */

@@ -62,7 +62,7 @@ export interface FlightFacts {
   readonly waiting: TransactionHash | undefined
   /** The gas that its call would use now, or why L1 would refuse it. */
   readonly call: Result.Result<bigint, string>
-  /** If L1 has just refused the newest variant: why, and since when it has taken none. */
+  /** If L1 has just refused the newest variant: why, and since when it refuses without a known cause. */
   readonly refused: { readonly reason: string; readonly since: number } | undefined
 }
 
@@ -183,6 +183,10 @@ const whenNonceIsNext = (situation: Situation): Step => {
   // It was never sent, or L1 lost it.
   return refused === undefined ? { _tag: "Send", activity: step.activity } : whenRefused(situation, refused)
 }
+
+/** Whether the account or the fees explain why L1 refuses the newest variant. Such a refusal ends by itself. */
+export const explainsRefusal = ({ balance, market }: AccountFacts, { fees, needed, waiting }: FlightFacts): boolean =>
+  waiting !== undefined || market.baseFee > fees.maxFeePerGas || balance < needed
 
 const whenRefused = (situation: Situation, { reason, since }: NonNullable<FlightFacts["refused"]>): Step => {
   const { account: { balance, market, now }, flight: { fees, needed, outgoing, waiting }, policy } = situation

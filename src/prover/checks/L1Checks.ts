@@ -6,7 +6,9 @@ import type { PublicClient } from "viem"
 import { clockTolerance } from "../../domain/ClockError.ts"
 import type { Condition } from "../../domain/Condition.ts"
 import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
-import { fewUpdates, updatesAt, usualUpdateGas } from "../../domain/outbox/Budget.ts"
+import { readRecentGas } from "../../chains/l1/RecentGas.ts"
+import { measuredGas, updateGasOf } from "../../domain/fees/MeasuredGas.ts"
+import { fewUpdates, updatesAt } from "../../domain/outbox/Budget.ts"
 import { firstOffer } from "../../domain/outbox/NextStep.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi } from "../../chains/l1/contracts/abi.ts"
@@ -107,16 +109,18 @@ export const earningsCheck = (urls: Urls, deployment: Deployment, account: Addre
 })
 
 /** Checks whether the account that sends transactions can pay for updates within the operator's limits. */
-export const gasCheck = ({ l1, settling }: Pick<NodeConfig, "l1" | "settling">, deployment: Deployment, account: Address): Check => ({
+export const gasCheck = ({ l1, rollup, settling }: Pick<NodeConfig, "l1" | "rollup" | "settling">, deployment: Deployment, account: Address): Check => ({
   subject: "the gas of updates",
   needs: "L1",
   look: answered(l1.url, deployment, (client) => Effect.gen(function*() {
     const [balance, market, block] = yield* ask(() => Promise.all([client.getBalance({ address: account }), marketOf(client), client.getBlock()]))
     const facts = { balance, market, block: { number: Number(block.number), timestamp: block.timestamp }, now: yield* Clock.currentTimeMillis }
     const policy = { ...settling, confirmations: l1.confirmations, replaceAfter: Duration.toMillis(settling.replaceAfter) }
-    const terms = firstOffer(policy, { ...facts, nextNonce: 0, pendingNonce: 0, spendings: [] }, { kind: "update", gas: usualUpdateGas, worth: null }, true)
+    const samples = yield* Effect.promise(() => readRecentGas(client, deployment.registry, deployment.block))
+    const gas = updateGasOf(measuredGas(rollup.settlementGas, samples), settling.blocksPerUpdate)
+    const terms = firstOffer(policy, { ...facts, nextNonce: 0, pendingNonce: 0, spendings: [] }, { kind: "update", gas, worth: null }, true)
     if (Result.isFailure(terms) && (terms.failure._tag === "GasTooDear" || terms.failure._tag === "BudgetSpent")) return terms.failure
-    const updates = updatesAt(market, balance)
+    const updates = updatesAt(market, balance, gas)
     return updates < fewUpdates ? { _tag: "AccountLow", account, balance, updates } : undefined
   }))
 })

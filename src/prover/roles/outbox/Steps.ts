@@ -5,7 +5,7 @@ import { Effect, Result } from "effect"
 import type { L1Unavailable, TransactionForeign } from "../../../chains/l1/L1.ts"
 import type { OutboxActivity, OutboxBusy } from "../../../domain/outbox/Activity.ts"
 import { worstCostOf } from "../../../domain/outbox/Bid.ts"
-import { type AccountFacts, type FlightFacts, nextStep, type Step } from "../../../domain/outbox/NextStep.ts"
+import { type AccountFacts, explainsRefusal, type FlightFacts, nextStep, type Step } from "../../../domain/outbox/NextStep.ts"
 import { type Outgoing, Variant } from "../../../domain/outbox/Outgoing.ts"
 import { afterRefusal } from "../../../domain/outbox/Refusal.ts"
 import { countTransaction } from "../../../platform/telemetry/Measures.ts"
@@ -61,8 +61,9 @@ const send = (sender: Sender, round: Round, { activity }: StepOf<"Send">): Perfo
       return wait(sender, round, activity)
     }),
     Effect.catchTag("TransactionRefused", ({ reason }) => {
-      memory.refused = sighted(memory.refused, flight.outgoing.id, account.now)
-      return performNextStep(sender, { ...round, flight: { ...flight, refused: { reason, since: memory.refused.since } } })
+      memory.refused = explainsRefusal(account, flight) ? undefined : sighted(memory.refused, flight.outgoing.id, account.now)
+      const refused = { reason, since: memory.refused?.since ?? account.now }
+      return performNextStep(sender, { ...round, flight: { ...flight, refused } })
     })
   )
 }
