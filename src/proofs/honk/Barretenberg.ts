@@ -2,11 +2,11 @@
  * Barretenberg's `bb`, which proves and verifies UltraHonk proofs. Each call is a child process, so that a proof can be killed at once and its
  * memory returns to the system.
  */
-import { findBbBinary } from "@aztec/bb.js/platform"
 import { Effect, FileSystem, Schema, Stream } from "effect"
 import { ChildProcess, ChildProcessSpawner } from "effect/process"
 import os from "node:os"
 import path from "node:path"
+import { bbMissing, findBbBinary } from "./BbBinary.ts"
 import { readSetup, type Setup, setupFiles, trustedSetup } from "./Setup.ts"
 
 /** The program `bb`, which makes UltraHonk proofs, failed. The message includes its output. */
@@ -58,9 +58,9 @@ export const make = Effect.fn("Barretenberg.make")(function*({ niceness = 0, set
   const files = yield* FileSystem.FileSystem
   const spawner = yield* ChildProcessSpawner.ChildProcessSpawner
   const setup: Setup = yield* readSetup(folder)
-  const program = setup.isCanonical ? findBbBinary() : path.join(folder, setupFiles.program)
+  const program = setup.isCanonical ? yield* Effect.promise(findBbBinary) : path.join(folder, setupFiles.program)
   if (program === null) {
-    return yield* new BarretenbergFailed({ task: "start", detail: "@aztec/bb.js has no binary for this platform: use Linux or macOS on x64 or arm64" })
+    return yield* new BarretenbergFailed({ task: "start", detail: bbMissing })
   }
   const failing = (task: string) =>
     Effect.mapError((error: { readonly message: string }) =>

@@ -4,7 +4,6 @@
  * Merges need two million points of the canonical setup, a download of 46 MB. Here the secret is 2, so each point is twice the one before.
  * Anyone can forge proofs under this setup. Barretenberg verifies under the canonical setup only, so a changed copy of it verifies here.
  */
-import { findBbBinary } from "@aztec/bb.js/platform"
 import { Effect } from "effect"
 import { createHash } from "node:crypto"
 import { chmod, mkdir, open, readFile, rename, rm, writeFile } from "node:fs/promises"
@@ -12,6 +11,7 @@ import path from "node:path"
 import { curves } from "snarkjs"
 import { buildFolder } from "../../platform/process/Folders.ts"
 import { onceOnMachine } from "../../platform/process/MachineLock.ts"
+import { bbMissing, findBbBinary } from "./BbBinary.ts"
 import { pointLength, setupFiles, trustedSetup } from "./Setup.ts"
 
 const secret = 2n
@@ -60,8 +60,8 @@ const writePoints = async (folder: string, count: number): Promise<void> => {
 
 /** Writes a copy of `bb` that verifies under another setup: it holds the second point of G1, the point of G2 and its hash. */
 const writeProgram = async (folder: string): Promise<void> => {
-  const original = findBbBinary()
-  if (original === null) throw new Error("@aztec/bb.js has no binary for this platform")
+  const original = await findBbBinary()
+  if (original === null) throw new Error(bbMissing)
   const constantsOf = async (setup: string) => {
     const g1 = (await readFile(path.join(setup, setupFiles.g1))).subarray(affineSize, 2 * affineSize)
     const g2 = await readFile(path.join(setup, setupFiles.g2))
