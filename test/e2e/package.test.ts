@@ -119,8 +119,8 @@ console.log(header, typeof entry1.runNode, typeof entry2.serveLedger)
       folder: guide,
       amend: (text) =>
         move(text)
-          // The package is not published yet. It lies where npm would put it.
-          .replace("npm install lignum\n", "test -d node_modules/lignum\n")
+          // The package lies where npm would put it.
+          .replace(`npm install ./${packed.filename}\n`, "test -d node_modules/lignum\n")
           // Keys for short ancestry proofs are built in half of the time.
           .replace("counter.circom --directory", "counter.circom --max-headers 1 --directory")
     }, (output) => {
