@@ -18,6 +18,7 @@ import { WithBootstrap } from "../chains/Multiaddress.ts"
 import { decodeDocument, readConfigurationFile, readDocument } from "../platform/config/ConfigurationFile.ts"
 import { isObject } from "../platform/config/TypedJson.ts"
 import { expandPath } from "../platform/config/TypedPath.ts"
+import { defaultsBeside, type Edition, newParameters, withDefaults } from "./Defaults.ts"
 
 const { fields } = ProtocolParameters
 
@@ -78,7 +79,7 @@ const Parameters = Schema.Struct({
   successionDelay: defaulting(Time, defaultParameters.successionDelay),
   targetLag: defaulting(Time, defaultParameters.targetLag),
   bonusRamp: defaulting(Time, defaultParameters.bonusRamp),
-  signalEpoch: defaulting(Time, defaultParameters.signalEpoch),
+  signalEpoch: defaulting(Time, newParameters.signalEpoch),
   reputationHalfLife: defaulting(Time, defaultParameters.reputationHalfLife),
   designation: defaulting(fields.designation, defaultParameters.designation),
   fallbackBounty: defaulting(money(fields.fallbackBounty), defaultParameters.fallbackBounty),
@@ -180,15 +181,17 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
   proofSystems: Schema.NonEmptyArray(Schema.Struct({ keys: Schema.String })),
   /** Whether to allow development keys on a testnet. */
   developmentKeys: defaulting(Schema.Boolean, false),
-  parameters: defaulting(Parameters, defaultParameters),
+  parameters: defaulting(Parameters, newParameters),
   /** The deployment fills the protocol reserve up to this amount. Bounties and age bonuses are paid from it. Default: one `fallbackBounty`. */
   reserve: Schema.optionalKey(money(Wei)),
   price: defaulting(
     Schema.Struct({
       /** The lowest price of a unit of prover gas. */
-      floor: money(ProverPrice)
+      floor: defaulting(money(ProverPrice), usualFloor),
+      /** Whether overdue blocks raise the price (FM-2). */
+      backlog: defaulting(Schema.Boolean, false)
     }),
-    { floor: usualFloor }
+    { floor: usualFloor, backlog: false }
   ),
   /** Prover gas of a full block. Half of it holds the price. */
   blockGas: Schema.Int.check(Schema.isGreaterThanOrEqualTo(2)),
@@ -217,7 +220,10 @@ const readRollupDocument = Effect.fnUntraced(function*(path: string) {
 })
 
 /** Reads a rollup's configuration, and the files of its validators. */
-export const readRollupFile = (path: string) => Effect.flatMap(readRollupDocument(path), (document) => decodeDocument(RollupFile, document))
+export const readRollupFile = Effect.fnUntraced(function*(path: string) {
+  const document = yield* readRollupDocument(path)
+  return withDefaults(yield* defaultsBeside(path), yield* decodeDocument(RollupFile, document), document.json)
+})
 
 /** The values that only provers use. A mistake in them stops a deployment, but not the sequencer of a deployed rollup. */
 const ForProvers = Schema.Struct({
@@ -230,9 +236,9 @@ const ForProvers = Schema.Struct({
 })
 
 /** Reads a rollup's configuration, and also checks what `join.json` will pass on to provers. */
-export const readRollupFileToPublish = Effect.fnUntraced(function*(path: string) {
+export const readRollupFileToPublish = Effect.fnUntraced(function*(path: string, edition: Edition) {
   const document = yield* readRollupDocument(path)
   const file = yield* decodeDocument(RollupFile, document)
   yield* decodeDocument(ForProvers, document, "ignore")
-  return file
+  return withDefaults(edition, file, document.json)
 })

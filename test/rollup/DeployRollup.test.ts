@@ -1,7 +1,9 @@
 import { assert, describe } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { existsSync, readFileSync } from "node:fs"
-import { readDeployment } from "../../src/chains/l1/contracts/Deployment.ts"
+import { readDeployment, writeDeployment } from "../../src/chains/l1/contracts/Deployment.ts"
+import { readRollup } from "../../src/rollup/deploy/ConfiguredRollup.ts"
+import { deploy as deployContracts } from "../../src/rollup/deploy/Deploy.ts"
 import { deployRollup } from "../../src/rollup/deploy/DeployRollup.ts"
 import { registerProver } from "../../src/chains/l1/account/Registration.ts"
 import { account, live, transactions } from "./deploying.ts"
@@ -162,3 +164,20 @@ describe("lignum deploy", () => {
       assert.strictEqual(yield* sent, 0)
     }))
 })
+
+live("a new rollup gets today's defaults for the price, and keeps them", ({ deploy }) =>
+  Effect.gen(function*() {
+    for (const { rollup } of [yield* deploy, yield* deploy]) {
+      assert.deepStrictEqual([rollup.parameters.signalEpoch, rollup.price.backlogStep], [900, 0n])
+    }
+  }))
+
+live("a rollup with the first defaults keeps them, though its file names none", ({ at, deploy, url }) =>
+  Effect.gen(function*() {
+    const { contracts: { defaults: _, ...contracts } } = yield* readRollup(at("rollup.json"))
+    const parameters = { ...contracts.parameters, signalEpoch: 3_600 }
+    yield* writeDeployment(at("addresses.json"), yield* deployContracts({ ...contracts, parameters, url, chainId: 31_337, account }))
+    for (const { rollup } of [yield* deploy, yield* deploy]) {
+      assert.deepStrictEqual([rollup.parameters.signalEpoch, rollup.price.backlogStep], [3_600, rollup.price.target])
+    }
+  }))

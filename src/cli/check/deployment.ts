@@ -22,7 +22,7 @@ const Joined = Schema.Struct({ ...WithBootstrap.fields, rollup: Schema.optionalK
 const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Option<string>) {
   const deployment = yield* readDeployment(file)
   const { rollup } = yield* decodeDocument(Joined, yield* readDocument(file), "ignore")
-  if (Option.isSome(config)) return configuredDeployment(yield* readRollup(config.value), deployment)
+  if (Option.isSome(config)) return configuredDeployment(yield* readRollup(config.value, deployment), deployment)
   const expected: Expected = { contracts: yield* compiledContracts, parameters: rollup?.parameters }
   return { deployment, expected }
 })

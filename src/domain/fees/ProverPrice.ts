@@ -50,8 +50,14 @@ export class PriceRule extends Schema.Class<PriceRule>("lignum/PriceRule")({
  *
  * @param blockGas prover gas of a full block
  * @param pace `blockTime` and `targetLag` in the same unit
+ * @param backlog whether overdue blocks raise the price
  */
-export const usualRule = (floor: ProverPrice, blockGas: ProverGas, pace: { readonly blockTime: bigint; readonly targetLag: bigint }): PriceRule => {
+export const usualRule = (
+  floor: ProverPrice,
+  blockGas: ProverGas,
+  pace: { readonly blockTime: bigint; readonly targetLag: bigint },
+  backlog = true
+): PriceRule => {
   const target = ProverGas.make(blockGas / 2n)
   // e^(2 / 17) is 1.125.
   const fraction = ProverGas.make((target * 17n) / 2n)
@@ -60,7 +66,7 @@ export const usualRule = (floor: ProverPrice, blockGas: ProverGas, pace: { reado
     target,
     fraction,
     backlogWeight: { numerator: ProverGas.make(pace.blockTime), denominator: ProverGas.make(pace.targetLag) },
-    backlogStep: target,
+    backlogStep: backlog ? target : ProverGas.make(0n),
     backlogCeiling: ProverGas.make(8n * fraction)
   })
 }

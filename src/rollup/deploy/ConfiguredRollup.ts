@@ -9,14 +9,20 @@ import type { Creator } from "./ContractCreation.ts"
 import { type DeployOptions, expectedOf, rootOf } from "./Deploy.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { readVerifierCode } from "./VerifierCode.ts"
+import { defaultsBeside, markOf } from "../Defaults.ts"
 import { readRollupFileToPublish } from "../RollupFile.ts"
 
 /** The contracts to check others against. */
 export const compiledContracts = buildContracts({ onCompile: Effect.logInfo("compiling the contracts, which takes a minute") })
 
-/** Reads a configuration and the verifiers and contracts that it needs, but not the deployer's key. */
-export const readRollup = Effect.fn("readRollup")(function*(path: string) {
-  const file = yield* readRollupFileToPublish(path)
+/**
+ * Reads a configuration and the verifiers and contracts that it needs, but not the deployer's key.
+ *
+ * @param deployed its contracts, if their addresses file is not the one beside it
+ */
+export const readRollup = Effect.fn("readRollup")(function*(path: string, deployed?: Deployment) {
+  const edition = deployed === undefined ? yield* defaultsBeside(path) : deployed.defaults ?? 1
+  const file = yield* readRollupFileToPublish(path, edition)
   /** Where a file is that the configuration names. */
   const at = (name: string) => resolve(dirname(resolve(path)), name)
   const [first, ...others] = yield* Effect.forEach(file.proofSystems, ({ keys }) => readVerifierCode(at(keys)))
@@ -26,7 +32,8 @@ export const readRollup = Effect.fn("readRollup")(function*(path: string) {
     validators: { publicKeys: file.validators.map(({ publicKey }) => publicKey), possessions: file.validators.map(({ possession }) => possession) },
     verifiers: [first!, ...others],
     developmentKeys: file.developmentKeys,
-    parameters: file.parameters
+    parameters: file.parameters,
+    ...markOf(edition)
   } satisfies Omit<DeployOptions, keyof Creator>
   return { at, file, contracts }
 })

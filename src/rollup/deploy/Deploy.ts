@@ -31,6 +31,8 @@ export interface DeployOptions extends Creator {
   /** Allows development keys on a testnet. Default: they are refused on every chain but a developer's own. */
   readonly developmentKeys?: boolean
   readonly parameters: ProtocolParameters
+  /** The edition of `rollup.json`'s defaults, for the addresses file. */
+  readonly defaults?: 2
 }
 
 /**
@@ -190,7 +192,8 @@ export const planDeployment = (options: DeployOptions, { block, nonce }: Start):
     feeSignal,
     proofSystems: Object.fromEntries(options.verifiers.map(({ system, verifyingKeys }, i) => [system, { id: i + 1, verifier: verifiers[i]!, verifyingKeys }])),
     genesis: checkpoint.id,
-    developmentKeys: options.developmentKeys ?? false
+    developmentKeys: options.developmentKeys ?? false,
+    ...(options.defaults === undefined ? {} : { defaults: options.defaults })
   })
   return { creations, deployment }
 }

@@ -2,16 +2,13 @@
  * Deploys a rollup as its configuration says, and writes the files that its provers need. The process can be killed at any moment: the next run
  * completes the same deployment.
  */
-import { Duration, Effect, FileSystem, Schema } from "effect"
+import { Effect, FileSystem, Schema } from "effect"
 import { dirname, join, resolve } from "node:path"
 import { concat, keccak256 } from "viem"
-import { ProverGas, type Wei } from "../../domain/Amount.ts"
 import { explainCondition } from "../../domain/Condition.ts"
 import { beyondReach } from "../../domain/settling/Reach.ts"
 import { readReach } from "../../proofs/KeyFolder.ts"
 import { ether, roughEther } from "../../domain/Ether.ts"
-import { settlementGasOf } from "../../domain/fees/Quote.ts"
-import { usualRule } from "../../domain/fees/ProverPrice.ts"
 import { Address, Bytes32, toAddress } from "../../domain/Hash.ts"
 import { rehearse } from "./Rehearsal.ts"
 import { carryOut, type DeployOptions, expectChain, planDeployment, startDeployment } from "./Deploy.ts"
@@ -23,6 +20,8 @@ import { defaultConfirmations, JoinFile, writeJoinFile } from "../../chains/Join
 import { readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import { openRollupAccount } from "../RollupAccount.ts"
+import { markOf } from "../Defaults.ts"
+import { reserveOf, rollupConfigOf } from "../RollupTerms.ts"
 import { configuredDeployment, readRollup } from "./ConfiguredRollup.ts"
 import { fillReserve } from "../../chains/l1/account/Registration.ts"
 
@@ -32,7 +31,8 @@ const Started = Schema.Struct({
   nonce: Schema.Int,
   block: Schema.Int,
   /** keccak256 over the data of all transactions. */
-  contracts: Bytes32
+  contracts: Bytes32,
+  defaults: Deployment.fields.defaults
 })
 
 /** A deployment has begun that cannot be completed as the configuration says now. Nothing was sent. */
@@ -67,19 +67,10 @@ type Deployable = Effect.Success<ReturnType<typeof readDeployable>>
 
 /** What all provers of the rollup have in common. */
 const joinFileOf = ({ file, options }: Deployable, deployment: Deployment): JoinFile => {
-  const { blockTime, bootstrap, checkpointInterval, ledger, parameters, price, settling } = file
-  const blockGas = ProverGas.make(BigInt(file.blockGas))
-  const pace = { blockTime: BigInt(Math.round(Duration.toMillis(blockTime))), targetLag: 1_000n * BigInt(parameters.targetLag) }
+  const { bootstrap, ledger, settling } = file
   return new JoinFile({
     ...deployment,
-    rollup: {
-      parameters,
-      price: usualRule(price.floor, blockGas, pace),
-      blockGas,
-      blockTime,
-      checkpointInterval,
-      settlementGas: settlementGasOf(options.verifiers[0].system, { blocksPerUpdate: settling.blocksPerUpdate, blocksPerCheckpoint: checkpointInterval })
-    },
+    rollup: rollupConfigOf(file, options.verifiers[0].system),
     ...(ledger === undefined ? {} : { ledger }),
     bootstrap,
     l1: { confirmations: options.confirmations },
@@ -123,7 +114,7 @@ const planOrResume = Effect.fnUntraced(function*({ options }: Deployable, path: 
   if (started !== undefined && (started.nonce > start.nonce || started.block > start.block)) {
     return yield* new DeploymentStuck({ path, reason: "a deployment has begun on another chain, or L1 has lost its newest blocks" })
   }
-  return { plan, started: started ?? { ...start, account, contracts } }
+  return { plan, started: started ?? { ...start, account, contracts, ...markOf(options.defaults ?? 1) } }
 })
 
 interface Files {
@@ -131,9 +122,6 @@ interface Files {
   readonly join: string
   readonly started: string
 }
-
-/** What the protocol reserve should have. */
-const reserveOf = ({ file }: Deployable): Wei => file.reserve ?? file.parameters.fallbackBounty
 
 /** Deploys the contracts unless they exist. Returns undefined after a dry run. */
 const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addresses, started: path }: Files, dryRun: boolean) {
@@ -147,14 +135,14 @@ const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addres
   }
   yield* checkReach(rollup)
   const { plan, started } = yield* planOrResume(rollup, path)
-  const { contracts, gas, maxFeePerGas, wei } = yield* rehearse(options, plan.creations, reserveOf(rollup))
+  const { contracts, gas, maxFeePerGas, wei } = yield* rehearse(options, plan.creations, reserveOf(rollup.file))
   const all = plan.creations.length
   if (contracts < all) yield* Effect.logInfo(`going on with the deployment that has begun: L1 has ${all - contracts} of ${all} contracts`)
   if (contracts > 0) {
     yield* Effect.logInfo(
       `${contracts === 1 ? "1 contract" : `${contracts} contracts`} on chain ${options.chainId}: ${started.account} pays some ${roughEther(wei)} ` +
         `for ${gas.toLocaleString("en")} gas (at most ${roughEther(gas * maxFeePerGas)}, if gas becomes dearer), and ${
-          ether(reserveOf(rollup))
+          ether(reserveOf(rollup.file))
         } into the protocol reserve`
     )
   }
@@ -189,7 +177,7 @@ export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dr
     const joinFile = joinFileOf(rollup, deployment)
     yield* writeJoinFile(files.join, joinFile)
     yield* fs.remove(files.started, { force: true })
-    const paid = yield* fillReserve({ ...rollup.options, deployment }, reserveOf(rollup))
+    const paid = yield* fillReserve({ ...rollup.options, deployment }, reserveOf(rollup.file))
     if (paid > 0n) yield* Effect.logInfo(`the protocol reserve got ${ether(paid)}`)
     yield* Effect.logInfo(`provers need ${files.join}, and the proving keys at the places that it names`)
     return joinFile

@@ -46,7 +46,9 @@ export class Deployment extends Schema.Class<Deployment>("lignum/Deployment")({
   /** Id of the genesis checkpoint, the first checkpoint's parent. */
   genesis: CheckpointId,
   /** Whether the deployment allowed development keys on a testnet. Each node must allow them, too. */
-  developmentKeys: defaulting(Schema.Boolean, false)
+  developmentKeys: defaulting(Schema.Boolean, false),
+  /** The edition of `rollup.json`'s defaults that `lignum deploy` used. Absent for the first. */
+  defaults: Schema.optionalKey(Schema.Literal(2))
 }) {}
 
 /** The registry of a deployment, with its first validators, for their certificates (CP-2). */

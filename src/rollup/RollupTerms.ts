@@ -1,0 +1,36 @@
+/**
+ * The part of `rollup.json` that determines the rollup's market. A team can write it before it has validators or keys.
+ */
+import { Duration, Schema, Struct } from "effect"
+import { ProverGas, type Wei } from "../domain/Amount.ts"
+import { usualRule } from "../domain/fees/ProverPrice.ts"
+import { settlementGasOf } from "../domain/fees/Quote.ts"
+import type { ProofSystemId } from "../domain/Proof.ts"
+import type { RollupConfig } from "../chains/JoinFile.ts"
+import { RollupFile } from "./RollupFile.ts"
+
+const names = ["parameters", "reserve", "price", "blockGas", "blockTime", "checkpointInterval", "settling"] as const
+
+export const RollupTerms = Schema.Struct(Struct.pick(RollupFile.fields, names))
+export type RollupTerms = typeof RollupTerms.Type
+
+/** What the protocol reserve should have. */
+export const reserveOf = ({ parameters, reserve }: RollupTerms): Wei => reserve ?? parameters.fallbackBounty
+
+/** The values that all provers of the rollup share. */
+export const rollupConfigOf = (terms: RollupTerms, system: ProofSystemId): RollupConfig => {
+  const { blockTime, checkpointInterval, parameters, price, settling: { blocksPerUpdate } } = terms
+  const blockGas = ProverGas.make(BigInt(terms.blockGas))
+  const pace = {
+    blockTime: BigInt(Math.round(Duration.toMillis(blockTime))),
+    targetLag: 1_000n * BigInt(parameters.targetLag)
+  }
+  return {
+    parameters,
+    price: usualRule(price.floor, blockGas, pace, price.backlog),
+    blockGas,
+    blockTime,
+    checkpointInterval,
+    settlementGas: settlementGasOf(system, { blocksPerUpdate, blocksPerCheckpoint: checkpointInterval })
+  }
+}
