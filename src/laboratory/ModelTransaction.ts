@@ -8,7 +8,8 @@ import { Schema } from "effect"
 import { hexToString, keccak256, stringToHex } from "viem/utils"
 import { Wei } from "../domain/Amount.ts"
 import { Checkpoint, QuorumCertificate } from "../domain/Checkpoint.ts"
-import { type SettlementGas, settlementGasOf } from "../domain/fees/Quote.ts"
+import { type CallGas, callGasOf, flagGas, lateUpdateGas, redundantGas, updateGas } from "../domain/fees/CallGas.ts"
+import { settlementGasOf } from "../domain/fees/Quote.ts"
 import { Address, BlockHash, HexBytes, TransactionHash } from "../domain/Hash.ts"
 import { Statement } from "../domain/Proof.ts"
 import { Transition } from "../domain/contracts/Transition.ts"
@@ -81,19 +82,13 @@ export const hashOf = (raw: HexBytes): TransactionHash => TransactionHash.make(k
 /** Bytes as a transaction; throws on any other bytes, which no node of the model sends. */
 export const transactionOf = (raw: HexBytes): ModelTransaction => decodeRaw(hexToString(raw))
 
-/** The gas of settlement with the proof system that has this id on L1. */
-const gasOfSystem = (id: number): SettlementGas =>
-  settlementGasOf(id === modelProofSystems.ultrahonk.id ? "ultrahonk" : "groth16", { blocksPerUpdate: 1, blocksPerCheckpoint: 1 })
+/** The gas of calls with the proof system that has this id on L1. */
+const gasOfSystem = (id: number): CallGas => callGasOf(id === modelProofSystems.ultrahonk.id ? "ultrahonk" : "groth16")
 
-const updateGas = ({ checkpoints, statement: { leaves, to }, system }: typeof Update.Type): bigint => {
-  const { block, update } = gasOfSystem(system)
-  // UltraHonk proves the ancestry inside the proof for L1.
-  const verifiesAncestry = system !== modelProofSystems.ultrahonk.id && checkpoints.at(-1)?.number !== to.number
-  return update + block * BigInt(leaves.length) + (verifiesAncestry ? 100_000n : 0n)
-}
+const gasOfUpdate = ({ checkpoints, statement: { leaves, to }, system }: typeof Update.Type): bigint =>
+  updateGas(gasOfSystem(system), leaves.length, checkpoints.at(-1)?.number === to.number)
 
-const redundantGas = ({ provers, system }: typeof RedundantProof.Type): bigint =>
-  (system === modelProofSystems.ultrahonk.id ? 860_000n : 211_000n) + gasOfSystem(system).block * BigInt(provers.length)
+const { checkpoint: checkpointGas } = settlementGasOf("groth16", { blocksPerUpdate: 1, blocksPerCheckpoint: 1 })
 
 /**
  * Gas that each call uses, about as measured with the contracts (`contracts/snapshots/`).
@@ -103,13 +98,13 @@ const redundantGas = ({ provers, system }: typeof RedundantProof.Type): bigint =
 export const modelGas = (call: ModelCall, isLate = false): bigint => {
   switch (call.kind) {
     case "update":
-      return isLate ? 35_000n + 10_720n * BigInt(call.update.statement.leaves.length) : updateGas(call.update)
+      return isLate ? lateUpdateGas(call.update.statement.leaves.length) : gasOfUpdate(call.update)
     case "redundant":
-      return redundantGas(call.redundant)
+      return redundantGas(gasOfSystem(call.redundant.system), call.redundant.provers.length)
     case "checkpoint":
-      return gasOfSystem(modelProofSystems.groth16.id).checkpoint
+      return checkpointGas
     case "flag":
-      return 68_000n
+      return flagGas
     case "revert":
       return 120_000n
     case "join":

@@ -8,6 +8,7 @@ import { Rendezvous } from "../../src/domain/planning/Rendezvous.ts"
 import { defaultShares } from "../../src/domain/contracts/Rewards.ts"
 import { L1PollInterval } from "../../src/chains/l1/Follower.ts"
 import { connectRoles, startRoles } from "../../src/prover/node/ProverNode.ts"
+import { sendAs } from "../../src/laboratory/ModelConsensus.ts"
 import { PlannerOptions, TreePlanner } from "../../src/prover/roles/TreePlanner.ts"
 import * as MemoryTransport from "../../src/prover/rpc/MemoryTransport.ts"
 import { prover } from "../domain/builders.ts"
@@ -66,6 +67,7 @@ describe("what a planner takes on", () => {
 
   virtual("RW-6, OC-3: the age bonus makes up for a price that was too low", () =>
     Effect.gen(function*() {
+      yield* sendAs(peer, { kind: "endow", amount: Wei.make(100n * proverFees) })
       yield* startRoles()
       yield* pass(30)
       assert.deepStrictEqual(yield* begun, [])

@@ -97,6 +97,8 @@ export class LedgerPlanner {
   #hosts: ProvingHosts = { capacity: 1, quarantined: 0 }
   /** The price at the last decision, in wei per prover gas. */
   #reservationPrice = ProverPrice.make(0n)
+  /** What the protocol reserve has for bonuses, in wei. */
+  #reserve: bigint | undefined
   /** L1 time of the last decision in seconds. */
   #second = 0n
 
@@ -217,6 +219,11 @@ export class LedgerPlanner {
     return hosts.capacity !== before.capacity || hosts.quarantined !== before.quarantined
   }
 
+  /** Updates what the protocol reserve has, in wei (RW-6). */
+  setReserve(amount: bigint | undefined): void {
+    this.#reserve = amount
+  }
+
   /** Marks work as quarantined (ND-4). */
   quarantine(work: Range): void {
     this.#quarantined.set(atomKey(work), { work, hash: this.hashAt(work.to) })
@@ -309,6 +316,8 @@ export class LedgerPlanner {
   }
 
   #passesOver(number: number): PassedOver | undefined {
-    return passesOver(this.#blocks.get(number)!.priced, this.#ageOf(number), { ...this.#settings.pay, reservationPrice: this.#reservationPrice })
+    const reserve = this.#reserve === undefined ? undefined : { amount: this.#reserve, tip: this.#tip.number }
+    const policy = { ...this.#settings.pay, reservationPrice: this.#reservationPrice, reserve }
+    return passesOver(this.#blocks.get(number)!.priced, this.#ageOf(number), policy)
   }
 }

@@ -22,6 +22,8 @@ export interface WorkPolicy {
   readonly mergeWork: boolean
   /** The rule for the age bonus (RW-6). */
   readonly bonus: BonusRule
+  /** The protocol reserve, which pays the bonuses, and the proven tip at that time. Undefined: it pays every bonus. */
+  readonly reserve?: { readonly amount: bigint; readonly tip: number } | undefined
 }
 
 /** A block that does not pay. */
@@ -33,13 +35,21 @@ export interface PassedOver {
   readonly asked: Wei
 }
 
+/** The part of a block's bonus that the reserve has. The blocks before it are paid first, and their bonus is no smaller. */
+const coveredBonus = (number: BlockNumber, bonus: bigint, { reserve }: WorkPolicy): bigint => {
+  if (reserve === undefined) return bonus
+  const left = reserve.amount - bonus * BigInt(Math.max(number - reserve.tip - 1, 0))
+  return left >= bonus ? bonus : left > 0n ? left : 0n
+}
+
 /**
- * The pay of a block's prover if the block were settled now: its share of the fees and of the bonus. The vault may hold less.
+ * The pay of a block's prover if the block were settled now: its share of the fees, and of the bonus as far as the reserve has it.
  *
  * @param age seconds since L1 registered the first checkpoint at or after the block; undefined if there is none
  */
-export const leafPay = ({ proverFees }: PricedBlock, age: bigint | undefined, { bonus, mergeWork, shares }: WorkPolicy): Wei => {
-  const split = splitPot(proverFees, shares, mergeWork, Wei.make(age === undefined ? 0n : ageBonus(bonus, age)))
+export const leafPay = ({ number, proverFees }: PricedBlock, age: bigint | undefined, policy: WorkPolicy): Wei => {
+  const bonus = age === undefined ? 0n : coveredBonus(number, ageBonus(policy.bonus, age), policy)
+  const split = splitPot(proverFees, policy.shares, policy.mergeWork, Wei.make(bonus))
   return Wei.make(split.leaf + split.bonus)
 }
 

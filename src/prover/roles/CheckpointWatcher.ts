@@ -69,7 +69,9 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
    * Registered checkpoints whose certificates this node has found invalid since it started. Above 0, the registry or this node has a
    * defect.
    */
-  disbelieved: Schema.Int
+  disbelieved: Schema.Int,
+  /** What the protocol reserve has for bonuses and bounties, in wei (RW-6). */
+  protocolReserve: Schema.optionalKey(Schema.BigIntFromString)
 }) {}
 
 export const CheckpointWatcherRpcs = RpcGroup.make(
@@ -111,7 +113,7 @@ export class CheckpointWatcher extends Context.Service<CheckpointWatcher, RoleSh
       yield* fibers.fork(Stream.runForEach(Stream.zipWithPrevious(changes), tellNews))
       return CheckpointWatcher.of({
         changes: () =>
-          Stream.map(changes, ({ beyond, block, checkpoints, counts, disbelieved, generation, tip, updates }) =>
+          Stream.map(changes, ({ beyond, block, books, checkpoints, counts, disbelieved, generation, tip, updates }) =>
             new L1View({
               l1Block: block.number,
               tip,
@@ -122,7 +124,8 @@ export class CheckpointWatcher extends Context.Service<CheckpointWatcher, RoleSh
               newestUpdates: updates.slice(-shownUpdates).map(settledRange),
               reverts: counts.reverts,
               generation,
-              disbelieved
+              disbelieved,
+              protocolReserve: books.protocolReserve
             }))
       })
     })

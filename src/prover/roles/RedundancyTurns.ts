@@ -5,23 +5,22 @@
 import { Duration, Effect, Option, Result, Stream } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { BlockRef } from "../../domain/Block.ts"
+import { expectedRedundantGas, type WeighedProof } from "../../domain/fees/CallGas.ts"
 import { Leaf, type Proof, type ProofSystemId } from "../../domain/Proof.ts"
 import { redundantEarnings, Transition } from "../../domain/contracts/Transition.ts"
-import { isOver, mostOf, piecesOf, redundantSubject, type TurnActivity, type TurnBlocks } from "../../domain/settling/RedundantProof.ts"
+import { isOver, mostOf, piecesOf, redundantSubject, type TurnActivity, type TurnBlocks, worthBeforeProving } from "../../domain/settling/RedundantProof.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { L1, systemIdOf, systemNameOf } from "../../chains/l1/L1.ts"
 import type { RedundancyTurn } from "../../chains/l1/RollupState.ts"
 import { LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import { allSystems, type ProofSystem } from "../../proofs/ProofSystem.ts"
 import { Store } from "../store/Store.ts"
+import { FeeOptions } from "./FeeController.ts"
 import { type Failure, makeObstacleOf } from "./obstacleOf.ts"
 import { Outbox } from "./Outbox.ts"
 import { ProverPool } from "./ProverPool.ts"
-import { TreePlanner } from "./TreePlanner.ts"
+import { PlannerOptions, TreePlanner } from "./TreePlanner.ts"
 import { shortAmount } from "../../domain/Ether.ts"
-
-/** A lower bound for the gas that any proof system needs. If a turn does not pay for this much, it is not worth proving. */
-const leastGas = 200_000n
 
 /** L1 has settled these blocks, so the ledger has them at once, unless it lags behind. */
 const ledgerTimeout = Duration.seconds(10)
@@ -56,6 +55,8 @@ export const makeRedundancy = Effect.fnUntraced(function*(
   const planner = yield* TreePlanner
   const pool = yield* ProverPool
   const outbox = yield* Outbox
+  const { reservationPrice } = yield* PlannerOptions
+  const fees = yield* Effect.serviceOption(FeeOptions)
 
   /** Rebuilds the update's transition from its events and this node's ledger. */
   const transitionOf = Effect.fnUntraced(function*({ from, opened, system, to }: RedundancyTurn) {
@@ -82,6 +83,12 @@ export const makeRedundancy = Effect.fnUntraced(function*(
   /** The proof system for a second proof of an update. Undefined if L1 would take none of this node's (RW-4). */
   const systemFor = (updated: number): ProofSystem["Service"] | undefined =>
     systems.find(({ id }) => systemIdOf(l1, id) !== updated) ?? (crossSystemRedundancy ? undefined : systems[0])
+
+  /** The last proof of each system whose gas L1 has told. */
+  const lastWeighed = new Map<ProofSystemId, WeighedProof>()
+
+  /** The operator's cost of proving, in wei per prover gas, as far as the configuration names it. */
+  const provingCost = Effect.map(reservationPrice, (price) => Option.getOrUndefined(fees)?.flagging?.costPerGas ?? price)
 
   const obstacleOf = makeObstacleOf()
   /** A proof of one block: this node's existing one, a new one if it earns something, or else the winner's. */
@@ -116,7 +123,7 @@ export const makeRedundancy = Effect.fnUntraced(function*(
     const sent = yield* store.outgoing("redundant", to.hash)
     if (Option.isSome(sent)) return { _tag: "TurnUsed", ...blocks, confirmed: sent.value.state === "confirmed" }
 
-    // 2. Can a proof earn its gas? Checked before any proving.
+    // 2. Can a proof earn its gas and its work? Checked before any proving.
     if (notes.prize === undefined) {
       const found = yield* transitionOf(turn)
       const most = mostOf(blocks, found, yield* l1.redundancyClaim(to.hash))
@@ -124,7 +131,11 @@ export const makeRedundancy = Effect.fnUntraced(function*(
       notes.prize = { transition: found, most: most.success }
     }
     const { most, transition } = notes.prize
-    yield* weigh(blocks, notes.weighed?.earned ?? most, notes.weighed?.gas ?? leastGas)
+    const expected = notes.weighed ?? {
+      earned: worthBeforeProving(transition, most, yield* provingCost),
+      gas: expectedRedundantGas(system.id, transition.leaves.length, lastWeighed.get(system.id))
+    }
+    yield* weigh(blocks, expected.earned, expected.gas)
 
     // 3. Get the proofs.
     yield* say({ _tag: "Gathering", ...blocks }, closesAt)
@@ -152,6 +163,7 @@ export const makeRedundancy = Effect.fnUntraced(function*(
     const call = { kind: "redundant", redundant } as const
     const gas = yield* l1.dryRun(call)
     notes.weighed = { gas, earned }
+    lastWeighed.set(system.id, { blocks: provers.length, gas })
     yield* weigh(blocks, earned, gas)
 
     // 5. Offer it to the outbox.

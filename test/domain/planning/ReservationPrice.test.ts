@@ -36,3 +36,15 @@ describe("OC-3: whether proving a block pays", () => {
     assert.isUndefined(passesOver({ number: block.number, proverFees: Wei.make(0n), proverGas: ProverGas.make(0n) }, undefined, policy(1n << 60n)))
   })
 })
+
+describe("RW-6: the expected bonus", () => {
+  const pay = (amount, before) => leafPay(block, 500n, { ...policy(0n), reserve: { amount, tip: block.number - 1 - before } })
+
+  it("is limited to the reserve", () => {
+    assert.deepStrictEqual([0n, 400_000n, 5_000_000n].map((amount) => pay(amount, 0)), [750_000n, 1_050_000n, 1_500_000n])
+  })
+
+  it("leaves the reserve to older blocks first", () => {
+    assert.deepStrictEqual([1, 2, 3].map((before) => pay(2_400_000n, before)), [1_500_000n, 1_050_000n, 750_000n])
+  })
+})

@@ -71,8 +71,9 @@ export class ChainFeed {
     yield* FiberHandle.run(reader, Stream.runForEach(blocks, (block) => this.#grow(block)))
   })
 
-  readonly hearL1 = Effect.fnUntraced(function*(this: ChainFeed, { checkpoints, tip }: L1View) {
+  readonly hearL1 = Effect.fnUntraced(function*(this: ChainFeed, { checkpoints, protocolReserve, tip }: L1View) {
     const { pace, planner } = this.#planning
+    planner.setReserve(protocolReserve)
     planner.register(checkpoints.map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })))
     if (tip.hash !== planner.tip.hash) yield* this.#moveTip(tip)
     yield* pace.soon

@@ -1,0 +1,53 @@
+/**
+ * Estimates the L1 gas of a prover's calls before their proofs exist. The figures are measured on the contracts.
+ */
+import type { ProofSystemId } from "../Proof.ts"
+import { settlementGasOf } from "./Quote.ts"
+
+export interface CallGas {
+  /** An update without its blocks. */
+  readonly update: bigint
+  /** A redundant proof without its blocks (RW-4). */
+  readonly redundant: bigint
+  /** What one block adds to either. */
+  readonly block: bigint
+  /** What an update adds if it ends between two checkpoints (ST-2). */
+  readonly ancestry: bigint
+}
+
+/** Whether the estimates were measured for a proof system. Other systems count like Groth16. */
+export const isMeasured = (system: ProofSystemId): boolean => system === "groth16" || system === "ultrahonk"
+
+export const callGasOf = (system: ProofSystemId): CallGas => {
+  const { block, update } = settlementGasOf(system, { blocksPerUpdate: 1, blocksPerCheckpoint: 1 })
+  // UltraHonk proves the ancestry inside the proof for L1.
+  return system === "ultrahonk"
+    ? { update, block, redundant: 860_000n, ancestry: 0n }
+    : { update, block, redundant: 211_000n, ancestry: 100_000n }
+}
+
+export const updateGas = (gas: CallGas, blocks: number, endsAtCheckpoint: boolean): bigint =>
+  gas.update + gas.block * BigInt(blocks) + (endsAtCheckpoint ? 0n : gas.ancestry)
+
+export const redundantGas = (gas: CallGas, blocks: number): bigint => gas.redundant + gas.block * BigInt(blocks)
+
+/** A redundant proof whose gas L1 has told. */
+export interface WeighedProof {
+  readonly blocks: number
+  readonly gas: bigint
+}
+
+/** No proof system verifies a redundant proof for less. */
+const leastGas = 200_000n
+
+/** The gas of a redundant proof before it is made. For a rollup's own verifier, it is a lower bound from the last proof. */
+export const expectedRedundantGas = (system: ProofSystemId, blocks: number, last: WeighedProof | undefined): bigint => {
+  if (last?.blocks === blocks) return last.gas
+  if (isMeasured(system)) return redundantGas(callGasOf(system), blocks)
+  return last === undefined ? leastGas : last.gas * BigInt(Math.min(blocks, last.blocks)) / BigInt(last.blocks)
+}
+
+/** An update that comes after a rival's pays only for its bytes (ST-1). */
+export const lateUpdateGas = (blocks: number): bigint => 35_000n + 10_720n * BigInt(blocks)
+
+export const flagGas = 68_000n
