@@ -114,7 +114,7 @@ const atLeastOne = (flag: string, text: string | undefined, otherwise: number): 
 const measure = async ({ flags, progress, runs, seed }: BenchOptions): Promise<Measurements> => {
   const { blocks, client, trace: file } = flags
   const factor = atLeastOne("factor", flags["factor"], 10)
-  const whole = file === undefined ? fittedTrace(seed) : readTrace(file, client)
+  const whole = file === undefined ? fittedTrace(seed) : await readTrace(file, client)
   const trace = whole.slice(0, atLeastOne("blocks", blocks, whole.length))
   const results = []
   for (let run = 1; run <= runs; run++) {
