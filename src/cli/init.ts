@@ -6,7 +6,7 @@ import { Command, Flag, Prompt, TerminalCapabilities } from "effect/cli"
 import { basename, dirname, relative, resolve } from "node:path"
 import { parseEther } from "viem"
 import { generatePrivateKey, privateKeyToAddress } from "viem/accounts"
-import { ether } from "../domain/Ether.ts"
+import { AmountWithUnit, ether } from "../domain/Ether.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { type KeyFile, readAccountKey } from "../chains/l1/account/AccountKey.ts"
 import { encryptKey, isKeystore } from "../chains/l1/account/Keystore.ts"
@@ -64,6 +64,11 @@ const provideKey = Effect.fnUntraced(function*(files: KeyFile, worthless: boolea
 
 const plainKeyWarning = "The key is not encrypted, so anyone who gets the file or a copy has the account. `--password-file` encrypts a new key."
 
+/** A node that does not know its cost never flags, and then the price does not follow the cost (FM-3). */
+const costAdvice = (config: string): string =>
+  "The node asks for a higher price only if it knows your cost. To measure and save it, run " +
+  `${shellCommand("lignum", "price", "--config", config, "--cost-per-hour", "YOUR_COST", "--save")}.`
+
 export const init = Command.make(
   "init",
   {
@@ -77,9 +82,14 @@ export const init = Command.make(
     passwordFile: Flag.String("password-file").pipe(
       Flag.withDescription("Password that encrypts this key (default: ask in a terminal)"),
       Flag.optional
+    ),
+    provingCost: Flag.String("proving-cost").pipe(
+      Flag.withSchema(AmountWithUnit),
+      Flag.withDescription("Your cost for each prover gas, like \"2 gwei\", for flags on L1"),
+      Flag.optional
     )
   },
-  Effect.fn(function*({ config, join, keyFile, l1, passwordFile }) {
+  Effect.fn(function*({ config, join, keyFile, l1, passwordFile, provingCost }) {
     const fs = yield* FileSystem.FileSystem
     if (yield* fs.exists(config))
       return yield* new ConfigurationUnusable({ path: config, reason: "it exists already: delete it, or write another file with --config" })
@@ -98,6 +108,7 @@ export const init = Command.make(
         keyFile: from(keyFile),
         ...(Option.isNone(passwordFile) ? {} : { passwordFile: from(passwordFile.value) })
       },
+      ...(Option.isNone(provingCost) ? {} : { flagging: { provingCost: String(provingCost.value) } }),
       // Test ether costs nothing, and devnets are settled every few seconds.
       ...(isDevelopmentChain(rollup.chainId) ? { settling: { dailyBudget: String(parseEther("100")) } } : {})
     }, 0o600)
@@ -109,7 +120,8 @@ export const init = Command.make(
         (isEncrypted || isDevelopmentChain(rollup.chainId) ? "" : `${plainKeyWarning}\n`) +
         `1. Send it ${ether(rollup.rollup.parameters.bond)} for the bond, and ether for gas: the node spends at most ${ether(settling.dailyBudget)} a day.\n` +
         `2. Run ${shellCommand("lignum", "register", "--config", config)}.\n` +
-        `3. Run ${shellCommand("lignum", "node", "--config", config)}.`
+        `3. Run ${shellCommand("lignum", "node", "--config", config)}.` +
+        (Option.isSome(provingCost) ? "" : `\n${costAdvice(config)}`)
     )
   })
 ).pipe(

@@ -11,15 +11,17 @@ import { outlookOf } from "../domain/planning/Outlook.ts"
 import { checkpointRegistryAbi, stateUpdateAbi } from "../chains/l1/contracts/abi.ts"
 import { onL1Step } from "../chains/l1/account/AccountSteps.ts"
 import { readerOf } from "../chains/l1/account/Inclusion.ts"
+import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../chains/ledger/RemoteLedger.ts"
 import { inRollupsOrder, provingSystems } from "../prover/node/Ports.ts"
 import { fetchOnce, witnessFilesFrom } from "../prover/witnesses/LedgerFiles.ts"
 import { ProofSystem } from "../proofs/ProofSystem.ts"
 import type { RollupContracts } from "../chains/l1/account/Registration.ts"
-import { configuration, readConfiguration } from "./configuration.ts"
+import { configuration, fileOf, readConfiguration } from "./configuration.ts"
 import { keyProgress } from "./keys/progress.ts"
 import { json, print, table } from "./output.ts"
+import { saveCost } from "./saveCost.ts"
 import { contractsIn } from "./proverAccount.ts"
 
 /** The number of blocks whose average counts. */
@@ -49,6 +51,8 @@ class RateMissing extends Schema.TaggedError<RateMissing>()("RateMissing", { cos
     return `--cost-per-hour ${this.cost} is an amount of your currency: add --ether-price with the price of an ether in it, or give the cost as "0.00002 ETH"`
   }
 }
+
+const noFile = new ConfigurationUnusable({ path: "--save", reason: "it needs the file to write: name it with --config" })
 
 const plainNumber = /^\d+(\.\d{1,18})?$/
 
@@ -92,9 +96,11 @@ export const price = Command.make(
       Flag.withDescription("Proofs to measure on each worker (default 3)"),
       Flag.withDefault(3)
     ),
+    save: Flag.Boolean("save").pipe(Flag.withDescription("Write your price into the configuration, for flags on L1"), Flag.withDefault(false)),
     json
   },
-  Effect.fn(function*({ costPerHour: cost, etherPrice, json, runs, ...given }) {
+  Effect.fn(function*({ costPerHour: cost, etherPrice, json, runs, save, ...given }) {
+    const saveTo = save ? yield* Effect.fromOption(fileOf(given)).pipe(Effect.mapError(() => noFile)) : undefined
     const costPerHour = yield* weiOf(cost, etherPrice)
     const node = yield* readConfiguration(given)
     const { proving, rollup } = node
@@ -118,6 +124,7 @@ export const price = Command.make(
         pay: { shares: rollup.parameters.shares, mergeWork: system.mergeWork, bonus: rollup.parameters }
       })
       const { breakEvenPrice, costPerProof, earnedPerHour, earnedPerProof, price, proofsPerHour, proverGas, reservationPrice } = outlook
+      if (saveTo !== undefined) yield* saveCost(saveTo, reservationPrice)
       yield* print(json, { ...outlook, costPerHour }, [
         ...table([
           ["proofs", `${proofsPerHour} an hour, one in ${(proofTime / 1_000).toFixed(1)} s`],
@@ -132,7 +139,10 @@ export const price = Command.make(
           ["break-even", `${shortAmount(breakEvenPrice)} per prover gas, if you also pay for the machine while it waits for blocks`]
         ]),
         "",
-        `next: add this to the configuration, and the node skips blocks that pay less:`,
+        saveTo === undefined
+          ? "next: run this command with --save, and the node flags on L1 when the price does not cover your cost."
+          : `${saveTo} has your price as flagging.provingCost: after a restart, the node flags on L1 when blocks pay less.`,
+        `If the node should also skip blocks that pay less, add this to the configuration:`,
         `  "work": { "reservationPrice": "${reservationPrice}" }`
       ])
     }).pipe(Effect.provide(RemoteLedger.layer(node.ledger.url)), Effect.provideContext(yield* witnessFilesFrom({ ledger: node.ledger }, fetchOnce)))

@@ -131,10 +131,13 @@ export const SettlingConfig = Schema.Struct({
   revertUnproven: field("Revert blocks that are not proven in time, at the node's own cost (CP-4)", defaulting(Schema.Boolean, true))
 })
 
+/** Shorter dips of the price are no reason to flag. */
+export const usualFlagAfter = Duration.minutes(5)
+
 export const FlaggingConfig = Schema.Struct({
   provingCost: field("Flag on L1 if prices do not cover this cost in wei per prover gas (FM-3)", amount),
   minMargin: field("Demand this margin over that cost, in wei per prover gas", defaulting(amount, 0n)),
-  flagAfter: field("Flag after the margin has been too small for this long", FiniteDuration)
+  flagAfter: field("Flag after the margin has been too small for this long", defaulting(FiniteDuration, usualFlagAfter))
 })
 
 const HostName = Schema.String.check(

@@ -1,0 +1,35 @@
+/**
+ * Writes the operator's cost of proving into a node's configuration file. All else in the file stays, with its comments.
+ */
+import { Effect, FileSystem, Option } from "effect"
+import { isDeepStrictEqual } from "node:util"
+import { complete } from "../platform/config/ConfigurationFields.ts"
+import { ConfigurationUnusable, parseDocument } from "../platform/config/ConfigurationFile.ts"
+
+/** Texts that may have the new cost in the right place. */
+const editsOf = (text: string, cost: bigint): ReadonlyArray<string> => {
+  const field = `"provingCost": "${cost}"`
+  const at = (pattern: RegExp, replace: (found: string) => string) =>
+    [...text.matchAll(pattern)].map(({ 0: found, index }) => text.slice(0, index) + replace(found) + text.slice(index + found.length))
+  return [
+    ...at(/"provingCost"\s*:\s*("[^"]*"|[\w.+-]+)/g, () => field),
+    ...at(/"flagging"\s*:\s*\{/g, (found) => `${found} ${field},`),
+    ...at(/\{/g, () => `{\n  "flagging": { ${field} },`)
+  ]
+}
+
+export const saveCost = Effect.fnUntraced(function*(path: string, cost: bigint) {
+  const fs = yield* FileSystem.FileSystem
+  const file = yield* fs.realPath(path)
+  const bytes = yield* fs.readFile(file)
+  const wanted = complete({ flagging: { provingCost: `${cost}` } }, (yield* parseDocument(path, bytes)).json)
+  for (const text of editsOf(new TextDecoder().decode(bytes), cost)) {
+    const edited = yield* Effect.option(parseDocument(path, new TextEncoder().encode(text)))
+    if (!Option.exists(edited, ({ json }) => isDeepStrictEqual(json, wanted))) continue
+    // The file may have a provider's key in an address, so the new one gets the same permissions.
+    yield* fs.writeFileString(`${file}.tmp`, text, { mode: (yield* fs.stat(file)).mode })
+    return yield* fs.rename(`${file}.tmp`, file)
+  }
+  const reason = `lignum cannot edit it without changing more: add "flagging": { "provingCost": "${cost}" } yourself`
+  return yield* new ConfigurationUnusable({ path, reason })
+})
