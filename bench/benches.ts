@@ -38,6 +38,7 @@ export const benches: Readonly<Record<string, Entry>> = {
     summary: "provers that share work out: wasted proving and makespan of 1 to 100, and how far they lag behind blocks of unequal cost",
     load: () => import("./race.ts")
   },
+  market: { summary: "the market at real gas prices: liveness, profits, cost shocks and provers that deviate", load: () => import("./market.ts") },
   rigs: { summary: "six node processes replay mainnet's proving times: wasted proving, and lag against a central queue", load: () => import("./rigs.ts") },
   soak: { summary: "three nodes through a virtual day of failing roles, refused requests and reorganisations", load: () => import("./soak.ts") },
   growth: {

@@ -1,11 +1,28 @@
 /**
  * `lignum deploy`: deploys a rollup's contracts and writes what its provers need.
  */
-import { Console, Effect, Schema } from "effect"
+import { Console, Duration, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
-import { JoinFile } from "../chains/JoinFile.ts"
+import { callGasOf } from "../domain/fees/CallGas.ts"
+import { explainLiveness } from "../domain/fees/Liveness.ts"
+import { shellCommand } from "../domain/ShellCommand.ts"
+import { defaultConfirmations, JoinFile } from "../chains/JoinFile.ts"
+import { SettlingConfig } from "../prover/node/NodeConfig.ts"
 import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
+import { rollupConfigOf } from "../rollup/RollupTerms.ts"
+import { readTerms } from "../laboratory/market/Study.ts"
 import { toStderr, withLog } from "./log.ts"
+
+/** Says up to which gas price nodes with default settings keep the rollup live. */
+const tellLiveness = Effect.fnUntraced(function*(config: string) {
+  const { system, terms } = yield* readTerms(config)
+  const { id } = Option.getOrThrow(system)
+  const rollup = rollupConfigOf(terms, id)
+  const settling = SettlingConfig.make(terms.settling)
+  const blockTime = Duration.toMillis(rollup.blockTime)
+  const liveness = explainLiveness({ ...rollup, blockTime, gas: callGasOf(id), confirmations: defaultConfirmations, settling })
+  yield* Console.error(`with default nodes, ${liveness}. ${shellCommand("lignum", "simulate", "--config", config)} says what to change`)
+})
 
 export const deploy = Command.make(
   "deploy",
@@ -17,6 +34,7 @@ export const deploy = Command.make(
   Effect.fn(function*({ config, dryRun, json }) {
     const joinFile = yield* withLog("Info", ({ level, message }) => toStderr(level === "INFO" ? message : `${level} ${message}`))(deployRollup(config, dryRun))
     if (dryRun) toStderr("this was a dry run: nothing was sent, and no file was written. Run the command without --dry-run to deploy")
+    if (dryRun) yield* tellLiveness(config)
     if (json && joinFile !== undefined) yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(JoinFile))(joinFile))
   })
 ).pipe(

@@ -84,6 +84,7 @@ const nouns = {
   leave: async () => (await import("./leave.ts")).leave,
   withdraw: async () => (await import("./withdraw.ts")).withdraw,
   authorise: async () => (await import("./authorise.ts")).authorise,
+  simulate: async () => (await import("./simulate.ts")).simulate,
   deploy: async () => (await import("./deploy.ts")).deploy,
   check,
   validator: async () => (await import("./validator.ts")).validator,

@@ -28,8 +28,8 @@ export interface ModelLedgerOptions {
   readonly checkpointInterval: number
   /** Blocks that there ever are. */
   readonly length: number
-  /** Prover gas of each block. */
-  readonly demand: (number: number) => bigint
+  /** Prover gas of each block, at its price. */
+  readonly demand: (number: number, price: bigint) => bigint
   readonly price: PriceRule
   /** The L1 signal's multiplier in millionths (FM-3), read for the first block after each checkpoint (FM-4). */
   readonly signalMultiplier: Effect.Effect<bigint>
@@ -130,8 +130,8 @@ export const extendRollup = (options: ModelLedgerOptions, { blocks, rebuilds }: 
   const { hashing, price } = options
   const { excess, header: parent, totals } = blocks[blocks.length - 1]!
   const number = parent.number + 1
-  const proverGasUsed = ProverGas.make(options.demand(number))
   const proverPrice = snapshotPrice(price, excess, signalMultiplier)
+  const proverGasUsed = ProverGas.make(options.demand(number, proverPrice))
   const header = new Header({
     ...(hashing && { hashing }),
     parentHash: parent.hash,

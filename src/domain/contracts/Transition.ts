@@ -2,11 +2,11 @@
  * Describes the transition that an update made, as L1 committed to it. A redundant proof must match it (RW-4).
  */
 import { Schema } from "effect"
-import { encodeAbiParameters, keccak256 } from "viem/utils"
+import { keccak256 } from "viem/utils"
 import { BlockNumber, Wei } from "../Amount.ts"
 import { BlockRef } from "../Block.ts"
 import { Address } from "../Hash.ts"
-import { Leaf, leavesAbi } from "../Proof.ts"
+import { Leaf } from "../Proof.ts"
 
 /** The newly proven blocks of an update, who was paid for them, and what a second proof of each earns. */
 export class Transition extends Schema.Class<Transition>("lignum/Transition")({
@@ -40,19 +40,6 @@ export interface StatedTransition {
   readonly settledAt: bigint
 }
 
-const transitionAbi = [{
-  type: "tuple",
-  components: [
-    { name: "from", type: "bytes32" },
-    { name: "fromNumber", type: "uint64" },
-    { name: "system", type: "uint8" },
-    { name: "leaves", ...leavesAbi },
-    { name: "shares", type: "uint256[]" },
-    { name: "holder", type: "address" },
-    { name: "settledAt", type: "uint64" }
-  ]
-}] as const
-
 /** A transition as the contract takes it. */
 export const encodeTransition = ({ from, holder, leaves, settledAt, shares, system }: StatedTransition) => ({
   from: from.hash,
@@ -64,9 +51,18 @@ export const encodeTransition = ({ from, holder, leaves, settledAt, shares, syst
   settledAt
 })
 
+const word = (value: bigint | number | `0x${string}`): string => BigInt(value).toString(16).padStart(64, "0")
+
+/** `abi.encode(transition)`. A general encoder takes a quarter of a market simulation's time. */
+const abiEncoded = ({ from, holder, leaves, settledAt, shares, system }: StatedTransition): `0x${string}` => {
+  const leafWords = [leaves.length, ...leaves.flatMap((leaf) => [leaf.blockHash, leaf.prover, leaf.proverFees, leaf.proverGas])]
+  // The seven fields come first, with the offsets of the two arrays in their places.
+  const fields = [from.hash, from.number, system, 32 * 7, 32 * (7 + leafWords.length), holder, settledAt]
+  return `0x${[32, ...fields, ...leafWords, shares.length, ...shares].map(word).join("")}`
+}
+
 /** The lower 184 bits of keccak256(abi.encode(transition)): what L1 keeps of it, until a redundant proof is paid. */
-export const transitionClaim = (transition: StatedTransition): bigint =>
-  BigInt(keccak256(encodeAbiParameters(transitionAbi, [encodeTransition(transition)]))) & ((1n << 184n) - 1n)
+export const transitionClaim = (transition: StatedTransition): bigint => BigInt(keccak256(abiEncoded(transition))) & ((1n << 184n) - 1n)
 
 /** The reward of a redundant proof. */
 export interface RedundantEarnings {

@@ -10,6 +10,9 @@ import type { Address, BlockHash } from "../Hash.ts"
 
 const draw = (tip: BlockHash, prover: Address) => keccak256(concat([tip, prover]))
 
+/** How many head starts a prover waits if so many are drawn before it. */
+export const headStartsBehind = (before: number): number => Math.log2(1 + before)
+
 /**
  * How many head starts a prover waits from when it could bring an update from a tip: log2(1 + n) where n registered provers are drawn
  * before it, and all of them where it is not registered itself. So the second waits for one head start and the fourth for two; and of
@@ -18,7 +21,7 @@ const draw = (tip: BlockHash, prover: Address) => keccak256(concat([tip, prover]
 export const startsBehind = (prover: Address, tip: BlockHash, registered: ReadonlySet<Address>): number => {
   const own = draw(tip, prover)
   const before = registered.has(prover) ? [...registered].filter((other) => draw(tip, other) < own).length : registered.size
-  return Math.log2(1 + before)
+  return headStartsBehind(before)
 }
 
 /** The head start where the proof for L1 takes no time, in milliseconds. */

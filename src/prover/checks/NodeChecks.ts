@@ -18,6 +18,7 @@ import { historyCheck } from "./HistoryCheck.ts"
 import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, registrationCheck, verifiersCheck } from "./L1Checks.ts"
 import { expectFree, expectFreePorts, ledgerCheck, peersCheck } from "./NetworkChecks.ts"
 import { providersCheck } from "./ProvidersCheck.ts"
+import { livenessCheck } from "./LivenessCheck.ts"
 import { reachCheck } from "./ReachCheck.ts"
 import { signerChecks } from "./SignerChecks.ts"
 import { awaitSound, keepWatching } from "./Watch.ts"
@@ -96,6 +97,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     verifiersCheck(l1.url, contracts, proving),
     historyCheck({ deployment: contracts, url: [l1.url].flat().join(",") }),
     reachCheck(config),
+    livenessCheck(config, contracts),
     ...(Result.isSuccess(sender) ? [gasCheck(config, contracts, sender.success)] : []),
     ...(account === undefined ? [] : proverChecks(l1, contracts, account))
   ]

@@ -1,0 +1,136 @@
+/**
+ * `lignum simulate`: runs a rollup's market before it is deployed.
+ */
+import { Effect, FileSystem, Option, Record } from "effect"
+import { Command, Flag } from "effect/cli"
+import { dirname } from "node:path"
+import { shellCommand } from "../domain/ShellCommand.ts"
+import { answer, type OnProgress } from "../laboratory/market/Answer.ts"
+import { type FigureName, figures } from "../laboratory/market/Figures.ts"
+import type { Setting } from "../laboratory/market/Market.ts"
+import { pureEngine } from "../laboratory/market/PureEngine.ts"
+import { reportPage } from "../laboratory/market/ReportPage.ts"
+import { Scenario } from "../laboratory/market/Scenario.ts"
+import { readStudy, withPathsOf } from "../laboratory/market/Study.ts"
+import { ConfigurationUnusable, decodeConfiguration, readConfigurationFile } from "../platform/config/ConfigurationFile.ts"
+import { json, print } from "./output.ts"
+import { answerLines, figureLines } from "./simulateLines.ts"
+
+const optional = (name: string, description: string) => Flag.String(name).pipe(Flag.withDescription(description), Flag.optional)
+
+/** The flags that describe the market, by their names. */
+const inputs = {
+  "scenario": optional("scenario", "Provers, costs, demand and shocks; see docs/simulate.md"),
+  "base-fee": optional("base-fee", "Constant base fee of L1, like \"2 gwei\" (default: 0.1, 1, 10)"),
+  "fees": optional("fees", "CSV file of L1's base fees, or \"fitted\" for those of 2024"),
+  "from": optional("from", "First day of those fees to use, like 2024-03-02"),
+  "proving-times": optional("proving-times", "CSV file of the times of block proofs"),
+  "duration": optional("duration", "Simulated time (default: 2 days)"),
+  "seed": optional("seed", "Seed of all chance (default: 1)")
+}
+type Inputs = Partial<Record<keyof typeof inputs, string>>
+
+/** The scenario of the file, with the values of the flags in their places. */
+const scenarioOf = Effect.fnUntraced(function*(given: Inputs) {
+  const { fees, scenario: path } = given
+  if (fees !== undefined && given["base-fee"] !== undefined) {
+    return yield* new ConfigurationUnusable({ path: "--base-fee", reason: "--fees names the base fees already: omit one of them" })
+  }
+  const file = path === undefined ? Scenario.make({}) : withPathsOf(path, yield* readConfigurationFile(Scenario, path))
+  const flag = Effect.fnUntraced(function*(name: keyof Inputs, json: (text: string) => unknown) {
+    const text = given[name]
+    return text === undefined ? undefined : yield* decodeConfiguration(Scenario, `--${name}`)(json(text))
+  })
+  const constant = yield* flag("base-fee", (fee) => ({ l1: { baseFees: [fee] } }))
+  const from = (yield* flag("from", (from) => ({ l1: { from } })))?.l1.from
+  const times = given["proving-times"]
+  const l1 = constant === undefined ? file.l1 : { baseFees: constant.l1.baseFees, seesPending: file.l1.seesPending }
+  const scenario: Scenario = {
+    ...file,
+    duration: (yield* flag("duration", (duration) => ({ duration })))?.duration ?? file.duration,
+    seed: (yield* flag("seed", (seed) => ({ seed })))?.seed ?? file.seed,
+    l1: { ...l1, ...fees === undefined ? {} : { fees }, ...from === undefined ? {} : { from } },
+    proving: { ...file.proving, ...times === undefined ? {} : { times } }
+  }
+  return scenario
+})
+
+/** Prints each stage on standard error. On a terminal, one line shows the stage and its percentage. */
+const makeProgress = (): OnProgress => {
+  let shown: string | undefined
+  return (stage, done) => {
+    const line = process.stderr.isTTY ? `\r\u001b[Ksimulating ${stage}${done > 0 ? `: ${Math.floor(100 * done)} %` : ""}` : `simulating ${stage}\n`
+    if (line !== shown) process.stderr.write(shown = line)
+  }
+}
+
+const clearProgress = Effect.sync(() => process.stderr.isTTY && process.stderr.write("\r\u001b[K"))
+
+const figureOf = (name: FigureName, setting: Setting, onProgress: OnProgress) =>
+  Effect.suspend(() => {
+    onProgress(`the figure "${name}"`, 0)
+    return figures[name](setting)
+  })
+
+const engineOf = (name: "pure" | "nodes") =>
+  name === "pure"
+    ? Effect.succeed(pureEngine)
+    : Effect.promise(async () => (await import("../laboratory/market/NodeEngine.ts")).nodeEngine)
+
+/** Fails before any run if the report cannot be written. */
+const checkReport = Effect.fnUntraced(function*(path: string) {
+  const fs = yield* FileSystem.FileSystem
+  if (!/\.html?$/i.test(path)) return yield* new ConfigurationUnusable({ path, reason: "a report is a web page: name a file like report.html" })
+  yield* fs.makeDirectory(dirname(path), { recursive: true })
+  yield* fs.access(dirname(path), { writable: true })
+})
+
+export const simulate = Command.make(
+  "simulate",
+  {
+    config: Flag.String("config").pipe(Flag.withDescription("Description of the rollup, a JSON file; see docs/deployment.md")),
+    inputs,
+    engine: Flag.Literals("engine", ["pure", "nodes"]).pipe(
+      Flag.withDescription("pure runs months, nodes runs hours"),
+      Flag.withDefault("pure")
+    ),
+    figure: Flag.Literals("figure", Record.keys(figures)).pipe(Flag.withDescription("Print one figure"), Flag.optional),
+    report: optional("report", "Also write an HTML page with all figures to this file"),
+    json
+  },
+  Effect.fn(function*({ config, engine, figure, inputs, json, report }) {
+    const given: Inputs = Record.getSomes(inputs)
+    if (Option.isSome(figure) && Option.isSome(report)) {
+      return yield* new ConfigurationUnusable({ path: "--figure", reason: "--report has all figures: omit one of them" })
+    }
+    if (engine === "nodes" && given.scenario === undefined) given.duration ??= "20 minutes"
+    const study = yield* readStudy(config, yield* scenarioOf(given))
+    if (Option.isSome(report)) yield* checkReport(report.value)
+    const [{ setting }, onProgress] = [study.cases[0]!, makeProgress()]
+    if (Option.isSome(figure)) {
+      const made = yield* Effect.ensuring(figureOf(figure.value, setting, onProgress), clearProgress)
+      return yield* print(json, made, figureLines(made))
+    }
+    const found = yield* Effect.ensuring(answer(study, yield* engineOf(engine), onProgress), clearProgress)
+    yield* print(json, found, answerLines(found))
+    if (Option.isNone(report)) return
+
+    const flags = Object.entries(given).flatMap(([name, value]) => [`--${name}`, value])
+    const command = (...more: ReadonlyArray<string>) => shellCommand("lignum", "simulate", "--config", config, ...flags, ...more).slice(1, -1)
+    const all = yield* Effect.forEach(
+      Record.keys(figures),
+      (name) => Effect.map(figureOf(name, setting, onProgress), (made) => ({ ...made, command: command("--figure", name) }))
+    )
+    yield* clearProgress
+    const page = reportPage({ command: command(...engine === "pure" ? [] : ["--engine", engine]), summary: answerLines(found), figures: all })
+    yield* (yield* FileSystem.FileSystem).writeFileString(report.value, page)
+    process.stderr.write(`wrote ${report.value}\n`)
+  })
+).pipe(
+  Command.withDescription("Find up to which gas price a rollup is live, and what it costs"),
+  Command.withExamples([
+    { command: "lignum simulate --config rollup.json", description: "Run two days at 0.1, 1 and 10 gwei, and say what to change" },
+    { command: "lignum simulate --config rollup.json --fees fees.csv", description: "Run on recorded base fees" },
+    { command: "lignum simulate --config rollup.json --report report.html", description: "Also write a page with five figures" }
+  ])
+)

@@ -1,0 +1,134 @@
+/**
+ * Computes the base fee up to which provers settle a rollup's blocks as fast as they come, and up to which that pays.
+ */
+import { cappedWei } from "../Amount.ts"
+import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
+import { type PotSplit, splitPot, submissionCover } from "../contracts/Rewards.ts"
+import { gwei } from "../Ether.ts"
+import { countedCost, day } from "../outbox/Budget.ts"
+import type { GasMarket } from "../outbox/GasPolicy.ts"
+import { gasLimit } from "../outbox/TransactionSize.ts"
+import { type CallGas, lateUpdateGas, redundantGas, updateGas } from "./CallGas.ts"
+import type { PriceRule } from "./ProverPrice.ts"
+
+/** A rollup, and the settings that all of its provers have. */
+export interface LivenessTerms {
+  readonly parameters: ProtocolParameters
+  readonly price: Pick<PriceRule, "floor" | "target">
+  /** In milliseconds. */
+  readonly blockTime: number
+  readonly checkpointInterval: number
+  readonly gas: CallGas
+  readonly confirmations: number
+  /** Whether nodes see their rivals' pending updates. Many providers of L1 do not show them. */
+  readonly seesPending?: boolean
+  readonly settling: {
+    readonly blocksPerUpdate: number
+    readonly maxBlocks: number
+    readonly maxFeePerGas: bigint
+    readonly dailyBudget: bigint
+    readonly redundancy: boolean
+  }
+}
+
+export interface LiveLimit {
+  /** In wei per gas. */
+  readonly baseFee: bigint
+  /** The node's setting that ends it. */
+  readonly limitedBy: "dailyBudget" | "maxFeePerGas" | "maxBlocks"
+}
+
+/** L1's prices where the tip is a tenth of the base fee. */
+export const usualMarket = (baseFee: bigint): GasMarket => ({ baseFee, priorityFee: baseFee / 10n })
+
+const costOf = (gas: bigint, baseFee: bigint): bigint => gas * (baseFee + usualMarket(baseFee).priorityFee)
+
+/** The highest base fee, up to 2^50 wei, at which a condition holds that holds at all lower ones. */
+const highestFee = (holds: (baseFee: bigint) => boolean): bigint => {
+  let fee = 0n
+  for (let bit = 1n << 49n; bit > 0n; bit >>= 1n) if (holds(fee + bit)) fee += bit
+  return fee
+}
+
+const usualBlocks = ({ settling }: LivenessTerms): number => Math.min(settling.blocksPerUpdate, settling.maxBlocks)
+
+const usualUpdate = (terms: LivenessTerms): bigint => updateGas(terms.gas, usualBlocks(terms), usualBlocks(terms) % terms.checkpointInterval === 0)
+
+/** The pot of a block at the target and the floor. */
+const usualPot = ({ parameters, price }: LivenessTerms, baseFee: bigint): PotSplit => {
+  const pot = cappedWei(price.floor * price.target)
+  const cover = submissionCover(parameters.submissionGas, baseFee, pot)
+  return splitPot(pot, parameters.shares, false, cappedWei(0n), cover)
+}
+
+/** Whether a turn-holder that proved its share of an update's blocks earns the gas of a redundant proof. */
+const turnsPay = (terms: LivenessTerms, provers: number, baseFee: bigint): boolean => {
+  const blocks = usualBlocks(terms)
+  const prize = usualPot(terms, baseFee).redundancy * BigInt(blocks * (provers - 1)) / BigInt(provers)
+  return terms.settling.redundancy && prize >= costOf(redundantGas(terms.gas, blocks), baseFee)
+}
+
+/** How many provers send an update that comes too late. In the worst case, all but one do. */
+const losersOf = ({ seesPending }: LivenessTerms, provers: number): bigint => seesPending ? 0n : BigInt(provers - 1)
+
+/** The most that a transaction can cost. A node's first offer leaves room for the base fee to double. */
+const worstCostOf = (gas: bigint, baseFee: bigint): bigint => costOf(gasLimit(gas), baseFee) + gasLimit(gas) * baseFee
+
+const budgetFor = (terms: LivenessTerms, provers: number, baseFee: bigint, withTurns: boolean): bigint => {
+  const [blocks, gas] = [usualBlocks(terms), usualUpdate(terms)]
+  const lost = countedCost("done", costOf(lateUpdateGas(blocks), baseFee), worstCostOf(gas, baseFee))
+  const round = costOf(gas + (withTurns ? redundantGas(terms.gas, blocks) : 0n), baseFee) + losersOf(terms, provers) * lost
+  const daily = round * BigInt(Math.ceil(day / (terms.blockTime * blocks))) / BigInt(provers)
+  // A node signs only what fits at its worst cost, and after a delay it tries the largest update.
+  return daily + worstCostOf(updateGas(terms.gas, terms.settling.maxBlocks, false), baseFee)
+}
+
+/** Milliseconds between Ethereum's blocks. */
+const l1BlockTime = 12_000
+
+/** Whether updates can be as fast as blocks. A node sends nothing until its last transaction is confirmed. */
+export const keepsPace = (terms: LivenessTerms, provers: number): boolean => {
+  const { blockTime, confirmations, seesPending, settling } = terms
+  const largest = settling.maxBlocks - settling.maxBlocks % usualBlocks(terms)
+  return largest * blockTime >= l1BlockTime * Math.max(confirmations / (seesPending ? provers : 1), 1)
+}
+
+/** The `dailyBudget` that each of so many provers needs to keep up at a base fee. */
+export const budgetNeeded = (terms: LivenessTerms, provers: number, baseFee: bigint): bigint =>
+  budgetFor(terms, provers, baseFee, turnsPay(terms, provers, baseFee))
+
+/** The base fee up to which the limits of so many provers' nodes delay no update. */
+export const liveUpTo = (terms: LivenessTerms, provers: number): LiveLimit => {
+  if (!keepsPace(terms, provers)) return { baseFee: 0n, limitedBy: "maxBlocks" }
+  const { dailyBudget, maxFeePerGas } = terms.settling
+  const within = (withTurns: boolean) => highestFee((fee) => budgetFor(terms, provers, fee, withTurns) <= dailyBudget)
+  // Redundant proofs take from the same budget, as long as they pay.
+  const budgeted = within(turnsPay(terms, provers, within(true)))
+  const offered = highestFee((fee) => costOf(1n, fee) <= maxFeePerGas)
+  return offered < budgeted
+    ? { baseFee: offered, limitedBy: "maxFeePerGas" }
+    : { baseFee: budgeted, limitedBy: "dailyBudget" }
+}
+
+/**
+ * The base fee up to which blocks at the target and the floor pay their provers for gas and proving.
+ *
+ * @param provingCost of one block, in wei
+ */
+export const paysUpTo = (terms: LivenessTerms, provers: number, provingCost: bigint): bigint =>
+  highestFee((baseFee) => {
+    const { leaf, submission } = usualPot(terms, baseFee)
+    const earned = (leaf + submission - provingCost) * BigInt(usualBlocks(terms))
+    return earned >= costOf(usualUpdate(terms) + losersOf(terms, provers) * lateUpdateGas(usualBlocks(terms)), baseFee)
+  })
+
+/** Both limits for people, for three provers and for one. */
+export const explainLiveness = (terms: LivenessTerms): string => {
+  const [one, three] = [liveUpTo(terms, 1), liveUpTo(terms, 3)]
+  if (three.limitedBy === "maxBlocks") {
+    return "on an L1 with Ethereum's pace, blocks come faster than updates of `settling.maxBlocks` at any base fee"
+  }
+  return `the rollup is live up to a base fee of ${gwei(three.baseFee)} with three provers, ` +
+    `and ${gwei(one.baseFee)} with one (their limit is \`settling.${three.limitedBy}\`). ` +
+    `Above ${gwei(paysUpTo(terms, 3, 0n))}, gas costs three provers more than blocks earn at the floor`
+}

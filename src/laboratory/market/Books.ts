@@ -1,0 +1,169 @@
+/**
+ * Records what happens in a run, and sums it up. Both engines keep the same books.
+ * Times are seconds since the start, and amounts are wei.
+ */
+import type { Address } from "../../domain/Hash.ts"
+import type { Group, Market } from "./Market.ts"
+import type { PlayerName } from "./Players.ts"
+
+const [day, week] = [86_400, 7 * 86_400]
+
+/** The market at one time. */
+export interface Sample {
+  readonly second: number
+  readonly baseFee: bigint
+  /** The price of proving in floors, and the prover gas of the newest block in targets. */
+  readonly price: number
+  readonly use: number
+  /** How long the oldest unsettled block has waited. */
+  readonly lag: number
+}
+
+/** The books of one prover of a group, on average. */
+export interface Earnings {
+  readonly name: string
+  readonly player: PlayerName
+  readonly count: number
+  readonly earned: bigint
+  readonly gas: bigint
+  readonly proving: bigint
+  readonly profitPerDay: bigint
+  /** The lowest profit of any prover of the group in a week. The last week includes the days that remain. */
+  readonly worstWeek: bigint
+}
+
+export interface Outcome {
+  readonly blocks: number
+  readonly settledBlocks: number
+  readonly updates: number
+  readonly lostRaces: number
+  readonly redundantProofs: number
+  readonly flags: number
+  /** From a block to its update. The longest wait includes blocks that still wait. */
+  readonly medianWait: number | null
+  readonly longestWait: number
+  /** The first time at which any account could have reverted the unproven checkpoints (CP-4). */
+  readonly revertPossibleAt: number | null
+  /** What a block costs its users on average. The rollup pays for checkpoints, and has to charge for them. */
+  readonly perBlock: { readonly proverFees: bigint; readonly checkpoints: bigint }
+  /** In floors and in targets. */
+  readonly highestPrice: number
+  readonly meanUse: number
+  readonly reserve: bigint
+  readonly provers: ReadonlyArray<Earnings>
+  readonly samples: ReadonlyArray<Sample>
+}
+
+interface Account {
+  earned: bigint
+  gas: bigint
+  proving: bigint
+  readonly weeks: Array<bigint>
+}
+
+const mostSamples = 2_000
+
+export class Books {
+  readonly counts = { lostRaces: 0, redundantProofs: 0, flags: 0 }
+  readonly #market: Market
+  readonly #accounts = new Map<Address, Account>()
+  readonly #waits: Array<number> = []
+  readonly #samples: Array<Sample> = []
+  readonly #blocks = { count: 0, fees: 0n, gas: 0n, checkpoints: 0n, highestPrice: 0n }
+  #updates = 0
+  #revertPossibleAt: number | null = null
+
+  constructor(market: Market) {
+    this.#market = market
+    const weeks = Math.max(Math.floor(market.seconds / week), 1)
+    for (const { address } of market.groups.flatMap(({ accounts }) => accounts)) {
+      this.#accounts.set(address, { earned: 0n, gas: 0n, proving: 0n, weeks: Array.from({ length: weeks }, () => 0n) })
+    }
+  }
+
+  /** Records the next block. */
+  block(price: bigint, gas: bigint): void {
+    const [blocks, { baseFee, blockTime, rollup, seconds }] = [this.#blocks, this.#market]
+    const second = ++blocks.count * blockTime
+    blocks.fees += price * gas
+    blocks.gas += gas
+    if (price > blocks.highestPrice) blocks.highestPrice = price
+    if (second < this.#samples.length * Math.max(60, seconds / mostSamples)) return
+    this.#samples.push({
+      second,
+      baseFee: baseFee(second),
+      price: this.#inFloors(price),
+      use: Number(gas) / Number(rollup.price.target),
+      lag: this.#lagAt(second)
+    })
+  }
+
+  checkpoint(cost: bigint): void {
+    this.#blocks.checkpoints += cost
+  }
+
+  /** Records an update that settles all blocks up to a number. */
+  update(second: number, upTo: number): void {
+    this.#updates++
+    while (this.#waits.length < upTo) this.#waits.push(this.#lagAt(second))
+  }
+
+  revertPossible(second: number): void {
+    this.#revertPossibleAt ??= second
+  }
+
+  /** Records a prover's credit or cost. */
+  post(address: Address, kind: "earned" | "gas" | "proving", second: number, amount: bigint): void {
+    const account = this.#accounts.get(address)!
+    account[kind] += amount
+    const index = Math.min(Math.floor(second / week), account.weeks.length - 1)
+    account.weeks[index]! += kind === "earned" ? amount : -amount
+  }
+
+  /** @param reserve what the protocol reserve has at the end */
+  close(reserve: bigint): Outcome {
+    const { groups, rollup, seconds } = this.#market
+    const { checkpoints, count, fees, gas, highestPrice } = this.#blocks
+    const waits = Float64Array.from(this.#waits).sort()
+    const blocks = BigInt(Math.max(count, 1))
+    return {
+      blocks: count,
+      settledBlocks: waits.length,
+      updates: this.#updates,
+      ...this.counts,
+      medianWait: waits[waits.length >> 1] ?? null,
+      longestWait: Math.max(waits.at(-1) ?? 0, this.#lagAt(seconds)),
+      revertPossibleAt: this.#revertPossibleAt,
+      perBlock: { proverFees: fees / blocks, checkpoints: checkpoints / blocks },
+      highestPrice: this.#inFloors(highestPrice),
+      meanUse: Number(gas) / Number(blocks * rollup.price.target),
+      reserve,
+      provers: groups.map((group) => this.#earningsOf(group)),
+      samples: this.#samples
+    }
+  }
+
+  #inFloors(price: bigint): number {
+    return Number(price) / Number(this.#market.rollup.price.floor || 1n)
+  }
+
+  #lagAt(second: number): number {
+    return Math.max(second - (this.#waits.length + 1) * this.#market.blockTime, 0)
+  }
+
+  #earningsOf({ accounts, name, playerName }: Group): Earnings {
+    const all = accounts.map(({ address }) => this.#accounts.get(address)!)
+    const mean = (kind: "earned" | "gas" | "proving") => all.reduce((sum, each) => sum + each[kind], 0n) / BigInt(all.length)
+    const [earned, gas, proving] = [mean("earned"), mean("gas"), mean("proving")]
+    return {
+      name,
+      player: playerName,
+      count: all.length,
+      earned,
+      gas,
+      proving,
+      profitPerDay: (earned - gas - proving) * BigInt(day) / BigInt(Math.round(this.#market.seconds)),
+      worstWeek: all.flatMap(({ weeks }) => weeks).reduce((least, each) => each < least ? each : least)
+    }
+  }
+}

@@ -1,0 +1,118 @@
+/**
+ * Standard experiments on a rollup. The report's figures and `npm run bench -- market` both run them.
+ */
+import { Array, Duration, Effect, Schema } from "effect"
+import { ProverPrice } from "../../domain/Amount.ts"
+import { highestPrice } from "../../domain/fees/ProverPrice.ts"
+import type { RollupTerms } from "../../rollup/RollupTerms.ts"
+import type { Outcome } from "./Books.ts"
+import { marketOf, type Setting } from "./Market.ts"
+import type { PlayerName } from "./Players.ts"
+import { pureEngine } from "./PureEngine.ts"
+import { ProverGroup, Scenario, type ScenarioJson } from "./Scenario.ts"
+
+export const hour = 3_600
+
+export const inWei = (gwei: number): bigint => BigInt(Math.round(1e9 * gwei))
+
+export const run = (setting: Setting): Effect.Effect<Outcome> => pureEngine(marketOf(setting))
+
+/** So many provers with the machines and the settings of the setting's first group. */
+export const provers = ({ scenario }: Setting, count: number, change: Partial<ProverGroup> = {}): ProverGroup => {
+  const { costPerHour, settling, speed, workers } = scenario.provers[0]
+  return ProverGroup.make({ costPerHour, settling, speed, ...workers === undefined ? {} : { workers }, count, ...change })
+}
+
+export interface Trial {
+  readonly hours: number
+  /** In gwei. Default: that of the setting. */
+  readonly baseFee?: number
+  /** Default: three honest ones. */
+  readonly provers?: Array.NonEmptyReadonlyArray<ProverGroup>
+  readonly demand?: ScenarioJson["demand"]
+  readonly shocks?: ScenarioJson["shocks"]
+  readonly terms?: Partial<RollupTerms>
+}
+
+/** The setting's rollup and proofs in other surroundings. */
+export const trial = (setting: Setting, given: Trial): Setting => {
+  const { demand, shocks } = Schema.decodeSync(Schema.Struct(Scenario.fields))({ demand: given.demand ?? {}, shocks: given.shocks ?? [] })
+  const { baseFee } = given
+  return {
+    ...setting,
+    terms: { ...setting.terms, ...given.terms },
+    scenario: { ...setting.scenario, duration: Duration.hours(given.hours), provers: given.provers ?? [provers(setting, 3)], demand, shocks },
+    baseFees: baseFee === undefined ? setting.baseFees : () => inWei(baseFee)
+  }
+}
+
+/** The cost of proving a block at the target, with its merge. */
+export const provingCostOf = (setting: Setting): bigint => {
+  const { groups, mergeTime, usualTime } = marketOf(trial(setting, { hours: 1 }))
+  return groups[0].costOf(usualTime + mergeTime, 0)
+}
+
+/** The price at which a block's pot is so many times its cost of proving. */
+export const priceFor = (setting: Setting, pots: number): RollupTerms["price"] => {
+  const floor = BigInt(Math.ceil(pots * Number(provingCostOf(setting)) / Math.floor(setting.terms.blockGas / 2)))
+  return { ...setting.terms.price, floor: ProverPrice.make(floor < 1n ? 1n : floor < highestPrice ? floor : highestPrice) }
+}
+
+export interface CostShock {
+  /** Demand at the floor, in targets. */
+  readonly targets: number
+  readonly elasticity?: number
+  readonly flags: boolean
+  readonly skipsLosses: boolean
+  readonly backlog?: boolean
+  readonly hours?: number
+}
+
+/** The shock comes after so many hours, in which provers earn their reputation. */
+export const shockHour = 3
+
+/**
+ * Proving becomes five times as expensive. Before, a pot at the floor is twice its cost, and L1's gas is almost free.
+ * Prices are in multiples of the price at which the provers' share pays the new cost.
+ */
+export const costShock = Effect.fnUntraced(function*(setting: Setting, shock: CostShock) {
+  const { backlog = setting.terms.price.backlog, elasticity = 0.5, flags, hours = 9, skipsLosses, targets } = shock
+  const shocked = trial(setting, {
+    hours: shockHour + hours,
+    baseFee: 0.001,
+    provers: [provers(setting, 3, { flags, skipsLosses })],
+    demand: { targets, elasticity },
+    shocks: [{ at: `${shockHour} hours`, provingCost: 5 }],
+    terms: { price: { ...priceFor(setting, 2), backlog } }
+  })
+  const outcome = yield* run(shocked)
+  const { groups, rollup: { parameters: { shares }, price: rule }, usualTime } = marketOf(shocked)
+  const paid = Number(rule.floor * rule.target) * (shares.leaf + shares.merge) / 10_000
+  const needed = Number(groups[0].costOf(usualTime, shockHour * hour)) / paid
+  const prices = outcome.samples.map(({ price, second }) => ({ hours: second / hour - shockHour, price: price / needed }))
+  const before = prices.findLast((sample) => sample.hours < 0)?.price ?? 0
+  const after = prices.filter((sample) => sample.hours >= 0)
+  return {
+    outcome,
+    prices,
+    /** Hours until the price covers 90 % of the cost. */
+    coveredAfter: after.find(({ price }) => price >= 0.9)?.hours ?? Number.POSITIVE_INFINITY,
+    /** The highest price, against the larger of the needed one and the one before. */
+    peak: Math.max(...after.map(({ price }) => price)) / Math.max(before, 1)
+  }
+})
+
+/** The daily profit of a prover that plays beside others, and of each of those, and of each if all are honest. */
+export const deviation = Effect.fnUntraced(function*(setting: Setting, player: PlayerName, given: Trial, [playing, all] = [1, 3]) {
+  const honest = yield* run(trial(setting, { ...given, provers: [provers(setting, all)] }))
+  const others = playing < all ? [provers(setting, all - playing)] : []
+  const outcome = yield* run(trial(setting, { ...given, provers: [provers(setting, playing, { player }), ...others] }))
+  const [usual, own, other] = [honest.provers[0], ...outcome.provers].map((each) => Number(each?.profitPerDay))
+  return {
+    outcome,
+    /** Against an honest prover's profit, in percent. */
+    gain: 100 * (own! - usual!) / Math.abs(usual!),
+    /** In wei a day. */
+    honestProfit: other ?? Number.NaN
+  }
+})

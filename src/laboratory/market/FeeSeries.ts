@@ -1,0 +1,34 @@
+/**
+ * L1's base fee over time.
+ */
+
+export interface FeeSample {
+  /** In seconds since 1970. */
+  readonly at: number
+  /** In wei per gas. It holds until the next sample. */
+  readonly baseFee: bigint
+}
+
+/** At least one sample, oldest first. */
+export type FeeSeries = ReadonlyArray<FeeSample>
+
+/** The base fee, so many seconds after the start of a run. */
+export type BaseFees = (second: number) => bigint
+
+/** The fees of a series from a time in seconds since 1970 on. Outside the series, the nearest sample holds. */
+export const feesFrom = (series: FeeSeries, start: number): BaseFees => (second) => {
+  let [low, high] = [0, series.length - 1]
+  while (low < high) {
+    const middle = (low + high + 1) >> 1
+    if (series[middle]!.at <= start + second) low = middle
+    else high = middle - 1
+  }
+  return series[low]!.baseFee
+}
+
+/** The start of a day like 2024-03-02 in UTC, in seconds since 1970. */
+export const startOf = (day: string): number => Date.parse(day) / 1_000
+
+/** Whether a series has fees for a whole run. It may begin and end within a day of it. */
+export const covers = (series: FeeSeries, start: number, seconds: number): boolean =>
+  series[0]!.at < start + 86_400 && series.at(-1)!.at > start + seconds - 86_400 && series.at(-1)!.at >= start

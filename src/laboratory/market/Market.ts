@@ -1,0 +1,189 @@
+/**
+ * A market as the engines run it: a rollup, its provers, and its surroundings as functions of time.
+ * Times are seconds since the start, and amounts are wei.
+ */
+import { Array, Duration } from "effect"
+import { privateKeyToAddress } from "viem/accounts"
+import { ProverGas, type Wei } from "../../domain/Amount.ts"
+import { type CallGas, callGasOf } from "../../domain/fees/CallGas.ts"
+import type { FlagPolicy } from "../../domain/fees/FlagPolicy.ts"
+import { highestPrice } from "../../domain/fees/ProverPrice.ts"
+import type { LivenessTerms } from "../../domain/fees/Liveness.ts"
+import { type Address, type Bytes32, toAddress, toHex32 } from "../../domain/Hash.ts"
+import type { ProofSystemId } from "../../domain/Proof.ts"
+import { defaultConfirmations, type RollupConfig } from "../../chains/JoinFile.ts"
+import { type SettlingConfig, usualFlagAfter } from "../../prover/node/NodeConfig.ts"
+import { reserveOf, rollupConfigOf, type RollupTerms } from "../../rollup/RollupTerms.ts"
+import { drawsOf } from "./Draws.ts"
+import type { BaseFees } from "./FeeSeries.ts"
+import { type Player, type PlayerName, players } from "./Players.ts"
+import { nameOf, type ProverGroup, type Scenario, type Shock } from "./Scenario.ts"
+
+/** What the market needs to know of a proof system. */
+export interface SystemTraits {
+  readonly id: ProofSystemId
+  readonly merges: boolean
+  /** The most blocks in an update. */
+  readonly maxBlocks: number
+}
+
+/** The inputs of one run. */
+export interface Setting {
+  readonly terms: RollupTerms
+  readonly system: SystemTraits
+  readonly scenario: Scenario
+  readonly baseFees: BaseFees
+  /** Seconds for a block at the target, used in turn. They replace the scenario's `proving.time`. */
+  readonly provingTimes?: ReadonlyArray<number> | undefined
+}
+
+/** Provers that are alike. */
+export interface Group {
+  readonly name: string
+  readonly playerName: PlayerName
+  readonly player: Player
+  readonly accounts: ReadonlyArray<{ readonly address: Address; readonly key: Bytes32 }>
+  readonly workers: number
+  readonly speed: number
+  readonly settling: typeof SettlingConfig.Type
+  readonly isAway: (second: number) => boolean
+  /** The cost of work that takes so many seconds at speed 1. */
+  readonly costOf: (work: number, second: number) => bigint
+  /** The cost per prover gas that its node knows of, as a reservation price and for flags. */
+  readonly reservationPrice: (second: number) => bigint
+  readonly flagPolicy: (second: number) => FlagPolicy | undefined
+}
+
+export interface Market {
+  readonly seed: number
+  readonly seconds: number
+  readonly rollup: RollupConfig
+  readonly blockTime: number
+  readonly reserve: Wei
+  readonly system: SystemTraits
+  readonly gas: CallGas
+  readonly groups: Array.NonEmptyReadonlyArray<Group>
+  readonly baseFee: BaseFees
+  readonly seesPending: boolean
+  /** The prover gas that users buy in a block at its price. */
+  readonly demand: (block: number, price: bigint) => ProverGas
+  /** Seconds of work at speed 1: for a block, for a block at the target on average, and for a merge. */
+  readonly provingTime: (block: number, gas: bigint) => number
+  readonly usualTime: number
+  readonly mergeTime: number
+}
+
+const isOn = (shock: Shock, second: number): boolean => {
+  const since = second - Duration.toSeconds(shock.at)
+  return since >= 0 && (shock.for === undefined || since < Duration.toSeconds(shock.for))
+}
+
+/** The product of the factors of all shocks that are on. */
+const factorOf = ({ shocks }: Scenario, what: "provingCost" | "demand" | "baseFee") => {
+  const own = shocks.filter((shock) => shock[what] !== undefined)
+  return (second: number): number => own.reduce((all, shock) => isOn(shock, second) ? all * shock[what]! : all, 1)
+}
+
+const accountOf = (index: number) => {
+  const key = toHex32(BigInt(index + 1))
+  return { key, address: toAddress(privateKeyToAddress(key)) }
+}
+
+const settlingOf = ({ system, terms }: Setting, given: ProverGroup): typeof SettlingConfig.Type => {
+  const settling = { ...terms.settling, ...given.settling, ...players[given.player].settling }
+  return { ...settling, maxBlocks: Math.min(settling.maxBlocks, system.maxBlocks) }
+}
+
+const groupOf = (setting: Setting, rollup: RollupConfig, usualTime: number, index: number): Group => {
+  const { scenario } = setting
+  const given = scenario.provers[index]!
+  const [name, player] = [nameOf(given), players[given.player]]
+  const before = scenario.provers.slice(0, index).reduce((sum, { count }) => sum + count, 0)
+  const outages = scenario.shocks.filter(({ outage }) => outage === "all" || outage?.includes(name))
+
+  const costFactor = factorOf(scenario, "provingCost")
+  const weiPerSecond = 1e18 * given.costPerHour / scenario.etherPrice / 3_600 / given.speed
+  const costOf = (work: number, second: number) => BigInt(Math.round(work * weiPerSecond * costFactor(second)))
+  const costPerGas = (second: number) => {
+    const cost = costOf(usualTime, second) / rollup.price.target
+    return cost < highestPrice ? cost : highestPrice
+  }
+  const { leaf, merge } = rollup.parameters.shares
+  const flagging = {
+    minMargin: player.alwaysFlags ? highestPrice : 0n,
+    leafShare: leaf + merge,
+    flagAfter: BigInt(Duration.toSeconds(usualFlagAfter))
+  }
+  return {
+    name,
+    playerName: given.player,
+    player,
+    accounts: Array.makeBy(given.count, (i) => accountOf(before + i)),
+    workers: given.workers ?? Math.min(Math.ceil(usualTime / given.speed / Duration.toSeconds(rollup.blockTime)), 1_000),
+    speed: given.speed,
+    settling: settlingOf(setting, given),
+    isAway: (second) => player.pauses?.(second) === true || outages.some((shock) => isOn(shock, second)),
+    costOf,
+    reservationPrice: (second) => given.skipsLosses ? costPerGas(second) : 0n,
+    flagPolicy: (second) => given.flags || player.alwaysFlags ? { ...flagging, costPerGas: costPerGas(second) } : undefined
+  }
+}
+
+const demandOf = (scenario: Scenario, { blockGas, blockTime, price: rule }: RollupConfig): Market["demand"] => {
+  const { elasticity, spread, targets } = scenario.demand
+  const [factor, draws] = [factorOf(scenario, "demand"), drawsOf(scenario.seed, "demand")]
+  const interval = Duration.toSeconds(blockTime)
+  return (block, price) => {
+    const atFloor = targets * Number(rule.target) * factor(block * interval) * (1 + spread * (2 * draws(block) - 1))
+    const wanted = rule.floor === 0n ? atFloor : atFloor * (Number(price) / Number(rule.floor)) ** -elasticity
+    return ProverGas.make(BigInt(Math.round(Math.min(wanted, Number(blockGas)))))
+  }
+}
+
+const gasOf = ({ scenario: { proving: { gas } }, system }: Setting): CallGas =>
+  gas === undefined
+    ? callGasOf(system.id)
+    : { update: BigInt(gas.update), redundant: BigInt(gas.update), block: BigInt(gas.block), ancestry: 0n }
+
+export const marketOf = (setting: Setting): Market => {
+  const { baseFees, scenario, system, terms } = setting
+  const { emptyPart, mergeTime, time } = scenario.proving
+  const rollup = rollupConfigOf(terms, system.id)
+  const times = setting.provingTimes ?? [Duration.toSeconds(time)]
+  const usualTime = times.reduce((sum, each) => sum + each, 0) / times.length
+  const feeFactor = factorOf(scenario, "baseFee")
+  return {
+    seed: scenario.seed,
+    seconds: Duration.toSeconds(scenario.duration),
+    rollup,
+    blockTime: Duration.toSeconds(rollup.blockTime),
+    reserve: reserveOf(terms),
+    system,
+    gas: gasOf(setting),
+    groups: Array.map(scenario.provers, (_, index) => groupOf(setting, rollup, usualTime, index)),
+    baseFee: (second) => BigInt(Math.round(Number(baseFees(second)) * feeFactor(second))),
+    seesPending: scenario.l1.seesPending,
+    demand: demandOf(scenario, rollup),
+    provingTime: (block, gas) => times[block % times.length]! * (emptyPart + (1 - emptyPart) * Number(gas) / Number(rollup.price.target)),
+    usualTime,
+    mergeTime: system.merges ? Duration.toSeconds(mergeTime) : 0
+  }
+}
+
+/** The groups that settle in the race. If there is none, all. */
+const racersOf = ({ groups }: Market): ReadonlyArray<Group> => {
+  const racers = groups.filter(({ settling }) => settling.when === "race")
+  return racers.length > 0 ? racers : groups
+}
+
+export const racerCount = (market: Market): number => racersOf(market).reduce((sum, { accounts }) => sum + accounts.length, 0)
+
+/** The market's terms if all racers had the settings of the first. */
+export const livenessTermsOf = (market: Market): LivenessTerms => ({
+  ...market.rollup,
+  blockTime: 1_000 * market.blockTime,
+  gas: market.gas,
+  confirmations: defaultConfirmations,
+  seesPending: market.seesPending,
+  settling: racersOf(market)[0]!.settling
+})

@@ -1,0 +1,75 @@
+/**
+ * Keeps the books of a run of whole nodes afterwards, from L1's blocks, the ledger and the provers' machines.
+ */
+import { Effect, Ref } from "effect"
+import type { ModelBlock } from "../ModelChain.ts"
+import { headerIn, type ModelRollup } from "../ModelLedger.ts"
+import type { Operator } from "../Simulation.ts"
+import { Books, type Outcome } from "./Books.ts"
+import type { Group, Market } from "./Market.ts"
+
+export interface RunningNode {
+  readonly group: Group
+  readonly operator: Operator
+}
+
+const postL1Block = (books: Books, market: Market, nodes: ReadonlyArray<RunningNode>, block: ModelBlock): void => {
+  const second = Number(block.timestamp)
+  const postMerge = (account: string) => {
+    const node = nodes.find(({ operator }) => operator.account === account)
+    if (node !== undefined) books.post(node.operator.account, "proving", second, node.group.costOf(market.mergeTime, second))
+  }
+  for (const { paid, transaction: { call, sender } } of block.transactions) {
+    if (call.kind === "checkpoint") books.checkpoint(paid)
+    if (nodes.some(({ operator }) => operator.account === sender)) books.post(sender, "gas", second, paid)
+    if (call.kind === "update") books.counts.lostRaces++
+    if (call.kind === "flag") books.counts.flags++
+    // The proof for L1 costs as much as a merge.
+    if (call.kind === "update") [sender, ...call.update.mergers].forEach(postMerge)
+    if (call.kind === "redundant") [sender, ...call.redundant.mergers].forEach(postMerge)
+  }
+  for (const event of block.events) {
+    if (event._tag === "Credited") books.post(event.account, "earned", second, event.amount)
+    if (event._tag === "RedundancyProven") books.counts.redundantProofs++
+    if (event._tag === "CheckpointsReverted") books.revertPossible(second)
+    if (event._tag !== "StateUpdated") continue
+    books.update(second, event.to.number)
+    books.counts.lostRaces--
+  }
+}
+
+/** Books each block proof at the time of its block. A proof that was stopped counts half. */
+const postProofs = Effect.fnUntraced(function*(books: Books, market: Market, node: RunningNode, rollup: ModelRollup) {
+  const { account, prover } = node.operator
+  const post = (part: number) => (number: number) => {
+    const second = number * market.blockTime
+    const work = market.provingTime(number, headerIn(rollup, number)?.proverGasUsed ?? 0n)
+    books.post(account, "proving", second, node.group.costOf(part * work, second))
+  }
+  const [begun, interrupted] = [yield* Ref.get(prover.begun), yield* Ref.get(prover.interrupted)]
+  begun.forEach(post(1))
+  interrupted.forEach(post(-0.5))
+})
+
+export const closeBooks = Effect.fnUntraced(function*(
+  market: Market,
+  nodes: ReadonlyArray<RunningNode>,
+  l1Blocks: ReadonlyArray<ModelBlock>,
+  rollup: ModelRollup
+): Effect.fn.Return<Outcome> {
+  const books = new Books(market)
+  // The books take both chains in the order of time. The deployment's block has only the provers' registrations.
+  const steps = [
+    ...rollup.blocks.slice(1).map(({ header }) => ({
+      at: header.number * market.blockTime,
+      post: () => books.block(header.proverPrice, header.proverGasUsed)
+    })),
+    ...l1Blocks.filter(({ timestamp }) => timestamp > 0n).map((block) => ({
+      at: Number(block.timestamp),
+      post: () => postL1Block(books, market, nodes, block)
+    }))
+  ]
+  for (const { post } of steps.toSorted((a, b) => a.at - b.at)) post()
+  for (const node of nodes) yield* postProofs(books, market, node, rollup)
+  return books.close(l1Blocks.at(-1)!.state.vault.protocolReserve)
+})

@@ -1,0 +1,122 @@
+/**
+ * Runs a market for hours, with whole nodes in virtual time: planners, gossip, stores and outboxes are the product's.
+ */
+import { Clock, Duration, Effect, Layer, Logger, Redacted, Ref } from "effect"
+import { ProverPrice } from "../../domain/Amount.ts"
+import { lateUpdateGas, redundantGas, updateGas } from "../../domain/fees/CallGas.ts"
+import { usualMarket } from "../../domain/fees/Liveness.ts"
+import { usualHeadStart } from "../../domain/settling/RaceOrder.ts"
+import { HintSigner, makeHintSigner } from "../../prover/gossip/HintSignature.ts"
+import { ProofGossip } from "../../prover/gossip/ProofGossip.ts"
+import { layerNetwork, MemoryNetwork } from "../MemoryGossip.ts"
+import { ModelChain, modelContracts } from "../ModelChain.ts"
+import { ModelLedger } from "../ModelLedger.ts"
+import { modelGas } from "../ModelTransaction.ts"
+import { layer, makeOperator, type Operator, type OperatorOptions } from "../Simulation.ts"
+import { runVirtual } from "../VirtualTime.ts"
+import type { Group, Market } from "./Market.ts"
+import { closeBooks, type RunningNode } from "./NodeBooks.ts"
+import { slot } from "./pure/Chain.ts"
+import type { Engine } from "./PureEngine.ts"
+
+const systemOf = ({ system }: Market) => system.merges ? "ultrahonk" : "groth16"
+
+const gasPriceAt = (market: Market, second: number): bigint => {
+  const { baseFee, priorityFee } = usualMarket(market.baseFee(second))
+  return baseFee + priorityFee
+}
+
+const gasOf = ({ gas }: Market): typeof modelGas => (call, isLate) => {
+  if (call.kind === "redundant") return redundantGas(gas, call.redundant.provers.length)
+  if (call.kind !== "update") return modelGas(call)
+  const { checkpoints, statement: { leaves, to } } = call.update
+  return isLate ? lateUpdateGas(leaves.length) : updateGas(gas, leaves.length, checkpoints.at(-1)?.number === to.number)
+}
+
+const worldOf = (market: Market) => {
+  const { blockTime, checkpointInterval, parameters, price } = market.rollup
+  const simulation = layer({
+    seed: `${market.seed}`,
+    parameters,
+    provers: market.groups.flatMap(({ accounts }) => accounts.map(({ address }) => address)),
+    endowment: market.reserve,
+    funds: 10n ** 23n,
+    ledger: { blockTime, checkpointInterval, price, demand: market.demand },
+    chain: {
+      gasPrice: gasPriceAt(market, 0),
+      gas: gasOf(market),
+      proofSystems: [systemOf(market)],
+      ...(market.seesPending ? { visibleAfter: Duration.zero } : {})
+    }
+  })
+  return Layer.mergeAll(simulation, layerNetwork(), Logger.layer([]))
+}
+
+const settingsOf = (market: Market, group: Group, now: () => number): Omit<OperatorOptions, "name" | "account"> => {
+  const { flagPolicy, reservationPrice, settling, speed, workers } = group
+  const lasting = (work: number) => Duration.millis(Math.round(1_000 * work / speed))
+  const flagging = flagPolicy(0)
+  return {
+    proofs: {
+      system: systemOf(market),
+      capacity: workers,
+      maxLeaves: market.system.maxBlocks,
+      blockTime: ({ header }) => lasting(market.provingTime(header.number, header.proverGasUsed)),
+      ...(market.system.merges ? { mergeTime: lasting(market.mergeTime) } : {})
+    },
+    settling: {
+      ...settling,
+      races: settling.when === "race",
+      headStart: settling.headStart ?? usualHeadStart,
+      scalesHeadStart: settling.headStart === undefined
+    },
+    planning: { reservationPrice: Effect.sync(() => ProverPrice.make(reservationPrice(now()))) },
+    fees: flagging === undefined ? {} : {
+      flagging: {
+        ...flagging,
+        get costPerGas() {
+          return flagPolicy(now())!.costPerGas
+        }
+      }
+    }
+  }
+}
+
+/** Makes the effect that starts a node, with gossip unless its player has none. */
+const starterOf = Effect.fnUntraced(function*({ name, start }: Operator, { player }: Group, key: `0x${string}`) {
+  if (player.isAlone) return start
+  const domain = { chainId: (yield* ModelChain).chainId, stateUpdate: modelContracts.stateUpdate }
+  return start.pipe(
+    Effect.provideService(ProofGossip, yield* (yield* MemoryNetwork).join(name)),
+    Effect.provideService(HintSigner, makeHintSigner(domain, Redacted.make(key)))
+  )
+})
+
+const run = Effect.fnUntraced(function*(market: Market, onProgress: (done: number) => void) {
+  const chain = yield* ModelChain
+  const clock = yield* Clock.clockWith(Effect.succeed)
+  const now = () => clock.currentTimeMillisUnsafe() / 1_000
+  const nodes: Array<RunningNode & { readonly start: Effect.Effect<void> }> = []
+  for (const group of market.groups) {
+    for (const { address, key } of group.accounts) {
+      const name = `prover-${nodes.length + 1}`
+      const operator = yield* makeOperator({ name, account: address, ...settingsOf(market, group, now) })
+      nodes.push({ group, operator, start: yield* starterOf(operator, group, key) })
+    }
+  }
+  // The surroundings change between L1's blocks.
+  for (let second = 0; second < market.seconds; second += slot) {
+    for (const { group, operator, start } of nodes) yield* group.isAway(second) ? operator.stop : start
+    yield* Effect.sleep(Duration.seconds(1))
+    yield* Ref.set(chain.gasPrice, gasPriceAt(market, second + slot))
+    yield* Effect.sleep(Duration.seconds(slot - 1))
+    onProgress(second / market.seconds)
+  }
+  yield* Effect.sleep(Duration.millis(1))
+  return yield* closeBooks(market, nodes, yield* chain.blocks, yield* (yield* ModelLedger).rollup)
+})
+
+export const nodeEngine: Engine = (market, onProgress = () => undefined) => {
+  const program = Effect.provide(Effect.scoped(run(market, onProgress)), worldOf(market))
+  return Effect.flatten(Effect.promise(() => runVirtual(program, { seed: `${market.seed}` })))
+}

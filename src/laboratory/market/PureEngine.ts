@@ -1,0 +1,96 @@
+/**
+ * Runs a market for months, one L1 block at a time. The engine has no rules of its own: the contracts' `step`, the
+ * price rule and the node's decisions all come from `src/domain`. So a rule that changes there changes here.
+ */
+import { Effect } from "effect"
+import { BlockRef } from "../../domain/Block.ts"
+import { Books, type Outcome } from "./Books.ts"
+import type { Market } from "./Market.ts"
+import { Chain, slot } from "./pure/Chain.ts"
+import { Flagging } from "./pure/Flagging.ts"
+import { Ledger } from "./pure/Ledger.ts"
+import { Network } from "./pure/Network.ts"
+import { Prover } from "./pure/Prover.ts"
+import { Race, type Team } from "./pure/Race.ts"
+import { Redundancy } from "./pure/Redundancy.ts"
+
+/** Runs a market to its end, and reports the part that is done, from 0 to 1. */
+export type Engine = (market: Market, onProgress?: (done: number) => void) => Effect.Effect<Outcome>
+
+/** Provers without gossip are teams of one, each with a network of its own. */
+const teamsOf = (groups: ReadonlyArray<ReadonlyArray<Prover>>, networkOf: (provers: ReadonlyArray<Prover>) => Network) => {
+  const isAlone = ({ group }: Prover) => group.player.isAlone === true
+  const shared = networkOf(groups.flat().filter((prover) => !isAlone(prover)))
+  return groups.flatMap((provers): ReadonlyArray<Team> =>
+    provers.some(isAlone)
+      ? provers.map((prover) => ({ provers: [prover], network: networkOf([prover]) }))
+      : [{ provers, network: shared }]
+  )
+}
+
+class Run {
+  readonly books: Books
+  readonly chain: Chain
+  readonly #ledger: Ledger
+  readonly #teams: ReadonlyArray<Team>
+  readonly #networks: ReadonlyArray<Network>
+  readonly #race: Race
+  readonly #redundancy: Redundancy
+  readonly #flagging: ReadonlyArray<Flagging>
+
+  constructor(market: Market) {
+    const books = this.books = new Books(market)
+    const chain = this.chain = new Chain(market, books)
+    const ledger = this.#ledger = new Ledger(market, chain, books)
+    const groups = market.groups.map((group) => group.accounts.map(({ address }) => new Prover(address, group, chain, books)))
+    this.#teams = teamsOf(groups, (provers) => new Network(provers, market, chain, ledger))
+    this.#networks = [...new Set(this.#teams.map(({ network }) => network))]
+    this.#race = new Race(this.#teams, market, chain, books)
+    this.#redundancy = new Redundancy(market, chain, books)
+    this.#flagging = groups.map((provers) => new Flagging(provers, chain, books))
+  }
+
+  /** Makes the next L1 block. Nodes decide before they see its checkpoints. */
+  next(): void {
+    this.chain.advance()
+    const blocks = this.#ledger.grow()
+    for (const network of this.#networks) network.work()
+    this.#settle()
+    this.#redundancy.run()
+    for (const flagging of this.#flagging) flagging.run(blocks)
+    this.#ledger.post()
+  }
+
+  #settle(): void {
+    const { hash, number: before } = this.chain.state.tip
+    const won = this.#race.run()
+    if (won === undefined) return
+    const opened = won.effects.find((effect) => effect._tag === "RedundancyOpened")
+    for (const { network, provers } of this.#teams) {
+      const holder = provers.find(({ address }) => address === opened?.holder)
+      if (opened === undefined || holder === undefined) continue
+      const update = { from: new BlockRef({ hash, number: before }), leaves: won.proofs.map(({ leaf }) => leaf) }
+      this.#redundancy.open(opened, update, holder, network)
+    }
+    for (let number = before + 1; number <= this.chain.state.tip.number; number++) {
+      this.#ledger.forget(number)
+      for (const network of this.#networks) network.forget(number)
+    }
+    this.chain.forgetBefore(this.#redundancy.oldestBlock ?? before)
+  }
+}
+
+/** L1 blocks between two reports of progress. The run can be interrupted there. */
+const stride = 300
+
+export const pureEngine: Engine = Effect.fnUntraced(function*(market, onProgress) {
+  const run = new Run(market)
+  const slots = Math.floor(market.seconds / slot)
+  for (let done = 1; done <= slots; done++) {
+    run.next()
+    if (done % stride !== 0) continue
+    onProgress?.(done / slots)
+    yield* Effect.yieldNow
+  }
+  return run.books.close(run.chain.state.vault.protocolReserve)
+})

@@ -1,0 +1,106 @@
+/**
+ * The rollup for the pure engine: it prices and fills blocks, and registers their checkpoints.
+ */
+import { BlockNumber, cappedGas, type ProverGas, type ProverPrice, type Wei } from "../../../domain/Amount.ts"
+import { signalOne } from "../../../domain/Block.ts"
+import { noTotals, type ProverTotals } from "../../../domain/Checkpoint.ts"
+import { overdueUpTo } from "../../../domain/fees/Backlog.ts"
+import { epochOf, multiplierIn } from "../../../domain/fees/FeeSignal.ts"
+import { nextExcess, proverFee, snapshotPrice } from "../../../domain/fees/ProverPrice.ts"
+import type { BlockHash } from "../../../domain/Hash.ts"
+import type { Books } from "../Books.ts"
+import type { Market } from "../Market.ts"
+import { type Chain, hashOf } from "./Chain.ts"
+
+export interface Block {
+  readonly number: BlockNumber
+  readonly hash: BlockHash
+  /** When it was made. */
+  readonly second: number
+  readonly timestamp: bigint
+  readonly proverPrice: ProverPrice
+  readonly proverGas: ProverGas
+  readonly proverFees: Wei
+  /** Of all blocks up to this one. */
+  readonly totals: ProverTotals
+}
+
+/** Seconds from a block until its checkpoint is sent. */
+const certificationTime = 1
+
+export class Ledger {
+  /** The number of the newest block. */
+  head = 0
+  readonly #market: Market
+  readonly #chain: Chain
+  readonly #books: Books
+  /** The blocks beyond the tip. */
+  readonly #blocks = new Map<number, Block>()
+  #totals = noTotals
+  #excess = 0n
+  #multiplier = signalOne
+  /** How many checkpoints are older than the target lag. */
+  #aged = 0
+
+  constructor(market: Market, chain: Chain, books: Books) {
+    this.#market = market
+    this.#chain = chain
+    this.#books = books
+  }
+
+  block(number: number): Block {
+    return this.#blocks.get(number)!
+  }
+
+  /** Makes the blocks up to L1's time, and returns them. */
+  grow(): ReadonlyArray<Block> {
+    const made: Array<Block> = []
+    const { blockTime, seconds } = this.#market
+    while ((this.head + 1) * blockTime <= Math.min(this.#chain.second, seconds)) made.push(this.#make())
+    return made
+  }
+
+  /** Registers the checkpoints that have reached L1. */
+  post(): void {
+    const [chain, { blockTime, rollup: { checkpointInterval } }] = [this.#chain, this.#market]
+    for (let number = (chain.checkpoints.length + 1) * checkpointInterval; number <= this.head; number += checkpointInterval) {
+      if (number * blockTime + certificationTime <= chain.second) chain.register(number, this.block(number).totals)
+    }
+  }
+
+  /** Drops a settled block. */
+  forget(number: number): void {
+    this.#blocks.delete(number)
+  }
+
+  #make(): Block {
+    const { blockTime, demand, rollup: { checkpointInterval, parameters, price } } = this.#market
+    const number = BlockNumber.make(++this.head)
+    const second = number * blockTime
+    const timestamp = BigInt(Math.floor(second))
+    if ((number - 1) % checkpointInterval === 0) {
+      this.#multiplier = multiplierIn(parameters, this.#chain.state.signal, epochOf(parameters, timestamp))
+    }
+    const proverPrice = snapshotPrice(price, this.#excess, this.#multiplier)
+    const proverGas = demand(number, proverPrice)
+    const proverFees = proverFee(proverGas, proverPrice)
+    this.#excess = nextExcess(price, this.#excess, proverGas, this.#overdueAt(timestamp))
+    this.#totals = { fees: this.#totals.fees + proverFees, gas: this.#totals.gas + proverGas }
+    const block = { number, hash: hashOf(number), second, timestamp, proverPrice, proverGas, proverFees, totals: this.#totals }
+    this.#blocks.set(number, block)
+    this.#books.block(proverPrice, proverGas)
+    return block
+  }
+
+  /** The prover gas that is overdue (FM-2). Each checkpoint is looked at until it has aged, and then no more. */
+  #overdueAt(timestamp: bigint): ProverGas {
+    const { checkpoints, state: { claimed, parameters } } = this.#chain
+    const hasAged = ({ checkpoint: { number }, registeredAt }: (typeof checkpoints)[number]) =>
+      overdueUpTo({ tip: genesis, checkpoints: [{ number, registeredAt }] }, timestamp, BigInt(parameters.targetLag)) > 0
+    while (this.#aged < checkpoints.length && hasAged(checkpoints[this.#aged]!)) this.#aged++
+    const aged = checkpoints[this.#aged - 1]?.checkpoint.totalProverGas ?? 0n
+    return cappedGas(aged > claimed.gas ? aged - claimed.gas : 0n)
+  }
+}
+
+const genesis = BlockNumber.make(0)

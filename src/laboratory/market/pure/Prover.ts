@@ -1,0 +1,88 @@
+/**
+ * A prover in the pure engine: its workers, and its L1 account under the limits of its node.
+ */
+import { Duration, Result } from "effect"
+import type { Address } from "../../../domain/Hash.ts"
+import type { Bid } from "../../../domain/outbox/Bid.ts"
+import { countedCost, day, type Spending } from "../../../domain/outbox/Budget.ts"
+import { type AccountFacts, firstOffer, type OutboxPolicy, type Weight } from "../../../domain/outbox/NextStep.ts"
+import { defaultConfirmations } from "../../../chains/JoinFile.ts"
+import type { Books } from "../Books.ts"
+import type { Group } from "../Market.ts"
+import { type Chain, slot } from "./Chain.ts"
+
+/** No account runs out of ether. */
+const balance = 1n << 128n
+
+export class Prover {
+  readonly address: Address
+  readonly group: Group
+  /** When each worker has finished its work. */
+  readonly workers: Array<number>
+  readonly #chain: Chain
+  readonly #books: Books
+  readonly #policy: OutboxPolicy
+  #spendings: Array<Spending> = []
+  #nonce = 0
+  /** A node sends one transaction at a time. */
+  #confirmedAt = 0
+
+  constructor(address: Address, group: Group, chain: Chain, books: Books) {
+    this.address = address
+    this.group = group
+    this.workers = Array.from({ length: group.workers }, () => 0)
+    this.#chain = chain
+    this.#books = books
+    const { settling } = group
+    this.#policy = { ...settling, replaceAfter: Duration.toMillis(settling.replaceAfter), confirmations: defaultConfirmations }
+  }
+
+  /** Whether it can have a transaction in this L1 block. */
+  get canSend(): boolean {
+    return this.#chain.second >= this.#confirmedAt && !this.group.isAway(this.#chain.second)
+  }
+
+  /**
+   * Lets a worker do work from a time on, and returns when it is done.
+   *
+   * @param work in seconds at speed 1
+   * @param worker default: the first one that is free
+   */
+  prove(work: number, from: number, worker = this.workers.indexOf(Math.min(...this.workers))): number {
+    this.payFor(work)
+    return this.workers[worker] = Math.max(from, this.workers[worker]!) + work / this.group.speed
+  }
+
+  /** Books the cost of work. */
+  payFor(work: number): void {
+    const { second } = this.#chain
+    if (work > 0) this.#books.post(this.address, "proving", second, this.group.costOf(work, second))
+  }
+
+  /** What its node offers for a transaction. Undefined if the node holds it back. */
+  offer(transaction: Weight, atAnyPrice = false): Bid | undefined {
+    const { at, gasMarket, second } = this.#chain
+    const facts: AccountFacts = {
+      now: 1_000 * second,
+      block: { number: second / slot, timestamp: at },
+      nextNonce: this.#nonce,
+      pendingNonce: this.#nonce,
+      market: gasMarket,
+      balance,
+      spendings: this.#spendings
+    }
+    return Result.getOrUndefined(firstOffer(this.#policy, facts, transaction, atAnyPrice))
+  }
+
+  /** Pays for a transaction that L1 includes in this block. */
+  send({ gas, kind }: Weight, { fees, gas: limit }: Bid, gasUsed = gas): void {
+    const { gasMarket, second } = this.#chain
+    const paid = gasUsed * (gasMarket.baseFee + fees.maxPriorityFeePerGas)
+    const cost = countedCost("done", paid, limit * fees.maxFeePerGas)
+    const at = 1_000 * second
+    this.#spendings = this.#spendings.filter((spending) => at - spending.at < day)
+    this.#spendings.push({ nonce: this.#nonce++, kind, outcome: "done", cost, at })
+    this.#confirmedAt = second + slot * this.#policy.confirmations
+    this.#books.post(this.address, "gas", second, paid)
+  }
+}

@@ -1,0 +1,191 @@
+/**
+ * The race for state updates in the pure engine. The node's own functions decide what each prover sends.
+ */
+import { Duration, Option } from "effect"
+import { BlockNumber } from "../../../domain/Amount.ts"
+import type { Emission } from "../../../domain/contracts/Emission.ts"
+import { type CreditLine, earningsOf, updateCredits } from "../../../domain/contracts/UpdateRewards.ts"
+import { lateUpdateGas, updateGas } from "../../../domain/fees/CallGas.ts"
+import { type Address, zeroAddress } from "../../../domain/Hash.ts"
+import type { Bid } from "../../../domain/outbox/Bid.ts"
+import { headStartsBehind, usualHeadStart } from "../../../domain/settling/RaceOrder.ts"
+import { decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type SettlingStep } from "../../../domain/settling/Settling.ts"
+import type { Weight } from "../../../domain/outbox/NextStep.ts"
+import type { Books } from "../Books.ts"
+import { type Draws, drawsOf } from "../Draws.ts"
+import type { Market } from "../Market.ts"
+import { type Chain, slot, systemId } from "./Chain.ts"
+import type { BlockProof, Network } from "./Network.ts"
+import type { Prover } from "./Prover.ts"
+
+/** Provers with the same settings and the same proofs. They decide alike, except for the holder of a turn. */
+export interface Team {
+  readonly provers: ReadonlyArray<Prover>
+  readonly network: Network
+}
+
+interface Settler extends Team {
+  readonly policy: SettlingPolicy
+  memory: SettlingMemory
+  /** After its nodes have held an overdue update back, they look again at this time. */
+  restsUntil: number
+}
+
+/** An update that some provers want to send. */
+interface Proposal {
+  readonly settler: Settler
+  readonly provers: ReadonlyArray<Prover>
+  readonly step: Extract<SettlingStep, { readonly _tag: "Submit" }>
+  readonly atAnyPrice: boolean
+  readonly proofs: ReadonlyArray<BlockProof>
+  readonly mergers: ReadonlyArray<Address>
+  /** With the zero address as the submitter. */
+  readonly credits: ReadonlyArray<CreditLine>
+}
+
+interface Racer {
+  readonly prover: Prover
+  readonly proposal: Proposal
+  readonly sendsAt: number
+}
+
+/** Seconds until a node has seen an L1 block, on average. */
+const noticeTime = 1
+
+/** Seconds between looks at an update that a node holds back. A real node looks every second. */
+const restTime = 60
+
+const settlerOf = (team: Team, { rollup: { parameters } }: Market): Settler => {
+  const { blocksPerUpdate, maxBlocks, patience, when } = team.provers[0]!.group.settling
+  const policy: SettlingPolicy = {
+    me: zeroAddress,
+    parameters,
+    blocksPerUpdate,
+    maxBlocks,
+    patience: Duration.toMillis(patience),
+    headStart: 0,
+    races: when === "race",
+    revertsUnproven: false
+  }
+  return { ...team, policy, memory: { provenAtStart: undefined }, restsUntil: 0 }
+}
+
+export class Race {
+  readonly #market: Market
+  readonly #chain: Chain
+  readonly #books: Books
+  readonly #settlers: ReadonlyArray<Settler>
+  readonly #places: ReadonlyMap<Prover, number>
+  readonly #maxBlocks: number
+  readonly #draws: Draws
+
+  constructor(teams: ReadonlyArray<Team>, market: Market, chain: Chain, books: Books) {
+    this.#market = market
+    this.#chain = chain
+    this.#books = books
+    this.#settlers = teams.map((team) => settlerOf(team, market))
+    this.#places = new Map(teams.flatMap(({ provers }) => provers).map((prover, place) => [prover, place]))
+    this.#maxBlocks = Math.max(...this.#settlers.map(({ policy }) => policy.maxBlocks))
+    this.#draws = drawsOf(market.seed, "race")
+  }
+
+  /** Includes the first update that a node sends for this L1 block. Returns its proofs and the contracts' events. */
+  run(): { readonly proofs: ReadonlyArray<BlockProof>; readonly effects: ReadonlyArray<Emission> } | undefined {
+    const facts = this.#chain.facts(this.#maxBlocks)
+    const proposals = this.#settlers.flatMap((settler) => this.#proposalsOf(settler, facts))
+    if (proposals.length === 0) return undefined
+    const racers = proposals.flatMap((proposal) => this.#racersOf(proposal)).sort((a, b) => a.sendsAt - b.sendsAt)
+
+    let winner: Racer | undefined
+    for (const racer of racers) {
+      if (winner !== undefined && (this.#market.seesPending || racer.sendsAt >= this.#chain.second)) break
+      const offered = this.#offerOf(racer)
+      if (offered === undefined) continue
+      const { proofs } = racer.proposal
+      racer.prover.payFor(this.#market.mergeTime)
+      racer.prover.send(offered.transaction, offered.bid, winner && lateUpdateGas(proofs.length))
+      if (winner !== undefined) this.#books.counts.lostRaces++
+      winner ??= racer
+    }
+    if (winner !== undefined) return { proofs: winner.proposal.proofs, effects: this.#submit(winner) }
+    for (const { atAnyPrice, provers, settler } of proposals) {
+      if (atAnyPrice && provers.every(({ canSend }) => canSend)) settler.restsUntil = this.#chain.second + restTime
+    }
+    return undefined
+  }
+
+  #proposalsOf(settler: Settler, rollup: RollupFacts): ReadonlyArray<Proposal> {
+    const { network, policy, provers } = settler
+    const { second } = this.#chain
+    if (second < settler.restsUntil || provers[0]!.group.isAway(second)) return []
+    const proven = network.provenFromTip(policy.maxBlocks)
+    const facts = { now: 1_000 * second, rollup, heaviest: proven.map(({ piece }) => piece) }
+    const decide = (deciding: ReadonlyArray<Prover>): ReadonlyArray<Proposal> => {
+      if (deciding[0] === undefined) return []
+      const { atAnyPrice, memory, step } = decideSettling(settler.memory, facts, { ...policy, me: deciding[0].address })
+      settler.memory = memory
+      if (step._tag !== "Submit") return []
+      const proofs = proven.slice(0, step.plan.pieces.length)
+      // The prover of a block merges it with the blocks before.
+      const mergers = this.#market.system.merges ? proofs.slice(1).map(({ leaf }) => leaf.prover) : []
+      return [{ settler, provers: deciding, step, atAnyPrice, proofs, mergers, credits: this.#creditsOf(step, proofs, mergers) }]
+    }
+    const holder = Option.getOrUndefined(rollup.turn.holder)
+    if (holder === undefined) return decide(provers)
+    return [
+      ...decide(provers.filter(({ address }) => address === holder)),
+      ...decide(provers.filter(({ address }) => address !== holder))
+    ]
+  }
+
+  #creditsOf({ open, terms }: Proposal["step"], proofs: ReadonlyArray<BlockProof>, mergers: ReadonlyArray<Address>) {
+    const { at, gasMarket, state: { parameters, tip, vault } } = this.#chain
+    return updateCredits(parameters, {
+      submitter: zeroAddress,
+      terms,
+      blocks: proofs.map(({ leaf }, i) => ({ ...leaf, number: BlockNumber.make(tip.number + 1 + i) })),
+      mergers,
+      settledAt: at,
+      baseFee: gasMarket.baseFee,
+      checkpoints: open.map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })),
+      unallocated: vault.unallocated,
+      protocolReserve: vault.protocolReserve
+    })
+  }
+
+  /** When each prover would send the update. The order of the race begins at a place that is drawn for each tip. */
+  #racersOf(proposal: Proposal): ReadonlyArray<Racer> {
+    const { atAnyPrice, proofs, provers } = proposal
+    const { second, state: { tip } } = this.#chain
+    const readyAt = Math.max(second - slot + noticeTime, ...proofs.map(({ doneAt }) => doneAt))
+    const headStart = atAnyPrice ? 0 : Duration.toSeconds(provers[0]!.group.settling.headStart ?? usualHeadStart)
+    const all = this.#places.size
+    const first = Math.floor(this.#draws(tip.number) * all)
+    return provers.map((prover) => {
+      const before = (this.#places.get(prover)! + first) % all
+      // Nodes without a head start still differ by a moment.
+      return { prover, proposal, sendsAt: readyAt + headStartsBehind(before) * headStart + before / all / 100 }
+    })
+  }
+
+  #offerOf({ proposal, prover }: Racer): { readonly transaction: Weight; readonly bid: Bid } | undefined {
+    if (!prover.canSend) return undefined
+    const { atAnyPrice, credits, proofs, step } = proposal
+    const transaction: Weight = {
+      kind: "update",
+      gas: updateGas(this.#market.gas, proofs.length, step.plan.endIsCheckpoint),
+      worth: earningsOf(credits, prover.address) + earningsOf(credits, zeroAddress)
+    }
+    const bid = prover.offer(transaction, atAnyPrice)
+    return bid && { transaction, bid }
+  }
+
+  #submit({ proposal: { mergers, proofs, step }, prover: { address: submitter } }: Racer): ReadonlyArray<Emission> {
+    const { at, gasMarket: { baseFee }, second, state: { tip } } = this.#chain
+    for (const { prover } of proofs.slice(1)) prover.payFor(this.#market.mergeTime)
+    const leaves = proofs.map(({ leaf }) => leaf)
+    const update = { system: systemId, submitter, tooFew: 0, from: tip.hash, leaves, mergers, checkpoints: step.plan.checkpoints }
+    this.#books.update(second, step.plan.end.number)
+    return this.#chain.call({ _tag: "SubmitUpdate", sender: submitter, at, update, proofHolds: true, baseFee })
+  }
+}

@@ -1,0 +1,24 @@
+/**
+ * Tells up to which base fee nodes with this configuration keep the rollup live.
+ */
+import { Duration, Effect } from "effect"
+import { callGasOf } from "../../domain/fees/CallGas.ts"
+import { explainLiveness } from "../../domain/fees/Liveness.ts"
+import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import type { NodeConfig } from "../node/NodeConfig.ts"
+import type { Check } from "./Check.ts"
+
+export const livenessCheck = (
+  { l1: { confirmations }, rollup, settling }: Pick<NodeConfig, "l1" | "rollup" | "settling">,
+  { proofSystems }: Pick<Deployment, "proofSystems">
+): Check => ({
+  subject: "the highest gas price",
+  look: Effect.undefined,
+  remark: Effect.sync(() => {
+    const preferred = Object.keys(proofSystems).find((name) => proofSystems[name]!.id === 1) ?? "groth16"
+    const { block, update } = rollup.settlementGas
+    const gas = { ...callGasOf(preferred), block, update }
+    const terms = { ...rollup, blockTime: Duration.toMillis(rollup.blockTime), gas, confirmations, settling }
+    return `with this node's settings, ${explainLiveness(terms)}`
+  })
+})
