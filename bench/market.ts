@@ -42,9 +42,19 @@ const longestLag = 7 * hour
 const liveRows = (name: string, outcome: Outcome, isDemanded: boolean): ReadonlyArray<Bar> => {
   const due = outcome.blocks - longestLag / 12
   const rows = [
-    { id: `${name}: settled`, value: Math.min(100 * outcome.settledBlocks / due, 100), unit: "%", atLeast: 100 },
+    {
+      id: `${name}: settled`,
+      value: Math.min(100 * outcome.settledBlocks / due, 100),
+      unit: "%",
+      atLeast: 100
+    },
     { id: `${name}: longest lag`, value: outcome.longestWait / hour, unit: "h", atMost: longestLag / hour },
-    { id: `${name}: revert possible`, value: Number(outcome.revertPossibleAt !== null), unit: "(1 is yes)", atMost: 0 },
+    {
+      id: `${name}: revert possible`,
+      value: Number(outcome.revertPossibleAt !== null),
+      unit: "(1 is yes)",
+      atMost: 0
+    },
     { id: `${name}: worst week`, value: dollars(outcome.provers[0]!.worstWeek), unit: "$", atLeast: 0 }
   ]
   return isDemanded ? rows : rows.map(({ id, unit, value }) => ({ id, unit, value }))
@@ -57,14 +67,25 @@ const gas: Part = Effect.fnUntraced(function*(usual, fees) {
     for (const baseFee of [0.1, 1, 10]) {
       const outcome = yield* run(trial(setting, { hours: 168, baseFee }))
       rows.push(...liveRows(`${system.id}, ${baseFee} gwei`, outcome, true))
-      if (baseFee === 1) rows.push({ id: `${system.id}, 1 gwei: redundant proofs`, value: outcome.redundantProofs / 7, unit: "a day", atLeast: 1 })
+      if (baseFee === 1)
+        rows.push({
+          id: `${system.id}, 1 gwei: redundant proofs`,
+          value: outcome.redundantProofs / 7,
+          unit: "a day",
+          atLeast: 1
+        })
     }
     for (const day of spikeWeeks) {
       const outcome = yield* run(trial({ ...setting, baseFees: feesFrom(fees, startOf(day)) }, { hours: 168 }))
       rows.push(...liveRows(`${system.id}, week of ${day}`, outcome, system.merges))
     }
     const idle = yield* run(trial(setting, { hours: 24, baseFee: 0.1, demand: { targets: 0 } }))
-    rows.push({ id: `${system.id}, idle: profit`, value: dollars(idle.provers[0]!.profitPerDay), unit: "$ a day", atLeast: 0 })
+    rows.push({
+      id: `${system.id}, idle: profit`,
+      value: dollars(idle.provers[0]!.profitPerDay),
+      unit: "$ a day",
+      atLeast: 0
+    })
   }
   return rows
 })
@@ -76,7 +97,12 @@ const price: Part = Effect.fnUntraced(function*(setting) {
   for (const targets of [0.5, 1, 3]) {
     const { coveredAfter, peak } = yield* costShock(setting, { targets, flags: true, skipsLosses: false })
     rows.push(
-      { id: `cost x5, demand ${targets}: 90 % covered after`, value: 60 * coveredAfter, unit: "min", atMost: 90 },
+      {
+        id: `cost x5, demand ${targets}: 90 % covered after`,
+        value: 60 * coveredAfter,
+        unit: "min",
+        atMost: 90
+      },
       { id: `cost x5, demand ${targets}: peak`, value: peak, unit: "x needed", atMost: 1.3 }
     )
   }
@@ -87,7 +113,10 @@ const price: Part = Effect.fnUntraced(function*(setting) {
     shocks: [{ at: "2 hours", for: "1 hour", outage: "all" }]
   }))
   // The run ends an hour after a pause, so that the blocks of that pause are settled.
-  const [pause, flag] = [yield* deviation(setting, "pauses", { ...calm, hours: 25 }, [3, 3]), yield* deviation(setting, "always-flags", calm, [3, 3])]
+  const [pause, flag] = [
+    yield* deviation(setting, "pauses", { ...calm, hours: 25 }, [3, 3]),
+    yield* deviation(setting, "always-flags", calm, [3, 3])
+  ]
   return [
     ...rows,
     { id: "outage of an hour: highest price", value: outage.highestPrice, unit: "x floor", atMost: 2 },
@@ -121,7 +150,9 @@ const speed: Part = Effect.fnUntraced(function*(setting) {
 const engines: Part = Effect.fnUntraced(function*(setting) {
   const both = trial(setting, { hours: 0.5, baseFee: 0.1 })
   const figuresOf = ({ medianWait, perBlock, provers, settledBlocks }: Outcome) =>
-    [settledBlocks, medianWait, perBlock.proverFees + perBlock.checkpoints, provers[0]!.profitPerDay].map(Number)
+    [settledBlocks, medianWait, perBlock.proverFees + perBlock.checkpoints, provers[0]!.profitPerDay].map(
+      Number
+    )
   const [pure, nodes] = [figuresOf(yield* run(both)), figuresOf(yield* nodeEngine(marketOf(both)))]
   const value = 100 * Math.max(...pure.map((figure, i) => Math.abs(figure / nodes[i]! - 1)))
   return [{ id: "engines: largest difference", value, unit: "%", atMost: 5 }]

@@ -1,5 +1,5 @@
 /**
- * Writes the operator's cost of proving into a node's configuration file. All else in the file stays, with its comments.
+ * Writes the operator's cost of proving into a node's configuration file. All else in the file stays.
  */
 import { Effect, FileSystem, Option } from "effect"
 import { isDeepStrictEqual } from "node:util"

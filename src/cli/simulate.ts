@@ -16,7 +16,9 @@ import { ConfigurationUnusable, decodeConfiguration, readConfigurationFile } fro
 import { json, print } from "./output.ts"
 import { answerLines, figureLines } from "./simulateLines.ts"
 
-const optional = (name: string, description: string) => Flag.String(name).pipe(Flag.withDescription(description), Flag.optional)
+const optional = (name: string, description: string) => {
+  return Flag.String(name).pipe(Flag.withDescription(description), Flag.optional)
+}
 
 /** The flags that describe the market, by their names. */
 const inputs = {
@@ -34,9 +36,14 @@ type Inputs = Partial<Record<keyof typeof inputs, string>>
 const scenarioOf = Effect.fnUntraced(function*(given: Inputs) {
   const { fees, scenario: path } = given
   if (fees !== undefined && given["base-fee"] !== undefined) {
-    return yield* new ConfigurationUnusable({ path: "--base-fee", reason: "--fees names the base fees already: omit one of them" })
+    return yield* new ConfigurationUnusable({
+      path: "--base-fee",
+      reason: "--fees names the base fees already: omit one of them"
+    })
   }
-  const file = path === undefined ? Scenario.make({}) : withPathsOf(path, yield* readConfigurationFile(Scenario, path))
+  const file = path === undefined
+    ? Scenario.make({})
+    : withPathsOf(path, yield* readConfigurationFile(Scenario, path))
   const flag = Effect.fnUntraced(function*(name: keyof Inputs, json: (text: string) => unknown) {
     const text = given[name]
     return text === undefined ? undefined : yield* decodeConfiguration(Scenario, `--${name}`)(json(text))
@@ -44,7 +51,9 @@ const scenarioOf = Effect.fnUntraced(function*(given: Inputs) {
   const constant = yield* flag("base-fee", (fee) => ({ l1: { baseFees: [fee] } }))
   const from = (yield* flag("from", (from) => ({ l1: { from } })))?.l1.from
   const times = given["proving-times"]
-  const l1 = constant === undefined ? file.l1 : { baseFees: constant.l1.baseFees, seesPending: file.l1.seesPending }
+  const l1 = constant === undefined
+    ? file.l1
+    : { baseFees: constant.l1.baseFees, seesPending: file.l1.seesPending }
   const scenario: Scenario = {
     ...file,
     duration: (yield* flag("duration", (duration) => ({ duration })))?.duration ?? file.duration,
@@ -59,7 +68,9 @@ const scenarioOf = Effect.fnUntraced(function*(given: Inputs) {
 const makeProgress = (): OnProgress => {
   let shown: string | undefined
   return (stage, done) => {
-    const line = process.stderr.isTTY ? `\r\u001b[Ksimulating ${stage}${done > 0 ? `: ${Math.floor(100 * done)} %` : ""}` : `simulating ${stage}\n`
+    const line = process.stderr.isTTY
+      ? `\r\u001b[Ksimulating ${stage}${done > 0 ? `: ${Math.floor(100 * done)} %` : ""}`
+      : `simulating ${stage}\n`
     if (line !== shown) process.stderr.write(shown = line)
   }
 }
@@ -80,7 +91,11 @@ const engineOf = (name: "pure" | "nodes") =>
 /** Fails before any run if the report cannot be written. */
 const checkReport = Effect.fnUntraced(function*(path: string) {
   const fs = yield* FileSystem.FileSystem
-  if (!/\.html?$/i.test(path)) return yield* new ConfigurationUnusable({ path, reason: "a report is a web page: name a file like report.html" })
+  if (!/\.html?$/i.test(path))
+    return yield* new ConfigurationUnusable({
+      path,
+      reason: "a report is a web page: name a file like report.html"
+    })
   yield* fs.makeDirectory(dirname(path), { recursive: true })
   yield* fs.access(dirname(path), { writable: true })
 })
@@ -88,20 +103,28 @@ const checkReport = Effect.fnUntraced(function*(path: string) {
 export const simulate = Command.make(
   "simulate",
   {
-    config: Flag.String("config").pipe(Flag.withDescription("Description of the rollup, a JSON file; see docs/deployment.md")),
+    config: Flag.String("config").pipe(
+      Flag.withDescription("Description of the rollup, a JSON file; see docs/deployment.md")
+    ),
     inputs,
     engine: Flag.Literals("engine", ["pure", "nodes"]).pipe(
       Flag.withDescription("pure runs months, nodes runs hours"),
       Flag.withDefault("pure")
     ),
-    figure: Flag.Literals("figure", Record.keys(figures)).pipe(Flag.withDescription("Print one figure"), Flag.optional),
+    figure: Flag.Literals("figure", Record.keys(figures)).pipe(
+      Flag.withDescription("Print one figure"),
+      Flag.optional
+    ),
     report: optional("report", "Also write an HTML page with all figures to this file"),
     json
   },
   Effect.fn(function*({ config, engine, figure, inputs, json, report }) {
     const given: Inputs = Record.getSomes(inputs)
     if (Option.isSome(figure) && Option.isSome(report)) {
-      return yield* new ConfigurationUnusable({ path: "--figure", reason: "--report has all figures: omit one of them" })
+      return yield* new ConfigurationUnusable({
+        path: "--figure",
+        reason: "--report has all figures: omit one of them"
+      })
     }
     if (engine === "nodes" && given.scenario === undefined) given.duration ??= "20 minutes"
     const study = yield* readStudy(config, yield* scenarioOf(given))
@@ -116,21 +139,40 @@ export const simulate = Command.make(
     if (Option.isNone(report)) return
 
     const flags = Object.entries(given).flatMap(([name, value]) => [`--${name}`, value])
-    const command = (...more: ReadonlyArray<string>) => shellCommand("lignum", "simulate", "--config", config, ...flags, ...more).slice(1, -1)
+    const command = (...more: ReadonlyArray<string>) => {
+      return shellCommand("lignum", "simulate", "--config", config, ...flags, ...more).slice(1, -1)
+    }
     const all = yield* Effect.forEach(
       Record.keys(figures),
-      (name) => Effect.map(figureOf(name, setting, onProgress), (made) => ({ ...made, command: command("--figure", name) }))
+      (name) =>
+        Effect.map(figureOf(name, setting, onProgress), (made) => ({
+          ...made,
+          command: command("--figure", name)
+        }))
     )
     yield* clearProgress
-    const page = reportPage({ command: command(...engine === "pure" ? [] : ["--engine", engine]), summary: answerLines(found), figures: all })
+    const page = reportPage({
+      command: command(...engine === "pure" ? [] : ["--engine", engine]),
+      summary: answerLines(found),
+      figures: all
+    })
     yield* (yield* FileSystem.FileSystem).writeFileString(report.value, page)
     process.stderr.write(`wrote ${report.value}\n`)
   })
 ).pipe(
   Command.withDescription("Find up to which gas price a rollup is live, and what it costs"),
   Command.withExamples([
-    { command: "lignum simulate --config rollup.json", description: "Run two days at 0.1, 1 and 10 gwei, and say what to change" },
-    { command: "lignum simulate --config rollup.json --fees fees.csv", description: "Run on recorded base fees" },
-    { command: "lignum simulate --config rollup.json --report report.html", description: "Also write a page with five figures" }
+    {
+      command: "lignum simulate --config rollup.json",
+      description: "Run two days at 0.1, 1 and 10 gwei, and say what to change"
+    },
+    {
+      command: "lignum simulate --config rollup.json --fees fees.csv",
+      description: "Run on recorded base fees"
+    },
+    {
+      command: "lignum simulate --config rollup.json --report report.html",
+      description: "Also write a page with five figures"
+    }
   ])
 )

@@ -17,9 +17,11 @@ const timeOf = (seconds: number | null): string => {
 
 const feeOf = (wei: bigint): string => `${threeDigits(Number(formatGwei(wei)))} gwei`
 
-const settledOf = ({ blocks, settledBlocks }: Verdict): string => `${(100 * settledBlocks / Math.max(blocks, 1)).toFixed(1)} %`
+const settledOf = ({ blocks, settledBlocks }: Verdict): string => {
+  return `${(100 * settledBlocks / Math.max(blocks, 1)).toFixed(1)} %`
+}
 
-const verdictOf = ({ isLate, losesMoney }: Verdict): string => isLate ? (losesMoney ? "late, at a loss" : "late") : losesMoney ? "live, at a loss" : "live"
+const verdictOf = (run: Verdict): string => `${run.isLate ? "late" : "live"}${run.losesMoney ? ", at a loss" : ""}`
 
 const rowsFor = ({ cases, seconds }: Answer, money: Money): ReadonlyArray<ReadonlyArray<string>> => {
   const row = (label: string, cell: (each: CaseAnswer) => string) => [label, ...cases.map(cell)]
@@ -30,7 +32,10 @@ const rowsFor = ({ cases, seconds }: Answer, money: Money): ReadonlyArray<Readon
     row("blocks settled", settledOf),
     row("users wait, median", ({ medianWait }) => timeOf(medianWait)),
     row("users wait, longest", ({ longestWait }) => timeOf(longestWait)),
-    row("a revert is possible", ({ revertPossibleAt }) => revertPossibleAt === null ? "never" : `after ${timeOf(revertPossibleAt)}`),
+    row(
+      "a revert is possible",
+      ({ revertPossibleAt }) => revertPossibleAt === null ? "never" : `after ${timeOf(revertPossibleAt)}`
+    ),
     row("a block costs its users", ({ perBlock }) => money(perBlock.proverFees + perBlock.checkpoints)),
     row("  prover fees", ({ perBlock }) => money(perBlock.proverFees)),
     row("  checkpoints", ({ perBlock }) => money(perBlock.checkpoints)),
@@ -38,21 +43,29 @@ const rowsFor = ({ cases, seconds }: Answer, money: Money): ReadonlyArray<Readon
     row("updates a day", ({ updates }) => aDay(updates)),
     row("redundant proofs a day", ({ redundantProofs }) => aDay(redundantProofs)),
     ...cases[0]!.provers.map(({ count, name }, i) =>
-      row(`profit a day, ${name}${count > 1 ? ` (each of ${count})` : ""}`, ({ provers }) => money(provers[i]!.profitPerDay))
+      row(
+        `profit a day, ${name}${count > 1 ? ` (each of ${count})` : ""}`,
+        ({ provers }) => money(provers[i]!.profitPerDay)
+      )
     )
   ]
 }
 
-const adviceLines = (money: Money) => ({ changed, changes, isLate, losesMoney, name }: CaseAnswer): ReadonlyArray<string> => {
+const adviceLines = (money: Money) => (answer: CaseAnswer): ReadonlyArray<string> => {
+  const { changed, changes, isLate, losesMoney, name } = answer
   if (changed === null) {
-    return isLate || losesMoney ? ["", `${name}: no parameter helps. See the limits in docs/mechanism.md.`] : []
+    return isLate || losesMoney
+      ? ["", `${name}: no parameter helps. See the limits in docs/mechanism.md.`]
+      : []
   }
   const { longestWait, perBlock, provers } = changed
   const least = provers.map(({ profitPerDay }) => profitPerDay).reduce((a, b) => a < b ? a : b)
   return [
     "",
     `${name}: change these`,
-    ...table(changes.map(({ because, field, file, value }) => [`  ${file}`, field, JSON.stringify(value), because])),
+    ...table(
+      changes.map(({ because, field, file, value }) => [`  ${file}`, field, JSON.stringify(value), because])
+    ),
     `  The rollup is then ${verdictOf(changed)}. Users wait at most ${timeOf(longestWait)}, and pay ` +
     `${money(perBlock.proverFees + perBlock.checkpoints)} a block. The lowest profit is ${money(least)} a day.`
   ]
@@ -68,7 +81,8 @@ export const answerLines = (answer: Answer): ReadonlyArray<string> => {
     "",
     liveUpTo.limitedBy === "maxBlocks"
       ? "Blocks can come faster than updates of settling.maxBlocks, at any base fee."
-      : `The rollup is live up to a base fee of ${feeOf(liveUpTo.baseFee)}. The limit is the nodes' settling.${liveUpTo.limitedBy}.`,
+      : `The rollup is live up to a base fee of ${feeOf(liveUpTo.baseFee)}. ` +
+        `The limit is the nodes' settling.${liveUpTo.limitedBy}.`,
     paysUpTo === 0n
       ? "At the floor, provers lose money at any base fee."
       : `At the floor, provers earn money up to a base fee of ${feeOf(paysUpTo)}.`,

@@ -9,7 +9,15 @@ import type { ProofSystemId } from "../domain/Proof.ts"
 import type { RollupConfig } from "../chains/JoinFile.ts"
 import { RollupFile } from "./RollupFile.ts"
 
-const names = ["parameters", "reserve", "price", "blockGas", "blockTime", "checkpointInterval", "settling"] as const
+const names = [
+  "parameters",
+  "reserve",
+  "price",
+  "blockGas",
+  "blockTime",
+  "checkpointInterval",
+  "settling"
+] as const
 
 export const RollupTerms = Schema.Struct(Struct.pick(RollupFile.fields, names))
 export type RollupTerms = typeof RollupTerms.Type

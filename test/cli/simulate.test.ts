@@ -15,30 +15,47 @@ const written = (name: string, content) => {
   writeFileSync(join(folder, name), typeof content === "string" ? content : JSON.stringify(content, null, 2))
   return join(folder, name)
 }
-const config = written("rollup.json", { ...rollup, l1: { url: "to be chosen" }, validators: ["not-made-yet.json"] })
+const config = written("rollup.json", {
+  ...rollup,
+  l1: { url: "to be chosen" },
+  validators: ["not-made-yet.json"]
+})
 const simulate = (...flags) => lignumHere(["simulate", "--config", config, ...flags])
 
 describe("lignum simulate", () => {
   it("answers for an unfinished rollup.json, and says what to change", async () => {
     const { code, stdout } = await simulate("--duration", "2 hours")
     expect(code).toBe(0)
-    expect(stdout).toMatch(/live up to a base fee of 0\.1\d+ gwei\. The limit is the nodes' settling\.dailyBudget/)
+    expect(stdout).toMatch(
+      /live up to a base fee of 0\.1\d+ gwei\. The limit is the nodes' settling\.dailyBudget/
+    )
     expect(stdout).toMatch(/the rollup is +live +live +late, at a loss/)
-    expect(stdout).toMatch(/10 gwei: change these\n(.*\n)*  prover.json +settling.dailyBudget .*\n  The rollup is then live\./)
+    expect(stdout).toMatch(
+      /10 gwei: change these\n(.*\n)*  prover.json +settling.dailyBudget .*\n  The rollup is then live\./
+    )
   })
 
   it("takes a scenario whose files lie beside it, and prints JSON", async () => {
     mkdirSync(join(folder, "study"))
     written("study/fees.csv", "time,base_fee_gwei\n2024-03-02,0.1\n2024-03-03,50\n")
     written("study/times.csv", "proving_seconds\n10\n30\n")
-    const scenario = written("study/scenario.json", { duration: "1 hour", l1: { fees: "fees.csv" }, proving: { times: "times.csv" } })
+    const scenario = written("study/scenario.json", {
+      duration: "1 hour",
+      l1: { fees: "fees.csv" },
+      proving: { times: "times.csv" }
+    })
     const answer = JSON.parse((await simulate("--scenario", scenario, "--json")).stdout)
-    expect(answer).toMatchObject({ provingTime: 20, cases: [{ name: "from 2024-03-02", blocks: 300, isLate: false, changed: null }] })
+    expect(answer).toMatchObject({
+      provingTime: 20,
+      cases: [{ name: "from 2024-03-02", blocks: 300, isLate: false, changed: null }]
+    })
     expect(answer.cases[0].perBlock.proverFees).toBe("225000000000000")
   })
 
   it("prints one figure", async () => {
-    expect((await simulate("--figure", "cost")).stdout).toMatch(/base fee, gwei +updates of 8 .*\n(.*\n){4}1 +0\.328 /)
+    expect((await simulate("--figure", "cost")).stdout).toMatch(
+      /base fee, gwei +updates of 8 .*\n(.*\n){4}1 +0\.328 /
+    )
   })
 
   it.each([
@@ -54,7 +71,10 @@ describe("lignum simulate", () => {
   })
 
   it.each([
-    [["--fees", written("broken.csv", "time,base_fee_wei\n2024-03-02,x\n")], /line 2, field base_fee_wei: expected a number/],
+    [
+      ["--fees", written("broken.csv", "time,base_fee_wei\n2024-03-02,x\n")],
+      /line 2, field base_fee_wei: expected a number/
+    ],
     [["--fees", "fitted", "--from", "2025-01-01"], /its fees are from 2023-12-22 to 2024-09-27/],
     [["--from", "2024-03-02"], /constant fees have no dates/],
     [["--base-fee", "1"], /--base-fee.*unit/s],
@@ -67,8 +87,14 @@ describe("lignum simulate", () => {
 
 describe("saving the cost of proving", () => {
   it.each([
-    [`// {mine}\n{\n  "data": "d" // here\n}`, `// {mine}\n{\n  "flagging": { "provingCost": "7" },\n  "data": "d" // here\n}`],
-    [`{ "flagging": { "provingCost": 3, "flagAfter": "1m" } }`, `{ "flagging": { "provingCost": "7", "flagAfter": "1m" } }`],
+    [
+      `// {mine}\n{\n  "data": "d" // here\n}`,
+      `// {mine}\n{\n  "flagging": { "provingCost": "7" },\n  "data": "d" // here\n}`
+    ],
+    [
+      `{ "flagging": { "provingCost": 3, "flagAfter": "1m" } }`,
+      `{ "flagging": { "provingCost": "7", "flagAfter": "1m" } }`
+    ],
     [`{ "flagging": { "flagAfter": "1m" } }`, `{ "flagging": { "provingCost": "7", "flagAfter": "1m" } }`]
   ])("changes nothing else in %j", async (before, after) => {
     const file = join(mkdtempSync(join(folder, "prover-")), "prover.json")

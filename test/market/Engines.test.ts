@@ -4,7 +4,17 @@ import { expect, it } from "vitest"
 import { nodeEngine } from "../../src/laboratory/market/NodeEngine.ts"
 import { outcomeOf, settingOf } from "./markets.ts"
 
-const figuresOf = ({ longestWait, medianWait, perBlock, provers: [{ earned, gas, profitPerDay, proving }], reserve, settledBlocks, updates }) => ({
+const figuresOf = (
+  {
+    longestWait,
+    medianWait,
+    perBlock,
+    provers: [{ earned, gas, profitPerDay, proving }],
+    reserve,
+    settledBlocks,
+    updates
+  }
+) => ({
   settledBlocks,
   updates,
   medianWait,
@@ -19,7 +29,10 @@ const figuresOf = ({ longestWait, medianWait, perBlock, provers: [{ earned, gas,
 
 it.each([
   ["cheap gas", 0.1, {}],
-  ["updates that do not pay, and a cost shock", 10, { l1: { seesPending: true }, shocks: [{ at: "10 minutes", provingCost: 5 }] }]
+  ["updates that do not pay, and a cost shock", 10, {
+    l1: { seesPending: true },
+    shocks: [{ at: "10 minutes", provingCost: 5 }]
+  }]
 ])("both engines agree within 5 %% with %s", async (_, gwei, scenario) => {
   const setting = settingOf(gwei, { duration: "20 minutes", ...scenario })
   const [pure, nodes] = [figuresOf(await outcomeOf(setting)), figuresOf(await outcomeOf(setting, nodeEngine))]

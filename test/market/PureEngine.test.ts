@@ -17,7 +17,9 @@ describe("the pure engine", () => {
   })
 
   it.each(Object.values(builtInSystems))("conserves money with $id", async (system) => {
-    const { provers: [{ earned }], reserve, settledBlocks } = await outcomeOf(settingOf(10, { duration: "20 minutes" }, { reserve: "0 wei" }, system))
+    const { provers: [{ earned }], reserve, settledBlocks } = await outcomeOf(
+      settingOf(10, { duration: "20 minutes" }, { reserve: "0 wei" }, system)
+    )
     const pots = BigInt(settledBlocks) * 225n * 10n ** 12n
     // At this base fee, half of each pot is for gas. A tenth of the rest still waits for redundant proofs.
     expect(Number(3n * earned + reserve + pots / 20n) / Number(pots)).toBeCloseTo(1, 9)
@@ -30,7 +32,9 @@ describe("the pure engine", () => {
 
   it("CP-4: finds when a revert is possible", async () => {
     const parameters = { idleFallback: "1 hour", bonusRamp: "1 hour", proofDeadline: "2 hours" }
-    const outcome = await outcomeOf(settingOf(0.1, { duration: "4 hours", shocks: [{ at: "1 hour", outage: "all" }] }, { parameters }))
+    const outcome = await outcomeOf(
+      settingOf(0.1, { duration: "4 hours", shocks: [{ at: "1 hour", outage: "all" }] }, { parameters })
+    )
     expect(outcome.revertPossibleAt / hour).toBeCloseTo(3.5, 1)
     expect(outcome.longestWait / hour).toBeCloseTo(3, 1)
   })
@@ -43,17 +47,22 @@ describe("the pure engine", () => {
   })
 
   it("gives a lone racer every leaf", async () => {
-    const { provers: [racer, honest] } = await outcomeOf(settingOf(0.1, { duration: "1 hour", provers: [{ player: "lone-racer" }, { count: 2 }] }))
+    const { provers: [racer, honest] } = await outcomeOf(
+      settingOf(0.1, { duration: "1 hour", provers: [{ player: "lone-racer" }, { count: 2 }] })
+    )
     expect(dollars(racer.profitPerDay)).toBeGreaterThan(3_000)
     expect(dollars(honest.profitPerDay)).toBeLessThan(0)
   })
 
-  it.each([["1 second", 100], ["5 minutes", 1]])("settles blocks that come every %s", async (blockTime, checkpointInterval) => {
-    const terms = { blockTime, checkpointInterval, settling: { blocksPerUpdate: 50, maxBlocks: 64 } }
-    const outcome = await outcomeOf(settingOf(0.001, { duration: "30 minutes" }, terms))
-    expect(outcome.settledBlocks).toBeGreaterThan(0)
-    expect(outcome.longestWait).toBeLessThan(480)
-  })
+  it.each([["1 second", 100], ["5 minutes", 1]])(
+    "settles blocks that come every %s",
+    async (blockTime, checkpointInterval) => {
+      const terms = { blockTime, checkpointInterval, settling: { blocksPerUpdate: 50, maxBlocks: 64 } }
+      const outcome = await outcomeOf(settingOf(0.001, { duration: "30 minutes" }, terms))
+      expect(outcome.settledBlocks).toBeGreaterThan(0)
+      expect(outcome.longestWait).toBeLessThan(480)
+    }
+  )
 })
 
 describe("FM-2, FM-3: the price of a new rollup", () => {
@@ -70,7 +79,11 @@ describe("FM-2, FM-3: the price of a new rollup", () => {
   })
 
   it("stays after an outage, which the backlog term answers with its ceiling", async () => {
-    const scenario = { duration: "3 hours", demand: { elasticity: 0 }, shocks: [{ at: "10 minutes", for: "1 hour", outage: "all" }] }
+    const scenario = {
+      duration: "3 hours",
+      demand: { elasticity: 0 },
+      shocks: [{ at: "10 minutes", for: "1 hour", outage: "all" }]
+    }
     const priceWith = async (price) => (await outcomeOf(settingOf(0.1, scenario, { price: { floor: "0.01 gwei", ...price } }))).highestPrice
     expect(await priceWith({})).toBe(1)
     expect(await priceWith({ backlog: true })).toBeGreaterThan(2_900)
@@ -82,7 +95,10 @@ describe("the computed limits", () => {
   const settingAt = (gwei, count, settling, floor = "0.01 gwei") =>
     settingOf(
       gwei,
-      { duration: "30 hours", provers: [{ count, settling: { patience: "20 minutes", profitableOnly: false, ...settling } }] },
+      {
+        duration: "30 hours",
+        provers: [{ count, settling: { patience: "20 minutes", profitableOnly: false, ...settling } }]
+      },
       { blockTime: "2 minutes", price: { floor } }
     )
   const budget = { dailyBudget: String(10n ** 16n) }
@@ -92,24 +108,42 @@ describe("the computed limits", () => {
     ["three provers", 3, budget, "0.01 gwei", "dailyBudget"],
     ["provers whose redundant proofs pay", 3, budget, "1 gwei", "dailyBudget"],
     ["a low stop-loss", 3, { maxFeePerGas: "110000000" }, "0.01 gwei", "maxFeePerGas"]
-  ])("%s: the engine is on time at the limit, and late at twice the limit", async (_, count, settling, floor, limit) => {
-    const { baseFee, limitedBy } = liveUpTo(livenessTermsOf(marketOf(settingAt(0, count, settling, floor))), count)
-    const isLateAt = async (factor) => {
-      const setting = settingAt(factor * Number(baseFee) / 1e9, count, settling, floor)
-      return isLate(marketOf(setting), await outcomeOf(setting))
+  ])(
+    "%s: the engine is on time at the limit, and late at twice the limit",
+    async (_, count, settling, floor, limit) => {
+      const { baseFee, limitedBy } = liveUpTo(
+        livenessTermsOf(marketOf(settingAt(0, count, settling, floor))),
+        count
+      )
+      const isLateAt = async (factor) => {
+        const setting = settingAt(factor * Number(baseFee) / 1e9, count, settling, floor)
+        return isLate(marketOf(setting), await outcomeOf(setting))
+      }
+      expect([limitedBy, await isLateAt(1), await isLateAt(2)]).toEqual([limit, false, true])
     }
-    expect([limitedBy, await isLateAt(1), await isLateAt(2)]).toEqual([limit, false, true])
-  })
+  )
 
-  it.each([[16, true], [48, false]])("with blocks of a second, are updates of %i too small? %s", async (maxBlocks, isTooSmall) => {
-    const setting = settingOf(0.001, { duration: "1 hour", provers: [{}] }, { blockTime: "1 second", settling: { blocksPerUpdate: 16, maxBlocks } })
-    const { limitedBy } = liveUpTo(livenessTermsOf(marketOf(setting)), 1)
-    expect([limitedBy === "maxBlocks", isLate(marketOf(setting), await outcomeOf(setting))]).toEqual([isTooSmall, isTooSmall])
-  })
+  it.each([[16, true], [48, false]])(
+    "with blocks of a second, are updates of %i too small? %s",
+    async (maxBlocks, isTooSmall) => {
+      const setting = settingOf(
+        0.001,
+        { duration: "1 hour", provers: [{}] },
+        { blockTime: "1 second", settling: { blocksPerUpdate: 16, maxBlocks } }
+      )
+      const { limitedBy } = liveUpTo(livenessTermsOf(marketOf(setting)), 1)
+      expect([limitedBy === "maxBlocks", isLate(marketOf(setting), await outcomeOf(setting))]).toEqual([
+        isTooSmall,
+        isTooSmall
+      ])
+    }
+  )
 
   it("provers earn money at the limit of pay, and lose some a third above", async () => {
     const rich = { dailyBudget: String(10n ** 20n) }
-    const limit = Number(paysUpTo(livenessTermsOf(marketOf(settingAt(0, 3, rich))), 3, provingCostOf(settingAt(0, 3, rich)))) / 1e9
+    const limit = Number(
+      paysUpTo(livenessTermsOf(marketOf(settingAt(0, 3, rich))), 3, provingCostOf(settingAt(0, 3, rich)))
+    ) / 1e9
     const losesAt = async (factor) => losesMoney(await outcomeOf(settingAt(factor * limit, 3, rich)))
     expect([await losesAt(0.97), await losesAt(1.33)]).toEqual([false, true])
   })

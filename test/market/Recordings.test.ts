@@ -18,35 +18,63 @@ const feesIn = (content) => Effect.runPromise(readFees(fileWith(content)))
 const timesIn = (content, client?) => Effect.runPromise(readProvingTimes(fileWith(content), client))
 
 describe("base fees", () => {
-  const expected = [{ at: 1_710_342_000, baseFee: 12_500_000_000n }, { at: 1_710_345_600, baseFee: 1_234_000_000n }]
+  const expected = [
+    { at: 1_710_342_000, baseFee: 12_500_000_000n },
+    { at: 1_710_345_600, baseFee: 1_234_000_000n }
+  ]
   const plain = "time,base_fee_wei\n2024-03-13T15:00:00Z,12500000000\n2024-03-13T16:00:00Z,1234000000\n"
 
   it.each([
     ["plainly", plain],
-    ["in UTF-16 with tabs", Buffer.from(`\ufeff${plain.replaceAll(",", "\t").replaceAll("\n", "\r\n")}`, "utf16le")],
-    ["by a German spreadsheet", "\ufeffsep=;\nGebühren;;\n\nDate;Base fee (Gwei);\n13.03.2024 15:00;12,5;\n;;\n13.03.2024 16:00;1,234;\n"],
+    [
+      "in UTF-16 with tabs",
+      Buffer.from(`\ufeff${plain.replaceAll(",", "\t").replaceAll("\n", "\r\n")}`, "utf16le")
+    ],
+    [
+      "by a German spreadsheet",
+      "\ufeffsep=;\nGebühren;;\n\nDate;Base fee (Gwei);\n13.03.2024 15:00;12,5;\n;;\n13.03.2024 16:00;1,234;\n"
+    ],
     ["by an American one", `Base Fee,Time\n"12,500,000,000",3/13/2024 3:00 PM\n1.234E+09,3/13/2024 4:00:00 PM`],
-    ["from JSON-RPC, newest first", "number,timestamp,baseFeePerGas\n2,0x65f1cd80,0x498d5880\n1,0x65f1bf70,0x2e90edd00\n"],
-    ["with units and zones", "time|base fee\n2024-03-13 16:00:00+01:00|12.5 gwei\nWed, 13 Mar 2024 16:00:00 GMT|1 234 000 000 wei\n"],
+    [
+      "from JSON-RPC, newest first",
+      "number,timestamp,baseFeePerGas\n2,0x65f1cd80,0x498d5880\n1,0x65f1bf70,0x2e90edd00\n"
+    ],
+    [
+      "with units and zones",
+      "time|base fee\n2024-03-13 16:00:00+01:00|12.5 gwei\nWed, 13 Mar 2024 16:00:00 GMT|1 234 000 000 wei\n"
+    ],
     ["in milliseconds and in days", "timestamp,base_fee_gwei\n1710342000000,12.5\n45364.6666667,1.234\n"],
-    ["as two files in one", plain.replace("\n2024-03-13T16", "\n# the second hour\ntime,base_fee_wei\n2024-03-13T16")]
+    [
+      "as two files in one",
+      plain.replace("\n2024-03-13T16", "\n# the second hour\ntime,base_fee_wei\n2024-03-13T16")
+    ]
   ])("are read if saved %s", async (_, content) => expect(await feesIn(content)).toEqual(expected))
 
   it("are read beyond the part of the file that shows its conventions", async () => {
     const rows = Array.from({ length: 5_000 }, (_, i) => `${1_710_342_000 + i},${i},größer`)
-    expect((await feesIn(["time,base_fee_gwei,note", ...rows].join("\n"))).at(-1).baseFee).toBe(4_999n * 10n ** 9n)
-    await expect(feesIn(["time,base_fee_gwei,note", ...rows, "1710350000,x,"].join("\n"))).rejects.toThrow("line 5002, field base_fee_gwei")
+    expect((await feesIn(["time,base_fee_gwei,note", ...rows].join("\n"))).at(-1).baseFee).toBe(
+      4_999n * 10n ** 9n
+    )
+    await expect(feesIn(["time,base_fee_gwei,note", ...rows, "1710350000,x,"].join("\n"))).rejects.toThrow(
+      "line 5002, field base_fee_gwei"
+    )
   })
 
   it.each([
-    ["title\n\ntime,base_fee_wei\n\n2024-03-13,many", /line 5, field base_fee_wei: expected a number that is not negative, not "many"/],
+    [
+      "title\n\ntime,base_fee_wei\n\n2024-03-13,many",
+      /line 5, field base_fee_wei: expected a number that is not negative, not "many"/
+    ],
     ["time,base_fee_wei\n2024-03-13,-5", /line 2, field base_fee_wei: expected a number/],
     ["time,base_fee_wei\n2024-03-13,", /line 2, field base_fee_wei: .* but it is empty/],
     ["time,base_fee_wei\n2024-02-30,5", /line 2, field time: expected a time like/],
     ["time,base_fee_wei\n01/02/2024,5", /line 2, field time: .* order of day and month/],
     ["time;base_fee_gwei\n2024-03-13;1,234", /line 2, field base_fee_gwei: .* may be 1234 or 1.234/],
     ["time,base_fee\n2024-03-13,12", /line 2, field base_fee: expected a unit/],
-    ["time,base_fee_gwei\n2024-03-13,12500000000", /line 2, field base_fee_gwei: expected a base fee of at most/],
+    [
+      "time,base_fee_gwei\n2024-03-13,12500000000",
+      /line 2, field base_fee_gwei: expected a base fee of at most/
+    ],
     ["time,base_fee_gwei\n2024-03-13,12,5", /line 2 has 3 fields, and the header has 2/],
     [`time,base_fee_gwei\n2024-03-13,"12`, /line 2: expected CSV with closed quotes/],
     ["2024-03-13,5", /expected a header that names the columns time, base_fee_wei/],
@@ -65,6 +93,10 @@ describe("proving times", () => {
   it("are those of one client, without failed proofs", async () => {
     const content = "client,proving_ms\nreth-1,16000\nethrex,1\nreth-1,\nreth-1,2500\n"
     expect(await timesIn(content, "reth")).toEqual({ seconds: [16, 2.5], failed: 1, clients: ["reth-1"] })
+  })
+
+  it("do not include a row of totals", async () => {
+    expect((await timesIn("block,proving_ms\n1,1000\n2,2000\nTotal,3000\n")).seconds).toEqual([1, 2])
   })
 
   it("may be a single column with decimal commas", async () => {

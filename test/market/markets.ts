@@ -8,7 +8,12 @@ import { RollupTerms } from "../../src/rollup/RollupTerms.ts"
 
 export const hour = 3_600
 
-export const rollup = { blockGas: 45_000_000, blockTime: "12 seconds", checkpointInterval: 4, price: { floor: "0.01 gwei" } }
+export const rollup = {
+  blockGas: 45_000_000,
+  blockTime: "12 seconds",
+  checkpointInterval: 4,
+  price: { floor: "0.01 gwei" }
+}
 
 export const settingOf = (gwei: number, scenario = {}, terms = {}, system = builtInSystems.groth16) => ({
   terms: Schema.decodeSync(RollupTerms)({ ...rollup, ...terms }),

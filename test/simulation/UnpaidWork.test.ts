@@ -17,7 +17,12 @@ describe("RW-4: a redundancy turn", () => {
   const provenInTurn = (planning) =>
     Effect.gen(function*() {
       const first = yield* makeOperator({ name: "alice", account: alice, settling: { blocksPerUpdate: 2 } })
-      const second = yield* makeOperator({ name: "bob", account: bob, planning, proofs: { blockTime: () => Duration.seconds(5) } })
+      const second = yield* makeOperator({
+        name: "bob",
+        account: bob,
+        planning,
+        proofs: { blockTime: () => Duration.seconds(5) }
+      })
       yield* first.start
       yield* until("the update", Effect.map(said("StateUpdated"), (all) => all.length === 1))
       yield* second.start
@@ -39,7 +44,10 @@ describe("RW-4: a redundancy turn", () => {
 
   virtual(
     "is not proven if its prize pays for the gas, but not for proving",
-    () => Effect.map(provenInTurn(asking(2n * gwei)), (proven) => assert.deepStrictEqual(proven, [])).pipe(at(gwei / 10n))
+    () =>
+      Effect.map(provenInTurn(asking(2n * gwei)), (proven) => assert.deepStrictEqual(proven, [])).pipe(
+        at(gwei / 10n)
+      )
   )
 })
 

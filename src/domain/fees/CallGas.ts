@@ -40,8 +40,12 @@ export interface WeighedProof {
 /** No proof system verifies a redundant proof for less. */
 const leastGas = 200_000n
 
-/** The gas of a redundant proof before it is made. For a rollup's own verifier, it is a lower bound from the last proof. */
-export const expectedRedundantGas = (system: ProofSystemId, blocks: number, last: WeighedProof | undefined): bigint => {
+/** The gas of a redundant proof before it is made. For a rollup's own verifier, it is a lower bound. */
+export const expectedRedundantGas = (
+  system: ProofSystemId,
+  blocks: number,
+  last: WeighedProof | undefined
+): bigint => {
   if (last?.blocks === blocks) return last.gas
   if (isMeasured(system)) return redundantGas(callGasOf(system), blocks)
   return last === undefined ? leastGas : last.gas * BigInt(Math.min(blocks, last.blocks)) / BigInt(last.blocks)

@@ -52,7 +52,9 @@ const highestFee = (holds: (baseFee: bigint) => boolean): bigint => {
 
 const usualBlocks = ({ settling }: LivenessTerms): number => Math.min(settling.blocksPerUpdate, settling.maxBlocks)
 
-const usualUpdate = (terms: LivenessTerms): bigint => updateGas(terms.gas, usualBlocks(terms), usualBlocks(terms) % terms.checkpointInterval === 0)
+const usualUpdate = (terms: LivenessTerms): bigint => {
+  return updateGas(terms.gas, usualBlocks(terms), usualBlocks(terms) % terms.checkpointInterval === 0)
+}
 
 /** The pot of a block at the target and the floor. */
 const usualPot = ({ parameters, price }: LivenessTerms, baseFee: bigint): PotSplit => {
@@ -77,7 +79,8 @@ const worstCostOf = (gas: bigint, baseFee: bigint): bigint => costOf(gasLimit(ga
 const budgetFor = (terms: LivenessTerms, provers: number, baseFee: bigint, withTurns: boolean): bigint => {
   const [blocks, gas] = [usualBlocks(terms), usualUpdate(terms)]
   const lost = countedCost("done", costOf(lateUpdateGas(blocks), baseFee), worstCostOf(gas, baseFee))
-  const round = costOf(gas + (withTurns ? redundantGas(terms.gas, blocks) : 0n), baseFee) + losersOf(terms, provers) * lost
+  const round = costOf(gas + (withTurns ? redundantGas(terms.gas, blocks) : 0n), baseFee) +
+    losersOf(terms, provers) * lost
   const daily = round * BigInt(Math.ceil(day / (terms.blockTime * blocks))) / BigInt(provers)
   // A node signs only what fits at its worst cost, and after a delay it tries the largest update.
   return daily + worstCostOf(updateGas(terms.gas, terms.settling.maxBlocks, false), baseFee)
@@ -119,7 +122,8 @@ export const paysUpTo = (terms: LivenessTerms, provers: number, provingCost: big
   highestFee((baseFee) => {
     const { leaf, submission } = usualPot(terms, baseFee)
     const earned = (leaf + submission - provingCost) * BigInt(usualBlocks(terms))
-    return earned >= costOf(usualUpdate(terms) + losersOf(terms, provers) * lateUpdateGas(usualBlocks(terms)), baseFee)
+    return earned >=
+      costOf(usualUpdate(terms) + losersOf(terms, provers) * lateUpdateGas(usualBlocks(terms)), baseFee)
   })
 
 /** Both limits for people, for three provers and for one. */

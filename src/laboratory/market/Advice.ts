@@ -32,7 +32,9 @@ export const isLate = ({ blockTime, groups, rollup, usualTime }: Market, { longe
   return longestWait > rollup.parameters.targetLag + usualTime + blocks * blockTime
 }
 
-export const losesMoney = ({ provers }: Outcome): boolean => provers.some(({ player, profitPerDay }) => player === "honest" && profitPerDay < 0n)
+export const losesMoney = ({ provers }: Outcome): boolean => {
+  return provers.some(({ player, profitPerDay }) => player === "honest" && profitPerDay < 0n)
+}
 
 /** Rounds up to two digits. */
 const rounded = (value: bigint): bigint => {
@@ -40,7 +42,9 @@ const rounded = (value: bigint): bigint => {
   return (value + unit - 1n) / unit * unit
 }
 
-const hourlyFees = ({ baseFee, seconds }: Market) => Array.makeBy(Math.ceil(seconds / 3_600), (hour) => baseFee(3_600 * hour))
+const hourlyFees = ({ baseFee, seconds }: Market) => {
+  return Array.makeBy(Math.ceil(seconds / 3_600), (hour) => baseFee(3_600 * hour))
+}
 const meanOf = (fees: ReadonlyArray<bigint>): bigint => fees.reduce((sum, fee) => sum + fee, 0n) / BigInt(fees.length)
 const highestOf = (fees: ReadonlyArray<bigint>): bigint => fees.reduce((most, fee) => fee > most ? fee : most, 0n)
 
@@ -50,22 +54,37 @@ const worstDayFee = (market: Market): bigint => {
   return highestOf(Array.makeBy(fees.length - 23, (first) => meanOf(fees.slice(first, first + 24))))
 }
 
-const blockCost = ({ groups, mergeTime, usualTime }: Market): bigint => highestOf(groups.map(({ costOf }) => costOf(usualTime + mergeTime, 0)))
+const blockCost = ({ groups, mergeTime, usualTime }: Market): bigint => {
+  return highestOf(groups.map(({ costOf }) => costOf(usualTime + mergeTime, 0)))
+}
 
 const withProvers = (setting: Setting, change: (group: ProverGroup) => Partial<ProverGroup>): Setting => ({
   ...setting,
-  scenario: { ...setting.scenario, provers: Array.map(setting.scenario.provers, (group) => ({ ...group, ...change(group) })) }
+  scenario: {
+    ...setting.scenario,
+    provers: Array.map(setting.scenario.provers, (group) => ({ ...group, ...change(group) }))
+  }
 })
 
 const withSettling = (setting: Setting, change: Partial<ProverGroup["settling"]>): Setting =>
   withProvers(setting, ({ settling }) => ({ settling: { ...settling, ...change } }))
 
 const moreWorkers: Remedy = (setting, { blockTime, groups, usualTime }) => {
-  const capacity = groups.reduce((sum, { accounts, speed, workers }) => sum + accounts.length * workers * speed, 0)
+  const capacity = groups.reduce(
+    (sum, { accounts, speed, workers }) => sum + accounts.length * workers * speed,
+    0
+  )
   if (capacity * blockTime >= 1.1 * usualTime) return undefined
-  const workers = Math.ceil(1.5 * usualTime / blockTime / groups.reduce((sum, { accounts, speed }) => sum + accounts.length * speed, 0))
+  const workers = Math.ceil(
+    1.5 * usualTime / blockTime / groups.reduce((sum, { accounts, speed }) => sum + accounts.length * speed, 0)
+  )
   return {
-    changes: [{ file: "prover.json", field: "proving.workers", value: workers, because: "the provers cannot prove blocks as fast as they come" }],
+    changes: [{
+      file: "prover.json",
+      field: "proving.workers",
+      value: workers,
+      because: "the provers cannot prove blocks as fast as they come"
+    }],
     setting: withProvers(setting, () => ({ workers }))
   }
 }
@@ -74,7 +93,8 @@ const largerUpdates: Remedy = (setting, market) => {
   const { blockTime, rollup: { checkpointInterval, parameters }, system } = market
   const terms = livenessTermsOf(market)
   const [racers, fee] = [racerCount(market), worstDayFee(market)]
-  if (fee <= liveUpTo(terms, racers).baseFee && fee <= paysUpTo(terms, racers, blockCost(market))) return undefined
+  if (fee <= liveUpTo(terms, racers).baseFee && fee <= paysUpTo(terms, racers, blockCost(market)))
+    return undefined
   const most = Math.floor(Math.min(system.maxBlocks, parameters.targetLag / 2 / blockTime))
   const blocks = most < checkpointInterval ? most : most - most % checkpointInterval
   if (blocks <= terms.settling.blocksPerUpdate) return undefined
@@ -82,9 +102,24 @@ const largerUpdates: Remedy = (setting, market) => {
   const minutes = Math.ceil(1.5 * blocks * blockTime / 60)
   return {
     changes: [
-      { file: "rollup.json", field: "settling.blocksPerUpdate", value: blocks, because: "larger updates are fewer, and take less gas a block" },
-      { file: "rollup.json", field: "settling.maxBlocks", value: size.maxBlocks, because: "it bounds their size" },
-      { file: "prover.json", field: "settling.patience", value: `${minutes} minutes`, because: "a node sends a smaller update after this time" }
+      {
+        file: "rollup.json",
+        field: "settling.blocksPerUpdate",
+        value: blocks,
+        because: "larger updates are fewer, and take less gas a block"
+      },
+      {
+        file: "rollup.json",
+        field: "settling.maxBlocks",
+        value: size.maxBlocks,
+        because: "it bounds their size"
+      },
+      {
+        file: "prover.json",
+        field: "settling.patience",
+        value: `${minutes} minutes`,
+        because: "a node sends a smaller update after this time"
+      }
     ],
     setting: withSettling(setting, { ...size, patience: Duration.minutes(minutes) })
   }
@@ -95,7 +130,12 @@ const higherStopLoss: Remedy = (setting, market) => {
   if (baseFee + priorityFee <= livenessTermsOf(market).settling.maxFeePerGas) return undefined
   const maxFeePerGas = rounded(baseFee + priorityFee)
   return {
-    changes: [{ file: "prover.json", field: "settling.maxFeePerGas", value: `${formatGwei(maxFeePerGas)} gwei`, because: "nodes wait while gas costs more" }],
+    changes: [{
+      file: "prover.json",
+      field: "settling.maxFeePerGas",
+      value: `${formatGwei(maxFeePerGas)} gwei`,
+      because: "nodes wait while gas costs more"
+    }],
     setting: withSettling(setting, { maxFeePerGas })
   }
 }
@@ -107,7 +147,10 @@ const higherFloor: Remedy = (setting, market, outcome) => {
   const [fee, cost] = [meanOf(hourlyFees(market)) * 6n / 5n, blockCost(market) * 6n / 5n]
   const target = market.demand(0, terms.price.floor)
   const pays = (floor: bigint) => {
-    const price = { floor: ProverPrice.make(floor), target: target < terms.price.target ? target : terms.price.target }
+    const price = {
+      floor: ProverPrice.make(floor),
+      target: target < terms.price.target ? target : terms.price.target
+    }
     return paysUpTo({ ...terms, price }, racerCount(market), cost) > fee
   }
   let floor: bigint = terms.price.floor
@@ -115,8 +158,16 @@ const higherFloor: Remedy = (setting, market, outcome) => {
   // No price pays for empty blocks.
   if (floor === terms.price.floor || floor > highestPrice) return undefined
   return {
-    changes: [{ file: "rollup.json", field: "price.floor", value: `${formatGwei(floor)} gwei`, because: "prover fees must pay for proving and for L1's gas" }],
-    setting: { ...setting, terms: { ...setting.terms, price: { ...setting.terms.price, floor: ProverPrice.make(floor) } } }
+    changes: [{
+      file: "rollup.json",
+      field: "price.floor",
+      value: `${formatGwei(floor)} gwei`,
+      because: "prover fees must pay for proving and for L1's gas"
+    }],
+    setting: {
+      ...setting,
+      terms: { ...setting.terms, price: { ...setting.terms.price, floor: ProverPrice.make(floor) } }
+    }
   }
 }
 
@@ -126,7 +177,12 @@ const largerBudget: Remedy = (setting, market) => {
   if (needed <= terms.settling.dailyBudget) return undefined
   const dailyBudget = rounded(needed * 5n / 4n)
   return {
-    changes: [{ file: "prover.json", field: "settling.dailyBudget", value: `${formatEther(dailyBudget)} ETH`, because: "a node stops once it has spent this" }],
+    changes: [{
+      file: "prover.json",
+      field: "settling.dailyBudget",
+      value: `${formatEther(dailyBudget)} ETH`,
+      because: "a node stops once it has spent this"
+    }],
     setting: withSettling(setting, { dailyBudget })
   }
 }
@@ -137,24 +193,46 @@ const knownCosts: Remedy = (setting, { groups, rollup, usualTime }) => {
   if (!hasCostShock(setting) || setting.scenario.provers.some(({ flags }) => flags)) return undefined
   const value = `${groups[0].costOf(usualTime, 0) / rollup.price.target}`
   return {
-    changes: [{ file: "prover.json", field: "flagging.provingCost", value, because: "the price follows only a cost that nodes know, so keep it current" }],
+    changes: [{
+      file: "prover.json",
+      field: "flagging.provingCost",
+      value,
+      because: "the price follows only a cost that nodes know, so keep it current"
+    }],
     setting: withProvers(setting, () => ({ flags: true }))
   }
 }
 
 const largerReserve: Remedy = (setting, market, outcome) => {
-  if (!isLate(market, outcome) || !setting.scenario.provers.every(({ skipsLosses }) => skipsLosses)) return undefined
+  if (!isLate(market, outcome) || !setting.scenario.provers.every(({ skipsLosses }) => skipsLosses))
+    return undefined
   // The highest cost of two hours of blocks: the signal takes about so long to reach its maximum.
-  const costs = Array.makeBy(market.seconds / 3_600, (hour) => market.groups[0].costOf(market.usualTime, 3_600 * hour))
+  const costs = Array.makeBy(
+    market.seconds / 3_600,
+    (hour) => market.groups[0].costOf(market.usualTime, 3_600 * hour)
+  )
   const reserve = rounded(market.reserve + 2n * highestOf(costs) * BigInt(Math.ceil(7_200 / market.blockTime)))
   return {
-    changes: [{ file: "rollup.json", field: "reserve", value: `${formatEther(reserve)} ETH`, because: "blocks that were priced too low wait for a bonus" }],
+    changes: [{
+      file: "rollup.json",
+      field: "reserve",
+      value: `${formatEther(reserve)} ETH`,
+      because: "blocks that were priced too low wait for a bonus"
+    }],
     setting: { ...setting, terms: { ...setting.terms, reserve: Wei.make(reserve) } }
   }
 }
 
 /** In this order, because the floor depends on the size of updates, and the budget on both. */
-const remedies = [moreWorkers, largerUpdates, higherStopLoss, higherFloor, largerBudget, knownCosts, largerReserve]
+const remedies = [
+  moreWorkers,
+  largerUpdates,
+  higherStopLoss,
+  higherFloor,
+  largerBudget,
+  knownCosts,
+  largerReserve
+]
 
 /** No changes if the run is sound, or if no parameter helps. */
 export const adviceOn = (setting: Setting, outcome: Outcome): Advice => {
@@ -162,6 +240,8 @@ export const adviceOn = (setting: Setting, outcome: Outcome): Advice => {
   if (!isLate(marketOf(setting), outcome) && !losesMoney(outcome)) return none
   return remedies.reduce((before, remedy) => {
     const advice = remedy(before.setting, marketOf(before.setting), outcome)
-    return advice === undefined ? before : { changes: [...before.changes, ...advice.changes], setting: advice.setting }
+    return advice === undefined
+      ? before
+      : { changes: [...before.changes, ...advice.changes], setting: advice.setting }
   }, none)
 }

@@ -40,19 +40,26 @@ export interface Answer {
 /** Hears which run goes on, and the part of it that is done. */
 export type OnProgress = (stage: string, done: number) => void
 
-const answerCase = Effect.fnUntraced(function*({ name, setting }: Case, engine: Engine, onProgress: OnProgress) {
-  const judge = Effect.fnUntraced(function*(judged: Setting, stage: string) {
-    const market = marketOf(judged)
-    onProgress(stage, 0)
-    const outcome = yield* engine(market, (done) => onProgress(stage, done))
-    const { samples: _, ...figures } = outcome
-    return { outcome, verdict: { ...figures, isLate: isLate(market, outcome), losesMoney: losesMoney(outcome) } }
-  })
-  const { outcome, verdict } = yield* judge(setting, name)
-  const advice = adviceOn(setting, outcome)
-  const changed = advice.changes.length === 0 ? null : (yield* judge(advice.setting, `${name}, with changes`)).verdict
-  return { name, ...verdict, changes: advice.changes, changed }
-})
+const answerCase = Effect.fnUntraced(
+  function*({ name, setting }: Case, engine: Engine, onProgress: OnProgress) {
+    const judge = Effect.fnUntraced(function*(judged: Setting, stage: string) {
+      const market = marketOf(judged)
+      onProgress(stage, 0)
+      const outcome = yield* engine(market, (done) => onProgress(stage, done))
+      const { samples: _, ...figures } = outcome
+      return {
+        outcome,
+        verdict: { ...figures, isLate: isLate(market, outcome), losesMoney: losesMoney(outcome) }
+      }
+    })
+    const { outcome, verdict } = yield* judge(setting, name)
+    const advice = adviceOn(setting, outcome)
+    const changed = advice.changes.length === 0
+      ? null
+      : (yield* judge(advice.setting, `${name}, with changes`)).verdict
+    return { name, ...verdict, changes: advice.changes, changed }
+  }
+)
 
 export const answer = Effect.fnUntraced(function*(
   { cases, notes }: Study,

@@ -77,7 +77,12 @@ export class Books {
     this.#market = market
     const weeks = Math.max(Math.floor(market.seconds / week), 1)
     for (const { address } of market.groups.flatMap(({ accounts }) => accounts)) {
-      this.#accounts.set(address, { earned: 0n, gas: 0n, proving: 0n, weeks: Array.from({ length: weeks }, () => 0n) })
+      this.#accounts.set(address, {
+        earned: 0n,
+        gas: 0n,
+        proving: 0n,
+        weeks: Array.from({ length: weeks }, () => 0n)
+      })
     }
   }
 
@@ -153,7 +158,9 @@ export class Books {
 
   #earningsOf({ accounts, name, playerName }: Group): Earnings {
     const all = accounts.map(({ address }) => this.#accounts.get(address)!)
-    const mean = (kind: "earned" | "gas" | "proving") => all.reduce((sum, each) => sum + each[kind], 0n) / BigInt(all.length)
+    const mean = (kind: "earned" | "gas" | "proving") => {
+      return all.reduce((sum, each) => sum + each[kind], 0n) / BigInt(all.length)
+    }
     const [earned, gas, proving] = [mean("earned"), mean("gas"), mean("proving")]
     return {
       name,

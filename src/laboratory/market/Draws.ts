@@ -18,4 +18,6 @@ export const drawsOf = (seed: number, purpose: string): Draws => {
 }
 
 /** A normally distributed number with mean 0 and deviation 1. */
-export const normalDraw = (draws: Draws, index: number): number => Math.sqrt(-2 * Math.log(draws(2 * index))) * Math.cos(2 * Math.PI * draws(2 * index + 1))
+export const normalDraw = (draws: Draws, index: number): number => {
+  return Math.sqrt(-2 * Math.log(draws(2 * index))) * Math.cos(2 * Math.PI * draws(2 * index + 1))
+}

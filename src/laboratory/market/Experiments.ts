@@ -18,9 +18,20 @@ export const inWei = (gwei: number): bigint => BigInt(Math.round(1e9 * gwei))
 export const run = (setting: Setting): Effect.Effect<Outcome> => pureEngine(marketOf(setting))
 
 /** So many provers with the machines and the settings of the setting's first group. */
-export const provers = ({ scenario }: Setting, count: number, change: Partial<ProverGroup> = {}): ProverGroup => {
+export const provers = (
+  { scenario }: Setting,
+  count: number,
+  change: Partial<ProverGroup> = {}
+): ProverGroup => {
   const { costPerHour, settling, speed, workers } = scenario.provers[0]
-  return ProverGroup.make({ costPerHour, settling, speed, ...workers === undefined ? {} : { workers }, count, ...change })
+  return ProverGroup.make({
+    costPerHour,
+    settling,
+    speed,
+    ...workers === undefined ? {} : { workers },
+    count,
+    ...change
+  })
 }
 
 export interface Trial {
@@ -36,12 +47,21 @@ export interface Trial {
 
 /** The setting's rollup and proofs in other surroundings. */
 export const trial = (setting: Setting, given: Trial): Setting => {
-  const { demand, shocks } = Schema.decodeSync(Schema.Struct(Scenario.fields))({ demand: given.demand ?? {}, shocks: given.shocks ?? [] })
+  const { demand, shocks } = Schema.decodeSync(Schema.Struct(Scenario.fields))({
+    demand: given.demand ?? {},
+    shocks: given.shocks ?? []
+  })
   const { baseFee } = given
   return {
     ...setting,
     terms: { ...setting.terms, ...given.terms },
-    scenario: { ...setting.scenario, duration: Duration.hours(given.hours), provers: given.provers ?? [provers(setting, 3)], demand, shocks },
+    scenario: {
+      ...setting.scenario,
+      duration: Duration.hours(given.hours),
+      provers: given.provers ?? [provers(setting, 3)],
+      demand,
+      shocks
+    },
     baseFees: baseFee === undefined ? setting.baseFees : () => inWei(baseFee)
   }
 }
@@ -54,8 +74,13 @@ export const provingCostOf = (setting: Setting): bigint => {
 
 /** The price at which a block's pot is so many times its cost of proving. */
 export const priceFor = (setting: Setting, pots: number): RollupTerms["price"] => {
-  const floor = BigInt(Math.ceil(pots * Number(provingCostOf(setting)) / Math.floor(setting.terms.blockGas / 2)))
-  return { ...setting.terms.price, floor: ProverPrice.make(floor < 1n ? 1n : floor < highestPrice ? floor : highestPrice) }
+  const floor = BigInt(
+    Math.ceil(pots * Number(provingCostOf(setting)) / Math.floor(setting.terms.blockGas / 2))
+  )
+  return {
+    ...setting.terms.price,
+    floor: ProverPrice.make(floor < 1n ? 1n : floor < highestPrice ? floor : highestPrice)
+  }
 }
 
 export interface CostShock {
@@ -89,7 +114,10 @@ export const costShock = Effect.fnUntraced(function*(setting: Setting, shock: Co
   const { groups, rollup: { parameters: { shares }, price: rule }, usualTime } = marketOf(shocked)
   const paid = Number(rule.floor * rule.target) * (shares.leaf + shares.merge) / 10_000
   const needed = Number(groups[0].costOf(usualTime, shockHour * hour)) / paid
-  const prices = outcome.samples.map(({ price, second }) => ({ hours: second / hour - shockHour, price: price / needed }))
+  const prices = outcome.samples.map(({ price, second }) => ({
+    hours: second / hour - shockHour,
+    price: price / needed
+  }))
   const before = prices.findLast((sample) => sample.hours < 0)?.price ?? 0
   const after = prices.filter((sample) => sample.hours >= 0)
   return {
@@ -103,16 +131,20 @@ export const costShock = Effect.fnUntraced(function*(setting: Setting, shock: Co
 })
 
 /** The daily profit of a prover that plays beside others, and of each of those, and of each if all are honest. */
-export const deviation = Effect.fnUntraced(function*(setting: Setting, player: PlayerName, given: Trial, [playing, all] = [1, 3]) {
-  const honest = yield* run(trial(setting, { ...given, provers: [provers(setting, all)] }))
-  const others = playing < all ? [provers(setting, all - playing)] : []
-  const outcome = yield* run(trial(setting, { ...given, provers: [provers(setting, playing, { player }), ...others] }))
-  const [usual, own, other] = [honest.provers[0], ...outcome.provers].map((each) => Number(each?.profitPerDay))
-  return {
-    outcome,
-    /** Against an honest prover's profit, in percent. */
-    gain: 100 * (own! - usual!) / Math.abs(usual!),
-    /** In wei a day. */
-    honestProfit: other ?? Number.NaN
+export const deviation = Effect.fnUntraced(
+  function*(setting: Setting, player: PlayerName, given: Trial, [playing, all] = [1, 3]) {
+    const honest = yield* run(trial(setting, { ...given, provers: [provers(setting, all)] }))
+    const others = playing < all ? [provers(setting, all - playing)] : []
+    const outcome = yield* run(
+      trial(setting, { ...given, provers: [provers(setting, playing, { player }), ...others] })
+    )
+    const [usual, own, other] = [honest.provers[0], ...outcome.provers].map((each) => Number(each?.profitPerDay))
+    return {
+      outcome,
+      /** Against an honest prover's profit, in percent. */
+      gain: 100 * (own! - usual!) / Math.abs(usual!),
+      /** In wei a day. */
+      honestProfit: other ?? Number.NaN
+    }
   }
-})
+)

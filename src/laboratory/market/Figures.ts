@@ -1,5 +1,5 @@
 /**
- * The five figures of a rollup's market, as numbers. Each runs its own experiments with the rollup and the provers' machines.
+ * The five figures of a rollup's market, as numbers. Each runs its own experiments.
  */
 import { Array, Effect } from "effect"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
@@ -37,10 +37,17 @@ export interface Figure {
   readonly charts: ReadonlyArray<Chart>
 }
 
-const baseFeeAxis = (values: ReadonlyArray<number>) => ({ label: "base fee, gwei", isLogarithmic: true, values })
+const baseFeeAxis = (values: ReadonlyArray<number>) => ({
+  label: "base fee, gwei",
+  isLogarithmic: true,
+  values
+})
 
-const lineOf = <A>(label: string, xs: ReadonlyArray<A>, valueOf: (x: A) => Effect.Effect<number>): Effect.Effect<Line> =>
-  Effect.map(Effect.forEach(xs, valueOf), (values) => ({ label, values }))
+const lineOf = <A>(
+  label: string,
+  xs: ReadonlyArray<A>,
+  valueOf: (x: A) => Effect.Effect<number>
+): Effect.Effect<Line> => Effect.map(Effect.forEach(xs, valueOf), (values) => ({ label, values }))
 
 const cost = (setting: Setting): Effect.Effect<Figure> => {
   const market = marketOf(trial(setting, { hours: 1 }))
@@ -51,7 +58,10 @@ const cost = (setting: Setting): Effect.Effect<Figure> => {
   const ofGas = (gas: number) => fees.map((fee) => inMoney(1.1e9 * fee * gas))
   const limit = (size: number, count: number) => {
     const terms = livenessTermsOf(market)
-    return Number(liveUpTo({ ...terms, settling: { ...terms.settling, blocksPerUpdate: size, maxBlocks: size } }, count).baseFee) / 1e9
+    return Number(
+      liveUpTo({ ...terms, settling: { ...terms.settling, blocksPerUpdate: size, maxBlocks: size } }, count)
+        .baseFee
+    ) / 1e9
   }
   return Effect.succeed({
     title: "What a block costs, and where the rollup is live",
@@ -66,14 +76,21 @@ const cost = (setting: Setting): Effect.Effect<Figure> => {
           label: `updates of ${size}`,
           values: ofGas(Number(updateGas(market.gas, size, size % checkpointInterval === 0)) / size)
         })),
-        { label: "checkpoints", values: ofGas(Number(settlementGas.checkpoint) / checkpointInterval), isDashed: true },
+        {
+          label: "checkpoints",
+          values: ofGas(Number(settlementGas.checkpoint) / checkpointInterval),
+          isDashed: true
+        },
         { label: "proving", values: fees.map(() => inMoney(Number(provingCostOf(setting)))), isDashed: true }
       ]
     }, {
       title: "Highest base fee at which the rollup is live",
       x: { label: "blocks in an update", values: sizes },
       y: { label: "base fee, gwei" },
-      lines: [1, 3, 10].map((count) => ({ label: count === 1 ? "1 prover" : `${count} provers`, values: sizes.map((size) => limit(size, count)) }))
+      lines: [1, 3, 10].map((count) => ({
+        label: count === 1 ? "1 prover" : `${count} provers`,
+        values: sizes.map((size) => limit(size, count))
+      }))
     }]
   })
 }
@@ -90,10 +107,13 @@ const shockChart = Effect.fnUntraced(function*(setting: Setting, targets: number
   const lines = yield* Effect.forEach(
     priceRules,
     ({ backlog, flags, ...line }) =>
-      Effect.map(costShock(setting, { targets, backlog, flags, skipsLosses: true, hours: 6 }), ({ prices }) => ({
-        ...line,
-        values: values.map((at) => prices.findLast(({ hours }) => hours <= at)?.price ?? null)
-      }))
+      Effect.map(
+        costShock(setting, { targets, backlog, flags, skipsLosses: true, hours: 6 }),
+        ({ prices }) => ({
+          ...line,
+          values: values.map((at) => prices.findLast(({ hours }) => hours <= at)?.price ?? null)
+        })
+      )
   )
   return {
     title: `Demand of ${targets} ${targets === 1 ? "target" : "targets"} at the floor`,
@@ -106,8 +126,9 @@ const shockChart = Effect.fnUntraced(function*(setting: Setting, targets: number
 const shock = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Figure> {
   return {
     title: "The price after proving becomes five times as expensive",
-    caption: "Before the shock, a pot at the floor is twice the cost of proving. Gas is almost free, three provers skip " +
-      "blocks that do not pay, and demand falls with the square root of the price. At 1, the price covers the new cost.",
+    caption: "Before the shock, a pot at the floor is twice the cost of proving. Gas is almost free. " +
+      "Three provers skip blocks that do not pay, and demand falls with the square root of the price. " +
+      "At 1, the price covers the new cost.",
     charts: yield* Effect.forEach([0.5, 1, 3], (targets) => shockChart(setting, targets))
   }
 })
@@ -115,12 +136,15 @@ const shock = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Fi
 const deviations = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Figure> {
   const pots = [3, 5, 10, 25, 100]
   const gainOf = (player: Parameters<typeof deviation>[1]) => (pot: number) =>
-    Effect.map(deviation(setting, player, { hours: 2, baseFee: 0.01, terms: { price: priceFor(setting, pot) } }), ({ gain }) => gain)
+    Effect.map(
+      deviation(setting, player, { hours: 2, baseFee: 0.01, terms: { price: priceFor(setting, pot) } }),
+      ({ gain }) => gain
+    )
   const players = ["lone-racer", "no-gossip", "no-head-start", "turns-only"] as const
   return {
     title: "What one of three provers gains if it does not share",
-    caption: "The base fee is 0.01 gwei. The lone racer has no gossip and no head start, and sends updates of 4 blocks. " +
-      "The open race is the only rule that lignum has for leaves.",
+    caption: "The base fee is 0.01 gwei. The lone racer has no gossip and no head start, " +
+      "and sends updates of 4 blocks. The open race is the only rule that lignum has for leaves.",
     charts: [{
       title: "Gain over an honest prover",
       x: { label: "pot / cost of proving", isLogarithmic: true, values: pots },
@@ -139,12 +163,16 @@ const redundancy = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Retu
     )
   return {
     title: "Redundant proofs",
-    caption: "A turn-holder sends a redundant proof only if its share of the pots pays for it. A share that is not earned lapses.",
+    caption: "A turn-holder sends a redundant proof only if its share of the pots pays for it. " +
+      "A share that is not earned lapses.",
     charts: [{
       title: "Redundant proofs a day, with three provers",
       x: baseFeeAxis(fees),
       y: { label: "proofs a day" },
-      lines: [yield* lineOf("nodes count gas", fees, aDay(false)), yield* lineOf("nodes count gas and proving", fees, aDay(true))]
+      lines: [
+        yield* lineOf("nodes count gas", fees, aDay(false)),
+        yield* lineOf("nodes count gas and proving", fees, aDay(true))
+      ]
     }]
   }
 })
@@ -156,12 +184,20 @@ const spikeChart = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Retu
   const advised = yield* run(adviceOn(week, outcome).setting)
   const values = Array.makeBy(42, (index) => 4 * (index + 1))
   const lagsOf = ({ samples }: Outcome) =>
-    values.map((at) => Math.max(0, ...samples.filter(({ second }) => Math.ceil(second / hour / 4) === at / 4).map(({ lag }) => lag / hour)))
+    values.map((at) =>
+      Math.max(
+        0,
+        ...samples.filter(({ second }) => Math.ceil(second / hour / 4) === at / 4).map(({ lag }) => lag / hour)
+      )
+    )
   return {
     title: "In a week like that from 2 March 2024",
     x: { label: "hours", values },
     y: { label: "lag, hours" },
-    lines: [{ label: "as configured", values: lagsOf(outcome) }, { label: "with the advised changes", values: lagsOf(advised) }]
+    lines: [
+      { label: "as configured", values: lagsOf(outcome) },
+      { label: "with the advised changes", values: lagsOf(advised) }
+    ]
   }
 })
 
@@ -178,7 +214,10 @@ const vanishingChart = Effect.fnUntraced(function*(setting: Setting): Effect.fn.
       run(trial(setting, {
         hours: 13,
         baseFee: 0.1,
-        provers: [provers(setting, 1, { name: "largest", workers, speed: 2 }), provers(setting, 2, { player, workers, speed })],
+        provers: [
+          provers(setting, 1, { name: "largest", workers, speed: 2 }),
+          provers(setting, 2, { player, workers, speed })
+        ],
         shocks: [{ at: "1 hour", outage: ["largest"] }],
         terms: { parameters: new ProtocolParameters({ ...parameters, idleFallback, proofDeadline }) }
       })),
@@ -191,7 +230,10 @@ const vanishingChart = Effect.fnUntraced(function*(setting: Setting): Effect.fn.
     y: { label: "longest lag, hours" },
     lines: [
       yield* lineOf("they race", spare, lagOf("honest", 5)),
-      ...yield* Effect.forEach([1, 2, 5], (idle) => lineOf(`turns only, after ${idle} idle h`, spare, lagOf("turns-only", idle)))
+      ...yield* Effect.forEach(
+        [1, 2, 5],
+        (idle) => lineOf(`turns only, after ${idle} idle h`, spare, lagOf("turns-only", idle))
+      )
     ]
   }
 })
@@ -199,11 +241,15 @@ const vanishingChart = Effect.fnUntraced(function*(setting: Setting): Effect.fn.
 const lag = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Figure> {
   return {
     title: "How long users wait",
-    caption: "The lag is the age of the oldest unsettled block. The first chart has the fitted fees, about 60 gwei. The second has 0.1 gwei.",
+    caption: "The lag is the age of the oldest unsettled block. " +
+      "The first chart has the fitted fees, about 60 gwei. The second has 0.1 gwei.",
     charts: [yield* spikeChart(setting), yield* vanishingChart(setting)]
   }
 })
 
-export const figures = { cost, shock, deviations, redundancy, lag } satisfies Record<string, (setting: Setting) => Effect.Effect<Figure>>
+export const figures = { cost, shock, deviations, redundancy, lag } satisfies Record<
+  string,
+  (setting: Setting) => Effect.Effect<Figure>
+>
 
 export type FigureName = keyof typeof figures

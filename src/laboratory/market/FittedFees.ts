@@ -50,7 +50,9 @@ const trendAt = (at: number): number => {
 
 const cycleAt = (at: number): number => cycle.amplitude * Math.cos(2 * Math.PI * (at / hour - cycle.peakHour) / 24)
 
-const spikeAt = (now: number): number => Math.max(...spikes.map(({ at, kept, peak }) => now < at ? 0 : peak * kept ** ((now - at) / hour)))
+const spikeAt = (now: number): number => {
+  return Math.max(...spikes.map(({ at, kept, peak }) => now < at ? 0 : peak * kept ** ((now - at) / hour)))
+}
 
 /** The seed changes only the noise. */
 export const fittedFees = (seed: number): FeeSeries => {
@@ -60,7 +62,8 @@ export const fittedFees = (seed: number): FeeSeries => {
   let offset = 0
   return Array.from({ length: (last - first) / hour + 1 }, (_, index) => {
     const at = first + index * hour
-    offset = hourlyCorrelation * offset + deviation * Math.sqrt(1 - hourlyCorrelation ** 2) * normalDraw(draws, index)
+    offset = hourlyCorrelation * offset +
+      deviation * Math.sqrt(1 - hourlyCorrelation ** 2) * normalDraw(draws, index)
     const gwei = Math.max(Math.exp(trendAt(at) + cycleAt(at) + offset), spikeAt(at))
     return { at, baseFee: BigInt(Math.round(1e9 * gwei)) }
   })

@@ -108,6 +108,7 @@ const groupOf = (setting: Setting, rollup: RollupConfig, usualTime: number, inde
     const cost = costOf(usualTime, second) / rollup.price.target
     return cost < highestPrice ? cost : highestPrice
   }
+  const flags = given.flags || player.alwaysFlags === true
   const { leaf, merge } = rollup.parameters.shares
   const flagging = {
     minMargin: player.alwaysFlags ? highestPrice : 0n,
@@ -119,13 +120,14 @@ const groupOf = (setting: Setting, rollup: RollupConfig, usualTime: number, inde
     playerName: given.player,
     player,
     accounts: Array.makeBy(given.count, (i) => accountOf(before + i)),
-    workers: given.workers ?? Math.min(Math.ceil(usualTime / given.speed / Duration.toSeconds(rollup.blockTime)), 1_000),
+    workers: given.workers ??
+      Math.min(Math.ceil(usualTime / given.speed / Duration.toSeconds(rollup.blockTime)), 1_000),
     speed: given.speed,
     settling: settlingOf(setting, given),
     isAway: (second) => player.pauses?.(second) === true || outages.some((shock) => isOn(shock, second)),
     costOf,
     reservationPrice: (second) => given.skipsLosses ? costPerGas(second) : 0n,
-    flagPolicy: (second) => given.flags || player.alwaysFlags ? { ...flagging, costPerGas: costPerGas(second) } : undefined
+    flagPolicy: (second) => flags ? { ...flagging, costPerGas: costPerGas(second) } : undefined
   }
 }
 
@@ -134,7 +136,8 @@ const demandOf = (scenario: Scenario, { blockGas, blockTime, price: rule }: Roll
   const [factor, draws] = [factorOf(scenario, "demand"), drawsOf(scenario.seed, "demand")]
   const interval = Duration.toSeconds(blockTime)
   return (block, price) => {
-    const atFloor = targets * Number(rule.target) * factor(block * interval) * (1 + spread * (2 * draws(block) - 1))
+    const atFloor = targets * Number(rule.target) * factor(block * interval) *
+      (1 + spread * (2 * draws(block) - 1))
     const wanted = rule.floor === 0n ? atFloor : atFloor * (Number(price) / Number(rule.floor)) ** -elasticity
     return ProverGas.make(BigInt(Math.round(Math.min(wanted, Number(blockGas)))))
   }
@@ -151,6 +154,7 @@ export const marketOf = (setting: Setting): Market => {
   const rollup = rollupConfigOf(terms, system.id)
   const times = setting.provingTimes ?? [Duration.toSeconds(time)]
   const usualTime = times.reduce((sum, each) => sum + each, 0) / times.length
+  const partOfTime = (gas: bigint) => emptyPart + (1 - emptyPart) * Number(gas) / Number(rollup.price.target)
   const feeFactor = factorOf(scenario, "baseFee")
   return {
     seed: scenario.seed,
@@ -164,7 +168,7 @@ export const marketOf = (setting: Setting): Market => {
     baseFee: (second) => BigInt(Math.round(Number(baseFees(second)) * feeFactor(second))),
     seesPending: scenario.l1.seesPending,
     demand: demandOf(scenario, rollup),
-    provingTime: (block, gas) => times[block % times.length]! * (emptyPart + (1 - emptyPart) * Number(gas) / Number(rollup.price.target)),
+    provingTime: (block, gas) => times[block % times.length]! * partOfTime(gas),
     usualTime,
     mergeTime: system.merges ? Duration.toSeconds(mergeTime) : 0
   }
@@ -176,7 +180,9 @@ const racersOf = ({ groups }: Market): ReadonlyArray<Group> => {
   return racers.length > 0 ? racers : groups
 }
 
-export const racerCount = (market: Market): number => racersOf(market).reduce((sum, { accounts }) => sum + accounts.length, 0)
+export const racerCount = (market: Market): number => {
+  return racersOf(market).reduce((sum, { accounts }) => sum + accounts.length, 0)
+}
 
 /** The market's terms if all racers had the settings of the first. */
 export const livenessTermsOf = (market: Market): LivenessTerms => ({

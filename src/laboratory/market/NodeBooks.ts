@@ -13,11 +13,17 @@ export interface RunningNode {
   readonly operator: Operator
 }
 
-const postL1Block = (books: Books, market: Market, nodes: ReadonlyArray<RunningNode>, block: ModelBlock): void => {
+const postL1Block = (
+  books: Books,
+  market: Market,
+  nodes: ReadonlyArray<RunningNode>,
+  block: ModelBlock
+): void => {
   const second = Number(block.timestamp)
   const postMerge = (account: string) => {
     const node = nodes.find(({ operator }) => operator.account === account)
-    if (node !== undefined) books.post(node.operator.account, "proving", second, node.group.costOf(market.mergeTime, second))
+    if (node !== undefined)
+      books.post(node.operator.account, "proving", second, node.group.costOf(market.mergeTime, second))
   }
   for (const { paid, transaction: { call, sender } } of block.transactions) {
     if (call.kind === "checkpoint") books.checkpoint(paid)
@@ -39,17 +45,19 @@ const postL1Block = (books: Books, market: Market, nodes: ReadonlyArray<RunningN
 }
 
 /** Books each block proof at the time of its block. A proof that was stopped counts half. */
-const postProofs = Effect.fnUntraced(function*(books: Books, market: Market, node: RunningNode, rollup: ModelRollup) {
-  const { account, prover } = node.operator
-  const post = (part: number) => (number: number) => {
-    const second = number * market.blockTime
-    const work = market.provingTime(number, headerIn(rollup, number)?.proverGasUsed ?? 0n)
-    books.post(account, "proving", second, node.group.costOf(part * work, second))
+const postProofs = Effect.fnUntraced(
+  function*(books: Books, market: Market, node: RunningNode, rollup: ModelRollup) {
+    const { account, prover } = node.operator
+    const post = (part: number) => (number: number) => {
+      const second = number * market.blockTime
+      const work = market.provingTime(number, headerIn(rollup, number)?.proverGasUsed ?? 0n)
+      books.post(account, "proving", second, node.group.costOf(part * work, second))
+    }
+    const [begun, interrupted] = [yield* Ref.get(prover.begun), yield* Ref.get(prover.interrupted)]
+    begun.forEach(post(1))
+    interrupted.forEach(post(-0.5))
   }
-  const [begun, interrupted] = [yield* Ref.get(prover.begun), yield* Ref.get(prover.interrupted)]
-  begun.forEach(post(1))
-  interrupted.forEach(post(-0.5))
-})
+)
 
 export const closeBooks = Effect.fnUntraced(function*(
   market: Market,

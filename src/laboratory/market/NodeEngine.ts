@@ -30,7 +30,9 @@ const gasOf = ({ gas }: Market): typeof modelGas => (call, isLate) => {
   if (call.kind === "redundant") return redundantGas(gas, call.redundant.provers.length)
   if (call.kind !== "update") return modelGas(call)
   const { checkpoints, statement: { leaves, to } } = call.update
-  return isLate ? lateUpdateGas(leaves.length) : updateGas(gas, leaves.length, checkpoints.at(-1)?.number === to.number)
+  return isLate
+    ? lateUpdateGas(leaves.length)
+    : updateGas(gas, leaves.length, checkpoints.at(-1)?.number === to.number)
 }
 
 const worldOf = (market: Market) => {
@@ -52,7 +54,11 @@ const worldOf = (market: Market) => {
   return Layer.mergeAll(simulation, layerNetwork(), Logger.layer([]))
 }
 
-const settingsOf = (market: Market, group: Group, now: () => number): Omit<OperatorOptions, "name" | "account"> => {
+const settingsOf = (
+  market: Market,
+  group: Group,
+  now: () => number
+): Omit<OperatorOptions, "name" | "account"> => {
   const { flagPolicy, reservationPrice, settling, speed, workers } = group
   const lasting = (work: number) => Duration.millis(Math.round(1_000 * work / speed))
   const flagging = flagPolicy(0)
@@ -83,14 +89,16 @@ const settingsOf = (market: Market, group: Group, now: () => number): Omit<Opera
 }
 
 /** Makes the effect that starts a node, with gossip unless its player has none. */
-const starterOf = Effect.fnUntraced(function*({ name, start }: Operator, { player }: Group, key: `0x${string}`) {
-  if (player.isAlone) return start
-  const domain = { chainId: (yield* ModelChain).chainId, stateUpdate: modelContracts.stateUpdate }
-  return start.pipe(
-    Effect.provideService(ProofGossip, yield* (yield* MemoryNetwork).join(name)),
-    Effect.provideService(HintSigner, makeHintSigner(domain, Redacted.make(key)))
-  )
-})
+const starterOf = Effect.fnUntraced(
+  function*({ name, start }: Operator, { player }: Group, key: `0x${string}`) {
+    if (player.isAlone) return start
+    const domain = { chainId: (yield* ModelChain).chainId, stateUpdate: modelContracts.stateUpdate }
+    return start.pipe(
+      Effect.provideService(ProofGossip, yield* (yield* MemoryNetwork).join(name)),
+      Effect.provideService(HintSigner, makeHintSigner(domain, Redacted.make(key)))
+    )
+  }
+)
 
 const run = Effect.fnUntraced(function*(market: Market, onProgress: (done: number) => void) {
   const chain = yield* ModelChain

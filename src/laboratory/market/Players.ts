@@ -1,5 +1,5 @@
 /**
- * The ways in which a prover plays the market. To add one, add an entry: scenario files and both engines take it from here.
+ * The ways in which a prover plays the market. To add one, add an entry: scenarios and both engines read it here.
  */
 import { Duration } from "effect"
 import type { SettlingConfig } from "../../prover/node/NodeConfig.ts"

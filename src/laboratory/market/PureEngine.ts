@@ -18,7 +18,10 @@ import { Redundancy } from "./pure/Redundancy.ts"
 export type Engine = (market: Market, onProgress?: (done: number) => void) => Effect.Effect<Outcome>
 
 /** Provers without gossip are teams of one, each with a network of its own. */
-const teamsOf = (groups: ReadonlyArray<ReadonlyArray<Prover>>, networkOf: (provers: ReadonlyArray<Prover>) => Network) => {
+const teamsOf = (
+  groups: ReadonlyArray<ReadonlyArray<Prover>>,
+  networkOf: (provers: ReadonlyArray<Prover>) => Network
+) => {
   const isAlone = ({ group }: Prover) => group.player.isAlone === true
   const shared = networkOf(groups.flat().filter((prover) => !isAlone(prover)))
   return groups.flatMap((provers): ReadonlyArray<Team> =>
@@ -69,7 +72,10 @@ class Run {
     for (const { network, provers } of this.#teams) {
       const holder = provers.find(({ address }) => address === opened?.holder)
       if (opened === undefined || holder === undefined) continue
-      const update = { from: new BlockRef({ hash, number: before }), leaves: won.proofs.map(({ leaf }) => leaf) }
+      const update = {
+        from: new BlockRef({ hash, number: before }),
+        leaves: won.proofs.map(({ leaf }) => leaf)
+      }
       this.#redundancy.open(opened, update, holder, network)
     }
     for (let number = before + 1; number <= this.chain.state.tip.number; number++) {

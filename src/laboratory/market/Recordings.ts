@@ -23,7 +23,12 @@ const timeUnits: Units = [
  *
  * @param withoutUnit the value of a bare number under a heading without a unit
  */
-const quantityIn = <Key extends string>(row: CsvRow<Key>, key: Key, units: Units, withoutUnit: () => number): number => {
+const quantityIn = <Key extends string>(
+  row: CsvRow<Key>,
+  key: Key,
+  units: Units,
+  withoutUnit: () => number
+): number => {
   const unitOf = (name = "") => units.find(({ names }) => names.test(name))
   const [, number, suffix] = /^(.*\d)\s*([a-z]+)$/i.exec(row.text(key)) ?? []
   const own = unitOf(suffix)
@@ -32,8 +37,14 @@ const quantityIn = <Key extends string>(row: CsvRow<Key>, key: Key, units: Units
 }
 
 const feeColumns = {
-  time: { name: "time", alsoNamed: [/^(block_|unix_)?time_?(stamp)?(_utc)?$/, /^(block_)?(date_?time|date|day|hour)(_utc)?$/] },
-  fee: { name: "base_fee_wei", alsoNamed: [/^(avg_|median_)?base_?fee(_per_gas)?(_in)?(_g?wei)?$/, /^(gas_price|value)_g?wei$/] }
+  time: {
+    name: "time",
+    alsoNamed: [/^(block_|unix_)?time_?(stamp)?(_utc)?$/, /^(block_)?(date_?time|date|day|hour)(_utc)?$/]
+  },
+  fee: {
+    name: "base_fee_wei",
+    alsoNamed: [/^(avg_|median_)?base_?fee(_per_gas)?(_in)?(_g?wei)?$/, /^(gas_price|value)_g?wei$/]
+  }
 } satisfies Record<string, Column>
 
 const feeIn = (row: CsvRow<keyof typeof feeColumns>): bigint => {
@@ -52,14 +63,18 @@ const feeIn = (row: CsvRow<keyof typeof feeColumns>): bigint => {
 export const readFees = Effect.fnUntraced(function*(path: string): Effect.fn.Return<FeeSeries, CsvUnusable> {
   const samples: Array<FeeSample> = []
   yield* readCsv(path, feeColumns, (row) => samples.push({ at: row.time("time"), baseFee: feeIn(row) }))
-  if (samples.length === 0) return yield* new CsvUnusable({ path, reason: "it has no fees: add rows below its header" })
+  if (samples.length === 0)
+    return yield* new CsvUnusable({ path, reason: "it has no fees: add rows below its header" })
   return samples.sort((a, b) => a.at - b.at)
 })
 
 const timeColumns = {
   time: {
     name: "proving_ms",
-    alsoNamed: [/^(proving|proof|prove)(_time|_duration)?(_in)?(_(ms|milli\w*|s|sec\w*|min\w*))?$/, /^(time|duration)_(ms|s|sec\w*)$/]
+    alsoNamed: [
+      /^(proving|proof|prove)(_time|_duration)?(_in)?(_(ms|milli\w*|s|sec\w*|min\w*))?$/,
+      /^(time|duration)_(ms|s|sec\w*)$/
+    ]
   },
   client: { name: "client", isOptional: true }
 } satisfies Record<string, Column>
@@ -96,6 +111,8 @@ export const readProvingTimes = Effect.fnUntraced(function*(
     clients.add(row.text("client"))
   })
   if (seconds.length > 0) return { seconds, failed, clients: [...clients] }
-  const reason = client === "" ? "it has no proving time: add rows below its header" : `it has no time of the client ${client}`
+  const reason = client === ""
+    ? "it has no proving time: add rows below its header"
+    : `it has no time of the client ${client}`
   return yield* new CsvUnusable({ path, reason })
 })

@@ -14,20 +14,28 @@ export interface Report {
 
 /** A number with three digits. */
 export const threeDigits = (value: number): string =>
-  value.toLocaleString("en", Math.abs(value) >= 100 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 })
+  value.toLocaleString(
+    "en",
+    Math.abs(value) >= 100 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 }
+  )
+
+const cellOf = (value: number | null | undefined): string => value == null ? "-" : threeDigits(value)
 
 /** A chart as rows of text, below its header. */
 export const rowsOf = ({ lines, x }: Chart): ReadonlyArray<ReadonlyArray<string>> => [
   [x.label, ...lines.map(({ label }) => label)],
-  ...x.values.map((at, i) => [at, ...lines.map(({ values }) => values[i])].map((value) => value == null ? "-" : threeDigits(value)))
+  ...x.values.map((at, i) => [at, ...lines.map(({ values }) => values[i])].map(cellOf))
 ]
 
 const escaped = (text: string): string => text.replace(/[&<>"]/g, (character) => `&#${character.codePointAt(0)};`)
 
-const uplotFile = (name: string): string => readFileSync(createRequire(import.meta.url).resolve(`uplot/dist/${name}`), "utf8")
+const uplotFile = (name: string): string => {
+  return readFileSync(createRequire(import.meta.url).resolve(`uplot/dist/${name}`), "utf8")
+}
 
 const style = `
-body { font: 16px/1.5 system-ui, sans-serif; color: #1c1c1c; background: #fff; max-width: 70rem; margin: 2rem auto; padding: 0 1rem }
+body { font: 16px/1.5 system-ui, sans-serif; color: #1c1c1c; background: #fff;
+  max-width: 70rem; margin: 2rem auto; padding: 0 1rem }
 h2 { margin: 2.5rem 0 .25rem; font-size: 1.25rem }
 p { max-width: 48rem; margin: .25rem 0 .75rem }
 pre { background: #f4f4f2; padding: .75rem 1rem; overflow-x: auto; font-size: .85rem }
@@ -47,21 +55,25 @@ const axisOf = ({ label }) => ({ label, size: 50, values: (_, splits) => splits.
 const scaleOf = ({ isLogarithmic }) => ({ time: false, distr: isLogarithmic ? 3 : 1 })
 for (const place of document.querySelectorAll("[data-chart]")) {
   const { lines, x, y } = JSON.parse(place.dataset.chart)
+  const drawn = (value) => y.isLogarithmic && value <= 0 ? null : value
   const size = () => ({ width: place.clientWidth, height: 300 })
   const series = lines.map(({ isDashed, label }, i) =>
-    ({ label, stroke: colours[i % colours.length], width: 2, dash: isDashed ? [6, 4] : [], value: (_, value) => text(value) }))
+    ({ label, stroke: colours[i % colours.length], width: 2,
+       dash: isDashed ? [6, 4] : [], value: (_, value) => text(value) }))
   const plot = new uPlot({
     ...size(),
     scales: { x: scaleOf(x), y: scaleOf(y) },
     axes: [{ ...axisOf(x), size: 30 }, axisOf(y)],
     series: [{ label: x.label, value: (_, value) => text(value) }, ...series]
-  }, [x.values, ...lines.map(({ values }) => values.map((value) => y.isLogarithmic && value <= 0 ? null : value))], place)
+  }, [x.values, ...lines.map(({ values }) => values.map(drawn))], place)
   addEventListener("resize", () => plot.setSize(size()))
 }
 `
 
 const tableOf = (chart: Chart): string => {
-  const cells = (row: ReadonlyArray<string>, tag: string) => row.map((cell) => `<${tag}>${escaped(cell)}</${tag}>`).join("")
+  const cells = (row: ReadonlyArray<string>, tag: string) => {
+    return row.map((cell) => `<${tag}>${escaped(cell)}</${tag}>`).join("")
+  }
   return `<table>${rowsOf(chart).map((row, i) => `<tr>${cells(row, i === 0 ? "th" : "td")}</tr>`).join("")}</table>`
 }
 

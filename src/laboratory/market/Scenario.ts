@@ -12,9 +12,9 @@ import { playerNames } from "./Players.ts"
 const between = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }))
 const count = (maximum: number) => Schema.Int.check(Schema.isBetween({ minimum: 1, maximum }))
 
-const time = (least: Duration.Duration, most: Duration.Duration, expected: string) =>
+const time = (minimum: Duration.Duration, maximum: Duration.Duration, expected: string) =>
   FiniteDuration.check(
-    Schema.makeFilter((given: Duration.Duration) => Duration.between(given, { minimum: least, maximum: most }) || expected)
+    Schema.makeFilter((given: Duration.Duration) => Duration.between(given, { minimum, maximum }) || expected)
   )
 
 export const RunTime = time(Duration.minutes(10), Duration.days(366), "a duration from 10 minutes to 366 days")
@@ -25,9 +25,13 @@ export const BaseFee = AmountWithUnit.check(
   Schema.makeFilter((wei: bigint) => wei <= 10n ** 15n || "a base fee of at most 1000000 gwei")
 )
 
-const isDay = (text: string): boolean => /^\d{4}-\d\d-\d\d$/.test(text) && new Date(text).toJSON()?.startsWith(text) === true
+const isDay = (text: string): boolean => {
+  return /^\d{4}-\d\d-\d\d$/.test(text) && new Date(text).toJSON()?.startsWith(text) === true
+}
 
-export const Day = Schema.String.check(Schema.makeFilter((text: string) => isDay(text) || "a date like 2024-03-02"))
+export const Day = Schema.String.check(
+  Schema.makeFilter((text: string) => isDay(text) || "a date like 2024-03-02")
+)
 
 const L1 = Schema.Struct({
   /** One run for each constant base fee. */
@@ -105,10 +109,12 @@ const Shock = Schema.Struct({
   demand: Factor,
   baseFee: Factor,
   outage: Schema.optionalKey(Schema.Union([Schema.Literal("all"), Schema.NonEmptyArray(Schema.String)]))
-}).check(Schema.makeFilter(({ baseFee, demand, outage, provingCost }) =>
-  (baseFee ?? demand ?? outage ?? provingCost) !== undefined ||
-  "a shock with `provingCost`, `demand`, `baseFee` or `outage`"
-))
+}).check(
+  Schema.makeFilter(({ baseFee, demand, outage, provingCost }) =>
+    (baseFee ?? demand ?? outage ?? provingCost) !== undefined ||
+    "a shock with `provingCost`, `demand`, `baseFee` or `outage`"
+  )
+)
 export type Shock = typeof Shock.Type
 
 const Fields = Schema.Struct({
@@ -125,8 +131,10 @@ const Fields = Schema.Struct({
 /** Finds an outage of provers that the scenario does not have. */
 const unknownOutage = ({ provers, shocks }: typeof Fields.Type) => {
   const names = provers.map(nameOf)
-  const index = shocks.findIndex(({ outage = "all" }) => outage !== "all" && outage.some((name) => !names.includes(name)))
-  return index < 0 || { path: ["shocks", index, "outage"], issue: `Expected "all", or names of provers: ${names.join(", ")}` }
+  const isUnknown = (name: string) => !names.includes(name)
+  const index = shocks.findIndex(({ outage = "all" }) => outage !== "all" && outage.some(isUnknown))
+  return index < 0 ||
+    { path: ["shocks", index, "outage"], issue: `Expected "all", or names of provers: ${names.join(", ")}` }
 }
 
 export const Scenario = Fields.check(Schema.makeFilter(unknownOutage))

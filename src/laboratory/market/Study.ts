@@ -69,14 +69,19 @@ const dayOf = (second: number): string => new Date(1_000 * second).toISOString()
 /** The base fees of each case. */
 const feeCasesOf = Effect.fnUntraced(function*({ duration, l1: { baseFees, fees, from }, seed }: Scenario) {
   if (fees === undefined) {
-    if (from === undefined) return baseFees.map((fee) => ({ name: `${formatGwei(fee)} gwei`, baseFees: () => fee }))
-    return yield* new ConfigurationUnusable({ path: `the start ${from}`, reason: "constant fees have no dates: name a file with --fees, or \"fitted\"" })
+    if (from === undefined)
+      return baseFees.map((fee) => ({ name: `${formatGwei(fee)} gwei`, baseFees: () => fee }))
+    return yield* new ConfigurationUnusable({
+      path: `the start ${from}`,
+      reason: "constant fees have no dates: name a file with --fees, or \"fitted\""
+    })
   }
   const series = fees === "fitted" ? fittedFees(seed) : yield* readFees(fees)
   const start = from === undefined ? series[0]!.at : startOf(from)
   if (!covers(series, start, Duration.toSeconds(duration))) {
-    const reason = `its fees are from ${dayOf(series[0]!.at)} to ${dayOf(series.at(-1)!.at)}, and the run is from ${dayOf(start)} ` +
-      `to ${dayOf(start + Duration.toSeconds(duration))}: change --from or --duration`
+    const reason = `its fees are from ${dayOf(series[0]!.at)} to ${dayOf(series.at(-1)!.at)}, ` +
+      `and the run is from ${dayOf(start)} to ${dayOf(start + Duration.toSeconds(duration))}: ` +
+      `change --from or --duration`
     return yield* new ConfigurationUnusable({ path: fees === "fitted" ? "the fitted series" : fees, reason })
   }
   return [{ name: `from ${dayOf(start)}`, baseFees: feesFrom(series, start) }]
@@ -86,8 +91,12 @@ const timesOf = Effect.fnUntraced(function*({ proving: { client, times } }: Scen
   if (times === undefined) return { seconds: undefined, notes: [] }
   const { clients, failed, seconds } = yield* readProvingTimes(times, client)
   const notes = [
-    ...failed > 0 ? [`${times} has ${failed === 1 ? "1 row" : `${failed} rows`} without a time, which the run leaves out.`] : [],
-    ...clients.length > 1 ? [`${times} mixes the clients ${clients.slice(0, 5).join(", ")}: \`proving.client\` chooses one.`] : []
+    ...failed > 0
+      ? [`${times} has ${failed === 1 ? "1 row" : `${failed} rows`} without a time, which the run leaves out.`]
+      : [],
+    ...clients.length > 1
+      ? [`${times} mixes the clients ${clients.slice(0, 5).join(", ")}: \`proving.client\` chooses one.`]
+      : []
   ]
   return { seconds, notes }
 })
@@ -109,18 +118,28 @@ export const readStudy = Effect.fnUntraced(function*(config: string, scenario: S
   const { system: ofKeys, terms } = yield* readTerms(config)
   if (Duration.toMillis(scenario.duration) > mostBlocks * Duration.toMillis(terms.blockTime)) {
     const hours = Math.floor(mostBlocks * Duration.toHours(terms.blockTime))
-    const reason = `a run has at most ${mostBlocks} blocks, which this \`blockTime\` makes in ${hours} hours: shorten --duration`
+    const reason = `a run has at most ${mostBlocks} blocks, ` +
+      `which this \`blockTime\` makes in ${hours} hours: shorten --duration`
     return yield* new ConfigurationUnusable({ path: config, reason })
   }
   const named = scenario.proving.system
-  const system = named === undefined ? Option.getOrElse(ofKeys, () => builtInSystems.groth16) : builtInSystems[named]
+  const system = named === undefined
+    ? Option.getOrElse(ofKeys, () => builtInSystems.groth16)
+    : builtInSystems[named]
   const times = yield* timesOf(scenario)
   const fees = yield* feeCasesOf(scenario)
   const study: Study = {
-    cases: fees.map(({ baseFees, name }) => ({ name, setting: { terms, system, scenario, baseFees, provingTimes: times.seconds } })),
+    cases: fees.map(({ baseFees, name }) => ({
+      name,
+      setting: { terms, system, scenario, baseFees, provingTimes: times.seconds }
+    })),
     notes: [
-      ...named === undefined && Option.isNone(ofKeys) ? ["No proving keys were read, so the run assumes Groth16: `proving.system` changes that."] : [],
-      ...!isMeasured(system.id) && scenario.proving.gas === undefined ? [`${system.id} counts with the gas of Groth16: \`proving.gas\` states its own.`] : [],
+      ...named === undefined && Option.isNone(ofKeys)
+        ? ["No proving keys were read, so the run assumes Groth16: `proving.system` changes that."]
+        : [],
+      ...!isMeasured(system.id) && scenario.proving.gas === undefined
+        ? [`${system.id} counts with the gas of Groth16: \`proving.gas\` states its own.`]
+        : [],
       ...times.notes
     ]
   }

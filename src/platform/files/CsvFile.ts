@@ -11,7 +11,10 @@ import { encodingOf } from "../config/SmallFile.ts"
 import { systemFault } from "../errors/SystemFault.ts"
 import { type CsvStyle, readNumber, readTime, styleOf } from "./CsvValues.ts"
 
-export class CsvUnusable extends Schema.TaggedError<CsvUnusable>()("CsvUnusable", { path: Schema.String, reason: Schema.String }) {
+export class CsvUnusable extends Schema.TaggedError<CsvUnusable>()("CsvUnusable", {
+  path: Schema.String,
+  reason: Schema.String
+}) {
   override get message() {
     return `cannot use ${this.path}: ${this.reason}`
   }
@@ -36,7 +39,9 @@ interface Header<Key extends string> {
 }
 
 /** "Base fee (Gwei)" and "baseFeeGwei" both become "base_fee_gwei". */
-const wordsOf = (heading: string): string => heading.replace(/(?<=[a-z])(?=[A-Z])/g, " ").toLowerCase().match(/[\p{L}\p{N}]+/gu)?.join("_") ?? ""
+const wordsOf = (heading: string): string => {
+  return heading.replace(/(?<=[a-z])(?=[A-Z])/g, " ").toLowerCase().match(/[\p{L}\p{N}]+/gu)?.join("_") ?? ""
+}
 
 /** One row. Its readers throw {@link CsvUnusable}. */
 export class CsvRow<Key extends string> {
@@ -44,7 +49,11 @@ export class CsvRow<Key extends string> {
   readonly #cells: ReadonlyArray<string>
   readonly line: number
 
-  constructor(file: { path: string; header: Header<Key>; style: CsvStyle }, line: number, cells: ReadonlyArray<string>) {
+  constructor(
+    file: { path: string; header: Header<Key>; style: CsvStyle },
+    line: number,
+    cells: ReadonlyArray<string>
+  ) {
     this.#file = file
     this.#cells = cells
     this.line = line
@@ -62,7 +71,10 @@ export class CsvRow<Key extends string> {
 
   /** @param text the part of the cell to read */
   number(key: Key, isUsuallyWhole: boolean, text = this.text(key)): number {
-    return Result.getOrThrowWith(readNumber(text, this.#file.style, isUsuallyWhole), (form) => this.expected(key, form))
+    return Result.getOrThrowWith(
+      readNumber(text, this.#file.style, isUsuallyWhole),
+      (form) => this.expected(key, form)
+    )
   }
 
   /** In seconds since 1970. */
@@ -73,8 +85,13 @@ export class CsvRow<Key extends string> {
   /** The error for a cell that does not have a form. */
   expected(key: Key, form: string): CsvUnusable {
     const { header: { cells, places }, path } = this.#file
-    const found = this.text(key) === "" ? "but it is empty" : `not ${JSON.stringify(this.text(key).slice(0, 60))}`
-    return new CsvUnusable({ path, reason: `line ${this.line}, field ${cells[places[key]]}: expected ${form}, ${found}` })
+    const found = this.text(key) === ""
+      ? "but it is empty"
+      : `not ${JSON.stringify(this.text(key).slice(0, 60))}`
+    return new CsvUnusable({
+      path,
+      reason: `line ${this.line}, field ${cells[places[key]]}: expected ${form}, ${found}`
+    })
   }
 }
 
@@ -91,7 +108,9 @@ const dialect = (delimiter: string): Options => ({
 })
 
 /** Spreadsheets mark numbers as text with `'1` or `="1"`. */
-const cleaned = (cell: string): string => cell.replace(/[\u200b\ufeff]/g, "").trim().replace(/^=?"(.*)"$|^'(.*?)'?$/, "$1$2").trim()
+const cleaned = (cell: string): string => {
+  return cell.normalize("NFKC").replace(/[\u200b\ufeff]/g, "").trim().replace(/^=?"(.*)"$|^'(.*?)'?$/, "$1$2").trim()
+}
 
 async function* textOf(path: string): AsyncGenerator<string> {
   let decoder: TextDecoder | undefined
@@ -102,7 +121,10 @@ async function* textOf(path: string): AsyncGenerator<string> {
 }
 
 const placeOf = (headings: ReadonlyArray<string>, { alsoNamed = [], name }: Column): number =>
-  [headings.indexOf(name), ...alsoNamed.map((pattern) => headings.findIndex((heading) => pattern.test(heading)))]
+  [
+    headings.indexOf(name),
+    ...alsoNamed.map((pattern) => headings.findIndex((heading) => pattern.test(heading)))
+  ]
     .find((place) => place >= 0) ?? -1
 
 /** Finds the first line that names all needed columns. */
@@ -110,7 +132,8 @@ const findHeader = <Key extends string>(head: string, columns: Columns<Key>): He
   const wanted = Object.entries<Column>(columns)
   for (const [index, text] of head.split(/\r\n|\r|\n/, 100).entries()) {
     for (const delimiter of [",", ";", "\t", "|"]) {
-      const cells = Result.getOrElse(Result.try(() => parseAll(text, dialect(delimiter))[0] ?? []), () => []).map(cleaned)
+      const cells = Result.getOrElse(Result.try(() => parseAll(text, dialect(delimiter))[0] ?? []), () => [])
+        .map(cleaned)
       const places = wanted.map(([key, column]) => [key, placeOf(cells.map(wordsOf), column)] as const)
       if (!places.every(([key, place]) => place >= 0 || columns[key as Key].isOptional)) continue
       // With a single column, nothing shows the delimiter, and a comma may be a decimal mark.
@@ -128,16 +151,24 @@ const noHeader = (head: string, columns: Columns<string>): string => {
   return `line 1: expected a header that names the columns ${names.join(", ")}, and no line does: add it`
 }
 
-/** The lines below the header that have values. Comments, rules and repeated headers are left out. */
+/** The first cell of a comment, or of a row that sums up the others. */
+const remark = /^(#(?!N\/A|\S+[!?]$)|```|((grand |sub)?totals?|sum|summe|gesamt|average|mean|median)\s*(:|$))/i
+
+/** The lines below the header that have values. Remarks, rules and repeated headers are left out. */
 async function* recordsOf(path: string, header: Header<string>, text: AsyncIterable<string>) {
   const parser = parse({ ...dialect(header.delimiter), from_line: header.line + 1, info: true })
   pipeline(Readable.from(text), parser, () => undefined)
   const width = header.cells.findLastIndex((cell) => cell !== "") + 1
-  for await (const { info, record } of parser as AsyncIterable<{ info: { lines: number }; record: Array<string> }>) {
+  for await (
+    const { info, record } of parser as AsyncIterable<{ info: { lines: number }; record: Array<string> }>
+  ) {
     const cells = record.map(cleaned)
     const isBlank = cells.every((cell) => /^[-: ]*$/.test(cell.replace("\u001a", "")))
-    if (isBlank || cells[0]!.startsWith("#") || cells.join() === header.cells.join()) continue
-    if (cells.length <= Math.max(...Object.values(header.places)) || cells.slice(width).some((cell) => cell !== "")) {
+    if (isBlank || remark.test(cells.find((cell) => cell !== "")!) || cells.join() === header.cells.join()) continue
+    if (
+      cells.length <= Math.max(...Object.values(header.places)) ||
+      cells.slice(width).some((cell) => cell !== "")
+    ) {
       const reason = `line ${info.lines} has ${cells.length} fields, and the header has ${width}: correct the line`
       throw new CsvUnusable({ path, reason })
     }
@@ -183,7 +214,11 @@ export const readCsv = <Key extends string>(
         const header = findHeader(head, columns)
         if (header === undefined) throw new CsvUnusable({ path, reason: noHeader(head, columns) })
         const records = await peek(recordsOf(path, header, text.all), ({ length }) => length >= sampledRows)
-        const file = { path, header, style: styleOf(records.taken.flatMap(({ cells }) => cells), header.delimiter) }
+        const file = {
+          path,
+          header,
+          style: styleOf(records.taken.flatMap(({ cells }) => cells), header.delimiter)
+        }
         for await (const { cells, line } of records.all) {
           signal.throwIfAborted()
           onRow(new CsvRow(file, line, cells))

@@ -35,7 +35,9 @@ export const styleOf = (cells: ReadonlyArray<string>, delimiter: string): CsvSty
   delimiter,
   decimalMark: agreed(
     cells.map(readingsOf).flatMap((readings) =>
-      (readings["."] === undefined) === (readings[","] === undefined) ? [] : [readings["."] === undefined ? "," : "."] as const
+      (readings["."] === undefined) === (readings[","] === undefined)
+        ? []
+        : [readings["."] === undefined ? "," : "."] as const
     )
   ),
   dayFirst: agreed(cells.flatMap((cell) => {
@@ -49,13 +51,19 @@ export const styleOf = (cells: ReadonlyArray<string>, delimiter: string): CsvSty
  *
  * @param isUsuallyWhole whether its unit is so small that 1.500 may well mean 1500
  */
-export const readNumber = (text: string, style: CsvStyle, isUsuallyWhole: boolean): Result.Result<number, string> => {
+export const readNumber = (
+  text: string,
+  style: CsvStyle,
+  isUsuallyWhole: boolean
+): Result.Result<number, string> => {
   if (/^0x[\da-f]+$/i.test(text)) return Result.succeed(Number(text))
   const readings = readingsOf(text)
   const values = [...new Set(Object.values(readings))].filter((value) => value !== undefined)
-  if (values[0] === undefined || !Number.isFinite(values[0])) return Result.fail("a number that is not negative")
+  if (values[0] === undefined || !Number.isFinite(values[0]))
+    return Result.fail("a number that is not negative")
   if (values.length === 1) return Result.succeed(values[0])
-  const mark = style.decimalMark ?? (style.delimiter === "," && text.includes(".") && !isUsuallyWhole ? "." : undefined)
+  const mark = style.decimalMark ??
+    (style.delimiter === "," && text.includes(".") && !isUsuallyWhole ? "." : undefined)
   return mark === undefined
     ? Result.fail(`a number without separators of thousands, as this may be ${values.join(" or ")}`)
     : Result.succeed(readings[mark]!)
@@ -63,11 +71,14 @@ export const readNumber = (text: string, style: CsvStyle, isUsuallyWhole: boolea
 
 const timeForm = "a time like 2024-03-02T15:00:00Z, or in seconds since 1970"
 
-const clock = /^(?:[T\s,]+(\d{1,2})[:.](\d\d)(?:[:.](\d\d)(?:[.,]\d+)?)?\s*([AP]M)?)?\s*(?:Z|UTC|GMT)?\s*(?:([+-])(\d\d):?(\d\d)?)?$/i
+const timeOfDay = /[T\s,]+(\d{1,2})[:.](\d\d)(?:[:.](\d\d)(?:[.,]\d+)?)?\s*([AP]M)?/
+const timeZone = /\s*(?:Z|UTC|GMT)?\s*(?:([+-])(\d\d):?(\d\d)?)?/
+const clock = new RegExp(`^(?:${timeOfDay.source})?${timeZone.source}$`, "i")
 
 /** A day and the text of its time, in seconds since 1970. Without a zone, the time is in UTC. */
 const secondsOf = (year: number, month: number, day: number, time: string): number | undefined => {
-  const [matched, hours = "0", minutes = "0", seconds = "0", half, sign, zoneHours = "0", zoneMinutes = "0"] = clock.exec(time) ?? []
+  const [matched, hours = "0", minutes = "0", seconds = "0", half, ...offset] = clock.exec(time) ?? []
+  const [sign, zoneHours = "0", zoneMinutes = "0"] = offset
   const hour = half === undefined ? Number(hours) : Number(hours) % 12 + (half.toUpperCase() === "PM" ? 12 : 0)
   const date = new Date(Date.UTC(year < 100 ? 2_000 + year : year, month - 1, day))
   const exists = date.getUTCMonth() === month - 1 && hour < 24 && Number(minutes) < 60 && Number(seconds) <= 60
@@ -99,13 +110,15 @@ export const readTime = (text: string, style: CsvStyle): Result.Result<number, s
   const found = (seconds: number | undefined) => Result.fromNullishOr(seconds, () => timeForm)
   for (const pattern of clearDates) {
     const { day, month, time, year } = pattern.exec(text)?.groups ?? {}
-    if (month !== undefined) return found(secondsOf(Number(year), Number(month) || monthOf(month), Number(day), time!))
+    if (month !== undefined)
+      return found(secondsOf(Number(year), Number(month) || monthOf(month), Number(day), time!))
   }
   const [, first, , second, year, time] = dayAndMonth.exec(text) ?? []
   if (time === undefined) {
     return found(countedTime(Result.getOrElse(readNumber(text, style, true), () => 0)))
   }
-  if (style.dayFirst === undefined) return Result.fail("a date like 2024-03-02, as the order of day and month is not clear")
+  if (style.dayFirst === undefined)
+    return Result.fail("a date like 2024-03-02, as the order of day and month is not clear")
   const [day, month] = style.dayFirst ? [first, second] : [second, first]
   return found(secondsOf(Number(year), Number(month), Number(day), time))
 }

@@ -40,7 +40,10 @@ export class Chain {
   readonly checkpoints: Array<OpenCheckpoint> = []
   readonly #market: Market
   readonly #books: Books
-  readonly #genesis = genesisCheckpoint(new BlockRef({ number: BlockNumber.make(0), hash: hashOf(0) }), stateRoot)
+  readonly #genesis = genesisCheckpoint(
+    new BlockRef({ number: BlockNumber.make(0), hash: hashOf(0) }),
+    stateRoot
+  )
   readonly #records: Map<CheckpointId, CheckpointRecord>
   /** The tip as it would be if a revert had been announced as early as possible. */
   #announced: State["tip"] | undefined
@@ -104,7 +107,14 @@ export class Chain {
   register(number: number, totals: ProverTotals): void {
     const parent = this.checkpoints.at(-1)?.checkpoint ?? this.#genesis
     const checkpoint = new Checkpoint(
-      { parent: parent.id, number: BlockNumber.make(number), blockHash: hashOf(number), stateRoot, totalProverFees: totals.fees, totalProverGas: totals.gas },
+      {
+        parent: parent.id,
+        number: BlockNumber.make(number),
+        blockHash: hashOf(number),
+        stateRoot,
+        totalProverFees: totals.fees,
+        totalProverGas: totals.gas
+      },
       { disableChecks: true }
     )
     const by = { sender: zeroAddress, at: this.at }
@@ -123,7 +133,10 @@ export class Chain {
 
   /** Drops the boundaries before a block. `step` copies all of them at each update. */
   forgetBefore(number: number): void {
-    this.state = { ...this.state, boundaries: new Map([...this.state.boundaries].filter(([, each]) => each.number >= number)) }
+    this.state = {
+      ...this.state,
+      boundaries: new Map([...this.state.boundaries].filter(([, each]) => each.number >= number))
+    }
   }
 
   /** The first checkpoint at or after a block, if L1 has it. */

@@ -63,8 +63,13 @@ export class Ledger {
   /** Registers the checkpoints that have reached L1. */
   post(): void {
     const [chain, { blockTime, rollup: { checkpointInterval } }] = [this.#chain, this.#market]
-    for (let number = (chain.checkpoints.length + 1) * checkpointInterval; number <= this.head; number += checkpointInterval) {
-      if (number * blockTime + certificationTime <= chain.second) chain.register(number, this.block(number).totals)
+    for (
+      let number = (chain.checkpoints.length + 1) * checkpointInterval;
+      number <= this.head;
+      number += checkpointInterval
+    ) {
+      if (number * blockTime + certificationTime <= chain.second)
+        chain.register(number, this.block(number).totals)
     }
   }
 
@@ -86,7 +91,16 @@ export class Ledger {
     const proverFees = proverFee(proverGas, proverPrice)
     this.#excess = nextExcess(price, this.#excess, proverGas, this.#overdueAt(timestamp))
     this.#totals = { fees: this.#totals.fees + proverFees, gas: this.#totals.gas + proverGas }
-    const block = { number, hash: hashOf(number), second, timestamp, proverPrice, proverGas, proverFees, totals: this.#totals }
+    const block = {
+      number,
+      hash: hashOf(number),
+      second,
+      timestamp,
+      proverPrice,
+      proverGas,
+      proverFees,
+      totals: this.#totals
+    }
     this.#blocks.set(number, block)
     this.#books.block(proverPrice, proverGas)
     return block
@@ -96,7 +110,11 @@ export class Ledger {
   #overdueAt(timestamp: bigint): ProverGas {
     const { checkpoints, state: { claimed, parameters } } = this.#chain
     const hasAged = ({ checkpoint: { number }, registeredAt }: (typeof checkpoints)[number]) =>
-      overdueUpTo({ tip: genesis, checkpoints: [{ number, registeredAt }] }, timestamp, BigInt(parameters.targetLag)) > 0
+      overdueUpTo(
+        { tip: genesis, checkpoints: [{ number, registeredAt }] },
+        timestamp,
+        BigInt(parameters.targetLag)
+      ) > 0
     while (this.#aged < checkpoints.length && hasAged(checkpoints[this.#aged]!)) this.#aged++
     const aged = checkpoints[this.#aged - 1]?.checkpoint.totalProverGas ?? 0n
     return cappedGas(aged > claimed.gas ? aged - claimed.gas : 0n)

@@ -26,7 +26,10 @@ interface Worker {
 const lookedAtAgain = 64
 
 /** A stand-in for a proof, with all that `decideSettling` reads of it. */
-const pieceOf = ({ hash, number }: Block): Proof => ({ statement: { from: { number: number - 1, hash: hashOf(number - 1) }, to: { number, hash } } }) as Proof
+const pieceOf = ({ hash, number }: Block): Proof => {
+  const from = { number: number - 1, hash: hashOf(number - 1) }
+  return { statement: { from, to: { number, hash } } } as Proof
+}
 
 export class Network {
   readonly #market: Market

@@ -34,7 +34,11 @@ export class Prover {
     this.#chain = chain
     this.#books = books
     const { settling } = group
-    this.#policy = { ...settling, replaceAfter: Duration.toMillis(settling.replaceAfter), confirmations: defaultConfirmations }
+    this.#policy = {
+      ...settling,
+      replaceAfter: Duration.toMillis(settling.replaceAfter),
+      confirmations: defaultConfirmations
+    }
   }
 
   /** Whether it can have a transaction in this L1 block. */

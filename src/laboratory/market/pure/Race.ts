@@ -109,7 +109,8 @@ export class Race {
     }
     if (winner !== undefined) return { proofs: winner.proposal.proofs, effects: this.#submit(winner) }
     for (const { atAnyPrice, provers, settler } of proposals) {
-      if (atAnyPrice && provers.every(({ canSend }) => canSend)) settler.restsUntil = this.#chain.second + restTime
+      if (atAnyPrice && provers.every(({ canSend }) => canSend))
+        settler.restsUntil = this.#chain.second + restTime
     }
     return undefined
   }
@@ -122,13 +123,24 @@ export class Race {
     const facts = { now: 1_000 * second, rollup, heaviest: proven.map(({ piece }) => piece) }
     const decide = (deciding: ReadonlyArray<Prover>): ReadonlyArray<Proposal> => {
       if (deciding[0] === undefined) return []
-      const { atAnyPrice, memory, step } = decideSettling(settler.memory, facts, { ...policy, me: deciding[0].address })
+      const { atAnyPrice, memory, step } = decideSettling(settler.memory, facts, {
+        ...policy,
+        me: deciding[0].address
+      })
       settler.memory = memory
       if (step._tag !== "Submit") return []
       const proofs = proven.slice(0, step.plan.pieces.length)
       // The prover of a block merges it with the blocks before.
       const mergers = this.#market.system.merges ? proofs.slice(1).map(({ leaf }) => leaf.prover) : []
-      return [{ settler, provers: deciding, step, atAnyPrice, proofs, mergers, credits: this.#creditsOf(step, proofs, mergers) }]
+      return [{
+        settler,
+        provers: deciding,
+        step,
+        atAnyPrice,
+        proofs,
+        mergers,
+        credits: this.#creditsOf(step, proofs, mergers)
+      }]
     }
     const holder = Option.getOrUndefined(rollup.turn.holder)
     if (holder === undefined) return decide(provers)
@@ -138,7 +150,11 @@ export class Race {
     ]
   }
 
-  #creditsOf({ open, terms }: Proposal["step"], proofs: ReadonlyArray<BlockProof>, mergers: ReadonlyArray<Address>) {
+  #creditsOf(
+    { open, terms }: Proposal["step"],
+    proofs: ReadonlyArray<BlockProof>,
+    mergers: ReadonlyArray<Address>
+  ) {
     const { at, gasMarket, state: { parameters, tip, vault } } = this.#chain
     return updateCredits(parameters, {
       submitter: zeroAddress,
@@ -158,7 +174,9 @@ export class Race {
     const { atAnyPrice, proofs, provers } = proposal
     const { second, state: { tip } } = this.#chain
     const readyAt = Math.max(second - slot + noticeTime, ...proofs.map(({ doneAt }) => doneAt))
-    const headStart = atAnyPrice ? 0 : Duration.toSeconds(provers[0]!.group.settling.headStart ?? usualHeadStart)
+    const headStart = atAnyPrice
+      ? 0
+      : Duration.toSeconds(provers[0]!.group.settling.headStart ?? usualHeadStart)
     const all = this.#places.size
     const first = Math.floor(this.#draws(tip.number) * all)
     return provers.map((prover) => {
@@ -180,11 +198,21 @@ export class Race {
     return bid && { transaction, bid }
   }
 
-  #submit({ proposal: { mergers, proofs, step }, prover: { address: submitter } }: Racer): ReadonlyArray<Emission> {
+  #submit(
+    { proposal: { mergers, proofs, step }, prover: { address: submitter } }: Racer
+  ): ReadonlyArray<Emission> {
     const { at, gasMarket: { baseFee }, second, state: { tip } } = this.#chain
     for (const { prover } of proofs.slice(1)) prover.payFor(this.#market.mergeTime)
     const leaves = proofs.map(({ leaf }) => leaf)
-    const update = { system: systemId, submitter, tooFew: 0, from: tip.hash, leaves, mergers, checkpoints: step.plan.checkpoints }
+    const update = {
+      system: systemId,
+      submitter,
+      tooFew: 0,
+      from: tip.hash,
+      leaves,
+      mergers,
+      checkpoints: step.plan.checkpoints
+    }
     this.#books.update(second, step.plan.end.number)
     return this.#chain.call({ _tag: "SubmitUpdate", sender: submitter, at, update, proofHolds: true, baseFee })
   }

@@ -53,7 +53,14 @@ export class Redundancy {
     const { at, second, state: { parameters } } = this.#chain
     // The market has one proof system.
     if (!holder.group.settling.redundancy || parameters.crossSystemRedundancy) return
-    const transition = { from, system: systemId, leaves, shares: opened.shares, holder: holder.address, settledAt: at }
+    const transition = {
+      from,
+      system: systemId,
+      leaves,
+      shares: opened.shares,
+      holder: holder.address,
+      settledAt: at
+    }
     const { total: prize } = redundantEarnings(transition, leaves.map(() => holder.address))
     if (prize === 0n) return
     const missing = leaves.map(({ proverGas }, i) => ({ number: from.number + 1 + i, gas: proverGas }))
@@ -64,7 +71,8 @@ export class Redundancy {
   /** Lets the holders work on their turns in this L1 block. */
   run(): void {
     const { second } = this.#chain
-    this.#turns = this.#turns.filter((turn) => second <= turn.closesAt && (second < turn.looksAt || !turn.holder.canSend || this.#look(turn) === "open"))
+    const isDue = ({ holder, looksAt }: OpenTurn) => second >= looksAt && holder.canSend
+    this.#turns = this.#turns.filter((turn) => second <= turn.closesAt && (!isDue(turn) || this.#look(turn) === "open"))
   }
 
   #look(turn: OpenTurn): "open" | "used" {
