@@ -84,6 +84,7 @@ describe("lignum doctor", () => {
         const lignum = (words: string) => Effect.promise(() => lignumHere(words.split(" "), { settings: clock }))
         const examine = Effect.map(lignum(`doctor --config ${config} --json`), ({ code, stderr, stdout }) => {
           assert.notStrictEqual(stdout, "", stderr)
+          if (code === 0) assert.match(stdout, /"the highest gas price".*with this node's settings, .*base fee/)
           return { code, stderr, faults: (JSON.parse(stdout) as Report).checks.filter(({ result }) => result !== "ok") }
         })
 

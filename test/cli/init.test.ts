@@ -46,6 +46,11 @@ describe("lignum init", () => {
     rmSync(at("prover.json"))
     assert.include((await init("--l1", l1)).stdout, account, "the key stays")
 
+    assert.match(stdout, /`lignum price --config \S+ --cost-per-hour YOUR_COST --save`/)
+    rmSync(at("prover.json"))
+    await init("--l1", l1, "--proving-cost", "2 gwei")
+    assert.deepStrictEqual(JSON.parse(readFileSync(at("prover.json"), "utf8")).flagging, { provingCost: "2000000000" })
+
     rmSync(at("prover.json"))
     rmSync(at("l1.key"))
     writeFileSync(at("password"), "a long password", { mode: 0o600 })
