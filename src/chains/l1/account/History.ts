@@ -124,7 +124,7 @@ export const readCredits = Effect.fnUntraced(function*(contracts: RollupContract
     requireLogs(history, first, "the credits of that period"),
     "LogsMissing",
     ({ oldest, subject }) => {
-      const days = oldest === undefined ? 0n : (latest.timestamp - oldest.timestamp) / day
+      const days = oldest === undefined ? 0n : (latest.timestamp - oldest.timestamp - 1n) / day
       const alternative = days > 0n
         ? `ask for less with --days ${days}`
         : "see the present credit with `lignum balance`"
