@@ -45,6 +45,10 @@ export const benches: Readonly<Record<string, Entry>> = {
     summary: "a node over 1,000 to 100,000 updates: its first reading of L1, a restart, quiet L1 blocks, and providers with limits",
     load: () => import("./growth.ts")
   },
+  requests: {
+    summary: "requests to L1's providers in a day of settling, and at a first start; how soon a new block is seen",
+    load: () => import("./requests.ts")
+  },
   idle: { summary: "the CPU that a node with default settings takes while there is nothing to do", load: () => import("./idle.ts") },
   page: { summary: "the CPU that the node's page takes for a frame, with 10,000 proofs and 50 events a second", load: () => import("./page.ts") },
   hints: { summary: "what it costs a node to hear the hints of 10 and 100 provers", load: () => import("./hints.ts") },

@@ -199,7 +199,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "One of the L1 providers has failed for two minutes. The node asks the others."
+          summary: "One of the L1 providers has failed for a minute. The node asks the others."
           description: "Check its limits, or name another one in l1.url. The node asks the others meanwhile, if there are any."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProvidersDisagree

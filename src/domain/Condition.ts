@@ -346,7 +346,7 @@ export const conditions = {
   }),
   ProviderFailing: kind({
     severity: "warning",
-    meaning: "One of the L1 providers has failed for two minutes. The node asks the others.",
+    meaning: "One of the L1 providers has failed for a minute. The node asks the others.",
     facts: { provider: Schema.String, reason: Schema.String },
     about: "provider",
     message: ({ provider, reason }) => `the L1 provider ${provider} fails: ${reason}`,

@@ -485,7 +485,7 @@ describe("ND-3: the hot account", () => {
       assert.deepStrictEqual(yield* kindsIncluded, ["flag"])
     })))
 
-  virtual("an outbox without anything to do asks L1 once for each block", () =>
+  virtual("an outbox without anything to do asks L1 once for a new block, if five minutes have passed", () =>
     inModel(Effect.gen(function*() {
       let asked = 0
       const counted = <A, E>(question: Effect.Effect<A, E>) => Effect.andThen(Effect.sync(() => void asked++), question)
@@ -510,7 +510,7 @@ describe("ND-3: the hot account", () => {
       yield* pass(400)
       const { mine } = yield* Knobs
       yield* asksIn(1)
-      assert.strictEqual(yield* asksIn(60), 0)
+      assert.strictEqual(yield* asksIn(300), 0)
       yield* mine
       yield* pass(1)
       assert.strictEqual(yield* asksIn(60), 1)

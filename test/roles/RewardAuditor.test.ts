@@ -11,7 +11,7 @@ import { L1, L1Unavailable } from "../../src/chains/l1/L1.ts"
 import { ModelChain } from "../../src/laboratory/ModelChain.ts"
 import { connectRoles, startRoles } from "../../src/prover/node/ProverNode.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
-import { RewardAuditor } from "../../src/prover/roles/RewardAuditor.ts"
+import { AuditorOptions, RewardAuditor } from "../../src/prover/roles/RewardAuditor.ts"
 import * as MemoryTransport from "../../src/prover/rpc/MemoryTransport.ts"
 import { pass, virtual } from "../simulation/virtual.ts"
 import { account, modelPorts } from "./model.ts"
@@ -105,10 +105,27 @@ describe("RW-5, RW-7: the auditor", () => {
       const codes = new Set<string>()
       yield* Effect.forkChild(Stream.runForEach(alarms.changes, (all) => Effect.sync(() => all.forEach(({ cause }) => codes.add(cause._tag)))))
       const logger = Logger.make(({ message }) => void (doubts += Number(String(message).includes("do not explain"))))
-      yield* startRoles().pipe(Effect.provideService(L1, mining), Effect.provide(Logger.layer([logger])))
+      yield* startRoles().pipe(
+        Effect.provideService(L1, mining),
+        Effect.provideService(AuditorOptions, { ...yield* AuditorOptions, compareEvery: 1 }),
+        Effect.provide(Logger.layer([logger]))
+      )
       yield* pass(300)
       assert.isAbove(early, 2)
       assert.deepStrictEqual([doubts, codes.has("MoneyDiffers")], [0, false])
+    }).pipe(Effect.provide(world)))
+
+  virtual("finds nothing where each answer lacks the events of its newest block", () =>
+    Effect.gen(function*() {
+      const l1 = yield* L1
+      const alarms = yield* Alarms
+      const late = L1.of({ ...l1, events: (from, to) => Effect.map(l1.events(from, to), (all) => all.filter(({ at }) => at.block < to || to === 1)) })
+      const codes = new Set<string>()
+      yield* Effect.forkChild(Stream.runForEach(alarms.changes, (all) => Effect.sync(() => all.forEach(({ cause }) => codes.add(cause._tag)))))
+      yield* Effect.provideService(startRoles(), L1, late)
+      yield* pass(120)
+      assert.isAbove(Number((yield* report).own.credited), 0)
+      assert.isFalse(codes.has("MoneyDiffers"))
     }).pipe(Effect.provide(world)))
 
   virtual("says that it compared nothing while L1 does not answer, and no alarm ends by that", () =>

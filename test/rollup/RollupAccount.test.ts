@@ -37,6 +37,19 @@ describe("a rollup's account", () => {
       assert.isTrue(existsSync(at("l1-spendings.json")))
     }))
 
+  live(
+    "deploys through the second provider while the first one's quota is used up",
+    ({ chain, configuration: { l1 }, configure, deploy, url }) =>
+      Effect.gen(function*() {
+        const spent = yield* startHostileProvider("nowhere")
+        spent.answerWith = 402
+        configure({ l1: { ...l1, url: [spent.url, url] } })
+        const deployment = yield* deploy
+        assert.isDefined(yield* Effect.promise(() => chain.getCode({ address: deployment!.stateUpdate })))
+        assert.isAbove(spent.asked.size, 0)
+      })
+  )
+
   live("may be a keystore, and has no budget unless one is configured", ({ at, configuration: { l1 }, configure }) =>
     Effect.gen(function*() {
       const open = (fields: object) => {

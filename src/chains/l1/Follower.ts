@@ -41,6 +41,10 @@ export interface FollowerOptions<S> {
   readonly step: (state: S, event: L1Event) => S
   /** Receives the state as of the latest L1 block, each time a new block or a late event has been read. */
   readonly publish: (state: S, block: L1Block) => Effect.Effect<void>
+  /** Is told before `publish` that an earlier answer of the provider lacked events. */
+  readonly onLateEvents?: () => void
+  /** Is told before `publish` that L1 has replaced blocks. */
+  readonly onReorganisation?: () => void
   /** The state of an earlier follower at a final block. */
   readonly resume?: Mark<S> | undefined
   /** Receives states at final blocks, from which another follower can resume. */
@@ -74,6 +78,12 @@ class Follower<S> {
     what: "follow L1",
     alarm: ({ reason }) => ({ _tag: "L1Unreadable", failure: reason })
   })
+  readonly #omission: LastingFailure<L1Unavailable> = trackFailure({
+    what: "read the contracts' events",
+    alarm: ({ reason }) => ({ _tag: "L1Unreadable", failure: reason })
+  })
+  /** The last block whose known events an answer lacked, until an answer has events again. */
+  #omitted: number | undefined
   /** The block of the last published state. */
   published: L1Block | undefined
 
@@ -85,9 +95,9 @@ class Follower<S> {
     this.#base = options.resume ?? this.#deployment
   }
 
-  /** Ends the follower's alarm. */
+  /** Ends the follower's alarms. */
   get close(): Effect.Effect<void> {
-    return this.#shortChain.clear
+    return Effect.andThen(this.#shortChain.clear, this.#omission.clear)
   }
 
   /** Reads up to a block that the provider calls the latest. Fails if its answers do not fit together. */
@@ -159,6 +169,7 @@ class Follower<S> {
       if (kept === comparable.length && !isBaseReplaced) return latest.number >= newest
       if (isBaseReplaced) this.#base = this.#deployment
       this.#tail = comparable.slice(0, kept)
+      this.#options.onReorganisation?.()
       yield* Effect.logWarning(`L1 replaced block ${newest}: resuming from block ${this.#upTo}`)
       return !isBaseReplaced
     })
@@ -208,6 +219,7 @@ class Follower<S> {
       yield* this.#expectOneChain(read.filter((block) => !isAmong(known, block)), latest)
       const blocks = merge(known, read)
       if (blocks.length === this.#tail.length && blocks.every((block, i) => block === this.#tail[i])) return false
+      if (blocks.some((block, i) => block.number <= this.#upTo && block !== this.#tail[i])) this.#options.onLateEvents?.()
       this.#tail = fold(this.#base.state, this.#options.step, blocks, this.#tail)
       return true
     })
@@ -223,6 +235,14 @@ class Follower<S> {
     })
   }
 
+  /** Reports providers that keep answering without any event, although the range is known to have some. */
+  #watchOmission(found: ReadonlyArray<L1Event>, from: number): Effect.Effect<void> {
+    const known = this.#tail.find(({ events, number }) => number >= from && events.length > 0)
+    this.#omitted = found.length > 0 ? undefined : known?.number ?? this.#omitted
+    if (this.#omitted === undefined) return this.#omission.clear
+    return this.#omission.record(unusable("eth_getLogs", `the L1 providers have left out events of block ${this.#omitted}, which they showed before`))
+  }
+
   #recentEvents(latest: L1Block): Effect.Effect<ReadonlyArray<L1Event>, L1Unavailable> {
     return Effect.gen({ self: this }, function*() {
       const next = this.#upTo + 1
@@ -231,7 +251,7 @@ class Follower<S> {
       const from = Math.max(this.#base.upTo + 1, Math.min(latest.number + 1 - blocks, next - Math.ceil(blocks / 4)))
       if (from < next) {
         const found = yield* Effect.option(this.#l1.events(from, latest.number))
-        if (Option.isSome(found)) return found.value
+        if (Option.isSome(found)) return yield* Effect.as(this.#watchOmission(found.value, from), found.value)
         this.#overlap = { blocks: Math.max(blocks / 2, overlap.fewest), until: latest.number + overlap.retryAfter }
       }
       return yield* this.#reader.readAll(next, latest.number)

@@ -14,9 +14,9 @@ const shortPause = 2_000
 
 /**
  * How the expected delay of blocks changes after a request that found one, and after one that came
- * too early. With these steps, one first request in five comes too early.
+ * too early. With these steps, one first request in eight comes too early.
  */
-const step = { found: -80, early: 320 }
+const step = { found: -50, early: 350 }
 
 /** So many blocks in a row must arrive in the rhythm of slots before the requests follow it. */
 const evidence = 2
@@ -54,6 +54,7 @@ export class PollPace {
     const { block, seenAt } = this.#last
     const [blocks, passed] = [number - block.number, 1_000 * Number(timestamp - block.timestamp)]
     const offBeat = Math.abs(passed - slot * Math.round(passed / slot))
-    return blocks > 0 && passed >= blocks * (slot - 1_000) && offBeat <= 1_000 && Math.abs(now - seenAt - passed) < slot / 2
+    const fitsSlots = blocks > 0 && passed >= blocks * (slot - 1_000) && offBeat <= 1_000
+    return fitsSlots && Math.abs(now - seenAt - passed) < slot / 2
   }
 }

@@ -7,7 +7,8 @@ import { createTransport, RpcRequestError, type Transport } from "viem"
 import { connect, type ConnectionOptions } from "./providers/Connection.ts"
 import { causesOf, httpProvider, providerErrorOf, ProviderOf } from "./providers/HttpProvider.ts"
 import { type Ask, HistoryMissing, isUnanswered, L1Refuses, type RpcRequest, type Unanswered } from "./providers/Provider.ts"
-import { paramsOf } from "./providers/Replies.ts"
+import { blocksOf, paramsOf } from "./providers/Replies.ts"
+import { SlotCache } from "./providers/SlotCache.ts"
 
 /** JSON-RPC over HTTP: one provider, or several in order of preference. In one text, commas separate them. */
 export type ProviderUrls = string | ReadonlyArray<string>
@@ -35,34 +36,51 @@ export const reasonOf = (error: unknown): string => (unansweredIn(error) ?? prov
 /** viem finds a revert's data in the error of its own transport. */
 const forViem = (request: RpcRequest, error: L1Refuses | Unanswered): Error =>
   error instanceof L1Refuses
-    ? new RpcRequestError({ body: { ...request }, url: "", error: { code: error.code, message: error.reason, data: error.data } })
+    ? new RpcRequestError({
+      body: { ...request },
+      url: "",
+      error: { code: error.code, message: error.reason, data: error.data }
+    })
     : error
 
 const transportOf = (ask: Ask, context?: Context.Context<never>): Transport => {
   const run = context === undefined ? Effect.runPromise : Effect.runPromiseWith(context)
   const request = (body: RpcRequest) => run(Effect.mapError(ask(body), (error) => forViem(body, error)))
-  return () => createTransport({ key: "providers", name: "L1 providers", type: "providers", retryCount: 0, request: request as never })
+  return () =>
+    createTransport({
+      key: "providers",
+      name: "L1 providers",
+      type: "providers",
+      retryCount: 0,
+      request: request as never
+    })
 }
 
 /**
  * Connects to the providers, for a program that keeps running.
  *
- * @returns two viem transports. `any` asks one provider, but sends transactions to all. `all` compares the answers of all.
+ * @returns viem transports. `any` asks one provider, but sends transactions to all. `all` compares
+ * the answers of all. `poll` is like `any`, but never answers from memory.
  */
 export const makeProviders = Effect.fnUntraced(function*(urls: ProviderUrls, options: ConnectionOptions) {
   const providerOf = yield* ProviderOf
   const { all, any } = connect(urlsOf(urls).map((url) => providerOf(url)), options)
   const context = yield* Effect.context<never>()
-  return { any: transportOf(any, context), all: transportOf(all, context) }
+  const { cached, polling } = new SlotCache()
+  return {
+    any: transportOf(cached(any), context),
+    all: transportOf(cached(all), context),
+    poll: transportOf(polling(any), context)
+  }
 })
 
-const aboutMoney = new Set(["eth_call", "eth_getBalance", "eth_getTransactionCount", "eth_getTransactionReceipt"])
+const aboutMoney = new Set(["eth_getBalance", "eth_getTransactionCount", "eth_getTransactionReceipt"])
 
-/** Providers have different mempools, and not all take a third parameter that overrides state. */
-const isCompared = (request: RpcRequest): boolean => {
-  const params = paramsOf(request)
-  return aboutMoney.has(request.method) && !params.includes("pending") && params.length <= 2
-}
+/** Steps that pay read the contracts as of one block, so such calls count as money, too. Mempools always differ. */
+const isCompared = (request: RpcRequest): boolean =>
+  request.method === "eth_call"
+    ? blocksOf(request) !== undefined
+    : aboutMoney.has(request.method) && !paramsOf(request).includes("pending")
 
 /** The transports of {@link sharedTransport}, by chain and URLs. */
 const shared = new Map<string, Transport>()

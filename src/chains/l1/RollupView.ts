@@ -26,6 +26,10 @@ export interface Rollup extends RollupState {
   readonly checkpoints: ReadonlyArray<LiveCheckpoint>
   /** Number of invalid certificates found since this process started. */
   readonly disbelieved: number
+  /** How often events have come late since this process started. */
+  readonly corrections: number
+  /** How often L1 has replaced blocks since this process started. */
+  readonly reorganisations: number
 }
 
 /** Verifies a certificate. Simulations with many nodes in one process replace it, to verify each certificate only once. */
@@ -33,6 +37,9 @@ export const CertificateCheck = Context.Reference<typeof verifyCertificate>("lig
 
 /** Number of checkpoints beyond the tip whose certificates are checked. */
 const checkedAhead = 256
+
+/** How long to wait for late events. Without a new block, the follower reads the last ones again after 20 seconds. */
+const lateEvents = { blocks: 3, atMost: Duration.seconds(40) }
 
 /** The minimum time between two doubts about the view. */
 const doubtPause = Duration.toMillis("1 hour")
@@ -49,6 +56,8 @@ export class RollupView extends Context.Service<RollupView, {
    * an hour later, if the view is still in doubt, from as far back as the provider allows. Returns false, and does nothing, within an hour of the last doubt.
    */
   readonly doubt: Effect.Effect<boolean>
+  /** Waits until the newest blocks of a view have been read again. Returns false if the provider had left out events of them. */
+  readonly wasComplete: (seen: Rollup) => Effect.Effect<boolean>
 }>()("lignum/RollupView") {
   static readonly layer: Layer.Layer<RollupView, never, L1 | Alarms> = Layer.effect(
     RollupView,
@@ -60,7 +69,7 @@ export class RollupView extends Context.Service<RollupView, {
       const view = yield* SubscriptionRef.make<Rollup | undefined>(undefined)
 
       const verdicts = new WeakMap<LiveCheckpoint, boolean>()
-      let [checked, disbelieved] = [0, 0]
+      let [checked, disbelieved, corrections, reorganisations] = [0, 0, 0, 0]
       /** Whether a checkpoint's certificate is valid. L1 has checked it too, but this node checks it again (CP-2). */
       const isCertified = Effect.fnUntraced(function*({ validators }: RollupState, live: LiveCheckpoint) {
         const known = live.inSnapshot ?? verdicts.get(live)
@@ -89,7 +98,7 @@ export class RollupView extends Context.Service<RollupView, {
         yield* refused.length === 0 ? alarms.end("CertificateInvalid") : alarms.raise({ _tag: "CertificateInvalid", checkpoints: refused })
         yield* measureL1Delay(block.timestamp)
         base.reached(block)
-        yield* SubscriptionRef.set(view, { ...state, tip, behind, block, checkpoints, disbelieved })
+        yield* SubscriptionRef.set(view, { ...state, tip, behind, block, checkpoints, disbelieved, corrections, reorganisations })
       })
 
       const doubts = yield* Queue.sliding<void>(1)
@@ -108,6 +117,8 @@ export class RollupView extends Context.Service<RollupView, {
           initial: beforeDeployment,
           step: (state, event) => afterEvent(state, event, account),
           publish,
+          onLateEvents: () => corrections++,
+          onReorganisation: () => reorganisations++,
           resume: base.resume(),
           finalized: base.finalized,
           startFrom: base.startFrom
@@ -124,6 +135,13 @@ export class RollupView extends Context.Service<RollupView, {
       return RollupView.of({
         changes,
         doubt,
+        wasComplete: (seen) =>
+          changes.pipe(
+            Stream.filter((later) => later.corrections > seen.corrections || later.block.number >= seen.block.number + lateEvents.blocks),
+            Stream.runHead,
+            Effect.timeoutOption(lateEvents.atMost),
+            Effect.map(() => corrections === seen.corrections)
+          ),
         present: Effect.flatMap(
           SubscriptionRef.get(view),
           (now) =>

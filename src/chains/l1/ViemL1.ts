@@ -55,7 +55,7 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
       proofSystems,
       deployedAt,
       fillsSlots: isDevelopmentChain(chainId) ? undefined : true,
-      ...makeReading(clients.client, office, [registry, provers, vault, feeSignal]),
+      ...makeReading(clients.follower, office, [registry, provers, vault, feeSignal]),
       recentGas: Effect.promise(() => readRecentGas(clients.client, registry, deployedAt)),
       ...makeSending({ ...clients, signer, chainId, office, vault, feeSignal }),
       ...makeStateUpdate(clients.client, office),

@@ -57,7 +57,9 @@ export const providersCheck = (urls: ProviderUrls, deployment: Deployment): Chec
       // While the check waits for a faulty provider, it does not use up the quota of the others.
       const members = findings.length > 0 ? findings.map(({ member }) => member) : pool.members
       yield* pool.survey.check(members)
-      const examined = yield* Effect.forEach(members, (member) => examine(member, deployment), { concurrency: "unbounded" })
+      const examined = yield* Effect.forEach(members, (member) => examine(member, deployment), {
+        concurrency: "unbounded"
+      })
       findings = examined.flat()
       return conditionOf(findings, pool.members.length, chainId)
     })

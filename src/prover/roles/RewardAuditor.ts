@@ -31,6 +31,8 @@ export interface AuditorOptions {
   readonly claimAtLeast: bigint
   /** A credit must be at least this many times the gas cost of claiming it. */
   readonly claimGasShare: bigint
+  /** The most L1 blocks between two comparisons of the vault with its events. Default: 32. */
+  readonly compareEvery?: number
 }
 
 export const AuditorOptions = Context.Reference<AuditorOptions>("lignum/AuditorOptions", {
@@ -42,10 +44,24 @@ const claimInterval = Duration.seconds(2)
 
 const WeiSum = Schema.BigIntFromString
 
+/** The last comparison of the vault with its events. */
+interface Comparison {
+  readonly block: Rollup["block"]
+  /** This node's credits up to that block. */
+  readonly credited: bigint
+  readonly agreed: boolean
+}
+
+/** Providers count requests, so not every block has a comparison. Slots without a block count, too. */
+const isDue = ({ block, own }: Rollup, last: Comparison | undefined, every: number): boolean => {
+  if (last === undefined || !last.agreed || own.credited !== last.credited) return true
+  return Math.abs(block.number - last.block.number) >= every || block.timestamp - last.block.timestamp >= 12 * every
+}
+
 /** The audit as of one L1 block. */
 export class AuditReport extends Schema.Class<AuditReport>("lignum/AuditReport")({
   l1Block: Schema.Int,
-  /** Whether L1's balances at this block were compared with the events. If not, `differences` does not cover them. */
+  /** Whether L1's balances were compared with the events when that was last due. If not, `differences` does not cover them. */
   compared: Schema.Boolean,
   /** Why they were not compared, or `null` if they were. */
   notCompared: Schema.NullOr(Schema.String),
@@ -89,7 +105,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
   static readonly layer = Layer.effect(
     RewardAuditor,
     Effect.gen(function*() {
-      const { claimAtLeast, claimGasShare } = yield* AuditorOptions
+      const { claimAtLeast, claimGasShare, compareEvery = 32 } = yield* AuditorOptions
       const { parameters } = yield* SettlerOptions
       const l1 = yield* L1
       const store = yield* Store
@@ -100,10 +116,15 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       const report = yield* SubscriptionRef.make<AuditReport | undefined>(undefined)
       const rules = { parameters, account: l1.account }
 
+      let last: Comparison | undefined
       /** Compares L1's balances with the events, both as of the same block. */
       const compare = Effect.fnUntraced(function*(seen: Rollup) {
         const { block } = seen
+        if (!isDue(seen, last, compareEvery)) return { notCompared: null, differences: [] }
         const differences = yield* compareVault(l1, seen)
+        const isNew = differences.length > 0 && last?.agreed !== false
+        if (isNew && !(yield* rollup.wasComplete(seen))) return { notCompared: `events of L1 block ${block.number} came late`, differences: [] }
+        last = { block, credited: seen.own.credited, agreed: differences.length === 0 }
         if (differences.length === 0) return { notCompared: null, differences }
         // L1 is asked by block number. After a reorganisation, the answer is for another block with that number.
         const onChain = Option.exists(yield* l1.block(block.number), ({ hash }) => hash === block.hash)

@@ -35,6 +35,7 @@ import { ProgressWatch } from "./ProgressWatch.ts"
 import { makeRedundancy } from "./RedundancyTurns.ts"
 import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { TreePlanner } from "./TreePlanner.ts"
+import { makeTurnReader } from "./TurnReader.ts"
 import { makeUpdateSubmission } from "./UpdateSubmission.ts"
 import { makeUpdateTrace } from "./UpdateTrace.ts"
 
@@ -177,17 +178,18 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
         revertsUnproven: options.revertUnproven ?? true
       }
 
-      const turn = rollup.onceABlock(Effect.tap(l1.turn, (turn) => change({ turn: turnStatus(turn) })))
+      const turnAt = makeTurnReader(rollup.onceABlock(Effect.tap(l1.turn, (turn) => change({ turn: turnStatus(turn) }))))
       const system = systemIdOf(l1, id)
       const factsOf = Effect.fnUntraced(
-        function*({ behind, block, checkpoints, provers, revertDueAt, switchedOff, tip, updatedAt }: Rollup, { completeTo, heaviest }: PlannerView) {
+        function*(seen: Rollup, { completeTo, heaviest }: PlannerView) {
+          const { behind, block, checkpoints, provers, revertDueAt, switchedOff, tip, updatedAt } = seen
           const facts: RollupFacts = {
             timestamp: block.timestamp,
             tip,
             open: checkpoints,
             settled: behind,
             provers: new Set(provers),
-            turn: yield* turn,
+            turn: yield* turnAt(seen),
             verifierOn: !switchedOff.includes(system),
             updatedAt,
             revertDueAt

@@ -147,7 +147,10 @@ export class Comparison {
 
   #disagreed(request: RpcRequest, answers: ReadonlyArray<Statement>): Effect.Effect<never, ProvidersDisagree> {
     this.#disputes.set(request.method, request)
-    const error = new ProvidersDisagree({ question: request.method, providers: answers.map(({ member }) => member.name) })
+    const error = new ProvidersDisagree({
+      question: request.method,
+      providers: answers.map(({ member }) => member.name)
+    })
     return Effect.andThen(ProvidersWatch.use((watch) => watch.disagree(error)), Effect.fail(error))
   }
 }

@@ -42,7 +42,14 @@ export class Health {
     const attempts = (known?.attempts ?? 0) + (isBackingOff ? 0 : 1)
     const pause = Math.max(pauseAfter(backOff, attempts), waited > 0 ? shortestBackOffAfterTimeout : 0)
     const retryAt = isBackingOff ? known.retryAt : now + pause
-    this.#faults.set(kind, { ...failure, since: known?.since ?? now - waited, last: now, attempts, retryAt, isOrdinary })
+    this.#faults.set(kind, {
+      ...failure,
+      since: known?.since ?? now - waited,
+      last: now,
+      attempts,
+      retryAt,
+      isOrdinary
+    })
   }
 
   succeed(kind: string): void {
@@ -65,7 +72,9 @@ export class Health {
 
   /** The reason of a fault that the operator should know of. */
   lastingFault(now: number): string | undefined {
-    const isLasting = ({ attempts, last, since }: Fault) => attempts >= lasting.attempts && last - since >= lasting.millis
+    const isLasting = ({ attempts, last, since }: Fault) => {
+      return attempts >= lasting.attempts && last - since >= lasting.millis
+    }
     return this.#unusual(now).find(isLasting)?.reason
   }
 

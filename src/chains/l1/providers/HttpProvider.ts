@@ -8,7 +8,9 @@ import { withoutKeysOf } from "../../../platform/errors/MaskedUrl.ts"
 import { type Provider, ProviderError } from "./Provider.ts"
 
 /** An error and its causes, outermost first. */
-export const causesOf = (error: unknown): ReadonlyArray<Error> => error instanceof Error ? [error, ...causesOf(error.cause)] : []
+export const causesOf = (error: unknown): ReadonlyArray<Error> => {
+  return error instanceof Error ? [error, ...causesOf(error.cause)] : []
+}
 
 const fromRpcError = ({ code, data, details, status, url }: RpcRequestError): ProviderError =>
   new ProviderError({
@@ -24,7 +26,8 @@ const fromHttpError = ({ cause, status }: HttpRequestError): ProviderError => {
   if (cause instanceof SyntaxError) {
     return new ProviderError({ reason: "it answers with a web page or other text, not with JSON-RPC" })
   }
-  const code = causesOf(cause).map((each) => "code" in each ? each.code : undefined).find((each) => typeof each === "string")
+  const codes = causesOf(cause).map((each) => "code" in each ? each.code : undefined)
+  const code = codes.find((each) => typeof each === "string")
   return new ProviderError({ reason: code === undefined ? "it cannot be reached" : `it cannot be reached (${code})` })
 }
 

@@ -12,7 +12,7 @@ import { type Ask, ProvidersFail, type RpcRequest } from "./Provider.ts"
 import { blocksOf, failure, type RpcBlock, type RpcPlace } from "./Replies.ts"
 
 /** One in so many requests for recent logs goes to all providers. */
-const comparedEvery = 4
+const comparedEvery = 5
 
 /** A provider may lack the logs of so many of the newest blocks without being faulty. */
 const toleratedLag = 2
@@ -106,8 +106,11 @@ export class LogReader {
       const given = heard.flatMap(logsIn)
       const wantsLess = heard.find(({ reply }) => reply._tag === "Failure" && reply.cause === "size")
       // The provider that refuses the range may be the only one with the logs. The reader then asks for less.
-      if (given.length > 0 && wantsLess?.reply._tag === "Failure" && !given.some(({ member }) => this.#reaches(member, request))) {
-        return yield* new ProvidersFail({ failures: [{ provider: wantsLess.member.name, reason: wantsLess.reply.reason }] })
+      const isUnsure = given.length > 0 && !given.some(({ member }) => this.#reaches(member, request))
+      if (isUnsure && wantsLess?.reply._tag === "Failure") {
+        return yield* new ProvidersFail({
+          failures: [{ provider: wantsLess.member.name, reason: wantsLess.reply.reason }]
+        })
       }
       return yield* this.#choose(request, heard)
     })

@@ -6,7 +6,7 @@ import type { Address } from "../../../domain/Hash.ts"
 import { Health } from "./Health.ts"
 import type { Provider, RpcRequest } from "./Provider.ts"
 import { ProvidersWatch } from "./ProvidersWatch.ts"
-import { blocksOf, type Failure, failure, recentBlocks, type Reply, replyToError, replyToResult, type RpcBlock } from "./Replies.ts"
+import { blocksOf, type Failure, failure, isEmpty, paramsOf, recentBlocks, type Reply, replyToError, replyToResult, type RpcBlock } from "./Replies.ts"
 
 /** Milliseconds of monotonic time. The machine's clock may be set. */
 export const uptime: Effect.Effect<number> = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1e6)
@@ -44,6 +44,11 @@ const usualTimeout = 10_000
 
 const timedOut = failure("the request timed out")
 
+const readsLatestState = (request: RpcRequest): boolean => {
+  const params = paramsOf(request)
+  return request.method !== "eth_estimateGas" && params.length === 2 && params[1] === "latest"
+}
+
 /** Whether a block can follow the head on the same chain, so many milliseconds later. */
 const canFollow = ({ block, number }: Head, next: RpcBlock, elapsed: number): boolean => {
   const ahead = Number(next.number) - number
@@ -68,6 +73,8 @@ export class Member {
   #identifiedAt = Number.NEGATIVE_INFINITY
   #height: number | undefined
   #reported: string | undefined
+  /** The last failed request of each kind that can be repeated at any time. */
+  readonly #repeatable = new Map<string, RpcRequest>()
 
   constructor(provider: Provider, name: string, expected: Expectations) {
     this.#provider = provider
@@ -127,6 +134,8 @@ export class Member {
   readonly record = (request: RpcRequest, reply: Reply): Effect.Effect<void> => {
     if (reply._tag === "Failure" && reply.cause === "lag") return Effect.void
     this.hasTimedOut ||= reply === timedOut
+    if (reply._tag !== "Failure") this.#repeatable.delete(this.kindOf(request))
+    else if (readsLatestState(request)) this.#repeatable.set(this.kindOf(request), request)
     const isOrdinary = reply._tag === "Failure" && (reply.cause === "size" || this.isOld(request))
     return this.#note(this.kindOf(request), reply._tag === "Failure" ? reply : undefined, isOrdinary)
   }
@@ -136,25 +145,38 @@ export class Member {
    *
    * @param patience ends the wait for a provider that is not known to work
    */
-  readonly readHead = (patience: Effect.Effect<void>): Effect.Effect<Failure | undefined> => Effect.gen({ self: this }, function*() {
-    const asked = this.send(latestBlock)
-    const reply = yield* !this.isUp || this.hasTimedOut ? Effect.raceFirst(asked, Effect.as(patience, timedOut)) : asked
-    const now = yield* uptime
-    const elapsed = now - this.checkedAt
-    this.checkedAt = now
-    this.checks++
-    this.hasTimedOut = false
-    if (reply._tag !== "Result") return reply._tag === "Failure" ? reply : failure(reply.error.reason)
-    const block = reply.value as RpcBlock
-    const isTrusted = this.isUp && canFollow(this.head!, block, elapsed) && now - this.#identifiedAt < identityInterval
-    const mismatch = isTrusted ? undefined : yield* this.#identify(block)
-    if (mismatch !== undefined) return mismatch
-    this.#height = Number(block.number)
-    if (block.hash !== this.head?.block.hash) {
-      const madeAt = Math.min(1_000 * Number(block.timestamp), yield* Clock.currentTimeMillis)
-      this.head = { block, number: this.#height, madeAt, seenAt: now }
+  readonly readHead = (patience: Effect.Effect<void>): Effect.Effect<Failure | undefined> =>
+    Effect.gen({ self: this }, function*() {
+      const asked = this.send(latestBlock)
+      const reply = yield* !this.isUp || this.hasTimedOut
+        ? Effect.raceFirst(asked, Effect.as(patience, timedOut))
+        : asked
+      const now = yield* uptime
+      const elapsed = now - this.checkedAt
+      this.checkedAt = now
+      this.checks++
+      this.hasTimedOut = false
+      if (reply._tag !== "Result") return reply._tag === "Failure" ? reply : failure(reply.error.reason)
+      const block = reply.value as RpcBlock
+      const isTrusted = this.isUp && canFollow(this.head!, block, elapsed) &&
+        now - this.#identifiedAt < identityInterval
+      const mismatch = isTrusted ? undefined : yield* this.#identify(block)
+      if (mismatch !== undefined) return mismatch
+      this.#height = Number(block.number)
+      if (block.hash !== this.head?.block.hash) {
+        const madeAt = Math.min(1_000 * Number(block.timestamp), yield* Clock.currentTimeMillis)
+        this.head = { block, number: this.#height, madeAt, seenAt: now }
+      }
+      return undefined
+    })
+
+  /** Repeats failed requests whose back-off is over. Otherwise a fault would show only while the node needs an answer. */
+  readonly repeatFailed: Effect.Effect<void> = Effect.flatMap(uptime, (now) => {
+    const due = [...this.#repeatable].filter(([kind]) => this.isUp && !this.health.backsOff(kind, now))
+    const repeat = (request: RpcRequest) => {
+      return Effect.flatMap(this.send(request), (reply) => isEmpty(reply) ? Effect.void : this.record(request, reply))
     }
-    return undefined
+    return Effect.forEach(due, ([, request]) => repeat(request), { concurrency: "unbounded", discard: true })
   })
 
   /** Notes the result of a check. */
@@ -175,7 +197,8 @@ export class Member {
       if (found !== chainId) return failure(`it is chain ${found}, not ${chainId}`)
       const code = contract && (yield* this.send({ method: "eth_getCode", params: [contract, "latest"] }))
       if (code?._tag === "Result" && code.value === "0x") {
-        return failure(`it is at block ${Number(number)}, and has no contract at ${contract}: it is syncing, or serves another chain`)
+        const finding = `it is at block ${Number(number)}, and has no contract at ${contract}`
+        return failure(`${finding}: it is syncing, or serves another chain`)
       }
       this.#identifiedAt = yield* uptime
       return undefined

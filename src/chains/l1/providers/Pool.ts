@@ -97,7 +97,8 @@ export class Pool {
   readonly any: Ask = (request) =>
     Effect.gen({ self: this }, function*() {
       const [block, withTransactions] = paramsOf(request)
-      if (request.method === latestBlock.method && block === "latest" && withTransactions !== true) return yield* this.latest
+      const isForHead = request.method === latestBlock.method && block === "latest" && withTransactions !== true
+      if (isForHead) return yield* this.latest
       const available = yield* this.available(request)
       const { otherChain } = this.members[0]!
       // The caller wants to find out which chain this is, and tells the user itself.

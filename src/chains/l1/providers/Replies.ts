@@ -85,7 +85,9 @@ export const paramsOf = ({ params }: RpcRequest): ReadonlyArray<unknown> => Arra
 /** The fields of a request's first parameter: a call, or a filter for logs. */
 const fieldsOf = (request: RpcRequest): Readonly<Record<string, unknown>> => Object(paramsOf(request)[0])
 
-const numberOf = (block: unknown): number | undefined => typeof block === "string" && /^0x[0-9a-f]{1,13}$/i.test(block) ? Number(block) : undefined
+const numberOf = (block: unknown): number | undefined => {
+  return typeof block === "string" && /^0x[0-9a-f]{1,13}$/i.test(block) ? Number(block) : undefined
+}
 
 /** The methods that read state, and the position of their block parameter. */
 const stateMethods: Readonly<Record<string, number>> = {
@@ -127,12 +129,23 @@ export const replyToResult = (request: RpcRequest, value: unknown): Reply =>
     : failure(`its answer to ${request.method} is ${value === null || value === undefined ? "empty" : "invalid"}`)
 
 /** Whether a result may only mean that the provider lacks something. */
-export const isEmpty = (reply: Reply): boolean => reply._tag === "Result" && (reply.value === null || reply.value === "0x")
+export const isEmpty = (reply: Reply): boolean => {
+  return reply._tag === "Result" && (reply.value === null || reply.value === "0x")
+}
 
 const anyOf = (...phrases: ReadonlyArray<string>): RegExp => new RegExp(phrases.join("|"), "i")
 
 /** How providers say that the plan or the key is the problem. */
-const limited = anyOf("rate.?limit", "too many requests", "quota", "credit", "capacity", "api.?key", "unauthori", "payment")
+const limited = anyOf(
+  "rate.?limit",
+  "too many requests",
+  "quota",
+  "credit",
+  "capacity",
+  "api.?key",
+  "unauthori",
+  "payment"
+)
 
 const reverted = anyOf("revert", "vm execution error")
 
@@ -159,7 +172,13 @@ const pruned = anyOf(
   "BlockOutOfRange"
 )
 
-const tooLarge = anyOf("range", "too (many|large|big|wide)", "more than", "response size", "max(imum)? .*(results|logs)")
+const tooLarge = anyOf(
+  "range",
+  "too (many|large|big|wide)",
+  "more than",
+  "response size",
+  "max(imum)? .*(results|logs)"
+)
 
 /** Whether an error is L1's refusal of a transaction. Each client has its own words for it. */
 const refusesTransaction = ({ code = 0, reason, status }: ProviderError): boolean =>
@@ -178,7 +197,11 @@ const isRefusal = ({ method }: RpcRequest, error: ProviderError): boolean => {
 /** Providers keep the state of at least so many blocks. Requests for older ones are judged apart. */
 export const recentBlocks = 40
 
-const causeOf = (request: RpcRequest, { code, reason, status }: ProviderError, head: number | undefined): FailureCause => {
+const causeOf = (
+  request: RpcRequest,
+  { code, reason, status }: ProviderError,
+  head: number | undefined
+): FailureCause => {
   if (limited.test(reason) || (status !== undefined && status !== 400 && status !== 413)) return "fault"
   const { from = head ?? 0, to = 0 } = blocksOf(request) ?? {}
   const readsState = request.method in stateMethods
@@ -191,6 +214,10 @@ const causeOf = (request: RpcRequest, { code, reason, status }: ProviderError, h
 /** @param head the number of the provider's newest block, as far as it is known */
 export const replyToError = (request: RpcRequest, error: ProviderError, head: number | undefined): Reply => {
   const { code, data, reason, status } = error
-  if (code !== undefined && isRefusal(request, error)) return { _tag: "Refusal", error: new L1Refuses({ reason, code, data }) }
-  return failure(code !== undefined && status !== undefined ? `HTTP status ${status}, ${reason}` : reason, causeOf(request, error, head))
+  if (code !== undefined && isRefusal(request, error))
+    return { _tag: "Refusal", error: new L1Refuses({ reason, code, data }) }
+  return failure(
+    code !== undefined && status !== undefined ? `HTTP status ${status}, ${reason}` : reason,
+    causeOf(request, error, head)
+  )
 }

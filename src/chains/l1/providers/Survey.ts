@@ -25,7 +25,7 @@ const shortWait = "4 seconds"
  */
 const lagOf = ({ head }: Member, others: ReadonlyArray<Member>, now: number): Failure | undefined => {
   if (head === undefined) return undefined
-  const ahead = others.flatMap((other) => other.head !== undefined && other.head.number > head.number ? [other.head] : [])
+  const ahead = others.flatMap((other) => other.head ?? []).filter(({ number }) => number > head.number)
   const standsStill = now - head.seenAt > mostBehind
   const isBehind = ahead.some(({ madeAt }) => standsStill || madeAt - head.madeAt > mostBehind)
   return isBehind ? failure(`it is at block ${head.number}, behind the other providers`) : undefined
@@ -44,11 +44,14 @@ export class Survey {
     Effect.gen({ self: this }, function*() {
       const oneIsUp = Latch.makeUnsafe(this.#members.some((member) => member.isUp && !members.includes(member)))
       const patience = Effect.andThen(oneIsUp.await, Effect.sleep(shortWait))
-      const read = (member: Member) => Effect.tap(member.readHead(patience), (failed) => failed ? Effect.void : oneIsUp.open)
+      const read = (member: Member) => {
+        return Effect.tap(member.readHead(patience), (failed) => failed ? Effect.void : oneIsUp.open)
+      }
       const failures = yield* Effect.forEach(members, read, { concurrency: "unbounded" })
       const now = yield* uptime
       const others = this.#members.filter(({ otherChain }) => otherChain === undefined)
       for (const [i, member] of members.entries()) yield* member.recordCheck(failures[i] ?? lagOf(member, others, now))
+      yield* Effect.forEach(members, ({ repeatFailed }) => repeatFailed, { concurrency: "unbounded", discard: true })
     })
 
   /** Checks the providers that are due, unless another request is doing so. */

@@ -11,11 +11,13 @@ export interface Clients {
   readonly client: PublicClient
   /** For requests about money. Compares the answers of all providers if there are several. */
   readonly witnesses: PublicClient
+  /** For the follower. Never answers from memory. */
+  readonly follower: PublicClient
 }
 
 export const makeClients = (
   chainId: number,
-  transports: { readonly any: Transport; readonly all: Transport }
+  transports: { readonly any: Transport; readonly all: Transport; readonly poll: Transport }
 ): Clients => {
   const chain = defineChain({
     id: chainId,
@@ -23,8 +25,10 @@ export const makeClients = (
     nativeCurrency: { name: "Ether", symbol: "ETH", decimals: 18 },
     rpcUrls: { default: { http: [] } }
   })
-  const clientOf = (transport: Transport): PublicClient => createPublicClient({ chain, transport, cacheTime: 0 }) as PublicClient
-  return { client: clientOf(transports.any), witnesses: clientOf(transports.all) }
+  const clientOf = (transport: Transport): PublicClient => {
+    return createPublicClient({ chain, transport, cacheTime: 0 }) as PublicClient
+  }
+  return { client: clientOf(transports.any), witnesses: clientOf(transports.all), follower: clientOf(transports.poll) }
 }
 
 const shortReason = (error: unknown): string => {
@@ -61,4 +65,6 @@ export const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
 export const Amount = Schema.BigInt.check(Schema.isGreaterThanOrEqualToBigInt(0n))
 
 /** Converts a provider's number to a JavaScript number. A missing one becomes NaN, which every schema refuses. */
-export const toNumber = (value: bigint | null | undefined): number => typeof value === "bigint" ? Number(value) : Number.NaN
+export const toNumber = (value: bigint | null | undefined): number => {
+  return typeof value === "bigint" ? Number(value) : Number.NaN
+}

@@ -10,7 +10,12 @@ import type { L1, L1Block, L1Unavailable } from "../L1.ts"
 import type { Office } from "../Office.ts"
 import { Amount, ask, askOptional, Count, toNumber, unavailable } from "./Clients.ts"
 
-const BlockAnswer = Schema.Struct({ number: Count, hash: Bytes32, timestamp: Amount, parentHash: Schema.optional(Bytes32) })
+const BlockAnswer = Schema.Struct({
+  number: Count,
+  hash: Bytes32,
+  timestamp: Amount,
+  parentHash: Schema.optional(Bytes32)
+})
 
 const toBlock = ({ hash, number, parentHash, timestamp }: Block<bigint, false, "latest">): L1Block => {
   return BlockAnswer.make({ number: toNumber(number), hash, timestamp, parentHash })
@@ -32,7 +37,10 @@ class BlockTimes {
       return time === undefined ? log : { ...log, blockTimestamp: time }
     })
     const timed = addTimes((blockNumber) => ask("eth_getBlockByNumber", () => client.getBlock({ blockNumber })))(known)
-    return Effect.tap(timed, (all) => Effect.sync(() => all.forEach((log) => this.note(log.blockHash!, log.blockTimestamp))))
+    return Effect.tap(
+      timed,
+      (all) => Effect.sync(() => all.forEach((log) => this.note(log.blockHash!, log.blockTimestamp)))
+    )
   }
 }
 

@@ -64,7 +64,15 @@ const signalAt = (
       deployless: true,
       allowFailure: false
     })
-    return { epoch: BigInt(epoch), multiplier, flagged, minUpdates: BigInt(minUpdates), registered, reputation, updates }
+    return {
+      epoch: BigInt(epoch),
+      multiplier,
+      flagged,
+      minUpdates: BigInt(minUpdates),
+      registered,
+      reputation,
+      updates
+    }
   })
 
 export const makeVault = (
@@ -74,7 +82,10 @@ export const makeVault = (
   const vault = { address: options.vault, abi: rewardVaultAbi } as const
   return {
     creditOf: (account) =>
-      ask("RewardVault.creditOf", async () => Wei.make(await witnesses.readContract({ ...vault, functionName: "creditOf", args: [account] }))),
+      ask(
+        "RewardVault.creditOf",
+        async () => Wei.make(await witnesses.readContract({ ...vault, functionName: "creditOf", args: [account] }))
+      ),
     balances: (block) => balances(options, block),
     reputationOf: (account) =>
       ask("RewardVault.reputationOf", async () => {

@@ -16,13 +16,14 @@ import { storedPending, storedRemoved } from "./Stored.ts"
 /** How often to check a pending transaction when there is no new L1 block. It is longer than a slot. */
 const pendingInterval = 15_000
 /** How often to check for a removed transaction when nothing hints at a reorganisation. */
-const quietInterval = 60_000
+const quietInterval = 5 * 60_000
 /** How often to check the balance while nothing is sent. */
 const balanceInterval = 10 * 60_000
 
 /** Whether L1 has only grown since a recent look, as far as the view shows. */
-const isQuietSince = (look: Look, { block, tip }: Rollup, now: number): boolean =>
+const isQuietSince = (look: Look, { block, reorganisations, tip }: Rollup, now: number): boolean =>
   (block.number > look.block.number || block.hash === look.block.hash) &&
+  reorganisations === look.reorganisations &&
   tip.hash === look.tip.hash &&
   Math.abs(now - look.at) < quietInterval
 
@@ -72,7 +73,7 @@ const bringForward = (sender: Sender, outgoing: Outgoing, account: AccountFacts,
 /** Asks L1, and performs a step if there is a transaction. Returns whether there is one. */
 const look = Effect.fnUntraced(function*(sender: Sender, pending: Outgoing | undefined, news: OutboxNews, overdue: boolean) {
   const { l1, memory, view } = sender
-  const { block, tip } = yield* view.present
+  const { block, reorganisations, tip } = yield* view.present
   const at = yield* Clock.currentTimeMillis
   const checksBalance = Math.abs(at - (memory.balanceCheckedAt ?? -Infinity)) >= balanceInterval
   const known = pending !== undefined || checksBalance ? yield* readAccount(sender) : undefined
@@ -82,7 +83,7 @@ const look = Effect.fnUntraced(function*(sender: Sender, pending: Outgoing | und
   const outgoing = removed ?? pending
   const includedIn = outgoing &&
     (yield* bringForward(sender, outgoing, known ?? (yield* readAccount(sender)), news, overdue))
-  memory.lastLook = removed === undefined ? { at, block, tip, pending: pending?.newest.hash, includedIn } : undefined
+  memory.lastLook = removed === undefined ? { at, block, tip, reorganisations, pending: pending?.newest.hash, includedIn } : undefined
   return outgoing !== undefined
 })
 

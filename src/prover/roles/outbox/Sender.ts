@@ -19,6 +19,7 @@ export interface Look {
   readonly at: number
   readonly block: Rollup["block"]
   readonly tip: Rollup["tip"]
+  readonly reorganisations: number
   /** The newest variant of the pending transaction. */
   readonly pending: TransactionHash | undefined
   /** The L1 block that had included that transaction. */
