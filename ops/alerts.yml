@@ -130,6 +130,14 @@ groups:
           summary: "The database does not work: its disk is full, or Postgres is down. The node sends nothing that it could not record first."
           description: "Mend what the reason names. Nothing is lost, and the node goes on by itself."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumRowUnreadable
+        expr: "lignum_condition{code=\"RowUnreadable\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A row of the database cannot be read. The node leaves it out, and makes or fetches again what it held."
+          description: "If hosts of several versions use the database, bring all to the newest. Else check its disk. What the row held is made or fetched again where it is needed."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumL1Unavailable
         expr: "lignum_condition{code=\"L1Unavailable\"} == 1"
         labels:
@@ -297,14 +305,6 @@ groups:
         annotations:
           summary: "The account that pays for L1's gas can soon pay for no more updates."
           description: "Send ether to ACCOUNT."
-          runbook_url: "http://{{ $labels.instance }}/"
-      - alert: LignumRowUnreadable
-        expr: "lignum_condition{code=\"RowUnreadable\"} == 1"
-        labels:
-          severity: warning
-        annotations:
-          summary: "A row of the database cannot be read. The node leaves it out, and makes or fetches again what it held."
-          description: "If hosts of several versions use the database, bring all to the newest. Else check its disk. What the row held is made or fetched again where it is needed."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumStoredTransactionForeign
         expr: "lignum_condition{code=\"StoredTransactionForeign\"} == 1"

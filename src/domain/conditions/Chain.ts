@@ -1,0 +1,95 @@
+/**
+ * Conditions of L1, its providers and the rollup's contracts.
+ */
+import { Schema } from "effect"
+import { BlockNumber } from "../Amount.ts"
+import { Address } from "../Hash.ts"
+import { Difference, explainDifference } from "../contracts/Audit.ts"
+import { kind } from "./Kind.ts"
+
+export const chainConditions = {
+  L1Unavailable: kind({
+    severity: "blocking",
+    meaning:
+      "L1 does not answer, refuses some kind of request, or shows no new block for ten minutes. The node proves the blocks that it knows, and settles nothing.",
+    facts: { reason: Schema.String },
+    message: ({ reason }) => reason,
+    cure: () => "Check the L1 provider and its limits, or configure another one. The node keeps asking."
+  }),
+  L1Unreadable: kind({
+    severity: "blocking",
+    meaning: "L1 does not show the contracts' events, or shows events that this version does not know. The node keeps its last view of L1.",
+    facts: { failure: Schema.String },
+    message: ({ failure }) => `the contracts' events on L1 cannot be read: ${failure}`,
+    cure: () => "Check that the contracts' addresses are right and that this version of lignum is made for them."
+  }),
+  CertificateInvalid: kind({
+    severity: "blocking",
+    meaning: "The registry took checkpoints whose certificates fail this node's check (CP-2).",
+    facts: { checkpoints: Schema.Array(BlockNumber) },
+    message: ({ checkpoints }) => `L1 registered checkpoints whose certificates do not hold: ${checkpoints.join(", ")}`,
+    cure: () => "Stop settling, and ask the rollup's operators: the registry or this node is wrong about who validates."
+  }),
+  ClockOff: kind({
+    severity: "warning",
+    meaning: "This machine's clock is wrong, by L1's blocks and by other provers. They ignore what the node announces.",
+    /** In seconds, and negative where the clock is ahead. */
+    facts: { behind: Schema.Int },
+    message: ({ behind }) => `this machine's clock is about ${Math.abs(behind)} s ${behind > 0 ? "behind" : "ahead of"} L1's and those of other provers`,
+    cure: () => "Set the clock, and keep it set: `timedatectl set-ntp true` on most systems. If it is right, check that the L1 provider is in sync."
+  }),
+  MoneyDiffers: kind({
+    severity: "blocking",
+    meaning: "Balances or credits on L1 are not what events and rules say (RW-5, RW-7).",
+    facts: { differences: Schema.Array(Difference) },
+    message: ({ differences }) => differences.map(explainDifference).join("; "),
+    cure: () => "Stop settling, and report it with the log: the contracts, L1's answers or this node are wrong about money."
+  }),
+  SuccessorNamed: kind({
+    severity: "warning",
+    meaning: "The validators named a contract that replaces the state update (ST-10). The node follows it by itself.",
+    /** `dueAt` is an L1 time in seconds. */
+    facts: { contract: Address, dueAt: Schema.BigIntFromString, takesProofs: Schema.Boolean },
+    message: ({ contract, dueAt, takesProofs }) =>
+      `the validators replace the state update by ${contract}, from ${new Date(1_000 * Number(dueAt)).toISOString()} on; it ` +
+      (takesProofs ? "takes this node's proofs" : "does not take this node's proofs"),
+    cure: ({ takesProofs }) =>
+      takesProofs
+        ? "Ask the rollup's team what changes. The node follows the new contract by itself. Until then, the validators can withdraw it."
+        : "Ask the rollup's team for the proving keys and the version of lignum that the new contract needs, and install them before that time.",
+    usualCure:
+      "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs, get the new proving keys and the new addresses file, and restart with both once it takes office."
+  }),
+  ProofsNotTaken: kind({
+    severity: "blocking",
+    meaning: "The state update has no verifier for this node's proofs (ST-10, ST-11).",
+    facts: { system: Schema.String },
+    message: ({ system }) =>
+      `the state update on L1 does not take this node's ${system} proofs: the validators switched the verifier off, or it has other keys`,
+    cure: () => "Ask the rollup's team which proving keys and which version of lignum to use. Until then, this node settles nothing."
+  }),
+  ProofRefused: kind({
+    severity: "blocking",
+    meaning: "L1 refuses the proof of an update that consists of proofs which this node accepts (ST-3). The node tries again with further blocks.",
+    facts: { system: Schema.String, subject: Schema.String },
+    message: ({ subject, system }) => `L1 refuses the ${system} proof of ${subject}, although this node accepts the proof of each block`,
+    cure: () =>
+      "Compare the rollup's own proof system with its verifier on L1: docs/proof-systems.md says what both must agree on. Until then, this node settles nothing."
+  }),
+  ProviderFailing: kind({
+    severity: "warning",
+    meaning: "One of the L1 providers has failed for a minute. The node asks the others.",
+    facts: { provider: Schema.String, reason: Schema.String },
+    about: "provider",
+    message: ({ provider, reason }) => `the L1 provider ${provider} fails: ${reason}`,
+    cure: () => "Check its limits, or name another one in l1.url. The node asks the others meanwhile, if there are any."
+  }),
+  ProvidersDisagree: kind({
+    severity: "blocking",
+    meaning: "L1 providers answer a question about money differently, as of the same block. The node signs nothing until they agree.",
+    facts: { providers: Schema.Array(Schema.String), question: Schema.String },
+    about: "question",
+    message: ({ providers, question }) => `the L1 providers ${providers.join(" and ")} answer ${question} differently; nothing is signed until they agree`,
+    cure: () => "Find out which provider is wrong, for instance with a block explorer, and take it out of l1.url."
+  })
+} as const

@@ -1,0 +1,34 @@
+/**
+ * The form of a row in the table of conditions.
+ */
+import { Schema } from "effect"
+
+/**
+ * What a condition does to the node:
+ * - `fatal`: waiting cannot cure it, so the node does not start
+ * - `blocking`: the node cannot prove or cannot settle
+ * - `warning`: the node works, but the operator should act
+ */
+export const Severity = Schema.Literals(["fatal", "blocking", "warning"])
+export type Severity = typeof Severity.Type
+
+/** A row of the table. */
+export interface Kind<Facts extends Schema.Struct.Fields = Schema.Struct.Fields> {
+  readonly severity: Severity
+  /** The condition in general, as a sentence for the documents. */
+  readonly meaning: string
+  readonly facts: Facts
+  /** The fact that tells apart alarms of this kind that are on at the same time. Without it, there is one at a time. */
+  readonly about?: string
+  /** Says in one sentence, without a full stop, what is the matter now. */
+  message(facts: Schema.Struct.Type<Facts>): string
+  /** Tells the operator what to do. Commands are in backticks. */
+  cure(facts: Schema.Struct.Type<Facts>): string
+  /** The cure for the documents, if it depends on the facts. */
+  readonly usualCure?: string
+}
+
+export const kind = <const Facts extends Schema.Struct.Fields>(row: Kind<Facts> & { readonly about?: keyof Facts }): Kind<Facts> => row
+
+/** The flags that name the node's configuration, for the command in a cure. */
+export const Flags = Schema.Array(Schema.String)

@@ -1,0 +1,98 @@
+/**
+ * Conditions of a node's account and its transactions.
+ */
+import { Schema } from "effect"
+import { ether } from "../Ether.ts"
+import { Address, TransactionHash } from "../Hash.ts"
+import { alarmingHolds, explainHold } from "../outbox/Activity.ts"
+import { kind } from "./Kind.ts"
+
+export const sendingConditions = {
+  BudgetSpent: kind({
+    severity: "blocking",
+    meaning: "The next transaction could cost more than is left of the operator's budget for 24 hours.",
+    facts: alarmingHolds.BudgetSpent,
+    message: (facts) => explainHold({ _tag: "BudgetSpent", ...facts }),
+    cure: () => "If the costs are fair, raise settling.dailyBudget. Else look up on L1 what the transactions were paid."
+  }),
+  GasTooDear: kind({
+    severity: "blocking",
+    meaning: "Gas has cost more than the operator's limit for 20 minutes. L1 reverts blocks that are not settled in time.",
+    facts: alarmingHolds.GasTooDear,
+    message: (facts) => explainHold({ _tag: "GasTooDear", ...facts }),
+    cure: () => "Wait until gas is cheaper, or raise settling.maxFeePerGas or settling.maxPriorityFeePerGas. Blocks that are not settled in time are reverted."
+  }),
+  RepeatedReverts: kind({
+    severity: "warning",
+    meaning: "L1 reverted several transactions of a kind in a row. The node backs off from that kind.",
+    facts: alarmingHolds.RepeatedReverts,
+    about: "kind",
+    message: (facts) => explainHold({ _tag: "RepeatedReverts", ...facts }),
+    cure: () => "Look up on L1 why the transactions were reverted, and check that the node's version and configuration are the rollup's."
+  }),
+  ForeignTransaction: kind({
+    severity: "blocking",
+    meaning: "A transaction that the node did not send has been on its way from the node's account for ten minutes. The node waits for it.",
+    facts: alarmingHolds.ForeignTransaction,
+    message: (facts) => explainHold({ _tag: "ForeignTransaction", ...facts }),
+    cure: () => "Send that transaction again at a higher fee, or cancel it, with the wallet that sent it. Use another account for other purposes."
+  }),
+  NonceUnexplained: kind({
+    severity: "blocking",
+    meaning: "L1 says that a nonce is used, and does not show by which transaction. Until it does, the node's own one may still be valid.",
+    facts: alarmingHolds.NonceUnexplained,
+    message: (facts) => explainHold({ _tag: "NonceUnexplained", ...facts }),
+    cure: () => "Check the account's nonce at another L1 provider. Name at least two providers in l1.url, so that the node compares them."
+  }),
+  TransactionRefused: kind({
+    severity: "blocking",
+    meaning: "L1 has not taken a transaction of the node for ten minutes.",
+    facts: alarmingHolds.TransactionRefused,
+    message: (facts) => explainHold({ _tag: "TransactionRefused", ...facts }),
+    cure: () => "Mend what L1 names, or add another L1 provider to l1.url."
+  }),
+  TransactionTooLarge: kind({
+    severity: "blocking",
+    meaning: "Even the smallest update has more bytes than L1's mempools take.",
+    facts: alarmingHolds.TransactionTooLarge,
+    message: (facts) => explainHold({ _tag: "TransactionTooLarge", ...facts }),
+    cure: () => "Tell the rollup's team: its proof system must make smaller proofs for L1, or its checkpoints must be closer together."
+  }),
+  SignatureMissing: kind({
+    severity: "blocking",
+    meaning: "The remote signer has given no signature for a minute. The node keeps proving, and sends nothing new.",
+    facts: alarmingHolds.SignatureMissing,
+    message: (facts) => explainHold({ _tag: "SignatureMissing", ...facts }),
+    cure: () => "Check that the remote signer in `l1.signer` runs, has the account's key, and is set to L1's chain id. The node keeps asking."
+  }),
+  StoredTransactionUnreadable: kind({
+    severity: "blocking",
+    meaning: "The database has a transaction that cannot be read. L1 may still include it, so the node signs nothing else until L1 has used its nonce.",
+    facts: alarmingHolds.StoredTransactionUnreadable,
+    message: (facts) => explainHold({ _tag: "StoredTransactionUnreadable", ...facts }),
+    cure: () => "Restore the row from a copy of the database. Or use up the nonce: send an empty transaction with it from the node's account, with any wallet."
+  }),
+  AccountEmpty: kind({
+    severity: "blocking",
+    meaning: "The account cannot pay for the gas of the next transaction. The node keeps proving, and other provers may settle its proofs.",
+    facts: alarmingHolds.AccountEmpty,
+    message: (facts) => `the next transaction waits: ${explainHold({ _tag: "AccountEmpty", ...facts })}`,
+    cure: () => "Send ether to the node's account. `lignum balance` shows its address."
+  }),
+  AccountLow: kind({
+    severity: "warning",
+    meaning: "The account that pays for L1's gas can soon pay for no more updates.",
+    /** The balance is in wei. */
+    facts: { account: Address, balance: Schema.BigIntFromString, updates: Schema.Int },
+    message: ({ account, balance, updates }) => `the account ${account} has ${ether(balance)} left, enough for the gas of about ${updates} updates`,
+    cure: ({ account }) => `Send ether to ${account}.`
+  }),
+  StoredTransactionForeign: kind({
+    severity: "warning",
+    meaning: "The database has a transaction that this node did not sign. The node does not send it.",
+    facts: { hash: TransactionHash, reason: Schema.String },
+    about: "hash",
+    message: ({ hash, reason }) => `the database has a transaction that this node did not sign (${hash}): ${reason}; it is not sent`,
+    cure: () => "Find out who can write to the node's database, and change its password. Restart the node to end this alarm."
+  })
+} as const

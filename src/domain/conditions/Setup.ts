@@ -1,0 +1,144 @@
+/**
+ * Conditions of a node's configuration and its machine. The checks at its start find them.
+ */
+import { Schema } from "effect"
+import { Address } from "../Hash.ts"
+import { shellCommand } from "../ShellCommand.ts"
+import { Flags, kind } from "./Kind.ts"
+
+export const setupConditions = {
+  ChainDiffers: kind({
+    severity: "fatal",
+    meaning: "An L1 provider serves another chain than that of the rollup's contracts.",
+    facts: { provider: Schema.String, found: Schema.Int, expected: Schema.Int },
+    message: ({ expected, found, provider }) => `the L1 provider ${provider} serves chain ${found}, and the rollup's contracts are on chain ${expected}`,
+    cure: ({ expected }) => `Name a provider of chain ${expected} in \`l1.url\`.`
+  }),
+  ContractsMissing: kind({
+    severity: "fatal",
+    meaning: "L1 has no contracts at the addresses in the rollup's `join.json`. It is that of an earlier deployment, or the L1 provider is not in sync.",
+    facts: { problem: Schema.String },
+    message: ({ problem }) => problem,
+    cure: () => "Get the rollup's current `join.json`. If you have it, name another provider in `l1.url`."
+  }),
+  ContractsDiffer: kind({
+    severity: "fatal",
+    meaning: "The contracts on L1 have other parameters than the configuration, or belong to another rollup.",
+    facts: { difference: Schema.String },
+    message: ({ difference }) => `the contracts on L1 are not those of the configuration: ${difference}`,
+    cure: () => "Get the rollup's current `join.json`, and remove `rollup` from the configuration: `join.json` has the right values."
+  }),
+  AccountShared: kind({
+    severity: "fatal",
+    meaning: "Another node on this machine sends transactions from the same L1 account. They would take each other's nonces.",
+    facts: { account: Address },
+    message: ({ account }) => `another node on this machine sends transactions from ${account}, the account of this one`,
+    cure: () => "Stop that node, or name the key of another account in `l1.keyFile`."
+  }),
+  LedgerForeign: kind({
+    severity: "fatal",
+    meaning: "The ledger and the contracts on L1 belong to different rollups: they begin with different blocks.",
+    facts: { ledger: Schema.String },
+    message: ({ ledger }) => `the ledger at ${ledger} belongs to another rollup than the contracts on L1: it has another first block`,
+    cure: () => "Name this rollup's ledger in `ledger.url`."
+  }),
+  HashingUnprovable: kind({
+    severity: "fatal",
+    meaning: "The ledger has keccak headers, and the rollup's proof systems are circuits, which prove only Poseidon2 headers.",
+    facts: { systems: Schema.Array(Schema.String) },
+    message: ({ systems }) => `the ledger has keccak headers, and ${systems.join(" and ")} can prove only Poseidon2 headers`,
+    cure: () => "Tell the rollup's team: L1 needs the verifier of a proof system that is a command or a library."
+  }),
+  KeysMissing: kind({
+    severity: "fatal",
+    meaning: "The node has nothing to prove with.",
+    facts: {},
+    message: () => "the node has no proof system",
+    cure: () => "Set `proving.keys` to the folder of the rollup's proving keys."
+  }),
+  KeysForeign: kind({
+    severity: "fatal",
+    meaning: "The proving keys do not match the contracts' verifying keys, so L1 would refuse every proof.",
+    facts: { keys: Schema.String, contracts: Schema.String },
+    message: ({ contracts, keys }) => `${keys} do not match the contracts in ${contracts}, and L1 would refuse every proof`,
+    cure: () => "Set `proving.keys` to the keys of that deployment."
+  }),
+  KeysUnfit: kind({
+    severity: "fatal",
+    meaning: "The proving keys are for development, and this rollup is not.",
+    facts: { keys: Schema.String, reason: Schema.String },
+    message: ({ keys, reason }) => `the keys in ${keys} cannot be used: ${reason}`,
+    cure: () => "Set `proving.keys` to keys from a ceremony."
+  }),
+  HintsNotAuthorised: kind({
+    severity: "fatal",
+    meaning: "The prover's account has not authorised this node's hints, so other provers would refuse them.",
+    facts: { account: Address, flags: Flags },
+    message: ({ account }) => `the account ${account} has not authorised this node's hints`,
+    cure: ({ flags }) => `Run ${shellCommand("lignum", "authorise", ...flags)}, and put the signature into \`l1.prover.authorisation\`.`
+  }),
+  DataForeign: kind({
+    severity: "fatal",
+    meaning: "The data folder belongs to another rollup, such as one that was deployed before this one.",
+    facts: { data: Schema.String },
+    message: ({ data }) => `${data} has a prover's data of another rollup`,
+    cure: ({ data }) => `Run ${shellCommand("mv", data, `${data}.old`)}, or set \`data\` to a new folder.`
+  }),
+  FileUnusable: kind({
+    severity: "fatal",
+    meaning: "A file that the node needs is missing or damaged, or other users may read a secret in it.",
+    /** The cure is that of the file's reader. */
+    facts: { problem: Schema.String, cure: Schema.String },
+    message: ({ problem }) => problem,
+    cure: ({ cure }) => cure,
+    usualCure: "Do what the message says, such as `chmod 600 FILE`, or restore the file from a copy."
+  }),
+  PortUnusable: kind({
+    severity: "fatal",
+    meaning: "The node cannot listen on one of its ports, usually because another program does.",
+    facts: { port: Schema.Int, field: Schema.String, reason: Schema.String },
+    message: ({ port, reason }) => reason.includes("EADDRINUSE") ? `port ${port} is in use` : `the node cannot listen on port ${port} (${reason})`,
+    cure: ({ field }) => `Stop any process that uses the port, or choose another one in \`${field}\` (0 picks a free one).`
+  }),
+  DatabaseRefuses: kind({
+    severity: "fatal",
+    meaning: "The hosts' Postgres refuses the user, lacks the database or a trusted certificate, or is behind a pooler that shares sessions.",
+    facts: { url: Schema.String, reason: Schema.String },
+    message: ({ reason, url }) => `cannot use the database ${url}: ${reason}`,
+    cure: () => "Check the URL in `cluster.database` or `--join`, and see docs/postgres.md."
+  }),
+  NotRegistered: kind({
+    severity: "warning",
+    meaning: "The prover is not registered on L1. It gets no turns (ST-6), and other provers ignore its hints (OC-3).",
+    facts: { account: Address, flags: Flags },
+    message: ({ account }) => `the prover ${account} is not registered on L1: it gets no turns, and other provers ignore its hints`,
+    cure: ({ flags }) => `Run ${shellCommand("lignum", "register", ...flags)}. This locks a bond.`
+  }),
+  EarningsElsewhere: kind({
+    severity: "warning",
+    meaning: "L1 does not pay out the prover's rewards to the address in `l1.earnings`, by default the prover's account (RW-5).",
+    /** `payee` is the address that L1 pays them out to. */
+    facts: { account: Address, payee: Address, earnings: Address, flags: Flags },
+    message: ({ earnings, payee }) => `L1 pays out the prover's rewards to ${payee}, and not to ${earnings}`,
+    cure: ({ account, flags, payee }) =>
+      payee === account
+        ? `Run ${shellCommand("lignum", "register", ...flags)}, which names the address on L1.`
+        : `If ${payee} is yours, set \`l1.earnings\` to it: only it can name another address. Otherwise the prover's key was stolen: use a new one.`,
+    usualCure: "Run `lignum register --config FILE`, which names the address on L1."
+  }),
+  PeersUnreachable: kind({
+    severity: "warning",
+    meaning: "None of the peers in `gossip.bootstrap` can be reached. The node keeps dialling them, and shares with the other peers that it knows.",
+    facts: { peers: Schema.Array(Schema.String) },
+    message: ({ peers }) => `no peer in gossip.bootstrap can be reached: ${peers.join(", ")}`,
+    cure: () => "Check this machine's network, and name provers that are running in `gossip.bootstrap`."
+  }),
+  DiskLow: kind({
+    severity: "warning",
+    meaning: "The disk of the data folder has less than 1 GB left.",
+    /** `free` is in bytes. */
+    facts: { folder: Schema.String, free: Schema.Int },
+    message: ({ folder, free }) => `the disk of ${folder} has ${Math.floor(free / 1e6)} MB left`,
+    cure: ({ folder }) => `Free at least 1 GB on the disk of ${folder}.`
+  })
+} as const

@@ -1,0 +1,119 @@
+/**
+ * Conditions of a node's roles, its jobs, the ledger and the database.
+ */
+import { Schema } from "effect"
+import { BlockNumber } from "../Amount.ts"
+import { WitnessFileRef } from "../BlockWitness.ts"
+import { shellCommand } from "../ShellCommand.ts"
+import { kind } from "./Kind.ts"
+
+export const workConditions = {
+  SettlingStalled: kind({
+    severity: "blocking",
+    meaning: "Checkpoints wait, nothing brings the next update closer, and no other alarm explains it.",
+    facts: { tip: BlockNumber, reason: Schema.String, cure: Schema.String },
+    message: ({ reason, tip }) => `checkpoints wait, and the tip stays at block ${tip}: ${reason}`,
+    cure: ({ cure }) => cure,
+    usualCure: "Do what the alarm says. It names what the node waits for."
+  }),
+  JobQuarantined: kind({
+    severity: "blocking",
+    meaning: "The node has given up a job, and the tip cannot pass its block without it.",
+    facts: { job: Schema.String, subject: Schema.String, failure: Schema.String },
+    message: ({ failure, subject }) => `${subject} is quarantined, and the tip cannot pass it: ${failure}`,
+    cure: ({ job }) => `Fix what the failure names, and run ${shellCommand("lignum", "jobs", "retry", job)}.`
+  }),
+  RoleFailing: kind({
+    severity: "blocking",
+    meaning: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures.",
+    facts: { role: Schema.String, failure: Schema.String },
+    about: "role",
+    message: ({ failure, role }) => `the ${role} fails again and again: ${failure}`,
+    cure: () => "Mend what the failure names. The node keeps restarting the role, and its other roles run."
+  }),
+  StepFailing: kind({
+    severity: "warning",
+    meaning: "A step that the node repeats has failed for a minute.",
+    facts: { step: Schema.String, failure: Schema.String },
+    about: "step",
+    message: ({ failure, step }) => `the node cannot ${step}: ${failure}`,
+    cure: () => "Fix what the failure names. The node keeps trying."
+  }),
+  ProverFailing: kind({
+    severity: "blocking",
+    meaning: "A host fails at every proof. It gets jobs less and less often.",
+    facts: { failures: Schema.Int, failure: Schema.String },
+    message: ({ failure, failures }) => `this host failed to prove ${failures} times in a row: ${failure}`,
+    cure: () => "Check this host's memory and disk, its proving keys, and the external prover if it has one. The host keeps trying."
+  }),
+  CheckpointTooFar: kind({
+    severity: "blocking",
+    meaning: "Checkpoints are further apart than an update and its ancestry proof reach, so no update is possible (ST-2).",
+    facts: { system: Schema.String, distance: Schema.Int, maxBlocks: Schema.Int, maxHeaders: Schema.Int },
+    message: ({ distance, maxBlocks, maxHeaders, system }) =>
+      `a checkpoint is ${distance} blocks away, and an update of ${system} reaches ${maxBlocks} blocks and ${maxHeaders} headers`,
+    cure: () => "Raise `settling.maxBlocks` or the proof system's `maxHeaders`, or have the rollup lower its `checkpointInterval`."
+  }),
+  JobsStuck: kind({
+    severity: "warning",
+    meaning: "No host that proves for this operator can do some of the jobs.",
+    /** `missing` tells what the first job needs. */
+    facts: { jobs: Schema.Int, first: Schema.String, missing: Schema.String },
+    message: ({ first, jobs, missing }) => `no host can do ${first}${jobs === 1 ? "" : ` and ${jobs - 1} other jobs`}: ${missing}`,
+    cure: () => "Start a host that has what is missing. `lignum jobs list` shows the jobs."
+  }),
+  LedgerUnavailable: kind({
+    severity: "blocking",
+    meaning:
+      "The ledger does not answer, gives invalid answers, or lacks a block that L1 has a checkpoint of. The node proves and settles the blocks that it has.",
+    facts: { reason: Schema.String, invalid: Schema.optionalKey(Schema.Boolean) },
+    message: ({ invalid, reason }) => `the ledger ${invalid ? "gives an invalid answer" : "does not answer"}: ${reason}`,
+    cure: ({ invalid }) =>
+      invalid
+        ? "Check that `ledger` in the configuration names a ledger, and tell the rollup's team: `lignum check ledger URL` shows what to correct."
+        : "See that consensus runs, and that `ledger` in the configuration names it. The node goes on by itself once it answers.",
+    usualCure:
+      "See that consensus runs, and that `ledger` in the configuration names it. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
+  }),
+  WitnessTooLarge: kind({
+    severity: "blocking",
+    meaning: "The ledger's answer with a block's witness has more than 16 MiB. The node cannot prove that block, and asks again every five minutes.",
+    /** `limit` is in bytes. */
+    facts: { block: BlockNumber, limit: Schema.Int },
+    message: ({ block, limit }) => `the ledger's answer with the witness of block ${block} has more than ${limit} bytes`,
+    cure: () => "Ask the rollup's team to serve the large part of the witness as a file, at `GET /witness-file`: docs/ledger.md shows how."
+  }),
+  WitnessFileTooLarge: kind({
+    severity: "blocking",
+    meaning: "A block's witness file is larger than the node's limit. The node does not download it, and quarantines the job.",
+    /** `size` is in bytes, `limit` in MiB. */
+    facts: { block: BlockNumber, size: Schema.Int, limit: Schema.Int },
+    message: ({ block, limit, size }) => `the witness file of block ${block} has ${size} bytes, and \`ledger.maxWitnessFile\` allows ${limit} MiB`,
+    cure: () => "Raise `ledger.maxWitnessFile` if the disk has room, restart the node, and run `lignum jobs retry` for the block's job."
+  }),
+  WitnessFileDiffers: kind({
+    severity: "blocking",
+    meaning: "The ledger sent a witness file with another size or hash than the witness names. The node refuses the file, and the job's attempt fails.",
+    facts: { block: BlockNumber, expected: WitnessFileRef, found: WitnessFileRef },
+    message: ({ block, expected, found }) =>
+      `the witness file of block ${block} must have ${expected.size} bytes with the SHA-256 ${expected.sha256}, ` +
+      `but the ledger sent ${found.size > expected.size ? "at least " : ""}${found.size} bytes with ${found.sha256}`,
+    cure: () => "Tell the rollup's team, and check any proxy in front of the ledger. If the job is quarantined by then, run `lignum jobs retry`."
+  }),
+  DatabaseUnavailable: kind({
+    severity: "blocking",
+    meaning: "The database does not work: its disk is full, or Postgres is down. The node sends nothing that it could not record first.",
+    facts: { reason: Schema.String },
+    message: ({ reason }) => `the database does not work: ${reason}`,
+    cure: () => "Mend what the reason names. Nothing is lost, and the node goes on by itself."
+  }),
+  RowUnreadable: kind({
+    severity: "warning",
+    meaning: "A row of the database cannot be read. The node leaves it out, and makes or fetches again what it held.",
+    facts: { table: Schema.String, key: Schema.String, reason: Schema.String },
+    about: "table",
+    message: ({ key, reason, table }) => `the row ${key} of the database's table ${table} cannot be read: ${reason}; the node goes on without it`,
+    cure: () =>
+      "If hosts of several versions use the database, bring all to the newest. Else check its disk. What the row held is made or fetched again where it is needed."
+  })
+} as const
