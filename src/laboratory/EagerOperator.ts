@@ -1,6 +1,7 @@
 /**
- * An operator that settles every block at once and at any cost, and polls seldom. It serves tests and benchmarks of one mechanism, which
- * hours of virtual time must not make slow. What a real node earns or survives shows only with the defaults of `Simulation.ts`.
+ * An operator that settles every block at once and at any cost, and polls seldom. It serves tests and
+ * benchmarks of one mechanism, which hours of virtual time must not make slow. What a real node earns
+ * or survives shows only with the defaults of `Simulation.ts`.
  */
 import type { OperatorSettings } from "./OperatorSettings.ts"
 import * as Simulation from "./Simulation.ts"

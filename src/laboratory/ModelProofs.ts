@@ -88,6 +88,8 @@ export interface ModelProofsOptions {
   readonly mergeTime?: Duration.Duration
   /** The most blocks that one merge adds to a proof. Undefined: it only merges two proofs. */
   readonly maxAppended?: number
+  /** How long a proof may hang. Default: as for a proof system that names no limit. */
+  readonly timeLimit?: Duration.Duration
   /** How long one link of an ancestry proof takes. */
   readonly linkTime: Duration.Duration
   /** By how much a proof may take longer, by chance: 0.1 for up to a tenth. */
@@ -170,6 +172,7 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
     mergeWork: mergeTime !== undefined,
     updateWork: mergeTime !== undefined,
     maxLeaves: options.maxLeaves,
+    ...(options.timeLimit === undefined ? {} : { timeLimit: options.timeLimit }),
     ...(mergeTime === undefined ? {} : { maxHeaders: 256 }),
     proveBlock: Effect.fnUntraced(function*(witness, account, onProgress) {
       const { header, parent } = witness

@@ -1,6 +1,6 @@
 /**
- * The settings of a simulated node: those of a real node whose configuration has only the required fields, and what a simulation
- * changes of them.
+ * The settings of a simulated node: those of a real node whose configuration has only the required
+ * fields, and what a simulation changes of them.
  */
 import { Context, type Duration, Effect, Layer, Option, Ref, Schema, Struct } from "effect"
 import { ProverGas } from "../domain/Amount.ts"

@@ -19,15 +19,24 @@ describe("plans", () => {
   })
 
   test("one that names an unknown prover is refused", () => {
-    assert.throws(() => Schema.decodeUnknownSync(Plan)(planWith({ _tag: "Kill", at: 1, lasts: 1, provers: [3] })), /list of provers/)
+    assert.throws(
+      () => Schema.decodeUnknownSync(Plan)(planWith({ _tag: "Kill", at: 1, lasts: 1, provers: [3] })),
+      /list of provers/
+    )
   })
 
   test("a failure shrinks to the faults and the provers that it needs", async () => {
     const noise = Array.from({ length: 30 }, (_, at) => ({ _tag: "MempoolLost", at }))
-    const [outage, kill] = [{ _tag: "LedgerOutage", at: 5, lasts: 9 }, { _tag: "Kill", at: 20, lasts: 9, provers: [1] }]
+    const [outage, kill] = [
+      { _tag: "LedgerOutage", at: 5, lasts: 9 },
+      { _tag: "Kill", at: 20, lasts: 9, provers: [1] }
+    ]
     const plan = planWith(...noise.slice(0, 6), outage, ...noise.slice(6, 21), kill, ...noise.slice(21))
     const needs = ["LedgerOutage", "Kill"]
-    const { faults, provers } = await shrink(plan, async ({ faults }) => needs.every((tag) => faults.some(({ _tag }) => _tag === tag)))
+    const { faults, provers } = await shrink(
+      plan,
+      async ({ faults }) => needs.every((tag) => faults.some(({ _tag }) => _tag === tag))
+    )
     assert.deepStrictEqual(faults, [outage, { ...kill, provers: [0] }])
     assert.lengthOf(provers, 1)
   })
@@ -36,7 +45,15 @@ describe("plans", () => {
 describe("alarms", () => {
   const alarms = [new Alarm({ cause: { _tag: "LedgerUnavailable", reason: "it is away" }, since: 0 })]
   const outage = { _tag: "LedgerOutage", at: 100, lasts: 200 }
-  const calm = { plan: planWith(), prover: 0, runsSince: 0, alarms: [], alarmedUntil: -Infinity, stallsSince: Infinity, stalledUntil: -Infinity }
+  const calm = {
+    plan: planWith(),
+    prover: 0,
+    runsSince: 0,
+    alarms: [],
+    alarmedUntil: -Infinity,
+    stallsSince: Infinity,
+    stalledUntil: -Infinity
+  }
 
   test("an alarm needs a fault, and must not outlive it", () => {
     assert.isString(alarmWithoutCause({ ...calm, alarms, now: 200 }))

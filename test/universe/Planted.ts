@@ -60,7 +60,9 @@ export const plant = async ({ lanes, mutants, say, seed, seeds }: PlantedOptions
   const verdicts = await inLanes(planted, lanes, async (mutant) => {
     const verdict = await judge(mutant, baselines)
     const { found, reachedBy } = verdict
-    const outcome = found ? `seed ${found.seed}, ${found.invariant}: ${found.detail}` : `SURVIVED; ${reachedBy} seeds execute it`
+    const outcome = found
+      ? `seed ${found.seed}, ${found.invariant}: ${found.detail}`
+      : `SURVIVED; ${reachedBy} seeds execute it`
     say(`${mutant.name}\n    ${outcome}`)
     return verdict
   })

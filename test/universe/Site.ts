@@ -22,7 +22,9 @@ export const mutated = (source: string, { change, end, start }: Site): string =>
 export const probed = (source: string, sites: ReadonlyArray<Site>): string =>
   sites.flatMap(({ change, end, name, start }) => {
     const probe = `onSiteReached(${JSON.stringify(name)}), `
-    return change === "deleted" ? [{ at: start, text: probe }] : [{ at: start, text: `(${probe}` }, { at: end, text: ")" }]
+    return change === "deleted"
+      ? [{ at: start, text: probe }]
+      : [{ at: start, text: `(${probe}` }, { at: end, text: ")" }]
   })
     .sort((a, b) => b.at - a.at)
     .reduce((text, insertion) => text.slice(0, insertion.at) + insertion.text + text.slice(insertion.at), source)

@@ -41,7 +41,9 @@ const readOptions = () => {
   const [text, flag] = [{ type: "string" }, { type: "boolean" }] as const
   const numbers = { seeds: text, from: text, seed: text, mutants: text, workers: text }
   try {
-    return parseArgs({ options: { ...numbers, plan: text, planted: flag, "no-shrink": flag, json: flag, help: flag } }).values
+    return parseArgs({
+      options: { ...numbers, plan: text, planted: flag, "no-shrink": flag, json: flag, help: flag }
+    }).values
   } catch (error) {
     return refuse((error as Error).message)
   }
@@ -57,7 +59,9 @@ const numberOf = (name: "seeds" | "from" | "seed" | "mutants" | "workers", fallb
 
 const readPlan = (path: string): Plan => {
   try {
-    return Schema.decodeUnknownSync(Schema.fromJsonString(Plan))(readFileSync(path, "utf8"), { onExcessProperty: "error" })
+    return Schema.decodeUnknownSync(Schema.fromJsonString(Plan))(readFileSync(path, "utf8"), {
+      onExcessProperty: "error"
+    })
   } catch (error) {
     return refuse(`cannot use the plan ${path}: ${(error as Error).message}`)
   }
@@ -70,13 +74,18 @@ const seedsOf = (count: number) => Array.from({ length: numberOf("seeds", count)
 const explain = async (plan: Plan, violation: Violation, runner: Runner) => {
   say(`seed ${plan.seed} violates "${violation.invariant}" at second ${violation.second}: ${violation.detail}`)
   if (options["no-shrink"]) return { ...violation, plan }
-  const shrunk = await shrink(plan, async (each) => (await runner.run(each)).violation?.invariant === violation.invariant)
+  const shrunk = await shrink(
+    plan,
+    async (each) => (await runner.run(each)).violation?.invariant === violation.invariant
+  )
   const folder = join(root, "build", "universe")
   const file = join(folder, `${encodeURIComponent(plan.seed)}.json`)
   mkdirSync(folder, { recursive: true })
   writeFileSync(file, `${JSON.stringify(shrunk, undefined, 2)}\n`)
   const faults = shrunk.faults.map((fault) => `\n    ${JSON.stringify(fault)}`).join("")
-  say(`seed ${plan.seed} needs ${shrunk.faults.length} of its ${plan.faults.length} faults: --plan ${relative(root, file)}${faults}`)
+  say(
+    `seed ${plan.seed} needs ${shrunk.faults.length} of its ${plan.faults.length} faults: --plan ${relative(root, file)}${faults}`
+  )
   return { ...violation, plan: shrunk }
 }
 
@@ -84,7 +93,9 @@ const runPlans = async (plans: ReadonlyArray<Plan>, printsLog: boolean) => {
   const runs = await inLanes(plans, lanes, async (plan, runner) => {
     const { cpu, hash, log, seconds, violation } = await runner.run(plan)
     if (printsLog) console.log(`${log.join("\n")}\nsha256 ${hash}`)
-    say(`seed ${plan.seed}: ${plan.provers.length} provers, ${plan.faults.length} faults, ${Math.round(seconds / 60)} min, ${cpu.toFixed(1)} s of CPU`)
+    say(
+      `seed ${plan.seed}: ${plan.provers.length} provers, ${plan.faults.length} faults, ${Math.round(seconds / 60)} min, ${cpu.toFixed(1)} s of CPU`
+    )
     return { cpu, seconds, faults: plan.faults.length, failure: violation && await explain(plan, violation, runner) }
   })
   const sum = (name: "cpu" | "seconds" | "faults") => Math.round(runs.reduce((all, run) => all + run[name], 0))
@@ -118,7 +129,9 @@ const run = () => {
   if (options.mutants !== undefined) refuse("--mutants needs --planted")
   if (given.length > 1 && given[0] !== "seeds") refuse(`--${given[0]} runs one plan, so it takes no --${given[1]}`)
   if (options.plan !== undefined) return runPlans([readPlan(options.plan)], true)
-  return options.seed === undefined ? runPlans(seedsOf(10).map(planOf), false) : runPlans([planOf(numberOf("seed", 1, 0))], true)
+  return options.seed === undefined
+    ? runPlans(seedsOf(10).map(planOf), false)
+    : runPlans([planOf(numberOf("seed", 1, 0))], true)
 }
 
 if (options.help) console.log(help)

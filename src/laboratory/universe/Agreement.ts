@@ -35,7 +35,8 @@ const watcher: Part = Effect.fnUntraced(function*({ blocks, head, node }) {
 
 /** A node stops counting on a peer whose announced proofs do not come (OC-3). */
 const trustsAll = ({ faults, gossipLoss }: Plan): boolean =>
-  gossipLoss === 0 && faults.every(({ _tag }) => ["Reorg", "MempoolLost", "FeeSpike", "WalletSends", "ClaimAsked"].includes(_tag))
+  gossipLoss === 0 &&
+  faults.every(({ _tag }) => ["Reorg", "MempoolLost", "FeeSpike", "WalletSends", "ClaimAsked"].includes(_tag))
 
 const planner: Part = Effect.fnUntraced(function*({ head, node, plan, rollup }) {
   const view = yield* present(Context.get(node.operator.roles, TreePlanner).changes())
@@ -89,8 +90,10 @@ const settler: Part = Effect.fnUntraced(function*(truth) {
   )
   const balance = (yield* Ref.get(node.operator.line.funds)) - (head.paid.get(node.operator.account) ?? 0n)
   return {
-    ...!hasMet(truth, "Kill", "Crash", "Reorg") && { "last update": [status.lastSettled, updates.at(-1) ?? null] },
-    ...!hasMet(truth, "WalletSends", "Crash", "Reorg", "Provider") && { balance: [status.balance, balance] },
+    ...!hasMet(truth, "Kill", "Crash", "LedgerBreaks", "Reorg") &&
+      { "last update": [status.lastSettled, updates.at(-1) ?? null] },
+    ...!hasMet(truth, "WalletSends", "Crash", "LedgerBreaks", "Reorg", "Provider") &&
+      { balance: [status.balance, balance] },
     "pending transaction": [status.inFlight?.subject, undefined],
     activity: [isWaiting(status.activity) ? "waiting" : status.activity._tag, "waiting"],
     "turn on L1": [status.turn?.inFallback, false]
@@ -112,12 +115,17 @@ const auditor: Part = Effect.fnUntraced(function*({ blocks, head, node }) {
   } as const
 })
 
-const alarms: Part = ({ node }) => Effect.succeed({ on: [node.alarms.map(({ cause, message }) => `${cause._tag}: ${message}`).join("; "), ""] })
+const alarms: Part = ({ node }) => {
+  const on = node.alarms.map(({ cause, message }) => `${cause._tag}: ${message}`)
+  return Effect.succeed({ on: [on.join("; "), ""] })
+}
 
 const parts = { alarms, watcher, planner, pool, exchange, fees, settler, auditor, ...duties }
 
 const differencesIn = (name: string, comparison: Comparison): ReadonlyArray<string> =>
-  Object.entries(comparison).flatMap(([what, [said, truth]]) => said === truth ? [] : [`${name}: ${what} is "${said}", and should be "${truth}"`])
+  Object.entries(comparison)
+    .filter(([, [said, truth]]) => said !== truth)
+    .map(([what, [said, truth]]) => `${name}: ${what} is "${said}", and should be "${truth}"`)
 
 /** The first thing in which a node is not at rest. */
 export const disagreement = Effect.fnUntraced(function*(

@@ -44,19 +44,32 @@ const explanations: Readonly<Partial<Record<ConditionCode, Explanation>>> = {
   ProvidersDisagree: { by: ["Provider"], lingers: 6 * minute },
   StepFailing: { by: ["Provider", "LedgerOutage", "DiskFull"], lingers: 3 * minute },
   NonceUnexplained: { by: ["Provider"], lingers: 3 * minute },
-  BudgetSpent: { by: ["FeeSpike"], lingers: 3 * minute },
-  GasTooDear: { by: ["FeeSpike"], lingers: 3 * minute }
+  // The node raises the fee of a transaction that does not arrive.
+  BudgetSpent: { by: ["FeeSpike", "dropsTransactions"], lingers: 3 * minute },
+  GasTooDear: { by: ["FeeSpike", "dropsTransactions"], lingers: 3 * minute },
+  TransactionRefused: { by: ["dropsTransactions"], lingers: 3 * minute },
+  // Its cure names this cause. A node alone cannot tell old blocks from a fast clock.
+  ClockOff: { by: ["syncing"], lingers: 3 * minute }
 }
 
-const isOfKind = (fault: Fault, kind: Explanation["by"][number]): boolean => fault._tag === kind || (fault._tag === "Provider" && fault.how === kind)
+const isOfKind = (fault: Fault, kind: Explanation["by"][number]): boolean => {
+  return fault._tag === kind || (fault._tag === "Provider" && fault.how === kind)
+}
 
 const hasCause = ({ now, plan, prover, stalledUntil, stallsSince }: Moment, { cause }: Alarm): boolean => {
   const recently = ({ by, lingers }: Explanation) =>
-    plan.faults.some((fault) => hits(fault, prover) && by.some((kind) => isOfKind(fault, kind)) && fault.at <= now && now <= endOf(fault) + lingers)
+    plan.faults.some((fault) =>
+      hits(fault, prover) && by.some((kind) => isOfKind(fault, kind)) && fault.at <= now &&
+      now <= endOf(fault) + lingers
+    )
   if (cause._tag === "SettlingStalled") {
     const stalls = now - stallsSince >= minute || now - stalledUntil <= minute
     // A node without L1's news cannot know that the tip has moved.
     return stalls || recently({ by: ["Provider", "DiskFull"], lingers: 3 * minute })
+  }
+  // After a revert has dropped blocks, the ledger lacks them until it has made new ones.
+  if (cause._tag === "LedgerUnavailable" && cause.reason.includes("the newest block is")) {
+    return recently({ by: ["UnprovableBlock"], lingers: Infinity })
   }
   const explanation = explanations[cause._tag]
   return explanation !== undefined && recently(explanation)
@@ -69,12 +82,7 @@ export const alarmWithoutCause = (moment: Moment): string | undefined => {
 }
 
 /** For how long the tip may stand while a node that runs all the time has no alarm. */
-const longestSilence = ({ plan, prover, runsSince }: Moment): number => {
-  // A process that has not finished a proof yet does not know how long one takes.
-  const hangsAtFirst = faultsOf(plan, "ProverHangs").some((fault) => hits(fault, prover) && fault.at < runsSince + 2 * minute)
-  if (hangsAtFirst) return 65 * minute
-  return faultsOf(plan, "FeeSpike").length > 0 ? 25 * minute : 20 * minute
-}
+const longestSilence = ({ plan }: Moment): number => (faultsOf(plan, "FeeSpike").length > 0 ? 25 : 20) * minute
 
 /** Provider faults after which no request about L1's newest block is answered. */
 const outages: ReadonlyArray<ProviderFault> = ["unreachable", "hangs", "quotaSpent", "webPage"]
@@ -84,7 +92,9 @@ export const silentStall = (moment: Moment): string | undefined => {
   const { alarmedUntil, alarms, now, plan, prover, runsSince, stallsSince } = moment
   if (alarms.length > 0) return undefined
   const hasLasted = (since: number, seconds: number) => now - Math.max(since, runsSince) > seconds
-  const lasts = (seconds: number) => (fault: Fault) => hits(fault, prover) && hasLasted(fault.at, seconds) && now < endOf(fault)
+  const lasts = (seconds: number) => {
+    return (fault: Fault) => hits(fault, prover) && hasLasted(fault.at, seconds) && now < endOf(fault)
+  }
   if (hasLasted(Math.max(stallsSince, alarmedUntil), longestSilence(moment))) {
     return `the tip has stood since second ${stallsSince}`
   }

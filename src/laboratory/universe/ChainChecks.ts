@@ -12,7 +12,8 @@ export const eventsIn = <Tag extends L1Event["_tag"]>(
   blocks: ReadonlyArray<ModelBlock>,
   tag: Tag
 ): ReadonlyArray<Extract<L1Event, { readonly _tag: Tag }>> =>
-  blocks.flatMap(({ events }) => events.filter((event): event is Extract<L1Event, { readonly _tag: Tag }> => event._tag === tag))
+  blocks.flatMap(({ events }) => events)
+    .filter((event): event is Extract<L1Event, { readonly _tag: Tag }> => event._tag === tag)
 
 const total = (events: ReadonlyArray<{ readonly amount: bigint }>): bigint => sumOf(events.map(({ amount }) => amount))
 
@@ -49,7 +50,9 @@ export const doneTwice = (blocks: ReadonlyArray<ModelBlock>): string | undefined
   const payments = eventsIn(blocks, "Credited")
     .filter(({ kind }) => kind === "leaf" || kind === "redundancy")
     .map(({ block, kind }) => `the ${kind} share of block ${block} was paid`)
-  const actions = blocks.flatMap((block) => block.transactions.flatMap((mined) => mined.error === undefined ? actionOf(mined, block) ?? [] : []))
+  const actions = blocks.flatMap((block) => {
+    return block.transactions.flatMap((mined) => mined.error === undefined ? actionOf(mined, block) ?? [] : [])
+  })
   const found = repeated([...payments, ...actions])
   return found && `${found} twice`
 }

@@ -12,7 +12,9 @@ import { endOf } from "./Plan.ts"
 import { hasMet, ownTransactions, type Part, type Truth } from "./Truth.ts"
 import { parameters, usualGasPrice } from "./World.ts"
 
-const outcomeOf = ({ error, transaction: { call } }: Mined) => call.kind === "nothing" ? "undone" : error === undefined ? "done" : "reverted"
+const outcomeOf = ({ error, transaction: { call } }: Mined) => {
+  return call.kind === "nothing" ? "undone" : error === undefined ? "done" : "reverted"
+}
 
 /** The budget counts every transaction that L1 has charged for (ND-3). */
 const books: Part = Effect.fnUntraced(function*(truth) {
@@ -22,8 +24,11 @@ const books: Part = Effect.fnUntraced(function*(truth) {
   // A transaction may end otherwise once L1 has replaced its confirmed block.
   const isExact = !hasMet(truth, "Reorg")
   const isCounted = (mined: Mined) =>
-    spendings.some(({ cost, nonce, outcome }) => nonce === mined.transaction.nonce && (!isExact || (outcome === outcomeOf(mined) && cost >= mined.paid)))
-  const uncounted = ownTransactions(truth).filter((mined) => mined.transaction.nonce !== pending?.nonce && !isCounted(mined))
+    spendings.filter(({ nonce }) => nonce === mined.transaction.nonce)
+      .some(({ cost, outcome }) => !isExact || (outcome === outcomeOf(mined) && cost >= mined.paid))
+  const uncounted = ownTransactions(truth).filter((mined) => {
+    return mined.transaction.nonce !== pending?.nonce && !isCounted(mined)
+  })
   return {
     "pending transaction": [pending?.kind === "flag" ? undefined : pending?.subject, undefined],
     "nonces that the budget does not count": [uncounted.map(({ transaction }) => transaction.nonce).join(), ""]
@@ -37,14 +42,17 @@ const flags: Part = ({ blocks, head, node, plan }) => {
   const last = eventsIn(blocks, "Flagged").findLast(({ prover }) => prover === account)
   if (!plan.provers[node.prover]!.flags) return Effect.succeed({ epoch: [last?.epoch, undefined] })
   const mayFlag = own!.updates >= parameters.minUpdates && own!.reputation > 0n
-  return Effect.succeed({ "a recent flag": [!mayFlag || (last !== undefined && last.epoch >= signal.epoch - 1n), true] })
+  return Effect.succeed({
+    "a recent flag": [!mayFlag || (last !== undefined && last.epoch >= signal.epoch - 1n), true]
+  })
 }
 
 /** Turns of few blocks, whose shares are worth twice the gas, and that began after the faults (RW-4). */
 const easyTurns = ({ blocks, journal, node, plan }: Truth) => {
   const calmFrom = Math.max(0, ...plan.faults.map((fault) => endOf(fault) + 300))
   return eventsIn(blocks, "RedundancyOpened").filter(({ at, holder, provers, shares }) =>
-    holder === node.operator.account && shares.length <= 2 && journal.secondOf(1_000 * Number(at.timestamp)) >= calmFrom &&
+    holder === node.operator.account && shares.length <= 2 &&
+    journal.secondOf(1_000 * Number(at.timestamp)) >= calmFrom &&
     sumOf(shares.filter((_, i) => provers[i] !== holder)) > 2_000_000n * usualGasPrice
   )
 }
@@ -60,11 +68,15 @@ const retention: Part = Effect.fnUntraced(function*(truth) {
   const { blocks, head, node: { operator: { store } } } = truth
   const final = head.number - replaceable - 2
   const settled = eventsIn(blocks.slice(0, final), "StateUpdated").at(-1)?.to.number ?? 0
-  const kept = (yield* store.proofsBeyond(BlockNumber.make(0))).filter(({ statement }) => statement.to.number <= settled)
+  const stored = yield* store.proofsBeyond(BlockNumber.make(0))
+  const kept = stored.filter(({ statement }) => statement.to.number <= settled)
   const audited = new Set((yield* store.earnings(1_000)).map(({ transaction }) => transaction))
   const earning = new Set(eventsIn(blocks.slice(0, final), "Credited").map(({ at }) => at.transaction))
   const unaudited = ownTransactions(truth).filter(({ hash }) => earning.has(hash) && !audited.has(hash))
-  return { "proofs of final blocks": [kept.length, 0], "final transactions without an audit": [unaudited.length, 0] } as const
+  return {
+    "proofs of final blocks": [kept.length, 0],
+    "final transactions without an audit": [unaudited.length, 0]
+  } as const
 })
 
 /** The log has the events that operators and their programs look for. */

@@ -25,7 +25,9 @@ const atEachEdge = <R>(run: Run, faults: ReadonlyArray<Fault>, adjust: Effect.Ef
 }
 
 const adjustWorld = Effect.fnUntraced(function*({ journal, plan }: Run, nodes: ReadonlyArray<Node>) {
-  const active = <Tag extends Fault["_tag"]>(tag: Tag) => faultsOf(plan, tag).filter((fault) => isActive(fault, journal.now))
+  const active = <Tag extends Fault["_tag"]>(tag: Tag) => {
+    return faultsOf(plan, tag).filter((fault) => isActive(fault, journal.now))
+  }
   const factor = Math.max(1, ...active("FeeSpike").map(({ factor }) => factor))
   yield* Ref.set((yield* ModelChain).gasPrice, usualGasPrice * BigInt(factor))
   yield* Ref.set((yield* ModelLedger).sick, active("LedgerOutage").length > 0)
@@ -41,7 +43,9 @@ const adjustDisk = Effect.fnUntraced(function*({ journal, plan }: Run, { operato
   yield* sql.unsafe(`PRAGMA max_page_count = ${pages}`)
 }, Effect.orDie)
 
-const adjustProcess = ({ journal, plan }: Run, node: Node) => Effect.suspend(() => suffers(plan, "Kill", node.prover, journal.now) ? node.stop : node.start)
+const adjustProcess = ({ journal, plan }: Run, node: Node) => {
+  return Effect.suspend(() => suffers(plan, "Kill", node.prover, journal.now) ? node.stop : node.start)
+}
 
 const reorganise = Effect.fnUntraced(function*({ plan }: Run, { at, depth, keptPercent }: FaultOf<"Reorg">) {
   const chain = yield* ModelChain
@@ -52,7 +56,9 @@ const reorganise = Effect.fnUntraced(function*({ plan }: Run, { at, depth, keptP
   yield* chain.reorg(depth, () => random.chance(keptPercent, 100))
 })
 
-const askForClaim = ({ operator }: Node): Effect.Effect<void> => Effect.ignore(Effect.timeout(Context.get(operator.roles, RewardAuditor).claim(), "10 seconds"))
+const askForClaim = ({ operator }: Node): Effect.Effect<void> => {
+  return Effect.ignore(Effect.timeout(Context.get(operator.roles, RewardAuditor).claim(), "10 seconds"))
+}
 
 /** What a fault does in the moment in which it starts. */
 const strike = (run: Run, nodes: ReadonlyArray<Node>, fault: Fault): Effect.Effect<unknown, never, World> => {
@@ -89,7 +95,9 @@ export const injectFaults = Effect.fnUntraced(function*(
 ): Effect.fn.Return<void, never, World | Scope.Scope> {
   const { journal, plan } = run
   const fork = <R>(effect: Effect.Effect<unknown, never, R>) =>
-    Effect.forkScoped(Effect.catchDefect(effect, (defect) => Effect.sync(() => journal.violate("defect", String(defect)))))
+    Effect.forkScoped(
+      Effect.catchDefect(effect, (defect) => Effect.sync(() => journal.violate("defect", String(defect))))
+    )
   for (const fault of plan.faults) yield* fork(announce(run, nodes, fault))
   const shared = plan.faults.filter(({ _tag }) => ["FeeSpike", "LedgerOutage", "Partition"].includes(_tag))
   yield* fork(atEachEdge(run, shared, adjustWorld(run, nodes)))

@@ -31,7 +31,9 @@ export class Machines {
       journal.violate("once", `prover-${this.#prover} proves block ${number} twice`)
     }
     this.#begun.set(number, hash)
-    const hang = faultsOf(plan, "ProverHangs").findLast((fault) => hits(fault, this.#prover) && isActive(fault, journal.now))
+    const hang = faultsOf(plan, "ProverHangs").findLast((fault) => {
+      return hits(fault, this.#prover) && isActive(fault, journal.now)
+    })
     if (hang === undefined) return provingTime
     return hang.forEver ? Duration.days(365) : Duration.sum(provingTime, Duration.seconds(endOf(hang) - journal.now))
   }

@@ -11,7 +11,7 @@ import type { Invariant } from "./Journal.ts"
 import type { Node, Run } from "./Node.ts"
 
 /** Whether L1 has a live checkpoint beyond its tip. */
-export const checkpointWaits = ({ state: { registry, tip } }: ModelBlock): boolean =>
+const checkpointWaits = ({ state: { registry, tip } }: ModelBlock): boolean =>
   [...registry.records].some(([id, { number }]) => number > tip.number && isLive(registry, id))
 
 /** The defects that the faults `Crash` and `LedgerBreaks` end a role with. */
@@ -74,10 +74,11 @@ class Monitor {
 
   #hearTip(head: ModelBlock): void {
     const { now } = this.#run.journal
-    const tip = checkpointWaits(head) ? head.state.tip.hash : undefined
+    const tip = head.state.tip.hash
+    // A revert takes the checkpoints away, and does not end the stall.
     if (this.#stall?.tip === tip) return
     if (this.#stall !== undefined && now - this.#stall.since >= 60) this.#stalledUntil = now
-    this.#stall = tip === undefined ? undefined : { tip, since: now }
+    this.#stall = checkpointWaits(head) ? { tip, since: now } : undefined
   }
 }
 

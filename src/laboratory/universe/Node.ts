@@ -52,6 +52,8 @@ const optionsOf = (plan: Plan, prover: number, machines: Machines): OperatorOpti
     seed: plan.seed,
     capacity: plan.provers[prover]!.workers,
     jitter: 0.5,
+    // As for Groth16 with small keys.
+    timeLimit: Duration.minutes(5),
     blockTime: machines.begin
   },
   settling: { blocksPerUpdate: plan.blocksPerUpdate },

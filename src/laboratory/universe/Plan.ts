@@ -100,7 +100,9 @@ const namesUnknownProver = ({ faults, provers }: typeof Fields.Type): boolean =>
   faults.some((fault) => "provers" in fault && fault.provers.some((at) => at >= provers.length))
 
 export const Plan = Fields.check(
-  Schema.makeFilter((plan: typeof Fields.Type) => !namesUnknownProver(plan) || "faults that name only places in the list of provers, from 0 on")
+  Schema.makeFilter((plan: typeof Fields.Type) => {
+    return !namesUnknownProver(plan) || "faults that name only places in the list of provers, from 0 on"
+  })
 )
 export type Plan = typeof Plan.Type
 

@@ -7,7 +7,7 @@
 import { Array, Struct } from "effect"
 import { roleNames } from "../../prover/rpc/RoleTransport.ts"
 import { type SeededRandom, seededRandom } from "../../devnet/ledger/SeededRandom.ts"
-import { type Fault, type Plan, type ProverPlan, providerFaults } from "./Plan.ts"
+import { endOf, type Fault, hits, type Plan, type ProverPlan, providerFaults } from "./Plan.ts"
 
 /** All faults but a long one are over after so many seconds. */
 const faultyTime = 480
@@ -15,7 +15,9 @@ const faultyTime = 480
 const pick = <A>(random: SeededRandom, all: ReadonlyArray<A>): A => all[random.integer(all.length)]!
 
 /** One place of a list in half of the cases, and otherwise any number of them. */
-const someOf = (random: SeededRandom, length: number): ReadonlyArray<number> => random.choose(random.chance(1, 2) ? 1 : 1 + random.integer(length), length)
+const someOf = (random: SeededRandom, length: number): ReadonlyArray<number> => {
+  return random.choose(random.chance(1, 2) ? 1 : 1 + random.integer(length), length)
+}
 
 /** How often each kind occurs, where a seed has it. */
 const weights: Readonly<Record<Fault["_tag"], number>> = {
@@ -46,7 +48,6 @@ const providerFault = (
 ): Fault => {
   const prover = random.integer(provers.length)
   const count = provers[prover]!.providers
-  // A node cannot notice a lie unless an honest provider contradicts it.
   const how = pick(random, providerFaults.filter((how) => how !== "liesAboutMoney" || count > 1))
   if (how === "liesAboutMoney") {
     return { _tag: "Provider", ...time, provers: [prover], providers: [random.integer(count)], how }
@@ -126,6 +127,18 @@ const longFault = (random: SeededRandom, plans: ReadonlyArray<ProverPlan>): Faul
   ])
 }
 
+/**
+ * Whether a fault is a lie that no honest provider may contradict. A node must then believe it, and
+ * promises only to limit the loss. It backs off from a provider for up to five minutes.
+ */
+const isUnopposedLie = (lie: Fault, faults: ReadonlyArray<Fault>): boolean =>
+  lie._tag === "Provider" && lie.how === "liesAboutMoney" &&
+  faults.some((other) =>
+    other._tag === "Provider" && hits(other, lie.provers[0]!) &&
+    other.providers.some((place) => place !== lie.providers[0]) &&
+    other.at <= endOf(lie) && endOf(other) + 300 >= lie.at
+  )
+
 export const planOf = (seed: number): Plan => {
   const random = seededRandom("universe", seed)
   const isLong = random.chance(1, 8)
@@ -134,7 +147,7 @@ export const planOf = (seed: number): Plan => {
     workers: pick(random, [1, 2]),
     flags: random.chance(1, 3)
   }))
-  return {
+  const plan: Plan = {
     seed: String(seed),
     provers,
     proofs: pick(random, ["joined", "joined", "merged", "appended"]),
@@ -145,4 +158,5 @@ export const planOf = (seed: number): Plan => {
     gossipLoss: pick(random, [0, 50, 200]),
     faults: [...randomFaults(random, provers), ...isLong ? [longFault(random, provers)] : []]
   }
+  return { ...plan, faults: plan.faults.filter((fault) => !isUnopposedLie(fault, plan.faults)) }
 }

@@ -23,7 +23,7 @@ const longestBusyRun = 8 * minute
 const catchUpTime = 15 * minute
 
 /** The time until a node ends a proof that hangs. */
-const hangTime = 65 * minute
+const hangTime = 15 * minute
 
 /** The time for one revert: the deadline, the announcement's turn, and the nodes' patience (CP-4). */
 const revertTime = parameters.proofDeadline + parameters.turnLength + 4 * minute
@@ -55,15 +55,13 @@ const expectWithin = Effect.fnUntraced(function*(
   }
 })
 
-const awaitEndOfFaults = Effect.fnUntraced(function*({ journal, plan }: Run) {
+const awaitEndOfFaults = Effect.fnUntraced(function*({ journal, plan, unprovable }: Run) {
   const end = Math.max(0, ...plan.faults.map(endOf))
   // Further blocks would add nothing to a long fault, but much work to its end.
   const ledgerPauses = Math.max(longestBusyRun, ...faultsOf(plan, "LedgerOutage").map(endOf))
   yield* Effect.sleep(Duration.seconds(Math.min(end, ledgerPauses)))
-  if (end > ledgerPauses) {
-    yield* Ref.set((yield* ModelLedger).halted, true)
-    yield* Effect.sleep(Duration.seconds(end - ledgerPauses))
-  }
+  yield* Ref.set((yield* ModelLedger).halted, end > ledgerPauses && unprovable.size === 0)
+  yield* Effect.sleep(Duration.seconds(Math.max(end - ledgerPauses, 0)))
   journal.write("RUN", "the faults are over")
 })
 

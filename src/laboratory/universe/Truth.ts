@@ -20,7 +20,9 @@ export type Comparison = Readonly<Record<string, readonly [unknown, unknown]>>
 /** Compares one part of a node with the truth. */
 export type Part = (truth: Truth) => Effect.Effect<Comparison, unknown>
 
-export const present = <A, E>(changes: Stream.Stream<A, E>) => Effect.flatMap(Stream.runHead(changes), Effect.fromOption)
+export const present = <A, E>(changes: Stream.Stream<A, E>) => {
+  return Effect.flatMap(Stream.runHead(changes), Effect.fromOption)
+}
 
 /** Whether the node has met one of these kinds of faults. */
 export const hasMet = ({ node, plan }: Truth, ...kinds: ReadonlyArray<Fault["_tag"]>): boolean =>

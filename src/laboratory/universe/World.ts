@@ -46,7 +46,9 @@ export const accountOf = remembered(
 )
 
 /** The blocks that no node can prove. A block leaves the set when consensus replaces it (CP-4). */
-export const unprovableBlocks = (plan: Plan): Set<number> => new Set(faultsOf(plan, "UnprovableBlock").map(({ at }) => 1 + Math.floor(at / blockTime)))
+export const unprovableBlocks = (plan: Plan): Set<number> => {
+  return new Set(faultsOf(plan, "UnprovableBlock").map(({ at }) => 1 + Math.floor(at / blockTime)))
+}
 
 export const worldOf = (plan: Plan, unprovable: Set<number>) => {
   const pace = { blockTime: BigInt(blockTime), targetLag: BigInt(parameters.targetLag) }

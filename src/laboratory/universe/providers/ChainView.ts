@@ -15,7 +15,10 @@ export const ClientBlocks = Context.Reference<ReadonlyArray<ModelBlock> | undefi
 
 /** Answers from the client's own blocks, unless it is in sync. */
 const either = <A>(inSync: Effect.Effect<A>, own: (blocks: ReadonlyArray<ModelBlock>, head: ModelBlock) => A) =>
-  Effect.flatMap(ClientBlocks, (blocks) => blocks === undefined ? inSync : Effect.succeed(own(blocks, blocks.at(-1)!)))
+  Effect.flatMap(
+    ClientBlocks,
+    (blocks) => blocks === undefined ? inSync : Effect.succeed(own(blocks, blocks.at(-1)!))
+  )
 
 /** The chain, whose reads follow `ClientBlocks`. A client that is not in sync has no mempool. */
 export const viewOf = (chain: ModelChain["Service"]): ModelChain["Service"] => ({
@@ -29,11 +32,16 @@ export const viewOf = (chain: ModelChain["Service"]): ModelChain["Service"] => (
     either(
       chain.find(hash),
       (blocks) =>
-        blocks.flatMap(({ number, transactions }) => transactions.filter((mined) => mined.hash === hash).map((mined) => ({ block: number, mined })))[0]
+        blocks.flatMap(({ number, transactions }) => transactions.map((mined) => ({ block: number, mined })))
+          .find(({ mined }) => mined.hash === hash)
     ),
   attempt: (call, sender, behind) =>
     either(
       chain.attempt(call, sender, behind),
-      (_, head) => Result.map(execute(head.state, call, sender, head, () => true), ({ effects }) => ({ gas: modelGas(call), effects }))
+      (_, head) =>
+        Result.map(execute(head.state, call, sender, head, () => true), ({ effects }) => ({
+          gas: modelGas(call),
+          effects
+        }))
     )
 })

@@ -30,7 +30,10 @@ const unavailable = (operation: string, { _tag, message }: L1Refuses | Unanswere
   new L1Unavailable({ operation, reason: message, historyMissing: _tag === "HistoryMissing" })
 
 const request = <A>(ask: Ask, method: string, ...params: ReadonlyArray<unknown>): Effect.Effect<A, L1Unavailable> =>
-  Effect.mapError(ask({ method, params }) as Effect.Effect<A, L1Refuses | Unanswered>, (error) => unavailable(method, error))
+  Effect.mapError(
+    ask({ method, params }) as Effect.Effect<A, L1Refuses | Unanswered>,
+    (error) => unavailable(method, error)
+  )
 
 const question = <A>(answer: Effect.Effect<A, unknown>, toJson: (answer: A) => unknown): ModelQuestion => ({
   answer: Effect.mapBoth(answer, { onSuccess: toJson, onFailure: toProviderError })
@@ -59,10 +62,16 @@ class Words {
 const quantity = (ask: Ask, method: string, answer: Effect.Effect<number | bigint, unknown>, block = "latest") =>
   Effect.map(request<string>(ask, method, question(answer, numberToHex), block), BigInt)
 
-const estimate = (ask: Ask, gas: Effect.Effect<bigint, unknown>): Effect.Effect<bigint, CallRefused | L1Unavailable> =>
+const estimate = (
+  ask: Ask,
+  gas: Effect.Effect<bigint, unknown>
+): Effect.Effect<bigint, CallRefused | L1Unavailable> =>
   Effect.mapBoth(ask({ method: "eth_estimateGas", params: [question(gas, numberToHex), "latest"] }), {
     onSuccess: (answer) => BigInt(String(answer)),
-    onFailure: (error) => error._tag === "L1Refuses" ? new CallRefused({ error: String(error.data) }) : unavailable("eth_estimateGas", error)
+    onFailure: (error) =>
+      error._tag === "L1Refuses"
+        ? new CallRefused({ error: String(error.data) })
+        : unavailable("eth_estimateGas", error)
   })
 
 const reading = ({ any }: Connection): Pick<Port, "latest" | "block" | "events"> => ({

@@ -26,10 +26,15 @@ interface Asked {
 /** Pruned providers keep so many blocks. */
 const keptBlocks = 128
 
-const refusal = (fields: ConstructorParameters<typeof ProviderError>[0]): RpcAnswer => Effect.fail(new ProviderError(fields))
+const refusal = (fields: ConstructorParameters<typeof ProviderError>[0]): RpcAnswer => {
+  return Effect.fail(new ProviderError(fields))
+}
 
 const only = (methods: ReadonlyArray<string>, fault: (asked: Asked) => RpcAnswer) => (asked: Asked) =>
   methods.includes(asked.request.method) ? fault(asked) : asked.answer
+
+const tooManyRequests = refusal({ reason: "too many requests", status: 429, code: -32_005 })
+const badGateway = refusal({ reason: "HTTP status 502", status: 502 })
 
 const logs = ["eth_getLogs"]
 const calls = ["eth_call", "eth_estimateGas"]
@@ -40,15 +45,21 @@ const answers: Readonly<Partial<Record<ProviderFault, (asked: Asked) => RpcAnswe
   unreachable: () => refusal({ reason: "it cannot be reached (ECONNREFUSED)" }),
   hangs: () => Effect.never,
   quotaSpent: () => refusal({ reason: "the plan's monthly limit is reached", status: 403, code: -32_600 }),
-  rateLimited: ({ answer, luck }) => luck < 0.3 ? refusal({ reason: "too many requests", status: 429, code: -32_005 }) : answer,
+  rateLimited: ({ answer, luck }) => luck < 0.3 ? tooManyRequests : answer,
   webPage: () => Effect.succeed("<html>Maintenance</html>"),
   refusesLogs: only(logs, () => refusal({ reason: "the method is not allowed", code: -32_601 })),
   refusesCalls: only(calls, () => refusal({ reason: "internal error", code: -32_603 })),
-  losesAnswers: ({ answer, luck }) => luck < 0.3 ? Effect.andThen(Effect.ignore(answer), refusal({ reason: "HTTP status 502", status: 502 })) : answer,
+  losesAnswers: ({ answer, luck }) => luck < 0.3 ? Effect.andThen(Effect.ignore(answer), badGateway) : answer,
   dropsTransactions: only(["eth_sendRawTransaction"], () => Effect.succeed("0x00")),
   omitsLogs: only(logs, ({ age, answer, luck }) => age < 4 && luck < 0.5 ? Effect.succeed([]) : answer),
-  prunedLogs: only(logs, ({ age, answer }) => age > keptBlocks ? refusal({ reason: "pruned history unavailable", code: 4_444 }) : answer),
-  prunedState: only([...calls, ...money], ({ age, answer }) => age > keptBlocks ? refusal({ reason: "missing trie node", code: -32_000 }) : answer),
+  prunedLogs: only(
+    logs,
+    ({ age, answer }) => age > keptBlocks ? refusal({ reason: "pruned history unavailable", code: 4_444 }) : answer
+  ),
+  prunedState: only(
+    [...calls, ...money],
+    ({ age, answer }) => age > keptBlocks ? refusal({ reason: "missing trie node", code: -32_000 }) : answer
+  ),
   liesAboutMoney: only(money, ({ answer }) => Effect.map(answer, (truth) => numberToHex(BigInt(String(truth)) + 1n)))
 }
 

@@ -73,7 +73,11 @@ const askModel = (
   const number = Option.getOrElse(numberIn(parameter), () => blocks.length - 1)
   if (number >= blocks.length) return Effect.fail(new ProviderError({ reason: "header not found", code: -32_000 }))
   const isInSync = blocks[number] === all.at(-1)
-  return Effect.provideService((question as ModelQuestion).answer, ClientBlocks, isInSync ? undefined : blocks.slice(0, number + 1))
+  return Effect.provideService(
+    (question as ModelQuestion).answer,
+    ClientBlocks,
+    isInSync ? undefined : blocks.slice(0, number + 1)
+  )
 }
 
 /**
