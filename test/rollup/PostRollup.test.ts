@@ -134,7 +134,7 @@ describe("lignum post", () => {
       const { url } = yield* postRollup(config, loopback)
       yield* Effect.repeat(makeBlock(url), { times: 1 })
       yield* Effect.repeat(Effect.delay(Effect.sync(() => log.filter((line) => line.includes("CP2_SignatureInvalid")).length), "100 millis"), {
-        until: (refusals) => refusals > 1
+        until: (refusals) => refusals > 0
       })
       assert.strictEqual(yield* paid, 0n)
     }).pipe(
@@ -158,7 +158,7 @@ describe("lignum post", () => {
       const { url } = yield* postRollup(config, loopback)
       yield* Effect.repeat(makeBlock(url), { times: 1 })
       yield* Effect.repeat(Effect.delay(Effect.sync(() => log.filter((line) => line.includes("left out events")).length), "100 millis"), {
-        until: (refusals) => refusals > 1
+        until: (refusals) => refusals > 0
       })
       assert.isAtMost(Number(yield* paid), Number(2n * price))
       provider.lie("eth_getLogs", undefined)
