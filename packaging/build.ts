@@ -10,6 +10,8 @@ import { brotliCompressSync } from "node:zlib"
 import { buildContracts, defaultBuildDirectory } from "../src/chains/l1/contracts/ContractBuild.ts"
 import { bundlePage } from "../src/prover/api/page/PageBuild.ts"
 import { packageRoot } from "../src/platform/process/Folders.ts"
+import { setupFiles, trustedSetup } from "../src/proofs/honk/Setup.ts"
+import { compressPoints } from "./compressPoints.ts"
 import { indentWithTabs } from "./indentWithTabs.ts"
 
 const dist = join(packageRoot, "dist")
@@ -41,4 +43,5 @@ for (const file of globSync(join(dist, "**", "*.js"))) {
 
 const { hash } = await Effect.runPromise(buildContracts())
 writeFileSync(join(dist, "chains", "l1", "contracts", "contracts.json.br"), brotliCompressSync(readFileSync(join(defaultBuildDirectory, `${hash}.json`))))
+writeFileSync(join(trustedSetup, setupFiles.compressedG1), compressPoints(readFileSync(join(trustedSetup, setupFiles.g1))))
 await bundlePage(join(dist, "prover", "api", "page", "built"))

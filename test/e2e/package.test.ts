@@ -1,6 +1,6 @@
 /** The npm package, installed into another project. */
 import { assert, beforeAll, describe, it } from "@effect/vitest"
-import { Effect, Schema } from "effect"
+import { Effect, Result, Schema } from "effect"
 import { execFileSync } from "node:child_process"
 import { chmodSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { builtinModules } from "node:module"
@@ -11,6 +11,11 @@ import { DevnetReport, isSound } from "../../src/devnet/Report.ts"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { freePorts } from "../../src/platform/net/FreePorts.ts"
 import { followGuide } from "./guide.ts"
+import { BlockWitness } from "../../src/domain/BlockWitness.ts"
+import { blockInput } from "../../src/proofs/circom/CircuitInputs.ts"
+import * as HonkProver from "../../src/proofs/honk/HonkProver.ts"
+import { counterBlocks, counterRules } from "../proofs/counter.ts"
+import { alice } from "../proofs/fixture.ts"
 
 interface Packed {
   readonly filename: string
@@ -87,6 +92,17 @@ console.log(header, typeof entry1.runNode, typeof entry2.serveLedger)
     const options = ["--strict", "--module", "nodenext", "--target", "es2023", "--skipLibCheck", "--types", "node", "--outDir", project]
     execFileSync(join(packageRoot, "node_modules", ".bin", "tsc"), [...options, file], { cwd: project, stdio: ["ignore", "pipe", "pipe"] })
     assert.strictEqual(execFileSync(process.execPath, [join(project, "main.mjs")], { encoding: "utf8" }), "1 function function\n")
+  })
+
+  it("proves a block with UltraHonk, from the compressed points that it has", { tags: "heavy" }, async () => {
+    const { makeBlockProver } = await import(join(installed, "dist", "proofs", "honk", "HonkProver.js"))
+    const { header, parent } = counterBlocks(3n)[0]
+    const input = Result.getOrThrow(blockInput(new BlockWitness({ parent, header, data: { counter: 0, increments: 3 } }), alice))
+    const signals = [BigInt(parent.hash), BigInt(header.hash), BigInt(alice), header.proverFees, header.proverGasUsed]
+    await Effect.runPromise(Effect.scoped(Effect.gen(function*() {
+      const [packaged, own] = [yield* makeBlockProver(counterRules), yield* HonkProver.makeBlockProver(counterRules)]
+      assert.isTrue(yield* own.verify(signals, yield* packaged.prove(yield* packaged.witness(input))))
+    })))
   })
 
   it("settles an update in another project", { tags: "heavy" }, () => {

@@ -5,7 +5,8 @@ import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { pointLength, readSetup, setupFiles, trustedSetup } from "../../src/proofs/honk/Setup.ts"
+import { compressPoints } from "../../packaging/compressPoints.ts"
+import { pointLength, readSetup, secondPoint, setupFiles, trustedSetup } from "../../src/proofs/honk/Setup.ts"
 import { fetchSetup } from "../../src/proofs/honk/SetupFetch.ts"
 
 /** More than are checked in one step. */
@@ -14,11 +15,9 @@ const points = 17_000
 const canonical = readFileSync(join(trustedSetup, setupFiles.g1)).subarray(0, points * pointLength)
 
 /** The points as they are published: x, and whether y is odd in the highest bit. */
-const published = Buffer.concat(Array.from({ length: points }, (_, i) => {
-  const x = Buffer.from(canonical.subarray(i * pointLength, i * pointLength + 32))
-  x[0]! |= (canonical[i * pointLength + 63]! & 1) << 7
-  return x
-}))
+const published = Buffer.from(compressPoints(canonical))
+
+it("knows the canonical setup's second point", () => assert.isTrue(secondPoint.equals(canonical.subarray(pointLength, 2 * pointLength))))
 
 /** Serves a file, and ends the first connection in the middle of it. */
 const serving = (file: Buffer) =>

@@ -71,7 +71,7 @@ export const make = Effect.fn("Barretenberg.make")(function*({ niceness = 0, set
   const links = path.join(own, "setup")
   yield* Effect.gen(function*() {
     yield* files.makeDirectory(links)
-    for (const name of [setupFiles.g1, setupFiles.g2]) yield* files.symlink(path.resolve(folder, name), path.join(links, name))
+    for (const name of [setup.g1File, setupFiles.g2]) yield* files.symlink(path.resolve(folder, name), path.join(links, name))
   }).pipe(failing("start"))
 
   /** Runs `bb` to its end, or kills it on interruption. Returns its exit code and what it printed last. */

@@ -12,7 +12,7 @@ import { curves } from "snarkjs"
 import { buildFolder } from "../../platform/process/Folders.ts"
 import { onceOnMachine } from "../../platform/process/MachineLock.ts"
 import { bbMissing, findBbBinary } from "./BbBinary.ts"
-import { pointLength, setupFiles, trustedSetup } from "./Setup.ts"
+import { pointLength, secondPoint, setupFiles, trustedSetup } from "./Setup.ts"
 
 const secret = 2n
 
@@ -63,7 +63,7 @@ const writeProgram = async (folder: string): Promise<void> => {
   const original = await findBbBinary()
   if (original === null) throw new Error(bbMissing)
   const constantsOf = async (setup: string) => {
-    const g1 = (await readFile(path.join(setup, setupFiles.g1))).subarray(affineSize, 2 * affineSize)
+    const g1 = setup === trustedSetup ? secondPoint : (await readFile(path.join(setup, setupFiles.g1))).subarray(affineSize, 2 * affineSize)
     const g2 = await readFile(path.join(setup, setupFiles.g2))
     return [g1, g2, createHash("sha256").update(g2).digest()]
   }

@@ -5,6 +5,7 @@
  * its first points, which are enough for blocks of up to 2^15 gates.
  */
 import { Effect, Schema } from "effect"
+import { existsSync } from "node:fs"
 import { open, readFile } from "node:fs/promises"
 import path from "node:path"
 import { fileURLToPath } from "node:url"
@@ -14,10 +15,18 @@ import { systemFault } from "../../platform/errors/SystemFault.ts"
 export const trustedSetup = fileURLToPath(new URL("../../../circuits/crs", import.meta.url))
 
 /** Files of a setup: the points of both groups, and for a development setup the `bb` that verifies under it. */
-export const setupFiles = { g1: "bn254_g1.dat", g2: "bn254_g2.dat", program: "bb" }
+export const setupFiles = { g1: "bn254_g1.dat", compressedG1: "bn254_g1_compressed.dat", g2: "bn254_g2.dat", program: "bb" }
 
 /** Bytes of a point of G1 in its file. */
 export const pointLength = 64
+export const compressedLength = 32
+
+/** The second point of G1 in the canonical setup, which `bb` also holds. */
+export const secondPoint = Buffer.from(
+  "2d360628289ff943ff6bd1a87bbe4e62abe7fb61ba83effd266f22bdcf31e6f9" +
+    "26b92a79e563c3f48252cce7feeca2f0f8d33dcb4ef7b0643bf07bd405700aaa",
+  "hex"
+)
 
 /** A file of the setup is missing or incomplete. */
 export class SetupUnusable extends Schema.TaggedError<SetupUnusable>()("SetupUnusable", { path: Schema.String, reason: Schema.String }) {
@@ -28,6 +37,8 @@ export class SetupUnusable extends Schema.TaggedError<SetupUnusable>()("SetupUnu
 
 export interface Setup {
   readonly folder: string
+  /** The name of its file with the points of G1. */
+  readonly g1File: string
   /** Number of points of G1: the gates of the largest circuit. */
   readonly points: number
   /** Whether it is the canonical setup. Under any other one, its maker can forge proofs. */
@@ -44,7 +55,10 @@ const reading = <A>(file: string, read: () => Promise<A>) =>
 
 /** Reads what a setup is. `bb` would download missing points, so all files are checked here. */
 export const readSetup = Effect.fn("readSetup")(function*(folder: string): Effect.fn.Return<Setup, SetupUnusable> {
-  const [g1, g2] = [path.join(folder, setupFiles.g1), path.join(folder, setupFiles.g2)]
+  // The package has only compressed points. In another folder, they may be an unchecked download.
+  const isCompressed = path.resolve(folder) === trustedSetup && !existsSync(path.join(folder, setupFiles.g1))
+  const g1File = isCompressed ? setupFiles.compressedG1 : setupFiles.g1
+  const [g1, g2] = [path.join(folder, g1File), path.join(folder, setupFiles.g2)]
   const size = yield* reading(g1, async () => {
     const file = await open(g1)
     try {
@@ -59,7 +73,8 @@ export const readSetup = Effect.fn("readSetup")(function*(folder: string): Effec
   if (point.length !== canonical.length) return yield* new SetupUnusable({ path: g2, reason: `it has ${point.length} bytes, not ${canonical.length}` })
   return {
     folder,
-    points: Math.floor(size / pointLength),
+    g1File,
+    points: Math.floor(size / (isCompressed ? compressedLength : pointLength)),
     isCanonical: point.equals(canonical),
     inContract: (source) => words(canonical).reduce((text, word, i) => text.replaceAll(word, words(point)[i]!), source)
   }

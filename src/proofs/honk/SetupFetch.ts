@@ -7,12 +7,10 @@ import { Effect, Schema } from "effect"
 import { copyFile, mkdir, open, readFile, rename, stat } from "node:fs/promises"
 import path from "node:path"
 import { type Curve, curves } from "snarkjs"
-import { pointLength, setupFiles, trustedSetup } from "./Setup.ts"
+import { compressedLength, pointLength, setupFiles, trustedSetup } from "./Setup.ts"
 
 /** Where the points are published. */
 export const publishedPoints = "https://crs.aztec-cdn.foundation/g1_compressed.dat"
-
-const compressedLength = 32
 
 /** Points that are unpacked and checked in one step. */
 const chunk = 2 ** 14
@@ -139,7 +137,7 @@ export const fetchSetup = Effect.fn("fetchSetup")((options: FetchOptions) =>
       const { directory, points } = options
       if ((await sizeOf(path.join(directory, setupFiles.g1))) >= points * pointLength) return
       await mkdir(directory, { recursive: true })
-      const compressed = path.join(directory, "bn254_g1_compressed.dat")
+      const compressed = path.join(directory, setupFiles.compressedG1)
       await download(compressed, points * compressedLength, options, signal)
       await check(compressed, options, signal)
     },
