@@ -8,13 +8,7 @@ import type { Address } from "../../../domain/Hash.ts"
 import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../contracts/abi.ts"
 import { addTimes, decodeInTurns } from "../EventDecoder.ts"
 import { type EventSource, makeEventReader, readEvents } from "../EventReader.ts"
-import {
-  type CheckpointRegistered,
-  type L1Event,
-  L1Position,
-  type StateUpdated,
-  type UpdatedInTurn
-} from "../Events.ts"
+import { type CheckpointRegistered, type L1Event, L1Position, type StateUpdated, type UpdatedInTurn } from "../Events.ts"
 import type { L1Block, L1Unavailable } from "../L1.ts"
 import { logsReach } from "../LogDepth.ts"
 import { makeOffice } from "../Office.ts"
