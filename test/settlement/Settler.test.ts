@@ -41,11 +41,11 @@ import {
 } from "./settlerWorld.ts"
 
 const hour = 3_600
-/** A pot of which the second proof of a block earns almost a half, whatever L1's gas costs (RW-10). */
+/** A pot of which the second proof of a block earns most (RW-10). That pays the gas that a node expects of Groth16. */
 const redundancyPays = new ProtocolParameters({
   ...defaultParameters,
   submissionGas: 0,
-  shares: new RewardShares({ leaf: 4_000, merge: 0, submission: 1_000, redundancy: 4_500, reserve: 500 })
+  shares: new RewardShares({ leaf: 500, merge: 0, submission: 500, redundancy: 8_500, reserve: 500 })
 })
 
 const creditsOf = Effect.fnUntraced(function*(world: Parameters<typeof allEvents>[0]) {
