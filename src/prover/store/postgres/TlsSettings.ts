@@ -70,7 +70,11 @@ const modeOf = (parameters: Parameters): Result.Result<Mode, string> => {
   const given = inUrl ?? parameters.get("sslmode") ?? (trustsSystem ? "verify-full" : "prefer")
   const mode = modes.find((each) => each === given)
   if (mode === undefined) return Result.fail(`sslmode is "${given}", but must be one of ${modes.join(", ")}`)
-  if (trustsSystem && mode !== "verify-full") return Result.fail("sslrootcert=system needs sslmode=verify-full")
+  // libpq refuses `require` and `verify-ca` here. The full check does all that they ask for.
+  if (trustsSystem) {
+    const isOptional = mode !== "require" && !mode.startsWith("verify")
+    return isOptional ? Result.fail("sslrootcert=system needs sslmode=verify-full") : Result.succeed("verify-full")
+  }
   // The driver cannot bind the password to the channel. A checked certificate also keeps an impostor out.
   const bindsChannel = parameters.get("channel_binding") === "require"
   return Result.succeed(bindsChannel && mode !== "verify-ca" ? "verify-full" : mode)
