@@ -82,12 +82,15 @@ describe("providers over HTTP", () => {
 
   it.live("commands compare answers about money, and do not wait for a provider that fails", () =>
     Effect.gen(function*() {
-      const [first, second] = [yield* soundProvider, yield* soundProvider]
-      const client = createPublicClient({ transport: sharedTransport(`${first.url},${second.url}`, 1) })
+      const [first, second, third] = [yield* soundProvider, yield* soundProvider, yield* soundProvider]
+      const balanceBy = (urls: string) => () => createPublicClient({ transport: sharedTransport(urls, 1) }).getBalance({ address: account })
+      const disputed = balanceBy(`${first.url}, ${second.url}`)
       second.lie("eth_getBalance", () => "0x6")
-      assert.match(reasonOf(yield* errorOf(() => client.getBalance({ address: account }))), /answer eth_getBalance differently/)
+      third.lie("eth_getBalance", () => "0x7")
+      assert.match(reasonOf(yield* errorOf(disputed)), /answer eth_getBalance differently/)
       first.answerWith = 503
-      assert.strictEqual(yield* Effect.promise(() => client.getBalance({ address: account })), 6n)
+      assert.match(reasonOf(yield* errorOf(disputed)), /does not answer, and it is too early/, "a failure ends no dispute")
+      assert.strictEqual(yield* Effect.promise(balanceBy(`${first.url},${third.url}`)), 7n)
     }))
 
   it.live("no error forges a line of the log, or commands the operator's terminal", () =>

@@ -15,6 +15,7 @@ import {
 import { type Address, toAddress, TransactionHash } from "../../domain/Hash.ts"
 import type { EncodedCall } from "./Calls.ts"
 import type { NonceUse, SignedTransaction } from "./L1.ts"
+import { lacksHistory } from "./Providers.ts"
 
 /** The signer of a transaction. Undefined if the signature is invalid. */
 const signerOf = async (raw: Hex): Promise<Address | undefined> => {
@@ -73,9 +74,13 @@ export const findUse = async (client: PublicClient, account: Address, nonce: num
     }
     return await client.getBlock({ blockNumber: BigInt(used), includeTransactions: true })
   }
-  // Providers have many ways to say that they lack old state. Any failure here means that the transaction cannot be known.
-  const block = await search().catch(() => undefined)
-  if (block === undefined) return { hash: undefined, block: used }
+  let block: Awaited<ReturnType<typeof search>>
+  try {
+    block = await search()
+  } catch (error) {
+    // Only missing history means that the transaction cannot be known. After another failure, the caller waits and asks again.
+    return lacksHistory(error) ? { hash: undefined, block: used } : undefined
+  }
   const found = block.transactions.find((each) => each.nonce === nonce && toAddress(each.from) === account)
   if (found === undefined) return undefined
   const raw = bytesOf(found)

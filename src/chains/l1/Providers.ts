@@ -14,7 +14,7 @@ import { SlotCache } from "./providers/SlotCache.ts"
 export type ProviderUrls = string | ReadonlyArray<string>
 
 export const urlsOf = (urls: ProviderUrls): ReadonlyArray<string> => {
-  return [urls].flat().flatMap((text) => text.split(/,(?=https?:\/\/)/i))
+  return [urls].flat().flatMap((text) => text.split(/\s*,\s*(?=https?:\/\/)/i))
 }
 
 /** The host of the first provider. The rest of a URL may contain a key. */
@@ -64,12 +64,13 @@ const transportOf = (ask: Ask, context?: Context.Context<never>): Transport => {
  */
 export const makeProviders = Effect.fnUntraced(function*(urls: ProviderUrls, options: ConnectionOptions) {
   const providerOf = yield* ProviderOf
-  const { all, any } = connect(urlsOf(urls).map((url) => providerOf(url)), options)
+  const { all, any, hasDisputes } = connect(urlsOf(urls).map((url) => providerOf(url)), options)
   const context = yield* Effect.context<never>()
   const { cached, polling } = new SlotCache()
   return {
     any: transportOf(cached(any), context),
-    all: transportOf(cached(all), context),
+    // A nonce from memory would let the node sign during a dispute.
+    all: transportOf((request) => hasDisputes() ? all(request) : cached(all)(request), context),
     poll: transportOf(polling(any), context)
   }
 })

@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import { type Member, uptime } from "./Member.ts"
-import { includes, isAnswer, type Pool, resultOf, type Statement } from "./Pool.ts"
+import { includes, isAnswer, outageGrace, type Pool, resultOf, type Statement } from "./Pool.ts"
 import { type Ask, ProvidersDisagree, type RpcRequest, SecondProviderMissing, type Unanswered } from "./Provider.ts"
 import { ProvidersWatch } from "./ProvidersWatch.ts"
 import { type Answer, failure, isEmpty, paramsOf, type Reply, type RpcPlace } from "./Replies.ts"
@@ -55,6 +55,10 @@ export class Comparison {
     this.#trustAloneAfter = trustAloneAfter
   }
 
+  get hasDisputes(): boolean {
+    return this.#disputes.size > 0
+  }
+
   readonly read: Ask = (request) =>
     Effect.gen({ self: this }, function*() {
       const answer = yield* this.#compare(request)
@@ -82,7 +86,9 @@ export class Comparison {
         if (isAgreed && answers.length > 1) return yield* Effect.as(this.#agreed(request), answers[0]!.reply)
         // A provider that lacks the block soon has it, or counts as behind.
         const lags = heard.some(({ reply }) => reply._tag === "Failure" && reply.cause === "lag")
-        if (isAgreed && (!lags || (yield* uptime) - began > 2 * mostBehind)) return yield* this.#alone(request, heard)
+        if (isAgreed && (!lags || (yield* uptime) - began > 2 * mostBehind)) {
+          return yield* this.#alone(request, heard, differences > 0 || this.#disputes.has(request.method))
+        }
         if (isAgreed) continue
         if (++differences === mostDifferences) return yield* this.#disagreed(request, answers)
         if (differences === 2) answers.forEach(({ member }) => member.doubt())
@@ -116,22 +122,23 @@ export class Comparison {
   }
 
   /** Takes one provider's answer, if all others have failed for long enough. */
-  #alone(request: RpcRequest, heard: ReadonlyArray<Statement>): Effect.Effect<Answer, Unanswered> {
+  #alone(request: RpcRequest, heard: ReadonlyArray<Statement>, isDisputed: boolean): Effect.Effect<Answer, Unanswered> {
     return Effect.gen({ self: this }, function*() {
       const available = yield* this.#pool.available(request)
       const given = heard.find(isAnswer)
-      if (given === undefined && available.length === 1) yield* this.#expectOthersGone(request, available[0]!)
+      if (given === undefined && available.length === 1) yield* this.#expectOthersGone(request, available[0]!, isDisputed)
       const { member, reply } = given ?? (yield* this.#pool.firstAnswer(request, available, heard))
-      yield* this.#expectOthersGone(request, member)
+      yield* this.#expectOthersGone(request, member, isDisputed)
       yield* this.#agreed(request)
       return reply
     })
   }
 
-  #expectOthersGone(request: RpcRequest, trusted: Member): Effect.Effect<void, SecondProviderMissing> {
+  /** One failure of a provider must not end a dispute in favour of the other. */
+  #expectOthersGone(request: RpcRequest, trusted: Member, isDisputed: boolean): Effect.Effect<void, SecondProviderMissing> {
     return Effect.flatMap(uptime, (now) => {
       const isGone = (member: Member) =>
-        member.health.failingFor(now) >= this.#trustAloneAfter ||
+        (isDisputed ? member.silentFor(request, now) >= outageGrace : member.health.failingFor(now) >= this.#trustAloneAfter) ||
         (member.isOld(request) && member.health.faultOf(member.kindOf(request))?.cause === "history")
       const missing = this.#pool.members.find((member) => member !== trusted && !isGone(member))
       return missing === undefined ? Effect.void : Effect.fail(new SecondProviderMissing({ provider: missing.name }))

@@ -19,6 +19,8 @@ export interface Connection {
   readonly any: Ask
   /** For requests about money. Compares the answers of all providers. */
   readonly all: Ask
+  /** Whether providers disagree about any request of `all`. */
+  readonly hasDisputes: () => boolean
 }
 
 /** @param providers in order of preference */
@@ -30,5 +32,6 @@ export const connect = (providers: ReadonlyArray<Provider>, options: ConnectionO
     return request.method === "eth_getLogs" ? logs.read(request) : pool.any(request)
   }
   const grace = Duration.toMillis(Duration.fromInputUnsafe(options.trustAloneAfter ?? outageGrace))
-  return { any, all: providers.length > 1 ? new Comparison(pool, grace).read : any }
+  const comparison = new Comparison(pool, grace)
+  return { any, all: providers.length > 1 ? comparison.read : any, hasDisputes: () => comparison.hasDisputes }
 }

@@ -112,6 +112,11 @@ export class Member {
     return this.isOld(request) ? `old ${request.method}` : request.method
   }
 
+  /** For how long it has been unable to answer this kind of request. */
+  silentFor(request: RpcRequest, now: number): number {
+    return this.health.failingFor(now, [headKind, this.kindOf(request)])
+  }
+
   /** Makes a request, and leaves the provider's health as it is. */
   readonly send = (request: RpcRequest): Effect.Effect<Reply> => {
     const { timeout = usualTimeout, callTimeout = timeout } = this.#expected
