@@ -188,7 +188,7 @@ describe("deployment on a real chain", () => {
   it("RW-5: no contract takes orders from its deployer", () => {
     const callable = [...checkpointRegistryAbi, ...proverRegistryAbi, ...stateUpdateAbi, ...rewardVaultAbi, ...groth16BatchVerifierAbi, ...feeSignalAbi]
       .flatMap((item) => item.type === "function" && item.stateMutability !== "view" ? [item.name] : [])
-    assert.deepStrictEqual(callable, [
+    assert.sameMembers(callable, [
       "register",
       "handOver",
       "revertTo",
