@@ -15,9 +15,11 @@ import { CertificateCheck, RollupView } from "../../src/chains/l1/RollupView.ts"
  */
 export const makeBlockList = (secondsPerBlock: number, silenced: "latest" | "block") => {
   let fork = "0"
-  let blocks: Array<ReadonlyArray<unknown>> = [[{ _tag: "ValidatorSetChanged", at: { block: 0 }, validators: { epoch: 0n } }]]
+  let blocks: Array<ReadonlyArray<unknown>> = [[{ _tag: "ValidatorSetChanged", at: { block: 0, blockHash: "0x00" }, validators: { epoch: 0n } }]]
+  /** The fork of each block so far. A reorganisation leaves the hashes of older blocks as they are. */
+  const forks = [fork]
   let answers = true
-  const block = (number: number): L1Block => ({ number, hash: `0x${fork}${number}` as never, timestamp: BigInt(secondsPerBlock * number) })
+  const block = (number: number): L1Block => ({ number, hash: `0x${forks[number]}${number}` as never, timestamp: BigInt(secondsPerBlock * number) })
   const asked = <A>(what: typeof silenced, answer: () => A) =>
     Effect.suspend(() =>
       answers || what !== silenced ? Effect.succeed(answer()) : Effect.fail(new L1Unavailable({ operation: "eth_getBlockByNumber", reason: "out" }))
@@ -32,6 +34,7 @@ export const makeBlockList = (secondsPerBlock: number, silenced: "latest" | "blo
   return {
     l1,
     add: (...events: ReadonlyArray<object>) => {
+      forks[blocks.length] = fork
       const { hash, number, timestamp } = block(blocks.length)
       blocks.push(events.map((event) => ({ ...event, at: { block: number, blockHash: hash, timestamp } })))
     },
