@@ -66,7 +66,6 @@ describe("TLS to Postgres", () => {
       "sslmode=verify-ca": ["refused"],
       "sslmode=verify-full": ["refused"],
       "sslmode=verify-full&sslrootcert=system": ["refused"],
-      "sslmode=require&sslrootcert=system": ["refused"],
       "sslmode=required": ["refused"]
     }
     for (const [query, outcomes] of Object.entries(table)) {
@@ -120,6 +119,7 @@ describe("TLS to Postgres", () => {
       [`sslmode=verify-ca&sslrootcert=${at("none")}`]: /cannot read sslrootcert .*none: the file or folder does not exist/,
       [`sslmode=verify-ca&sslrootcert=${at("hba.conf")}`]: /hba\.conf holds no certificate/,
       "sslmode=prefer&sslrootcert=system": /needs sslmode=verify-full/,
+      "sslmode=require&sslrootcert=system": /its certificate is not trusted/,
       "sslmode=on": /sslmode is "on", but must be one of disable, allow/
     }
     for (const [query, words] of Object.entries(refusals)) yield* expectLasting(urlOf(`postgres?${query}`), words)
