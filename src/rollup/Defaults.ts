@@ -15,6 +15,10 @@ export const newParameters = new ProtocolParameters({ ...defaultParameters, sign
 /** The field by which the files of a deployment name their edition. Those of edition 1 have none. */
 export const markOf = (edition: Edition): { readonly defaults?: 2 } => edition === 1 ? {} : { defaults: edition }
 
+/** The edition of an `addresses.json` by its mark, or of a `join.json`, which has none, by its parameters. */
+export const editionOf = (mark: 2 | undefined, parameters: ProtocolParameters | undefined): Edition =>
+  mark ?? (parameters?.signalEpoch === newParameters.signalEpoch ? 2 : 1)
+
 const isMarked = Schema.is(Schema.Struct({ defaults: Schema.Literal(2) }))
 
 /** The edition of a `rollup.json`, by the files that `deploy` wrote beside it. Without them, it is the newest. */

@@ -10,7 +10,7 @@ import { lignum } from "../cli/lignum.ts"
 import { hasGo } from "../examples/go.ts"
 import { startGeth } from "./Geth.ts"
 
-const forks = { Osaka: [], Amsterdam: ["--override.amsterdam=0"] }
+const forks = { "its development chain": [], Amsterdam: ["--override.amsterdam=0"] }
 
 const rollup = { parameters: { turnLength: "2 seconds", leaveDelay: "2 seconds" } }
 const config = { settling: { replaceAfter: "3 seconds", redundancy: false } }

@@ -18,7 +18,8 @@ describe("lignum deploy", () => {
       assert.strictEqual(yield* sent, transactions)
       assert.isFalse(existsSync(at("deployment.json")))
       const deployment = yield* readDeployment(at("addresses.json"))
-      assert.deepStrictEqual(yield* readDeployment(at("join.json")), deployment)
+      assert.deepStrictEqual({ ...(yield* readDeployment(at("join.json"))), defaults: 2 }, { ...deployment })
+      assert.notProperty(JSON.parse(readFileSync(at("join.json"), "utf8")), "defaults", "older nodes refuse that field")
       const { parameters, price } = joinFile!.rollup
       const { bond, idleFallback, shares, signalMax, signalQuorum, turnLength } = parameters
       assert.deepStrictEqual([idleFallback, turnLength, signalQuorum, signalMax, shares.leaf], [7_200, 1_800, 4_000, 4_000_000, 7_000])

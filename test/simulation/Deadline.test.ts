@@ -29,7 +29,14 @@ const slow = (blockTime: Duration.Duration, { account = alice, name = "alice", p
   readonly patience?: Duration.Input
   readonly revertUnproven?: boolean
   readonly tick?: Duration.Input
-} = {}) => makeOperator({ name, account, settling: { blocksPerUpdate: 2, patience, revertUnproven }, proofs: { blockTime: () => blockTime, timeLimit: Duration.days(2) }, tick })
+} = {}) =>
+  makeOperator({
+    name,
+    account,
+    settling: { blocksPerUpdate: 2, patience, revertUnproven },
+    proofs: { blockTime: () => blockTime, timeLimit: Duration.days(2) },
+    tick
+  })
 
 describe("CP-4: the proof deadline", () => {
   virtual(

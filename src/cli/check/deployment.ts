@@ -11,6 +11,7 @@ import { deploymentRules, type Expected, fundsOf, lacksOf, type Requirement, req
 import { HttpUrl } from "../../chains/JoinFile.ts"
 import { WithBootstrap } from "../../chains/Multiaddress.ts"
 import { decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
+import { editionOf } from "../../rollup/Defaults.ts"
 import { compiledContracts, configuredDeployment, readRollup } from "../../rollup/deploy/ConfiguredRollup.ts"
 import { toStderr, withLog } from "../log.ts"
 import { type Check, Finding, report, Unchecked } from "./Findings.ts"
@@ -22,7 +23,8 @@ const Joined = Schema.Struct({ ...WithBootstrap.fields, rollup: Schema.optionalK
 const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Option<string>) {
   const deployment = yield* readDeployment(file)
   const { rollup } = yield* decodeDocument(Joined, yield* readDocument(file), "ignore")
-  if (Option.isSome(config)) return configuredDeployment(yield* readRollup(config.value, deployment), deployment)
+  const edition = editionOf(deployment.defaults, rollup?.parameters)
+  if (Option.isSome(config)) return configuredDeployment(yield* readRollup(config.value, edition), deployment)
   const expected: Expected = { contracts: yield* compiledContracts, parameters: rollup?.parameters }
   return { deployment, expected }
 })

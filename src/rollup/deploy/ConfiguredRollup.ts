@@ -9,7 +9,7 @@ import type { Creator } from "./ContractCreation.ts"
 import { type DeployOptions, expectedOf, rootOf } from "./Deploy.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { readVerifierCode } from "./VerifierCode.ts"
-import { defaultsBeside, markOf } from "../Defaults.ts"
+import { defaultsBeside, type Edition, markOf } from "../Defaults.ts"
 import { readRollupFileToPublish } from "../RollupFile.ts"
 
 /** The contracts to check others against. */
@@ -18,10 +18,10 @@ export const compiledContracts = buildContracts({ onCompile: Effect.logInfo("com
 /**
  * Reads a configuration and the verifiers and contracts that it needs, but not the deployer's key.
  *
- * @param deployed its contracts, if their addresses file is not the one beside it
+ * @param given the edition of its defaults, if the deployment's files are not those beside it
  */
-export const readRollup = Effect.fn("readRollup")(function*(path: string, deployed?: Deployment) {
-  const edition = deployed === undefined ? yield* defaultsBeside(path) : deployed.defaults ?? 1
+export const readRollup = Effect.fn("readRollup")(function*(path: string, given?: Edition) {
+  const edition = given ?? (yield* defaultsBeside(path))
   const file = yield* readRollupFileToPublish(path, edition)
   /** Where a file is that the configuration names. */
   const at = (name: string) => resolve(dirname(resolve(path)), name)

@@ -66,7 +66,8 @@ const readDeployable = Effect.fnUntraced(function*(path: string) {
 type Deployable = Effect.Success<ReturnType<typeof readDeployable>>
 
 /** What all provers of the rollup have in common. */
-const joinFileOf = ({ file, options }: Deployable, deployment: Deployment): JoinFile => {
+const joinFileOf = ({ file, options }: Deployable, { defaults: _, ...deployment }: Deployment): JoinFile => {
+  // Older nodes refuse a field that they do not know. The file states all values, so it needs no mark of its defaults.
   const { bootstrap, ledger, settling } = file
   return new JoinFile({
     ...deployment,
