@@ -66,8 +66,9 @@ const readDeployable = Effect.fnUntraced(function*(path: string) {
 type Deployable = Effect.Success<ReturnType<typeof readDeployable>>
 
 /** What all provers of the rollup have in common. */
-const joinFileOf = ({ file, options }: Deployable, { defaults: _, ...deployment }: Deployment): JoinFile => {
+const joinFileOf = ({ file, options }: Deployable, deployed: Deployment): JoinFile => {
   // Older nodes refuse a field that they do not know. The file states all values, so it needs no mark of its defaults.
+  const { defaults: _, ...deployment } = deployed
   const { bootstrap, ledger, settling } = file
   return new JoinFile({
     ...deployment,
