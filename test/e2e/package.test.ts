@@ -136,7 +136,7 @@ console.log(header, typeof entry1.runNode, typeof entry2.serveLedger)
       amend: (text) =>
         move(text)
           // The package lies where npm would put it.
-          .replace(`npm install ./${packed.filename}\n`, "test -d node_modules/lignum\n")
+          .replace(/^npm install \S*lignum\S*\n/m, "test -d node_modules/lignum\n")
           // Keys for short ancestry proofs are built in half of the time.
           .replace("counter.circom --directory", "counter.circom --max-headers 1 --directory")
     }, (output) => {
