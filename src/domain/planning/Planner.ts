@@ -60,6 +60,8 @@ export class Planner<P extends Piece> {
   readonly #peers: Peers
   #pieces: MergePieces<P> | undefined
   readonly #running = new Map<AtomKey, RunningAtom<P>>()
+  /** The time of the first hint that named a running atom. */
+  readonly #announcedAt = new WeakMap<RunningAtom<P>, number>()
   /** Work on blocks that the ledger has replaced. The next decision stops it. */
   #dropped: Array<Atom<P>> = []
   /** Blocks for which this node makes redundant proofs (RW-4). They may be behind the tip. */
@@ -168,9 +170,14 @@ export class Planner<P extends Piece> {
     return true
   }
 
-  /** Adds a registered prover's hint about its work. */
+  /** Adds a registered prover's hint about its work. This node's own hints tell when its peers believe that it began. */
   hear(hint: Hint, now: number): void {
-    if (this.#strategy.listens) this.#peers.hear(hint, now)
+    if (hint.prover === this.#settings.me.prover) {
+      for (const range of hint.atoms) {
+        const running = this.#running.get(atomKey(range))
+        if (running !== undefined && !this.#announcedAt.has(running)) this.#announcedAt.set(running, hint.issuedAt)
+      }
+    } else if (this.#strategy.listens) this.#peers.hear(hint, now)
   }
 
   /** Resumes the work on a block that started before this planner. Returns undefined if the block needs no proof. */
@@ -319,9 +326,11 @@ export class Planner<P extends Piece> {
   }
 
   /** Whether a peer works on the same and this node is the one to stop. What is half done is worth ending, and help goes on beside the peer. */
-  #yields({ atom, reason, since }: RunningAtom<P>, now: number): boolean {
+  #yields(running: RunningAtom<P>, now: number): boolean {
+    const { atom, reason, since } = running
     if (!this.#strategy.listens || reason._tag === "Overdue" || (now - since) / this.#peers.expected(atom) > 0.5) return false
-    const me = { prover: this.#settings.me.prover, since }
+    // A peer knows only the time of this node's hint. If each compared that with its own start, both could be first.
+    const me = { prover: this.#settings.me.prover, since: Math.max(this.#announcedAt.get(running) ?? since, since) }
     return this.#peers.claims(atom, now).some((other) => other.turn === undefined && goesOn(atom, other, me, this.#rules.grace))
   }
 

@@ -202,7 +202,9 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
           Stream.runForEach(({ atoms, capacity }) =>
             Effect.gen(function*() {
               const issuedAt = Math.floor(yield* Clock.currentTimeMillis)
-              yield* gossip.publish(sign({ capacity, atoms, issuedAt, expiresAt: issuedAt + hintLifetime }))
+              const hint = { capacity, atoms, issuedAt, expiresAt: issuedAt + hintLifetime }
+              yield* gossip.publish(sign(hint))
+              yield* planner.hint({ hint: { ...hint, prover } })
               usedUntil = hintPace.after(usedUntil, issuedAt)
               yield* Effect.sleep(Duration.millis(Math.max(hintPace.next(usedUntil) - issuedAt, 1)))
             })
