@@ -168,6 +168,22 @@ describe("OC-4: what a planner stops", () => {
     assert.deepStrictEqual(usual.decide(16_000), { start: [], stop: [] })
   })
 
+  it("of two that began the same, exactly one yields, however late their hints are", () => {
+    for (const delays of [[1_500, 1_500], [3_000, 100], [2_000, 2_500]]) {
+      for (let seed = 0; seed < 30; seed++) {
+        const accounts = [prover(2 * seed + 1), prover(2 * seed + 2)]
+        const hints = accounts.map((account, i) => hintOf(account, [blockAtom(1)], delays[i]))
+        const stops = accounts.flatMap((account) => {
+          const node = planner({ me: { prover: account, capacity: 1 }, strategy: "critical-path", blocks: 1 })
+          node.decide(0)
+          for (const hint of hints) node.hear(hint, 3_000)
+          return stopped(node.decide(3_000))
+        })
+        assert.deepStrictEqual(stops, [[1, "yielded"]])
+      }
+    }
+  })
+
   it("the naive racer does not listen", () => {
     const naive = planner({ strategy: "greedy" })
     naive.hear(hintOf(prover(2), [blockAtom(1)], 0), 0)
