@@ -13,46 +13,11 @@
  * So a liar has to prove blocks before it can delay others again and again. While other provers have time, a block waits little longer than
  * two or three proofs of it take. Callers take hints of registered provers alone, so that a new name to lie under costs a bond.
  */
-import { Schema } from "effect"
-import { BlockNumber } from "../Amount.ts"
-import { Address } from "../Hash.ts"
+import type { Address } from "../Hash.ts"
 import { type AtomKey, atomKey, type Range } from "./Atom.ts"
+import type { Hint, HintRules } from "./Hint.ts"
 import { Pace } from "./Pace.ts"
 import type { Member } from "./Rendezvous.ts"
-
-/** A prover's word about itself. Times are in milliseconds since 1970. */
-export const Hint = Schema.Struct({
-  prover: Address,
-  /** Proofs that it runs at once. */
-  capacity: Schema.Int,
-  /** Its present work: the blocks after `from` up to `to`. */
-  atoms: Schema.Array(Schema.Struct({ from: BlockNumber, to: BlockNumber })),
-  issuedAt: Schema.Finite,
-  expiresAt: Schema.Finite
-})
-export type Hint = typeof Hint.Type
-
-/** Rules for trusting hints. Durations are in milliseconds. */
-export interface HintRules {
-  /** The longest lifetime of a hint. */
-  readonly lifetime: number
-  /** How long to wait for a peer's proof after its hints have stopped naming the atom. */
-  readonly grace: number
-  /** The expected duration of a proof before this node has made one. */
-  readonly firstGuess: number
-  /** How long claims of a peer without credit are ignored, if it earns none. The time doubles with each repetition. */
-  readonly suspension: number
-  /** The highest capacity to accept from a hint. */
-  readonly mostCapacity: number
-}
-
-export const defaultHintRules: HintRules = {
-  lifetime: 30_000,
-  grace: 2_000,
-  firstGuess: 15_000,
-  suspension: 3_600_000,
-  mostCapacity: 64
-}
 
 /** An atom that a peer works on. */
 export interface Claim {

@@ -2,12 +2,13 @@
  * The pure core of the planner. Given facts, it decides what to start and what to stop, and explains why (OC-3, OC-4, ND-5). It has no
  * clock and no I/O. The tree planner provides real facts, and the race benchmark simulated ones.
  */
-import { Forest, type Piece } from "../forest/Forest.ts"
+import type { Forest, Piece } from "../forest/Forest.ts"
 import type { Address } from "../Hash.ts"
 import type { PassedOver } from "./ReservationPrice.ts"
 import { type Atom, type AtomKey, atomKey, blockAtom, type BlockAtom, type Range } from "./Atom.ts"
-import { MergePieces } from "./Merges.ts"
-import { defaultHintRules, type Hint, type HintRules, Peers } from "./Peers.ts"
+import { defaultHintRules, type Hint, type HintRules } from "./Hint.ts"
+import { OpenAtoms } from "./OpenAtoms.ts"
+import { Peers } from "./Peers.ts"
 import { goesOn, type Member, Rendezvous } from "./Rendezvous.ts"
 import { strategies } from "./Strategies.ts"
 import { type Decision, doesNotPay, type PlanningSituation, Reason, type Strategy, type StrategyName } from "./Strategy.ts"
@@ -48,17 +49,13 @@ export interface Plan<P extends Piece> {
   readonly stop: ReadonlyArray<{ readonly atom: Atom<P>; readonly why: Stopped }>
 }
 
-/** How many unproven blocks beyond the horizon to consider: in rounds of all provers, and at least. */
-const [roundsAhead, leastAhead] = [8, 64]
-
 export class Planner<P extends Piece> {
-  #forest: Forest<P>
+  #open: OpenAtoms<P>
   readonly #settings: PlannerSettings
   #capacity: number
   readonly #strategy: Strategy
   readonly #rules: HintRules
   readonly #peers: Peers
-  #pieces: MergePieces<P> | undefined
   readonly #running = new Map<AtomKey, RunningAtom<P>>()
   /** The time of the first hint that named a running atom. */
   readonly #announcedAt = new WeakMap<RunningAtom<P>, number>()
@@ -71,8 +68,6 @@ export class Planner<P extends Piece> {
   #idleSince: number | undefined
   #members: ReadonlyArray<Member>
   #rendezvous: Rendezvous
-  /** From the tip up to here, every window has a single proof. */
-  #wholeTo: number
 
   constructor(settings: PlannerSettings, tip: number, now: number) {
     this.#settings = settings
@@ -80,21 +75,19 @@ export class Planner<P extends Piece> {
     this.#strategy = strategies[settings.strategy]
     this.#rules = settings.rules ?? defaultHintRules
     this.#peers = new Peers(settings.me, settings.peers ?? [], this.#rules, {
-      isOpen: (range) => this.#isOpen(range),
+      isOpen: (range) => this.#open.has(range),
       // The cost of a merge does not depend on its blocks.
       proverGas: ({ from, to }) => to - from === 1 ? this.forest.proverGas(from, to) : 0n,
       begunAt: () => this.#running.values().next().value?.since
     }, now)
-    this.#pieces = settings.mergeUpTo > 1 ? new MergePieces(settings.mergeUpTo, settings.maxAppended) : undefined
-    this.#forest = new Forest(tip)
-    this.#wholeTo = tip
+    this.#open = new OpenAtoms(tip, settings.mergeUpTo, settings.maxAppended)
     this.#members = this.#peers.members(now)
     this.#rendezvous = new Rendezvous(this.#members)
   }
 
   /** The known proofs of the ledger's current blocks. Change it only through the planner. */
   get forest(): Forest<P> {
-    return this.#forest
+    return this.#open.forest
   }
 
   /**
@@ -102,7 +95,7 @@ export class Planner<P extends Piece> {
    * decision.
    */
   get completeTo(): number {
-    return this.#pieces === undefined ? this.forest.reach : this.#wholeTo
+    return this.#open.completeTo
   }
 
   /**
@@ -111,9 +104,7 @@ export class Planner<P extends Piece> {
    */
   startOver(tip: number): void {
     this.#running.clear()
-    this.#forest = new Forest(tip)
-    if (this.#pieces !== undefined) this.#pieces = new MergePieces(this.#pieces.window, this.#settings.maxAppended)
-    this.#wholeTo = tip
+    this.#open = new OpenAtoms(tip, this.#settings.mergeUpTo, this.#settings.maxAppended)
   }
 
   /** Sets the number of concurrent proofs, which is 0 while no host proves. Peers still see this node as a prover. */
@@ -130,9 +121,7 @@ export class Planner<P extends Piece> {
   /** Removes all blocks above a number, because the ledger dropped them (CP-4). */
   truncate(number: number): ReadonlyArray<P> {
     this.#drop(number)
-    this.#pieces?.truncate(number)
-    this.#wholeTo = this.forest.tip
-    return this.forest.truncate(number)
+    return this.#open.truncate(number)
   }
 
   /** Schedules the work on dropped blocks to be stopped. New blocks with the same numbers are different work. */
@@ -146,14 +135,12 @@ export class Planner<P extends Piece> {
 
   /** Moves the proven tip, in either direction. */
   moveTip(number: number): void {
-    this.forest.moveTip(number)
-    this.#wholeTo = number
+    this.#open.moveTip(number)
   }
 
   /** Deletes what ends at or before a block, because it is finally settled. */
   forget(below: number): void {
-    this.forest.forget(below)
-    this.#pieces?.forget(below)
+    this.#open.forget(below)
   }
 
   /**
@@ -163,8 +150,7 @@ export class Planner<P extends Piece> {
    * @returns false if it was known or is behind the tip
    */
   add(piece: P, maker: Address | undefined, now: number): boolean {
-    if (!this.forest.add(piece)) return false
-    this.#pieces?.add(piece)
+    if (!this.#open.add(piece)) return false
     const running = maker === this.#settings.me.prover ? this.#running.get(atomKey(piece)) : undefined
     if (maker !== undefined) this.#peers.delivered(maker, piece, now, running?.reason._tag === "Begun" ? undefined : running?.since)
     return true
@@ -183,7 +169,7 @@ export class Planner<P extends Piece> {
   /** Resumes the work on a block that started before this planner. Returns undefined if the block needs no proof. */
   adopt(number: number, now: number): BlockAtom | undefined {
     const atom = blockAtom(number)
-    if (!this.#isOpen(atom)) return undefined
+    if (!this.#open.has(atom)) return undefined
     this.#running.set(atomKey(atom), { atom, since: now, reason: { _tag: "Begun" } })
     return atom
   }
@@ -248,7 +234,7 @@ export class Planner<P extends Piece> {
     this.#dropped = []
     for (const [key, running] of this.#running) {
       const { atom } = running
-      const why = this.#isOpen(atom) ? (this.#yields(running, now) ? "yielded" : undefined) : "superseded"
+      const why = this.#open.has(atom) ? (this.#yields(running, now) ? "yielded" : undefined) : "superseded"
       if (why === undefined) continue
       this.#running.delete(key)
       stop.push({ atom, why })
@@ -307,24 +293,6 @@ export class Planner<P extends Piece> {
     this.#rendezvous = new Rendezvous(members)
   }
 
-  #isOpen({ from, to }: Range): boolean {
-    const { head, reach, tip } = this.forest
-    // Proofs that begin behind the tip continue nothing.
-    if (from < tip) return false
-    // A peer may have received a block a little earlier than this node.
-    if (to > head) return true
-    if (to - from > 1) return this.#pieces?.isWhole(from, to) === false
-    // The tree first needs the block after its reach, even if a proof that does not join the tree covers it. The same holds for merges.
-    return !this.forest.covers(to) || to === reach + 1 || this.#lacks(to)
-  }
-
-  /** Whether a window cannot become one proof without this block's, although a proof that does not join the others covers it. */
-  #lacks(number: number): boolean {
-    const pieces = this.#pieces
-    if (pieces === undefined || number <= this.#wholeTo || pieces.isWhole(number - 1, number)) return false
-    return pieces.lacking(Math.max(this.#wholeTo, pieces.endOf(number - 1) - pieces.window)).includes(number)
-  }
-
   /** Whether a peer works on the same and this node is the one to stop. What is half done is worth ending, and help goes on beside the peer. */
   #yields(running: RunningAtom<P>, now: number): boolean {
     const { atom, reason, since } = running
@@ -346,7 +314,7 @@ export class Planner<P extends Piece> {
       idle: () => this.#idle,
       usualTime: this.#peers.usualTime,
       isBusy: (prover) => this.#peers.isBusy(prover, now),
-      atoms: (horizon) => this.#atoms(horizon),
+      atoms: (horizon) => this.#open.next(horizon, this.#rendezvous.capacity),
       leftSince: (range) => this.#leftSince.get(atomKey(range)) ?? now,
       claim: (range) => this.#peers.claims(range, now)[0],
       obstacle: (atom) => {
@@ -358,53 +326,5 @@ export class Planner<P extends Piece> {
         return cheap === undefined ? undefined : doesNotPay(cheap)
       }
     }
-  }
-
-  /** The starts of windows without a single proof, from the tip on, until they contain `blocks` blocks. */
-  #windows(pieces: MergePieces<P>, blocks: number): ReadonlyArray<number> {
-    const { head } = this.forest
-    const windows: Array<number> = []
-    let found = 0
-    // A small remainder is included, because otherwise most provers would be idle at the end.
-    for (let start = this.#wholeTo; start < head && (found < blocks || head - start < 2 * blocks);) {
-      const whole = pieces.wholeFrom(start)
-      if (whole > start) {
-        if (start === this.#wholeTo) this.#wholeTo = whole
-        start = whole
-        continue
-      }
-      windows.push(start)
-      const end = pieces.endOf(start)
-      found += end - start
-      start = end
-    }
-    return windows
-  }
-
-  *#atoms(horizon: number): Generator<Atom<P>> {
-    const { forest } = this
-    const windows = this.#pieces === undefined ? [] : this.#windows(this.#pieces, horizon)
-    const last = windows.at(-1)
-    let waiting = last !== undefined
-    const end = last === undefined ? forest.tip : last + this.#pieces!.window
-    /** Blocks that a window lacks although another prover's piece covers them. The others come by themselves. */
-    const covered = (start: number) => this.#pieces!.lacking(start).filter((number) => number !== forest.reach + 1 && forest.covers(number))
-    /** The next update waits for the oldest window. In the others, smaller merges come first, so that no prover waits for them. */
-    const merges = () => {
-      const [oldest = [], ...others] = windows.map((start): ReadonlyArray<Atom<P>> => [...covered(start).map(blockAtom), ...this.#pieces!.within(start)])
-      return [...oldest, ...others.flat().sort((a, b) => (a.to - a.from) - (b.to - b.from) || a.from - b.from)]
-    }
-
-    const first = forest.reach < forest.head ? forest.reach + 1 : undefined
-    const most = Math.max(roundsAhead * this.#rendezvous.capacity, leastAhead)
-    for (let number = first, found = 0; number !== undefined && found < most; number = forest.uncovered(number)) {
-      if (number > end) found++
-      if (waiting && number > end) {
-        waiting = false
-        yield* merges()
-      }
-      yield blockAtom(number)
-    }
-    if (waiting) yield* merges()
   }
 }

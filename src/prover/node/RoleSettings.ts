@@ -2,7 +2,7 @@
  * The options of a node's roles, from its configuration. Real nodes and simulated ones get them here.
  */
 import { Context, Duration, Effect, type Option } from "effect"
-import { defaultHintRules } from "../../domain/planning/Peers.ts"
+import { defaultHintRules } from "../../domain/planning/Hint.ts"
 import { usualHeadStart } from "../../domain/settling/RaceOrder.ts"
 import { L1PollInterval } from "../../chains/l1/Follower.ts"
 import { BigFrom } from "../jobs/ProofJobs.ts"

@@ -4,7 +4,7 @@
  */
 import { Clock, Effect } from "effect"
 import type { Address } from "../../domain/Hash.ts"
-import type { Hint } from "../../domain/planning/Peers.ts"
+import type { Hint } from "../../domain/planning/Hint.ts"
 import { type HintDomain, makeHintCheck } from "../gossip/HintSignature.ts"
 import { type HintMessage, maxHintTime } from "../gossip/Messages.ts"
 import type { Verdict } from "../gossip/ProofGossip.ts"

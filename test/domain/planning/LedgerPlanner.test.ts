@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../../src/domain/Amount.ts"
 import { blockAtom } from "../../../src/domain/planning/Atom.ts"
 import { LedgerPlanner, type LedgerPlannerSettings, type PlannedBlock } from "../../../src/domain/planning/LedgerPlanner.ts"
-import { defaultHintRules } from "../../../src/domain/planning/Peers.ts"
+import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { prover, range, ref } from "../builders.ts"
 

@@ -1,7 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
 import type { Range } from "../../../src/domain/planning/Atom.ts"
-import { defaultHintRules, Peers } from "../../../src/domain/planning/Peers.ts"
+import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
+import { Peers } from "../../../src/domain/planning/Peers.ts"
 import { prover } from "../builders.ts"
 
 const [me, alice, bob, carol] = [prover(1), prover(2), prover(3), prover(4)]

@@ -14,7 +14,7 @@ import type { Libp2pGossipOptions } from "../../../src/prover/gossip/libp2p/Opti
 import { type CutOff, ProofGossip } from "../../../src/prover/gossip/ProofGossip.ts"
 import { ExchangeOptions, ProofExchange } from "../../../src/prover/roles/ProofExchange.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
-import { defaultHintRules } from "../../../src/domain/planning/Peers.ts"
+import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
 import { makeOperator } from "../../../src/laboratory/EagerOperator.ts"
 import { layer, type Operator } from "../../../src/laboratory/Simulation.ts"
 import type { Gossip } from "../conformance.ts"
