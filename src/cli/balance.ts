@@ -32,7 +32,7 @@ const nextStep = ({ bond: { state }, claimable }: ProverFunds, unaffordable: str
   if (unaffordable !== undefined) return ["", `next: send ether to ${payer}, because it has too little for ${unaffordable}`]
   if (state === "none") return run("register", "pays the bond, for turns and hints")
   if (state === "free") return run("withdraw", "returns the bond")
-  return claimable > 0n ? run("claim", "draws the credit") : []
+  return claimable > 0n ? run("claim", "pays out the credit") : []
 }
 
 export const balance = Command.make(

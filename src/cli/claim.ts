@@ -40,6 +40,6 @@ export const claim = Command.make(
     yield* print(json, { prover, claimed: 0n, receiver: null }, [`prover ${prover} has nothing to claim: ${why}`])
   }, withPlainLog)
 ).pipe(
-  Command.withDescription("Draw the credit that a prover has earned"),
+  Command.withDescription("Pay out the credit that a prover has earned"),
   Command.withExamples([{ command: "lignum claim --config prover.json", description: "Pay out the rewards, also while the node runs" }])
 )

@@ -40,7 +40,7 @@ export const plainLines = (before: Picture, news: News): ReadonlyArray<string> =
       const { header, transfers } = news.block
       const newest = before.blocks[before.blocks.length - 1]?.number ?? 0
       return [
-        ...(newest >= header.number ? [`blocks ${header.number} to ${newest} are dropped: consensus resumes from block ${header.number - 1}`] : []),
+        ...(newest >= header.number ? [`blocks ${header.number} to ${newest} are dropped: the ledger resumes from block ${header.number - 1}`] : []),
         `block ${header.number}: ${transfers.length} transfers, prover fees ${ether(header.proverFees)}`
       ]
     }

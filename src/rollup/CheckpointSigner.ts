@@ -9,7 +9,7 @@ import { readCertification } from "./Certification.ts"
 import { readValidatorKey } from "./ValidatorKeyFile.ts"
 import { retry } from "../platform/telemetry/Retry.ts"
 
-/** The validator cannot sign this checkpoint, for example because its key is not in office. */
+/** The validator cannot sign this checkpoint, for example because its key is not in the current validator set. */
 export class CheckpointUnsigned extends Schema.TaggedError<CheckpointUnsigned>()("CheckpointUnsigned", { reason: Schema.String }) {
   override get message() {
     return `the checkpoint was not signed: ${this.reason}`
@@ -37,7 +37,7 @@ export const checkpointSigner = Effect.fn("checkpointSigner")(function*(keyFile:
         retry({ what: "read the validators", pause: "5 seconds", reportAfter: 0, while: ({ _tag }) => _tag === "L1StepFailed" })
       )
       const index = validators.publicKeys.indexOf(publicKey)
-      if (index < 0) return yield* Effect.fail(new Error(`the key in ${keyFile} is of none of the validators that are in office on L1`))
+      if (index < 0) return yield* Effect.fail(new Error(`the key in ${keyFile} is not in L1's current validator set`))
       const { certificate, checkpoint } = yield* Schema.decodeEffect(Request)(line)
       const digest = checkpointDigest(domain, checkpoint.id)
       const signed = certificate === undefined

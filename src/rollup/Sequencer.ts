@@ -103,7 +103,7 @@ const makeCertifier = (rollup: RollupContracts, pairs: ReadonlyArray<ValidatorKe
     const needed = quorumOf(publicKeys.length)
     if (given.size < needed) {
       return yield* new SequencerUnfit({
-        reason: `certificates need the keys of ${needed} validators that are in office on L1, but only ${given.size} were given`
+        reason: `certificates need the keys of ${needed} validators of L1's current set, but only ${given.size} were given`
       })
     }
     signers.set(epoch, given)

@@ -91,7 +91,7 @@ describe("the state of a node", () => {
       yield* pass(hour)
       const before = stateAfter(seen).earnings
       assert.strictEqual(before?.claimed, 0n)
-      assert.match(before?.claiming ?? "", /claims begin at/)
+      assert.match(before?.claiming ?? "", /^[\d.]+ \w+ to claim; the node claims from 100 ETH on$/)
       yield* Effect.provideContext(Effect.flatMap(RewardAuditor, (auditor) => auditor.claim()), node.roles)
       yield* pass(300)
       const { claimable, claimed } = stateAfter(seen).earnings!

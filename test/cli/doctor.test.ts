@@ -207,7 +207,7 @@ describe("lignum doctor", () => {
             },
             cure: [/another one in `cluster\.listen\.port`/, () => set("cluster.listen.port", 0)]
           },
-          { code: "DatabaseUnavailable", plant: () => {}, cure: [/Mend what the reason names/, () => set("cluster")] },
+          { code: "DatabaseUnavailable", plant: () => {}, cure: [/Fix what the reason names/, () => set("cluster")] },
           {
             code: "HintsNotAuthorised",
             plant: () => set("l1.prover.account", address),

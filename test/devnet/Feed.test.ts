@@ -23,7 +23,7 @@ describe("CP-4: the picture of a devnet", () => {
   })
 
   it("plain lines say what is dropped, and only then", () => {
-    assert.deepStrictEqual(plainLines(before, block(4, 1)).slice(0, -1), ["blocks 4 to 6 are dropped: consensus resumes from block 3"])
+    assert.deepStrictEqual(plainLines(before, block(4, 1)).slice(0, -1), ["blocks 4 to 6 are dropped: the ledger resumes from block 3"])
     assert.strictEqual(plainLines(before, block(7)).length, 1)
     assert.deepStrictEqual(plainLines(before, revert(2)), ["the checkpoints after 2 are reverted: they were not proven in time"])
   })

@@ -28,7 +28,7 @@ const sources = (pattern: string) =>
 /** A value's place in a message: its name in capitals. */
 const placeholder = (value: ESTree.Expression): string => {
   const name = value.type === "MemberExpression" && value.property.type === "Identifier" ? value.property.name : value.type === "Identifier" ? value.name : "…"
-  return name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, " ").toUpperCase()
+  return (name === "cure" ? "advice" : name).replaceAll(/(?<=[a-z])(?=[A-Z])/g, " ").toUpperCase()
 }
 
 /** The messages that an expression can yield. */

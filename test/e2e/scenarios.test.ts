@@ -11,7 +11,7 @@ describe("scenarios", () => {
     async () => {
       const { evidence, report } = await played("successor")
       assert.strictEqual(evidence("L1 reverts nothing meanwhile, although the proof deadline has passed").refusal, "ST11_NoVerifier()")
-      assert.match(evidence("every operator is told when it takes office")["prover-1"]!, /takes this node's proofs/)
+      assert.match(evidence("every operator is told when it becomes active")["prover-1"]!, /takes this node's proofs/)
       assert.isAtLeast(report.updates.length, 2)
     }
   )

@@ -6,6 +6,7 @@ import { join } from "node:path"
 import { isAddressEqual, parseEther, parseGwei } from "viem"
 import { startRig } from "../../bench/rig/Rig.ts"
 import { checkpointRegistryAbi } from "../../src/chains/l1/contracts/abi.ts"
+import { conditions } from "../../src/domain/Condition.ts"
 import { lignum } from "../cli/lignum.ts"
 import { hasGo } from "../examples/go.ts"
 import { startGeth } from "./Geth.ts"
@@ -98,7 +99,7 @@ describe.skipIf(!hasGo).concurrent.each(Object.entries(forks))("geth with the ru
         [16, first.account],
         [24, second.account]
       ])
-      const serious = [...first.log, ...second.log].filter(({ code, level }) => level === "ERROR" && code !== "NoPeers")
+      const serious = [...first.log, ...second.log].filter(({ code = "", level }) => level === "ERROR" || code in conditions)
       assert.deepStrictEqual(serious, [])
 
       for (const verb of ["rewards", "claim", "leave"]) yield* run(verb, "--config", at("node-1.json"))

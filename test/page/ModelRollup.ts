@@ -251,7 +251,7 @@ export class ModelRollup {
 
   #work(): Change {
     const [own, others] = [this.#growing.filter(({ prover }) => prover === 0), this.#growing.filter(({ prover }) => prover > 0)]
-    const stages = ["witness", "multi-exponentiation A", "multi-exponentiation B", "quotient", "verification"]
+    const stages = ["witness", "step 3 of 7", "step 5 of 7", "step 7 of 7", "verification"]
     return {
       event: "work",
       data: {

@@ -97,7 +97,7 @@ describe("a rollup with a single sequencer", () => {
         yield* revert
         yield* registers(3n, { after })
         assert.strictEqual(yield* paid, 3n * price)
-        assert.match((yield* Effect.flip(startSequencer(config, counter))).message, /keys of 2 validators that are in office on L1, but only 0 were given/)
+        assert.match((yield* Effect.flip(startSequencer(config, counter))).message, /keys of 2 validators of L1's current set, but only 0 were given/)
       }).pipe(Effect.scoped)
   )
 
@@ -106,7 +106,7 @@ describe("a rollup with a single sequencer", () => {
       const { config } = yield* deployCounter("http://ledger.example")
       const refusal = (changes: Partial<typeof counter>) =>
         Effect.map(Effect.flip(startSequencer(config, { ...counter, ...changes })), ({ message }) => message)
-      assert.match(yield* refusal({ validators: validators.slice(2) }), /keys of 3 validators that are in office on L1, but only 2/)
+      assert.match(yield* refusal({ validators: validators.slice(2) }), /keys of 3 validators of L1's current set, but only 2/)
       // A rollup's team can learn the root before it deploys.
       rmSync(join(dirname(config), "join.json"))
       assert.match(

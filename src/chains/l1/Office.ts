@@ -70,7 +70,7 @@ export const makeOffice = <E>(
       askedAt = Number.NEGATIVE_INFINITY
       yield* present
       if (!named.every((each) => known.has(each))) {
-        return yield* ask("CheckpointRegistry.stateUpdate", () => Promise.reject(new Error("the state update that events name is not in office yet")))
+        return yield* ask("CheckpointRegistry.stateUpdate", () => Promise.reject(new Error("the state update that events name is not active yet")))
       }
       return known.size > before
     })

@@ -17,7 +17,7 @@ export class BinaryMissing extends Schema.TaggedError<BinaryMissing>()("BinaryMi
   }
 }
 
-/** anvil exited before it listened. The message includes its output. */
+/** The devnet's L1, anvil, did not start: its port is taken, its saved chain is damaged, or its output says why. */
 export class AnvilFailed extends Schema.TaggedError<AnvilFailed>()("AnvilFailed", {
   port: Schema.Int,
   output: Schema.String

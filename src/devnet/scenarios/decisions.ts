@@ -40,7 +40,7 @@ export const decisionsOf = ({ config, deployment, url }: Stage["devnet"]) => {
         return mined(await wallet.writeContract({ ...registry, chain: null, functionName: "nameSuccessor", args: [successor, validUntil, signers, signature] }))
       }),
     install: onL1Step(
-      "putting the successor in office",
+      "activating the successor",
       async () => mined(await wallet.writeContract({ ...registry, chain: null, functionName: "installSuccessor" }))
     )
   }

@@ -94,10 +94,10 @@ export const successor: Scenario = {
         return [contract, { contract, transaction: yield* decisions.name(contract) }] as const
       })
     )
-    yield* see("every operator is told when it takes office", alarmed("SuccessorNamed"))
+    yield* see("every operator is told when it becomes active", alarmed("SuccessorNamed"))
     yield* passTime(url, parameters.successionDelay)
     const installed = yield* see(
-      "it takes office",
+      "it becomes active",
       Effect.andThen(
         decisions.install,
         Effect.map(

@@ -25,7 +25,7 @@ export const chainConditions = {
   }),
   CertificateInvalid: kind({
     severity: "blocking",
-    meaning: "The registry took checkpoints whose certificates fail this node's check (CP-2).",
+    meaning: "The registry took checkpoints whose certificates fail this node's check.",
     facts: { checkpoints: Schema.Array(BlockNumber) },
     message: ({ checkpoints }) => `L1 registered checkpoints whose certificates do not hold: ${checkpoints.join(", ")}`,
     cure: () => "Stop settling, and ask the rollup's operators: the registry or this node is wrong about who validates."
@@ -40,14 +40,14 @@ export const chainConditions = {
   }),
   MoneyDiffers: kind({
     severity: "blocking",
-    meaning: "Balances or credits on L1 are not what events and rules say (RW-5, RW-7).",
+    meaning: "Balances or credits on L1 are not what events and rules say.",
     facts: { differences: Schema.Array(Difference) },
     message: ({ differences }) => differences.map(explainDifference).join("; "),
     cure: () => "Stop settling, and report it with the log: the contracts, L1's answers or this node are wrong about money."
   }),
   SuccessorNamed: kind({
     severity: "warning",
-    meaning: "The validators named a contract that replaces the state update (ST-10). The node follows it by itself.",
+    meaning: "The validators named a contract that replaces the state update. The node follows it by itself.",
     /** `dueAt` is an L1 time in seconds. */
     facts: { contract: Address, dueAt: Schema.BigIntFromString, takesProofs: Schema.Boolean },
     message: ({ contract, dueAt, takesProofs }) =>
@@ -58,11 +58,11 @@ export const chainConditions = {
         ? "Ask the rollup's team what changes. The node follows the new contract by itself. Until then, the validators can withdraw it."
         : "Ask the rollup's team for the proving keys and the version of lignum that the new contract needs, and install them before that time.",
     usualCure:
-      "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs, get the new proving keys and the new addresses file, and restart with both once it takes office."
+      "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs, get the new proving keys and the new addresses file, and restart with both once it is active."
   }),
   ProofsNotTaken: kind({
     severity: "blocking",
-    meaning: "The state update has no verifier for this node's proofs (ST-10, ST-11).",
+    meaning: "The state update has no verifier for this node's proofs.",
     facts: { system: Schema.String },
     message: ({ system }) =>
       `the state update on L1 does not take this node's ${system} proofs: the validators switched the verifier off, or it has other keys`,
@@ -70,7 +70,7 @@ export const chainConditions = {
   }),
   ProofRefused: kind({
     severity: "blocking",
-    meaning: "L1 refuses the proof of an update that consists of proofs which this node accepts (ST-3). The node tries again with further blocks.",
+    meaning: "L1 refuses the proof of an update that consists of proofs which this node accepts. The node tries again with further blocks.",
     facts: { system: Schema.String, subject: Schema.String },
     message: ({ subject, system }) => `L1 refuses the ${system} proof of ${subject}, although this node accepts the proof of each block`,
     cure: () =>

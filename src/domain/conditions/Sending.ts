@@ -49,7 +49,7 @@ export const sendingConditions = {
     meaning: "L1 has not taken a transaction of the node for ten minutes.",
     facts: alarmingHolds.TransactionRefused,
     message: (facts) => explainHold({ _tag: "TransactionRefused", ...facts }),
-    cure: () => "Mend what L1 names, or add another L1 provider to l1.url."
+    cure: () => "Fix what L1 names, or add another L1 provider to l1.url."
   }),
   TransactionTooLarge: kind({
     severity: "blocking",

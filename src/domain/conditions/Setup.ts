@@ -109,14 +109,14 @@ export const setupConditions = {
   }),
   NotRegistered: kind({
     severity: "warning",
-    meaning: "The prover is not registered on L1. It gets no turns (ST-6), and other provers ignore its hints (OC-3).",
+    meaning: "The prover is not registered on L1. It gets no turns, and other provers ignore its hints.",
     facts: { account: Address, flags: Flags },
     message: ({ account }) => `the prover ${account} is not registered on L1: it gets no turns, and other provers ignore its hints`,
     cure: ({ flags }) => `Run ${shellCommand("lignum", "register", ...flags)}. This locks a bond.`
   }),
   EarningsElsewhere: kind({
     severity: "warning",
-    meaning: "L1 does not pay out the prover's rewards to the address in `l1.earnings`, by default the prover's account (RW-5).",
+    meaning: "L1 does not pay out the prover's rewards to the address in `l1.earnings`, by default the prover's account.",
     /** `payee` is the address that L1 pays them out to. */
     facts: { account: Address, payee: Address, earnings: Address, flags: Flags },
     message: ({ earnings, payee }) => `L1 pays out the prover's rewards to ${payee}, and not to ${earnings}`,

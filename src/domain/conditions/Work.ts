@@ -29,7 +29,7 @@ export const workConditions = {
     facts: { role: Schema.String, failure: Schema.String },
     about: "role",
     message: ({ failure, role }) => `the ${role} fails again and again: ${failure}`,
-    cure: () => "Mend what the failure names. The node keeps restarting the role, and its other roles run."
+    cure: () => "Fix what the failure names. The node keeps restarting the role, and its other roles run."
   }),
   StepFailing: kind({
     severity: "warning",
@@ -48,7 +48,7 @@ export const workConditions = {
   }),
   CheckpointTooFar: kind({
     severity: "blocking",
-    meaning: "Checkpoints are further apart than an update and its ancestry proof reach, so no update is possible (ST-2).",
+    meaning: "Checkpoints are further apart than an update and its ancestry proof reach, so no update is possible.",
     facts: { system: Schema.String, distance: Schema.Int, maxBlocks: Schema.Int, maxHeaders: Schema.Int },
     message: ({ distance, maxBlocks, maxHeaders, system }) =>
       `a checkpoint is ${distance} blocks away, and an update of ${system} reaches ${maxBlocks} blocks and ${maxHeaders} headers`,
@@ -71,9 +71,9 @@ export const workConditions = {
     cure: ({ invalid }) =>
       invalid
         ? "Check that `ledger` in the configuration names a ledger, and tell the rollup's team: `lignum check ledger URL` shows what to correct."
-        : "See that consensus runs, and that `ledger` in the configuration names it. The node goes on by itself once it answers.",
+        : "Check that the rollup's sequencer runs, and that `ledger.url` is its address. The node goes on by itself once it answers.",
     usualCure:
-      "See that consensus runs, and that `ledger` in the configuration names it. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
+      "Check that the rollup's sequencer runs, and that `ledger.url` is its address. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
   }),
   WitnessTooLarge: kind({
     severity: "blocking",
@@ -105,7 +105,7 @@ export const workConditions = {
     meaning: "The database does not work: its disk is full, or Postgres is down. The node sends nothing that it could not record first.",
     facts: { reason: Schema.String },
     message: ({ reason }) => `the database does not work: ${reason}`,
-    cure: () => "Mend what the reason names. Nothing is lost, and the node goes on by itself."
+    cure: () => "Fix what the reason names. Nothing is lost, and the node goes on by itself."
   }),
   RowUnreadable: kind({
     severity: "warning",

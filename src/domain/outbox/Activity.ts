@@ -89,7 +89,7 @@ const deeds: Readonly<Record<OutgoingKind, string>> = {
   redundant: "prove blocks once more",
   announce: "announce a revert",
   revert: "revert unproven checkpoints",
-  claim: "draw credit",
+  claim: "claim rewards",
   flag: "flag the price"
 }
 

@@ -235,7 +235,7 @@ const replace = (situation: Situation): Step => {
 const withoutReplacement = (situation: Situation, hold: NoBid): Step => {
   const { cancelled, kind } = situation.flight.outgoing
   const givesWay = hold._tag === "GasTooDear" && !cancelled && (kind === "claim" || kind === "flag")
-  return givesWay ? cancel(situation, "gas has become too dear for it") : wait(situation, hold)
+  return givesWay ? cancel(situation, "gas has become too expensive for it") : wait(situation, hold)
 }
 
 const cancel = (situation: Situation, because: string): Step => {

@@ -24,9 +24,9 @@ export const explainClaiming = (state: Claiming): string => {
     case "ReadingL1":
       return "reading L1"
     case "TooLittle":
-      return `${ether(state.claimable)} to draw; claims begin at ${ether(state.claimAtLeast)}`
+      return `${ether(state.claimable)} to claim; the node claims from ${ether(state.claimAtLeast)} on`
     case "Drawing":
-      return `drawing ${ether(state.claimable)}`
+      return `claiming ${ether(state.claimable)}`
     default:
       return explainObstacle(state)
   }

@@ -52,7 +52,7 @@ export const explainNoUpdate = (reason: NoUpdate): string => {
     case "PieceTooLarge":
       return `the first proof covers more than ${reason.most} blocks`
     case "CheckpointTooFar":
-      return `the checkpoint after block ${reason.block} is that of block ${reason.checkpoint}, and a proof reaches at most ${reason.most} blocks ahead: consensus has to register checkpoints more often`
+      return `the checkpoint after block ${reason.block} is that of block ${reason.checkpoint}, and a proof reaches at most ${reason.most} blocks ahead: the rollup has to register checkpoints more often`
     case "TooFewBlocks":
       return `${reason.ready} of ${reason.wanted} blocks for an update`
     case "NotMerged":

@@ -80,7 +80,8 @@ export class Alarms extends Context.Service<Alarms, {
           const alarm = new Alarm({ cause, since: [...known.values()][0]?.since ?? now })
           if (known.get(finder)?.message === alarm.message) return
           yield* SubscriptionRef.update(on, (all) => new Map(all).set(key, new Map(all.get(key)).set(finder, alarm)))
-          if (known.size === 0) yield* withCode(cause._tag, Effect.logError(`${alarm.message}. ${alarm.cure}`))
+          const log = alarm.severity === "warning" ? Effect.logWarning : Effect.logError
+          if (known.size === 0) yield* withCode(cause._tag, log(`${alarm.message}. ${alarm.cure}`))
         }),
         end,
         release: Effect.fnUntraced(function*(code, subject = "", finder = "") {

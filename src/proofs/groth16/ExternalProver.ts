@@ -16,7 +16,7 @@ import { encodeProof, MalformedProof } from "./Groth16Encoding.ts"
 
 /**
  * The external prover cannot be used: the command is `missing`, its `files` cannot be written, it ended with an `exit` code
- * other than 0, or its `output` is not a proof. Mend what `detail` names, or take the prover out of the configuration: the built-in one proves the same.
+ * other than 0, or its `output` is not a proof. Fix what `detail` names, or take the prover out of the configuration: the built-in one proves the same.
  */
 export class ExternalProverFailed extends Schema.TaggedError<ExternalProverFailed>()("ExternalProverFailed", {
   command: Schema.String,

@@ -162,9 +162,10 @@ export const paymentParametersOf = ({ circuits: { block: { parameters } } }: Key
 const restoring = (path: string): string =>
   path.startsWith(devnetKeysDirectory)
     ? `Restore it with ${shellCommand("git", "checkout", "--", path)}, or install lignum again.`
-    : "Copy it again from where this rollup publishes its keys, or build keys of your own with `lignum keys build`."
+    : "Copy it again from where this rollup publishes its keys: L1 refuses all others. " +
+      "`lignum keys build` is only for a rollup that is not deployed yet."
 
-/** A file of the key directory is not there or cannot be read. Check it out again, or build keys. */
+/** A file of the key directory is not there or cannot be read. Copy it from where the rollup publishes its keys. */
 export class KeyFileMissing extends Schema.TaggedError<KeyFileMissing>()("KeyFileMissing", {
   path: Schema.String,
   reason: Schema.String
@@ -178,7 +179,7 @@ export class KeyFileMissing extends Schema.TaggedError<KeyFileMissing>()("KeyFil
   }
 }
 
-/** A file of the key directory is not what the manifest names. Check it out again, or build keys; do not use it. */
+/** A file of the key directory is not what the manifest names. Do not use it: copy it again. */
 export class KeyFileDamaged extends Schema.TaggedError<KeyFileDamaged>()("KeyFileDamaged", {
   path: Schema.String,
   /** What the manifest promises: mostly a SHA-256. */

@@ -27,7 +27,7 @@ interface Failure {
 /** The condition behind an error with which a node refuses to start. */
 const conditionOf = (error: Failure): Condition => {
   if (error instanceof NodeUnfit) return error.condition
-  const { cure = "Mend that, or name another file in the configuration.", message } = error
+  const { cure = "Fix that, or name another file in the configuration.", message } = error
   return { _tag: "FileUnusable", problem: message.endsWith(`. ${cure}`) ? message.slice(0, -2 - cure.length) : message, cure }
 }
 

@@ -89,8 +89,8 @@ export const ProvingConfig = Schema.Struct({
 export const keyFolders = ({ keys }: Pick<typeof ProvingConfig.Type, "keys">): ReadonlyArray<string> => typeof keys === "string" ? [keys] : keys
 
 export const WorkConfig = Schema.Struct({
-  reservationPrice: field("Skip work that pays less wei per prover gas (OC-3)", defaulting(ProverPrice, ProverPrice.make(0n))),
-  strategy: field("Choose work by this strategy: rendezvous, critical-path or greedy (OC-3)", defaulting(StrategyName, "rendezvous")),
+  reservationPrice: field("Skip work that pays less wei per prover gas", defaulting(ProverPrice, ProverPrice.make(0n))),
+  strategy: field("Choose work by this strategy: rendezvous, critical-path or greedy", defaulting(StrategyName, "rendezvous")),
   grace: field("Wait this long for another prover to start its work (default: 2 seconds)", Schema.optionalKey(FiniteDuration)),
   peers: field(
     "Expect these provers before they are heard from: [{prover, capacity}]",
@@ -114,7 +114,7 @@ export const GossipConfig = Schema.Struct({
 })
 
 export const SettlingConfig = Schema.Struct({
-  when: field("Settle in the race, or only in the node's own turns (ST-5, ST-6)", defaulting(Schema.Literals(["race", "turns"]), "race")),
+  when: field("Settle in the race, or only in the node's own turns", defaulting(Schema.Literals(["race", "turns"]), "race")),
   blocksPerUpdate: field("Cover this many blocks by an update, or a multiple of it", natural),
   maxBlocks: field("Cover at most this many blocks by an update", natural),
   patience: field("Wait this long to settle an incomplete or unprofitable update", defaulting(FiniteDuration, Duration.minutes(2))),
@@ -126,16 +126,16 @@ export const SettlingConfig = Schema.Struct({
   dailyBudget: field("Spend at most this much on L1 gas in 24 hours, like `0.1 ETH`", defaulting(amount, 10n ** 17n)),
   replaceAfter: field("Replace a pending transaction after this time, at a higher fee", defaulting(FiniteDuration, Duration.minutes(1))),
   /** In an order drawn for every update. It saves gas and proofs for L1, because those of the losers are wasted. */
-  headStart: field("Let the provers of a race start this far apart (default: measured, ST-5)", Schema.optionalKey(FiniteDuration)),
-  redundancy: field("Use redundancy turns (RW-4)", defaulting(Schema.Boolean, true)),
-  revertUnproven: field("Revert blocks that are not proven in time, at the node's own cost (CP-4)", defaulting(Schema.Boolean, true))
+  headStart: field("Let the provers of a race start this far apart (default: measured)", Schema.optionalKey(FiniteDuration)),
+  redundancy: field("Use redundancy turns", defaulting(Schema.Boolean, true)),
+  revertUnproven: field("Revert blocks that are not proven in time, at the node's own cost", defaulting(Schema.Boolean, true))
 })
 
 /** Shorter dips of the price are no reason to flag. */
 export const usualFlagAfter = Duration.minutes(5)
 
 export const FlaggingConfig = Schema.Struct({
-  provingCost: field("Flag on L1 if prices do not cover this cost in wei per prover gas (FM-3)", amount),
+  provingCost: field("Flag on L1 if prices do not cover this cost in wei per prover gas", amount),
   minMargin: field("Demand this margin over that cost, in wei per prover gas", defaulting(amount, 0n)),
   flagAfter: field("Flag after the margin has been too small for this long", defaulting(FiniteDuration, usualFlagAfter))
 })

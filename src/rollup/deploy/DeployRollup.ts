@@ -143,7 +143,7 @@ const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addres
   if (contracts > 0) {
     yield* Effect.logInfo(
       `${contracts === 1 ? "1 contract" : `${contracts} contracts`} on chain ${options.chainId}: ${started.account} pays some ${roughEther(wei)} ` +
-        `for ${gas.toLocaleString("en")} gas (at most ${roughEther(gas * maxFeePerGas)}, if gas becomes dearer), and ${
+        `for ${gas.toLocaleString("en")} gas (at most ${roughEther(gas * maxFeePerGas)}, if the gas price rises), and ${
           ether(reserveOf(rollup.file))
         } into the protocol reserve`
     )

@@ -101,7 +101,7 @@ export const rehearse = Effect.fn("rehearse")(function*(
   if (Result.isFailure(bid)) {
     const hold = bid.failure
     const reason = hold._tag !== "AccountEmpty" ? explainNoBid(hold, address) : (
-      `${address} has ${ether(balance)}, and needs ${roughEther(hold.needed)}, because gas may become dearer meanwhile. ` +
+      `${address} has ${ether(balance)}, and needs ${roughEther(hold.needed)}, because the gas price may rise meanwhile. ` +
       `At the present price, it pays ${roughEther(wei + payments)}`
     )
     return yield* new DeploymentFailed({ step, reason })
