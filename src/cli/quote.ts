@@ -4,7 +4,7 @@
 import { Console, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { ProverGas } from "../domain/Amount.ts"
-import { ether } from "../domain/Ether.ts"
+import { ether, exactAmount, exactEther, gwei } from "../domain/Ether.ts"
 import { Quote } from "../domain/fees/Quote.ts"
 import { FeeControllerRpcs } from "../prover/roles/FeeController.ts"
 import { knock } from "../prover/rpc/HttpDoor.ts"
@@ -35,20 +35,20 @@ const lines = ({ block, maxProverFee, parts, price, priceBound, proverGas, total
     ...table([
       execution === null
         ? ["execution", "-", "not charged on this rollup"]
-        : ["execution", ether(execution.fee), `${grouped(execution.gas)} execution gas · ${grouped(execution.price)} wei`],
+        : ["execution", ether(execution.fee), `${grouped(execution.gas)} execution gas · ${gwei(execution.price)}`],
       [
         "proving",
         ether(proverFee),
-        `${grouped(proverGas)} prover gas · ${grouped(price)} wei (base price ${grouped(rulePrice)} ${multiplier(signalMultiplier)} from the L1 signal)`
+        `${grouped(proverGas)} prover gas · ${gwei(price)} (base price ${gwei(rulePrice)} ${multiplier(signalMultiplier)} from the L1 signal)`
       ],
       settlement === null
         ? ["settlement", "-", "the L1 gas price is not known yet"]
-        : ["settlement", ether(settlement.share), `share of ${grouped(settlement.gasPerBlock)} L1 gas a block · ${grouped(settlement.l1GasPrice)} wei`],
+        : ["settlement", ether(settlement.share), `share of ${grouped(settlement.gasPerBlock)} L1 gas a block · ${gwei(settlement.l1GasPrice)}`],
       ["total", ether(total), ""]
     ]),
     "",
-    `within ${blocks} ${blocks === 1 ? "block" : "blocks"}, proving costs at most ${grouped(priceBound)} wei per prover gas:`,
-    `sign maxProverFee ${maxProverFee} (${ether(maxProverFee)}); a lower price is charged as it is`
+    `within ${blocks} ${blocks === 1 ? "block" : "blocks"}, proving costs at most ${exactAmount(priceBound)} per prover gas:`,
+    `sign maxProverFee ${maxProverFee} (${exactEther(maxProverFee)}); a lower price is charged as it is`
   ]
 }
 

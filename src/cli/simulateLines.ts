@@ -1,7 +1,7 @@
 /**
  * The answers of `lignum simulate` as text.
  */
-import { formatGwei } from "viem/utils"
+import { gwei } from "../domain/Ether.ts"
 import type { Answer, CaseAnswer, Verdict } from "../laboratory/market/Answer.ts"
 import type { Figure } from "../laboratory/market/Figures.ts"
 import { rowsOf, threeDigits } from "../laboratory/market/ReportPage.ts"
@@ -14,8 +14,6 @@ const timeOf = (seconds: number | null): string => {
   if (seconds < 120) return `${threeDigits(seconds)} s`
   return seconds < 7_200 ? `${threeDigits(seconds / 60)} min` : `${threeDigits(seconds / 3_600)} h`
 }
-
-const feeOf = (wei: bigint): string => `${threeDigits(Number(formatGwei(wei)))} gwei`
 
 const settledOf = ({ blocks, settledBlocks }: Verdict): string => {
   return `${(100 * settledBlocks / Math.max(blocks, 1)).toFixed(1)} %`
@@ -81,11 +79,11 @@ export const answerLines = (answer: Answer): ReadonlyArray<string> => {
     "",
     liveUpTo.limitedBy === "maxBlocks"
       ? "Blocks can come faster than updates of settling.maxBlocks, at any base fee."
-      : `The rollup is live up to a base fee of ${feeOf(liveUpTo.baseFee)}. ` +
+      : `The rollup is live up to a base fee of ${gwei(liveUpTo.baseFee, 3)}. ` +
         `The limit is the nodes' settling.${liveUpTo.limitedBy}.`,
     paysUpTo === 0n
       ? "At the floor, provers lose money at any base fee."
-      : `At the floor, provers earn money up to a base fee of ${feeOf(paysUpTo)}.`,
+      : `At the floor, provers earn money up to a base fee of ${gwei(paysUpTo, 3)}.`,
     "",
     ...table(rowsFor(answer, money)),
     ...cases.flatMap(adviceLines(money))

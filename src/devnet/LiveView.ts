@@ -3,7 +3,7 @@
  */
 import sliceAnsi from "slice-ansi"
 import { bold, chainLine, childMark, clock, dim, green, label, provingLine, red, yellow } from "../prover/api/TerminalParts.ts"
-import { ether } from "../domain/Ether.ts"
+import { ether, shortAmount } from "../domain/Ether.ts"
 import { furthestChain, leavesOf, nameOf, type OperatorPicture, type Picture, withNames } from "./Feed.ts"
 import { grouped } from "./PlainView.ts"
 import { countWorkers } from "../prover/api/Workers.ts"
@@ -74,7 +74,7 @@ const moneyLines = (picture: Picture): ReadonlyArray<string> => {
   const { agrees, l1Block, reason } = first.audit
   return [
     `${label("rewards")} ${accounts.join("  ") || dim("none yet")}  ${agrees ? green(`audited to L1 block ${l1Block}`) : yellow(`audit failed: ${reason}`)}`,
-    ...(price ? [`${label("price")} ${grouped(price.price)} wei per prover gas`] : [])
+    ...(price ? [`${label("price")} ${shortAmount(price.price)} per prover gas`] : [])
   ]
 }
 

@@ -2,40 +2,9 @@
  * Amounts as people read and write them.
  */
 import { Result, Schema, SchemaTransformation } from "effect"
-import { formatEther, formatUnits } from "viem/utils"
 import { decimalCauses, parseDecimal } from "./Decimal.ts"
 
-/** An amount of wei in ether, for people. */
-export const ether = (wei: bigint): string => `${formatEther(wei)} ETH`
-
-/** A price of gas in gwei, for people, rounded down to 0.001 gwei. */
-export const gwei = (wei: bigint): string => {
-  const [whole, part] = [wei / 10n ** 9n, wei % 10n ** 9n]
-  return `${whole}${part === 0n ? "" : `.${`${part}`.padStart(9, "0").slice(0, 3)}`} gwei`
-}
-
-/**
- * A number of small units in a larger one, rounded to three significant digits, or to a whole number if that is
- * finer.
- */
-const rounded = (amount: bigint, decimals: number): string => {
-  const step = 10n ** BigInt(Math.min(Math.max(String(amount).length - 3, 0), decimals))
-  return formatUnits((amount + step / 2n) / step * step, decimals)
-}
-
-/**
- * An amount or a price that people only compare, rounded, in the unit that suits it: "0.000576 ETH", "1.25 gwei" or
- * "7 wei".
- */
-export const shortAmount = (wei: bigint): string => {
-  if (wei < 0n) return `-${shortAmount(-wei)}`
-  return wei < 10n ** 6n ? `${wei} wei` : wei < 10n ** 12n ? `${rounded(wei, 9)} gwei` : `${rounded(wei, 18)} ETH`
-}
-
-const roughly = 10n ** 14n
-
-/** An estimated amount of wei in ether, rounded up to 0.0001 ETH. */
-export const roughEther = (wei: bigint): string => ether((wei + roughly - 1n) / roughly * roughly)
+export { ether, exactAmount, exactEther, gwei, inUnit, roughEther, shortAmount } from "./AmountText.ts"
 
 const decimalsOfUnit: ReadonlyMap<string, number> = new Map([["eth", 18], ["ether", 18], ["gwei", 9], ["wei", 0]])
 

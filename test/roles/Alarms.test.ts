@@ -1,6 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Stream } from "effect"
 import { TestClock } from "effect/testing"
+import { withLog } from "../../src/cli/log.ts"
+import { zeroAddress } from "../../src/domain/Hash.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { scopedAlarms } from "../../src/platform/telemetry/ScopedAlarms.ts"
 
@@ -10,6 +12,17 @@ const present = Effect.gen(function*() {
 })
 
 describe("Alarms", () => {
+  it.effect("begin in the log as a warning if the node works on, and else as an error", () =>
+    Effect.gen(function*() {
+      const alarms = yield* Alarms
+      const levels: Array<string> = []
+      yield* Effect.all([
+        alarms.raise({ _tag: "NotRegistered", account: zeroAddress, flags: [] }),
+        alarms.raise({ _tag: "LedgerUnavailable", reason: "no blocks" })
+      ]).pipe(withLog("Info", ({ code, level }) => void levels.push(`${level} ${code}`)))
+      assert.deepStrictEqual(levels, ["WARN NotRegistered", "ERROR LedgerUnavailable"])
+    }).pipe(Effect.provide(Alarms.layer)))
+
   it.effect("are one record each from start to end, also when others start meanwhile", () =>
     Effect.gen(function*() {
       const alarms = yield* Alarms

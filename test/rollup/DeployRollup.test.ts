@@ -148,7 +148,7 @@ describe("lignum deploy", () => {
       assert.match(yield* refused({ l1: { ...configuration.l1, chainId: 1 } }), /for development only/)
       assert.match(yield* refused({ l1: { ...configuration.l1, url: "http://127.0.0.1:1024" } }), /asking L1 for its chain id: .*ECONNREFUSED/)
       assert.match(yield* refused({ l1: { ...configuration.l1, chainId: 1_337 } }), /is chain 31337, not 1337/)
-      assert.match(yield* refused({ l1: { ...configuration.l1, maxFeePerGas: "0.5 gwei" } }), /asks for \d+ gwei per gas, and the limit is 0\.500 gwei/)
+      assert.match(yield* refused({ l1: { ...configuration.l1, maxFeePerGas: "0.5 gwei" } }), /asks for [\d.]+ gwei per gas, and the limit is 0\.5 gwei/)
       const twice = [...configuration.proofSystems, ...configuration.proofSystems]
       assert.match(yield* refused({ proofSystems: twice }), /two folders .* groth16/)
       const baseFee = (gwei: bigint) =>

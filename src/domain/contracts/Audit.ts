@@ -3,6 +3,7 @@
  */
 import { Schema } from "effect"
 import { BlockNumber } from "../Amount.ts"
+import { exactAmount } from "../Ether.ts"
 import { Address, TransactionHash } from "../Hash.ts"
 import { creditKinds } from "./Rewards.ts"
 
@@ -86,12 +87,14 @@ const balances = {
 export const explainDifference = (difference: Difference): string => {
   switch (difference._tag) {
     case "Balance":
-      return `${balances[difference.which]} is ${difference.onL1} wei on L1 and ${difference.byEvents} wei by its events`
+      return `${balances[difference.which]} is ${exactAmount(difference.onL1)} on L1 ` +
+        `and ${exactAmount(difference.byEvents)} by its events`
     case "Shortfall":
-      return `the vault holds ${difference.holds} wei and owes ${difference.owes} wei`
+      return `the vault holds ${exactAmount(difference.holds)} and owes ${exactAmount(difference.owes)}`
     case "Reward": {
       const { account, block, credited, due, kind, transaction } = difference
-      return `the ${kind} credit of ${account} for block ${block} is ${credited} wei in ${transaction}, and ${due} wei by the rules`
+      return `the ${kind} credit of ${account} for block ${block} is ${exactAmount(credited)} in ${transaction}, ` +
+        `and ${exactAmount(due)} by the rules`
     }
   }
 }

@@ -132,7 +132,7 @@ export const explainLiveness = (terms: LivenessTerms): string => {
   if (three.limitedBy === "maxBlocks") {
     return "on an L1 with Ethereum's pace, blocks come faster than updates of `settling.maxBlocks` at any base fee"
   }
-  return `the rollup is live up to a base fee of ${gwei(three.baseFee)} with three provers, ` +
-    `and ${gwei(one.baseFee)} with one (their limit is \`settling.${three.limitedBy}\`). ` +
-    `Above ${gwei(paysUpTo(terms, 3, 0n))}, gas costs three provers more than blocks earn at the floor`
+  return `the rollup is live up to a base fee of ${gwei(three.baseFee, 3)} with three provers, ` +
+    `and ${gwei(one.baseFee, 3)} with one (their limit is \`settling.${three.limitedBy}\`). ` +
+    `Above ${gwei(paysUpTo(terms, 3, 0n), 3)}, gas costs three provers more than blocks earn at the floor`
 }

@@ -11,6 +11,7 @@ import { encodingOf } from "../config/SmallFile.ts"
 import { systemFault } from "../errors/SystemFault.ts"
 import { type CsvStyle, readNumber, readTime, styleOf } from "./CsvValues.ts"
 
+/** A CSV file cannot be read, or has a mistake. The message names its line. */
 export class CsvUnusable extends Schema.TaggedError<CsvUnusable>()("CsvUnusable", {
   path: Schema.String,
   reason: Schema.String

@@ -6,7 +6,7 @@ import { Context, Duration, Effect, Equal, Layer, Option, Schedule, Schema, Stre
 import { Rpc, RpcGroup } from "effect/rpc"
 import { BlockNumber, Wei } from "../../domain/Amount.ts"
 import { Books, Difference, unallocated } from "../../domain/contracts/Audit.ts"
-import { ether } from "../../domain/Ether.ts"
+import { ether, exactEther } from "../../domain/Ether.ts"
 import { Address } from "../../domain/Hash.ts"
 import { Claiming } from "../../domain/settling/Claiming.ts"
 import { replaceable } from "../../chains/l1/Follower.ts"
@@ -144,7 +144,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
           if (differences.length === 0 && deed.at.block <= block.number - replaceable) {
             const earned = deed.credits.reduce((sum, { account, amount }) => account === l1.account ? sum + amount : sum, 0n)
             yield* store.putAudited(deed.at.transaction, { earned: Wei.make(earned), includedAt: 1_000 * Number(deed.at.timestamp) })
-            yield* logEvent("RewardFinal", "reward is final", { earned: ether(earned), transaction: deed.at.transaction })
+            yield* logEvent("RewardFinal", "reward is final", { earned: exactEther(earned), transaction: deed.at.transaction })
           }
         }
         return { checkedBlocks, differences: all }
@@ -166,7 +166,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
           const earned = own.credited - (credited ?? own.credited)
           credited = own.credited
           return earned > 0n
-            ? logEvent("RewardCredited", "reward is credited", { earned: ether(earned), claimable: ether(own.credited - own.claimed) })
+            ? logEvent("RewardCredited", "reward is credited", { earned: exactEther(earned), claimable: exactEther(own.credited - own.claimed) })
             : Effect.void
         })
 
@@ -209,7 +209,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
         const claimable = own.credited - own.claimed
         if (claimable === 0n) isAsked = false
         if (claimable < claimAtLeast && !isAsked) return { _tag: "TooLittle", claimable, claimAtLeast }
-        const subject = `the claim of ${claimable} wei`
+        const subject = `the claim of ${ether(claimable)}`
         return yield* outbox.offer({
           call: { kind: "claim", account: l1.account },
           key: `${l1.account} ${block.number}`,

@@ -5,7 +5,7 @@
 import { Effect } from "effect"
 import { encodeFunctionData, type PublicClient } from "viem"
 import type { Wei } from "../../../domain/Amount.ts"
-import { ether } from "../../../domain/Ether.ts"
+import { ether, exactEther } from "../../../domain/Ether.ts"
 import { type Address, toAddress, zeroAddress } from "../../../domain/Hash.ts"
 import { defaultParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import { marketWithin } from "../../../domain/outbox/Bid.ts"
@@ -81,7 +81,7 @@ const bondDue = (contracts: PaidContracts, maxBond: bigint) => async (client: Pu
     unlocksAt(contracts, client, blockNumber)
   ])
   if (bond > maxBond)
-    throw new Error(`the rollup wants a bond of ${ether(bond)}, and the limit is ${ether(maxBond)}. If you trust its contracts, raise --max-bond`)
+    throw new Error(`the rollup wants a bond of ${exactEther(bond)}, and the limit is ${exactEther(maxBond)}. If you trust its contracts, raise --max-bond`)
   if (unlocks !== 0n)
     throw new Error(`it has left, and L1 still holds its bond. First run \`lignum withdraw\`, from ${new Date(Number(unlocks) * 1_000).toISOString()} on`)
   return bond
@@ -100,12 +100,12 @@ export const expectRegistrable = (contracts: PaidContracts, maxBond: bigint) =>
     if (bond === undefined) return
     const { address } = contracts.account
     const [balance, market] = await Promise.all([client.getBalance({ address }), marketOf(client)])
-    if (balance < bond) throw new Error(`it has ${ether(balance)}, and needs ${ether(bond)} for the bond, and more for gas. Send ether to it`)
+    if (balance < bond) throw new Error(`it has ${ether(balance)}, and needs ${exactEther(bond)} for the bond, and more for gas. Send ether to it`)
     const estimate = await client.estimateGas({ account: address, ...registration(contracts), value: bond })
     const { baseFee, priorityFee } = marketWithin(limitsOf(contracts), market)
     // Naming the payee takes less gas than registering. An offer allows for twice the base fee.
     const gas = 2n * gasLimit(estimate) * (2n * baseFee + priorityFee)
-    if (balance < bond + gas) throw new Error(`it has ${ether(balance)}, and needs ${ether(bond)} for the bond and ${ether(gas)} for gas. Send ether to it`)
+    if (balance < bond + gas) throw new Error(`it has ${ether(balance)}, and needs ${exactEther(bond)} for the bond and ${ether(gas)} for gas. Send ether to it`)
   })
 
 /**

@@ -1,0 +1,51 @@
+/**
+ * Writes amounts of wei for people: in commands, in alarms and on the node's page. It imports nothing, so that the
+ * page stays small.
+ */
+
+const decimalsOf = { ETH: 18, gwei: 9, wei: 0 } as const
+
+type Unit = keyof typeof decimalsOf
+
+/** The unit in which an amount has the fewest zeros. */
+const unitFor = (wei: bigint): Unit => {
+  const size = wei < 0n ? -wei : wei
+  return size < 10n ** 6n ? "wei" : size < 10n ** 12n ? "gwei" : "ETH"
+}
+
+/** An amount with all of its digits, and without the name of the unit. */
+export const inUnit = (wei: bigint, unit: Unit): string => {
+  if (wei < 0n) return `-${inUnit(-wei, unit)}`
+  const one = 10n ** BigInt(decimalsOf[unit])
+  const fraction = String(wei % one).padStart(decimalsOf[unit], "0").replace(/0+$/, "")
+  return fraction === "" ? `${wei / one}` : `${wei / one}.${fraction}`
+}
+
+/** An amount with so many significant digits, or as a whole number if that is finer. */
+const written = (wei: bigint, unit: Unit, digits: number, rounding: "down" | "nearest"): string => {
+  if (wei < 0n) return `-${written(-wei, unit, digits, rounding)}`
+  const step = 10n ** BigInt(Math.min(Math.max(String(wei).length - digits, 0), decimalsOf[unit]))
+  const kept = (rounding === "down" ? wei : wei + step / 2n) / step * step
+  return `${inUnit(kept, unit)} ${unit}`
+}
+
+/** Money that an account has, gets or pays, such as "0.00065043 ETH". It never looks like more than it is. */
+export const ether = (wei: bigint): string => written(wei, wei === 0n ? "ETH" : unitFor(wei), 5, "down")
+
+/** A price of gas or a limit for it, such as "50.625 gwei". */
+export const gwei = (wei: bigint, digits = 5): string =>
+  written(wei, wei !== 0n && unitFor(wei) === "wei" ? "wei" : "gwei", digits, "down")
+
+/** An amount or a price that people only compare: "0.000576 ETH", "1.25 gwei" or "7 wei". */
+export const shortAmount = (wei: bigint): string => written(wei, unitFor(wei), 3, "nearest")
+
+/** An amount in which every wei counts, such as a bond or an entry of the log. */
+export const exactEther = (wei: bigint): string => `${inUnit(wei, "ETH")} ETH`
+
+/** The same for an amount that may be tiny, such as one side of a difference. */
+export const exactAmount = (wei: bigint): string => `${inUnit(wei, unitFor(wei))} ${unitFor(wei)}`
+
+const roughly = 10n ** 14n
+
+/** An estimate of what must be paid, rounded up to 0.0001 ETH. */
+export const roughEther = (wei: bigint): string => exactEther((wei + roughly - 1n) / roughly * roughly)
