@@ -127,6 +127,10 @@ export const SettlingConfig = Schema.Struct({
   replaceAfter: field("Replace a pending transaction after this time, at a higher fee", defaulting(FiniteDuration, Duration.minutes(1))),
   /** In an order drawn for every update. It saves gas and proofs for L1, because those of the losers are wasted. */
   headStart: field("Let the provers of a race start this far apart (default: measured)", Schema.optionalKey(FiniteDuration)),
+  claimAtLeast: field(
+    "Claim rewards once they reach this amount (default: 0.05 ETH)",
+    Schema.optionalKey(amount.check(Schema.makeFilter((wei: bigint) => wei > 0n || "an amount above 0")))
+  ),
   redundancy: field("Use redundancy turns", defaulting(Schema.Boolean, true)),
   revertUnproven: field("Revert blocks that are not proven in time, at the node's own cost", defaulting(Schema.Boolean, true))
 })

@@ -7,6 +7,7 @@ import { usualHeadStart } from "../../domain/settling/RaceOrder.ts"
 import { L1PollInterval } from "../../chains/l1/Follower.ts"
 import { BigFrom } from "../jobs/ProofJobs.ts"
 import { FeeOptions } from "../roles/FeeController.ts"
+import { AuditorOptions } from "../roles/RewardAuditor.ts"
 import { SettlerOptions } from "../roles/Settler.ts"
 import { PlannerOptions } from "../roles/TreePlanner.ts"
 import type { L1Config, NodeConfig, ProvingConfig } from "./NodeConfig.ts"
@@ -25,6 +26,7 @@ export const roleSettings = (
   l1GasPrice: Effect.Effect<Option.Option<bigint>>
 ): Context.Context<SettlerOptions | FeeOptions> => {
   const { parameters } = rollup
+  const usualClaims = AuditorOptions.defaultValue()
   return Context.make(L1PollInterval, l1.pollInterval).pipe(
     Context.add(PlannerOptions, {
       reservationPrice: Effect.sync(() => costs.reservationPrice),
@@ -37,6 +39,7 @@ export const roleSettings = (
       maxBlocks: settling.maxBlocks
     }),
     Context.add(BigFrom, proving.bigFrom),
+    Context.add(AuditorOptions, { ...usualClaims, claimAtLeast: settling.claimAtLeast ?? usualClaims.claimAtLeast }),
     Context.add(SettlerOptions, {
       ...settling,
       headStart: settling.headStart ?? usualHeadStart,
