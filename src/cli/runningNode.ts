@@ -28,16 +28,20 @@ interface Given extends Configuration {
 
 const usualUrl = "http://127.0.0.1:7710"
 
-/** The address that a running node has published in its data folder. Without a folder, it is the usual one. */
-const published = Effect.fnUntraced(function*(given: Configuration) {
-  const data = valueAt(merged(yield* readConfigurationSources(given)), "data")
-  if (typeof data !== "string") return usualUrl
+/** The address that a running node has published in its data folder. */
+export const publishedIn = Effect.fnUntraced(function*(data: string) {
   const fs = yield* FileSystem.FileSystem
   const file = join(data, apiFile)
   return yield* Effect.mapError(
     fs.readFileString(file),
     (error) => new NodeSilent({ url: file, reason: hasCode(error, "ENOENT") ? "the file does not exist" : reasonOf(error) })
   )
+})
+
+/** The address of the configured node. Without a data folder, it is the usual one. */
+const published = Effect.fnUntraced(function*(given: Configuration) {
+  const data = valueAt(merged(yield* readConfigurationSources(given)), "data")
+  return typeof data === "string" ? yield* publishedIn(data) : usualUrl
 })
 
 /** Makes a client of the node that the flags select. */

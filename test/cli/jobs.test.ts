@@ -1,19 +1,22 @@
 // @module-tag postgres
 /** `lignum jobs` as a person uses it: on a node's database, on a node that runs, on the database that hosts share, and wrongly. */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer, Redacted } from "effect"
+import { Effect, Layer, Option, Redacted } from "effect"
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { Header } from "../../src/domain/Block.ts"
 import { BlockWitness } from "../../src/domain/BlockWitness.ts"
+import { connectApi } from "../../src/prover/api/ApiClient.ts"
 import { Jobs, OutputCheck, OutputInvalid } from "../../src/prover/jobs/Jobs.ts"
 import { blockJob } from "../../src/prover/jobs/ProofJobs.ts"
 import * as SqlJobs from "../../src/prover/jobs/SqlJobs.ts"
 import { loadVerifyingKeys } from "../../src/proofs/keys/CircuitKeys.ts"
+import { ProofFiles } from "../../src/proofs/ProofFiles.ts"
 import type { ProofSystem } from "../../src/proofs/ProofSystem.ts"
 import { verifyingKeysHash } from "../../src/proofs/keys/VerifierKeys.ts"
 import type { Database } from "../../src/prover/store/Database.ts"
 import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
+import * as ProofFileTable from "../../src/prover/store/ProofFileTable.ts"
 import { layerSqlite } from "../../src/platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../../src/prover/store/SqliteDatabase.ts"
 import { freshDatabase, Postgres } from "../postgres.ts"
@@ -44,6 +47,13 @@ const filledNode = (folder: string) => {
   mkdirSync(join(folder, "data"))
   return Effect.runPromise(filledAt(Layer.provide(SqliteDatabase.layer, layerSqlite(join(folder, "data", "node.db")))))
 }
+
+/** Stores the file of a large proof in a node's database. */
+const storeProofFile = (folder, id, bytes) =>
+  Effect.flatMap(ProofFiles, (files) => files.put({ id, statement: { to: { number: 1 } } }, bytes)).pipe(
+    Effect.provide(ProofFileTable.layer.pipe(Layer.provide(SqliteDatabase.layer), Layer.provide(layerSqlite(join(folder, "data", "node.db"))))),
+    Effect.runPromise
+  )
 
 const run = (...args: ReadonlyArray<string>) => lignumHere(["jobs", ...args])
 
@@ -87,15 +97,31 @@ describe("lignum jobs", () => {
   it("asks the node while it runs", () =>
     inFolder(async (folder, config) => {
       const { bad } = await filledNode(folder)
+      const [stored, missing] = [`0x${"1".repeat(64)}`, `0x${"0".repeat(64)}`]
+      await storeProofFile(folder, stored, Uint8Array.of(1, 2, 3))
       const { child, ended } = await running(config)
       try {
         const show = await run("show", bad, "--config", config, "--json")
         assert.strictEqual((lastLine(show) as { job: { id: string } }).job.id, bad, show.stderr)
         await refused(["show", "block:none", "--config", config], 2, /no job block:none/, /jobs list/)
-        const closed = join(folder, "closed.json")
-        const { rpc: _, ...rest } = JSON.parse(readFileSync(config, "utf8")) as { readonly rpc: unknown }
-        writeFileSync(closed, JSON.stringify(rest))
-        await refused(["list", "--config", closed], 2, /the node is running/, /"rpc" section/)
+
+        // As `lignum init` writes it, without a section `rpc`.
+        const usual = join(folder, "usual.json")
+        writeFileSync(usual, JSON.stringify({ ...JSON.parse(readFileSync(config, "utf8")), rpc: undefined }))
+        for (const words of [["list"], ["list", "--state", "quarantined", "--most", "5000"], ["show", bad]])
+          assert.deepStrictEqual(await run(...words, "--config", usual), await run(...words, "--config", config))
+        await refused(["show", "block:none", "--config", usual], 2, /no job block:none/, /jobs list/)
+        await refused(["replay", bad, "--config", usual], 1, /block 2 fails here, too/)
+        await refused(["retry", bad, "--config", usual, "--api-token-file", join(folder, "rpc.secret")], 2, /refuses the token/)
+        assert.deepStrictEqual(lastLine(await run("retry", bad, "--config", usual, "--json")), { job: bad, was: "quarantined" })
+
+        const url = readFileSync(join(folder, "data", "api.url"), "utf8")
+        for (const path of [`jobs/${bad}/spec`, `proof-files/${stored}`])
+          assert.strictEqual((await fetch(`${url}/api/v1/${path}`)).status, 401, path)
+        const token = Redacted.make(readFileSync(join(folder, "data", "api.token"), "utf8").trim())
+        const fileOf = (id) => Effect.runPromise(Effect.flatMap(connectApi(url, token), ({ proofFile }) => proofFile(id)))
+        assert.deepStrictEqual(await fileOf(missing), Option.none())
+        assert.deepStrictEqual([...Option.getOrThrow(await fileOf(stored))], [1, 2, 3])
       } finally {
         child.kill("SIGTERM")
         await ended

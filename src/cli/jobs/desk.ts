@@ -1,13 +1,14 @@
 /**
- * Finds the jobs that a command is about. They are in the database of a stopped node, behind the RPC of a running node, or in the database
+ * Finds the jobs that a command is about. They are in the database of a stopped node, behind the RPC or the API of a running node, or in the database
  * that an operator's hosts share.
  */
 import { Context, Effect, FileSystem, Layer, Option, Redacted, Schema } from "effect"
 import { Argument } from "effect/cli"
 import { join } from "node:path"
 import * as SharedConfig from "../../prover/cluster/SharedConfig.ts"
-import { JobId, OutputCheck, OutputInvalid } from "../../prover/jobs/Jobs.ts"
-import { JobsDesk } from "../../prover/jobs/JobsDesk.ts"
+import type { ProofId } from "../../domain/Hash.ts"
+import { type Job, JobId, type JobSpec, JobState, OutputCheck, OutputInvalid } from "../../prover/jobs/Jobs.ts"
+import { type JobDetails, JobsDesk } from "../../prover/jobs/JobsDesk.ts"
 import * as SqlJobs from "../../prover/jobs/SqlJobs.ts"
 import { RpcFile, rpcFile, storeFile } from "../../prover/node/NodeFiles.ts"
 import { type NodeConfig, readDatabaseUrl } from "../../prover/node/NodeConfig.ts"
@@ -22,6 +23,7 @@ import { type Configuration, readConfiguration, splitJoin } from "../configurati
 import type { Database } from "../../prover/store/Database.ts"
 import * as ProofFileTable from "../../prover/store/ProofFileTable.ts"
 import { hasCode, reasonOf } from "../../platform/errors/SystemFault.ts"
+import { deskOverApi } from "./deskOverApi.ts"
 
 /** The flags do not select one set of jobs, or the jobs cannot be reached. Nothing was changed. */
 export class JobsOutOfReach extends Schema.TaggedError<JobsOutOfReach>()("JobsOutOfReach", { reason: Schema.String }) {
@@ -36,6 +38,29 @@ export interface Selection extends Configuration {
   readonly joinFile: Option.Option<string>
 }
 
+type Answer<A> = Effect.Effect<A, Error>
+
+/** What the commands do with jobs, wherever those are. */
+export interface Desk {
+  /** The newest jobs, in one state or in all. */
+  readonly list: (state: JobState | undefined, most: number) => Answer<ReadonlyArray<Job>>
+  readonly show: (job: JobId) => Answer<JobDetails>
+  readonly retry: (job: JobId) => Answer<void>
+  readonly spec: (job: JobId) => Answer<JobSpec>
+  readonly proofFile: (id: ProofId) => Answer<Option.Option<Uint8Array>>
+}
+
+const deskIn = (context: Context.Context<JobsDesk>): Desk => {
+  const desk = Context.get(context, JobsDesk)
+  return {
+    list: (state, most) => desk.list({ states: state === undefined ? JobState.literals : [state], most }),
+    show: (job) => desk.show({ job }),
+    retry: (job) => desk.retry({ job }),
+    spec: (job) => desk.spec({ job }),
+    proofFile: (id) => desk.proofFile({ id })
+  }
+}
+
 /** Timeout for the first answer of a running node. */
 const answerTimeout = "15 seconds"
 
@@ -43,15 +68,12 @@ const answerTimeout = "15 seconds"
 const acceptsNothing = Layer.succeed(OutputCheck, ({ id }) => Effect.fail(new OutputInvalid({ job: id, reason: "this command accepts no results" })))
 
 const deskOf = <E, R>(database: Layer.Layer<Database, E, R>) =>
-  Layer.build(JobsDesk.layer.pipe(Layer.provide([SqlJobs.layer, ProofFileTable.layer]), Layer.provide([acceptsNothing, database])))
+  Layer.build(JobsDesk.layer.pipe(Layer.provide([SqlJobs.layer, ProofFileTable.layer]), Layer.provide([acceptsNothing, database]))).pipe(
+    Effect.map(deskIn)
+  )
 
-const askNode = Effect.fnUntraced(function*({ data, rpc }: NodeConfig) {
+const deskOverRpc = Effect.fnUntraced(function*(data: string, rpc: NonNullable<NodeConfig["rpc"]>) {
   const fs = yield* FileSystem.FileSystem
-  if (rpc === undefined) {
-    return yield* new JobsOutOfReach({
-      reason: `the node is running and locks ${join(data, storeFile)}: stop it, or add an "rpc" section to its configuration`
-    })
-  }
   const secret = yield* readSecret(rpc.secretFile)
   const locate = Effect.flatMap(
     Effect.mapError(fs.readFileString(join(data, rpcFile)), (error) => ({
@@ -60,7 +82,13 @@ const askNode = Effect.fnUntraced(function*({ data, rpc }: NodeConfig) {
     Schema.decodeEffect(RpcFile)
   )
   const desk = yield* Layer.build(JobsDesk.layerRemote).pipe(Effect.provideService(RoleTransport, SocketTransport.connecting({ secret, locate })))
-  yield* Context.get(desk, JobsDesk).list({ states: [], most: 1 }).pipe(
+  return deskIn(desk)
+})
+
+const askNode = Effect.fnUntraced(function*(config: NodeConfig) {
+  const { data, rpc } = config
+  const desk: Desk = rpc === undefined ? yield* deskOverApi(config) : yield* deskOverRpc(data, rpc)
+  yield* desk.list("quarantined", 1).pipe(
     Effect.timeoutOrElse({
       duration: answerTimeout,
       orElse: () => new JobsOutOfReach({ reason: `the node locks ${join(data, storeFile)} but does not answer: check its log, or stop it` })
@@ -94,9 +122,9 @@ export const openDesk = Effect.fnUntraced(function*({ config, fields, joinFile }
   if (Option.isNone(database) && Option.isNone(joinFile)) {
     const node = yield* readConfiguration({ config, fields })
     const desk = node.cluster === undefined ? yield* deskOfNode(node) : yield* deskOfHosts(yield* readDatabaseUrl(node.cluster.database))
-    return { desk: Context.get(desk, JobsDesk), node, ledger: Effect.succeedSome(node.ledger) }
+    return { desk, node, ledger: Effect.succeedSome(node.ledger) }
   }
   const url = Option.isSome(database) ? Redacted.make(database.value) : yield* readDatabaseFile(Option.getOrThrow(joinFile))
   const ledger = SharedConfig.read.pipe(Effect.map(({ ledger }) => ledger), Effect.provide(PostgresDatabase.layer(url)), Effect.option)
-  return { desk: Context.get(yield* deskOfHosts(url), JobsDesk), node: undefined, ledger }
+  return { desk: yield* deskOfHosts(url), node: undefined, ledger }
 })

@@ -35,7 +35,7 @@ export const jobsList = Command.make(
   },
   Effect.fn(function*({ json, most, state, ...given }) {
     const { desk } = yield* openDesk(given)
-    const jobs = yield* desk.list({ states: Option.isSome(state) ? [state.value] : JobState.literals, most })
+    const jobs = yield* desk.list(Option.getOrUndefined(state), most)
     if (json) return yield* Console.log(encode({ jobs }))
     if (jobs.length === 0) return yield* Console.log(Option.isSome(state) ? `no job is ${state.value}` : "there are no jobs")
     for (const line of [...lines(jobs), "", ...remarks(jobs)]) yield* Console.log(line)

@@ -3,6 +3,7 @@
  */
 import { Array, Clock, Console, Context, Effect, Layer, Option, Runtime, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
+import type { ProofId } from "../../domain/Hash.ts"
 import { JobId, OutputCheck } from "../../prover/jobs/Jobs.ts"
 import { perform, proofCheck, proofSystemOf } from "../../prover/jobs/ProofJobs.ts"
 import { keyFolders } from "../../prover/node/NodeConfig.ts"
@@ -11,10 +12,9 @@ import { fetchOnce, witnessFilesFrom } from "../../prover/witnesses/LedgerFiles.
 import { systemsContext } from "../../proofs/ProofSystem.ts"
 import { configurationOrOperator } from "../configuration.ts"
 import { json } from "../output.ts"
-import { job, openDesk } from "./desk.ts"
+import { type Desk, job, openDesk } from "./desk.ts"
 import { seconds } from "./lines.ts"
 import { filesInMemory, ProofFiles } from "../../proofs/ProofFiles.ts"
-import type { JobsDesk } from "../../prover/jobs/JobsDesk.ts"
 
 /** The job cannot be replayed here, for instance because the keys belong to another proof system. */
 export class ReplayImpossible extends Schema.TaggedError<ReplayImpossible>()("ReplayImpossible", { job: JobId, reason: Schema.String }) {
@@ -33,9 +33,11 @@ export class ReplayFailed extends Schema.TaggedError<ReplayFailed>()("ReplayFail
 }
 
 /** Reads the node's proof files, and keeps new ones out of its store. */
-const filesBeside = (desk: JobsDesk["Service"]): ProofFiles => {
+const filesBeside = (desk: Desk): ProofFiles => {
   const made = filesInMemory()
-  return { ...made, get: (id) => Effect.flatMap(made.get(id), (file) => Option.isSome(file) ? Effect.succeed(file) : desk.proofFile({ id })) }
+  const ask = (id: ProofId) =>
+    Effect.catch(desk.proofFile(id), ({ message }) => Effect.as(Effect.logWarning(message), Option.none()))
+  return { ...made, get: (id) => Effect.flatMap(made.get(id), (file) => Option.isSome(file) ? Effect.succeed(file) : ask(id)) }
 }
 
 export const jobsReplay = Command.make(
@@ -48,7 +50,7 @@ export const jobsReplay = Command.make(
   },
   Effect.fn(function*({ job, json, keys, ...given }) {
     const { desk, ledger, node } = yield* openDesk(given)
-    const spec = yield* desk.spec({ job })
+    const spec = yield* desk.spec(job)
     const impossible = (reason: string) => new ReplayImpossible({ job, reason })
     const folders = Option.match(keys, { onNone: () => node && keyFolders(node.proving), onSome: Array.of })
     if (folders === undefined || !Array.isReadonlyArrayNonEmpty(folders)) return yield* impossible("give the folder of the proving keys with --keys DIR")

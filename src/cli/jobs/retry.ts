@@ -20,9 +20,9 @@ export const jobsRetry = Command.make(
   { job, ...configurationOrOperator, json },
   Effect.fn(function*({ job, json, ...given }) {
     const { desk } = yield* openDesk(given)
-    const { job: { state, subject } } = yield* desk.show({ job })
+    const { job: { state, subject } } = yield* desk.show(job)
     if (state !== "quarantined" && state !== "cancelled") return yield* new NothingToRetry({ job, state })
-    yield* desk.retry({ job })
+    yield* desk.retry(job)
     yield* Console.log(json ? JSON.stringify({ job, was: state }) : `${subject} was ${state} and is queued again, with its attempts reset`)
   }, Effect.scoped)
 ).pipe(Command.withDescription("Queue a quarantined or cancelled job again, with its attempts reset"))

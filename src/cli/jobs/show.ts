@@ -41,7 +41,7 @@ export const jobsShow = Command.make(
   { job, ...configurationOrOperator, json },
   Effect.fn(function*({ job, json, ...given }) {
     const { desk } = yield* openDesk(given)
-    const details = yield* desk.show({ job })
+    const details = yield* desk.show(job)
     if (json) return yield* Console.log(encode(details))
     for (const line of lines(details)) yield* Console.log(line)
   }, Effect.scoped)

@@ -5,7 +5,9 @@ import { Schema } from "effect"
 import { HttpApi, HttpApiEndpoint, HttpApiGroup, HttpApiMiddleware, HttpApiSchema, HttpApiSecurity, OpenApi } from "effect/http-api"
 import packageJson from "../../../package.json" with { type: "json" }
 import { BlockNumber, ProverPrice } from "../../domain/Amount.ts"
-import { Job, JobId, JobState } from "../jobs/Jobs.ts"
+import { ProofId } from "../../domain/Hash.ts"
+import { Job, JobId, JobSpec, JobState } from "../jobs/Jobs.ts"
+import { JobDetails } from "../jobs/JobsDesk.ts"
 import { SettledRange } from "../roles/CheckpointWatcher.ts"
 import { Earning } from "../store/Store.ts"
 import { NodeState, StateChange } from "./NodeState.ts"
@@ -41,7 +43,10 @@ const StreamedChange = Schema.Union(
   )
 )
 
-const most = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000 }))
+/** The most entries of a list in one answer. */
+export const mostListed = 1_000
+
+const most = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: mostListed }))
 
 /** What is known about the update that proved a block. */
 export const UpdateStory = Schema.Struct({
@@ -71,8 +76,11 @@ const reading = HttpApiGroup.make("reading", { topLevel: true })
     }).annotate(OpenApi.Description, "What the node's transactions earned, newest first. The next page begins below the last nonce."),
     HttpApiEndpoint.get("jobs", "/jobs", {
       query: { state: Schema.optional(JobState), most: Schema.optional(most) },
-      success: Schema.Array(Job)
-    }).annotate(OpenApi.Description, "The jobs of the operator's hosts, newest first.")
+      success: Schema.Array(Job),
+      error: NotReady
+    }).annotate(OpenApi.Description, "The jobs of the operator's hosts, newest first."),
+    HttpApiEndpoint.get("job", "/jobs/:job", { params: { job: JobId }, success: JobDetails, error: [Unknown, NotReady] })
+      .annotate(OpenApi.Description, "One job, with the sizes of its input and output.")
   )
   .annotate(OpenApi.Description, "Reading needs no token.")
 
@@ -82,13 +90,17 @@ const acting = HttpApiGroup.make("acting", { topLevel: true })
       .annotate(OpenApi.Description, "Sets the reservation price until the node is restarted, in wei per prover gas."),
     HttpApiEndpoint.post("retry", "/jobs/:job/retry", { params: { job: JobId }, success: HttpApiSchema.NoContent, error: Unknown })
       .annotate(OpenApi.Description, "Queues a quarantined or cancelled job again."),
+    HttpApiEndpoint.get("jobSpec", "/jobs/:job/spec", { params: { job: JobId }, success: JobSpec, error: [Unknown, NotReady] })
+      .annotate(OpenApi.Description, "A job with its input, which has the block's witness. `lignum jobs replay` runs it again."),
+    HttpApiEndpoint.get("proofFile", "/proof-files/:id", { params: { id: ProofId }, success: Schema.Uint8Array, error: Unknown })
+      .annotate(OpenApi.Description, "The file of a large proof that a job's input names."),
     HttpApiEndpoint.post("restart", "/roles/:role/restart", { params: { role: Schema.String }, success: HttpApiSchema.Accepted, error: [Unknown, NotReady] })
       .annotate(OpenApi.Description, "Restarts a role or worker of the node."),
     HttpApiEndpoint.post("claim", "/claim", { success: HttpApiSchema.Accepted })
       .annotate(OpenApi.Description, "Claims the node's credit on L1, however small it is. The section `earnings` of the state says what becomes of it.")
   )
   .middleware(Authorised)
-  .annotate(OpenApi.Description, "Actions need the header `Authorization: Bearer TOKEN` with the token of `api.tokenFile`.")
+  .annotate(OpenApi.Description, "Actions and the inputs of jobs need the header `Authorization: Bearer TOKEN` with the token of `api.tokenFile`.")
 
 export const Api = HttpApi.make("lignum")
   .add(reading, acting)

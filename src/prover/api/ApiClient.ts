@@ -1,13 +1,16 @@
 /**
  * Asks a running node through its HTTP API.
  */
-import { Effect, Runtime, Schema, Stream } from "effect"
+import { Effect, Option, type Redacted, Runtime, Schema, Stream } from "effect"
+import { HttpClient, HttpClientRequest } from "effect/http"
 import { HttpApiClient } from "effect/http-api"
 import type { BlockNumber } from "../../domain/Amount.ts"
+import type { ProofId } from "../../domain/Hash.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import * as PasswordClient from "../../platform/net/PasswordClient.ts"
+import { type JobId, type JobState, JobUnknown } from "../jobs/Jobs.ts"
 import { afterChange } from "./afterChange.ts"
-import { Api, NotReady } from "./Api.ts"
+import { Api, NotReady, TokenMissing, Unknown } from "./Api.ts"
 import type { NodeState, StateChange } from "./NodeState.ts"
 
 /** No node answers at this address. Nothing was changed. */
@@ -26,13 +29,43 @@ class NodeStarting extends Schema.TaggedError<NodeStarting>()("NodeStarting", { 
   }
 }
 
-/** Makes a client of the node at an address. */
-export const connectApi = (url: string) =>
-  Effect.map(HttpApiClient.make(Api, { baseUrl: url }), (api) => {
+/** The token's file has changed since the node started. Nothing was changed. */
+class TokenRefused extends Schema.TaggedError<TokenRefused>()("TokenRefused", { url: Schema.String }) {
+  override get message() {
+    return `the node at ${this.url} refuses the token in \`api.tokenFile\`: name the file that it started with, or restart it`
+  }
+}
+
+const withToken = (token: Redacted.Redacted<string> | undefined) => (client: HttpClient.HttpClient) =>
+  token === undefined ? client : HttpClient.mapRequest(client, HttpClientRequest.bearerToken(token))
+
+/**
+ * Makes a client of the node at an address.
+ *
+ * @param token for actions and for the inputs of jobs
+ */
+export const connectApi = (url: string, token?: Redacted.Redacted<string>) =>
+  Effect.map(HttpApiClient.make(Api, { baseUrl: url, transformClient: withToken(token) }), (api) => {
     const { origin } = new URL(url)
     const unanswered = (error: unknown) =>
       error instanceof NotReady ? new NodeStarting({ url: origin }) : new NodeSilent({ url: origin, reason: innermostReason(error) })
+    const aboutJob = (job: JobId) =>
+      Effect.mapError((error: unknown) => {
+        if (error instanceof Unknown) return new JobUnknown({ job })
+        return error instanceof TokenMissing ? new TokenRefused({ url: origin }) : unanswered(error)
+      })
     return {
+      /** The newest jobs, in one state or in all. */
+      jobs: (state: JobState | undefined, most: number) => Effect.mapError(api.jobs({ query: { state, most } }), unanswered),
+      job: (job: JobId) => api.job({ params: { job } }).pipe(aboutJob(job)),
+      jobSpec: (job: JobId) => api.jobSpec({ params: { job } }).pipe(aboutJob(job)),
+      retry: (job: JobId) => api.retry({ params: { job } }).pipe(aboutJob(job)),
+      proofFile: (id: ProofId) =>
+        api.proofFile({ params: { id } }).pipe(
+          Effect.map(Option.some),
+          Effect.catchTag("Unknown", () => Effect.succeedNone),
+          Effect.mapError(unanswered)
+        ),
       state: Effect.mapError(api.state(), unanswered),
       /** What the node knows about the update that proved a block. */
       updateOf: (block: BlockNumber) => Effect.mapError(api.update({ params: { block } }), unanswered),

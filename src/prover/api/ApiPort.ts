@@ -55,7 +55,13 @@ const guard = (hostNames: ReadonlyArray<string>) =>
 
 type Routes = Layer.Layer<never, never, RouteServices>
 
-const handlerOf = (routes: Routes) => HttpRouter.toHttpEffect(Layer.provide(routes, NodeHttpServer.layerHttpServices))
+/** A job's id has several hashes, so it is longer than the 100 characters that the router allows by default. */
+const routerConfig = { maxParamLength: 1_000 }
+
+const handlerOf = (routes: Routes) =>
+  HttpRouter.toHttpEffect(Layer.provide(routes, NodeHttpServer.layerHttpServices)).pipe(
+    Effect.provideService(HttpRouter.RouterConfig, routerConfig)
+  )
 
 export interface ApiAddress extends Address {
   /** Further names under which clients reach the node, such as that of a proxy. */

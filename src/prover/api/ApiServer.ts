@@ -6,7 +6,7 @@ import { type HttpPlatform, HttpRouter, HttpServerResponse, HttpStaticServer } f
 import { HttpApiBuilder, HttpApiMiddleware } from "effect/http-api"
 import { timingSafeEqual } from "node:crypto"
 import { JobsDesk } from "../jobs/JobsDesk.ts"
-import { Jobs, JobState } from "../jobs/Jobs.ts"
+import { Jobs, JobState, type JobUnknown } from "../jobs/Jobs.ts"
 import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { NodeService } from "../node/NodeService.ts"
 import type { Roles } from "../node/ProverNode.ts"
@@ -38,6 +38,10 @@ const noBlock = (block: number) =>
     cure: "Ask for a block that is settled. The node knows the newest updates, and its own once their reward is final."
   })
 
+const noJob = ({ message }: JobUnknown) => new Unknown({ message, cure: "Look up the job's id: `lignum jobs list`." })
+
+const noProofFile = new Unknown({ message: "the node has no file of this proof", cure: "Ask for a proof that a job names." })
+
 const reading = (log: EventLog) =>
   HttpApiBuilder.group(
     Api,
@@ -65,6 +69,7 @@ const reading = (log: EventLog) =>
           }))
         .handle("rewards", ({ query: { belowNonce, most = 100 } }) => node.earnings({ most, ...(belowNonce === undefined ? {} : { belowNonce }) }))
         .handle("jobs", ({ query: { most = 100, state } }) => jobs.list({ states: state === undefined ? JobState.literals : [state], most }))
+        .handle("job", ({ params }) => Effect.mapError(jobs.show(params), noJob))
     })
   )
 
@@ -78,10 +83,9 @@ const acting = (log: EventLog) =>
       const auditor = yield* RewardAuditor
       return handlers
         .handle("reprice", ({ payload }) => node.reprice(payload))
-        .handle(
-          "retry",
-          ({ params }) => Effect.mapError(jobs.retry(params), ({ message }) => new Unknown({ message, cure: "Look up the job's id: `lignum jobs list`." }))
-        )
+        .handle("retry", ({ params }) => Effect.mapError(jobs.retry(params), noJob))
+        .handle("jobSpec", ({ params }) => Effect.mapError(jobs.spec(params), noJob))
+        .handle("proofFile", ({ params }) => jobs.proofFile(params).pipe(Effect.flatMap(Effect.fromOption), Effect.mapError(() => noProofFile)))
         .handle("restart", ({ params: { role } }) =>
           Effect.gen(function*() {
             const { node: { roles } } = yield* Effect.flatMap(log.state, Option.match({ onNone: () => Effect.fail(starting), onSome: Effect.succeed }))
