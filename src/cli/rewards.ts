@@ -3,20 +3,18 @@
  */
 import { Effect, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
-import { formatEther } from "viem"
 import { ether } from "../domain/Ether.ts"
 import { creditKinds } from "../domain/contracts/Rewards.ts"
 import type { Credited } from "../chains/l1/Events.ts"
+import { readGasCosts } from "../chains/l1/account/GasCosts.ts"
 import { readCredits } from "../chains/l1/account/History.ts"
 import { json, moment, print, table } from "./output.ts"
 import { watched, watchedProver } from "./proverAccount.ts"
+import { csvLines } from "./rewardsCsv.ts"
 
 const timeOf = ({ at }: Credited): string => moment(1_000 * Number(at.timestamp))
 
 const sum = (credits: ReadonlyArray<Credited>): bigint => credits.reduce((total, { amount }) => total + amount, 0n)
-
-/** An amount in ether, rounded down to six digits, for a column. */
-const column = (wei: bigint): string => formatEther(wei - wei % 10n ** 12n)
 
 /** One line for each day or update, with the amount of each kind that occurs. */
 const rows = (credits: ReadonlyArray<Credited>, by: "day" | "update"): ReadonlyArray<ReadonlyArray<string>> => {
@@ -31,8 +29,8 @@ const rows = (credits: ReadonlyArray<Credited>, by: "day" | "update"): ReadonlyA
       return [
         by === "day" ? timeOf(group[0]!).slice(0, 10) : timeOf(group[0]!),
         first === last ? `${first}` : `${first} to ${last}`,
-        ...kinds.map((kind) => column(sum(group.filter((credit) => credit.kind === kind)))),
-        column(sum(group)),
+        ...kinds.map((kind) => ether(sum(group.filter((credit) => credit.kind === kind)))),
+        ether(sum(group)),
         by === "day" ? `${transactions.size}` : group[0]!.at.transaction
       ]
     })
@@ -49,11 +47,11 @@ export const rewards = Command.make(
       Flag.withDefault(30)
     ),
     by: Flag.Literals("by", ["day", "update"]).pipe(Flag.withDescription("Add up each day or each update (default day)"), Flag.withDefault("day" as const)),
-    csv: Flag.Boolean("csv").pipe(Flag.withDescription("Print every credit as a line of CSV; amounts are wei"), Flag.withDefault(false)),
+    csv: Flag.Boolean("csv").pipe(Flag.withDescription("Print every credit as a line of CSV, in wei and ETH, with its gas cost"), Flag.withDefault(false)),
     json
   },
   Effect.fn(function*({ by, csv, days, json, ...given }) {
-    const { contracts, prover } = yield* watched(given)
+    const { contracts, payer, prover } = yield* watched(given)
     const credits = yield* readCredits(contracts, prover, days * 24 * 60 * 60)
     const flat = credits.map(({ amount, at, block, kind }) => ({
       time: new Date(1_000 * Number(at.timestamp)).toISOString(),
@@ -63,7 +61,12 @@ export const rewards = Command.make(
       kind,
       amount
     }))
-    if (csv) return yield* print(false, {}, ["time,l1Block,transaction,block,kind,amount", ...flat.map((credit) => Object.values(credit).join(","))])
+    if (csv) {
+      const costs = yield* readGasCosts(contracts, [payer, prover], new Set(flat.map(({ transaction }) => transaction)))
+      const unknown = [...costs.values()].filter((cost) => cost === undefined).length
+      if (unknown > 0) yield* Effect.logWarning(`the L1 provider gave no receipt of ${unknown} transactions, so their gas costs are empty`)
+      return yield* print(false, {}, csvLines(flat, costs))
+    }
     const period = days === 1 ? "the last day" : `the last ${days} days`
     yield* print(
       json,

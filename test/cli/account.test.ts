@@ -2,10 +2,11 @@
 import { assert, describe } from "@effect/vitest"
 import { Effect, Redacted } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
-import { createWalletClient, http, parseEther } from "viem"
+import { createWalletClient, formatEther, http, parseEther } from "viem"
 import { anvil } from "viem/chains"
 import { l1Account } from "../../src/devnet/Chain.ts"
 import { toAddress, toHex32 } from "../../src/domain/Hash.ts"
+import { readGasCosts } from "../../src/chains/l1/account/GasCosts.ts"
 import { rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { live } from "../rollup/deploying.ts"
 import { lastLine, lignumHere } from "./lignum.ts"
@@ -16,7 +17,8 @@ const prover = toAddress(account.address)
 describe("a prover's account", () => {
   live("RW-5: its owner sees what it has, and draws its credit once", ({ at, chain, deploy, url }) =>
     Effect.gen(function*() {
-      const { stateUpdate, vault } = (yield* deploy)!
+      const deployment = (yield* deploy)!
+      const { stateUpdate, vault } = deployment
       writeFileSync(at("l1.key"), Redacted.value(privateKey), { mode: 0o600 })
       const run = (command: string, ...flags: ReadonlyArray<string>) =>
         Effect.map(Effect.promise(() => lignumHere([command, "--config", at("prover.json"), ...flags])), (ended) => {
@@ -42,14 +44,14 @@ describe("a prover's account", () => {
       assert.match((yield* run("claim")).stdout, /nothing to claim: no update on L1 has included its proofs yet/)
 
       // The state update pays for a block that the prover has proven and submitted.
-      yield* Effect.promise(async () => {
+      const payment = yield* Effect.promise(async () => {
         await chain.setBalance({ address: stateUpdate, value: parseEther("5") })
         await chain.impersonateAccount({ address: stateUpdate })
         const wallet = createWalletClient({ account: stateUpdate, chain: anvil, transport: http(url) })
         const contract = { address: vault, abi: rewardVaultAbi } as const
         await wallet.writeContract({ ...contract, functionName: "fund", value: parseEther("1") })
         const leaf = { blockHash: toHex32(1n), prover, proverFees: parseEther("1"), proverGas: 22_000n }
-        await wallet.writeContract({ ...contract, functionName: "reward", args: [[leaf], [], [], 1n, prover, 0n, 0n] })
+        return await wallet.writeContract({ ...contract, functionName: "reward", args: [[leaf], [], [], 1n, prover, 0n, 0n] })
       })
       const credit = yield* Effect.promise(() => chain.readContract({ address: vault, abi: rewardVaultAbi, functionName: "creditOf", args: [prover] }))
       assert.isAbove(Number(credit), 0)
@@ -62,8 +64,14 @@ describe("a prover's account", () => {
       assert.sameMembers(found.credits.map(({ kind }) => kind), ["leaf", "submission"])
       assert.match((yield* run("rewards")).stdout, /^day +blocks +leaf +submission +total +updates\n\S+ +1 +0\.\d+ .* 1\n/)
       const [head, ...lines] = (yield* run("rewards", "--csv")).stdout.trimEnd().split("\n")
-      assert.strictEqual(head, "time,l1Block,transaction,block,kind,amount")
+      assert.strictEqual(head, "time,l1Block,transaction,block,kind,amount,unit,amountEth,gasCostWei,gasCostEth")
+      for (const [wei, ...added] of lines.map((line) => line.split(",").slice(5)))
+        assert.deepStrictEqual(added, ["wei", formatEther(BigInt(wei!)), "0", "0"], "another account paid the gas")
       assert.strictEqual(lines.reduce((sum, line) => sum + BigInt(line.split(",")[5]!), 0n), credit)
+      const { effectiveGasPrice, gasUsed } = yield* Effect.promise(() => chain.getTransactionReceipt({ hash: payment }))
+      const unknown = toHex32(7n)
+      const costs = yield* readGasCosts({ deployment, url }, [stateUpdate], new Set([payment, unknown]))
+      assert.deepStrictEqual([...costs.values()], [gasUsed * effectiveGasPrice, undefined])
 
       // A thief of the node's key cannot take what it earns, once another address is named for it.
       const [cold, thief] = [toAddress(`0x${"c0".repeat(20)}`), toAddress(`0x${"bad0".repeat(10)}`)]
