@@ -1,15 +1,30 @@
 /**
  * `lignum status`: shows a running node, live in a terminal.
  */
-import { Clock, Console, Effect, Schedule, Schema, Stream } from "effect"
-import { Command } from "effect/cli"
+import { Clock, Console, Effect, Runtime, Schedule, Schema, Stream } from "effect"
+import { Command, Flag } from "effect/cli"
 import logUpdate from "log-update"
 import { NodeState } from "../prover/api/NodeState.ts"
+import { isBlocking } from "../prover/api/Verdict.ts"
 import { json } from "./output.ts"
 import { askNode, runningNode } from "./runningNode.ts"
 import { statusLines } from "./statusLines.ts"
 
 const encode = Schema.encodeEffect(Schema.fromJsonString(Schema.toCodecJson(NodeState)))
+
+/** `--check` has found alarms that keep the node from proving or settling. The output before it says what to do. */
+class NodeBlocked extends Schema.TaggedError<NodeBlocked>()("NodeBlocked", { codes: Schema.Array(Schema.String) }) {
+  override readonly [Runtime.errorExitCode] = 1
+
+  override get message() {
+    return `the node is blocked: ${this.codes.join(", ")}`
+  }
+}
+
+const check = Flag.Boolean("check").pipe(
+  Flag.withDescription("Print the state once, and exit with 1 if the node cannot prove or settle"),
+  Flag.withDefault(false)
+)
 
 /** Redraws the terminal four times a second while the node runs. */
 const showLive = Effect.fnUntraced(function*<E>(states: Stream.Stream<NodeState, E>) {
@@ -25,15 +40,17 @@ const showLive = Effect.fnUntraced(function*<E>(states: Stream.Stream<NodeState,
 
 export const status = Command.make(
   "status",
-  { ...runningNode, json },
-  Effect.fn(function*({ json, ...given }) {
+  { ...runningNode, check, json },
+  Effect.fn(function*({ check, json, ...given }) {
     const node = yield* askNode(given)
-    if (!json && process.stdout.isTTY) {
+    if (!json && !check && process.stdout.isTTY) {
       yield* showLive(node.states)
       return yield* Console.error("the node has stopped")
     }
     const state = yield* node.state
     yield* Console.log(json ? yield* encode(state) : statusLines(state, yield* Clock.currentTimeMillis, 200).join("\n"))
+    const codes = state.node.alarms.filter(isBlocking).map(({ code }) => code)
+    if (check && codes.length > 0) return yield* new NodeBlocked({ codes })
   }, Effect.scoped)
 ).pipe(
   Command.withDescription("Show whether a running node is well, and what it does"),

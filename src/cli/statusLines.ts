@@ -5,6 +5,7 @@ import sliceAnsi from "slice-ansi"
 import type { NodeState } from "../prover/api/NodeState.ts"
 import { bold, chainLine, childMark, dim, green, label, provingLine, red, yellow } from "../prover/api/TerminalParts.ts"
 import { ether, shortAmount } from "../domain/Ether.ts"
+import { gravestFirst, idleReason, isBlocking, type Verdict, verdictOf } from "../prover/api/Verdict.ts"
 import { countWorkers } from "../prover/api/Workers.ts"
 
 /** Labels the first of some lines. */
@@ -17,10 +18,24 @@ const duration = (milliseconds: number): string => {
   return minutes < 60 ? `${minutes} min` : minutes < 48 * 60 ? `${Math.floor(minutes / 60)} h` : `${Math.floor(minutes / 1_440)} days`
 }
 
-const verdict = ({ chain, node: { alarms, roles } }: NodeState): string => {
-  if (alarms.length > 0) return red(`▲ ${alarms.length === 1 ? "one condition needs" : `${alarms.length} conditions need`} you`)
-  return chain === null || roles.some(({ state }) => state !== "running") ? yellow("○ starting") : green("● all is well")
+const marked: Readonly<Record<Verdict["level"], (text: string) => string>> = {
+  well: (text) => green(`● ${text}`),
+  starting: (text) => yellow(`○ ${text}`),
+  warning: (text) => yellow(`▲ ${text}`),
+  blocked: (text) => red(`✗ ${text}`)
 }
+
+const verdictLine = ({ chain, node }: NodeState, now: number): string => {
+  const { level, text } = verdictOf(node, chain !== null)
+  return `${marked[level](text)}  ${bold(`prover ${node.account}`)}  ${dim(`up for ${duration(now - node.startedAt)}`)}`
+}
+
+const alarmLines = ({ node }: NodeState): ReadonlyArray<string> =>
+  gravestFirst(node.alarms).flatMap((alarm) =>
+    isBlocking(alarm)
+      ? section("blocked", [red(alarm.message), alarm.cure])
+      : section("warning", [yellow(alarm.message), alarm.cure])
+  )
 
 const chainLines = ({ chain, forest }: NodeState, columns: number): ReadonlyArray<string> => {
   if (chain === null) return section("chain", starting)
@@ -34,13 +49,13 @@ const chainLines = ({ chain, forest }: NodeState, columns: number): ReadonlyArra
   ]
 }
 
-const provingLines = ({ work }: NodeState, now: number): ReadonlyArray<string> => {
+const provingLines = ({ node, work }: NodeState, now: number): ReadonlyArray<string> => {
   if (work === null) return section("proving", starting)
   const { hosts, idle, quarantined, running } = work
   const { all, busy } = countWorkers(work)
   return section("proving", [
     ...running.map((proof) => provingLine(proof, hosts.length > 1, now)),
-    ...idle === null ? [] : [dim(`${all - busy} of ${all} workers idle: ${idle}`)],
+    ...idle === null ? [] : [dim(`${all - busy} of ${all} workers idle: ${idleReason(node, idle)}`)],
     ...quarantined === 0 ? [] : [yellow(`${quarantined} jobs failed and wait for you: lignum jobs list --state quarantined`)]
   ])
 }
@@ -74,16 +89,16 @@ const moneyLines = ({ earnings, price }: NodeState): ReadonlyArray<string> => [
 
 /** The state as lines of a terminal, at a time in milliseconds since 1970. */
 export const statusLines = (state: NodeState, now: number, columns: number): ReadonlyArray<string> => {
-  const { node: { account, alarms, roles, startedAt }, peers } = state
-  return [
-    `${verdict(state)}  ${bold(`prover ${account}`)}  ${dim(`up for ${duration(now - startedAt)}`)}`,
-    ...alarms.flatMap(({ cure, message }) => section("", [red(message), cure])),
-    "",
+  const { node: { roles }, peers } = state
+  const fit = (line: string) => sliceAnsi(line, 0, columns)
+  const details = [
     ...chainLines(state, columns),
     ...provingLines(state, now),
     ...settlingLines(state),
     ...moneyLines(state),
     ...section("peers", peers === null ? starting : [`${peers.connected.length} connected, ${peers.registered.length} provers registered`]),
     ...section("roles", [roles.map(childMark).join("  ")])
-  ].map((line) => sliceAnsi(line, 0, columns))
+  ]
+  // Alarms are not cut, because they end with the command to run.
+  return [fit(verdictLine(state, now)), ...alarmLines(state), "", ...details.map(fit)]
 }

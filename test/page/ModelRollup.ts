@@ -7,6 +7,7 @@ import { afterChange } from "../../src/prover/api/afterChange.ts"
 import type { NodeState, StateChange } from "../../src/prover/api/NodeState.ts"
 import { type SeededRandom, seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
+import { explainClaiming } from "../../src/domain/settling/Claiming.ts"
 
 /** The state and its changes, as they travel. */
 export type State = typeof NodeState.Encoded
@@ -102,7 +103,7 @@ export class ModelRollup {
         credited: "0",
         claimable: "0",
         claimed: "0",
-        claiming: "claims from 0.01 ETH on",
+        claiming: "0 ETH to claim; the node claims from 0.1 ETH on",
         balance: "9998231400000000000",
         audit: { l1Block: 20, agrees: true, reason: null }
       },
@@ -309,7 +310,7 @@ export class ModelRollup {
         credited: String(this.#credited),
         claimable: String(this.#credited - this.#claimed),
         claimed: String(this.#claimed),
-        claiming: "claims from 0.1 ETH on",
+        claiming: explainClaiming({ _tag: "TooLittle", claimable: this.#credited - this.#claimed, claimAtLeast: 10n ** 17n }),
         balance: "9998231400000000000",
         audit: { l1Block: this.state.chain?.l1Block ?? 20, agrees: true, reason: null }
       }

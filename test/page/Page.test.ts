@@ -39,6 +39,26 @@ const withAlarm = (model: ModelRollup): ReadonlyArray<Change> => {
   }])
 }
 
+const register = `lignum register --config /home/operator/${"rollups/".repeat(8)}prover.json`
+
+/** A warning and a blocking alarm, with words that are wider than a phone. */
+const withoutLedger = (model: ModelRollup): ReadonlyArray<Change> => {
+  const { node } = model.state
+  const alarms = [
+    { code: "NotRegistered", severity: "warning", message: `the prover ${node.account} is not registered`, cure: `Run \`${register}\`.` },
+    { code: "LedgerUnavailable", severity: "blocking", message: `the ledger does not answer: <b>0x${"ab".repeat(64)}</b>`, cure: "Check `ledger.url`." }
+  ] as const
+  return model.apply([{ event: "node", data: { ...node, alarms: alarms.map((alarm) => ({ ...alarm, since: Date.now() })) } }])
+}
+
+/** The page hides what overflows, so its width alone does not show it. */
+const overflowing = (page: Page) =>
+  page.evaluate(() =>
+    [...document.querySelectorAll("#page :is(p, li, dd, dt, h2, code, .hex)")]
+      .filter((each) => each.getBoundingClientRect().right > innerWidth || (each.clientWidth > 0 && each.scrollWidth > each.clientWidth + 1))
+      .map(({ textContent }) => textContent)
+  )
+
 /** Relative luminance as WCAG 2 defines it, of a colour such as `rgb(1, 2, 3)`. */
 const luminance = (colour: string): number => {
   const [red, green, blue] = colour.match(/\d+/g)!.map((part) => Number(part) / 255).map((part) =>
@@ -71,7 +91,7 @@ describe("the page", () => {
       assert.deepStrictEqual(complaints, [])
     })
     await page.goto(server.url)
-    await page.getByRole("slider").waitFor()
+    await page.locator(".summary").waitFor()
     return { page, server }
   }
 
@@ -89,14 +109,58 @@ describe("the page", () => {
     assert.strictEqual(await panel(page, "Roles").getByRole("listitem").count(), model.state.node.roles.length)
   })
 
-  it("shows an alarm with its cure, and a role that restarts, as soon as they come", async () => {
+  it("shows an alarm with its advice, and a role that restarts, as soon as they come", async () => {
     const model = grown()
     const { page, server } = await open(model)
     server.send(withAlarm(model))
-    await page.getByText("One thing needs you").waitFor()
+    await page.getByText("Running, with one warning").waitFor()
     await page.getByText("Send ether to the account.").waitFor()
     assert.include(await panel(page, "Roles").innerText(), "Settler restarted 2 times: L1 does not answer")
     assert.match(await page.title(), /^\(!\)/)
+  })
+
+  it("puts what blocks the node before a warning, in another colour, and shows commands as code", async () => {
+    const model = grown()
+    withoutLedger(model)
+    const { page } = await open(model)
+    assert.strictEqual(await page.getByRole("status").innerText(), "Blocked by one problem")
+    const alarms = page.locator(".alarms li")
+    const [first, second] = await alarms.allInnerTexts()
+    assert.match(first!, /^Blocks the node since .*LedgerUnavailable[^]*<b>0x/)
+    assert.match(second!, /^Warning since .*NotRegistered/)
+    const colours = await alarms.evaluateAll((all) => all.map((each) => getComputedStyle(each).backgroundColor))
+    assert.notStrictEqual(colours[0], colours[1])
+    assert.deepStrictEqual(await alarms.locator("code").allInnerTexts(), ["ledger.url", register])
+    assert.notInclude(await page.locator("main").innerText(), "`")
+  })
+
+  it("does not say that the rollup has no block while it cannot read the ledger", async () => {
+    const model = new ModelRollup({ seed: "page", startedAt: Date.now(), provers: 1, merges: false, copies: 1, blocksPerUpdate: 8, shownBlocks: 128 })
+    const { page, server } = await open(model)
+    const summary = () => page.locator(".summary").innerText()
+    assert.strictEqual(await summary(), "The node has seen no new block yet. Nothing is settled on L1 yet.")
+    const tip = { ...model.state.chain!.tip, number: 40 }
+    server.send([...withoutLedger(model), ...model.apply([{ event: "chain", data: { ...model.state.chain!, tip, provenTo: tip } }])])
+    await page.getByText("The node cannot read the ledger. L1 has settled up to block 40.").waitFor()
+    assert.include(await panel(page, "Proving").innerText(), "as far as the node knows without the ledger")
+    // The forest appears with the first block.
+    server.send(model.advance(8_000))
+    await page.getByRole("slider").waitFor()
+    assert.include(await summary(), "the last block that it saw is 2")
+  })
+
+  it("says what a countdown leads to, and links to an explorer or shows the whole address", async () => {
+    const model = grown()
+    model.apply([{ event: "settling", data: { ...model.state.settling!, phase: "race", phaseEndsAt: Date.now() + 7_200_000 } }])
+    const { page, server } = await open(model, { viewport: phone })
+    assert.match(await panel(page, "Settling").getByRole("timer").first().innerText(), /^Without one, turns begin in\s*\d:\d\d:\d\d$/)
+    const { forest, node } = model.state
+    const { transaction } = forest.updates.at(-1)!
+    await page.getByTitle(transaction).click()
+    await page.getByText(transaction).waitFor()
+    assert.deepStrictEqual(await overflowing(page), [])
+    server.send(model.apply([{ event: "node", data: { ...node, chainId: 1 } }]))
+    assert.strictEqual(await page.locator("header a").getAttribute("href"), `https://etherscan.io/address/${node.account}`)
   })
 
   it("does not pass off a difference in L1's balances as a skipped audit", async () => {
@@ -180,7 +244,9 @@ describe("the page", () => {
   )("is accessible by axe-core's rules, fits, and has colours that stand out, $name", async ({ options }) => {
     const model = grown({ merges: true, copies: 2 })
     withAlarm(model)
+    withoutLedger(model)
     const { page } = await open(model, options)
+    assert.deepStrictEqual(await overflowing(page), [])
     assert.deepStrictEqual(await violationsOn(page), [])
     assert.isFalse(await page.evaluate(() => document.documentElement.scrollWidth > document.documentElement.clientWidth))
     const [paper, ...provers] = await page.evaluate(() =>

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import type { Page } from "playwright-core"
 import { assert, expect } from "vitest"
+import { shortAmount } from "../../src/domain/Ether.ts"
 import type { NodeState } from "../../src/prover/api/NodeState.ts"
 import { apiFile, apiTokenFile } from "../../src/prover/node/NodeFiles.ts"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
@@ -50,7 +51,7 @@ const checkPanels = async (page: Page, folder: string) => {
       return expected(state).filter((part) => !text.replace(/\s+/g, " ").includes(part))
     }).toEqual([])
   await shows("Settling", ({ settling }) => [settling!.activity])
-  await shows("Price", ({ price }) => [`${(Number(price!.price) / 1e9).toPrecision(4)} gwei`])
+  await shows("Price", ({ price }) => [`${shortAmount(BigInt(price!.price))} per prover gas`])
   await shows("Proving", ({ work }) => [`${work!.hosts[0]!.busy} of ${work!.hosts[0]!.slots} worker`, work!.idle ?? work!.running[0]!.stage])
   await shows("Provers", ({ peers }) => ["2 peers", "this node", `${peers!.given} given`])
   await shows("Roles", ({ node }) => node.roles.map(({ name }) => name))

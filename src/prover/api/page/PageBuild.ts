@@ -22,11 +22,15 @@ export class PageNotBuilt extends Schema.TaggedError<PageNotBuilt>()("PageNotBui
   }
 }
 
+/** The files that the page shares with the node. */
+const shared = ["prover/api/afterChange.ts", "prover/api/Verdict.ts", "prover/api/Workers.ts", "domain/AmountText.ts"]
+
 /** Hashes what the page is made of: its sources, and the lock file for the packages. */
 const hashSources = async (): Promise<string> => {
   const files = [
     ...(await fs.readdir(sources)).sort().map((name) => path.join(sources, name)),
-    ...["src/prover/api/afterChange.ts", "src/prover/api/Workers.ts", "package-lock.json"].map((name) => path.join(packageRoot, name))
+    ...shared.map((name) => path.join(packageRoot, "src", name)),
+    path.join(packageRoot, "package-lock.json")
   ]
   const hash = createHash("sha256")
   for (const file of files) hash.update(`${path.basename(file)}\n`).update(await fs.readFile(file))

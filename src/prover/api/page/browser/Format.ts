@@ -1,5 +1,5 @@
 /**
- * Amounts, times and names as people read them.
+ * Numbers, times and names as people read them.
  */
 
 const time = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" })
@@ -16,16 +16,6 @@ export const countdown = (milliseconds: number): string => {
   const seconds = Math.ceil(milliseconds / 1_000)
   const parts = [Math.floor(seconds / 3_600), Math.floor(seconds / 60) % 60, seconds % 60]
   return (parts[0] === 0 ? parts.slice(1) : parts).map((part, i) => i === 0 ? `${part}` : `${part}`.padStart(2, "0")).join(":")
-}
-
-/** Wei as ether, rounded down to four significant digits, and at least to a whole unit. */
-export const ether = (wei: string): string => {
-  const [digits, isNegative] = wei.startsWith("-") ? [wei.slice(1), true] : [wei, false]
-  const text = digits.padStart(19, "0")
-  const [whole, part] = [text.slice(0, -18), text.slice(-18)]
-  const leading = whole === "0" ? part.search(/[1-9]/) : 0
-  const kept = leading < 0 ? "" : part.slice(0, whole === "0" ? leading + 4 : Math.max(0, 4 - whole.length)).replace(/0+$/, "")
-  return `${isNegative ? "−" : ""}${whole}${kept === "" ? "" : `.${kept}`}`
 }
 
 const large = new Intl.NumberFormat(undefined, { notation: "compact", maximumSignificantDigits: 3 })

@@ -11,14 +11,14 @@ const marks = [
     </>
   ],
   [
-    "proven, in the heaviest tree",
+    "proven, ready to settle",
     <>
       <path d="M10 20V8" stroke-width="3" />
       <circle cx="10" cy="6" r="5" class="full" />
     </>
   ],
   [
-    "proven apart",
+    "proven, but after a gap or twice",
     <>
       <path d="M10 20V8" />
       <circle cx="10" cy="6" r="4" />

@@ -2,9 +2,13 @@
  * What the node does, and what it earns: a panel for each section of its state.
  */
 import type { ComponentChildren } from "preact"
+import { ether, exactEther, shortAmount } from "../../../../domain/AmountText.ts"
+import { idleReason } from "../../Verdict.ts"
 import { useRemaining } from "./Clock.ts"
 import { earnings, node, peers, price, scene, settling, type State, work } from "./Connection.ts"
-import { clockTime, count, countdown, ether, sentence, short, shortAddress, whole } from "./Format.ts"
+import { clockTime, count, countdown, sentence, short } from "./Format.ts"
+import { Hex } from "./Hex.tsx"
+import { Prose } from "./Prose.tsx"
 import { shares } from "./Scene.ts"
 import { Prover } from "./Species.tsx"
 import { countWorkers } from "../../Workers.ts"
@@ -16,20 +20,19 @@ const Panel = ({ children, title }: { readonly title: string; readonly children:
   </section>
 )
 
-const Waiting = () => <p class="note">This role has not answered yet.</p>
+const Waiting = () => <p class="note">Not known yet.</p>
 
-/** An amount of wei in ether. The exact amount is its value. */
-const Ether = ({ unit = false, wei }: { readonly wei: string; readonly unit?: boolean }) => (
-  <data value={wei} title={`${whole(wei)} wei`}>{ether(wei)}{unit && " ETH"}</data>
-)
+/** An amount of wei, rounded. Its title has all digits. */
+const Ether = ({ wei }: { readonly wei: string }) => <data value={wei} title={exactEther(BigInt(wei))}>{ether(BigInt(wei))}</data>
 
-/** A timer like a kitchen's: a full circle is an hour, or the last minute. */
-const Timer = ({ until }: { readonly until: number }) => {
+/** A countdown after the words that say what it leads to. A full circle is an hour, or the last minute. */
+const Timer = ({ label, until }: { readonly label: string; readonly until: number }) => {
   const left = useRemaining(until)
   if (left === 0) return null
   const share = Math.min(1, left / (left > 60_000 ? 3_600_000 : 60_000))
   return (
     <span class="timer" role="timer">
+      {label}
       <svg viewBox="-10 -10 20 20" aria-hidden="true">
         <circle r="8" />
         <circle r="8" pathLength="1" stroke-dasharray={`${share} 1`} transform="rotate(-90)" />
@@ -40,9 +43,9 @@ const Timer = ({ until }: { readonly until: number }) => {
 }
 
 const phases = {
-  idle: ["No race", "No proven block waits for L1."],
-  race: ["Race", "Any prover may submit the next update."],
-  turn: ["Turn", "Only one prover may submit the next update."]
+  idle: ["Nothing to settle", "No checkpoint waits for an update.", ""],
+  race: ["Open race", "Any prover may submit the next update.", "Without one, turns begin in"],
+  turn: ["One prover's turn", "Only one prover may submit the next update.", "The turn ends in"]
 } as const
 
 export const SettlingPanel = () => {
@@ -53,10 +56,10 @@ export const SettlingPanel = () => {
         <Waiting />
       </Panel>
     )
-  const [name, meaning] = phases[now.phase]
+  const [name, meaning, end] = phases[now.phase]
   return (
     <Panel title="Settling">
-      <p class="figure">{name}{now.phaseEndsAt !== null && <Timer until={now.phaseEndsAt} />}</p>
+      <p class="figure">{name}</p>
       <p class="note">
         {meaning}
         {now.holder !== null && (
@@ -64,20 +67,27 @@ export const SettlingPanel = () => {
             {" "}It is <Prover address={now.holder} />.
           </>
         )}
+        {now.phaseEndsAt !== null && <Timer label={end} until={now.phaseEndsAt} />}
       </p>
       <dl>
         <dt>This node</dt>
-        <dd>{now.activity}{now.until !== null && now.until !== now.phaseEndsAt && <Timer until={now.until} />}</dd>
+        <dd>
+          <Prose text={now.activity} />
+          {now.until !== null && now.until !== now.phaseEndsAt && <Timer label="for at most" until={now.until} />}
+        </dd>
         {now.sending !== null && (
           <>
             <dt>Sending</dt>
             <dd>
-              {now.sending.subject} <span class="code" title={now.sending.transaction}>{shortAddress(now.sending.transaction)}</span>
+              {now.sending.subject} <Hex key={now.sending.transaction} kind="tx" value={now.sending.transaction} />
             </dd>
           </>
         )}
         <dt>Redundancy</dt>
-        <dd>{now.redundancy === null ? "no turn" : now.redundancy.activity}{now.redundancy?.endsAt && <Timer until={now.redundancy.endsAt} />}</dd>
+        <dd>
+          {now.redundancy === null ? "not this node's turn" : now.redundancy.activity}
+          {now.redundancy?.endsAt && <Timer label="the turn ends in" until={now.redundancy.endsAt} />}
+        </dd>
       </dl>
     </Panel>
   )
@@ -102,7 +112,7 @@ export const EarningsPanel = () => {
   return (
     <Panel title="Earnings">
       <p class="figure">
-        <Ether wei={now.credited} /> <span class="unit">ETH credited{now.snapshotAt === undefined ? "" : ", at least"}</span>
+        <Ether wei={now.credited} /> <span class="unit">earned in all{now.snapshotAt === undefined ? "" : ", at least"}</span>
       </p>
       <Flow parts={parts} />
       <dl class="amounts">
@@ -117,17 +127,17 @@ export const EarningsPanel = () => {
       </dl>
       <dl>
         <dt>Claiming</dt>
-        <dd>{now.claiming}</dd>
-        <dt>For gas</dt>
-        <dd>{now.balance === null ? "not known yet" : <Ether wei={now.balance} unit />}</dd>
+        <dd>
+          <Prose text={now.claiming} />
+        </dd>
+        <dt>Gas balance</dt>
+        <dd>{now.balance === null ? "not known yet" : <Ether wei={now.balance} />}</dd>
         <dt>Audit</dt>
-        <dd>{now.audit.agrees ? `agrees with L1 block ${now.audit.l1Block}` : `failed: ${now.audit.reason ?? ""}`}</dd>
+        <dd>{now.audit.agrees ? `rewards are correct as of L1 block ${now.audit.l1Block}` : `failed: ${now.audit.reason ?? ""}`}</dd>
       </dl>
     </Panel>
   )
 }
-
-const gwei = (wei: string): string => (Number(wei) / 1e9).toPrecision(4)
 
 export const PricePanel = () => {
   const now = price.value
@@ -142,19 +152,19 @@ export const PricePanel = () => {
   return (
     <Panel title="Price">
       <p class="figure">
-        <data value={now.price}>{gwei(now.price)}</data> <span class="unit">gwei per prover gas</span>
+        <data value={now.price}>{shortAmount(BigInt(now.price))}</data> <span class="unit">per prover gas</span>
       </p>
       <dl>
         <dt>This node</dt>
         <dd>
           {reserved === 0
             ? "proves at any price"
-            : `proves from ${gwei(now.reservationPrice)} gwei on: the price is ${Math.abs(margin)} % ${margin < 0 ? "below" : "above"}`}
+            : `asks for ${shortAmount(BigInt(now.reservationPrice))}; the price is ${Math.abs(margin)} % ${margin < 0 ? "lower" : "higher"}`}
         </dd>
         <dt>Backlog</dt>
         <dd>{short(now.unproven)} prover gas is not settled</dd>
         <dt>Signal</dt>
-        <dd>{now.signal === 1 ? "none: the price is not multiplied" : `provers on L1 multiply the price by ${now.signal.toPrecision(3)}`}</dd>
+        <dd>{now.signal === 1 ? "provers have not raised the price" : `provers' flags on L1 multiply the price by ${now.signal.toPrecision(3)}`}</dd>
         {now.flagging !== null && (
           <>
             <dt>Flag</dt>
@@ -193,7 +203,7 @@ export const WorkPanel = () => {
         {now.idle !== null && (
           <>
             <dt>Idle</dt>
-            <dd>{now.idle}</dd>
+            <dd>{idleReason(node.value!, now.idle)}</dd>
           </>
         )}
         {now.waiting > 0 && (
@@ -204,8 +214,10 @@ export const WorkPanel = () => {
         )}
         {now.quarantined > 0 && (
           <>
-            <dt>Set aside</dt>
-            <dd>{count(now.quarantined, "job")} failed too often. `lignum jobs list` shows why.</dd>
+            <dt>Quarantined</dt>
+            <dd>
+              {count(now.quarantined, "job")} failed too often. <code>lignum jobs list</code> shows why.
+            </dd>
           </>
         )}
         {now.hosts.length > 1 && now.hosts.map(({ busy, draining, forUpdates = 0, name, slots }) => (
@@ -236,7 +248,10 @@ export const RolesPanel = () => {
       </ul>
       <ul>
         {now.roles.filter(({ restarts }) => restarts > 0).map(({ lastFailure, name, restarts }) => (
-          <li key={name}>{sentence(name)} restarted {restarts === 1 ? "once" : `${restarts} times`}{lastFailure !== null && `: ${lastFailure}`}</li>
+          <li key={name}>
+            {sentence(name)} restarted {restarts === 1 ? "once" : `${restarts} times`}
+            {lastFailure !== null && <Prose text={`: ${lastFailure}`} />}
+          </li>
         ))}
       </ul>
       <p class="note">lignum {now.version}, since {clockTime(now.startedAt)}</p>

@@ -3,6 +3,7 @@
  */
 import { node } from "./Connection.ts"
 import { shortAddress } from "./Format.ts"
+import { Hex } from "./Hex.tsx"
 
 /** Crowns around the origin, with a radius of about 1. */
 export const crowns = [
@@ -48,7 +49,7 @@ export const Crown = ({ prover }: { readonly prover: string }) => {
 /** A prover with its mark. */
 export const Prover = ({ address, times = 1 }: { readonly address: string; readonly times?: number }) => (
   <span class="prover" title={address}>
-    <Crown prover={address} /> {nameOf(address)}
+    <Crown prover={address} /> {address === node.value?.account ? "this node" : <Hex kind="address" value={address} />}
     {times > 1 ? ` ×${times}` : ""}
   </span>
 )

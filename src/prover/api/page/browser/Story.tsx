@@ -1,8 +1,10 @@
 /**
  * The story of a block in words: who proved it, when, what it paid, and in which update.
  */
+import { ether } from "../../../../domain/AmountText.ts"
 import type { State } from "./Connection.ts"
-import { blockRange, clockTime, ether, shortAddress, whole } from "./Format.ts"
+import { blockRange, clockTime, whole } from "./Format.ts"
+import { Hex } from "./Hex.tsx"
 import { type Block, blockOf, type Scene, type Tree, treesOver, updateOf } from "./Scene.ts"
 import { nameOf, Prover } from "./Species.tsx"
 
@@ -29,7 +31,7 @@ const UpdateStory = ({ update: { at, l1Block, provers, submitter, transaction } 
   <>
     <dt>Settled</dt>
     <dd>
-      at {clockTime(at)} in L1 block {l1Block}, by <Prover address={submitter} /> <span class="code" title={transaction}>{shortAddress(transaction)}</span>
+      at {clockTime(at)} in L1 block {l1Block}, by <Prover address={submitter} /> <Hex key={transaction} kind="tx" value={transaction} />
     </dd>
     <dt>L1 paid</dt>
     <dd>
@@ -47,8 +49,8 @@ interface StoryProps {
 
 const Facts = ({ block: { at, fees, proverGas } }: { readonly block: Block }) => (
   <>
-    <dt>Made</dt>
-    <dd>at {clockTime(at)}, with {whole(proverGas)} prover gas and {ether(fees)} ETH for its provers</dd>
+    <dt>Produced</dt>
+    <dd>at {clockTime(at)}, with {whole(proverGas)} prover gas and {ether(BigInt(fees))} for its provers</dd>
   </>
 )
 
@@ -68,7 +70,7 @@ export const Story = ({ block: number, chain, scene, tree }: StoryProps) => {
   if (number === undefined) {
     return (
       <section class="story" aria-label="Newest update">
-        <h2>{update === undefined ? "Nothing is settled yet" : `Newest update: ${blockRange(update)}`}</h2>
+        <h2>{update === undefined ? "No recent update" : `Newest update: ${blockRange(update)}`}</h2>
         {update && (
           <dl>
             <UpdateStory update={update} />

@@ -1,0 +1,42 @@
+/**
+ * Says in a few words how a node is. `lignum status` and the page begin with it.
+ */
+import type { NodeState } from "./NodeState.ts"
+
+type Node = NodeState["node"]
+type Alarm = Node["alarms"][number]
+
+export interface Verdict {
+  /** `blocked`: the node cannot prove or cannot settle. `warning`: it works, but the operator should act. */
+  readonly level: "well" | "starting" | "warning" | "blocked"
+  readonly text: string
+}
+
+export const isBlocking = ({ severity }: Pick<Alarm, "severity">): boolean => severity !== "warning"
+
+/** The alarms that block the node, and then the warnings. */
+export const gravestFirst = (alarms: ReadonlyArray<Alarm>): ReadonlyArray<Alarm> =>
+  alarms.toSorted((left, right) => Number(isBlocking(right)) - Number(isBlocking(left)))
+
+const counted = (count: number, noun: string): string => count === 1 ? `one ${noun}` : `${count} ${noun}s`
+
+/** @param knowsChain whether the node has read L1 and has begun to plan */
+export const verdictOf = ({ alarms, roles }: Pick<Node, "alarms" | "roles">, knowsChain: boolean): Verdict => {
+  const blocking = alarms.filter(isBlocking).length
+  if (blocking > 0) return { level: "blocked", text: `blocked by ${counted(blocking, "problem")}` }
+  if (alarms.length > 0) return { level: "warning", text: `running, with ${counted(alarms.length, "warning")}` }
+  const down = roles.filter(({ state }) => state !== "running")
+  const failed = down.filter(({ lastFailure }) => lastFailure !== null).map(({ name }) => name)
+  if (failed.length > 0) return { level: "warning", text: `restarting ${failed.join(", ")}` }
+  return down.length > 0 || !knowsChain ? { level: "starting", text: "starting" } : { level: "well", text: "all is well" }
+}
+
+/** Whether the node cannot read the ledger, so that the rollup may have blocks which it does not know. */
+export const lacksLedger = ({ alarms }: Pick<Node, "alarms">): boolean => alarms.some(({ code }) => code === "LedgerUnavailable")
+
+/** Whether the node cannot read L1, so that more may be settled than it knows. */
+export const lacksL1 = ({ alarms }: Pick<Node, "alarms">): boolean => alarms.some(({ code }) => code === "L1Unavailable" || code === "L1Unreadable")
+
+/** Why workers are idle. Without the ledger, the node's own reason is only about the blocks that it knows. */
+export const idleReason = (node: Pick<Node, "alarms">, idle: string): string =>
+  lacksLedger(node) ? `${idle}, as far as the node knows without the ledger` : idle

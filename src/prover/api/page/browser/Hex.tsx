@@ -1,0 +1,27 @@
+/**
+ * An address or a transaction on L1, in short. It links to the chain's block explorer, or else opens on a click.
+ */
+import { useSignal } from "@preact/signals"
+import { node } from "./Connection.ts"
+import { shortAddress } from "./Format.ts"
+
+/** By chain id: Ethereum, Sepolia and Hoodi. */
+const explorers: Readonly<Record<number, string>> = {
+  1: "https://etherscan.io",
+  11_155_111: "https://sepolia.etherscan.io",
+  560_048: "https://hoodi.etherscan.io"
+}
+
+export const Hex = ({ kind, value }: { readonly kind: "address" | "tx"; readonly value: string }) => {
+  const isOpen = useSignal(false)
+  const explorer = explorers[node.value?.chainId ?? 0]
+  if (explorer !== undefined) {
+    const href = `${explorer}/${kind}/${value}`
+    return <a class="hex" href={href} target="_blank" rel="noreferrer" title={value}>{shortAddress(value)}</a>
+  }
+  if (isOpen.value) return <span class="hex whole">{value}</span>
+  const open = () => {
+    isOpen.value = true
+  }
+  return <button type="button" class="hex" title={value} onClick={open}>{shortAddress(value)}</button>
+}
