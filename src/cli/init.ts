@@ -6,7 +6,7 @@ import { Command, Flag, Prompt, TerminalCapabilities } from "effect/cli"
 import { basename, dirname, relative, resolve } from "node:path"
 import { parseEther } from "viem"
 import { generatePrivateKey, privateKeyToAddress } from "viem/accounts"
-import { AmountWithUnit, ether } from "../domain/Ether.ts"
+import { AmountWithUnit, ether, exactEther } from "../domain/Ether.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { type KeyFile, readAccountKey } from "../chains/l1/account/AccountKey.ts"
 import { encryptKey, isKeystore } from "../chains/l1/account/Keystore.ts"
@@ -18,6 +18,7 @@ import { readNewPassword } from "../platform/config/Password.ts"
 import { PrivateFileUnusable, readPrivateFile, writePrivateFile } from "../platform/config/PrivateFile.ts"
 import { usualFile } from "./configuration.ts"
 import { askNewPassword } from "./passwords.ts"
+import { faultOfKeys } from "./provingKeys.ts"
 
 /** The node needs an L1 provider, and `join.json` cannot choose one. */
 class ProviderMissing extends Schema.TaggedError<ProviderMissing>()("ProviderMissing", { chainId: Schema.Int }) {
@@ -112,16 +113,19 @@ export const init = Command.make(
       // Test ether costs nothing, and devnets are settled every few seconds.
       ...(isDevelopmentChain(rollup.chainId) ? { settling: { dailyBudget: String(parseEther("100")) } } : {})
     }, 0o600)
-    const { settling } = yield* readNodeConfig(config)
+    const node = yield* readNodeConfig(config)
+    const keysFault = yield* faultOfKeys(node, rollup)
     const isEncrypted = isKeystore(Redacted.value(yield* readPrivateFile(keyFile)))
     yield* Console.log(
       `${config} is ready. The prover's account is ${address}.\n` +
         `Back up ${keyFile}${isEncrypted ? " and its password" : ""} first: no one can restore the account, its bond or its rewards without it.\n` +
         (isEncrypted || isDevelopmentChain(rollup.chainId) ? "" : `${plainKeyWarning}\n`) +
-        `1. Send it ${ether(rollup.rollup.parameters.bond)} for the bond, and ether for gas: the node spends at most ${ether(settling.dailyBudget)} a day.\n` +
+        `1. Send it ${exactEther(rollup.rollup.parameters.bond)} for the bond, and ether for gas: ` +
+        `the node spends at most ${ether(node.settling.dailyBudget)} a day.\n` +
         `2. Run ${shellCommand("lignum", "register", "--config", config)}.\n` +
         `3. Run ${shellCommand("lignum", "node", "--config", config)}.` +
-        (Option.isSome(provingCost) ? "" : `\n${costAdvice(config)}`)
+        (Option.isSome(provingCost) ? "" : `\n${costAdvice(config)}`) +
+        (keysFault === undefined ? "" : `\n\n${keysFault}\nFix this before you register, because that locks the bond.`)
     )
   })
 ).pipe(

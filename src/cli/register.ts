@@ -1,9 +1,9 @@
 /**
- * `lignum register`: registers a prover on L1, so that it gets turns and other provers heed its hints.
+ * `lignum register`: registers a prover on L1, so that it gets turns and other provers follow its hints.
  */
-import { Effect } from "effect"
-import { Command, Flag } from "effect/cli"
-import { AmountWithUnit, ether } from "../domain/Ether.ts"
+import { Effect, Schema } from "effect"
+import { Command, Flag, Prompt, TerminalCapabilities } from "effect/cli"
+import { AmountWithUnit, exactEther } from "../domain/Ether.ts"
 import { toAddress } from "../domain/Hash.ts"
 import { defaultParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { expectRegistrable, payEarningsTo, registerProver } from "../chains/l1/account/Registration.ts"
@@ -11,6 +11,22 @@ import { readConfiguration } from "./configuration.ts"
 import { withPlainLog } from "./log.ts"
 import { json, print } from "./output.ts"
 import { contractsOf, proverAccount } from "./proverAccount.ts"
+import { faultOfKeys } from "./provingKeys.ts"
+
+/** The operator chose not to lock a bond while the proving keys are missing or wrong. */
+class RegistrationDeclined extends Schema.TaggedError<RegistrationDeclined>()("RegistrationDeclined", {}) {
+  override get message() {
+    return "nothing was sent: get the rollup's proving keys, and run this again"
+  }
+}
+
+/** Warns of unfit proving keys. It asks only in a terminal, because a script may register where no node runs. */
+const confirmWithoutKeys = Effect.fnUntraced(function*(fault: string, mayAsk: boolean) {
+  yield* Effect.logWarning(fault)
+  if (!mayAsk || !(yield* TerminalCapabilities.TerminalCapabilities).canPrompt) return
+  const answer = Prompt.run(Prompt.Confirm({ message: "Lock the bond all the same?" }))
+  if (!(yield* Effect.orElseSucceed(answer, () => false))) return yield* new RegistrationDeclined()
+})
 
 export const register = Command.make(
   "register",
@@ -26,14 +42,17 @@ export const register = Command.make(
   Effect.fn(function*({ json, maxBond, ...given }) {
     const contracts = yield* contractsOf(given)
     const { account: { address } } = contracts
-    const { l1: { earnings } } = yield* readConfiguration(given)
+    const node = yield* readConfiguration(given)
+    const { earnings } = node.l1
     // Naming the address cannot be undone, so a registration that would fail must fail before it.
-    yield* expectRegistrable(contracts, maxBond)
+    const isBondDue = yield* expectRegistrable(contracts, maxBond)
+    const keysFault = isBondDue ? yield* faultOfKeys(node, contracts.deployment) : undefined
+    if (keysFault !== undefined) yield* confirmWithoutKeys(keysFault, !json)
     // Before the bond is paid, because this fails if a thief of the key was faster.
     yield* payEarningsTo(contracts, earnings ?? toAddress(address))
     const bond = yield* registerProver(contracts, maxBond)
     yield* print(json, { prover: address, paid: bond, earnings: earnings ?? address }, [
-      bond === 0n ? `prover ${address} was registered already` : `prover ${address} is registered with a bond of ${ether(bond)}`,
+      bond === 0n ? `prover ${address} was registered already` : `prover ${address} is registered with a bond of ${exactEther(bond)}`,
       ...(earnings === undefined ? [] : [`L1 pays out its rewards to ${earnings}, and only that address can change this`])
     ])
   }, withPlainLog)

@@ -33,8 +33,7 @@ const written = (wei: bigint, unit: Unit, digits: number, rounding: "down" | "ne
 export const ether = (wei: bigint): string => written(wei, wei === 0n ? "ETH" : unitFor(wei), 5, "down")
 
 /** A price of gas or a limit for it, such as "50.625 gwei". */
-export const gwei = (wei: bigint, digits = 5): string =>
-  written(wei, wei !== 0n && unitFor(wei) === "wei" ? "wei" : "gwei", digits, "down")
+export const gwei = (wei: bigint, digits = 5): string => written(wei, wei !== 0n && unitFor(wei) === "wei" ? "wei" : "gwei", digits, "down")
 
 /** An amount or a price that people only compare: "0.000576 ETH", "1.25 gwei" or "7 wei". */
 export const shortAmount = (wei: bigint): string => written(wei, unitFor(wei), 3, "nearest")

@@ -38,6 +38,7 @@ describe("lignum init", () => {
     const account = /The prover's account is (0x[0-9a-fA-F]{40})/.exec(stdout)![1]!
     assert.match(stdout, /Send it 1 ETH for the bond.*at most 0\.1 ETH a day/)
     assert.match(stdout, /Back up \S+l1\.key first.*\nThe key is not encrypted/)
+    assert.match(stdout, /will not start with these proving keys: .*keys\/manifest\.json.*\nFix this before you register/)
     assert.notInclude(stdout, readFileSync(at("l1.key"), "utf8").trim())
 
     const again = await init("--l1", l1)

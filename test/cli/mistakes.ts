@@ -37,7 +37,9 @@ export const itAnswers = (mistakes: Readonly<Record<string, Mistake>>) => {
         const begun = performance.now()
         /** The alarm that says it, if the node goes on, or else its last words. */
         const answerIn = (text: string) =>
-          passes ? text.split("\n").find((line) => / (ERROR|WARN) \w+: /.test(line) && says.every((word) => word.test(line))) : text.slice(text.indexOf("lignum: "))
+          passes
+            ? text.split("\n").find((line) => / (ERROR|WARN) \w+: /.test(line) && says.every((word) => word.test(line)))
+            : text.slice(text.indexOf("lignum: "))
         const { code, stderr } = await lignumHere(["node", "--config", file], { settings, until: (text) => passes && answerIn(text) !== undefined })
         const took = performance.now() - begun
         end?.()

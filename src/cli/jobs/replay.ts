@@ -35,8 +35,7 @@ export class ReplayFailed extends Schema.TaggedError<ReplayFailed>()("ReplayFail
 /** Reads the node's proof files, and keeps new ones out of its store. */
 const filesBeside = (desk: Desk): ProofFiles => {
   const made = filesInMemory()
-  const ask = (id: ProofId) =>
-    Effect.catch(desk.proofFile(id), ({ message }) => Effect.as(Effect.logWarning(message), Option.none()))
+  const ask = (id: ProofId) => Effect.catch(desk.proofFile(id), ({ message }) => Effect.as(Effect.logWarning(message), Option.none()))
   return { ...made, get: (id) => Effect.flatMap(made.get(id), (file) => Option.isSome(file) ? Effect.succeed(file) : ask(id)) }
 }
 

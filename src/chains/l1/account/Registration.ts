@@ -92,12 +92,12 @@ const registration = ({ deployment: { provers } }: PaidContracts) => ({
   data: encodeFunctionData({ abi: proverRegistryAbi, functionName: "register" })
 })
 
-/** Fails as {@link registerProver} would, and sends nothing. */
+/** Fails as {@link registerProver} would, and sends nothing. Returns whether a bond is due. */
 export const expectRegistrable = (contracts: PaidContracts, maxBond: bigint) =>
   onL1Step(`registering prover ${contracts.account.address}`, async () => {
     const client = readerOf(payerOf(contracts))
     const bond = await bondDue(contracts, maxBond)(client, await client.getBlockNumber())
-    if (bond === undefined) return
+    if (bond === undefined) return false
     const { address } = contracts.account
     const [balance, market] = await Promise.all([client.getBalance({ address }), marketOf(client)])
     if (balance < bond) throw new Error(`it has ${ether(balance)}, and needs ${exactEther(bond)} for the bond, and more for gas. Send ether to it`)
@@ -105,7 +105,9 @@ export const expectRegistrable = (contracts: PaidContracts, maxBond: bigint) =>
     const { baseFee, priorityFee } = marketWithin(limitsOf(contracts), market)
     // Naming the payee takes less gas than registering. An offer allows for twice the base fee.
     const gas = 2n * gasLimit(estimate) * (2n * baseFee + priorityFee)
-    if (balance < bond + gas) throw new Error(`it has ${ether(balance)}, and needs ${exactEther(bond)} for the bond and ${ether(gas)} for gas. Send ether to it`)
+    if (balance < bond + gas)
+      throw new Error(`it has ${ether(balance)}, and needs ${exactEther(bond)} for the bond and ${ether(gas)} for gas. Send ether to it`)
+    return true
   })
 
 /**
