@@ -19,6 +19,7 @@ import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
 import * as ProofFileTable from "../../src/prover/store/ProofFileTable.ts"
 import { layerSqlite } from "../../src/platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../../src/prover/store/SqliteDatabase.ts"
+import * as SqlStore from "../../src/prover/store/SqlStore.ts"
 import { freshDatabase, Postgres } from "../postgres.ts"
 import { alice, headers, witnesses } from "../proofs/fixture.ts"
 import { lastLine, lignumHere } from "./lignum.ts"
@@ -51,7 +52,9 @@ const filledNode = (folder: string) => {
 /** Stores the file of a large proof in a node's database. */
 const storeProofFile = (folder, id, bytes) =>
   Effect.flatMap(ProofFiles, (files) => files.put({ id, statement: { to: { number: 1 } } }, bytes)).pipe(
-    Effect.provide(ProofFileTable.layer.pipe(Layer.provide(SqliteDatabase.layer), Layer.provide(layerSqlite(join(folder, "data", "node.db"))))),
+    Effect.provide(
+      Layer.merge(ProofFileTable.layer, SqlStore.layer).pipe(Layer.provide(SqliteDatabase.layer), Layer.provide(layerSqlite(join(folder, "data", "node.db"))))
+    ),
     Effect.runPromise
   )
 

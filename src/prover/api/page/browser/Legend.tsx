@@ -18,7 +18,7 @@ const marks = [
     </>
   ],
   [
-    "proven, but after a gap or twice",
+    "proven, after a gap or twice",
     <>
       <path d="M10 20V8" />
       <circle cx="10" cy="6" r="4" />

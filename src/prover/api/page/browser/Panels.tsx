@@ -133,7 +133,7 @@ export const EarningsPanel = () => {
         <dt>Gas balance</dt>
         <dd>{now.balance === null ? "not known yet" : <Ether wei={now.balance} />}</dd>
         <dt>Audit</dt>
-        <dd>{now.audit.agrees ? `rewards are correct as of L1 block ${now.audit.l1Block}` : `failed: ${now.audit.reason ?? ""}`}</dd>
+        <dd>{now.audit.agrees ? `correct as of L1 block ${now.audit.l1Block}` : `failed: ${now.audit.reason ?? ""}`}</dd>
       </dl>
     </Panel>
   )

@@ -31,7 +31,7 @@ const UpdateStory = ({ update: { at, l1Block, provers, submitter, transaction } 
   <>
     <dt>Settled</dt>
     <dd>
-      at {clockTime(at)} in L1 block {l1Block}, by <Prover address={submitter} /> <Hex key={transaction} kind="tx" value={transaction} />
+      at {clockTime(at)} in L1 block {l1Block}, by <Prover address={submitter} /> in transaction <Hex key={transaction} kind="tx" value={transaction} />
     </dd>
     <dt>L1 paid</dt>
     <dd>
