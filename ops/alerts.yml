@@ -7,7 +7,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The prover is not registered on L1. It gets no turns (ST-6), and other provers ignore its hints (OC-3)."
+          summary: "The prover is not registered on L1. It gets no turns, and other provers ignore its hints."
           description: "Run `lignum register --config FILE`. This locks a bond."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumEarningsElsewhere
@@ -15,7 +15,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "L1 does not pay out the prover's rewards to the address in `l1.earnings`, by default the prover's account (RW-5)."
+          summary: "L1 does not pay out the prover's rewards to the address in `l1.earnings`, by default the prover's account."
           description: "Run `lignum register --config FILE`, which names the address on L1."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPeersUnreachable
@@ -56,7 +56,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures."
-          description: "Mend what the failure names. The node keeps restarting the role, and its other roles run."
+          description: "Fix what the failure names. The node keeps restarting the role, and its other roles run."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumStepFailing
         expr: "lignum_condition{code=\"StepFailing\"} == 1"
@@ -79,7 +79,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "Checkpoints are further apart than an update and its ancestry proof reach, so no update is possible (ST-2)."
+          summary: "Checkpoints are further apart than an update and its ancestry proof reach, so no update is possible."
           description: "Raise `settling.maxBlocks` or the proof system's `maxHeaders`, or have the rollup lower its `checkpointInterval`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumJobsStuck
@@ -96,7 +96,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The ledger does not answer, gives invalid answers, or lacks a block that L1 has a checkpoint of. The node proves and settles the blocks that it has."
-          description: "See that consensus runs, and that `ledger` in the configuration names it. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
+          description: "Check that the rollup's sequencer runs, and that `ledger.url` is its address. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessTooLarge
         expr: "lignum_condition{code=\"WitnessTooLarge\"} == 1"
@@ -128,7 +128,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The database does not work: its disk is full, or Postgres is down. The node sends nothing that it could not record first."
-          description: "Mend what the reason names. Nothing is lost, and the node goes on by itself."
+          description: "Fix what the reason names. Nothing is lost, and the node goes on by itself."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRowUnreadable
         expr: "lignum_condition{code=\"RowUnreadable\"} == 1"
@@ -159,7 +159,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "The registry took checkpoints whose certificates fail this node's check (CP-2)."
+          summary: "The registry took checkpoints whose certificates fail this node's check."
           description: "Stop settling, and ask the rollup's operators: the registry or this node is wrong about who validates."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumClockOff
@@ -175,7 +175,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "Balances or credits on L1 are not what events and rules say (RW-5, RW-7)."
+          summary: "Balances or credits on L1 are not what events and rules say."
           description: "Stop settling, and report it with the log: the contracts, L1's answers or this node are wrong about money."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSuccessorNamed
@@ -183,15 +183,15 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The validators named a contract that replaces the state update (ST-10). The node follows it by itself."
-          description: "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs, get the new proving keys and the new addresses file, and restart with both once it takes office."
+          summary: "The validators named a contract that replaces the state update. The node follows it by itself."
+          description: "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs, get the new proving keys and the new addresses file, and restart with both once it is active."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProofsNotTaken
         expr: "lignum_condition{code=\"ProofsNotTaken\"} == 1"
         labels:
           severity: blocking
         annotations:
-          summary: "The state update has no verifier for this node's proofs (ST-10, ST-11)."
+          summary: "The state update has no verifier for this node's proofs."
           description: "Ask the rollup's team which proving keys and which version of lignum to use. Until then, this node settles nothing."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProofRefused
@@ -199,7 +199,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "L1 refuses the proof of an update that consists of proofs which this node accepts (ST-3). The node tries again with further blocks."
+          summary: "L1 refuses the proof of an update that consists of proofs which this node accepts. The node tries again with further blocks."
           description: "Compare the rollup's own proof system with its verifier on L1: docs/proof-systems.md says what both must agree on. Until then, this node settles nothing."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProviderFailing
@@ -264,7 +264,7 @@ groups:
           severity: blocking
         annotations:
           summary: "L1 has not taken a transaction of the node for ten minutes."
-          description: "Mend what L1 names, or add another L1 provider to l1.url."
+          description: "Fix what L1 names, or add another L1 provider to l1.url."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTransactionTooLarge
         expr: "lignum_condition{code=\"TransactionTooLarge\"} == 1"
