@@ -5,17 +5,29 @@
  */
 import module from "node:module"
 import { join } from "node:path"
+import { findBundledNode, isRecentNode, restartWith } from "./platform/process/BundledNode.ts"
 import { buildFolder } from "./platform/process/Folders.ts"
 
-const [major, minor] = process.versions.node.split(".").map(Number) as [number, number]
-if (major < 22 || (major === 22 && minor < 19)) {
-  console.error(`lignum needs Node 22.19 or newer, and this is ${process.version}: install a newer one from https://nodejs.org`)
+const refuse = (message: string): never => {
+  console.error(message)
   process.exit(2)
 }
+
+const refuseOldNode = (cure: string): never => refuse(`lignum needs Node 22.19 or newer, and this is ${process.version}: ${cure}`)
+
+const restartWithBundledNode = (): void => {
+  const upgrade = "install a newer one from https://nodejs.org"
+  const node = findBundledNode() ?? refuseOldNode(`${upgrade}, or install lignum without --omit=optional, which adds Node 24`)
+  restartWith(node, new URL("./restarted.ts", import.meta.url), ({ message }) => {
+    refuseOldNode(`${upgrade}. The Node that came with lignum does not start here (${message})`)
+  })
+}
+
 if (process.platform !== "linux") {
-  console.error(`lignum runs on Linux (x64 or arm64), and this is ${process.platform} (${process.arch}): use a Linux machine, a virtual one or a container`)
-  process.exit(2)
+  refuse(`lignum runs on Linux (x64 or arm64), and this is ${process.platform} (${process.arch}): use a Linux machine, a virtual one or a container`)
 }
-// Worker threads use the cache only if this variable names it.
-module.enableCompileCache(process.env["NODE_COMPILE_CACHE"] ||= join(buildFolder, "node"))
-await import("./cli/run.ts")
+if (isRecentNode(process.versions.node)) {
+  // Worker threads use the cache only if this variable names it.
+  module.enableCompileCache(process.env["NODE_COMPILE_CACHE"] ||= join(buildFolder, "node"))
+  await import("./cli/run.ts")
+} else restartWithBundledNode()

@@ -6,24 +6,32 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
 
-/** Runs `lignum --version` in a process that takes itself for another machine. */
-const pretending = (property: "platform" | "versions", value: unknown) => {
-  const pretence = `Object.defineProperty(process, "${property}", { value: ${JSON.stringify(value)} })`
-  const args = ["--import", `data:text/javascript,${encodeURIComponent(pretence)}`, join(packageRoot, "src", "main.ts"), "--version"]
+/** Runs lignum in a process that takes itself for another machine. */
+const pretending = (properties, ...words) => {
+  const pretence = `for (const [name, value] of Object.entries(${JSON.stringify(properties)})) Object.defineProperty(process, name, { value })`
+  const args = ["--import", `data:text/javascript,${encodeURIComponent(pretence)}`, join(packageRoot, "src", "main.ts"), ...words]
   return spawnSync(process.execPath, args, { encoding: "utf8" })
 }
 
+const versions = { ...process.versions, node: "22.18.0" }
+
 describe("lignum on another machine", () => {
   it("names the platforms that it runs on", () => {
-    const { status, stderr } = pretending("platform", "win32")
+    const { status, stderr } = pretending({ platform: "win32" }, "--version")
     assert.strictEqual(status, 2)
     assert.match(stderr, /^lignum runs on Linux \(x64 or arm64\), and this is win32/)
   })
 
-  it("names the version of Node that it needs", () => {
-    const { status, stderr } = pretending("versions", { ...process.versions, node: "22.18.0" })
+  it("names the version of Node that it needs, if none came with it", () => {
+    const { status, stderr } = pretending({ versions, arch: "riscv64" }, "--version")
     assert.strictEqual(status, 2)
-    assert.match(stderr, /^lignum needs Node 22\.19 or newer/)
+    assert.match(stderr, /^lignum needs Node 22\.19 or newer.* without --omit=optional/)
+  })
+
+  it("restarts with the Node that came with it", () => {
+    const { status, stderr, stdout } = pretending({ versions }, "--version")
+    assert.deepStrictEqual([status, stderr], [0, ""])
+    assert.match(stdout, /^lignum v\d+\.\d+\.\d+/)
   })
 })
 
