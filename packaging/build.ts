@@ -1,6 +1,6 @@
 /**
  * Builds what an installed package runs: `dist` has the sources as JavaScript, because Node runs no TypeScript below `node_modules`, and the
- * compiled contracts and the page. `npm pack` runs this by itself.
+ * compiled contracts and the page. npm runs this by itself: `prepare.js`.
  */
 import { Effect } from "effect"
 import { execFileSync } from "node:child_process"
@@ -9,6 +9,7 @@ import { join } from "node:path"
 import { brotliCompressSync } from "node:zlib"
 import { buildContracts, defaultBuildDirectory } from "../src/chains/l1/contracts/ContractBuild.ts"
 import { bundlePage } from "../src/prover/api/page/PageBuild.ts"
+import { findCommit } from "../src/platform/process/Commit.ts"
 import { packageRoot } from "../src/platform/process/Folders.ts"
 import { setupFiles, trustedSetup } from "../src/proofs/honk/Setup.ts"
 import { compressPoints } from "./compressPoints.ts"
@@ -40,6 +41,8 @@ for (const file of globSync(join(dist, "**", "*.js"))) {
   const code = indentWithTabs(readFileSync(file, "utf8"))
   writeFileSync(file, code.replaceAll(/(new URL\("[^"]+)\.ts(", import\.meta\.url\))/g, "$1.js$2"))
 }
+
+writeFileSync(join(dist, "platform", "process", "commit.txt"), `${findCommit() ?? "unknown"}\n`)
 
 const { hash } = await Effect.runPromise(buildContracts())
 writeFileSync(join(dist, "chains", "l1", "contracts", "contracts.json.br"), brotliCompressSync(readFileSync(join(defaultBuildDirectory, `${hash}.json`))))

@@ -9,6 +9,7 @@ import { AskPassword } from "../platform/config/AskPassword.ts"
 import { nearest } from "../platform/config/Nearest.ts"
 import { inPlainWords } from "../platform/config/PlainWords.ts"
 import { expandPath } from "../platform/config/TypedPath.ts"
+import { withCommit } from "../platform/process/Commit.ts"
 import { exitCode as exitCodeOf, reportFailure } from "../platform/process/RunMain.ts"
 import { lignum } from "./lignum.ts"
 import { withPlainLog } from "./log.ts"
@@ -57,10 +58,14 @@ const withHome = (word: string): string =>
 const withFlagsForWords = (words: ReadonlyArray<string>): ReadonlyArray<string> =>
   words[0] === "help" || words[0] === "version" ? [...words.slice(1), `--${words[0]}`] : words
 
+/** A checkout asks git for its commit, so that is done only if the version may be shown. */
+const versionFor = (words: ReadonlyArray<string>): string =>
+  words.some((word) => ["version", "--version", "-v"].includes(word)) ? withCommit(packageJson.version) : packageJson.version
+
 /** Runs a command line and prints failures to standard error. `exitCode` gives the exit code for the result. */
 export const runCommandLine = (words: ReadonlyArray<string>) =>
   Effect.promise(() => lignum(words)).pipe(
-    Effect.flatMap((command) => Command.runWith(command, { version: packageJson.version })(withFlagsForWords(words).map(withHome))),
+    Effect.flatMap((command) => Command.runWith(command, { version: versionFor(words) })(withFlagsForWords(words).map(withHome))),
     withPlainLog,
     Effect.tapCause(report),
     Effect.provideService(AskPassword, askPassword),
