@@ -5,6 +5,8 @@ import { Array, Effect, Schema } from "effect"
 import { resolve } from "node:path"
 import { readVerifierCode } from "../rollup/deploy/VerifierCode.ts"
 import { makeBlockCheck } from "../proofs/BlockCheck.ts"
+import { BarretenbergFailed } from "../proofs/honk/Barretenberg.ts"
+import { bbMissing, findBbBinary } from "../proofs/honk/BbBinary.ts"
 import { loadKeys } from "../proofs/keys/CircuitKeys.ts"
 import { parametersOf } from "../proofs/keys/CircuitManifest.ts"
 import type { BlockParameters, KeyParameters } from "../proofs/circom/CircuitParameters.ts"
@@ -47,6 +49,7 @@ const prepareGroth16 = Effect.fnUntraced(function*(keys: string, ledger: DevnetL
 
 /** Builds UltraHonk keys on a development setup, unless an earlier devnet did. */
 export const prepareUltraHonk = Effect.fnUntraced(function*(ledger: DevnetLedgerConfig) {
+  if ((yield* Effect.promise(findBbBinary)) === null) return yield* new BarretenbergFailed({ task: "start", detail: bbMissing })
   const [{ cachedHonkKeys }, { mergePoints }, { developmentSetup }] = yield* Effect.promise(() =>
     Promise.all([import("../proofs/honk/HonkKeys.ts"), import("../proofs/honk/HonkManifest.ts"), import("../proofs/honk/DevelopmentSetup.ts")])
   )

@@ -39,15 +39,18 @@ export interface Anvil {
   readonly url: string
 }
 
-/** The folders in which npm puts the programs of this package's dependencies. */
-const installedPrograms = createRequire(import.meta.url).resolve.paths("anvil")!.map((modules) => join(modules, ".bin"))
+/** The folders in which npm puts a program of Foundry. npm 10 leaves no link to it in `.bin`. */
+const installedPrograms = (binary: string): ReadonlyArray<string> => {
+  const name = `@foundry-rs/${binary}-linux-${process.arch === "x64" ? "amd64" : process.arch}`
+  return createRequire(import.meta.url).resolve.paths(name)!.flatMap((modules) => [join(modules, ".bin"), join(modules, name, "bin")])
+}
 
 /** Finds a program: by the environment variable, then among the installed packages, then in PATH. */
 export const findBinary = (binary: string, variable: string): Effect.Effect<string, BinaryMissing> =>
   Effect.suspend(() => {
     const named = process.env[variable]
     const candidates = named === undefined
-      ? [...installedPrograms, ...(process.env.PATH ?? "").split(delimiter)].map((folder) => join(folder, binary))
+      ? [...installedPrograms(binary), ...(process.env.PATH ?? "").split(delimiter)].map((folder) => join(folder, binary))
       : [named]
     const found = candidates.find((path) => existsSync(path))
     return found === undefined ? Effect.fail(new BinaryMissing({ binary, variable })) : Effect.succeed(found)
