@@ -1,15 +1,14 @@
 {
   description = "lignum proves and settles a rollup's blocks on L1, by provers who do not trust each other";
 
-  inputs.nixpkgs.url = "github:NixOS/nixpkgs/nixos-unstable";
+  inputs.nixpkgs.url = "github:NixOS/nixpkgs/nixos-26.05";
 
   outputs =
     { self, nixpkgs }:
     let
       inherit (nixpkgs) lib;
 
-      # Each system with npm's name for its processor. The package is the same on both. Outside Nix they differ: npm has
-      # anvil, forge and node prebuilt for x86_64 only.
+      # Each system with npm's name for its processor.
       systems = {
         x86_64-linux = "x64";
         aarch64-linux = "arm64";
@@ -19,14 +18,19 @@
       lock = lib.importJSON ./package-lock.json;
       lockedPackages = removeAttrs lock.packages [ "" ];
 
-      # npm's prebuilt anvil, forge and node expect a dynamic loader that NixOS does not have; nixpkgs has all three.
-      prebuilt = map (name: "node_modules/${name}") (lib.attrNames manifest.optionalDependencies);
+      # nixpkgs has Node, and only the contracts' tests need forge.
+      isUnused = place: builtins.match "node_modules/(node-linux|@foundry-rs/forge)-.*" place != null;
 
       perSystem =
         system: cpu:
         let
           pkgs = nixpkgs.legacyPackages.${system};
           nodejs = pkgs.nodejs_24;
+
+          # The name of this processor in the packages of bb and anvil.
+          arch = if cpu == "x64" then "amd64" else cpu;
+          loader = pkgs.stdenv.cc.bintools.dynamicLinker;
+          libgcc = lib.getLib pkgs.stdenv.cc.cc;
 
           # The lock file says what each tarball hashes to, not where it lies: everybody installs from the registry
           # of their choice, and this project names none. nixpkgs' own fetchers need a whole address; npm needs a name
@@ -60,70 +64,86 @@
             && lib.elem cpu (entry.cpu or [ cpu ])
             && lib.elem "glibc" (entry.libc or [ "glibc" ]);
 
-          # node_modules as npm makes it from the lock file, but of those packages only that are wanted.
+          wanted = lib.filterAttrs (place: entry: !isUnused place && fits entry) lockedPackages;
+
+          # importNpmLock passes over optional dependencies, so the wanted ones become plain dependencies.
+          reduced =
+            root:
+            removeAttrs root [ "optionalDependencies" ]
+            // {
+              dependencies =
+                root.dependencies
+                // lib.filterAttrs (name: _: wanted ? "node_modules/${name}") root.optionalDependencies;
+            };
+
+          # Builds in a copy of the sources, with node_modules as npm makes it from the lock file.
           buildWithModules =
-            { omitted, wanted, ... }@args:
-            let
-              reduced = root: removeAttrs root (omitted ++ [ "optionalDependencies" ]);
-            in
+            args:
             pkgs.buildNpmPackage (
               {
                 inherit nodejs;
                 inherit (manifest) version;
+                src = self;
                 npmConfigHook = pkgs.importNpmLock.npmConfigHook;
                 npmDeps = pkgs.importNpmLock {
                   package = reduced manifest;
                   packageLock = lock // {
-                    packages = removeAttrs lock.packages prebuilt // { "" = reduced lock.packages.""; };
+                    packages = lib.filterAttrs (place: _: !isUnused place) lockedPackages // {
+                      "" = reduced lock.packages."";
+                    };
                   };
-                  packageSourceOverrides = lib.filterAttrs (place: _: wanted lockedPackages.${place}) (
-                    removeAttrs tarballs prebuilt
-                  );
+                  packageSourceOverrides = lib.filterAttrs (place: _: wanted ? ${place}) tarballs;
                 };
+                # No package needs its install script.
+                npmRebuildFlags = [ "--ignore-scripts" ];
               }
-              // removeAttrs args [ "omitted" "wanted" ]
+              // args
             );
 
+          commit = self.rev or self.dirtyRev or "unknown";
+
+          # The npm package with its dependencies. test/install/nix.test.ts reads the phases from here, and runs them.
           lignum = buildWithModules {
             pname = "lignum";
-            src = lib.fileset.toSource {
-              root = ./.;
-              fileset = lib.fileset.unions [ ./package.json ./src ./circuits ./contracts ];
-            };
-
-            omitted = [ "devDependencies" ];
-            wanted = entry: !(entry.dev or entry.devOptional or entry.optional or false);
-            npmInstallFlags = [ "--omit=dev" "--omit=optional" ];
-
             nativeBuildInputs = [ pkgs.makeWrapper ];
 
-            # A first start compiles the contracts and keeps them beside the sources; by then the store is read-only.
             buildPhase = ''
               runHook preBuild
-              node --eval '
-                import { Effect } from "effect"
-                import { buildContracts } from "./src/chains/l1/contracts/ContractBuild.ts"
-                await Effect.runPromise(buildContracts())
-              '
+              echo ${commit} > src/platform/process/commit.txt
+              node packaging/build.ts
               runHook postBuild
             '';
 
-            # Not below lib/node_modules, where npm's own packages go: Node strips no types there. npm's hidden lock
-            # file names all tarballs and would keep them in the store.
+            # Below node_modules, lignum keeps what it builds later in the user's cache, and not beside itself.
             installPhase = ''
               runHook preInstall
+              npm prune --omit=dev --ignore-scripts
+              # These two name all tarballs, and would keep them in the store.
               rm node_modules/.package-lock.json
-              mkdir -p $out/lib/lignum
-              cp -r package.json src circuits contracts build node_modules $out/lib/lignum/
-              makeWrapper ${nodejs}/bin/node $out/bin/lignum \
-                --add-flags $out/lib/lignum/src/main.ts \
-                --set-default LIGNUM_ANVIL ${pkgs.foundry}/bin/anvil
+              cp $src/package.json package.json
+
+              package=$out/lib/node_modules/lignum
+              mkdir -p $package
+              tar -xzf "$(npm pack --silent --ignore-scripts)" --strip-components=1 -C $package
+              mv node_modules $package/
+
+              # npm's programs expect a dynamic loader that NixOS does not have.
+              bb=$package/node_modules/@aztec/bb.js/build
+              anvil=$package/node_modules/@foundry-rs/anvil-linux-${arch}/bin/anvil
+              find $bb -mindepth 1 -maxdepth 1 ! -name ${arch}-linux -exec rm -r {} +
+              patchelf --set-interpreter ${loader} $bb/${arch}-linux/bb
+              patchelf --set-interpreter ${loader} $anvil
+              patchelf --set-rpath ${libgcc}/lib $anvil
+
+              makeWrapper ${nodejs}/bin/node $out/bin/lignum --add-flags $package/dist/main.js
               runHook postInstall
             '';
 
             doInstallCheck = true;
             installCheckPhase = ''
               $out/bin/lignum --version | grep -F ${manifest.version}
+              $bb/${arch}-linux/bb --version
+              $anvil --version
             '';
 
             # Every tarball of the lock file, by its place there.
@@ -139,9 +159,6 @@
 
           typesAndLint = buildWithModules {
             pname = "lignum-types-and-lint";
-            src = self;
-            omitted = [ ];
-            wanted = fits;
             buildPhase = ''
               node_modules/.bin/tsc --noEmit
               node_modules/.bin/oxlint --deny-warnings
@@ -149,7 +166,7 @@
             installPhase = "touch $out";
           };
 
-          # `npm ci` in the development shell, after which `npm test` runs on NixOS as everywhere.
+          # `npm ci` for the development shell, with nixpkgs' programs in the place of npm's.
           installModules = pkgs.writeShellScriptBin "install-modules" ''
             npm ci "$@" && ln -sf ${nodejs}/bin/node ${pkgs.foundry}/bin/{anvil,forge} node_modules/.bin/
           '';
@@ -181,6 +198,7 @@
             inherit lignum;
             types-and-lint = typesAndLint;
             devnet = pkgs.runCommand "lignum-devnet-check" { } ''
+              export HOME="$TMPDIR"
               ${lignum}/bin/lignum devnet --until-updates 1 --json | tee $out
             '';
           };

@@ -1,6 +1,7 @@
 /**
  * Checks `flake.nix` without a network and without nixpkgs: its brackets and strings, the files that it names and, where
- * nix is installed, what it evaluates to with the stub beside this file in nixpkgs' place. Nothing is built.
+ * nix is installed, what it evaluates to with the stub beside this file in nixpkgs' place. Nothing is built:
+ * `test/install/nix.test.ts` runs the package's steps.
  */
 import { spawnSync } from "node:child_process"
 import { cpSync, existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs"
@@ -121,6 +122,12 @@ try {
   const missing = paths.filter((path) => !existsSync(join(root, path)))
   if (missing.length > 0) throw new Error(`there is no ${missing.join(", ")}`)
   console.log(`flake.nix: brackets and strings close; it names ${paths.length} files and folders, and they exist`)
+
+  const { locked, original } = JSON.parse(readFileSync(join(root, "flake.lock"), "utf8")).nodes.nixpkgs
+  if (!/^nixos-\d\d\.\d\d$/.test(original.ref) || !text.includes(`"github:NixOS/nixpkgs/${original.ref}"`)) {
+    throw new Error("it and flake.lock must name the same release of nixpkgs")
+  }
+  console.log(`flake.lock: ${original.ref} at ${locked.rev}`)
 
   const version = spawnSync("nix", ["--version"], { encoding: "utf8" })
   if (version.status === 0) {

@@ -14,10 +14,7 @@
           keep: set: removeAttrs set (builtins.filter (name: !keep name set.${name}) (builtins.attrNames set));
         fetchers.proxyImpureEnvVars = [ "http_proxy" "https_proxy" ];
         licenses.gpl3Plus.spdxId = "GPL-3.0-or-later";
-        fileset = {
-          unions = builtins.map (path: if builtins.pathExists path then path else throw "${toString path} does not exist");
-          toSource = { root, fileset }: builtins.deepSeq fileset root;
-        };
+        getLib = package: package;
       };
 
       packagesFor =
@@ -30,6 +27,11 @@
           foundry = derive "foundry" { };
           makeWrapper = derive "make-wrapper" { };
           nodejs_24 = derive "nodejs" { };
+          postgresql = derive "postgresql" { };
+          stdenv.cc = {
+            cc = derive "gcc" { };
+            bintools.dynamicLinker = "${derive "glibc" { }}/lib/ld.so";
+          };
           mkShell = { packages }: derive "shell" { inherit packages; };
           runCommand = name: attrs: text: derive name (attrs // { inherit text; });
           writeShellScript = script;
