@@ -23,6 +23,7 @@ const parts: Readonly<Record<string, ReadonlyArray<string>>> = {
   differential: ["differential", "--", "--histories", "2000"],
   chaos: ["chaos"],
   universe: ["universe", "--", "--seeds", "500"],
+  installs: ["installs"],
   kills: ["kills"],
   scenarios: ["scenarios"],
   zkvm: ["zkvm"],

@@ -1,13 +1,11 @@
-/** The npm package, installed into another project. */
+/** The npm package, unpacked into another project. `test/install` installs it with npm. */
 import { assert, beforeAll, describe, it } from "@effect/vitest"
-import { Effect, Result, Schema } from "effect"
+import { Effect, Result } from "effect"
 import { execFileSync } from "node:child_process"
 import { chmodSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { builtinModules } from "node:module"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { onTestFinished } from "vitest"
-import { DevnetReport, isSound } from "../../src/devnet/Report.ts"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { freePorts } from "../../src/platform/net/FreePorts.ts"
 import { followGuide } from "./guide.ts"
@@ -105,21 +103,6 @@ console.log(header, typeof entry1.runNode, typeof entry2.serveLedger)
     })))
   })
 
-  it("settles an update in another project", { tags: "heavy" }, () => {
-    const cache = mkdtempSync(join(tmpdir(), "lignum-cache-"))
-    onTestFinished(() => rmSync(cache, { recursive: true }))
-    const devnet = ["devnet", "--operators", "1", "--workers", "1", "--blocks-per-update", "2", "--until-updates", "1", "--json"]
-    const output = execFileSync(process.execPath, [join(installed, "dist", "main.js"), ...devnet], {
-      cwd: project,
-      encoding: "utf8",
-      env: { ...process.env, XDG_CACHE_HOME: cache },
-      stdio: ["ignore", "pipe", "pipe"]
-    })
-    const report = Schema.decodeUnknownSync(Schema.fromJsonString(Schema.toCodecJson(DevnetReport)))(output.trimEnd().split("\n").at(-1))
-    assert.isTrue(isSound(report), JSON.stringify(report.invariants))
-    assert.isNotEmpty(report.updates)
-  })
-
   it("docs/your-own-rollup.md leads from an empty folder to a settled rollup", async () => {
     const guide = join(folder, "guide")
     mkdirSync(guide)
@@ -137,6 +120,7 @@ console.log(header, typeof entry1.runNode, typeof entry2.serveLedger)
         move(text)
           // The package lies where npm would put it.
           .replace(/^npm install \S*lignum\S*\n/m, "test -d node_modules/lignum\n")
+          .replaceAll(/^npm rebuild.*\n/gm, "")
           // Keys for short ancestry proofs are built in half of the time.
           .replace("counter.circom --directory", "counter.circom --max-headers 1 --directory")
     }, (output) => {
