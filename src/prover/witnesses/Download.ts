@@ -10,6 +10,7 @@ import type { WitnessFileRef } from "../../domain/BlockWitness.ts"
 import { Condition, explainCondition } from "../../domain/Condition.ts"
 import { WriteFailed, writeHashed, writing } from "../../platform/files/HashedFile.ts"
 import { scratchFolder } from "../../platform/files/ScratchFolder.ts"
+import { freeingChunks } from "../../platform/process/Memory.ts"
 
 export interface DownloadOptions {
   /** The folder in which the files are kept while their blocks are proven. */
@@ -63,7 +64,7 @@ export const download = Effect.fnUntraced(function*(
   }
   const path = join(yield* scratchFolder(folder), `witness-${block}`)
   yield* expectRoom(folder, size)
-  const found = yield* writeHashed(path, endBeyond(size)(witnessFile(block)))
+  const found = yield* writeHashed(path, witnessFile(block).pipe(endBeyond(size), freeingChunks))
   if (found.size === size && found.sha256 === expected.sha256) return path
   return yield* new FileRefused({ condition: { _tag: "WitnessFileDiffers", block, expected, found } })
 })
