@@ -139,7 +139,7 @@ describe("lignum doctor", () => {
             code: "LedgerUnavailable",
             atStart: true,
             plant: () => set("ledger", { url: nowhere }),
-            cure: [/`ledger` in the configuration names it/, () => set("ledger", { url: ledger })]
+            cure: [/`ledger\.url` is its address/, () => set("ledger", { url: ledger })]
           },
           {
             code: "LedgerForeign",

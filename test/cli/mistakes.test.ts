@@ -178,7 +178,7 @@ describe("lignum node answers", () => {
       says: [/l1\.key\/data/, /a part of its path is a file/]
     },
     "a wrong port of the ledger": {
-      says: [/LedgerUnavailable/, /127\.0\.0\.1:9/, /`ledger` in the configuration names it/],
+      says: [/LedgerUnavailable/, /127\.0\.0\.1:9/, /`ledger\.url` is its address/],
       passes: true
     },
     "an L1 that does not answer": {

@@ -83,7 +83,7 @@ describe("lignum validator", () => {
         /was not signed: the aggregate signature does not verify/
       )
       yield* create(at("stranger.key"))
-      assert.match(yield* refusal(at("stranger.key"), request), /is of none of the validators/)
+      assert.match(yield* refusal(at("stranger.key"), request), /is not in L1's current validator set/)
       writeFileSync(keyFiles[1]!, readFileSync(keyFiles[1]!, "utf8").slice(0, 20))
       assert.match(yield* refusal(keyFiles[1]!, request), /expected 0x and 64 hexadecimal digits/)
     }))
