@@ -5,11 +5,11 @@ import { Context, Effect, Layer } from "effect"
 import type { LocalAccount } from "viem"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
-import { L1, type ProofSystems } from "./L1.ts"
+import { L1 } from "./L1.ts"
 import { readRecentGas } from "./RecentGas.ts"
 import { makeOffice } from "./Office.ts"
 import { makeProviders } from "./Providers.ts"
-import { ask, makeClients } from "./viem/Clients.ts"
+import { ask, type Contracts, makeClients } from "./viem/Clients.ts"
 import { makeReading } from "./viem/Reading.ts"
 import { makeSending } from "./viem/Sending.ts"
 import { makeSnapshot } from "./viem/Snapshot.ts"
@@ -17,7 +17,7 @@ import { makeStateUpdate } from "./viem/StateUpdate.ts"
 import { makeVault } from "./viem/Vault.ts"
 
 /** The contracts' addresses and this node's account. */
-export interface ViemL1Options {
+export interface ViemL1Options extends Contracts {
   /** JSON-RPC over HTTP: one provider, or several in order of preference. */
   readonly url: string | ReadonlyArray<string>
   readonly chainId: number
@@ -26,13 +26,6 @@ export interface ViemL1Options {
   /** The account that is registered and paid. Default: the one that sends. */
   readonly prover?: Address
   readonly deployedAt: number
-  readonly registry: Address
-  /** The state update that the rollup was deployed with. Successors are found through the registry. */
-  readonly stateUpdate: Address
-  readonly vault: Address
-  readonly provers: Address
-  readonly feeSignal: Address
-  readonly proofSystems: ProofSystems
 }
 
 export const ViemL1Options = Context.Service<ViemL1Options>("lignum/ViemL1Options")

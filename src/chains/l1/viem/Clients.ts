@@ -3,8 +3,20 @@
  */
 import { Effect, Schema, SchemaIssue } from "effect"
 import { BaseError, createPublicClient, defineChain, type PublicClient, type Transport } from "viem"
-import { L1Unavailable } from "../L1.ts"
+import type { Address } from "../../../domain/Hash.ts"
+import { L1Unavailable, type ProofSystems } from "../L1.ts"
 import { lacksHistory, reasonOf } from "../Providers.ts"
+
+/** The rollup's contracts. */
+export interface Contracts {
+  readonly registry: Address
+  /** The state update that the rollup was deployed with. Successors are found through the registry. */
+  readonly stateUpdate: Address
+  readonly vault: Address
+  readonly provers: Address
+  readonly feeSignal: Address
+  readonly proofSystems: ProofSystems
+}
 
 export interface Clients {
   /** Asks one provider. */

@@ -9,20 +9,13 @@ import { type Address, BlockHash, CheckpointId, toAddress, zeroAddress } from ".
 import { checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../contracts/abi.ts"
 import type { ContractState, StoredCheckpoint } from "../ContractState.ts"
 import { decodeValidators } from "../EventDecoder.ts"
-import type { L1, L1Block, ProofSystems } from "../L1.ts"
-import { ask } from "./Clients.ts"
+import type { L1, L1Block } from "../L1.ts"
+import { ask, type Contracts } from "./Clients.ts"
 
-export interface SnapshotOptions {
+export interface SnapshotOptions extends Contracts {
   /** Compares the answers of all providers: every later audit builds on them. */
   readonly witnesses: PublicClient
   readonly balances: L1["Service"]["balances"]
-  readonly registry: Address
-  /** The state update that the rollup was deployed with. */
-  readonly stateUpdate: Address
-  readonly vault: Address
-  readonly provers: Address
-  readonly feeSignal: Address
-  readonly proofSystems: ProofSystems
 }
 
 /** The options, and the block as of which to read. */
