@@ -6,6 +6,7 @@ import { connect } from "../../src/chains/l1/providers/Connection.ts"
 import { ProviderError, type RpcRequest } from "../../src/chains/l1/providers/Provider.ts"
 import { ProvidersWatch } from "../../src/chains/l1/providers/ProvidersWatch.ts"
 import { blocksOf, paramsOf } from "../../src/chains/l1/providers/Replies.ts"
+import { withSlotCache } from "../../src/chains/l1/providers/SlotCache.ts"
 import { toAddress, toHex32 } from "../../src/domain/Hash.ts"
 import { pass, virtual } from "../simulation/virtual.ts"
 import { type Ask, asOf, faults, positions } from "./providerFaults.ts"
@@ -72,7 +73,7 @@ const scene = Effect.fnUntraced(function*(...asked: Array<Ask>) {
   const connection = connect(providers, { chainId: 1, contract })
   const through = (which: "any" | "all") => (request: RpcRequest) => Effect.provideService(connection[which](request), ProvidersWatch, watch)
   const counts = (method: string) => requests.map((all) => all.filter((each) => each === method).length)
-  return { asked, alarms, counts, any: through("any"), all: through("all") }
+  return { asked, alarms, counts, connection, any: through("any"), all: through("all") }
 })
 type Scene = Effect.Success<ReturnType<typeof scene>>
 
@@ -230,6 +231,56 @@ describe("money", () => {
       asked[2] = chain
       yield* all(nonce)
       assert.strictEqual(alarms.size, 0)
+    }))
+
+  virtual("gives no nonce from memory while providers disagree", () =>
+    Effect.gen(function*() {
+      const { asked, connection, counts } = yield* scene(chain, chain)
+      const { all, poll } = withSlotCache(connection)
+      for (let slot = 0; slot < 4; slot++) yield* Effect.andThen(pass(12), poll(latest))
+      yield* Effect.andThen(all(nonce), all(nonce))
+      assert.deepStrictEqual(counts(nonce.method), [1, 1], "the second nonce is from memory")
+      asked[1] = lies
+      assert.strictEqual((yield* Effect.flip(all(balance)))._tag, "ProvidersDisagree")
+      assert.strictEqual((yield* Effect.flip(all(nonce)))._tag, "ProvidersDisagree")
+    }))
+
+  const oldBalance = { ...balance, params: [contract, toHex(300)] }
+  const disputes = [
+    ["a balance", oldBalance, "0x0"],
+    ["a receipt", receipt(300), { ...receiptOf(300, 300), gasUsed: "0x2" }]
+  ] as const
+  for (const [what, request, lie] of disputes) {
+    virtual(`is signed for again when providers have pruned ${what} that they disagreed on`, () =>
+      Effect.gen(function*() {
+        for (const [status, pruning] of [[403, [1]], [403, [0, 1]], [404, [1]], [500, [0]]] as const) {
+          const { alarms, all, asked } = yield* scene(chain, but(request.method, () => Effect.succeed(lie)))
+          assert.strictEqual((yield* Effect.flip(all(request)))._tag, "ProvidersDisagree")
+          assert.strictEqual((yield* Effect.flip(Effect.andThen(pass("30 minutes"), all(nonce))))._tag, "ProvidersDisagree")
+          for (const i of pruning) asked[i] = but(request.method, () => refuses("Forbidden", -32_603, status))
+          for (let slot = 0; slot < 11; slot++) yield* Effect.andThen(Effect.ignore(all(nonce)), pass(12))
+          yield* all(nonce)
+          assert.isFalse(alarms.has(request.method), `${status} of ${pruning}`)
+        }
+      }))
+  }
+
+  virtual("stays in dispute while a provider fails for less than two minutes", () =>
+    Effect.gen(function*() {
+      const { all, asked } = yield* scene(chain, lies)
+      yield* Effect.flip(all(balance))
+      for (let round = 0; round < 6; round++) {
+        asked[1] = round % 2 === 0 ? but(balance.method, () => refuses("Forbidden", -32_603, 403)) : lies
+        for (let second = 0; second < 50; second += 10) yield* Effect.andThen(Effect.flip(all(nonce)), pass(10))
+      }
+    }))
+
+  virtual("of an old block comes from the provider whose plan allows it, or is missing", () =>
+    Effect.gen(function*() {
+      const request = { ...balance, params: [contract, "0x1"] }
+      const forbids = but(balance.method, () => refuses("Forbidden", -32_603, 403))
+      assert.strictEqual(yield* (yield* scene(forbids, chain)).all(request), "0x1")
+      assert.strictEqual((yield* Effect.flip((yield* scene(forbids, forbids)).all(request)))._tag, "HistoryMissing")
     }))
 
   virtual("is believed of one provider alone only after the other has failed for two minutes", () =>

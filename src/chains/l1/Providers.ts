@@ -8,7 +8,7 @@ import { connect, type ConnectionOptions } from "./providers/Connection.ts"
 import { causesOf, httpProvider, providerErrorOf, ProviderOf } from "./providers/HttpProvider.ts"
 import { type Ask, HistoryMissing, isUnanswered, L1Refuses, type RpcRequest, type Unanswered } from "./providers/Provider.ts"
 import { blocksOf, paramsOf } from "./providers/Replies.ts"
-import { SlotCache } from "./providers/SlotCache.ts"
+import { withSlotCache } from "./providers/SlotCache.ts"
 
 /** JSON-RPC over HTTP: one provider, or several in order of preference. In one text, commas separate them. */
 export type ProviderUrls = string | ReadonlyArray<string>
@@ -64,15 +64,9 @@ const transportOf = (ask: Ask, context?: Context.Context<never>): Transport => {
  */
 export const makeProviders = Effect.fnUntraced(function*(urls: ProviderUrls, options: ConnectionOptions) {
   const providerOf = yield* ProviderOf
-  const { all, any, hasDisputes } = connect(urlsOf(urls).map((url) => providerOf(url)), options)
+  const { all, any, poll } = withSlotCache(connect(urlsOf(urls).map((url) => providerOf(url)), options))
   const context = yield* Effect.context<never>()
-  const { cached, polling } = new SlotCache()
-  return {
-    any: transportOf(cached(any), context),
-    // A nonce from memory would let the node sign during a dispute.
-    all: transportOf((request) => hasDisputes() ? all(request) : cached(all)(request), context),
-    poll: transportOf(polling(any), context)
-  }
+  return { any: transportOf(any, context), all: transportOf(all, context), poll: transportOf(poll, context) }
 })
 
 const aboutMoney = new Set(["eth_getBalance", "eth_getTransactionCount", "eth_getTransactionReceipt"])

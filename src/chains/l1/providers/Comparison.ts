@@ -43,11 +43,18 @@ const weighEmpty = Effect.fnUntraced(function*(request: RpcRequest, member: Memb
   return isIncluded ? lacking : empty
 })
 
+/** A request that providers answered differently. */
+interface Dispute {
+  readonly request: RpcRequest
+  /** Since when it could not be compared again, in monotonic time. */
+  unansweredSince?: number
+}
+
 export class Comparison {
   readonly #pool: Pool
   readonly #trustAloneAfter: number
   /** The requests that providers answer differently, by method. */
-  readonly #disputes = new Map<string, RpcRequest>()
+  readonly #disputes = new Map<string, Dispute>()
 
   /** @param trustAloneAfter for how many milliseconds all other providers must have failed */
   constructor(pool: Pool, trustAloneAfter: number) {
@@ -65,13 +72,23 @@ export class Comparison {
       for (const disputed of new Map(this.#disputes).values()) {
         // Every signature needs the nonce. So no nonce is given while any other answer is in dispute.
         if (request.method === "eth_getTransactionCount") yield* this.#reopen(disputed)
-        else if (request.method === disputed.method) yield* Effect.ignore(this.#reopen(disputed))
+        else if (request.method === disputed.request.method) yield* Effect.ignore(this.#reopen(disputed))
       }
       return yield* resultOf(answer)
     })
 
-  #reopen(disputed: RpcRequest): Effect.Effect<unknown, Unanswered> {
-    return Effect.catchTag(this.#compare(disputed), "HistoryMissing", () => this.#agreed(disputed))
+  /**
+   * Compares a disputed request again. Providers prune blocks and receipts, and say so in many ways. So a dispute
+   * also ends when it could not be repeated for two minutes, while the providers agree on other requests.
+   */
+  #reopen(dispute: Dispute): Effect.Effect<unknown, Unanswered> {
+    return Effect.catch(this.#compare(dispute.request), (error) =>
+      Effect.flatMap(uptime, (now): Effect.Effect<void, Unanswered> => {
+        if (error._tag === "ProvidersDisagree") return Effect.fail(error)
+        dispute.unansweredSince ??= now
+        const isOver = error._tag === "HistoryMissing" || now - dispute.unansweredSince >= outageGrace
+        return isOver ? this.#agreed(dispute.request) : Effect.fail(error)
+      }))
   }
 
   #compare(request: RpcRequest): Effect.Effect<Answer, Unanswered> {
@@ -147,13 +164,13 @@ export class Comparison {
 
   #agreed(request: RpcRequest): Effect.Effect<void> {
     const { method } = request
-    if (JSON.stringify(this.#disputes.get(method)) !== JSON.stringify(request)) return Effect.void
+    if (JSON.stringify(this.#disputes.get(method)?.request) !== JSON.stringify(request)) return Effect.void
     this.#disputes.delete(method)
     return ProvidersWatch.use((watch) => watch.agree(method))
   }
 
   #disagreed(request: RpcRequest, answers: ReadonlyArray<Statement>): Effect.Effect<never, ProvidersDisagree> {
-    this.#disputes.set(request.method, request)
+    this.#disputes.set(request.method, { request })
     const error = new ProvidersDisagree({
       question: request.method,
       providers: answers.map(({ member }) => member.name)

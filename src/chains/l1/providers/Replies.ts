@@ -202,13 +202,17 @@ const causeOf = (
   { code, reason, status }: ProviderError,
   head: number | undefined
 ): FailureCause => {
-  if (limited.test(reason) || (status !== undefined && status !== 400 && status !== 413)) return "fault"
+  if (limited.test(reason)) return "fault"
   const { from = head ?? 0, to = 0 } = blocksOf(request) ?? {}
   const readsState = request.method in stateMethods
+  const isOld = head !== undefined && from < head - recentBlocks
+  // A plan without an archive forbids requests for old blocks.
+  if ((status === 402 || status === 403) && isOld && (readsState || pruned.test(reason))) return "history"
+  if (status !== undefined && status !== 400 && status !== 413) return "fault"
   if (code !== undefined && readsState && head !== undefined && to > head) return "lag"
   if (blocksOf(request) !== undefined && (code === 4_444 || pruned.test(reason))) return "history"
   if (request.method === "eth_getLogs") return status === 413 || tooLarge.test(reason) ? "size" : "fault"
-  return code === -32_000 && readsState && head !== undefined && from < head - recentBlocks ? "history" : "fault"
+  return code === -32_000 && readsState && isOld ? "history" : "fault"
 }
 
 /** @param head the number of the provider's newest block, as far as it is known */

@@ -5,6 +5,7 @@
  * after it. On a chain without that rhythm, nothing is cached.
  */
 import { Effect } from "effect"
+import type { Connection } from "./Connection.ts"
 import { latestBlock, uptime } from "./Member.ts"
 import type { Ask, RpcRequest } from "./Provider.ts"
 import { paramsOf, type RpcBlock } from "./Replies.ts"
@@ -31,7 +32,7 @@ interface Slot {
   readonly answers: Map<string, unknown>
 }
 
-export class SlotCache {
+class SlotCache {
   #slot: Slot | undefined
 
   /** For the follower. It always asks, and a new latest block begins a slot. */
@@ -59,5 +60,16 @@ export class SlotCache {
       now - last.seenAt >= rhythm.seen.least && now - last.seenAt <= rhythm.seen.most
     const answers = new Map([[keyOf(latestBlock), block]])
     this.#slot = { block, seenAt: now, run: inRhythm ? last.run + 1 : 0, answers }
+  }
+}
+
+/** Puts a cache before a connection. `poll` is like `any`, but never answers from memory. */
+export const withSlotCache = ({ all, any, hasDisputes }: Connection): Readonly<Record<"any" | "all" | "poll", Ask>> => {
+  const { cached, polling } = new SlotCache()
+  return {
+    any: cached(any),
+    // A nonce from memory would let the node sign during a dispute.
+    all: (request) => Effect.suspend(() => hasDisputes() ? all(request) : cached(all)(request)),
+    poll: polling(any)
   }
 }
