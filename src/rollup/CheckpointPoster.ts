@@ -16,14 +16,24 @@ import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
 import { RollupView } from "../chains/l1/RollupView.ts"
 import { compareVault, readAsOf } from "../chains/l1/VaultAudit.ts"
 import { type PaidContracts, payerOf } from "../chains/l1/account/Registration.ts"
+import { ether } from "../domain/Ether.ts"
+import { exceedsCap, feesDue, type Payments, withPayment } from "../domain/outbox/PaymentCap.ts"
+import { readHeadAndFees } from "./PostingState.ts"
+
+const withinCap = (step: string, payments: Payments): Effect.Effect<Payments, L1StepFailed> => {
+  if (!exceedsCap(payments)) return Effect.succeed(payments)
+  const reason = `the vault does not show earlier payments: this one would make ${ether(payments.offered)} ` +
+    `for fees of ${ether(feesDue(payments))}. Look up the account in a block explorer. ` +
+    "If it has paid, replace the L1 provider. If it has not, restart this program"
+  return Effect.fail(new L1StepFailed({ step, reason }))
+}
 
 /**
  * Posts every checkpoint of the ledger, in order, from the registry's head on. After a revert (CP-4), it posts the checkpoints that replace the
- * reverted ones. The `RollupView` must be that of the same account, which sends no other transactions, and does not pay to the vault for other
- * reasons.
+ * reverted ones. The account sends no other transactions.
  *
- * The account owes the prover fees of all blocks up to a checkpoint, minus everything that it ever paid. So the fees of blocks that were dropped
- * after a revert count towards those of the blocks that replace them. A view that starts from the contracts' state counts what any account paid.
+ * The account owes the prover fees of all blocks up to a checkpoint, minus everything that any account ever paid for blocks. So the fees of blocks
+ * that were dropped after a revert count towards those of the blocks that replace them. The contracts' state says what was paid, and no log does.
  *
  * It pays nothing for a checkpoint that L1 would refuse, because the ledger may be faulty, and L1 returns no payment.
  *
@@ -39,7 +49,9 @@ export const postCheckpoints = Effect.fnUntraced(function*(contracts: PaidContra
   const { account: { address }, deployment } = contracts
   const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
 
-  /** The registry's head, the account's next nonce, and everything that the account ever paid, as of one block. */
+  let payments: Payments | undefined
+
+  /** The registry's head, the account's next nonce, and everything that was ever paid for blocks, as of one block. */
   const readL1 = Effect.gen(function*() {
     const newest = yield* onL1Step("reading the newest block", () => client.getBlockNumber())
     const read = yield* Stream.runHead(Stream.filter(view.changes, ({ block }) => block.number >= newest))
@@ -54,11 +66,11 @@ export const postCheckpoints = Effect.fnUntraced(function*(contracts: PaidContra
     const blockNumber = BigInt(block.number)
     const readHead = onL1Step(
       "reading the registry's head",
-      () => Promise.all([client.readContract({ ...registry, functionName: "headId", blockNumber }), client.getTransactionCount({ address, blockNumber })])
+      () => Promise.all([readHeadAndFees(client, deployment, blockNumber), client.getTransactionCount({ address, blockNumber })])
     )
     // With the nonce of the next block, a payment in that block would be made again.
-    const [head, nonce] = yield* readAsOf(l1, block, readHead)
-    return { head, nonce, paid: own.funded }
+    const [{ head, paid }, nonce] = yield* readAsOf(l1, block, readHead)
+    return { head, nonce, paid }
   })
 
   const postOne = Effect.fnUntraced(function*({ certificate: { signature, signers }, checkpoint }: CertifiedCheckpoint) {
@@ -72,7 +84,9 @@ export const postCheckpoints = Effect.fnUntraced(function*(contracts: PaidContra
       if (due > paid) {
         yield* onL1Step(registering, () => client.call({ account: address, ...registration }))
         const payment = { to: deployment.vault, value: due - paid, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "fund" }) }
-        yield* offerNext(payer, `paying the prover fees up to block ${number}`, { nonce, ...payment })
+        const paying = `paying the prover fees up to block ${number}`
+        payments = yield* withinCap(paying, withPayment(payments, { nonce, paid, due }))
+        yield* offerNext(payer, paying, { nonce, ...payment })
       } else yield* offerNext(payer, registering, { nonce, ...registration })
       return false
     }).pipe(withAccount(payer), Effect.repeat({ until: (isPosted) => isPosted }))

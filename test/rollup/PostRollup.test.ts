@@ -3,11 +3,11 @@ import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, FileSystem, Layer, Logger, Schedule, Schema } from "effect"
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
-import { encodeEventTopics, type Log } from "viem"
+import { encodeAbiParameters, encodeEventTopics, type Log, pad, toHex } from "viem"
 import { Header } from "../../src/domain/Block.ts"
 import { toHex32 } from "../../src/domain/Hash.ts"
 import { certifyDigest, type ValidatorKeyPair, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
-import { rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
+import { checkpointRegistryAbi, rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { L1PollInterval } from "../../src/chains/l1/Follower.ts"
 import { ReplaceAfter } from "../../src/chains/l1/account/Inclusion.ts"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
@@ -74,6 +74,97 @@ const openSequencer = Effect.fnUntraced(function*(first: ReadonlyArray<Validator
       return yield* rebuild(JSON.parse(line))
     })
   }
+})
+
+/** A rollup whose `post` has one provider, which `lie` changes. `heard` waits for a line of the log. */
+const behindLiar = (name: string, lie, test) =>
+  it.live(name, () => {
+    const log: Array<string> = []
+    const heard = (text: string) => Effect.repeat(Effect.delay(Effect.sync(() => log.some((line) => line.includes(text))), "100 millis"), { until: Boolean })
+    return Effect.gen(function*() {
+      const { deployed, ledger, makeBlock } = yield* openSequencer(validators)
+      const rollup = yield* deployCounter(ledger)
+      const { config, deployment, l1 } = rollup
+      yield* deployed({ deployment, url: l1 })
+      const provider = yield* startHostileProvider(l1)
+      yield* lie(provider, rollup)
+      writeFileSync(config, readFileSync(config, "utf8").replace(l1, provider.url))
+      const { url } = yield* postRollup(config, loopback)
+      yield* test({ ...rollup, provider, heard, url, makeBlocks: (count) => Effect.repeat(makeBlock(url), { times: count - 1 }) })
+    }).pipe(
+      Effect.scoped,
+      Effect.provide([NodeServices.layer, Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])]),
+      Effect.provideService(L1PollInterval, "100 millis")
+    )
+  })
+
+const [fundedTopic] = encodeEventTopics({ abi: rewardVaultAbi, eventName: "Funded" })
+
+describe("lignum post behind a provider that lies", () => {
+  behindLiar(
+    "pays once if the logs name another payer",
+    (provider) =>
+      Effect.sync(() =>
+        provider.lie(
+          "eth_getLogs",
+          async (_, ask) => (await ask()).map((log) => log.topics[0] === fundedTopic ? { ...log, topics: [fundedTopic, pad("0x01")] } : log)
+        )
+      ),
+    Effect.fnUntraced(function*({ heard, makeBlocks, paid, registers }) {
+      yield* makeBlocks(4)
+      yield* Effect.raceFirst(registers(4n), heard("does not show earlier payments"))
+      assert.strictEqual(yield* paid, 4n * price)
+    })
+  )
+
+  behindLiar(
+    "pays twice at most if logs and state hide each payment, and goes on when they show them",
+    Effect.fnUntraced(function*(provider, { chain }) {
+      const before = toHex(yield* Effect.promise(() => chain.getBlockNumber()))
+      provider.lie("eth_getLogs", async (_, ask) => (await ask()).filter(({ blockNumber }) => Number(blockNumber) <= Number(before)))
+      provider.lie("eth_call", ([call]) => chain.request({ method: "eth_call", params: [call, before] }))
+    }),
+    Effect.fnUntraced(function*({ chain, heard, makeBlocks, paid, provider, registers }) {
+      yield* makeBlocks(2)
+      yield* heard("does not show earlier payments")
+      assert.strictEqual(yield* paid, 4n * price)
+      for (const method of ["eth_getLogs", "eth_call"]) provider.lie(method, undefined)
+      // Final blocks are read again.
+      yield* Effect.promise(() => chain.mine({ blocks: 150 }))
+      yield* makeBlocks(2)
+      yield* registers(4n)
+      assert.strictEqual(yield* paid, 4n * price, "the second payment counts for the next blocks")
+    })
+  )
+
+  behindLiar(
+    "does not tell the sequencer of a revert that only the logs show",
+    (provider, { deployment }) =>
+      Effect.sync(() => {
+        const event = checkpointRegistryAbi.find(({ name }) => name === "CheckpointsReverted")
+        const values = [1, deployment.genesis, 0n, 0n]
+        const words = event.inputs.map((input, i) => ({ ...input, word: encodeAbiParameters([input], [values[i]]) }))
+        const topics = [encodeEventTopics({ abi: [event] })[0], ...words.filter(({ indexed }) => indexed).map(({ word }) => word)]
+        const data = `0x${words.filter(({ indexed }) => !indexed).map(({ word }) => word.slice(2)).join("")}`
+        provider.lie(
+          "eth_getLogs",
+          async (_, ask) =>
+            (await ask()).flatMap((log) =>
+              log.topics[0] === fundedTopic ? [log, { ...log, address: deployment.registry, topics, data, logIndex: "0xff" }] : [log]
+            )
+        )
+      }),
+    Effect.fnUntraced(function*({ chain, heard, makeBlocks, registers }) {
+      yield* makeBlocks(2)
+      yield* registers(2n)
+      yield* Effect.promise(() => chain.mine({ blocks: 70 }))
+      const first = yield* Effect.raceFirst(
+        Effect.as(heard("that the registry does not have"), "refused"),
+        Effect.as(heard("L1 reverted the checkpoints"), "followed")
+      )
+      assert.strictEqual(first, "refused")
+    })
+  )
 })
 
 describe("lignum post", () => {
@@ -151,8 +242,7 @@ describe("lignum post", () => {
       const { chain, config, deployment, l1, paid, registers } = yield* deployCounter(ledger)
       yield* deployed({ deployment, url: l1 })
       const provider = yield* startHostileProvider(l1)
-      const [funded] = encodeEventTopics({ abi: rewardVaultAbi, eventName: "Funded" })
-      provider.lie("eth_getLogs", async (_, ask) => (await ask() as ReadonlyArray<Log>).filter(({ topics }) => topics[0] !== funded))
+      provider.lie("eth_getLogs", async (_, ask) => (await ask() as ReadonlyArray<Log>).filter(({ topics }) => topics[0] !== fundedTopic))
       writeFileSync(config, readFileSync(config, "utf8").replace(l1, provider.url))
 
       const { url } = yield* postRollup(config, loopback)
