@@ -1,12 +1,13 @@
 /** Whole nodes: every stall has an alarm, and every alarm ends with its cause (ND-5). */
 import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Option, Ref, Stream } from "effect"
+import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { ModelChain } from "../../src/laboratory/ModelChain.ts"
 import { ModelLedger } from "../../src/laboratory/ModelLedger.ts"
 import { makeOperator, simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { ProvingFailed } from "../../src/proofs/ProofSystem.ts"
 import { pass, virtual } from "./virtual.ts"
-import { worldOf } from "./world.ts"
+import { said, worldOf } from "./world.ts"
 
 const world = (length = 8) => Effect.provide(worldOf("stalls", { ledger: { blockTime: Duration.minutes(1), length } }))
 const alice = (options = {}) => makeOperator({ name: "alice", account: simulatedAccount(1), ...options })
@@ -40,6 +41,20 @@ describe("ND-5: a stall", () => {
       yield* pass("12 minutes")
       assert.deepStrictEqual([yield* tip, yield* codesOf(node)], [8, []])
     }).pipe(world()))
+
+  virtual("is not forgotten at a revert", () => {
+    const times = { idleFallback: 300, turnLength: 60, targetLag: 60, bonusRamp: 60, proofDeadline: 1_200 }
+    const ledger = { blockTime: Duration.minutes(1), length: 8 }
+    return Effect.gen(function*() {
+      // A first proof may be silent for an hour, and each revert comes sooner.
+      const node = yield* alice({ proofs: { blockTime: () => Duration.hours(5) }, settling: { revertUnproven: true } })
+      const raised = yield* everRaised(node)
+      yield* node.start
+      yield* pass("90 minutes")
+      assert.isAtLeast((yield* said("CheckpointsReverted")).length, 2)
+      assert.match([...raised].join(), /the tip stays at block 0: the block job for block 1 makes no progress/)
+    }).pipe(Effect.provide(worldOf("reverts", { parameters: { ...defaultParameters, ...times }, ledger })))
+  })
 
   virtual("by a quarantined job has an alarm with the last failure, until the operator retries the job", () =>
     Effect.gen(function*() {

@@ -143,7 +143,8 @@ export class ProgressWatch {
     const at = yield* monotonicMillis
     const elapsed = at - (this.#lookedAt ?? at)
     this.#lookedAt = at
-    if (!checkpointsWait || memory.tip !== tip.hash) Object.assign(memory, { tip: tip.hash, stall: noStall, lastFailure: undefined })
+    // A revert takes the checkpoints away, and does not move the tip. The times go on when new ones wait.
+    if (memory.tip !== tip.hash) Object.assign(memory, { tip: tip.hash, stall: noStall, lastFailure: undefined })
     if (!checkpointsWait || this.#isExplained) return yield* this.#alarms.end("SettlingStalled")
     // A settler that has just started knows nothing yet. Its first step would pass for progress.
     const isNews = this.#activity._tag !== "Starting" || memory.stall.stalledAt === undefined
