@@ -33,6 +33,19 @@ export class ProofInvalid extends Schema.TaggedError<ProofInvalid>()("ProofInval
   }
 }
 
+/** A verification was ended by its time limit. It is a defect of this host, and says nothing about the proof. */
+export class VerificationHung extends Schema.TaggedError<VerificationHung>()("VerificationHung", {
+  system: Schema.String,
+  after: Schema.String
+}) {
+  override get message() {
+    return `the verifier of ${this.system} gave no answer in ${this.after}: check the host's load, or restart the node`
+  }
+}
+
+/** How long a verification may take, with the wait for its turn, unless its proof system says otherwise. */
+export const usualVerifyLimit = Duration.minutes(10)
+
 /** How long a job may report no progress, unless its proof system or the operator says otherwise. */
 export const usualTimeLimit = Duration.hours(6)
 
@@ -75,6 +88,8 @@ export class ProofSystem extends Context.Service<ProofSystem, {
   readonly memoryFor?: MemoryRule
   /** How long a job may report no progress before it counts as hung. Default: `usualTimeLimit`. */
   readonly timeLimit?: Duration.Duration
+  /** How long a verification may take before it counts as hung. Default: `usualVerifyLimit`. */
+  readonly verifyLimit?: Duration.Duration
   /** Proves one block in the name of `prover`. Interrupting it stops the work at once (OC-4). */
   readonly proveBlock: (witness: BlockWitness, prover: Address, onProgress: OnProgress) => Effect.Effect<Proof, ProvingFailed>
   /**

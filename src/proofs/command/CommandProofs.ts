@@ -66,6 +66,8 @@ const make = Effect.fn("CommandProofs.make")(function*(options: CommandOptions) 
   const { maxBlocks, maxHeaders, maxProofBytes, memory, merges, system: id, verifyingKeys } = manifest
   const limits = { id, verifyingKeys, workers: options.workers, maxBlocks, maxHeaders, maxProofBytes, memory }
   const timeLimit = timeLimitFor(manifest.timeouts, options.workers)
+  // The manifest limits each request to the verifier, and one verification may make many.
+  const timeLimits = { timeLimit, verifyLimit: Duration.infinity }
   if (merges && merge !== undefined) {
     const merged = yield* mergedProofs({
       ...limits,
@@ -74,7 +76,7 @@ const make = Effect.fn("CommandProofs.make")(function*(options: CommandOptions) 
       verify,
       encode: ({ range, ...update }, onProgress) => encode({ ...update, parts: [range] }, onProgress)
     })
-    return { ...merged, timeLimit }
+    return { ...merged, ...timeLimits }
   }
   const bundled = yield* bundledBinaryProofs({
     ...limits,
@@ -82,7 +84,7 @@ const make = Effect.fn("CommandProofs.make")(function*(options: CommandOptions) 
     verify: (block) => verify(rangeOf(block)),
     encode: ({ blocks, ...update }, onProgress) => encode({ ...update, parts: blocks.map(rangeOf) }, onProgress)
   })
-  return { ...bundled, timeLimit }
+  return { ...bundled, ...timeLimits }
 })
 
 /** Proves and verifies with the command of a key folder. Fails if the folder cannot be used, or if the command is not installed. */

@@ -95,6 +95,8 @@ const makeVerification = Effect.fn("Groth16.makeVerification")(function*(verifie
       }
       // Runs in a fiber of its own: a caller that is interrupted must not end the thread that other callers wait for. It takes very little time.
       const refutation = yield* verifiers.run(request).pipe(
+        // The limit ends a thread that hangs, and the next attempt gets a new one.
+        Effect.timeout("1 minute"),
         retry({ what: "verify a proof", pause: { first: "200 millis", longest: "5 seconds" }, times: 5 }),
         Effect.orDie,
         Effect.forkIn(scope),

@@ -9,7 +9,7 @@ import { BlockRef, Header } from "../../domain/Block.ts"
 import { BlockWitness } from "../../domain/BlockWitness.ts"
 import { Address, HexBytes, ProofId } from "../../domain/Hash.ts"
 import { AncestryProof, blockStatement, concatStatements, Proof, type ProofSystemId, Statement } from "../../domain/Proof.ts"
-import { allSystems, type OnProgress, type ProofSystem, ProvingFailed, type Submission } from "../../proofs/ProofSystem.ts"
+import { allSystems, type OnProgress, type ProofSystem, ProvingFailed, type Submission, VerificationHung } from "../../proofs/ProofSystem.ts"
 import { JobId, JobSpec, OutputCheck, OutputInvalid } from "./Jobs.ts"
 import { ProofFiles } from "../../proofs/ProofFiles.ts"
 
@@ -247,6 +247,14 @@ export const proofCheck: Layer.Layer<OutputCheck, never, ProofSystem> = Layer.ef
   OutputCheck,
   Effect.gen(function*() {
     const [systems, files] = [yield* allSystems, yield* ProofFiles]
-    return OutputCheck.of((spec, output) => Effect.provideService(check(systems, spec, output), ProofFiles, files))
+    return OutputCheck.of((spec, output) =>
+      check(systems, spec, output).pipe(
+        Effect.provideService(ProofFiles, files),
+        // The job gets another attempt, and the host's other jobs go on.
+        Effect.catchDefect((defect) =>
+          defect instanceof VerificationHung ? Effect.fail(new OutputInvalid({ job: spec.id, reason: defect.message })) : Effect.die(defect)
+        )
+      )
+    )
   })
 )

@@ -23,6 +23,7 @@ import { keyFolders, type L1Config, type NodeConfig, type ProvingConfig } from "
 import type { Costs } from "./NodeService.ts"
 import { type RoleDecisions, roleSettings } from "./RoleSettings.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
+import { withVerifyLimit } from "./VerifyLimit.ts"
 
 const unfit = (condition: Condition) => new NodeUnfit({ condition })
 
@@ -92,9 +93,9 @@ export const provingSystem = Effect.fnUntraced(function*(
 /** Builds the node's proof systems. `expectKeysOf` compares their keys with the contracts'. */
 export const provingSystems = (settings: ProvingSettings) => Effect.forEach(keyFolders(settings), (folder) => provingSystem(folder, settings))
 
-/** Sorts proof systems in the order in which the rollup prefers them, which is that of their ids on L1 (ST-3). */
+/** Sorts proof systems in the order in which the rollup prefers them, which is that of their ids on L1 (ST-3). Limits their verifications. */
 export const inRollupsOrder = Effect.fnUntraced(function*(systems: ReadonlyArray<ProofSystem["Service"]>, { proofSystems }: Deployment) {
-  const sorted = Array.sortWith(systems, ({ id }) => proofSystems[id]?.id ?? Number.POSITIVE_INFINITY, Order.Number)
+  const sorted = Array.sortWith(systems.map(withVerifyLimit), ({ id }) => proofSystems[id]?.id ?? Number.POSITIVE_INFINITY, Order.Number)
   return Array.isReadonlyArrayNonEmpty(sorted) ? systemsContext(sorted) : yield* unfit({ _tag: "KeysMissing" })
 })
 
