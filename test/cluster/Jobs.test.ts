@@ -1,7 +1,8 @@
 // @module-tag postgres
 /** Commands on jobs, placed among real hosts on a real Postgres; proofs are models that take time. */
 import { assert, layer } from "@effect/vitest"
-import { Context, Effect, Fiber, Layer, Option } from "effect"
+import { Clock, Context, Effect, Fiber, Layer, Option, Stream } from "effect"
+import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import type { Job, JobSpec, Jobs } from "../../src/prover/jobs/Jobs.ts"
 import { Database } from "../../src/prover/store/Database.ts"
 import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
@@ -41,6 +42,35 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("comm
       assert.isTrue((yield* left).every((count) => count >= 12))
       yield* jobs.forget(specs.map(({ id }) => id))
       assert.deepStrictEqual(yield* left, [0, 0])
+    }))
+
+  it.effect("that Postgres keeps refusing raise an alarm with its reason, and arrive when it takes them", () =>
+    Effect.gen(function*() {
+      const url = yield* freshDatabase
+      const jobs = yield* connectJobs(url)
+      yield* proverHost(url, "a", { milliseconds: 10 })
+      const { sql } = Context.get(yield* Layer.build(PostgresDatabase.layer(url)), Database)
+      yield* sql`ALTER TABLE cluster_messages ADD CONSTRAINT takes_nothing CHECK (false) NOT VALID`
+      const alarms = Context.get(yield* Layer.build(Alarms.layer), Alarms)
+      const when = (holds) => Effect.map(Stream.runHead(Stream.filter(alarms.changes, holds)), Option.getOrThrow)
+      // A failure is reported after a minute. On the caller's clock, that takes 60 ms.
+      const [clock, began] = [yield* Clock.Clock, Date.now()]
+      const currentTimeMillis = Effect.sync(() => began + 1_000 * (Date.now() - began))
+      const fast = Object.create(clock, { currentTimeMillis: { value: currentTimeMillis } })
+      const specs = yield* jobSpecs(1)
+      const submitting = yield* jobs.submit(specs).pipe(
+        Effect.provideService(Clock.Clock, fast),
+        Effect.provideService(Alarms, alarms),
+        Effect.forkChild
+      )
+      const [{ cause }] = yield* when(({ length }) => length > 0)
+      assert.deepInclude(cause, { _tag: "StepFailing", step: "hand a job to a host" })
+      assert.include(cause.failure, "takes_nothing")
+
+      yield* sql`ALTER TABLE cluster_messages DROP CONSTRAINT takes_nothing`
+      yield* Fiber.join(submitting)
+      yield* when(({ length }) => length === 0)
+      yield* allDone(jobs, specs)
     }))
 
   it.effect("go to hosts that take jobs of that size", () =>
