@@ -119,8 +119,6 @@ const settingsOf = (
     settling: SettlingConfig.make({
       blocksPerUpdate,
       maxBlocks: 16,
-      // Only full updates are sent, so their size sets the pace.
-      patience: Duration.minutes(10),
       // The model's blocks pay little, and anvil suggests a high tip.
       profitableOnly: false,
       dailyBudget: 10n ** 19n
