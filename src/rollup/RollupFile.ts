@@ -68,7 +68,7 @@ const Shares = Schema.Struct({
   reserve: percentage(RewardShares.fields.reserve)
 }).pipe(Schema.decodeTo(RewardShares))
 
-/** The protocol's parameters with units. Each has a default (section 9 of `docs/protocol.md`). */
+/** The protocol's parameters with units. Each has a default ("Parameters" in `docs/protocol.md`). */
 const Parameters = Schema.Struct({
   idleFallback: defaulting(Time, defaultParameters.idleFallback),
   turnLength: defaulting(Time, defaultParameters.turnLength),
