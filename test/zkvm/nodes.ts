@@ -12,7 +12,9 @@ const copied = copyExample({
   folder: "zkvm",
   files: ["README.md", "keys", "node.json", "payments.ts", "rollup.json", "rollup.ts"],
   ports: [8545, 8080, 4600, 9000],
-  changes: {}
+  changes: {},
+  // `npm run zkvm` builds the prover without installing it.
+  notRun: ["cargo install --locked --path prover"]
 })
 
 const soon = Schedule.spaced("1 second")
