@@ -9,6 +9,9 @@ import { readDeployment } from "../../src/chains/l1/contracts/Deployment.ts"
 import { Wei } from "../../src/domain/Amount.ts"
 import { Address, Bytes32 } from "../../src/domain/Hash.ts"
 import { complete } from "../../src/platform/config/ConfigurationFields.ts"
+import { readCommandManifest } from "../../src/proofs/command/CommandManifest.ts"
+import { readHonkManifest } from "../../src/proofs/honk/HonkManifest.ts"
+import { readManifest } from "../../src/proofs/keys/CircuitManifest.ts"
 import { NodeConfigJson, readNodeConfig } from "../../src/prover/node/NodeConfig.ts"
 import { leastJoin } from "../node/configurations.ts"
 import { encodings, refusal, run, useFolder } from "./files.ts"
@@ -211,6 +214,11 @@ describe("a file beyond the limits is refused in a few lines", () => {
   it("100 MB, and a device without an end", async () => {
     truncateSync(write("large.json", clean), 100e6)
     for (const path of [at("large.json"), "/dev/zero"]) expect(await refusal(readNodeConfig(path))).toMatch(/^[^\n]*larger than 1 MB[^\n]*$/)
+  })
+
+  it("100 MB as the manifest of any proof system", async () => {
+    truncateSync(write("keys/manifest.json", "{}"), 100e6)
+    for (const read of [readManifest, readHonkManifest, readCommandManifest]) expect(await refusal(read(at("keys")))).toMatch(/larger than 1 MB/)
   })
 
   it("100,000 levels", async () => {

@@ -1,7 +1,6 @@
 /**
  * The key folder of a proof system that is a command (`docs/proof-systems.md`).
  */
-import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Duration, Effect, Schema } from "effect"
 import fs from "node:fs/promises"
 import path from "node:path"
@@ -10,9 +9,9 @@ import { PositiveDuration as Timeout } from "../../domain/FiniteDuration.ts"
 import { Bytes32 } from "../../domain/Hash.ts"
 import { ProofSystemId } from "../../domain/Proof.ts"
 import { decodeDocument, type Document, parseDocument } from "../../platform/config/ConfigurationFile.ts"
-import { decodeText, readSmallFile, tooLarge } from "../../platform/config/SmallFile.ts"
+import { decodeText } from "../../platform/config/SmallFile.ts"
 import { Verbatim } from "../../platform/config/TypedValues.ts"
-import { type KeyFileError, KeyFileMissing, ManifestInvalid } from "../keys/CircuitManifest.ts"
+import { type KeyFileError, KeyFileMissing, ManifestInvalid, readManifestBytes } from "../keys/CircuitManifest.ts"
 import { MaxProofBytes } from "../ProofFiles.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
@@ -76,11 +75,7 @@ export const readKeyText = (file: string): Effect.Effect<string, KeyFileMissing>
 
 /** Reads a manifest, which people may have written, without checking its fields. */
 export const readManifestDocument = (path: string): Effect.Effect<Document, KeyFileError> =>
-  readSmallFile(path).pipe(
-    Effect.mapError((reason) => reason === tooLarge ? new ManifestInvalid({ path, reason }) : new KeyFileMissing({ path, reason })),
-    Effect.flatMap((bytes) => Effect.mapError(parseDocument(path, bytes), ({ reason }) => new ManifestInvalid({ path, reason }))),
-    Effect.provide(NodeFileSystem.layer)
-  )
+  Effect.flatMap(readManifestBytes(path), (bytes) => Effect.mapError(parseDocument(path, bytes), ({ reason }) => new ManifestInvalid({ path, reason })))
 
 /** Reads the manifest of a key folder. */
 export const readCommandManifest = Effect.fn("readCommandManifest")(function*(directory: string): Effect.fn.Return<CommandManifest, KeyFileError> {

@@ -2,10 +2,9 @@
  * The manifest of a folder with UltraHonk keys.
  */
 import { Effect, Schema } from "effect"
-import fs from "node:fs/promises"
 import path from "node:path"
 import { Bytes32 } from "../../domain/Hash.ts"
-import { KeyFile, KeyFileDamaged, KeyFileMissing, Sha256 } from "../keys/CircuitManifest.ts"
+import { KeyFile, KeyFileDamaged, readManifestBytes, Sha256 } from "../keys/CircuitManifest.ts"
 import { BlockProgram } from "../circom/CircuitParameters.ts"
 import { decodeText } from "../../platform/config/SmallFile.ts"
 
@@ -50,10 +49,7 @@ export const encodeHonkManifest = (manifest: HonkManifest): string => `${JSON.st
 /** Reads the manifest of a key folder. */
 export const readHonkManifest = Effect.fn("readHonkManifest")(function*(directory: string) {
   const file = path.join(directory, manifestFile)
-  const text = yield* Effect.tryPromise({
-    try: async () => decodeText(await fs.readFile(file)),
-    catch: (error) => new KeyFileMissing({ path: file, reason: String(error) })
-  })
+  const text = decodeText(yield* readManifestBytes(file))
   return yield* Effect.mapError(
     Schema.decodeUnknownEffect(Schema.fromJsonString(ManifestJson))(text),
     ({ message }) => new KeyFileDamaged({ path: file, expected: "a manifest of UltraHonk keys", found: message })

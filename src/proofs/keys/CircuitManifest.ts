@@ -4,6 +4,7 @@
  * `manifest.json` names every other file with size and SHA-256, so that a damaged or exchanged one is noticed before
  * anything is proved or verified with it.
  */
+import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Effect, Schema } from "effect"
 import fs from "node:fs/promises"
 import path from "node:path"
@@ -14,7 +15,7 @@ import { shellCommand } from "../../domain/ShellCommand.ts"
 import { systemFault } from "../../platform/errors/SystemFault.ts"
 import { sha256 } from "../circom/CircuitCompiler.ts"
 import { type BlockParameters, type CircuitName, KeyParameters } from "../circom/CircuitParameters.ts"
-import { decodeText } from "../../platform/config/SmallFile.ts"
+import { decodeText, readSmallFile, tooLarge } from "../../platform/config/SmallFile.ts"
 
 /** The keys that come with the project. */
 export const devnetKeysDirectory = fileURLToPath(new URL("../../../circuits/keys/devnet", import.meta.url))
@@ -219,12 +220,19 @@ export const readKeyDirectoryFile = (file: string) =>
     catch: (error) => new KeyFileMissing({ path: file, reason: systemFault(error)?.reason ?? String(error) })
   })
 
+/** Reads a manifest of any proof system. It has at most 1 MB. */
+export const readManifestBytes = (path: string): Effect.Effect<Uint8Array, ManifestInvalid | KeyFileMissing> =>
+  readSmallFile(path).pipe(
+    Effect.mapError((reason) => reason === tooLarge ? new ManifestInvalid({ path, reason }) : new KeyFileMissing({ path, reason })),
+    Effect.provide(NodeFileSystem.layer)
+  )
+
 /** Reads `manifest.json` of a key directory. */
 export const readManifest = Effect.fn("readManifest")(function*(
   directory: string
 ): Effect.fn.Return<KeyManifest, KeyFileError> {
   const file = path.join(directory, "manifest.json")
-  return yield* decodeManifest(decodeText(yield* readKeyDirectoryFile(file))).pipe(
+  return yield* decodeManifest(decodeText(yield* readManifestBytes(file))).pipe(
     Effect.mapError((error) => new KeyFileDamaged({ path: file, expected: "a key manifest", found: error.message }))
   )
 })
