@@ -2,28 +2,8 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option } from "effect"
-import { CliOutput, Command, type HelpDoc } from "effect/cli"
 import { fileURLToPath } from "node:url"
-import { lignum } from "../../src/cli/lignum.ts"
-
-/** The help of a command and of all commands below it, by their paths. */
-const helpOf = Effect.fnUntraced(
-  function*(path: ReadonlyArray<string>): Effect.fn.Return<ReadonlyArray<readonly [string, HelpDoc.HelpDoc]>, unknown, Command.Environment> {
-    let shown: HelpDoc.HelpDoc | undefined
-    const capture = CliOutput.layer({
-      ...CliOutput.defaultFormatter(),
-      formatHelpDoc: (doc) => {
-        shown = doc
-        return ""
-      }
-    })
-    const tree = yield* Effect.promise(() => lignum(path))
-    yield* Effect.provide(Command.runWith(tree, { version: "test" })([...path, "--help"]), capture)
-    const below = shown!.subcommands?.flatMap(({ commands }) => commands.map(({ name }) => name)) ?? []
-    const all = yield* Effect.forEach(below, (name) => helpOf([...path, name]))
-    return [[["lignum", ...path].join(" "), shown!], ...all.flat()]
-  }
-)
+import { helpOf } from "./help.ts"
 
 describe("lignum --help", () => {
   it.effect("describes each command and flag in at most 80 characters", () =>
