@@ -3,12 +3,13 @@
  */
 import { Effect, FileSystem, type Scope } from "effect"
 import { join, resolve } from "node:path"
+import { type FolderFormatRefused, markFolder } from "../platform/formats/FolderFormat.ts"
 import { DataFolderUnusable } from "./DevnetConfig.ts"
 
-/** Opens the given folder, and creates it if necessary. Without one, makes a temporary folder that is deleted with the scope. */
+/** Opens the given folder, creates it if necessary, and marks its format. Without one, makes a temporary folder that is deleted with the scope. */
 export const openDataFolder = Effect.fnUntraced(function*(
   data: string | undefined
-): Effect.fn.Return<string, DataFolderUnusable, FileSystem.FileSystem | Scope.Scope> {
+): Effect.fn.Return<string, DataFolderUnusable | FolderFormatRefused, FileSystem.FileSystem | Scope.Scope> {
   const fs = yield* FileSystem.FileSystem
   const path = data === undefined ? "the system's temporary folder" : resolve(data)
   const unusable = (reason: string) => () => new DataFolderUnusable({ path, reason })
@@ -17,6 +18,7 @@ export const openDataFolder = Effect.fnUntraced(function*(
   }
   yield* Effect.mapError(fs.makeDirectory(path, { recursive: true }), unusable("it is not a folder and cannot be created"))
   yield* Effect.mapError(fs.access(path, { readable: true, writable: true }), unusable("it is not readable and writable"))
+  yield* markFolder(path, "ledger.db")
   return path
 })
 

@@ -2,12 +2,11 @@
 /** A node of an earlier revision and a node of this one work for the same rollup. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { execFileSync, spawnSync } from "node:child_process"
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs"
-import { join } from "node:path"
+import { spawnSync } from "node:child_process"
 import { startRig } from "../../bench/rig/Rig.ts"
-import { buildFolder, packageRoot } from "../../src/platform/process/Folders.ts"
+import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { devnetKeysDirectory } from "../../src/proofs/keys/CircuitManifest.ts"
+import { checkoutOf } from "../promises/checkout.ts"
 import { payments } from "./payments.ts"
 
 const revision = "a59f82e"
@@ -16,22 +15,9 @@ const blocks = 8
 const hasRevision = spawnSync("git", ["cat-file", "-e", `${revision}^{commit}`], { cwd: packageRoot }).status === 0
 if (!hasRevision) console.warn(`No node of ${revision} is tested, because git or that commit is missing here.`)
 
-/** The earlier source, with this checkout's packages. */
-const earlierCheckout = Effect.acquireRelease(
-  Effect.sync(() => {
-    mkdirSync(buildFolder, { recursive: true })
-    const folder = mkdtempSync(join(buildFolder, `${revision}-`))
-    execFileSync("git", ["archive", "--output", join(folder, "source.tar"), revision], { cwd: packageRoot })
-    execFileSync("tar", ["-xf", "source.tar"], { cwd: folder })
-    symlinkSync(join(packageRoot, "node_modules"), join(folder, "node_modules"))
-    return folder
-  }),
-  (folder) => Effect.sync(() => rmSync(folder, { recursive: true }))
-)
-
 it.live.skipIf(!hasRevision)(`a node of ${revision} and a new one share a Groth16 rollup, and neither lowers the other's score`, () =>
   Effect.gen(function*() {
-    const checkout = yield* earlierCheckout
+    const checkout = yield* checkoutOf(revision)
     const { contentOf, rollup } = payments(blocks)
     const rig = yield* startRig({ prover: devnetKeysDirectory, rollup })
     const config = { settling: { profitableOnly: false } }

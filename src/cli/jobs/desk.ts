@@ -10,7 +10,7 @@ import type { ProofId } from "../../domain/Hash.ts"
 import { type Job, JobId, type JobSpec, JobState, OutputCheck, OutputInvalid } from "../../prover/jobs/Jobs.ts"
 import { type JobDetails, JobsDesk } from "../../prover/jobs/JobsDesk.ts"
 import * as SqlJobs from "../../prover/jobs/SqlJobs.ts"
-import { RpcFile, rpcFile, storeFile } from "../../prover/node/NodeFiles.ts"
+import { checkDataFolder, RpcFile, rpcFile, storeFile } from "../../prover/node/NodeFiles.ts"
 import { type NodeConfig, readDatabaseUrl } from "../../prover/node/NodeConfig.ts"
 import { readDatabaseFile } from "../../prover/store/DatabaseUrl.ts"
 import { RoleTransport } from "../../prover/rpc/RoleTransport.ts"
@@ -23,6 +23,8 @@ import { type Configuration, readConfiguration, splitJoin } from "../configurati
 import type { Database } from "../../prover/store/Database.ts"
 import * as ProofFileTable from "../../prover/store/ProofFileTable.ts"
 import { hasCode, reasonOf } from "../../platform/errors/SystemFault.ts"
+import { formatRefusals } from "../../platform/formats/Format.ts"
+import { firstJobsInFile, firstJobsInPostgres, type JobFilter, type ListedJob } from "../../prover/jobs/FirstFormatJobs.ts"
 import { deskOverApi } from "./deskOverApi.ts"
 
 /** The flags do not select one set of jobs, or the jobs cannot be reached. Nothing was changed. */
@@ -32,7 +34,14 @@ export class JobsOutOfReach extends Schema.TaggedError<JobsOutOfReach>()("JobsOu
   }
 }
 
-export const job = Argument.String("job").pipe(Argument.withSchema(JobId), Argument.withDescription("Job id, as `lignum jobs list` prints it"))
+/** Revision f19dd54 had only Groth16, so the id of a block's job named no proof system. */
+const withProofSystem = (id: string): string => /^block:\d+:0x\w{64}:0x\w{40}$/.test(id) ? `${id}:groth16` : id
+
+export const job = Argument.String("job").pipe(
+  Argument.map(withProofSystem),
+  Argument.withSchema(JobId),
+  Argument.withDescription("Job id, as `lignum jobs list` prints it")
+)
 
 export interface Selection extends Configuration {
   readonly joinFile: Option.Option<string>
@@ -48,7 +57,21 @@ export interface Desk {
   readonly retry: (job: JobId) => Answer<void>
   readonly spec: (job: JobId) => Answer<JobSpec>
   readonly proofFile: (id: ProofId) => Answer<Option.Option<Uint8Array>>
+  /** Present if the data has the first format. All else then fails. */
+  readonly listFirstFormat?: (filter: JobFilter) => Answer<ReadonlyArray<ListedJob>>
 }
+
+const isOfFirstFormat = ({ message }: Error): boolean => message.includes(formatRefusals.FirstFormat.problem)
+
+/** Falls back to a desk that only lists, if the data is refused because it has the first format. */
+const orFirstFormat = (list: NonNullable<Desk["listFirstFormat"]>) => <R>(opening: Effect.Effect<Desk, Error, R>) =>
+  Effect.catchIf(opening, isOfFirstFormat, (refusal) => {
+    const refuse = () => Effect.fail(refusal)
+    const warn = Effect.logWarning(formatRefusals.FirstFormat.problem)
+    const listFirstFormat = (filter: JobFilter) => Effect.andThen(warn, list(filter))
+    const desk: Desk = { list: refuse, show: refuse, retry: refuse, spec: refuse, proofFile: refuse, listFirstFormat }
+    return Effect.succeed(desk)
+  })
 
 const deskIn = (context: Context.Context<JobsDesk>): Desk => {
   const desk = Context.get(context, JobsDesk)
@@ -104,12 +127,15 @@ const deskOfNode = Effect.fnUntraced(function*(config: NodeConfig) {
     return yield* new JobsOutOfReach({ reason: `${file} does not exist: check \`data\` in the configuration, or start the node once` })
   }
   const sqlite = layerSqlite(file, { exclusive: true, busyTimeout: "1 second" })
-  return yield* deskOf(Layer.provide(SqliteDatabase.layer, sqlite)).pipe(
+  const open = deskOf(Layer.provide(SqliteDatabase.layer, sqlite)).pipe(
     Effect.catchIf((error) => error.reason === "InUse", () => askNode(config))
+  )
+  return yield* Effect.andThen(checkDataFolder(config.data), open).pipe(
+    orFirstFormat((filter) => firstJobsInFile(file, filter))
   )
 })
 
-const deskOfHosts = (url: Redacted.Redacted<string>) => deskOf(PostgresDatabase.layer(url))
+const deskOfHosts = (url: Redacted.Redacted<string>) => deskOf(PostgresDatabase.layer(url)).pipe(orFirstFormat((filter) => firstJobsInPostgres(url, filter)))
 
 /** Opens the jobs that the flags select. `node` is the node's configuration if `--config` was given. `ledger` reads the ledger's settings. */
 export const openDesk = Effect.fnUntraced(function*({ config, fields, joinFile }: Selection) {

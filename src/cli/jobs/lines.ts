@@ -7,4 +7,4 @@ import type { Job } from "../../prover/jobs/Jobs.ts"
 export const seconds = (milliseconds: number): string => `${(milliseconds / 1_000).toFixed(1)} s`
 
 /** The host that has the job, or the last one that had it. */
-export const hostOf = ({ attempts }: Job): string => attempts.at(-1)?.host ?? "-"
+export const hostOf = ({ attempts }: Pick<Job, "attempts">): string => attempts.at(-1)?.host ?? "-"

@@ -3,29 +3,36 @@
  */
 import { Console, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
-import { Job, JobState } from "../../prover/jobs/Jobs.ts"
+import { listed, ListedJob, ListedState } from "../../prover/jobs/FirstFormatJobs.ts"
 import { configurationOrOperator } from "../configuration.ts"
 import { json, moment, table } from "../output.ts"
-import { openDesk } from "./desk.ts"
+import { type Desk, openDesk } from "./desk.ts"
 import { hostOf } from "./lines.ts"
 
-const encode = Schema.encodeSync(Schema.fromJsonString(Schema.toCodecJson(Schema.Struct({ jobs: Schema.Array(Job) }))))
+const encode = Schema.encodeSync(Schema.fromJsonString(Schema.toCodecJson(Schema.Struct({ jobs: Schema.Array(ListedJob) }))))
 
-const lines = (jobs: ReadonlyArray<Job>): ReadonlyArray<string> =>
+const lines = (jobs: ReadonlyArray<ListedJob>): ReadonlyArray<string> =>
   table([
     ["state", "size", "attempts", "submitted", "host", "subject", "id"],
     ...jobs.map((job) => [job.state, job.size, `${job.attempts.length}`, moment(job.submittedAt), hostOf(job), job.subject, job.id])
   ])
 
 /** One line for each job that has a reason not to continue. */
-const remarks = (jobs: ReadonlyArray<Job>): ReadonlyArray<string> =>
+const remarks = (jobs: ReadonlyArray<ListedJob>): ReadonlyArray<string> =>
   jobs.flatMap(({ reason, state, subject }) => reason === "" || state === "done" ? [] : [`${subject} is ${state}: ${reason}`])
+
+const listAt = (desk: Desk, state: ListedState | undefined, most: number): Effect.Effect<ReadonlyArray<ListedJob>, Error> => {
+  if (desk.listFirstFormat !== undefined) {
+    return desk.listFirstFormat({ states: state === undefined ? ListedState.literals : [state], most })
+  }
+  return state === "blocked" ? Effect.succeed([]) : Effect.map(desk.list(state, most), (jobs) => jobs.map(listed))
+}
 
 export const jobsList = Command.make(
   "list",
   {
     ...configurationOrOperator,
-    state: Flag.Literals("state", JobState.literals).pipe(Flag.withDescription("List only jobs in this state"), Flag.optional),
+    state: Flag.Literals("state", ListedState.literals).pipe(Flag.withDescription("List only jobs in this state"), Flag.optional),
     most: Flag.Int("most").pipe(
       Flag.withSchema(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 100_000 }))),
       Flag.withDescription("List at most this many jobs (default 100)"),
@@ -35,7 +42,7 @@ export const jobsList = Command.make(
   },
   Effect.fn(function*({ json, most, state, ...given }) {
     const { desk } = yield* openDesk(given)
-    const jobs = yield* desk.list(Option.getOrUndefined(state), most)
+    const jobs = yield* listAt(desk, Option.getOrUndefined(state), most)
     if (json) return yield* Console.log(encode({ jobs }))
     if (jobs.length === 0) return yield* Console.log(Option.isSome(state) ? `no job is ${state.value}` : "there are no jobs")
     for (const line of [...lines(jobs), "", ...remarks(jobs)]) yield* Console.log(line)

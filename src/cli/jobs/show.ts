@@ -3,6 +3,7 @@
  */
 import { Console, Effect, Schema } from "effect"
 import { Command } from "effect/cli"
+import { listed, ListedJob } from "../../prover/jobs/FirstFormatJobs.ts"
 import { type Attempt } from "../../prover/jobs/Jobs.ts"
 import { JobDetails } from "../../prover/jobs/JobsDesk.ts"
 import { configurationOrOperator } from "../configuration.ts"
@@ -10,7 +11,7 @@ import { json, moment, table } from "../output.ts"
 import { job, openDesk } from "./desk.ts"
 import { seconds } from "./lines.ts"
 
-const encode = Schema.encodeSync(Schema.fromJsonString(Schema.toCodecJson(JobDetails)))
+const encode = Schema.encodeSync(Schema.fromJsonString(Schema.toCodecJson(Schema.Struct({ ...JobDetails.fields, job: ListedJob }))))
 
 const attemptRow = ({ endedAt, host, number, outcome, reason, startedAt }: Attempt): ReadonlyArray<string> => [
   `${number}`,
@@ -42,7 +43,7 @@ export const jobsShow = Command.make(
   Effect.fn(function*({ job, json, ...given }) {
     const { desk } = yield* openDesk(given)
     const details = yield* desk.show(job)
-    if (json) return yield* Console.log(encode(details))
+    if (json) return yield* Console.log(encode({ ...details, job: listed(details.job) }))
     for (const line of lines(details)) yield* Console.log(line)
   }, Effect.scoped)
 ).pipe(Command.withDescription("Show a job's state, its reason, and every attempt"))

@@ -3,7 +3,7 @@
  */
 import { Effect, Option, Schema } from "effect"
 import { Flag } from "effect/cli"
-import { devnetParameters, KeyParameters } from "../../proofs/circom/CircuitParameters.ts"
+import { devnetParameters, KeyParameters, maxDepth } from "../../proofs/circom/CircuitParameters.ts"
 
 const { ancestry, block } = devnetParameters
 
@@ -36,10 +36,14 @@ class ParametersUnusable extends Schema.TaggedError<ParametersUnusable>()("Param
   }
 }
 
+/** Revision f19dd54 had a binary tree. */
+const depthMeaning = "--depth N means 4^N accounts; for 2^N accounts, give half of N"
+
 const parse = Schema.decodeUnknownEffect(KeyParameters)
 
-type Given = { readonly [Name in keyof typeof payments]: Option.Option<number | string> } & {
+type Given = { readonly [Name in Exclude<keyof typeof payments, "depth">]: Option.Option<number | string> } & {
   readonly circuit: Option.Option<string>
+  readonly depth: Option.Option<number>
   readonly maxHeaders: number
 }
 
@@ -48,7 +52,10 @@ export const parametersFrom = Effect.fnUntraced(function*({ chainId, circuit, de
   if (Option.isSome(circuit) && [chainId, depth, slots, transferGas].some(Option.isSome)) {
     return yield* new ParametersUnusable({ reason: "--slots, --depth, --chain-id and --transfer-gas are for payments, and --circuit is for other blocks" })
   }
-  return yield* Effect.mapError(
+  if (Option.exists(depth, (levels) => levels > maxDepth)) {
+    return yield* new ParametersUnusable({ reason: `--depth is at most ${maxDepth}, and ${depthMeaning}` })
+  }
+  const parameters = yield* Effect.mapError(
     parse({
       block: Option.isSome(circuit) ? { program: circuit.value } : {
         slots: Option.getOrElse(slots, () => block.slots),
@@ -60,4 +67,9 @@ export const parametersFrom = Effect.fnUntraced(function*({ chainId, circuit, de
     }),
     (error) => new ParametersUnusable({ reason: error.message.split("\n").join(" ") })
   )
+  if (Option.isSome(depth)) {
+    const accounts = (4 ** depth.value).toLocaleString("en")
+    yield* Effect.logInfo(`the account tree has room for ${accounts} accounts: ${depthMeaning}`)
+  }
+  return parameters
 })

@@ -11,6 +11,8 @@ import { accessSync, constants, existsSync, statSync } from "node:fs"
 import { dirname } from "node:path"
 import { DatabaseSync, type StatementSync } from "node:sqlite"
 import { shellCommand } from "../../domain/ShellCommand.ts"
+import { currentFormat, formatRefusals, refusalOf } from "../formats/Format.ts"
+import { formatOf, formatOfFile, hasLog, markDatabase } from "../formats/SqliteFormat.ts"
 
 /** Options for opening a database file. */
 export interface SqliteOptions {
@@ -33,7 +35,8 @@ const explanations = {
   ReadOnly: ["it cannot be written", () => "Check the permissions of the file and its folder, and that their disk is mounted for writing."],
   InUse: ["another process uses it", () => "Stop that process or choose another file."],
   Corrupt: ["it is damaged", (file) => `Restore it from a copy, or start anew after ${shellCommand("mv", file, `${file}.old`)}.`],
-  Newer: ["a newer version of lignum wrote it", () => "Install that version, or restore the copy from before the upgrade."],
+  FirstFormat: [formatRefusals.FirstFormat.problem, () => formatRefusals.FirstFormat.cure],
+  Newer: [formatRefusals.Newer.problem, () => formatRefusals.Newer.cure],
   Full: ["its disk is full, or a quota is used up", () => "Free some space."],
   Failing: ["the disk does not read or write it", () => "See what the system's log says of the disk."],
   Unknown: ["SQLite refused it", () => "See the cause."]
@@ -54,7 +57,19 @@ const reasons: Readonly<Record<number, keyof typeof explanations>> = {
 /** The database file cannot be used. Nothing was changed. The message says how to fix it. */
 export class SqliteOpenError extends Schema.TaggedError<SqliteOpenError>()("SqliteOpenError", {
   filename: Schema.String,
-  reason: Schema.Literals(["FolderMissing", "CannotOpen", "NotADatabase", "ReadOnly", "InUse", "Corrupt", "Newer", "Full", "Failing", "Unknown"]),
+  reason: Schema.Literals([
+    "FolderMissing",
+    "CannotOpen",
+    "NotADatabase",
+    "ReadOnly",
+    "InUse",
+    "Corrupt",
+    "FirstFormat",
+    "Newer",
+    "Full",
+    "Failing",
+    "Unknown"
+  ]),
   cause: Schema.Defect()
 }) {
   get cure() {
@@ -81,6 +96,7 @@ const isReadOnly = (folder: string): boolean => {
 }
 
 const openError = (filename: string, cause: unknown): SqliteOpenError => {
+  if (cause instanceof SqliteOpenError) return cause
   const folder = dirname(filename)
   const reason = filename === ":memory:" ? undefined : !existsSync(folder) ? "FolderMissing" : isReadOnly(folder) ? "ReadOnly" : undefined
   return new SqliteOpenError({ filename, reason: reason ?? reasons[(resultCode(cause) ?? 0) & 0xff] ?? "Unknown", cause })
@@ -96,10 +112,20 @@ const requireWhole = (db: DatabaseSync, filename: string): void => {
   if (found !== "ok") throw Object.assign(new Error(found), { errcode: 11 })
 }
 
+const requireFormat = (filename: string, format: number | undefined): void => {
+  const reason = format === undefined ? undefined : refusalOf(format)
+  if (reason !== undefined) throw new SqliteOpenError({ filename, reason, cause: `format ${format}` })
+}
+
 const open = (filename: string, options: SqliteOptions): DatabaseSync => {
+  const isFile = filename !== ":memory:"
+  // Even a connection that only reads would move the log of a killed process into the file.
+  if (isFile && hasLog(filename)) requireFormat(filename, formatOfFile(filename))
   const db = new DatabaseSync(filename, { timeout: Duration.toMillis(Duration.fromInputUnsafe(options.busyTimeout ?? "5 seconds")) })
   try {
     if (options.exclusive === true) db.exec("PRAGMA locking_mode = EXCLUSIVE")
+    const format = isFile ? formatOf(db) : currentFormat
+    requireFormat(filename, format)
     db.exec("PRAGMA journal_mode = WAL")
     // Reduces how often a page that changes often is written to the file and read back.
     db.exec("PRAGMA wal_autocheckpoint = 4000")
@@ -109,6 +135,7 @@ const open = (filename: string, options: SqliteOptions): DatabaseSync => {
     const { user_version } = db.prepare("PRAGMA user_version").get() as { readonly user_version: number }
     db.exec(`PRAGMA user_version = ${user_version}`)
     requireWhole(db, filename)
+    if (format !== currentFormat) markDatabase(db)
     return db
   } catch (cause) {
     db.close()
@@ -230,6 +257,7 @@ export const whyNow = (error: SqlError.SqlError): string | undefined => {
 
 /**
  * The `SqlClient` for one database file. The file is created if necessary, but its folder must exist. `:memory:` keeps the data in memory.
+ * A file gets the current format mark, unless its format is refused.
  *
  * @example
  * ```ts

@@ -13,6 +13,9 @@ export type CircuitName = typeof CircuitName.Type
 /** Every circuit, in the order in which they are built and listed. */
 export const circuitNames: ReadonlyArray<CircuitName> = ["block", "ancestry"]
 
+/** The most levels of the account tree. */
+export const maxDepth = 16
+
 /**
  * Size and constants of the block circuit. A transfer costs about 9,900 constraints at depth 4, and 1,080 more with every
  * further level; keys and proving time grow with the next power of two.
@@ -23,7 +26,7 @@ export const BlockParameters = Schema.Struct({
     Schema.makeFilter((slots: number) => Number.isInteger(Math.log2(slots)) || "a power of two")
   ),
   /** Levels of the account tree: it has room for 4^depth accounts. */
-  depth: wholeBetween(2, 16),
+  depth: wholeBetween(2, maxDepth),
   /** The L2 chain that transfers are signed for. */
   chainId: Schema.BigIntFromString.check(
     Schema.isGreaterThanOrEqualToBigInt(0n),

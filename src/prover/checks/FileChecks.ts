@@ -8,7 +8,7 @@ import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { expectStoreOf } from "../node/EmbeddedStore.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
-import { storeFile } from "../node/NodeFiles.ts"
+import { checkDataFolder, storeFile } from "../node/NodeFiles.ts"
 import { expectKeysOf } from "../node/Ports.ts"
 import { systemFault } from "../../platform/errors/SystemFault.ts"
 import { find as findProver } from "../../proofs/groth16/ExternalProver.ts"
@@ -66,6 +66,7 @@ export const storeOf = (file: string) =>
 const openStore = Effect.fnUntraced(function*(data: string, deployment: Deployment) {
   const fs = yield* FileSystem.FileSystem
   const file = join(data, storeFile)
+  yield* checkDataFolder(data)
   if (!(yield* Effect.orElseSucceed(fs.exists(file), () => false))) {
     const folder = yield* existing(data)
     const unusable = (error: unknown) => ({ message: `cannot use the data folder ${data}: ${systemFault(error)?.reason ?? String(error)}` })

@@ -15,7 +15,7 @@ import { ProvingHost } from "../jobs/ProvingWorker.ts"
 import { openSigner, type Signer } from "../../chains/l1/account/Signer.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { type ClusterConfig, type HostRole, type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
-import { apiFile, apiTokenFile, identityFile, makeDataFolder, RpcFile, rpcFile } from "../node/NodeFiles.ts"
+import { apiFile, apiTokenFile, checkDataFolder, identityFile, makeDataFolder, RpcFile, rpcFile } from "../node/NodeFiles.ts"
 import { type Costs, NodeRpcs, NodeService, setCosts } from "../node/NodeService.ts"
 import { expectKeysOf, inRollupsOrder, l1Port, ownSystems, peersPort, provingSystems, roleOptions } from "../node/Ports.ts"
 import { awaitDeployment, type NodeOptions } from "../Node.ts"
@@ -147,17 +147,23 @@ const settingsOf = Effect.fnUntraced(function*({ data, proving }: NodeConfig, { 
 
 /** Starts the host that provides the operator's configuration. It runs until the scope closes. Returns an effect that fails if a check finds what waiting cannot cure. */
 export const startFirstHost = Effect.fnUntraced(function*<E = never>(config: NodeConfig, cluster: ClusterConfig, options: NodeOptions<E> = {}) {
-  yield* makeDataFolder(config.data)
+  yield* checkDataFolder(config.data)
   const settings = yield* settingsOf(config, cluster)
   const signer = yield* openSigner(config.l1)
-  const decided = {
-    ...config,
-    account: toAddress(signer.account.address),
-    deployment: yield* awaitDeployment(config.l1),
-    api: { ...config.api, token: Redacted.value(yield* provideSecret(config.api.tokenFile ?? join(config.data, apiTokenFile))) },
-    peerKey: identityBytes(yield* loadIdentity(join(config.data, identityFile)))
-  }
-  return yield* start(settings, yield* withDatabase(settings, SharedConfig.publish(decided)), has(settings, "control") ? signer : undefined, options)
+  const deployment = yield* awaitDeployment(config.l1)
+  // The folder is written only after the database's format was accepted, too.
+  const publish = Effect.gen(function*() {
+    yield* makeDataFolder(config.data)
+    const token = yield* provideSecret(config.api.tokenFile ?? join(config.data, apiTokenFile))
+    return yield* SharedConfig.publish({
+      ...config,
+      account: toAddress(signer.account.address),
+      deployment,
+      api: { ...config.api, token: Redacted.value(token) },
+      peerKey: identityBytes(yield* loadIdentity(join(config.data, identityFile)))
+    })
+  })
+  return yield* start(settings, yield* withDatabase(settings, publish), has(settings, "control") ? signer : undefined, options)
 })
 
 /** Starts a host with the configuration that the first host has published, as {@link startFirstHost} does. */

@@ -37,6 +37,7 @@ import { rewriteJson } from "../../platform/config/TypedJson.ts"
 import { Address as SocketAddress } from "../../platform/net/SecureSocket.ts"
 import { endpointOf } from "../gossip/discovery/AddressRule.ts"
 import { isDatabaseUrl, readDatabaseFile } from "../store/DatabaseUrl.ts"
+import { translateFormerFields, withLaterParameters } from "./FormerFields.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 
@@ -283,13 +284,15 @@ export interface Source {
   readonly json: unknown
   /** The configuration file as it was typed, for the lines of its mistakes. */
   readonly document?: Document
+  /** What it still says in a former way. */
+  readonly notices?: ReadonlyArray<string>
 }
 
 const readOwnFile = Effect.fnUntraced(function*(path: string) {
   const document = yield* readDocument(path, "lignum init --join join.json")
   if (!isObject(document.json)) return yield* new ConfigurationUnusable({ path, reason: "Expected fields in { }" })
-  const { json } = rewriteJson(NodeConfig.ast, document.json, document.folder)
-  return { nameOf: () => path, json: withPathsFrom(document.folder, nodeFields, json), document }
+  const { json, notices } = translateFormerFields(rewriteJson(NodeConfig.ast, document.json, document.folder).json)
+  return { nameOf: () => path, json: withPathsFrom(document.folder, nodeFields, json), document, notices }
 })
 
 /**
@@ -328,7 +331,10 @@ export const readNodeConfig = Effect.fnUntraced(function*(
 ): Effect.fn.Return<NodeConfig, ConfigurationUnusable, FileSystem.FileSystem> {
   const sources = yield* readSources(path, flags)
   const place = path ?? "the configuration"
-  const json = merged(sources)
+  const { json, notices } = withLaterParameters(merged(sources))
+  for (const notice of [...sources.flatMap((source) => source.notices ?? []), ...notices]) {
+    yield* Effect.logWarning(`${place}: ${notice}`)
+  }
   const wayOut = path === undefined ? "name its file with --config, or the rollup's join.json with --join" : "`lignum init --join join.json` writes a whole one"
   // Flags, variables and `join.json` are checked already, so the mistakes that are left are in the file.
   const document = sources.find((source) => source.document !== undefined)?.document ?? documentOf(place, json)

@@ -2,10 +2,18 @@
  * A node's data folder, and the names of the files in it.
  */
 import { Effect, FileSystem, Schema } from "effect"
+import { checkFolderFormat, markFolder } from "../../platform/formats/FolderFormat.ts"
 import { Address as SocketAddress } from "../../platform/net/SecureSocket.ts"
 
-/** Creates a data folder that only its owner can open, unless it exists. */
-export const makeDataFolder = (path: string) => Effect.flatMap(FileSystem.FileSystem, (fs) => fs.makeDirectory(path, { recursive: true, mode: 0o700 }))
+/** Creates a data folder that only its owner can open, unless it exists. Checks its format, and marks it. */
+export const makeDataFolder = Effect.fnUntraced(function*(path: string) {
+  const fs = yield* FileSystem.FileSystem
+  yield* fs.makeDirectory(path, { recursive: true, mode: 0o700 })
+  yield* markFolder(path, storeFile)
+})
+
+/** Refuses a data folder whose format this version must not change. Writes nothing. */
+export const checkDataFolder = (path: string) => checkFolderFormat(path, storeFile)
 
 /** The node's database. */
 export const storeFile = "node.db"

@@ -80,6 +80,16 @@ const connect = (url: Redacted.Redacted<string>, client: Client, within: Duratio
 export const tryConnecting = (url: Redacted.Redacted<string>, within: Duration.Duration): Effect.Effect<void, DatabaseUnusable> =>
   Effect.asVoid(Effect.scoped(connect(url, "host", within)))
 
+/** Connects once, and returns the rows of some queries. The database may have any format. */
+export const queryUntouched = (
+  url: Redacted.Redacted<string>,
+  queries: ReadonlyArray<string>
+): Effect.Effect<ReadonlyArray<unknown>, DatabaseUnusable> =>
+  Effect.gen(function*() {
+    const session = yield* (yield* connect(url, "reader", patience)).takeUnchanged
+    return yield* Effect.forEach(queries, (query) => Effect.map(session.query(query, [], false), ({ rows }) => rows))
+  }).pipe(Effect.catchTag("SqlError", (error) => Effect.fail(unusable(url, diagnose(error)))), Effect.scoped)
+
 const newsIn = ({ payload }: { readonly payload: string }): ReadonlyArray<News> => {
   const at = payload.indexOf(" ")
   const topic = payload.slice(0, at) as Topic

@@ -7,6 +7,7 @@ import { Effect } from "effect"
 import { Migrator, SqlClient } from "effect/sql"
 import { Database } from "./Database.ts"
 import { migrate } from "./migrate.ts"
+import { markPostgres } from "./postgres/PostgresFormat.ts"
 
 /** Migrations from here on are the same for both databases. */
 const later = {
@@ -168,5 +169,7 @@ const postgresMigrations = Migrator.fromRecord({
 
 export const makeStoreTables = Effect.gen(function*() {
   const { dialect } = yield* Database
+  // A file gets its mark when it is opened.
+  if (dialect === "postgres") yield* markPostgres
   yield* migrate(dialect === "postgres" ? postgresMigrations : sqliteMigrations, "migrations")
 })

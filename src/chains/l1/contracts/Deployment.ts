@@ -1,19 +1,28 @@
 /**
  * The addresses file of a deployment, which every node reads.
  */
-import { Effect, type FileSystem, Schema } from "effect"
+import { Effect, type FileSystem, Predicate, Schema } from "effect"
 import type { CertificateDomain } from "../../../domain/Checkpoint.ts"
 import { defaulting } from "../../../domain/Defaulting.ts"
 import { Address, Bytes32, CheckpointId } from "../../../domain/Hash.ts"
 import { ProofSystemId } from "../../../domain/Proof.ts"
 import { decodeDocument, readDocument, writeJson } from "../../../platform/config/ConfigurationFile.ts"
 
+const ofFirstFormat = "revision f19dd54 of lignum wrote it (format 1), and its chain needs that revision. " +
+  "Today, `groth16` and `verifyingKeys` are under `proofSystems`"
+
+const isOfFirstFormat = (json: unknown): boolean => Predicate.hasProperty(json, "groth16") && !Predicate.hasProperty(json, "proofSystems")
+
 /** The addresses file is missing, damaged or of another version. Restore the file that the deployment wrote, or deploy again. */
 export class DeploymentUnreadable extends Schema.TaggedError<DeploymentUnreadable>()("DeploymentUnreadable", {
   path: Schema.String,
   reason: Schema.String
 }) {
-  readonly cure = "Restore the file that the deployment wrote, or deploy again."
+  get cure(): string {
+    return this.reason === ofFirstFormat
+      ? "Run that revision, or deploy again."
+      : "Restore the file that the deployment wrote, or deploy again."
+  }
 
   override get message() {
     return `${this.path} is not a valid addresses file: ${this.reason}. ${this.cure}`
@@ -59,6 +68,7 @@ export const readDeployment = Effect.fn("readDeployment")(function*(
   path: string
 ): Effect.fn.Return<Deployment, DeploymentUnreadable, FileSystem.FileSystem> {
   return yield* readDocument(path).pipe(
+    Effect.filterOrFail(({ json }) => !isOfFirstFormat(json), () => ({ reason: ofFirstFormat })),
     // A `join.json` has more fields.
     Effect.flatMap((document) => decodeDocument(Deployment, document, "ignore")),
     Effect.mapError(({ reason }) => new DeploymentUnreadable({ path, reason }))

@@ -1,10 +1,13 @@
 /**
- * Checks at the start that a server, its pooler and the user's rights are enough for lignum.
+ * Checks at the start that a server, its pooler and the user's rights are enough for lignum, and that this version
+ * may change the database.
  */
 import type { PgConnection } from "@effect/sql-pg"
 import { Effect, Schema, type Scope } from "effect"
 import type { SqlError } from "effect/sql"
+import { explainRefusal, refusalOf } from "../../../platform/formats/Format.ts"
 import type { Diagnosis } from "./Failures.ts"
+import { formatOf } from "./PostgresFormat.ts"
 import type { Sessions } from "./Sessions.ts"
 
 type Session = PgConnection.PgConnection
@@ -52,8 +55,8 @@ const askForRights = `SELECT
     WHERE NOT has_table_privilege(to_regclass(name), privilege)) AS "forbiddenTable",
   current_setting('transaction_read_only') = 'on' AS "isReadOnly"`
 
-/** A host creates tables at every start. A command does so only in an empty database. */
-export type Client = "host" | "command"
+/** A host creates tables at every start. A command does so only in an empty database. A reader changes nothing. */
+export type Client = "host" | "command" | "reader"
 
 const missingRight = (rights: typeof Rights.Type, client: Client): string | undefined => {
   const { forbiddenTable, hasTables, mayCreate, schema, user } = rights
@@ -61,7 +64,7 @@ const missingRight = (rights: typeof Rights.Type, client: Client): string | unde
     return `the user ${user} may not read and write the table ${forbiddenTable}; ` +
       "connect as the user that created it, or choose an empty database or schema"
   }
-  if (mayCreate || (hasTables && client === "command")) return undefined
+  if (mayCreate || (hasTables && client !== "host")) return undefined
   const grant = schema === null
     ? `CREATE SCHEMA AUTHORIZATION ${user}`
     : `GRANT CREATE ON SCHEMA ${schema} TO ${user}`
@@ -82,6 +85,8 @@ export const unmetRequirement = Effect.fnUntraced(function*(
   const rights = yield* Effect.orDie(Schema.decodeUnknownEffect(Rights)(rows[0]))
   const reason = missingRight(rights, client)
   if (reason !== undefined) return { reason, isTransient: false }
+  const refusal = client === "reader" ? undefined : refusalOf(yield* formatOf(session))
+  if (refusal !== undefined) return { reason: explainRefusal(refusal), isTransient: false }
   // A replica may be about to take over.
   return rights.isReadOnly
     ? { reason: "it is read-only, as a replica is; connect to the primary server", isTransient: true }

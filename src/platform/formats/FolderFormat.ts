@@ -1,0 +1,69 @@
+/**
+ * Checks and writes the format mark of a data folder.
+ */
+import { Effect, type FileSystem, Schema } from "effect"
+import { existsSync } from "node:fs"
+import { join } from "node:path"
+import { decodeDocument, readDocument, writeJson } from "../config/ConfigurationFile.ts"
+import { currentFormat, formatRefusals, refusalOf, unmarkedFormat } from "./Format.ts"
+import { formatOfFile } from "./SqliteFormat.ts"
+
+export const formatFile = "lignum-format.json"
+
+const Mark = Schema.Struct({ format: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)) })
+
+/** The data folder has a format that this version must not change, or its mark is damaged. Nothing was changed. */
+export class FolderFormatRefused extends Schema.TaggedError<FolderFormatRefused>()("FolderFormatRefused", {
+  folder: Schema.String,
+  problem: Schema.String,
+  cure: Schema.String
+}) {
+  override get message() {
+    return `cannot use the data folder ${this.folder}: ${this.problem}. ${this.cure}`
+  }
+}
+
+type WithFolder<A> = Effect.Effect<A, FolderFormatRefused, FileSystem.FileSystem>
+
+const readMark = (folder: string): WithFolder<number> =>
+  readDocument(join(folder, formatFile)).pipe(
+    // A newer version may write more fields.
+    Effect.flatMap((document) => decodeDocument(Mark, document, "ignore")),
+    Effect.mapBoth({
+      onSuccess: ({ format }) => format,
+      onFailure: ({ reason }) =>
+        new FolderFormatRefused({
+          folder,
+          problem: `its mark ${formatFile} cannot be read (${reason})`,
+          cure: "Restore that file from a copy, or delete it: the database's own mark then decides."
+        })
+    })
+  )
+
+/** The format that a folder's mark or else its database has. Undefined if that database cannot be read now. */
+const formatOfFolder = (folder: string, database: string): WithFolder<number | undefined> =>
+  Effect.suspend(() => {
+    if (existsSync(join(folder, formatFile))) return readMark(folder)
+    const file = join(folder, database)
+    return Effect.succeed(existsSync(file) ? formatOfFile(file) : unmarkedFormat)
+  })
+
+/**
+ * Refuses a folder that this version must not change. Writes nothing.
+ *
+ * @param database name of the folder's SQLite file, which need not exist
+ */
+export const checkFolderFormat = (folder: string, database: string): WithFolder<number | undefined> =>
+  Effect.tap(formatOfFolder(folder, database), (format) => {
+    const refusal = format === undefined ? undefined : refusalOf(format)
+    return refusal === undefined ? Effect.void : new FolderFormatRefused({ folder, ...formatRefusals[refusal] })
+  })
+
+/** Checks a folder as {@link checkFolderFormat} does, and marks it with the current format. */
+export const markFolder = (folder: string, database: string): WithFolder<void> =>
+  Effect.flatMap(checkFolderFormat(folder, database), (format) => {
+    const file = join(folder, formatFile)
+    if (format === undefined || (format === currentFormat && existsSync(file))) return Effect.void
+    // If the disk is full or read-only, whatever writes next says so.
+    return Effect.ignore(writeJson(file, { format: currentFormat }, 0o600))
+  })
