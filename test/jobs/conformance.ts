@@ -302,6 +302,15 @@ export const conformance = (name: string, place: Place) => {
         assert.strictEqual((yield* standing(jobs, "one"))[0], "done", "the same content is the same job")
       }))
 
+    test("a cancellation does not overtake the submission of a caller that has left", ({ process }) =>
+      Effect.gen(function*() {
+        const jobs = yield* process()
+        yield* Fiber.interrupt(yield* Effect.forkChild(jobs.submit([spec("left")]), { startImmediately: true }))
+        yield* jobs.cancel(ids("left"), "another prover works on it")
+        yield* jobs.submit([spec("later")])
+        assert.strictEqual((yield* job(jobs, "left")).state, "cancelled")
+      }))
+
     test("F10: a valid output is accepted however late it comes", ({ process }) =>
       Effect.gen(function*() {
         const jobs = yield* process()

@@ -8,7 +8,7 @@ import { Database } from "../store/Database.ts"
 import { makeBatches } from "./Batches.ts"
 import { cancel, forget, retry } from "./Dismissals.ts"
 import { HostSession, type Revocation } from "./HostSession.ts"
-import { HostView, Jobs, JobUnknown, type JobsView, LeaseTerms, OutputCheck } from "./Jobs.ts"
+import { HostView, type JobId, Jobs, JobUnknown, type JobsView, LeaseTerms, OutputCheck } from "./Jobs.ts"
 import { makeJobsTables } from "./JobsTables.ts"
 import { makePulse } from "./Pulse.ts"
 import { type Answer, type Request, turn, weigh } from "./Turn.ts"
@@ -34,10 +34,14 @@ export const layer: Layer.Layer<Jobs, never, Database | OutputCheck> = Layer.eff
 
     const by = randomUUID()
     const waiting = yield* makeWaiting(database)
+    /** Jobs whose submission waits for its batch. It stays there if its caller is interrupted. */
+    const submitting = new Set<JobId>()
     const { again, ask } = yield* makeBatches<Request, Answer, never>((requests, putOff) => {
       const done = requests.flatMap((request) => (request._tag === "Report" && request.end._tag === "Done" ? [request.job] : []))
+      const submitted = requests.flatMap((request) => request._tag === "Submit" ? request.jobs : [])
       return waiting.whileEnding(done, turn({ database, by, noteFresh: waiting.noteFresh }, requests, putOff)).pipe(
         Effect.tap(() => noteChange),
+        Effect.ensuring(Effect.sync(() => submitted.forEach(({ id }) => submitting.delete(id)))),
         Effect.map(({ answers }) => answers)
       )
     }, { most: 1_024, weight: batchWeight, weigh })
@@ -112,9 +116,16 @@ export const layer: Layer.Layer<Jobs, never, Database | OutputCheck> = Layer.eff
       )
 
     return Jobs.of({
-      submit: Effect.fn("Jobs.submit")((jobs) => jobs.length === 0 ? Effect.void : Effect.asVoid(ask({ _tag: "Submit", jobs }))),
+      submit: Effect.fn("Jobs.submit")(function*(jobs) {
+        for (const { id } of jobs) submitting.add(id)
+        if (jobs.length > 0) yield* ask({ _tag: "Submit", jobs })
+      }),
       outcome: Effect.fn("Jobs.outcome")((job) => waiting.outcome(job)),
-      cancel: Effect.fn("Jobs.cancel")((jobs, reason) => cancel(database, jobs, reason)),
+      cancel: Effect.fn("Jobs.cancel")(function*(jobs, reason) {
+        // An earlier submission must not come later, or it would start the job again with no one waiting for it.
+        if (jobs.some((id) => submitting.has(id))) yield* ask({ _tag: "Submit", jobs: [] })
+        yield* cancel(database, jobs, reason)
+      }),
       retry: Effect.fn("Jobs.retry")((job) => retry(database, job)),
       forget: Effect.fn("Jobs.forget")((jobs) => forget(database, jobs)),
       list: Effect.fn("Jobs.list")((which) => Effect.orDie(database.read(listJobs(database, which)))),
