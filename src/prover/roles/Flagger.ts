@@ -5,6 +5,7 @@
 import { Effect, Option, Result } from "effect"
 import { type Flagging, type FlagPolicy, flagIn, type LowMargin, wantsFlag } from "../../domain/fees/FlagPolicy.ts"
 import { L1 } from "../../chains/l1/L1.ts"
+import { RollupView } from "../../chains/l1/RollupView.ts"
 import { Store } from "../store/Store.ts"
 import { makeObstacleOf } from "./obstacleOf.ts"
 import { Outbox } from "./Outbox.ts"
@@ -28,6 +29,8 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions) {
   const l1 = yield* L1
   const store = yield* Store
   const outbox = yield* Outbox
+  // The step runs every second, and providers count requests.
+  const signal = (yield* RollupView).onceABlock(l1.signal)
 
   const obstacleOf = makeObstacleOf()
   const look = Effect.fnUntraced(function*(low: LowMargin | undefined) {
@@ -36,7 +39,7 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions) {
     if (Result.isFailure(wanted)) return wanted.failure
 
     // 2. Was a flag sent in this epoch that L1 has not counted?
-    const standing = yield* l1.signal
+    const standing = yield* signal
     const key = `${l1.feeSignal}/${standing.epoch}`
     const sent = yield* store.outgoing("flag", key)
     if (Option.isSome(sent) && !standing.flagged) {
