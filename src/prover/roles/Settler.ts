@@ -238,6 +238,8 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
 
         // 2. First finish a pending transaction, or one that a reorganisation removed.
         if (yield* outbox.advance(news, atAnyPrice)) return
+        // The outbox has no news of a transaction that it could not read.
+        if ((yield* SubscriptionRef.get(status)).inFlight !== null) yield* change({ inFlight: null })
 
         // 3. Perform the decision, and send its transaction.
         if (step._tag === "Wait") return yield* say(step.because)
@@ -268,7 +270,10 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
           Effect.gen(function*() {
             const { block, own: { turns } } = yield* rollup.present
             yield* useTurns(turns, block.timestamp)
-            if (turns.length === 0) yield* change({ redundancy: null })
+            // A used turn leaves the list, and expired ones stay in it.
+            const { redundancy } = yield* SubscriptionRef.get(status)
+            const isGone = redundancy !== null && !turns.some(({ opened }) => opened.closesAt === redundancy.closesAt)
+            if (isGone) yield* change({ redundancy: null })
           }).pipe(Effect.repeat(Schedule.spaced(tick)))
         )
       }

@@ -24,7 +24,10 @@ const spendingOf = Effect.fnUntraced(function*({ l1 }: Sender, nonce: number) {
 const abandonUnreadable = Effect.fnUntraced(function*(sender: Sender, { id, nonce, reason }: TransactionUnreadable) {
   const { memory, store } = sender
   const { nextNonce, now, pendingNonce } = yield* recentAccount(sender)
-  if (nextNonce > nonce) return yield* store.settleOutgoing(id, "abandoned", yield* spendingOf(sender, nonce))
+  if (nextNonce > nonce) {
+    memory.balanceCheckedAt = undefined
+    return yield* store.settleOutgoing(id, "abandoned", yield* spendingOf(sender, nonce))
+  }
   memory.unreadable = sighted(pendingNonce > nextNonce ? undefined : memory.unreadable, id, now)
   const resumesAt = memory.unreadable.since + day
   if (now >= resumesAt) return yield* store.settleOutgoing(id, "abandoned")
