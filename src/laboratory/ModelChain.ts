@@ -12,6 +12,7 @@ import { type Address, Bytes32, type HexBytes, toAddress, toHex32, TransactionHa
 import type { GasMarket } from "../domain/outbox/GasPolicy.ts"
 import type { ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import type { ValidatorSet } from "../domain/QuorumCertificate.ts"
+import { remembered } from "../domain/Remembered.ts"
 import { start, type State } from "../domain/contracts/Settlement.ts"
 import type { Emission, Outcome } from "../domain/contracts/Emission.ts"
 import type { Refusal } from "../domain/contracts/Refusal.ts"
@@ -167,12 +168,14 @@ export class ModelChain extends Context.Service<ModelChain, {
   readonly amend: (change: (state: State) => Outcome<State>) => Effect.Effect<void>
 }>()("lignum/simulation/ModelChain") {}
 
+const hashOfName = remembered((name: string) => Bytes32.make(keccak256(stringToHex(name))), String)
+
 const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
   const { chainId, genesis, parameters, validators } = options
   const slot = Duration.toMillis(options.slot)
   const domain = { chainId, registry: modelContracts.registry, epoch: validators.epoch }
   let fork = 0
-  const nameOf = (number: number) => Bytes32.make(keccak256(stringToHex(`${options.seed}/${fork}/${number}`)))
+  const nameOf = (number: number) => hashOfName(`${options.seed}/${fork}/${number}`)
   const seconds = Effect.map(Clock.currentTimeMillis, (now) => BigInt(Math.floor(now / 1_000)))
 
   const deployedAt = yield* seconds

@@ -14,6 +14,7 @@ import { BlockRef, type Header } from "../domain/Block.ts"
 import type { BlockWitness } from "../domain/BlockWitness.ts"
 import { type Address, type BlockHash, type HexBytes, type ProofId, toAddress } from "../domain/Hash.ts"
 import { AncestryProof, blockStatement, concatStatements, Leaf, Proof, Statement } from "../domain/Proof.ts"
+import { remembered } from "../domain/Remembered.ts"
 import { seededRandom } from "../devnet/ledger/SeededRandom.ts"
 import { ProofInvalid, ProofSystem, type ProvingFailed, type Submission } from "../proofs/ProofSystem.ts"
 import { circuitMemory, recursiveCircuitMemory } from "../proofs/ProofMemory.ts"
@@ -22,15 +23,24 @@ import { circuitMemory, recursiveCircuitMemory } from "../proofs/ProofMemory.ts"
 export const modelProofSystems = { groth16: { id: 1 }, ultrahonk: { id: 2 } } as const
 type ModelSystem = keyof typeof modelProofSystems
 
-const leafTag = (system: string) => keccak256(stringToHex(`lignum.model.leaf ${system}`))
+const leafTag = remembered((system: string) => keccak256(stringToHex(`lignum.model.leaf ${system}`)), String)
 const linkTag = keccak256(stringToHex("lignum.model.link"))
 
-/** The proof of one block. */
-const leafProof = (system: ModelSystem, parent: BlockHash, { blockHash, prover, proverFees, proverGas }: Leaf): HexBytes =>
+const hashLeaf = (
+  system: ModelSystem,
+  parent: BlockHash,
+  { blockHash, prover, proverFees, proverGas }: Leaf
+): HexBytes =>
   keccak256(encodeAbiParameters(
     [{ type: "bytes32" }, { type: "bytes32" }, { type: "bytes32" }, { type: "address" }, { type: "uint96" }, { type: "uint64" }],
     [leafTag(system), parent, blockHash, prover, proverFees, proverGas]
   ))
+
+/** The proof of one block. All nodes and L1 check the same leaves again and again. */
+const leafProof = remembered(
+  hashLeaf,
+  (system, parent, leaf) => [system, parent, leaf.blockHash, leaf.prover, leaf.proverFees, leaf.proverGas].join()
+)
 
 const leavesProof = (system: ModelSystem, from: BlockHash, leaves: ReadonlyArray<Leaf>): HexBytes =>
   concatHex(leaves.map((leaf, i) => leafProof(system, leaves[i - 1]?.blockHash ?? from, leaf)))
