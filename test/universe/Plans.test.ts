@@ -3,9 +3,10 @@ import { assert, describe, test } from "@effect/vitest"
 import { Schema } from "effect"
 import { Alarm } from "../../src/domain/Alarm.ts"
 import { alarmWithoutCause, silentStall } from "../../src/laboratory/universe/AlarmChecks.ts"
-import { Fault, Plan, providerFaults } from "../../src/laboratory/universe/Plan.ts"
+import { drillNames, Fault, Plan, providerFaults } from "../../src/laboratory/universe/Plan.ts"
 import { planOf } from "../../src/laboratory/universe/RandomPlan.ts"
 import { shrink } from "../../src/laboratory/universe/Shrink.ts"
+import { isCalm } from "../../src/laboratory/universe/Truth.ts"
 
 const prover = { providers: 2, workers: 1, flags: false }
 const planWith = (...faults) => ({ ...planOf(1), provers: [prover, prover, prover], faults })
@@ -16,6 +17,14 @@ describe("plans", () => {
     const faults = plans.flatMap(({ faults }) => faults)
     assert.hasAllKeys(new Set(faults.map(({ _tag }) => _tag)), Object.keys(Fault.cases))
     assert.hasAllKeys(new Set(faults.flatMap((fault) => fault.how ?? [])), [...providerFaults])
+  })
+
+  test("any 30 seeds in a row have every drill, and runs without faults", () => {
+    for (const from of [1, 77, 480]) {
+      const plans = Array.from({ length: 30 }, (_, at) => planOf(from + at))
+      assert.hasAllKeys(new Set(plans.map(({ drill }) => drill)), [...drillNames])
+      assert.isAtLeast(plans.filter(isCalm).length, 4)
+    }
   })
 
   test("one that names an unknown prover is refused", () => {
@@ -33,12 +42,13 @@ describe("plans", () => {
     ]
     const plan = planWith(...noise.slice(0, 6), outage, ...noise.slice(6, 21), kill, ...noise.slice(21))
     const needs = ["LedgerOutage", "Kill"]
-    const { faults, provers } = await shrink(
+    const { drill, faults, provers } = await shrink(
       plan,
       async ({ faults }) => needs.every((tag) => faults.some(({ _tag }) => _tag === tag))
     )
     assert.deepStrictEqual(faults, [outage, { ...kill, provers: [0] }])
     assert.lengthOf(provers, 1)
+    assert.isUndefined(drill)
   })
 })
 
@@ -49,6 +59,7 @@ describe("alarms", () => {
     plan: planWith(),
     prover: 0,
     runsSince: 0,
+    hasProven: true,
     alarms: [],
     alarmedUntil: -Infinity,
     stallsSince: Infinity,

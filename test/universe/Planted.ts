@@ -3,6 +3,7 @@
  * an invariant.
  */
 import { planOf } from "../../src/laboratory/universe/RandomPlan.ts"
+import { isCalm } from "../../src/laboratory/universe/Truth.ts"
 import { shareOf } from "../mutants/Run.ts"
 import { allSites } from "./Mutation.ts"
 import { inLanes, type Result, Runner } from "./Runner.ts"
@@ -14,6 +15,8 @@ export interface PlantedOptions {
   readonly mutants: number
   /** The seeds that each mutant meets. */
   readonly seeds: ReadonlyArray<number>
+  /** The most seeds that one mutant meets. With fewer than all, the result is a lower bound. */
+  readonly tries: number
   readonly lanes: number
   readonly say: (line: string) => void
 }
@@ -25,17 +28,21 @@ interface Baseline extends Result {
 const costOf = ({ seconds, seed }: Baseline): number => seconds * planOf(seed).provers.length
 
 /**
- * Runs a mutant until a seed finds it, short runs first. A seed that never executes its site would
- * repeat the baseline byte for byte, and is skipped. One that fails without the mutant shows nothing.
+ * Runs a mutant until a seed finds it. The order only saves time: two calm seeds, which have the most
+ * checks, and then those that execute its site most often for their length.
+ *
+ * A seed that never executes the site would repeat the baseline byte for byte, and is skipped. One
+ * that fails without the mutant shows nothing.
  */
-const judge = async (mutant: Site, baselines: ReadonlyArray<Baseline>) => {
+const judge = async (mutant: Site, baselines: ReadonlyArray<Baseline>, tries: number) => {
   const executions = ({ reached }: Baseline) => reached[mutant.name] ?? 0
   const useful = baselines.filter((each) => each.violation === undefined && executions(each) > 0)
-    .sort((a, b) => costOf(a) - costOf(b))
+    .sort((a, b) => executions(b) / costOf(b) - executions(a) / costOf(a))
+  const calm = useful.filter(({ seed }) => isCalm(planOf(seed))).slice(0, 2)
   const verdict = { mutant: mutant.name, reachedBy: useful.length }
   const runner = new Runner({ mutant })
   try {
-    for (const { seed } of useful) {
+    for (const { seed } of [...new Set([...calm, ...useful])].slice(0, tries)) {
       const { violation } = await runner.run(planOf(seed))
       if (violation !== undefined) return { ...verdict, found: { seed, ...violation } }
     }
@@ -45,7 +52,7 @@ const judge = async (mutant: Site, baselines: ReadonlyArray<Baseline>) => {
   }
 }
 
-export const plant = async ({ lanes, mutants, say, seed, seeds }: PlantedOptions) => {
+export const plant = async ({ lanes, mutants, say, seed, seeds, tries }: PlantedOptions) => {
   const scout = new Runner()
   const population = allSites(await scout.start())
   scout.stop()
@@ -58,7 +65,7 @@ export const plant = async ({ lanes, mutants, say, seed, seeds }: PlantedOptions
   if (unclean.length > 0) say(`These seeds fail without a mutant, and do not count: ${unclean.join(", ")}`)
 
   const verdicts = await inLanes(planted, lanes, async (mutant) => {
-    const verdict = await judge(mutant, baselines)
+    const verdict = await judge(mutant, baselines, tries)
     const { found, reachedBy } = verdict
     const outcome = found
       ? `seed ${found.seed}, ${found.invariant}: ${found.detail}`

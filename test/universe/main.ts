@@ -25,6 +25,7 @@ const help = `npm run -s universe -- [OPTIONS]
   --plan FILE   Run the plan in a file, as --seed does
   --planted     Plant mutants, and count those that the seeds find
   --mutants N   Plant so many (default: 40)
+  --tries N     Give a mutant only its N likeliest seeds, for a lower bound
   --no-shrink   Do not reduce a failure to its fewest faults
   --workers N   Use so many processes (default: one for each core)
   --json        End with one line of JSON
@@ -39,7 +40,7 @@ const refuse = (complaint: string): never => {
 
 const readOptions = () => {
   const [text, flag] = [{ type: "string" }, { type: "boolean" }] as const
-  const numbers = { seeds: text, from: text, seed: text, mutants: text, workers: text }
+  const numbers = { seeds: text, from: text, seed: text, mutants: text, tries: text, workers: text }
   try {
     return parseArgs({
       options: { ...numbers, plan: text, planted: flag, "no-shrink": flag, json: flag, help: flag }
@@ -50,7 +51,7 @@ const readOptions = () => {
 }
 const options = readOptions()
 
-const numberOf = (name: "seeds" | "from" | "seed" | "mutants" | "workers", fallback: number, least = 1): number => {
+const numberOf = (name: "seeds" | "from" | "seed" | "mutants" | "tries" | "workers", fallback: number, least = 1): number => {
   const given = options[name] ?? String(fallback)
   return /^\d{1,9}$/.test(given) && Number(given) >= least
     ? Number(given)
@@ -114,19 +115,20 @@ const runPlans = async (plans: ReadonlyArray<Plan>, printsLog: boolean) => {
 
 const runPlanted = async () => {
   const seed = numberOf("seed", 1, 0)
-  const settings = { seed, mutants: numberOf("mutants", 40), seeds: seedsOf(30), lanes, say }
+  const seeds = seedsOf(30)
+  const settings = { seed, mutants: numberOf("mutants", 40), seeds, tries: numberOf("tries", seeds.length), lanes, say }
   const { verdicts, ...rest } = await (await import("./Planted.ts")).plant(settings)
   const found = verdicts.filter(({ found }) => found !== null).length
   const atLeast = Math.ceil(verdicts.length * 4 / 5)
   console.log(`${verdicts.length} mutants, ${found} found`)
   const bars = [{ id: "found", value: found, unit: "mutants", atLeast, holds: found >= atLeast }]
-  return { seed: String(seed), runs: verdicts.length, ...rest, verdicts, bars }
+  return { seed: String(seed), runs: verdicts.length, tries: settings.tries, ...rest, verdicts, bars }
 }
 
 const run = () => {
   const given = ["plan", "seed", "seeds", "from"].filter((name) => name in options)
   if (options.planted) return options.plan === undefined ? runPlanted() : refuse("--planted takes no --plan")
-  if (options.mutants !== undefined) refuse("--mutants needs --planted")
+  for (const name of ["mutants", "tries"]) if (name in options) refuse(`--${name} needs --planted`)
   if (given.length > 1 && given[0] !== "seeds") refuse(`--${given[0]} runs one plan, so it takes no --${given[1]}`)
   if (options.plan !== undefined) return runPlans([readPlan(options.plan)], true)
   return options.seed === undefined

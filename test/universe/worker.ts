@@ -14,6 +14,9 @@ const loaded: Array<string> = []
 let reached: Record<string, number> = {}
 globalThis.onSiteReached = (name: string) => reached[name] = (reached[name] ?? 0) + 1
 
+// Effect records where each traced function is called, unless stack traces are off.
+Error.stackTraceLimit = 0
+
 enableCompileCache(join(root, "build", "node"))
 registerHooks({
   load: (url, context, next) => {

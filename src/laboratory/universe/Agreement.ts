@@ -2,23 +2,24 @@
  * The state of a node at rest: its roles and its store agree with L1 and with the ledger, and it has
  * no work and no alarm left.
  */
-import { Context, Effect, Ref } from "effect"
-import { sumOf } from "../../domain/Amount.ts"
+import { Context, Effect, Equal, Ref } from "effect"
+import { ProverGas, sumOf } from "../../domain/Amount.ts"
+import { highestSignalWithin, quote } from "../../domain/fees/Quote.ts"
 import { isWaiting } from "../../domain/settling/Activity.ts"
+import { isOver } from "../../domain/settling/RedundantProof.ts"
 import { CheckpointWatcher } from "../../prover/roles/CheckpointWatcher.ts"
-import { FeeController } from "../../prover/roles/FeeController.ts"
+import { FeeController, FeeOptions } from "../../prover/roles/FeeController.ts"
 import { ProofExchange } from "../../prover/roles/ProofExchange.ts"
 import { ProverPool } from "../../prover/roles/ProverPool.ts"
 import { AuditorOptions, RewardAuditor } from "../../prover/roles/RewardAuditor.ts"
 import { Settler } from "../../prover/roles/Settler.ts"
 import { TreePlanner } from "../../prover/roles/TreePlanner.ts"
-import { ModelChain } from "../ModelChain.ts"
-import { ModelLedger } from "../ModelLedger.ts"
 import { eventsIn } from "./ChainChecks.ts"
 import { duties } from "./Duties.ts"
-import type { Node, Run } from "./Node.ts"
 import type { Plan } from "./Plan.ts"
-import { type Comparison, hasMet, ownTransactions, type Part, present } from "./Truth.ts"
+import { storeChecks } from "./StoreChecks.ts"
+import { hasMet, ownTransactions, type Part, present } from "./Truth.ts"
+import { usualGasPrice } from "./World.ts"
 
 const watcher: Part = Effect.fnUntraced(function*({ blocks, head, node }) {
   const view = yield* present(Context.get(node.operator.roles, CheckpointWatcher).changes())
@@ -60,23 +61,44 @@ const pool: Part = Effect.fnUntraced(function*({ node }) {
   } as const
 })
 
-const exchange: Part = Effect.fnUntraced(function*({ node, plan: { provers } }) {
+const exchange: Part = Effect.fnUntraced(function*({ node, nodes, plan: { provers } }) {
   const { gossip, registered } = yield* present(Context.get(node.operator.roles, ProofExchange).changes())
   return {
-    peers: [gossip.peers.length, provers.length - 1],
-    "honest peers that it cut off": [gossip.cutOff.length, 0],
+    peers: [gossip.peers.length, nodes.length - 1],
+    "honest peers that it cut off": [gossip.cutOff.filter(({ id }) => id !== "stranger").length, 0],
     "registered provers": [registered.length, provers.length]
   } as const
 })
 
-const fees: Part = Effect.fnUntraced(function*({ head, node, rollup }) {
+const fees: Part = Effect.fnUntraced(function*({ head, node, plan, rollup }) {
   const view = yield* present(Context.get(node.operator.roles, FeeController).changes())
   const headers = rollup.blocks.map(({ header }) => header)
   const unproven = headers.filter(({ number }) => number > head.state.tip.number)
   return {
     "newest block": [view.block, headers.at(-1)!.number],
     price: [view.price, headers.at(-1)!.proverPrice],
+    "has a state of flagging": [view.flagging !== null, plan.provers[node.prover]!.flags],
     "unproven gas": [view.unproven, sumOf(unproven.map(({ proverGasUsed }) => proverGasUsed))]
+  } as const
+})
+
+/** A quote follows from the newest block, L1's price and the question (FM-5). */
+const quotes: Part = Effect.fnUntraced(function*({ node: { operator: { ports, roles } }, rollup }) {
+  const { blockGas, rule, settlement, signal } = Context.get(ports, FeeOptions)
+  const { header } = rollup.blocks.at(-1)!
+  const parts = { settlement: { gas: settlement!.gas, l1GasPrice: usualGasPrice } }
+  const isRight = (bounds: { readonly overdue?: ProverGas; readonly highestSignal?: bigint }) => {
+    const asked = { proverGas: ProverGas.make(1_000n), blocks: 40, ...bounds }
+    const highestSignal = highestSignalWithin(header.signalMultiplier, asked.blocks, signal!)
+    const due = quote(header, asked.proverGas, { rule, blockGas, highestSignal, ...asked }, parts)
+    return Effect.map(Context.get(roles, FeeController).quote(asked), (given) => Equal.equals(given, due))
+  }
+  return {
+    "one without bounds is right": [yield* isRight({}), true],
+    "one with bounds is right": [
+      yield* isRight({ overdue: ProverGas.make(0n), highestSignal: header.signalMultiplier }),
+      true
+    ]
   } as const
 })
 
@@ -85,6 +107,7 @@ const settler: Part = Effect.fnUntraced(function*(truth) {
   const status = yield* present(Context.get(node.operator.roles, Settler).changes())
   // A node that flags has a transaction in every epoch.
   if (status.inFlight?.kind === "flag") return {}
+  const turn = status.redundancy
   const updates = ownTransactions(truth).flatMap(({ error, transaction: { call } }) =>
     call.kind === "update" && error === undefined ? [call.update.statement.to.number] : []
   )
@@ -96,17 +119,26 @@ const settler: Part = Effect.fnUntraced(function*(truth) {
       { balance: [status.balance, balance] },
     "pending transaction": [status.inFlight?.subject, undefined],
     activity: [isWaiting(status.activity) ? "waiting" : status.activity._tag, "waiting"],
+    "works on a closed redundancy turn": [
+      turn !== null && !isOver(turn.activity) && turn.closesAt + 24n < head.timestamp && turn.activity._tag,
+      false
+    ],
     "turn on L1": [status.turn?.inFallback, false]
   } as const
 })
 
 const auditor: Part = Effect.fnUntraced(function*({ blocks, head, node }) {
   const { account, ports, roles } = node.operator
-  const { differences, notCompared, own } = yield* present(Context.get(roles, RewardAuditor).changes())
+  const { claiming, compared, differences, l1Block, notCompared, own } = yield* present(
+    Context.get(roles, RewardAuditor).changes()
+  )
   const credits = eventsIn(blocks, "Credited").filter((credit) => credit.account === account)
   const claimable = head.state.vault.accounts.get(account)?.credit ?? 0n
   return {
+    "L1 block": [l1Block, Math.max(l1Block, head.number - 1)],
+    compared: [compared, true],
     "reason not to compare": [notCompared, null],
+    claiming: [claiming._tag === "TooLittle" ? claiming.claimable : claiming._tag, claimable],
     differences: [differences.length, 0],
     credited: [own.credited, sumOf(credits.map(({ amount }) => amount))],
     claimable: [own.claimable, claimable],
@@ -116,33 +148,21 @@ const auditor: Part = Effect.fnUntraced(function*({ blocks, head, node }) {
 })
 
 const alarms: Part = ({ node }) => {
-  const on = node.alarms.map(({ cause, message }) => `${cause._tag}: ${message}`)
+  const on = node.alarms.filter(({ cause }) => !node.drill?.leaves.includes(cause._tag))
+    .map(({ cause, message }) => `${cause._tag}: ${message}`)
   return Effect.succeed({ on: [on.join("; "), ""] })
 }
 
-const parts = { alarms, watcher, planner, pool, exchange, fees, settler, auditor, ...duties }
-
-const differencesIn = (name: string, comparison: Comparison): ReadonlyArray<string> =>
-  Object.entries(comparison)
-    .filter(([, [said, truth]]) => said !== truth)
-    .map(([what, [said, truth]]) => `${name}: ${what} is "${said}", and should be "${truth}"`)
-
-/** The first thing in which a node is not at rest. */
-export const disagreement = Effect.fnUntraced(function*(
-  run: Run,
-  node: Node
-): Effect.fn.Return<string | undefined, never, ModelChain | ModelLedger> {
-  const blocks = yield* (yield* ModelChain).blocks
-  const truth = { ...run, node, blocks, head: blocks.at(-1)!, rollup: yield* (yield* ModelLedger).rollup }
-  for (const [name, part] of Object.entries(parts)) {
-    const [first] = yield* part(truth).pipe(
-      Effect.timeout("1 second"),
-      Effect.match({
-        onSuccess: (comparison) => differencesIn(name, comparison),
-        onFailure: (error) => [`${name} does not answer: ${error}`]
-      })
-    )
-    if (first !== undefined) return `${node.name}, ${first}`
-  }
-  return undefined
-})
+export const atRest = {
+  alarms,
+  watcher,
+  planner,
+  pool,
+  exchange,
+  fees,
+  quotes,
+  settler,
+  auditor,
+  ...duties,
+  ...storeChecks
+}

@@ -12,6 +12,8 @@ export interface Moment {
   readonly now: number
   readonly prover: number
   readonly runsSince: number
+  /** Whether its present process has finished a proof. */
+  readonly hasProven: boolean
   readonly alarms: ReadonlyArray<Alarm>
   /** When it last had an alarm. */
   readonly alarmedUntil: number
@@ -44,10 +46,11 @@ const explanations: Readonly<Partial<Record<ConditionCode, Explanation>>> = {
   ProvidersDisagree: { by: ["Provider"], lingers: 6 * minute },
   StepFailing: { by: ["Provider", "LedgerOutage", "DiskFull"], lingers: 3 * minute },
   NonceUnexplained: { by: ["Provider"], lingers: 3 * minute },
-  // The node raises the fee of a transaction that does not arrive.
-  BudgetSpent: { by: ["FeeSpike", "dropsTransactions"], lingers: 3 * minute },
-  GasTooDear: { by: ["FeeSpike", "dropsTransactions"], lingers: 3 * minute },
-  TransactionRefused: { by: ["dropsTransactions"], lingers: 3 * minute },
+  // The node raises the fee of a transaction that it does not see arrive.
+  BudgetSpent: { by: ["FeeSpike", "dropsTransactions", "frozen"], lingers: 3 * minute },
+  GasTooDear: { by: ["FeeSpike", "dropsTransactions", "frozen"], lingers: 3 * minute },
+  // A provider that is behind hides that the nonce is used.
+  TransactionRefused: { by: ["dropsTransactions", "frozen", "syncing"], lingers: 3 * minute },
   // Its cure names this cause. A node alone cannot tell old blocks from a fast clock.
   ClockOff: { by: ["syncing"], lingers: 3 * minute }
 }
@@ -82,7 +85,12 @@ export const alarmWithoutCause = (moment: Moment): string | undefined => {
 }
 
 /** For how long the tip may stand while a node that runs all the time has no alarm. */
-const longestSilence = ({ plan }: Moment): number => (faultsOf(plan, "FeeSpike").length > 0 ? 25 : 20) * minute
+const longestSilence = ({ hasProven, plan, prover }: Moment): number => {
+  // A node cannot know how long its first proof may take.
+  const hangs = faultsOf(plan, "ProverHangs").some((fault) => fault.forEver && hits(fault, prover))
+  if (hangs && !hasProven) return 62 * minute
+  return (faultsOf(plan, "FeeSpike").length > 0 ? 25 : 20) * minute
+}
 
 /** Provider faults after which no request about L1's newest block is answered. */
 const outages: ReadonlyArray<ProviderFault> = ["unreachable", "hangs", "quotaSpent", "webPage"]
@@ -98,8 +106,10 @@ export const silentStall = (moment: Moment): string | undefined => {
   if (hasLasted(Math.max(stallsSince, alarmedUntil), longestSilence(moment))) {
     return `the tip has stood since second ${stallsSince}`
   }
-  // A node asks the ledger only when the next block is there.
-  if (faultsOf(plan, "LedgerOutage").some(lasts(2 * minute))) return "the ledger has been away for two minutes"
+  // A node asks the ledger only when the next block is there, and after a start only once it has read L1.
+  if (hasLasted(alarmedUntil, 2 * minute) && faultsOf(plan, "LedgerOutage").some(lasts(2 * minute))) {
+    return "the ledger has been away for two minutes"
+  }
   const away = faultsOf(plan, "Provider").filter(lasts(2 * minute)).filter(({ how }) => outages.includes(how))
   const lost = away.find(lasts(4 * minute))?.providers.find((place) => place < plan.provers[prover]!.providers)
   if (lost !== undefined) return `provider-${lost} has been away for four minutes`

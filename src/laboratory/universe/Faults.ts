@@ -33,7 +33,8 @@ const adjustWorld = Effect.fnUntraced(function*({ journal, plan }: Run, nodes: R
   yield* Ref.set((yield* ModelLedger).sick, active("LedgerOutage").length > 0)
   const partitions = active("Partition")
   const sides = new Map(nodes.map(({ name, prover }) => [name, partitions.map((each) => hits(each, prover)).join()]))
-  yield* (yield* MemoryNetwork).connect((left, right) => sides.get(left) === sides.get(right))
+  const sideOf = (name: string) => sides.get(name) ?? ""
+  yield* (yield* MemoryNetwork).connect((left, right) => sideOf(left) === sideOf(right))
 })
 
 const adjustDisk = Effect.fnUntraced(function*({ journal, plan }: Run, { operator, prover }: Node) {

@@ -10,6 +10,9 @@ export type Invariant =
   | "limits"
   | "progress"
   | "agreement"
+  | "reports"
+  | "calm"
+  | "reaction"
   | "silent stall"
   | "alarm without cause"
   | "defect"
@@ -20,10 +23,16 @@ export interface Violation {
   readonly detail: string
 }
 
+/** A line of a node's log, without its text. */
+export interface LogEntry {
+  readonly second: number
+  readonly node: string
+  readonly facts: Readonly<Record<string, unknown>>
+}
+
 export class Journal {
   readonly lines: Array<string> = []
-  /** The codes in the nodes' logs, each after the name of its node. */
-  readonly codes = new Set<string>()
+  readonly entries: Array<LogEntry> = []
   /** The first warning or error in a node's log. */
   warning: { readonly second: number; readonly text: string } | undefined
   first: Violation | undefined
@@ -68,7 +77,7 @@ export class Journal {
       const { node = "", ...facts } = fiber.getRef(References.CurrentLogAnnotations)
       const told = Object.entries(facts).map(([name, value]) => ` ${name}=${value}`).join("")
       this.write(String(node), `${logLevel}: ${message}${told}`)
-      if ("code" in facts) this.codes.add(`${node} ${facts["code"]}`)
+      this.entries.push({ second: this.now, node: String(node), facts })
       if (logLevel !== "Info") this.warning ??= { second: this.now, text: `${node} logs "${message}"` }
     })
   }

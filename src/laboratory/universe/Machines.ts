@@ -6,6 +6,7 @@ import { Duration } from "effect"
 import type { BlockWitness } from "../../domain/BlockWitness.ts"
 import { ProvingFailed } from "../../proofs/ProofSystem.ts"
 import type { Run } from "./Node.ts"
+import type { Records } from "./Records.ts"
 import { endOf, faultsOf, hits, isActive, suffers } from "./Plan.ts"
 
 const provingTime = Duration.seconds(16)
@@ -13,11 +14,13 @@ const provingTime = Duration.seconds(16)
 export class Machines {
   readonly #run: Run
   readonly #prover: number
+  readonly #records: Records
   /** By block number, the hash of the last block whose proof was begun. */
   readonly #begun = new Map<number, string>()
   readonly #proven = new Set<string>()
 
-  constructor(run: Run, prover: number) {
+  constructor(run: Run, prover: number, records: Records) {
+    this.#records = records
     this.#run = run
     this.#prover = prover
   }
@@ -31,6 +34,7 @@ export class Machines {
       journal.violate("once", `prover-${this.#prover} proves block ${number} twice`)
     }
     this.#begun.set(number, hash)
+    this.#records.proofsBegun.push({ second: journal.now, block: number })
     const hang = faultsOf(plan, "ProverHangs").findLast((fault) => {
       return hits(fault, this.#prover) && isActive(fault, journal.now)
     })

@@ -2,8 +2,10 @@
  * One prover of a plan: a whole node with the default configuration, its proving machines, its L1
  * providers and its place in the gossip network.
  */
-import { Context, Duration, Effect, Exit, Option, Redacted, Ref, Scope, Stream } from "effect"
+import { Clock, Context, Duration, Effect, Exit, Option, Redacted, Ref, Scope, Stream } from "effect"
+import type { L1 } from "../../chains/l1/L1.ts"
 import type { Alarm } from "../../domain/Alarm.ts"
+import type { ConditionCode } from "../../domain/Condition.ts"
 import { remembered } from "../../domain/Remembered.ts"
 import { HintSigner, makeHintSigner } from "../../prover/gossip/HintSignature.ts"
 import { ProofGossip } from "../../prover/gossip/ProofGossip.ts"
@@ -15,9 +17,10 @@ import { makeOperator, type Operator, type OperatorOptions } from "../Simulation
 import { checkedL1 } from "./Conduct.ts"
 import type { Journal } from "./Journal.ts"
 import { Machines } from "./Machines.ts"
-import type { Plan } from "./Plan.ts"
+import { hasSecondSystem, type Plan } from "./Plan.ts"
 import { viewOf } from "./providers/ChainView.ts"
 import { makeProviders } from "./providers/Providers.ts"
+import { Records } from "./Records.ts"
 import { accountOf, keyOf, type World } from "./World.ts"
 
 /** What all parts of a run share. */
@@ -26,6 +29,30 @@ export interface Run {
   readonly journal: Journal
   /** The blocks that no node can prove now. */
   readonly unprovable: ReadonlySet<number>
+}
+
+/** The drill that a node meets. */
+export interface DrillState {
+  /** The second at which it began. */
+  readonly since: number
+  /** The alarms that it explains, and those of them that outlast the run. */
+  readonly explains: ReadonlyArray<ConditionCode>
+  readonly leaves: ReadonlyArray<ConditionCode>
+  /** Changes what all of the node's providers answer. */
+  readonly change: (model: L1["Service"]) => L1["Service"]
+}
+
+/** A machine's clock, whose time of day may be wrong by some milliseconds. */
+const clockOf = (clock: Clock.Clock, error: () => number): Clock.Clock => {
+  const millis = () => clock.currentTimeMillisUnsafe() + error()
+  const nanos = () => BigInt(Math.round(millis() * 1e6))
+  return {
+    ...clock,
+    currentTimeMillisUnsafe: millis,
+    currentTimeMillis: Effect.sync(millis),
+    currentTimeNanosUnsafe: nanos,
+    currentTimeNanos: Effect.sync(nanos)
+  }
 }
 
 const hintDomain = { chainId: 1n, stateUpdate: modelContracts.stateUpdate }
@@ -56,6 +83,7 @@ const optionsOf = (plan: Plan, prover: number, machines: Machines): OperatorOpti
     timeLimit: Duration.minutes(5),
     blockTime: machines.begin
   },
+  ...hasSecondSystem(plan) && { secondProofs: { seed: plan.seed } },
   settling: { blocksPerUpdate: plan.blocksPerUpdate },
   ...plan.provers[prover]!.flags && { fees: { flagging } }
 })
@@ -68,10 +96,15 @@ export class Node {
   alarms: ReadonlyArray<Alarm> = []
   /** The second at which an alarm last ended. */
   alarmedUntil = -Infinity
+  /** By how many milliseconds its clock is ahead. */
+  clockError = 0
+  drill: DrillState | undefined
+  readonly records: Records
   readonly #journal: Journal
   #process: { readonly scope: Scope.Closeable; readonly since: number } | undefined
 
-  constructor(prover: number, operator: Operator, journal: Journal) {
+  constructor(prover: number, operator: Operator, journal: Journal, records: Records) {
+    this.records = records
     this.prover = prover
     this.operator = operator
     this.#journal = journal
@@ -82,15 +115,23 @@ export class Node {
     prover: number
   ): Effect.fn.Return<Node, never, World | Scope.Scope> {
     const chain = yield* ModelChain
-    const machines = new Machines(run, prover)
-    const connect = makeProviders(run, chain, prover)
+    const [records, clock] = [new Records(), yield* Clock.Clock]
+    const machines = new Machines(run, prover, records)
+    const connect = makeProviders(run, chain, prover, records, clock)
     const options = optionsOf(run.plan, prover, machines)
+    let clockError = () => 0
     const operator: Operator = yield* makeOperator({
       ...options,
-      provider: (model) => checkedL1(run, node, connect(model, operator.alarms))
-    }).pipe(Effect.provideService(ModelChain, viewOf(chain)), Effect.annotateLogs({ node: options.name }))
+      provider: (model) => checkedL1(run, node, connect(node.drill?.change(model) ?? model, operator.alarms))
+    }).pipe(
+      Effect.provideService(ModelChain, viewOf(chain)),
+      Effect.provideService(Clock.Clock, clockOf(clock, () => clockError())),
+      Effect.provideContext(records.context),
+      Effect.annotateLogs({ node: options.name })
+    )
     yield* Ref.set(operator.prover.failure, machines.end)
-    const node: Node = new Node(prover, operator, run.journal)
+    const node: Node = new Node(prover, operator, run.journal, records)
+    clockError = () => node.clockError
     yield* Effect.forkScoped(Stream.runForEach(operator.alarms.changes, (alarms) =>
       Effect.sync(() => {
         if (node.alarms.length > 0) node.alarmedUntil = run.journal.now

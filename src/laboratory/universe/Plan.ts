@@ -33,6 +33,42 @@ export const providerFaults = [
 ] as const
 export type ProviderFault = typeof providerFaults[number]
 
+/** The rare faults that end a run. The files in `drills/` have each of them. */
+export const drillNames = [
+  "emptyAccount",
+  "spentBudget",
+  "silentSigner",
+  "priceRise",
+  "nonceTaken",
+  "refusedUpdates",
+  "revertedUpdates",
+  "gasCap",
+  "outOfGas",
+  "refusedProofs",
+  "unknownRefusal",
+  "readOnlyDisk",
+  "wrongClock",
+  "brokenProver",
+  "hugeJob",
+  "damagedNotes",
+  "damagedProof",
+  "damagedTransaction",
+  "plantedTransaction",
+  "secondWriter",
+  "vaultDiffers",
+  "creditDiffers",
+  "otherKeys",
+  "successorNamed",
+  "verifierOff",
+  "forgedProofs"
+] as const
+export type DrillName = typeof drillNames[number]
+
+/** A merged proof cannot be cut into single blocks, and the model's second proof system does not merge. */
+export const needsJoinedProofs = (drill: DrillName | undefined): boolean => {
+  return drill === "gasCap" || drill === "outOfGas" || drill === "verifierOff"
+}
+
 const instant = { at: Seconds }
 const lasting = { at: Seconds, lasts: Seconds }
 /** The provers that a fault hits. */
@@ -93,7 +129,9 @@ const Fields = Schema.Struct({
   inclusionDelay: between(0, 60),
   /** Lost gossip messages per thousand. */
   gossipLoss: between(0, 500),
-  faults: Schema.Array(Fault)
+  faults: Schema.Array(Fault),
+  /** What the first prover meets alone, after all have come to rest. */
+  drill: Schema.optionalKey(Schema.Literals(drillNames))
 })
 
 const namesUnknownProver = ({ faults, provers }: typeof Fields.Type): boolean =>
@@ -102,9 +140,15 @@ const namesUnknownProver = ({ faults, provers }: typeof Fields.Type): boolean =>
 export const Plan = Fields.check(
   Schema.makeFilter((plan: typeof Fields.Type) => {
     return !namesUnknownProver(plan) || "faults that name only places in the list of provers, from 0 on"
+  }),
+  Schema.makeFilter(({ drill, proofs }: typeof Fields.Type) => {
+    return !needsJoinedProofs(drill) || proofs === "joined" || `joined proofs, for the drill ${drill}`
   })
 )
 export type Plan = typeof Plan.Type
+
+/** Whether nodes have a second proof system, which takes over when the first is switched off. */
+export const hasSecondSystem = ({ drill }: Plan): boolean => drill === "verifierOff"
 
 export const endOf = (fault: Fault): number => fault.at + ("lasts" in fault ? fault.lasts : 0)
 

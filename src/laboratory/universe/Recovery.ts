@@ -5,10 +5,13 @@ import { Duration, Effect, Ref } from "effect"
 import { JobId } from "../../prover/jobs/Jobs.ts"
 import { ModelChain } from "../ModelChain.ts"
 import { ModelLedger } from "../ModelLedger.ts"
-import { disagreement } from "./Agreement.ts"
+import { atRest } from "./Agreement.ts"
+import { calm } from "./Calm.ts"
 import type { Invariant } from "./Journal.ts"
 import type { Node, Run } from "./Node.ts"
 import { endOf, faultsOf } from "./Plan.ts"
+import { reports } from "./Reports.ts"
+import { differencesOf, type Part } from "./Truth.ts"
 import { blockTime, parameters, type World } from "./World.ts"
 
 const minute = 60
@@ -41,7 +44,7 @@ const retryQuarantined = ({ journal, unprovable }: Run, { alarms, name, operator
   })
 
 /** Waits until nothing is amiss. What still is after some seconds violates an invariant. */
-const expectWithin = Effect.fnUntraced(function*(
+export const expectWithin = Effect.fnUntraced(function*(
   { journal }: Run,
   seconds: number,
   invariant: Invariant,
@@ -89,12 +92,33 @@ const unreplaced = Effect.fnUntraced(function*({ unprovable }: Run) {
   return block === undefined ? undefined : `block ${block} cannot be proven, and is not reverted`
 })
 
-const restless = Effect.fnUntraced(function*(run: Run, nodes: ReadonlyArray<Node>) {
-  for (const node of nodes) {
-    const found = yield* disagreement(run, node)
-    if (found !== undefined) return found
+/** The first node in which some parts differ from the truth, and how. */
+const differing = Effect.fnUntraced(
+  function*(run: Run, nodes: ReadonlyArray<Node>, parts: Readonly<Record<string, Part>>) {
+    for (const node of nodes) {
+      const found = yield* differencesOf(run, nodes, node, parts)
+      if (found.length > 0) return found.join("; ")
+    }
+    return undefined
   }
-  return undefined
+)
+
+const helpAll = (run: Run, nodes: ReadonlyArray<Node>) => Effect.forEach(nodes, (node) => retryQuarantined(run, node))
+
+const hangTimeOf = ({ plan }: Run): number => {
+  return faultsOf(plan, "ProverHangs").some(({ forEver }) => forEver) ? hangTime : 0
+}
+
+/** Checks that nodes settle all checkpoints of a halted ledger, and then come to rest. */
+export const expectRest = Effect.fnUntraced(function*(
+  run: Run,
+  nodes: ReadonlyArray<Node>
+): Effect.fn.Return<void, never, World> {
+  const [help, hanging] = [helpAll(run, nodes), hangTimeOf(run)]
+  yield* expectWithin(run, catchUpTime + hanging, "progress", Effect.andThen(help, unsettled))
+  run.journal.write("RUN", "all checkpoints are settled")
+  yield* expectWithin(run, restTime + hanging, "agreement", Effect.andThen(help, differing(run, nodes, atRest)))
+  run.journal.write("RUN", "all nodes are at rest")
 })
 
 /** Waits for the end of the faults, and checks the recovery. */
@@ -102,18 +126,15 @@ export const expectRecovery = Effect.fnUntraced(function*(
   run: Run,
   nodes: ReadonlyArray<Node>
 ): Effect.fn.Return<void, never, World> {
-  const { journal, plan, unprovable } = run
   yield* awaitEndOfFaults(run)
-  const help = Effect.forEach(nodes, (node) => retryQuarantined(run, node))
-  const limit = catchUpTime + (faultsOf(plan, "ProverHangs").some(({ forEver }) => forEver) ? hangTime : 0)
-
   yield* finishLedger(run)
-  if (unprovable.size > 0) {
-    yield* expectWithin(run, limit + revertTime, "progress", Effect.andThen(help, unreplaced(run)))
+  if (run.unprovable.size > 0) {
+    const limit = catchUpTime + hangTimeOf(run) + revertTime
+    yield* expectWithin(run, limit, "progress", Effect.andThen(helpAll(run, nodes), unreplaced(run)))
     yield* finishLedger(run)
   }
-  yield* expectWithin(run, limit, "progress", Effect.andThen(help, unsettled))
-  journal.write("RUN", "all checkpoints are settled")
-  yield* expectWithin(run, restTime + limit - catchUpTime, "agreement", Effect.andThen(help, restless(run, nodes)))
-  journal.write("RUN", "all nodes are at rest")
+  yield* expectRest(run, nodes)
+  // A flag may still be on its way.
+  yield* expectWithin(run, 2 * minute, "reports", differing(run, nodes, reports))
+  yield* expectWithin(run, 0, "calm", differing(run, nodes, calm))
 })

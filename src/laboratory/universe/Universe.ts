@@ -6,6 +6,7 @@ import { Effect, Exit, Logger } from "effect"
 import { createHash } from "node:crypto"
 import { oneLine } from "../../platform/errors/Failure.ts"
 import { runVirtual } from "../VirtualTime.ts"
+import { runDrill } from "./drills/Drills.ts"
 import { injectFaults } from "./Faults.ts"
 import { Journal, type Violation } from "./Journal.ts"
 import { monitor } from "./Monitor.ts"
@@ -32,7 +33,12 @@ const live = Effect.fnUntraced(function*(run: Run) {
   const nodes = yield* Effect.forEach(run.plan.provers, (_, prover) => Node.make(run, prover))
   yield* monitor(run, nodes)
   yield* injectFaults(run, nodes)
-  yield* Effect.raceFirst(run.journal.violation, expectRecovery(run, nodes))
+  const { drill } = run.plan
+  const all = Effect.andThen(
+    expectRecovery(run, nodes),
+    drill === undefined ? Effect.void : runDrill(run, nodes, drill)
+  )
+  yield* Effect.raceFirst(run.journal.violation, all)
 })
 
 /** Makes the function that does each step of a run. It throws if virtual time has stopped. */

@@ -12,7 +12,7 @@ import { remembered } from "../../domain/Remembered.ts"
 import { layerNetwork } from "../MemoryGossip.ts"
 import { ModelLedger } from "../ModelLedger.ts"
 import * as Simulation from "../Simulation.ts"
-import { faultsOf, type Plan } from "./Plan.ts"
+import { faultsOf, hasSecondSystem, type Plan } from "./Plan.ts"
 
 /** The protocol's durations are minutes here, so that turns, flags and reverts happen within a run. */
 export const parameters = new ProtocolParameters({
@@ -50,6 +50,10 @@ export const unprovableBlocks = (plan: Plan): Set<number> => {
   return new Set(faultsOf(plan, "UnprovableBlock").map(({ at }) => 1 + Math.floor(at / blockTime)))
 }
 
+export const firstSystemOf = ({ proofs }: Plan): "groth16" | "ultrahonk" => {
+  return proofs === "joined" ? "groth16" : "ultrahonk"
+}
+
 export const worldOf = (plan: Plan, unprovable: Set<number>) => {
   const pace = { blockTime: BigInt(blockTime), targetLag: BigInt(parameters.targetLag) }
   const floor = ProverPrice.make(BigInt(plan.priceFloor) * gwei)
@@ -75,7 +79,7 @@ export const worldOf = (plan: Plan, unprovable: Set<number>) => {
     },
     chain: {
       gasPrice: usualGasPrice,
-      proofSystems: [plan.proofs === "joined" ? "groth16" : "ultrahonk"],
+      proofSystems: hasSecondSystem(plan) ? ["groth16", "ultrahonk"] : [firstSystemOf(plan)],
       inclusionDelay: Duration.seconds(plan.inclusionDelay)
     }
   })

@@ -1,20 +1,38 @@
 /**
  * A prover's L1 providers, and its way to them.
  */
-import { Effect } from "effect"
+import { Clock, Effect } from "effect"
 import { type L1, mapRequests } from "../../../chains/l1/L1.ts"
 import { connect } from "../../../chains/l1/providers/Connection.ts"
+import type { Provider } from "../../../chains/l1/providers/Provider.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { type ModelChain, modelContracts } from "../../ModelChain.ts"
 import type { Run } from "../Node.ts"
+import type { Records } from "../Records.ts"
 import { connectedL1 } from "./ConnectedL1.ts"
 import { FaultyProvider } from "./FaultyProvider.ts"
 
+/** Counts a provider's requests. It answers by the true clock, and not by that of the node. */
+const counted = ({ name, request }: Provider, records: Records, clock: Clock.Clock): Provider => ({
+  name,
+  request: (asked) =>
+    Effect.suspend(() => {
+      records.requests++
+      return Effect.provideService(request(asked), Clock.Clock, clock)
+    })
+})
+
 /** Returns the function that connects a new process of the prover. The providers outlive it. */
-export const makeProviders = (run: Run, chain: ModelChain["Service"], prover: number) => {
+export const makeProviders = (
+  run: Run,
+  chain: ModelChain["Service"],
+  prover: number,
+  records: Records,
+  clock: Clock.Clock
+) => {
   const providers = Array.from(
     { length: run.plan.provers[prover]!.providers },
-    (_, place) => new FaultyProvider(run, chain, prover, place)
+    (_, place) => counted(new FaultyProvider(run, chain, prover, place), records, clock)
   )
   const expected = { chainId: Number(chain.chainId), contract: modelContracts.registry }
   return (model: L1["Service"], alarms: Alarms["Service"]): L1["Service"] =>
