@@ -35,8 +35,9 @@ const brokenProver = ({ node: { operator: { prover } } }: Scene): Drill => ({
     }
     return lasting(Ref.set(prover.failure, broken), Ref.set(prover.failure, usual))
   }),
-  alarms: ["ProverFailing", "JobQuarantined"],
-  within: 20
+  alarms: ["ProverFailing"],
+  mayRaise: ["JobQuarantined"],
+  within: 6
 })
 
 /** A job needs more memory than the host has. */
