@@ -37,12 +37,17 @@ export const readHeadAndFees = async (
 }
 
 /** Fails unless the registry shows a revert as of a block. It stores the number of reverts, and the tip at the last. */
-export const confirmRevert = Effect.fnUntraced(function*(
+export const confirmRevert: (
+  client: PublicClient,
+  deployment: Deployment,
+  blockNumber: bigint,
+  revert: Reverted
+) => Effect.Effect<void, L1StepFailed> = Effect.fnUntraced(function*(
   client: PublicClient,
   deployment: Deployment,
   blockNumber: bigint,
   { generation, tip }: Reverted
-): Effect.fn.Return<void, L1StepFailed> {
+) {
   const step = `confirming revert ${generation}`
   const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
   const contracts = [{ ...registry, functionName: "generation" }, { ...registry, functionName: "floor" }] as const
