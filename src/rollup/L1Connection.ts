@@ -16,7 +16,8 @@ import { Alarms } from "../platform/telemetry/Alarms.ts"
 import { RollupView } from "../chains/l1/RollupView.ts"
 import { readerOf } from "../chains/l1/account/Inclusion.ts"
 import { postCheckpoints } from "./CheckpointPoster.ts"
-import { confirmRevert } from "./PostingState.ts"
+import { confirmedRebuild } from "./ConfirmedRebuild.ts"
+import { readNewestRevert } from "./PostingState.ts"
 import type { PriceSignalReader } from "./PriceSignals.ts"
 import type { PaidContracts, RollupContracts } from "../chains/l1/account/Registration.ts"
 import { followReverts, type RevertFollowerOptions } from "./RevertFollower.ts"
@@ -44,30 +45,18 @@ export class GenesisDiffers extends Schema.TaggedError<GenesisDiffers>()("Genesi
   }
 }
 
-/** A rebuild cannot be undone, so it waits until the registry confirms the revert, or the view no longer has it. */
-const rebuildIfConfirmed = ({ deployment, rebuild, url }: L1ConnectionOptions, view: RollupView["Service"]): RevertFollowerOptions["rebuild"] => (revert) => {
-  const client = readerOf({ chainId: deployment.chainId, url })
-  const isConfirmed = Effect.flatMap(
-    view.present,
-    ({ block, reverts }) =>
-      reverts.some(({ event, tip }) => event.generation === revert.generation && tip.hash === revert.tip.hash)
-        ? Effect.as(confirmRevert(client, deployment, BigInt(block.number), revert), true)
-        : Effect.succeed(false)
-  )
-  const pause = { first: "250 millis", longest: "1 minute" } as const
-  return Effect.flatMap(
-    retryForever(isConfirmed, { what: "follow a revert", pause, reportAfter: 0 }),
-    (confirmed) => confirmed ? rebuild(revert) : Effect.succeed(false)
-  )
-}
-
 /** Connects the `LedgerSource` to L1 until the scope closes. Waits for the ledger. Returns the rollup's state on L1. */
 export const connectToL1 = Effect.fnUntraced(function*(options: L1ConnectionOptions) {
   const genesis = yield* retryForever((yield* LedgerSource).genesis, { ...askingLedger(), reportAfter: 0 })
   const { id } = genesisCheckpoint(genesis.ref, genesis.stateRoot)
   if (id !== options.deployment.genesis) return yield* new GenesisDiffers({ ledger: id, contracts: options.deployment.genesis })
   const view = yield* Layer.build(layerView(options, options.account))
-  const rebuild = rebuildIfConfirmed(options, Context.get(view, RollupView))
+  const client = readerOf({ chainId: options.deployment.chainId, url: options.url })
+  const rebuild = confirmedRebuild({
+    present: Context.get(view, RollupView).present,
+    newestRevert: (block) => readNewestRevert(client, options.deployment, BigInt(block)),
+    rebuild: options.rebuild
+  })
   const tasks = [postCheckpoints(options), options.signals.follow, followReverts({ ...options, rebuild })]
   yield* Effect.forEach(tasks, (task) => Effect.forkScoped(Effect.provideContext(task, view)), { discard: true })
   return view

@@ -3,12 +3,11 @@
  * asked for state, and their answers are compared. Logs are taken from one provider, which could
  * change them.
  */
-import { Effect } from "effect"
+import type { Effect } from "effect"
 import type { PublicClient } from "viem"
-import { L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.ts"
+import { type L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.ts"
 import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../chains/l1/contracts/abi.ts"
 import type { Deployment } from "../chains/l1/contracts/Deployment.ts"
-import type { Reverted } from "./ledger/LedgerTables.ts"
 
 /** The request includes the code that makes its calls, so the chain needs no multicall contract. */
 const oneRequest = { deployless: true, allowFailure: false } as const
@@ -32,28 +31,25 @@ export const readHeadAndFees = async (
       { address: inOffice, abi: stateUpdateAbi, functionName: "claimed" }
     ]
   })
-  // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block.
+  // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block. The fees of blocks
+  // that a recovery skipped (ST-11) count as both. No prover gets them, so they pay for later blocks.
   return { head, paid: unallocated + settledFees - debts }
 }
 
-/** Fails unless the registry shows a revert as of a block. It stores the number of reverts, and the tip at the last. */
-export const confirmRevert: (
+/** The number of reverts so far, and the proven tip's number at the last one. */
+export interface NewestRevert {
+  readonly generation: number
+  readonly tip: number
+}
+
+export const readNewestRevert = (
   client: PublicClient,
   deployment: Deployment,
-  blockNumber: bigint,
-  revert: Reverted
-) => Effect.Effect<void, L1StepFailed> = Effect.fnUntraced(function*(
-  client: PublicClient,
-  deployment: Deployment,
-  blockNumber: bigint,
-  { generation, tip }: Reverted
-) {
-  const step = `confirming revert ${generation}`
-  const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
-  const contracts = [{ ...registry, functionName: "generation" }, { ...registry, functionName: "floor" }] as const
-  const [reverts, floor] = yield* onL1Step(step, () => client.multicall({ ...oneRequest, blockNumber, contracts }))
-  if (generation >= 1 && (generation < reverts || (generation === reverts && floor === BigInt(tip.number)))) return
-  const reason = `the logs show a revert to block ${tip.number} that the registry does not have, ` +
-    "so the ledger does not follow it. Check the first L1 provider"
-  return yield* new L1StepFailed({ step, reason })
-})
+  blockNumber: bigint
+): Effect.Effect<NewestRevert, L1StepFailed> =>
+  onL1Step("reading the registry's newest revert", async () => {
+    const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
+    const contracts = [{ ...registry, functionName: "generation" }, { ...registry, functionName: "floor" }] as const
+    const [generation, floor] = await client.multicall({ ...oneRequest, blockNumber, contracts })
+    return { generation, tip: Number(floor) }
+  })
