@@ -20,11 +20,12 @@ class RegistrationDeclined extends Schema.TaggedError<RegistrationDeclined>()("R
   }
 }
 
-/** Warns of unfit proving keys. It asks only in a terminal, because a script may register where no node runs. */
+/** Warns of unfit proving keys. A script may register where no node runs, so it goes on unless a person declines. */
 const confirmWithoutKeys = Effect.fnUntraced(function*(fault: string, mayAsk: boolean) {
   yield* Effect.logWarning(fault)
   if (!mayAsk || !(yield* TerminalCapabilities.TerminalCapabilities).canPrompt) return
-  const answer = Prompt.run(Prompt.Confirm({ message: "Lock the bond all the same?" }))
+  const question = Prompt.Confirm({ message: "Lock the bond all the same? Without an answer in a minute: yes" })
+  const answer = Effect.timeoutOrElse(Prompt.run(question), { duration: "1 minute", orElse: () => Effect.succeed(true) })
   if (!(yield* Effect.orElseSucceed(answer, () => false))) return yield* new RegistrationDeclined()
 })
 
