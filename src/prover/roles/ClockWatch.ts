@@ -9,6 +9,8 @@ import { RollupView } from "../../chains/l1/RollupView.ts"
 
 /** Number of recent L1 blocks to compare with. The one that arrived with the least delay counts, because a single block may be late. */
 const blocksCompared = 5
+/** Fewer blocks say nothing: a node that catches up with L1 reads old ones first. */
+const fewestBlocks = 3
 /** How long a prover's signed time counts, in milliseconds. */
 const timeLifetime = 5 * 60_000
 /** The alarm rounds the error to this many seconds, because each block gives a slightly different value. */
@@ -45,7 +47,7 @@ export const makeClockWatch = Effect.gen(function*() {
       Stream.runForEach(({ timestamp }) =>
         Effect.flatMap(Clock.currentTimeMillis, (now) => {
           blocks = [...blocks, Number(timestamp) * 1_000 - now].slice(-blocksCompared)
-          return compare
+          return blocks.length < fewestBlocks ? Effect.void : compare
         })
       )
     )
