@@ -26,7 +26,7 @@ export interface Moment {
 const minute = 60
 
 /** The faults that explain an alarm, and how long it may outlast them. */
-interface Explanation {
+export interface Explanation {
   readonly by: ReadonlyArray<Fault["_tag"] | ProviderFault>
   readonly lingers: number
 }
@@ -55,6 +55,9 @@ const explanations: Readonly<Partial<Record<ConditionCode, Explanation>>> = {
   ClockOff: { by: ["syncing"], lingers: 3 * minute }
 }
 
+/** A node has no reason to ask a spare provider for logs or estimates again. It forgets the failure instead. */
+export const spareRefusal: Explanation = { by: ["refusesLogs", "refusesCalls"], lingers: 16 * minute }
+
 const isOfKind = (fault: Fault, kind: Explanation["by"][number]): boolean => {
   return fault._tag === kind || (fault._tag === "Provider" && fault.how === kind)
 }
@@ -74,6 +77,7 @@ const hasCause = ({ now, plan, prover, stalledUntil, stallsSince }: Moment, { ca
   if (cause._tag === "LedgerUnavailable" && cause.reason.includes("the newest block is")) {
     return recently({ by: ["UnprovableBlock"], lingers: Infinity })
   }
+  if (cause._tag === "ProviderFailing" && cause.provider !== "provider-0" && recently(spareRefusal)) return true
   const explanation = explanations[cause._tag]
   return explanation !== undefined && recently(explanation)
 }

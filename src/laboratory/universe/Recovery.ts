@@ -6,6 +6,7 @@ import { JobId } from "../../prover/jobs/Jobs.ts"
 import { ModelChain } from "../ModelChain.ts"
 import { ModelLedger } from "../ModelLedger.ts"
 import { atRest } from "./Agreement.ts"
+import { spareRefusal } from "./AlarmChecks.ts"
 import { calm } from "./Calm.ts"
 import type { Invariant } from "./Journal.ts"
 import type { Node, Run } from "./Node.ts"
@@ -117,7 +118,9 @@ export const expectRest = Effect.fnUntraced(function*(
   const [help, hanging] = [helpAll(run, nodes), hangTimeOf(run)]
   yield* expectWithin(run, catchUpTime + hanging, "progress", Effect.andThen(help, unsettled))
   run.journal.write("RUN", "all checkpoints are settled")
-  yield* expectWithin(run, restTime + hanging, "agreement", Effect.andThen(help, differing(run, nodes, atRest)))
+  const mayLinger = faultsOf(run.plan, "Provider").some(({ how }) => spareRefusal.by.includes(how))
+  const limit = (mayLinger ? spareRefusal.lingers : restTime) + hanging
+  yield* expectWithin(run, limit, "agreement", Effect.andThen(help, differing(run, nodes, atRest)))
   run.journal.write("RUN", "all nodes are at rest")
 })
 

@@ -94,7 +94,8 @@ const sending = (model: Port, { all, any }: Connection) => {
   return {
     nextNonce: Effect.map(quantity(all, "eth_getTransactionCount", model.nextNonce), Number),
     pendingNonce: Effect.map(quantity(any, "eth_getTransactionCount", model.pendingNonce, "pending"), Number),
-    balance: quantity(all, "eth_getBalance", model.balance),
+    // The model's L1 includes a pending transaction even if the account was emptied meanwhile.
+    balance: quantity(all, "eth_getBalance", Effect.map(model.balance, (wei) => wei < 0n ? 0n : wei)),
     dryRun: (call) => estimate(any, model.dryRun(call)),
     dryRunSigned: (transaction) => estimate(any, model.dryRunSigned(transaction)),
     knows,
