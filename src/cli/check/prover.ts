@@ -3,7 +3,8 @@
  */
 import { Context, Effect, Option, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
-import fs from "node:fs/promises"
+import { createReadStream, statSync } from "node:fs"
+import { buffer } from "node:stream/consumers"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { BlockWitness } from "../../domain/BlockWitness.ts"
@@ -27,8 +28,20 @@ const Witnesses = Schema.NonEmptyArray(BlockWitness).check(
   Schema.makeFilter((all) => all.every(({ parent }, i) => i === 0 || parent.hash === all[i - 1]!.header.hash) || "the witnesses of consecutive blocks")
 )
 
+/** The file is parsed as a whole, which takes up to ten times its size in memory. */
+const maxWitnessesBytes = 16 * 2 ** 20
+
+const readWitnessesText = async (file: string): Promise<string> => {
+  const tooLarge = new Error("it is larger than 16 MB; take large witnesses from a ledger, with --ledger URL")
+  if (statSync(file).size > maxWitnessesBytes) throw tooLarge
+  // A pipe has no size.
+  const bytes = await buffer(createReadStream(file, { end: maxWitnessesBytes }))
+  if (bytes.length > maxWitnessesBytes) throw tooLarge
+  return decodeText(bytes)
+}
+
 const readWitnesses = (file: string) =>
-  Effect.tryPromise({ try: async () => decodeText(await fs.readFile(file)), catch: (error) => error as Error }).pipe(
+  Effect.tryPromise({ try: () => readWitnessesText(file), catch: (error) => error as Error }).pipe(
     Effect.flatMap(Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.toCodecJson(Witnesses)))),
     Effect.mapError(({ message }) => new WitnessesMissing({ reason: `${file} is no JSON list of witnesses: ${message}` }))
   )

@@ -75,6 +75,14 @@ describe("lignum check prover", () => {
     assert.match((await lignumHere(["check", "prover", join(folder, "plain")])).stderr, /give --ledger URL or --witnesses FILE/)
   })
 
+  it("refuses a file of witnesses that would fill the memory", async () => {
+    const [keys, large] = [join(folder, "large"), join(folder, "large.json")]
+    writeStandIn(keys)
+    fs.writeFileSync(large, "[")
+    fs.truncateSync(large, 100e6)
+    assert.match((await lignumHere(["check", "prover", keys, "--witnesses", large])).stderr, /larger than 16 MB.*--ledger URL/)
+  })
+
   it("proves a ledger's blocks with their files, and blames the ledger for a changed file", async ({ onTestFinished }) => {
     const file = { size: 5, sha256: `0x${createHash("sha256").update("right").digest("hex")}` }
     const all = JSON.parse(fs.readFileSync(witnesses, "utf8")).map((witness) => ({ ...witness, file }))
