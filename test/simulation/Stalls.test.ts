@@ -44,13 +44,14 @@ describe("ND-5: a stall", () => {
 
   virtual("is not forgotten at a revert", () => {
     const times = { idleFallback: 300, turnLength: 60, targetLag: 60, bonusRamp: 60, proofDeadline: 1_200 }
-    const ledger = { blockTime: Duration.minutes(1), length: 8 }
+    // Each revert drops the blocks, so no checkpoint waits until there are new ones.
+    const ledger = { blockTime: Duration.minutes(1), length: 2, isProvable: () => false }
     return Effect.gen(function*() {
       // A first proof may be silent for an hour, and each revert comes sooner.
       const node = yield* alice({ proofs: { blockTime: () => Duration.hours(5) }, settling: { revertUnproven: true } })
       const raised = yield* everRaised(node)
       yield* node.start
-      yield* pass("90 minutes")
+      yield* pass("2 hours")
       assert.isAtLeast((yield* said("CheckpointsReverted")).length, 2)
       assert.match([...raised].join(), /the tip stays at block 0: the block job for block 1 makes no progress/)
     }).pipe(Effect.provide(worldOf("reverts", { parameters: { ...defaultParameters, ...times }, ledger })))
