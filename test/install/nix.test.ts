@@ -12,8 +12,6 @@ import { alice } from "../proofs/fixture.ts"
 import { buildLikeNix, hasPatchelf } from "./flakeSteps.ts"
 import { cloneInto, expectSettlement, shellIn, versionOf } from "./user.ts"
 
-if (!hasPatchelf) console.warn("patchelf is not installed, so the flake's bb and anvil run unpatched")
-
 describe("the package of the Nix flake", () => {
   let commit, folder, out, user, contents
 
@@ -26,6 +24,7 @@ describe("the package of the Nix flake", () => {
   }
 
   beforeAll(async () => {
+    if (!hasPatchelf) console.warn("patchelf is not installed, so the flake's bb and anvil run unpatched")
     folder = mkdtempSync(join(tmpdir(), "lignum-nix-"))
     out = join(folder, "out")
     const src = join(folder, "src")
