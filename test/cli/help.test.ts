@@ -2,7 +2,10 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option } from "effect"
+import { readFileSync } from "node:fs"
+import { join } from "node:path"
 import { fileURLToPath } from "node:url"
+import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { helpOf } from "./help.ts"
 
 describe("lignum --help", () => {
@@ -26,5 +29,14 @@ describe("lignum --help", () => {
       const root = fileURLToPath(new URL("../..", import.meta.url))
       const all = yield* helpOf([])
       assert.deepStrictEqual(all.filter(([, help]) => JSON.stringify(help).includes(root)).map(([path]) => path), [])
+    }).pipe(Effect.provide(NodeServices.layer)))
+})
+
+describe("what operators read", () => {
+  it.effect("has none of the project's private words", () =>
+    Effect.gen(function*() {
+      const generated = ["docs/conditions.md", "docs/errors.md", "ops/alerts.yml"]
+      const texts = [JSON.stringify(yield* helpOf([])), ...generated.map((file) => readFileSync(join(packageRoot, file), "utf8"))]
+      assert.isNull(texts.join("\n").match(/\b(mend(s|ed)?|cure[sd]?|draws?|office|dear(er)?|heeds?)\b/gi))
     }).pipe(Effect.provide(NodeServices.layer)))
 })

@@ -83,17 +83,17 @@ interface ICheckpointRegistry {
 
     /// @notice The checkpoint was registered before and reverted (CP-4). Build other blocks on the proven tip.
     error CP4_Reverted(bytes32 id);
-    /// @notice Only the state update in office may revert.
+    /// @notice Only the active state update may revert.
     error CP4_OnlyStateUpdate(address caller);
     /// @notice The checkpoint is not live, or the number is not between the last revert's and the head's.
     error CP4_NotRevertible(bytes32 id, uint64 tipNumber);
-    /// @notice At deployment: the delay before a successor takes office must not be zero.
+    /// @notice At deployment: the delay before a successor is active must not be zero.
     error ST10_NoDelay();
     /// @notice There is no contract at the successor's address, or none is named. Deploy it first, then name it.
     error ST10_NoSuccessor();
-    /// @notice The successor can take office from this L1 time on.
+    /// @notice The successor can be activated from this L1 time on.
     error ST10_NotDue(uint64 dueAt);
-    /// @notice The successor could take office until this L1 time. Have the current set name it again.
+    /// @notice The successor could be activated until this L1 time. Have the current set name it again.
     error ST10_Expired(uint64 endedAt);
 
     /// @notice Appends a certified checkpoint to the chain (CP-1, CP-2). Anyone may relay it.

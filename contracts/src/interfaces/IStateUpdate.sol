@@ -212,11 +212,11 @@ interface IStateUpdate {
     error ST3_ProofInvalid();
     /// @notice Only the checkpoint registry may call this, when the validators decided it.
     error ST10_OnlyRegistry(address caller);
-    /// @notice This state update has been in office before. Deploy another one, and have the validators name it.
+    /// @notice This state update has been active before. Deploy another one, and have the validators name it.
     error ST10_OnlyOnce();
     /// @notice The checkpoint registry names another state update. Call that one.
     error ST10_NotInOffice();
-    /// @notice Every verifier was switched off. Wait until a successor takes office (ST-10).
+    /// @notice Every verifier was switched off. Wait until a successor is active (ST-10).
     error ST11_NoVerifier();
     /// @notice The successor's checkpoint was reverted, or is before the tip. Switch off all verifiers, so that neither
     /// can happen again, and name a successor with the first live checkpoint at or after the tip.
