@@ -127,6 +127,19 @@ describe("a read", () => {
       assert.deepStrictEqual(counts("eth_getTransactionCount"), [1, 0], "other kinds of request still go to it")
     }))
 
+  virtual("that only the first provider gets again leaves no alarm on the second", () =>
+    Effect.gen(function*() {
+      const estimate = { method: "eth_estimateGas", params: [{ to: contract }, "pending"] }
+      const stateless = but(estimate.method, () => refuses("missing trie node"))
+      const { alarms, any, asked } = yield* scene(stateless, stateless)
+      const slots = (count) => Effect.repeat(Effect.andThen(pass(12), Effect.ignore(any(estimate))), { times: count })
+      yield* slots(8)
+      assert.sameMembers([...alarms.keys()], ["1", "2"])
+      asked.fill(chain)
+      yield* slots(25)
+      assert.deepStrictEqual([...alarms], [])
+    }))
+
   virtual("ends with a revert, but not with another error of a call", () =>
     Effect.gen(function*() {
       const call = { method: "eth_call", params: [{ to: contract }, "latest"] }

@@ -2,7 +2,7 @@
  * One provider of a pool, with what is known about it.
  */
 import { Clock, Duration, Effect, Option, Result } from "effect"
-import type { Address } from "../../../domain/Hash.ts"
+import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import { Health } from "./Health.ts"
 import type { Provider, RpcRequest } from "./Provider.ts"
 import { ProvidersWatch } from "./ProvidersWatch.ts"
@@ -44,9 +44,14 @@ const usualTimeout = 10_000
 
 const timedOut = failure("the request timed out")
 
-const readsLatestState = (request: RpcRequest): boolean => {
-  const params = paramsOf(request)
-  return request.method !== "eth_estimateGas" && params.length === 2 && params[1] === "latest"
+/** Makes a transaction one that every client can estimate at any time. Its own call may be invalid by then. */
+const doingNothing = { to: zeroAddress, data: "0x", value: undefined, nonce: undefined }
+
+/** A request that shows whether a provider still fails in the kind of a failed one. Undefined if there is none. */
+const probeFor = (request: RpcRequest): RpcRequest | undefined => {
+  const [{ method }, params] = [request, paramsOf(request)]
+  if (method === "eth_estimateGas") return { method, params: [{ ...Object(params[0]), ...doingNothing }, "latest"] }
+  return params.length === 2 && params[1] === "latest" ? request : undefined
 }
 
 /** Whether a block can follow the head on the same chain, so many milliseconds later. */
@@ -73,7 +78,7 @@ export class Member {
   #identifiedAt = Number.NEGATIVE_INFINITY
   #height: number | undefined
   #reported: string | undefined
-  /** The last failed request of each kind that can be repeated at any time. */
+  /** For each kind that fails, a request that can be repeated at any time. */
   readonly #repeatable = new Map<string, RpcRequest>()
 
   constructor(provider: Provider, name: string, expected: Expectations) {
@@ -139,8 +144,9 @@ export class Member {
   readonly record = (request: RpcRequest, reply: Reply): Effect.Effect<void> => {
     if (reply._tag === "Failure" && reply.cause === "lag") return Effect.void
     this.hasTimedOut ||= reply === timedOut
+    const probe = this.isOld(request) ? undefined : probeFor(request)
     if (reply._tag !== "Failure") this.#repeatable.delete(this.kindOf(request))
-    else if (readsLatestState(request)) this.#repeatable.set(this.kindOf(request), request)
+    else if (probe !== undefined) this.#repeatable.set(this.kindOf(request), probe)
     const isOrdinary = reply._tag === "Failure" && (reply.cause === "size" || this.isOld(request))
     return this.#note(this.kindOf(request), reply._tag === "Failure" ? reply : undefined, isOrdinary)
   }
