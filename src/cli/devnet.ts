@@ -8,6 +8,7 @@ import { defaultDevnet, devnetProofSystems, maxBlocksPerUpdate, maxHosts, maxOpe
 import { scenarioNames, scenarioSummaries } from "../devnet/scenarios/summaries.ts"
 import { maxValidators } from "../domain/QuorumCertificate.ts"
 import { ProverPrice } from "../domain/Amount.ts"
+import { readManifest } from "../proofs/keys/CircuitManifest.ts"
 import { typedFlag } from "./typedFlag.ts"
 
 /** A flag for a whole number from 1 to `maximum`. Its description ends with the default. */
@@ -132,8 +133,13 @@ export type DevnetFlags = Command.Command.Config.Infer<typeof flags>
 export const devnet = Command.make(
   "devnet",
   flags,
-  // Imported here, so that an invalid flag is refused before the devnet's code is loaded.
-  (given) => Effect.flatMap(Effect.promise(() => import("./runDevnet.ts")), ({ runDevnet }) => runDevnet(given))
+  Effect.fnUntraced(function*(given) {
+    const systems = given.proofSystems.length > 0 ? given.proofSystems : defaultDevnet.proofSystems
+    if (systems.includes("groth16")) yield* readManifest(given.keys)
+    // Imported here, so that an invalid flag is refused before the devnet's code is loaded.
+    const { runDevnet } = yield* Effect.promise(() => import("./runDevnet.ts"))
+    return yield* runDevnet(given)
+  })
 ).pipe(
   Command.withDescription("Run a rollup, its L1 and prover nodes on this machine, until Ctrl-C"),
   Command.withExamples([

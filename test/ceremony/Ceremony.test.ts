@@ -253,6 +253,12 @@ describe("a ceremony refuses", () => {
     assert.match((await start(["Ada", "Ben"], "a coin")).stderr, /number of a round or block/)
   })
 
+  it("an attestation of more than 1 MB", async () => {
+    await fs.writeFile(at("long.txt"), `${written.get("Ada")} `.padEnd(2 ** 20 + 1))
+    const ended = await keys("finish", at("4.tar"), "--directory", at("never"), "--attestation", at("long.txt"))
+    assertRefused(ended, "long.txt", /larger than 1 MB/)
+  })
+
   it("to write over a file", async () => {
     assertRefused(await startIn("0.tar", "--other-ptau"), "0.tar", /never overwritten/)
     assert.isFalse((await fs.readdir(folder)).some((name) => name.startsWith("never")))

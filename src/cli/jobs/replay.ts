@@ -7,7 +7,6 @@ import type { ProofId } from "../../domain/Hash.ts"
 import { JobId, OutputCheck } from "../../prover/jobs/Jobs.ts"
 import { perform, proofCheck, proofSystemOf } from "../../prover/jobs/ProofJobs.ts"
 import { keyFolders } from "../../prover/node/NodeConfig.ts"
-import { provingSystem } from "../../prover/node/Ports.ts"
 import { fetchOnce, witnessFilesFrom } from "../../prover/witnesses/LedgerFiles.ts"
 import { systemsContext } from "../../proofs/ProofSystem.ts"
 import { configurationOrOperator } from "../configuration.ts"
@@ -54,6 +53,8 @@ export const jobsReplay = Command.make(
     const folders = Option.match(keys, { onNone: () => node && keyFolders(node.proving), onSome: Array.of })
     if (folders === undefined || !Array.isReadonlyArrayNonEmpty(folders)) return yield* impossible("give the folder of the proving keys with --keys DIR")
     const settings = { niceness: 0, ...node?.proving, workers: 1 }
+    // The other commands of `jobs` load this module, too, and need neither provers nor gossip.
+    const { provingSystem } = yield* Effect.promise(() => import("../../prover/node/Ports.ts"))
     const systems = yield* Effect.forEach(folders, (folder) => provingSystem(folder, settings))
     const files = yield* Option.match(yield* ledger, {
       onNone: () => Effect.succeed(Context.empty()),

@@ -2,6 +2,7 @@
  * A ceremony: several people make the keys for real money together. The file goes from one to the next; each checks everything before it
  * and adds a secret that only this person could know. Proofs can be forged only if all of them kept their secrets and put them together.
  */
+import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Effect, Schema, type Scope } from "effect"
 import fs from "node:fs/promises"
 import { tmpdir } from "node:os"
@@ -19,7 +20,7 @@ import { CeremonyFileRefused, packCeremony, unpackCeremony } from "./CeremonyFil
 import { beaconFrom, type CeremonyRecord, contributionHash, nextContributor } from "./CeremonyRecord.ts"
 import { type CeremonyError, examination, examine, keyIn } from "./Examination.ts"
 import { identifyPowersOfTau, PowersOfTauUnpublished } from "./PublishedPowersOfTau.ts"
-import { decodeText } from "../../../platform/config/SmallFile.ts"
+import { decodeText, readSmallFile } from "../../../platform/config/SmallFile.ts"
 
 /** The ceremony's plan has a mistake. Correct it, and start again. */
 export class PlanUnusable extends Schema.TaggedError<PlanUnusable>()("PlanUnusable", { reason: Schema.String }) {
@@ -249,11 +250,18 @@ export interface FinishOptions extends FileOptions {
   readonly attestations: ReadonlyArray<string>
 }
 
+const readAttestation = (file: string): Effect.Effect<string, CeremonyFileRefused> =>
+  readSmallFile(file).pipe(
+    Effect.map(decodeText),
+    Effect.mapError((reason) => new CeremonyFileRefused({ path: file, reason, remedy: "Pass the text that its author signed." })),
+    Effect.provide(NodeFileSystem.layer)
+  )
+
 /** Adds each text to the contributor whose hash it contains. */
 const attested = Effect.fnUntraced(function*({ ceremony }: CeremonyRecord, files: ReadonlyArray<string>) {
   let { contributors } = ceremony
   for (const file of files) {
-    const text = yield* fileStep(`reading ${file}`, async () => decodeText(await fs.readFile(file)))
+    const text = yield* readAttestation(file)
     const index = contributors.findIndex(({ hash }) => hash !== undefined && text.includes(hash))
     if (index < 0) {
       return yield* new CeremonyFileRefused({
