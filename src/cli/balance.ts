@@ -27,9 +27,9 @@ const bondText = ({ amount, state, unlocksAt }: ProverFunds["bond"]): string => 
 }
 
 /** What the operator should do next, if anything. */
-const nextStep = ({ bond: { state }, claimable }: ProverFunds, unaffordable: string | undefined, payer: string, flags: ReadonlyArray<string>) => {
+const nextStep = ({ bond: { state }, claimable }: ProverFunds, shortage: string | undefined, flags: ReadonlyArray<string>) => {
   const run = (command: string, why: string) => ["", `next: ${shellCommand("lignum", command, ...flags)} ${why}`]
-  if (unaffordable !== undefined) return ["", `next: send ether to ${payer}, because it has too little for ${unaffordable}`]
+  if (shortage !== undefined) return ["", `next: ${shortage}`]
   if (state === "none") return run("register", "pays the bond, for turns and hints")
   if (state === "free") return run("withdraw", "returns the bond")
   return claimable > 0n ? run("claim", "pays out the credit") : []
@@ -48,7 +48,12 @@ export const balance = Command.make(
     const updateGas = updateGasOf(measuredGas(node.rollup.settlementGas, samples), node.settling.blocksPerUpdate)
     const updates = (balance < dailyBudget ? balance : dailyBudget) / (updateGas * gasPrice || 1n)
     const lacksBond = bond.state === "none" && payer === prover && balance <= node.rollup.parameters.bond
-    const unaffordable = lacksBond ? `the bond of ${ether(node.rollup.parameters.bond)} and gas` : updates === 0n ? "an update" : undefined
+    const sendEther = (what: string) => `send ether to ${payer}, because it has too little for ${what}`
+    const forUpdate = balance < updateGas * gasPrice
+      ? sendEther("an update")
+      : `raise settling.dailyBudget, because an update costs ${ether(updateGas * gasPrice)}`
+    const forBond = sendEther(`the bond of ${ether(node.rollup.parameters.bond)} and gas`)
+    const shortage = lacksBond ? forBond : updates === 0n ? forUpdate : undefined
     yield* print(json, { ...funds, payer, dailyBudget, updatesToday: updates }, [
       ...table([
         ["account", account],
@@ -58,7 +63,7 @@ export const balance = Command.make(
         ["budget", `${ether(dailyBudget)} a day for gas: some ${updates} updates at ${gwei(gasPrice)}`]
       ]),
       // The suggested commands act on the node's account, not on that of another prover.
-      ...(Option.isSome(given.account) ? [] : nextStep(funds, unaffordable, payer, flagsOf(given)))
+      ...(Option.isSome(given.account) ? [] : nextStep(funds, shortage, flagsOf(given)))
     ])
   })
 ).pipe(

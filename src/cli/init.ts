@@ -11,7 +11,9 @@ import { shellCommand } from "../domain/ShellCommand.ts"
 import { type KeyFile, readAccountKey } from "../chains/l1/account/AccountKey.ts"
 import { encryptKey, isKeystore } from "../chains/l1/account/Keystore.ts"
 import { readNodeConfig } from "../prover/node/NodeConfig.ts"
-import { HttpUrl, type JoinFile, readJoinFile } from "../chains/JoinFile.ts"
+import { type JoinFile, readJoinFile } from "../chains/JoinFile.ts"
+import { urlsOf } from "../chains/l1/Providers.ts"
+import { ProviderList } from "./providerList.ts"
 import { ConfigurationUnusable, writeJson } from "../platform/config/ConfigurationFile.ts"
 import { isDevelopmentChain } from "../proofs/keys/DevelopmentKeys.ts"
 import { readNewPassword } from "../platform/config/Password.ts"
@@ -34,7 +36,7 @@ const askForProvider = Effect.fnUntraced(function*({ chainId, l1 }: JoinFile) {
   if (!(yield* TerminalCapabilities.TerminalCapabilities).canPrompt) return yield* missing
   const prompt = Prompt.String({
     message: `JSON-RPC address of your L1 provider (chain ${chainId})`,
-    validate: (text) => Schema.is(HttpUrl)(text) ? Effect.succeed(text) : Effect.fail("an address like https://l1.example")
+    validate: (text) => Schema.is(ProviderList)(text) ? Effect.succeed(text) : Effect.fail("an address like https://l1.example")
   })
   return yield* Effect.mapError(Prompt.run(prompt), () => missing)
 })
@@ -75,7 +77,11 @@ export const init = Command.make(
   {
     join: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json")),
     config: Flag.String("config").pipe(Flag.withDescription("File to write (default prover.json)"), Flag.withDefault(usualFile)),
-    l1: Flag.String("l1").pipe(Flag.withSchema(HttpUrl), Flag.withDescription("JSON-RPC address of L1 (default: ask, or that of a test chain)"), Flag.optional),
+    l1: Flag.String("l1").pipe(
+      Flag.withSchema(ProviderList),
+      Flag.withDescription("JSON-RPC address of L1 (default: ask, or that of a test chain)"),
+      Flag.optional
+    ),
     keyFile: Flag.String("key-file").pipe(
       Flag.withDescription("L1 key of the node, made if it does not exist (default l1.key)"),
       Flag.withDefault("l1.key")
@@ -95,7 +101,8 @@ export const init = Command.make(
     if (yield* fs.exists(config))
       return yield* new ConfigurationUnusable({ path: config, reason: "it exists already: delete it, or write another file with --config" })
     const rollup = yield* readJoinFile(join)
-    const url = Option.isSome(l1) ? l1.value : yield* askForProvider(rollup)
+    const urls = urlsOf((Option.isSome(l1) ? l1.value : yield* askForProvider(rollup)) ?? [])
+    const url = urls.length > 1 ? urls : urls[0]
     const files: KeyFile = { keyFile, passwordFile: Option.getOrUndefined(passwordFile) }
     const address = yield* provideKey(files, isDevelopmentChain(rollup.chainId))
     const from = (path: string) => relative(dirname(resolve(config)), resolve(path))

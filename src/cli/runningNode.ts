@@ -26,7 +26,8 @@ interface Given extends Configuration {
   readonly url: Option.Option<string>
 }
 
-const usualUrl = "http://127.0.0.1:7710"
+const usualPort = "7710"
+const usualUrl = `http://127.0.0.1:${usualPort}`
 
 /** The address that a running node has published in its data folder. */
 export const publishedIn = Effect.fnUntraced(function*(data: string) {
@@ -44,10 +45,17 @@ const published = Effect.fnUntraced(function*(given: Configuration) {
   return typeof data === "string" ? yield* publishedIn(data) : usualUrl
 })
 
+/** Whether the configured node would listen at the usual port. If not, the node at that port is another one. */
+const hasUsualPort = (given: Configuration) =>
+  readConfigurationSources(given).pipe(
+    Effect.map((sources) => String(valueAt(merged(sources), "api.port") ?? usualPort) === usualPort),
+    Effect.orElseSucceed(() => true)
+  )
+
 /** Makes a client of the node that the flags select. */
 export const askNode = Effect.fnUntraced(function*({ url, ...given }: Given) {
   if (Option.isSome(url)) return yield* connectApi(url.value)
   // A file that merely lies in the working directory may be of a node that does not run.
-  const isGuessed = Option.isNone(given.config) && Option.isSome(fileOf(given))
+  const isGuessed = Option.isNone(given.config) && Option.isSome(fileOf(given)) && (yield* hasUsualPort(given))
   return yield* connectApi(yield* isGuessed ? Effect.orElseSucceed(published(given), () => usualUrl) : published(given))
 })

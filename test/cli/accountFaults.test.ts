@@ -50,6 +50,7 @@ describe("commands about a prover's money", () => {
     assert.include((await run("register", "--l1-earnings", cold, "--max-bond", "0.1 ETH")).stderr, "raise --max-bond")
     await chain.setBalance({ address, value: parseEther("0.50008") })
     assert.include((await run("register", "--l1-earnings", cold)).stderr, "it has 0.50008 ETH, and needs 0.5 ETH for the bond")
+    assert.include((await run("balance", "--settling-daily-budget", "1 gwei")).stdout, "next: raise settling.dailyBudget")
     await chain.setBalance({ address, value: parseEther("0.4") })
     assert.include((await run("balance")).stdout, "too little for the bond")
     assert.deepInclude(lastLine(await run("balance", "--json")), { payee: address })

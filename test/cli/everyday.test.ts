@@ -1,6 +1,6 @@
 /** What operators type without reading the manual. */
 import { describe, expect, it, onTestFinished, vi } from "vitest"
-import { writeFileSync } from "node:fs"
+import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { least, leastJoin } from "../node/configurations.ts"
 import { lastLine, lignumHere } from "./lignum.ts"
@@ -29,6 +29,23 @@ describe("lignum", () => {
       expect(valueIn(await lignumHere(["config", "show", "--json"]), "data")).toBe(join(folder, "prover"))
       expect(valueIn(await lignumHere(["config", "show", "--json", "--config", other]), "data")).toBe(join(folder, "data"))
       expect((await lignumHere(["config", "show", "--join", "join.json", "--data", "mine"])).stderr).toMatch(/l1\.url: this field is missing/)
+    }))
+
+  it("takes a list of providers in --l1", () =>
+    inFolder(async (folder) => {
+      enter(folder)
+      writeFileSync("join.json", JSON.stringify(leastJoin))
+      const urls = ["http://127.0.0.1:8", "http://127.0.0.1:9"]
+      expect((await lignumHere(["init", "--join", "join.json", "--l1", `${urls[0]},http://`])).code).toBe(2)
+      await lignumHere(["init", "--join", "join.json", "--l1", urls.join(", ")])
+      expect(JSON.parse(readFileSync("prover.json", "utf8")).l1.url).toEqual(urls)
+    }))
+
+  it("does not ask the node at the usual port in the place of a stopped one with another port", () =>
+    inFolder(async (folder) => {
+      enter(folder)
+      writeFileSync("prover.json", JSON.stringify({ ...least, data: "stopped", api: { port: 7711 } }))
+      expect((await lignumHere(["status"])).stderr).toContain(join("stopped", "api.url"))
     }))
 
   it("expands ~ in a flag, and warns of a limit that has lost its unit", () =>

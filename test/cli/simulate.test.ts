@@ -102,4 +102,12 @@ describe("saving the cost of proving", () => {
     await Effect.runPromise(Effect.provide(saveCost(file, 7n), NodeServices.layer))
     expect([readFileSync(file, "utf8"), statSync(file).mode & 0o777]).toEqual([after, 0o600])
   })
+
+  it("keeps UTF-16, as PowerShell writes it", async () => {
+    const file = join(mkdtempSync(join(folder, "prover-")), "prover.json")
+    const textWith = (cost) => `\ufeff{\r\n  "data": "Zo\u00eb", "flagging": { "provingCost": "${cost}" }\r\n}`
+    writeFileSync(file, textWith(3), "utf16le")
+    await Effect.runPromise(Effect.provide(saveCost(file, 7n), NodeServices.layer))
+    expect(readFileSync(file, "utf16le")).toBe(textWith(7))
+  })
 })

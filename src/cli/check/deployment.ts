@@ -8,11 +8,11 @@ import { creationOf } from "../../rollup/deploy/CreationCheck.ts"
 import { readerOf } from "../../chains/l1/account/Inclusion.ts"
 import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { deploymentRules, type Expected, fundsOf, lacksOf, type Requirement, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
-import { HttpUrl } from "../../chains/JoinFile.ts"
 import { WithBootstrap } from "../../chains/Multiaddress.ts"
 import { decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { editionOf } from "../../rollup/Defaults.ts"
 import { compiledContracts, configuredDeployment, readRollup } from "../../rollup/deploy/ConfiguredRollup.ts"
+import { ProviderList } from "../providerList.ts"
 import { toStderr, withLog } from "../log.ts"
 import { type Check, Finding, report, Unchecked } from "./Findings.ts"
 
@@ -52,7 +52,7 @@ export const checkDeployment = Command.make(
   "deployment",
   {
     file: Argument.String("file").pipe(Argument.withDescription("join.json or addresses.json of the rollup")),
-    l1: Flag.String("l1").pipe(Flag.withSchema(HttpUrl), Flag.withDescription("JSON-RPC URL of L1. Repeat it for further providers"), Flag.atLeast(1)),
+    l1: Flag.String("l1").pipe(Flag.withSchema(ProviderList), Flag.withDescription("JSON-RPC URL of L1. Repeat it for further providers"), Flag.atLeast(1)),
     config: Flag.String("config").pipe(Flag.withDescription("rollup.json, to compare its values and keys, too"), Flag.optional),
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object"), Flag.withDefault(false))
   },
