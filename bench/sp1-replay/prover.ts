@@ -5,6 +5,7 @@
  */
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs"
 import { createInterface } from "node:readline"
+import { setTimeout } from "node:timers/promises"
 import { readRecording, type Variant, variants } from "./Recording.ts"
 import { refusalOf } from "./Sp1Verifier.ts"
 
@@ -24,6 +25,12 @@ export interface Verdict {
 const [inputs, sender] = process.argv.slice(2)
 const recording = readRecording(inputs!)
 const isSender = process.env["RIG_NODE"] === sender
+
+/**
+ * A proof must not reach the receiver before its block. The receiver would then fetch all proofs that it lacks,
+ * and blame the sender again for the changed ones.
+ */
+const provingMillis = 2_000
 
 const verify = (blockHash: string, proof: Buffer): object => {
   const verdict: Verdict = { blockHash, bytes: proof.length, refusal: refusalOf(proof, recording) }
@@ -48,6 +55,8 @@ const answer = (request: Request): object | undefined => {
 }
 
 for await (const line of createInterface({ input: process.stdin })) {
-  const said = answer(JSON.parse(line))
+  const request: Request = JSON.parse(line)
+  if (isSender && request.request === "prove") await setTimeout(provingMillis)
+  const said = answer(request)
   if (said !== undefined) process.stdout.write(`${JSON.stringify(said)}\n`)
 }
