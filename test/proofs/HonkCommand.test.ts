@@ -14,9 +14,10 @@ import { prepareUltraHonk } from "../../src/devnet/DevnetProofs.ts"
 import * as CommandProofs from "../../src/proofs/command/CommandProofs.ts"
 import { readHonkManifest } from "../../src/proofs/honk/HonkManifest.ts"
 import { readKeyFile } from "../../src/proofs/keys/CircuitManifest.ts"
+import { loadFile, storeInFile } from "../../src/proofs/ProofFiles.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
 import { readVerifierCode } from "../../src/rollup/deploy/VerifierCode.ts"
-import { alice, bob, headers, quiet, withBytes, witnesses } from "./fixture.ts"
+import { alice, bob, headers, quiet, witnesses } from "./fixture.ts"
 
 const sources = join(import.meta.dirname, "honkCommand")
 
@@ -47,7 +48,8 @@ it.live("RW-3: two provers merge four blocks by command; L1 pays the mergers, an
     const left = yield* ofAlice.merge(one!, two!, alice, quiet)
     const right = yield* ofBob.merge(three!, four!, bob, quiet)
     const proof = yield* ofBob.merge(left, right, bob, quiet)
-    const stolen = withBytes(proof, proof.bytes.replace(bob.slice(2).toLowerCase(), alice.slice(2).toLowerCase()))
+    const bytes = proof.bytes.replace(bob.slice(2).toLowerCase(), alice.slice(2).toLowerCase())
+    const stolen = yield* storeInFile({ ...proof, bytes }, yield* loadFile(proof))
     assert.deepStrictEqual(ofAlice.mergersOf(stolen), [alice, alice, bob])
     assert.strictEqual((yield* Effect.flip(ofAlice.verify(stolen))).reason, "it does not verify")
 
