@@ -1,5 +1,5 @@
 /**
- * Limits what a process pays to the vault, whatever its L1 providers say. It is pure.
+ * Limits what a process pays to the vault, even if its L1 providers lie. It is pure.
  *
  * A provider that hides payments makes the poster pay again. But a payment may also really be lost,
  * because another transaction took its nonce. So the poster may sign twice the fees that became due

@@ -64,6 +64,6 @@ export const markFolder = (folder: string, database: string): WithFolder<void> =
   Effect.flatMap(checkFolderFormat(folder, database), (format) => {
     const file = join(folder, formatFile)
     if (format === undefined || (format === currentFormat && existsSync(file))) return Effect.void
-    // If the disk is full or read-only, whatever writes next says so.
+    // If the disk is full or read-only, the next write reports it.
     return Effect.ignore(writeJson(file, { format: currentFormat }, 0o600))
   })
