@@ -6,8 +6,8 @@ import {Accounts} from "./Accounts.sol";
 import {Parameters} from "./Parameters.sol";
 import {IRewardVault} from "./interfaces/IRewardVault.sol";
 
-/// @title The vault's balances (RW-4, RW-5, RW-9)
-/// @notice They are unallocated money, two reserves, debts and credits.
+/// @title The vault's balances (RW-4, RW-5, RW-9, RW-12)
+/// @notice They are unallocated money, two reserves, the settlement fund, debts and credits.
 /// @dev A redundancy share that is not earned within the window goes to the protocol reserve (RW-4). This needs no list of
 /// updates: `_young` has the shares of updates in the current window of time, and `_old` those of the previous one.
 /// Older shares can no longer be earned, and the next call moves them to the reserve.
@@ -34,6 +34,7 @@ abstract contract Balances is IRewardVault, Accounts {
     uint40 public immutable redundancyWindow;
     uint16 internal immutable _leafShare;
     uint16 internal immutable _mergeShare;
+    bool internal immutable _rollover;
 
     // Invariant: the sum of all balances except credits is below 2^80 wei (1.2 million ether). Transfers between them
     // preserve it. The next two variables share the word of the total reputation, which every update writes anyway. The
@@ -53,12 +54,17 @@ abstract contract Balances is IRewardVault, Accounts {
     mapping(uint64 number => Debt) public debtOf;
     /// @inheritdoc IRewardVault
     mapping(address account => address) public payoutOf;
+    // These two share a word with the first variable of `Assignment`. An update reads it only under `MarketRules`.
+    uint80 internal _settlementFund;
+    /// @dev Redundancy shares that expired, and that no later update has taken yet (RW-12).
+    uint80 internal _rolled;
 
     constructor(Shares memory split, Parameters memory parameters) Accounts(parameters.reputationHalfLife) {
         if (parameters.redundancyWindow == 0) revert RW4_NoWindow();
         redundancyWindow = parameters.redundancyWindow;
         _leafShare = split.leaf;
         _mergeShare = split.merge;
+        _rollover = parameters.market.rollover;
         _window = uint40(block.timestamp) / parameters.redundancyWindow;
     }
 
@@ -129,7 +135,7 @@ abstract contract Balances is IRewardVault, Accounts {
 
     /// @inheritdoc IRewardVault
     function redundancyReserve() external view returns (uint256) {
-        return uint256(_young) + _old;
+        return uint256(_young) + _old + _rolled;
     }
 
     /// @inheritdoc IRewardVault
@@ -142,8 +148,9 @@ abstract contract Balances is IRewardVault, Accounts {
         if (payee == address(0)) payee = account;
     }
 
-    function _takeIn() private returns (uint80) {
+    function _takeIn() internal returns (uint80) {
         uint256 held = uint256(_unallocated) + _debts.backed + _protocolReserve + _young + _old;
+        held += uint256(_settlementFund) + _rolled;
         if (msg.value > type(uint80).max - held) revert RW5_FundTooLarge(msg.value);
         emit Funded(msg.sender, msg.value);
         return SafeCastLib.toUint80(msg.value);
@@ -188,7 +195,7 @@ abstract contract Balances is IRewardVault, Accounts {
         emit Reserved(Reserve.Protocol, first, debts.oldest, reserved);
     }
 
-    /// @dev RW-4: moves shares that can no longer be earned to the protocol reserve.
+    /// @dev RW-4: moves shares that can no longer be earned to the protocol reserve, or rolls them over (RW-12).
     function _lapse() internal {
         uint40 window = uint40(block.timestamp) / redundancyWindow;
         uint40 last = _window;
@@ -203,8 +210,13 @@ abstract contract Balances is IRewardVault, Accounts {
         _window = window;
         _young = 0;
         if (lapsed == 0) return;
-        _protocolReserve += lapsed;
-        emit Lapsed(lapsed);
+        if (_rollover) {
+            _rolled += lapsed;
+            emit RolledOver(lapsed);
+        } else {
+            _protocolReserve += lapsed;
+            emit Lapsed(lapsed);
+        }
     }
 
     /// @dev Updates an account's credit and reputation in one write.

@@ -6,6 +6,8 @@ import {Parameters} from "./Parameters.sol";
 import {IFeeSignal} from "./interfaces/IFeeSignal.sol";
 import {IProverRegistry} from "./interfaces/IProverRegistry.sol";
 import {IReputation} from "./interfaces/IReputation.sol";
+import {IRewardVault} from "./interfaces/IRewardVault.sol";
+import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 
 /// @title The price signal of recently active provers (FM-3)
 /// @notice A prover can flag once per epoch that proving is paid too little. When the flags reach a quorum of the total
@@ -44,6 +46,8 @@ contract FeeSignal is IFeeSignal {
     uint32 public immutable signalMax;
     /// @inheritdoc IFeeSignal
     uint32 public immutable signalDecay;
+    /// @inheritdoc IFeeSignal
+    uint32 public immutable signalIdle;
 
     State private _state = State({epoch: 0, raised: false, multiplier: ONE, weight: 0});
     /// @dev The epoch in which a prover flagged last, plus one; zero if it never did.
@@ -76,6 +80,7 @@ contract FeeSignal is IFeeSignal {
         signalStep = parameters.signalStep;
         signalMax = parameters.signalMax;
         signalDecay = parameters.signalDecay;
+        signalIdle = parameters.market.signalIdle;
     }
 
     /// @inheritdoc IFeeSignal
@@ -88,6 +93,7 @@ contract FeeSignal is IFeeSignal {
         if (_flaggedIn[msg.sender] == now_ + 1) revert FM3_AlreadyFlagged(now_);
         // Without this check, a weight of zero would be a quorum of a total of zero.
         if (own == 0 || total == 0) revert FM3_NoReputation();
+        if (signalIdle != 0) _requireLate();
         _flaggedIn[msg.sender] = now_ + 1;
 
         State memory state = _state;
@@ -120,6 +126,13 @@ contract FeeSignal is IFeeSignal {
     /// @inheritdoc IFeeSignal
     function epoch() public view returns (uint40) {
         return SafeCastLib.toUint40(block.timestamp / signalEpoch);
+    }
+
+    /// @dev FM-7: provers that flag must leave blocks unsettled, and any other prover can take that work.
+    function _requireLate() private view {
+        address stateUpdate = IRewardVault(address(reputation)).registry().stateUpdate();
+        uint256 since = IStateUpdate(stateUpdate).idleSince();
+        if (since == 0 || block.timestamp < since + signalIdle) revert FM7_BlocksOnTime();
     }
 
     /// @dev The multiplier in an epoch `later` >= `state.epoch`. It decays once for every ended epoch without a quorum.

@@ -10,6 +10,27 @@ enum Designation {
     Exclusive
 }
 
+/// @notice The rules for a market in which L1's gas is expensive. A value of zero switches its rule off.
+/// @param refundMaxBaseFee The highest base fee that the settlement fund refunds, in wei per gas (RW-11).
+/// @param refundBlockGas Gas that the fund refunds for each new block (RW-11).
+/// @param refundUpdateGas Gas that the fund refunds once for an update of at least `updateBlocks` blocks (RW-11).
+/// @param updateBlocks The size of a full update. A smaller one gets a part of `refundUpdateGas` and of the rollover.
+/// @param minPot The fund fills a block's pot up to this amount, in wei (RW-11).
+/// @param rollover Whether unearned redundancy shares go to later turn-holders (RW-12).
+/// @param assignedBlocks Whether a block's prover fees are paid only for the proof of its assignee (RW-13).
+/// @param signalIdle Idle time from which flags count (FM-7).
+// solhint-disable-next-line gas-struct-packing
+struct MarketRules {
+    uint64 refundMaxBaseFee;
+    uint32 refundBlockGas;
+    uint32 refundUpdateGas;
+    uint32 updateBlocks;
+    uint80 minPot;
+    bool rollover;
+    bool assignedBlocks;
+    uint32 signalIdle;
+}
+
 /// @notice The protocol's parameters, fixed at deployment. Durations are in seconds. A devnet only divides all
 /// durations by one factor. Each contract checks the parameters that it uses.
 /// @param idleFallback Idle time after which turns begin (ST-5, ST-6).
@@ -34,6 +55,7 @@ enum Designation {
 /// @param signalStep Factor of a raise, in millionths (FM-3).
 /// @param signalMax The highest multiplier, in millionths (FM-3).
 /// @param signalDecay Factor of an epoch without quorum, in millionths (FM-3).
+/// @param market The rules for expensive gas.
 // Used only in calldata and memory, so the fields are ordered by meaning and not packed.
 // solhint-disable-next-line gas-struct-packing
 struct Parameters {
@@ -59,4 +81,5 @@ struct Parameters {
     uint32 signalStep;
     uint32 signalMax;
     uint32 signalDecay;
+    MarketRules market;
 }

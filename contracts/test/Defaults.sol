@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 pragma solidity 0.8.37;
 
-import {Designation, Parameters} from "../src/Parameters.sol";
+import {Designation, MarketRules, Parameters} from "../src/Parameters.sol";
 import {IRewardVault} from "../src/interfaces/IRewardVault.sol";
 
 /// @notice The protocol's default parameters, but for bounty and bonus, which are large enough here to be seen beside fees.
 library Defaults {
     function parameters() internal pure returns (Parameters memory) {
+        MarketRules memory off;
         return Parameters({
             idleFallback: 5 hours,
             turnLength: 30 minutes,
@@ -29,7 +30,8 @@ library Defaults {
             signalCap: 2000,
             signalStep: 1_250_000,
             signalMax: 8_000_000,
-            signalDecay: 900_000
+            signalDecay: 900_000,
+            market: off
         });
     }
 

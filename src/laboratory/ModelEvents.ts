@@ -52,6 +52,9 @@ export const eventOf = (emission: Emission, at: Events.L1Position): ReadonlyArra
       return [new Events.VerifierSwitchedOff({ at, system: emission.system })]
     case "AlreadyProven":
     case "PayoutChanged":
+    case "RefundShort":
+    case "RolledOver":
+    case "Substituted":
       return []
     case "UpdatedInTurn":
       return [

@@ -6,6 +6,7 @@ import { dirname, resolve } from "node:path"
 import { defaultParameters, ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { valueAt } from "../platform/config/ConfigurationFields.ts"
 import { readJson } from "../platform/config/ConfigurationFile.ts"
+import { type MarketFields, withMarketDefaults } from "./MarketTerms.ts"
 
 /** Edition 1 has the backlog term and epochs of an hour. `docs/mechanism.md` has the reasons for edition 2. */
 export type Edition = 1 | 2
@@ -32,14 +33,13 @@ export const defaultsBeside = Effect.fnUntraced(function*(
   return 2
 })
 
-interface Defaulted {
-  readonly parameters: ProtocolParameters
-  readonly price: { readonly backlog: boolean }
+interface Defaulted extends MarketFields {
+  readonly price: { readonly floor: bigint; readonly backlog: boolean }
 }
 
 /** Puts an edition's defaults into the fields that a file's JSON does not name. */
 export const withDefaults = <File extends Defaulted>(edition: Edition, file: File, json: unknown): File => {
-  if (edition === 2) return file
+  if (edition === 2) return withMarketDefaults(file, json)
   const { parameters, price } = file
   const { signalEpoch } = valueAt(json, "parameters.signalEpoch") === undefined ? defaultParameters : parameters
   return {

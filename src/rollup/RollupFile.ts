@@ -19,6 +19,7 @@ import { decodeDocument, readConfigurationFile, readDocument } from "../platform
 import { isObject } from "../platform/config/TypedJson.ts"
 import { expandPath } from "../platform/config/TypedPath.ts"
 import { defaultsBeside, type Edition, newParameters, withDefaults } from "./Defaults.ts"
+import { MarketSection } from "./MarketTerms.ts"
 
 const { fields } = ProtocolParameters
 
@@ -193,6 +194,8 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
     }),
     { floor: usualFloor, backlog: false }
   ),
+  /** The settlement fund and the other rules for expensive gas. Without this section, they are off. */
+  market: Schema.optionalKey(MarketSection),
   /** Prover gas of a full block. Half of it holds the price. */
   blockGas: Schema.Int.check(Schema.isGreaterThanOrEqualTo(2)),
   /** The planned time between blocks. */

@@ -13,6 +13,7 @@ const names = [
   "parameters",
   "reserve",
   "price",
+  "market",
   "blockGas",
   "blockTime",
   "checkpointInterval",

@@ -6,6 +6,7 @@ import { Result } from "effect"
 import { type Abi, decodeErrorResult, decodeEventLog, encodeDeployData, encodeFunctionData, getContractAddress, type Hex, numberToHex } from "viem"
 import { encodeCheckpoint } from "../../src/domain/Checkpoint.ts"
 import { type Address, toAddress, zeroAddress } from "../../src/domain/Hash.ts"
+import { rulesOf } from "../../src/domain/contracts/MarketRules.ts"
 import { designations, type ProtocolParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { provePossession } from "../../src/domain/QuorumCertificate.ts"
 import { creditKinds, reserves } from "../../src/domain/contracts/Rewards.ts"
@@ -127,7 +128,7 @@ export const deployWorlds = async (
   const [plain, merging, lens] = [await create("BindingVerifier", [false]), await create("BindingVerifier", [true]), await create("Lens", [])]
 
   const deployOne = async (parameters: ProtocolParameters) => {
-    const given = { ...parameters, designation: designations.indexOf(parameters.designation) }
+    const given = { ...parameters, designation: designations.indexOf(parameters.designation), market: rulesOf(parameters) }
     const root = encodeCheckpoint(genesis)
     const validators = validatorsOf(pairs, 0n)
     const [keys, possessions] = [joined(validators.map(({ publicKey }) => publicKey)), joined(validators.map(provePossession))]

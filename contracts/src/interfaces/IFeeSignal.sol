@@ -41,6 +41,8 @@ interface IFeeSignal {
     error FM3_AlreadyFlagged(uint256 epoch);
     /// @notice The prover has no reputation left, so its flag would have no weight. Prove blocks first.
     error FM3_NoReputation();
+    /// @notice A flag counts only after the rollup has waited `signalIdle` for an update. Flag again if it does.
+    error FM7_BlocksOnTime();
 
     /// @notice Flags that the price of proving is too low. The caller is a registered prover.
     function flag() external;
@@ -89,6 +91,10 @@ interface IFeeSignal {
     /// @notice The highest multiplier.
     /// @return Millionths.
     function signalMax() external view returns (uint32);
+
+    /// @notice Idle time from which flags count (FM-7). The first fee signal of lignum does not have this function.
+    /// @return Seconds; zero if flags always count.
+    function signalIdle() external view returns (uint32);
 
     /// @notice The factor by which the multiplier falls in an epoch without a quorum.
     /// @return Millionths.

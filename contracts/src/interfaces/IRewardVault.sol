@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 pragma solidity 0.8.37;
 
+import {MarketRules} from "../Parameters.sol";
 import {Leaf} from "../Types.sol";
 import {ICheckpointRegistry} from "./ICheckpointRegistry.sol";
 
@@ -13,13 +14,15 @@ interface IRewardVault {
         Submission,
         Redundancy,
         Bonus,
-        Bounty
+        Bounty,
+        Refund
     }
 
     /// @notice Money that is set aside and not credited yet.
     enum Reserve {
         Redundancy,
-        Protocol
+        Protocol,
+        Settlement
     }
 
     /// @notice Shares of a block's pot in basis points (RW-2). They sum to 10,000.
@@ -56,6 +59,19 @@ interface IRewardVault {
     /// @notice Redundancy shares expired and moved to the protocol reserve (RW-4).
     /// @param amount Wei.
     event Lapsed(uint256 amount);
+    /// @notice Redundancy shares expired, and stay in their reserve for later turn-holders (RW-12).
+    /// @param amount Wei.
+    event RolledOver(uint256 amount);
+    /// @notice The settlement fund held less than an update's refund (RW-11). It does not owe the difference.
+    /// @param number Number of the update's last block.
+    /// @param due The whole refund in wei.
+    /// @param paid The part that is paid, in wei.
+    event RefundShort(uint64 indexed number, uint256 due, uint256 paid);
+    /// @notice A block's proof was not its assignee's, so its prover fees go to the protocol reserve (RW-13).
+    /// @param number Number of the block.
+    /// @param assignee The prover that would have earned them.
+    /// @param prover The prover of the block.
+    event Substituted(uint64 indexed number, address indexed assignee, address indexed prover);
     /// @notice A turn passed without an update, and its holder lost half of its reputation (ST-6).
     /// @param turn Index of the turn since the race ended, from zero.
     /// @param holder The holder of the turn.
@@ -96,6 +112,10 @@ interface IRewardVault {
     error RW5_PaymentRefused(address receiver);
     /// @notice Pots and reserves can hold at most 2^80 wei (1.2 million ether) together. Pay in less.
     error RW5_FundTooLarge(uint256 amount);
+    /// @notice This rollup refunds no gas, so the money would be lost. Pay into the protocol reserve instead.
+    error RW11_NoFund();
+    /// @notice At deployment: a refund and a rollover need `updateBlocks`, and `minPot` needs a refund.
+    error RW11_RulesIncomplete();
 
     /// @notice Pays in money for future pots. Anyone may pay. The rollup deposits the prover fees that it collected. If the
     /// vault owes provers money, the deposit pays the oldest debts first (RW-9).
@@ -118,6 +138,16 @@ interface IRewardVault {
     /// @notice Pays into the protocol reserve, which funds bonuses and bounties (RW-6, ST-6). Anyone may pay. The
     /// reserve of a new rollup is empty.
     function endow() external payable;
+
+    /// @notice Pays into the settlement fund (RW-11). Anyone may pay. The money leaves it only for settled blocks.
+    function fundSettlement() external payable;
+
+    /// @notice Credits the gas of an update from the settlement fund, as far as it suffices (RW-11). Only by the state
+    /// update.
+    /// @param submitter The account that the update was proven for.
+    /// @param firstNumber Number of the first new block.
+    /// @param blocks The number of new blocks.
+    function refund(address submitter, uint64 firstNumber, uint64 blocks) external;
 
     /// @notice Splits the pots of freshly proven blocks into credits and reserves (RW-1, RW-2, RW-3, RW-6). Only by the
     /// state update.
@@ -185,13 +215,26 @@ interface IRewardVault {
     /// @return Wei.
     function unallocated() external view returns (uint256);
 
-    /// @notice Redundancy shares set aside for turn-holders (RW-4), including expired ones until the next reward.
+    /// @notice Redundancy shares set aside for turn-holders (RW-4), including expired ones until the next reward,
+    /// and those that have rolled over (RW-12).
     /// @return Wei.
     function redundancyReserve() external view returns (uint256);
 
     /// @notice The protocol reserve, including all rounding remainders.
     /// @return Wei.
     function protocolReserve() external view returns (uint256);
+
+    /// @notice The settlement fund (RW-11).
+    /// @return Wei.
+    function settlementFund() external view returns (uint256);
+
+    /// @notice How many provers the blocks beyond the tip are assigned to: those registered at the last update (RW-13).
+    /// @return Their number; zero if blocks are not assigned.
+    function assignees() external view returns (uint32);
+
+    /// @notice The rules for expensive gas, as deployed. The first vault of lignum does not have this function.
+    /// @return The rules. The fee signal enforces `signalIdle`.
+    function market() external view returns (MarketRules memory);
 
     /// @notice The shares that pots are split by (RW-2).
     /// @return In basis points.

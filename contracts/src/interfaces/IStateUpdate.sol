@@ -301,6 +301,10 @@ interface IStateUpdate {
     /// @return Gas.
     function submissionGas() external view returns (uint32);
 
+    /// @notice Whether the vault's settlement fund refunds each update (RW-11).
+    /// @return True if it does.
+    function refundsGas() external view returns (bool);
+
     /// @notice The revision of the rules. The first state update of lignum does not have this function.
     /// @return 2: `boundary` demands a checkpoint (ST-9), and no merge is paid twice (RW-3).
     function revision() external view returns (uint8);

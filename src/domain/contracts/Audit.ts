@@ -5,7 +5,7 @@ import { Schema } from "effect"
 import { BlockNumber } from "../Amount.ts"
 import { exactAmount } from "../Ether.ts"
 import { Address, TransactionHash } from "../Hash.ts"
-import { creditKinds } from "./Rewards.ts"
+import { creditKinds, type Reserve } from "./Rewards.ts"
 
 /** Every wei that was paid in was credited, is in a reserve, or is unallocated. */
 export const Books = Schema.Struct({
@@ -16,17 +16,21 @@ export const Books = Schema.Struct({
   /** Missing prover fees of settled blocks, which later deposits pay (RW-9). */
   debts: Schema.BigIntFromString,
   redundancyReserve: Schema.BigIntFromString,
-  protocolReserve: Schema.BigIntFromString
+  protocolReserve: Schema.BigIntFromString,
+  /** Absent until the first payment into it (RW-11). */
+  settlementFund: Schema.optionalKey(Schema.BigIntFromString)
 })
 export type Books = typeof Books.Type
 
 export const emptyBooks: Books = { funded: 0n, credited: 0n, claimed: 0n, debts: 0n, redundancyReserve: 0n, protocolReserve: 0n }
 
+const reserveFields = { redundancy: "redundancyReserve", protocol: "protocolReserve", settlement: "settlementFund" } as const
+
 /** Moves an amount into a reserve; a negative one out of it. */
-export const reserve = (books: Books, which: "redundancy" | "protocol", amount: bigint): Books =>
-  which === "redundancy"
-    ? { ...books, redundancyReserve: books.redundancyReserve + amount }
-    : { ...books, protocolReserve: books.protocolReserve + amount }
+export const reserve = (books: Books, which: Reserve, amount: bigint): Books => {
+  const field = reserveFields[which]
+  return { ...books, [field]: (books[field] ?? 0n) + amount }
+}
 
 /** Moves redundancy shares that expired to the protocol reserve (RW-4). */
 export const lapse = (books: Books, amount: bigint): Books => reserve(reserve(books, "redundancy", -amount), "protocol", amount)
@@ -35,7 +39,8 @@ export const lapse = (books: Books, amount: bigint): Books => reserve(reserve(bo
 export const owed = ({ claimed, credited }: Books): bigint => credited - claimed
 
 /** Paid in and not in any pot yet. Below zero when more was paid out than came in. */
-export const unallocated = ({ credited, funded, protocolReserve, redundancyReserve }: Books): bigint => funded - credited - redundancyReserve - protocolReserve
+export const unallocated = ({ credited, funded, protocolReserve, redundancyReserve, settlementFund = 0n }: Books): bigint =>
+  funded - credited - redundancyReserve - protocolReserve - settlementFund
 
 /** The money for new pots: the unallocated money, without that for debts (RW-9). */
 export const available = (books: Books): bigint => {
@@ -102,7 +107,7 @@ export const explainDifference = (difference: Difference): string => {
 /** Compares the books with the contract's balances as of the same L1 block. `credit` is what the books owe the account. */
 export const compareBooks = (books: Books, credit: bigint, onL1: VaultBalances): ReadonlyArray<Difference> => {
   const byEvents = { ...books, credit, unallocated: unallocated(books) }
-  const owes = owed(books) + books.redundancyReserve + books.protocolReserve + unallocated(books)
+  const owes = owed(books) + books.redundancyReserve + books.protocolReserve + (books.settlementFund ?? 0n) + unallocated(books)
   return [
     ...(["credit", "unallocated", "redundancyReserve", "protocolReserve"] as const).flatMap((which) =>
       onL1[which] === byEvents[which] ? [] : [{ _tag: "Balance" as const, which, onL1: onL1[which], byEvents: byEvents[which] }]

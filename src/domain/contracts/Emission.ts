@@ -74,6 +74,10 @@ interface EmissionArguments {
   }
   readonly RedundancyProven: { readonly toHash: BlockHash; readonly holder: Address; readonly system: number; readonly earned: bigint }
   readonly Lapsed: { readonly amount: bigint }
+  /** RW-11 to RW-13. */
+  readonly RefundShort: { readonly number: BlockNumber; readonly due: bigint; readonly paid: bigint }
+  readonly RolledOver: { readonly amount: bigint }
+  readonly Substituted: { readonly number: BlockNumber; readonly assignee: Address; readonly prover: Address }
   /** RW-1 to RW-7. */
   readonly Funded: { readonly by: Address; readonly amount: bigint }
   readonly Credited: { readonly number: BlockNumber; readonly account: Address; readonly kind: CreditKind; readonly amount: bigint }

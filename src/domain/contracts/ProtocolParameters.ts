@@ -5,6 +5,7 @@ import { Schema } from "effect"
 import { Wei } from "../Amount.ts"
 import { signalOne } from "../Block.ts"
 import { decayedMultiplier } from "../fees/FeeSignal.ts"
+import { MarketRules } from "./MarketRules.ts"
 import { defaultShares, RewardShares } from "./Rewards.ts"
 
 /** Whom a turn serves, in the order of the contracts' `Designation` (ST-6). */
@@ -72,7 +73,9 @@ export class ProtocolParameters extends Schema.Class<ProtocolParameters>("lignum
     /** Factor of an epoch without a quorum, below 1 (FM-3). */
     signalDecay: Millionths.check(Schema.isLessThan(1_000_000)),
     /** How pots are split (RW-2). */
-    shares: RewardShares
+    shares: RewardShares,
+    /** The rules for expensive gas. Without this field, all of them are off. */
+    market: Schema.optionalKey(MarketRules)
   }).check(
     Schema.makeFilter(({ leaveDelay, turnLength }) =>
       leaveDelay >= turnLength || "a leave delay of at least one turn: else one bond serves several names within one turn"
@@ -128,6 +131,7 @@ export const defaultParameters = new ProtocolParameters({
  */
 export const scaleTime = (parameters: ProtocolParameters, timeScale: number): ProtocolParameters => {
   const scaled = (duration: number) => Math.ceil(duration / timeScale)
+  const { market } = parameters
   const idleFallback = scaled(parameters.idleFallback)
   const turnLength = scaled(parameters.turnLength)
   const targetLag = scaled(parameters.targetLag)
@@ -143,6 +147,7 @@ export const scaleTime = (parameters: ProtocolParameters, timeScale: number): Pr
     successionDelay: scaled(parameters.successionDelay),
     proofDeadline: Math.max(scaled(parameters.proofDeadline), idleFallback + turnLength + 1, targetLag + bonusRamp),
     signalEpoch: scaled(parameters.signalEpoch),
-    reputationHalfLife: scaled(parameters.reputationHalfLife)
+    reputationHalfLife: scaled(parameters.reputationHalfLife),
+    ...market === undefined ? {} : { market: { ...market, signalIdle: scaled(market.signalIdle) } }
   })
 }

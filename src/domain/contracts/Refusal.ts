@@ -63,10 +63,12 @@ export interface RefusalArguments {
   readonly RW5_FundTooLarge: readonly [amount: bigint]
   readonly RW8_FeesNotCertified: readonly [claimed: bigint, certified: bigint]
   readonly RW8_GasNotCertified: readonly [claimed: bigint, certified: bigint]
+  readonly RW11_NoFund: readonly []
   readonly FM3_NotRegistered: readonly [prover: Address]
   readonly FM3_NotActive: readonly [updates: bigint, needed: bigint]
   readonly FM3_AlreadyFlagged: readonly [epoch: bigint]
   readonly FM3_NoReputation: readonly []
+  readonly FM7_BlocksOnTime: readonly []
 }
 
 export type RefusalName = keyof RefusalArguments

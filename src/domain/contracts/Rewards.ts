@@ -24,11 +24,11 @@ export class RewardShares extends Schema.Class<RewardShares>("lignum/RewardShare
 export const defaultShares = new RewardShares({ leaf: 6000, merge: 1500, submission: 1000, redundancy: 1000, reserve: 500 })
 
 /** The kinds of credit, in the order of the vault's `Kind` (RW-7). */
-export const creditKinds = ["leaf", "merge", "submission", "redundancy", "bonus", "bounty"] as const
+export const creditKinds = ["leaf", "merge", "submission", "redundancy", "bonus", "bounty", "refund"] as const
 export type CreditKind = typeof creditKinds[number]
 
 /** The vault's reserves, in the order of its `Reserve`. */
-export const reserves = ["redundancy", "protocol"] as const
+export const reserves = ["redundancy", "protocol", "settlement"] as const
 export type Reserve = typeof reserves[number]
 
 /** A pot, divided. The parts sum to the pot; what division leaves over goes to the reserve (RW-5). */

@@ -13,6 +13,7 @@ import { type Address, type BlockHash, type CheckpointId, zeroAddress } from "..
 import type { ProtocolParameters } from "./ProtocolParameters.ts"
 import { reputationAt, totalAt } from "./Reputation.ts"
 import type { Emission, Outcome } from "./Emission.ts"
+import { rulesOf } from "./MarketRules.ts"
 import * as Provers from "./Provers.ts"
 import type { Redundancy } from "./Redundancy.ts"
 import { type Refusal, refuse } from "./Refusal.ts"
@@ -63,6 +64,7 @@ export type Event =
     | { readonly _tag: "Withdraw"; readonly prover: Address; readonly refused: boolean }
     | { readonly _tag: "Fund"; readonly amount: bigint }
     | { readonly _tag: "Endow"; readonly amount: bigint }
+    | { readonly _tag: "FundSettlement"; readonly amount: bigint }
     | { readonly _tag: "PayDebts"; readonly blocks: number }
     | { readonly _tag: "PayOutTo"; readonly account: Address; readonly receiver: Address }
     /** `RewardVault.claim`; `refused` says that the receiver does not take ether. */
@@ -148,6 +150,9 @@ const flagPrice = (state: State, sender: Address, now: bigint): Stepped => {
         return refuse("FM3_NoReputation")
     }
   }
+  const { signalIdle } = rulesOf(parameters)
+  const { since } = idleClock(state)
+  if (signalIdle > 0 && (since === 0n || now < since + BigInt(signalIdle))) return refuse("FM7_BlocksOnTime")
   const { raises, signal: next, weight } = flagged.success
   const effects: Array<Emission> = [{ _tag: "Flagged", epoch, prover: sender, weight, gathered: next.weight, total: totalReputation }]
   if (raises) effects.push({ _tag: "MultiplierRaised", epoch, multiplier: next.multiplier })
@@ -187,6 +192,8 @@ export const step = (state: State, event: Event): Stepped => {
       return within(state, "vault", Vault.fund(vault, parameters, sender, event.amount))
     case "Endow":
       return within(state, "vault", Vault.endow(vault, sender, event.amount))
+    case "FundSettlement":
+      return within(state, "vault", Vault.fundSettlement(vault, parameters, sender, event.amount))
     case "Claim":
       return within(state, "vault", Vault.claim(vault, event.account, event.refused))
     case "PayDebts":
@@ -243,6 +250,9 @@ export interface Observation {
   readonly owed: bigint
   readonly redundancyReserve: bigint
   readonly protocolReserve: bigint
+  readonly settlementFund: bigint
+  /** How many provers the blocks beyond the tip are assigned to (RW-13). */
+  readonly assignees: number
   /** Ether that the vault holds. */
   readonly balance: bigint
   readonly signal: { readonly epoch: bigint; readonly multiplier: bigint; readonly weight: bigint }
@@ -293,6 +303,8 @@ export const observe = (state: State, at: bigint, accounts: ReadonlyArray<Addres
     owed: vault.debts.owed,
     redundancyReserve: Vault.redundancyReserve(vault),
     protocolReserve: vault.protocolReserve,
+    settlementFund: vault.settlementFund,
+    assignees: vault.assignees,
     balance: vault.balance,
     signal: { epoch, multiplier: multiplierIn(parameters, signal, epoch), weight: weightIn(signal, epoch) }
   }

@@ -18,7 +18,8 @@ import { type Refusal, refuse } from "./Refusal.ts"
 import { isLive, type Registry, revertTo } from "./Registry.ts"
 import { bountyAt, idleClock, missedAt, revertDueAt, runningAt, type RunningTurn, type Tip, turnAt } from "./Turns.ts"
 import { mergersAfterOverlap } from "./UpdateRewards.ts"
-import { forfeit, reward, rewardRedundancy, type Vault } from "./Vault.ts"
+import { refund, reward, rewardRedundancy } from "./Payout.ts"
+import { forfeit, type Vault } from "./Vault.ts"
 
 /** A proof system that L1 takes (ST-3). */
 export interface AllowedSystem {
@@ -153,7 +154,7 @@ const newestPassed = (
   return given === newest.blockHash ? Result.succeed(newest) : refuse("ST2_NotThroughCheckpoint", given, newest.blockHash)
 }
 
-/** Moves the tip and has the new blocks paid (ST-1 to ST-7, RW-1 to RW-6, RW-10). */
+/** Moves the tip and has the new blocks paid (ST-1 to ST-7, RW-1 to RW-6, RW-10 to RW-13). */
 export const submit = (
   chain: Chain,
   update: Update,
@@ -185,7 +186,10 @@ export const submit = (
     const forfeits = forfeit(chain.vault, parameters, missedAt(chain, now), now)
     const firstNumber = BlockNumber.make(tip.number + 1)
     const bonuses = bonusesOf(chain, update.checkpoints, leaves.map((_, i) => firstNumber + i), now)
-    const paid = reward(forfeits.state, parameters, { leaves, firstNumber, mergers, bonuses, submitter: payee, bounty, baseFee }, now)
+    const refunded = refund(forfeits.state, parameters, { submitter, firstNumber, blocks: leaves.length, baseFee })
+    const order = chain.provers.order.map(({ prover }) => prover)
+    const payment = { leaves, firstNumber, mergers, bonuses, submitter: payee, bounty, baseFee, order }
+    const paid = reward(refunded.state, parameters, payment, now)
     const holder = redundancyHolder(chain.registry, chain.provers, continues.parent, payee ?? zeroAddress)
     const opened = openRedundancy(parameters, {
       from: new BlockRef({ hash: tip.hash, number: tip.number }),
@@ -227,7 +231,7 @@ export const submit = (
         claimed,
         vault: paid.state
       },
-      effects: [...effects, ...forfeits.effects, moved, ...paid.effects, ...opened.effects]
+      effects: [...effects, ...forfeits.effects, moved, ...refunded.effects, ...paid.effects, ...opened.effects]
     }
   })
 

@@ -4,9 +4,11 @@
 import { Result } from "effect"
 import type { Address } from "../Hash.ts"
 import { type BlockNumber, ProverGas, Wei } from "../Amount.ts"
+import { type Assignment, noAssignment } from "./Assignment.ts"
+import { refund, reward } from "./Payout.ts"
 import type { ProtocolParameters } from "./ProtocolParameters.ts"
 import { ageBonus, type CreditKind } from "./Rewards.ts"
-import { emptyVault, reward } from "./Vault.ts"
+import { emptyVault } from "./Vault.ts"
 
 /** Under exclusive designation the holder of the turn alone may submit (ST-6). */
 export interface AnotherProversTurn {
@@ -63,6 +65,10 @@ export interface UpdateFacts {
   /** The vault's balances before the update, after expired redundancy shares have lapsed. */
   readonly unallocated: bigint
   readonly protocolReserve: bigint
+  /** Default: 0 (RW-11). */
+  readonly settlementFund?: bigint | undefined
+  /** Default: blocks are not assigned (RW-13). */
+  readonly assignment?: Assignment | undefined
 }
 
 /** An amount that an account is owed for a block. */
@@ -76,13 +82,17 @@ export interface CreditLine {
 /** Reputation is another matter. */
 const noGas = ProverGas.make(0n)
 
-/** Every credit of an update in the vault's order: block by block, then merges, submission and bounty. Those of nothing are left out. */
+/** Every credit of an update in the vault's order: the refund, block by block, then merges, submission and bounty. Those of nothing are left out. */
 export const updateCredits = (parameters: ProtocolParameters, facts: UpdateFacts): ReadonlyArray<CreditLine> => {
   const { baseFee, blocks: [first, ...rest], checkpoints, mergers, protocolReserve, settledAt, submitter, terms, unallocated } = facts
   if (first === undefined) return []
   const blocks = [first, ...rest]
+  const { assignment: { among: assignees, order } = noAssignment, settlementFund = 0n } = facts
+  const window = settledAt / BigInt(parameters.redundancyWindow)
+  const vault = { ...emptyVault, unallocated, protocolReserve, settlementFund, assignees, window }
+  const refunded = refund(vault, parameters, { submitter, firstNumber: first.number, blocks: blocks.length, baseFee })
   const { effects } = reward(
-    { ...emptyVault, unallocated, protocolReserve, window: settledAt / BigInt(parameters.redundancyWindow) },
+    refunded.state,
     parameters,
     {
       leaves: blocks.map(({ prover, proverFees }) => ({ prover, proverFees, proverGas: noGas })),
@@ -94,11 +104,12 @@ export const updateCredits = (parameters: ProtocolParameters, facts: UpdateFacts
       }),
       submitter: terms.paid ? submitter : undefined,
       bounty: terms.bounty,
-      baseFee
+      baseFee,
+      order
     },
     settledAt
   )
-  return effects.flatMap((effect) =>
+  return [...refunded.effects, ...effects].flatMap((effect) =>
     effect._tag === "Credited"
       ? [{ block: effect.number, account: effect.account, kind: effect.kind, amount: Wei.make(effect.amount) }]
       : []

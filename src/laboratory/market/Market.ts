@@ -13,6 +13,7 @@ import { type Address, type Bytes32, toAddress, toHex32 } from "../../domain/Has
 import type { ProofSystemId } from "../../domain/Proof.ts"
 import { defaultConfirmations, type RollupConfig } from "../../chains/JoinFile.ts"
 import { type SettlingConfig, usualFlagAfter } from "../../prover/node/NodeConfig.ts"
+import { withMarketRules } from "../../rollup/MarketTerms.ts"
 import { reserveOf, rollupConfigOf, type RollupTerms } from "../../rollup/RollupTerms.ts"
 import { drawsOf } from "./Draws.ts"
 import type { BaseFees } from "./FeeSeries.ts"
@@ -148,7 +149,8 @@ const gasOf = ({ scenario: { proving: { gas } }, system }: Setting): CallGas =>
     ? callGasOf(system.id)
     : { update: BigInt(gas.update), redundant: BigInt(gas.update), block: BigInt(gas.block), ancestry: 0n }
 
-export const marketOf = (setting: Setting): Market => {
+export const marketOf = (given: Setting): Market => {
+  const setting = { ...given, terms: withMarketRules(given.terms, given.system) }
   const { baseFees, scenario, system, terms } = setting
   const { emptyPart, mergeTime, time } = scenario.proving
   const rollup = rollupConfigOf(terms, system.id)

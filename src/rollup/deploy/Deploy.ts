@@ -7,6 +7,7 @@ import { BlockRef, type Header } from "../../domain/Block.ts"
 import { type Checkpoint, encodeCheckpoint, genesisCheckpoint } from "../../domain/Checkpoint.ts"
 import { type Address, type HexBytes, toAddress } from "../../domain/Hash.ts"
 import { type ValidatorKey, verifyPossession } from "../../domain/QuorumCertificate.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { designations, type ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
 import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
@@ -80,7 +81,11 @@ const checkKeys = Effect.fnUntraced(
 )
 
 /** The protocol's parameters as the constructors take them. */
-const encodeParameters = (parameters: ProtocolParameters) => ({ ...parameters, designation: designations.indexOf(parameters.designation) })
+const encodeParameters = (parameters: ProtocolParameters) => ({
+  ...parameters,
+  designation: designations.indexOf(parameters.designation),
+  market: rulesOf(parameters)
+})
 
 /** The checkpoint with which a registry begins. */
 export const rootOf = ({ hash, number, stateRoot }: Genesis): Checkpoint => genesisCheckpoint(new BlockRef({ number, hash }), stateRoot)

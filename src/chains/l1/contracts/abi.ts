@@ -7,7 +7,8 @@ export { creditKinds, reserves } from "../../../domain/contracts/Rewards.ts"
 
 export const checkpointRegistryAbi = parseAbi([
   "struct Checkpoint { bytes32 parentId; uint64 number; bytes32 blockHash; bytes32 stateRoot; uint128 totalProverFees; uint128 totalProverGas; }",
-  "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; }",
+  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
+  "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; MarketRules market; }",
   "struct CheckpointRecord { uint64 number; uint40 registeredAt; uint40 continuedAt; uint32 continuedAmong; uint48 depth; uint32 generation; }",
   "constructor(Checkpoint genesis, bytes keys, bytes possessions, address provers_, address stateUpdate_, Parameters parameters)",
   "error CP1_HashNotInField(bytes32 given)",
@@ -90,7 +91,8 @@ export const ultraHonkVerifierAbi = parseAbi([
 ])
 
 export const proverRegistryAbi = parseAbi([
-  "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; }",
+  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
+  "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; MarketRules market; }",
   "constructor(Parameters parameters)",
   "error ST6_AlreadyRegistered(address prover)",
   "error ST6_BondLocked(uint64 unlocksAt)",
@@ -117,10 +119,13 @@ export const proverRegistryAbi = parseAbi([
 
 export const rewardVaultAbi = parseAbi([
   "struct Shares { uint16 leaf; uint16 merge; uint16 submission; uint16 redundancy; uint16 reserve; }",
-  "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; }",
+  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
+  "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; MarketRules market; }",
   "struct Leaf { bytes32 blockHash; address prover; uint96 proverFees; uint64 proverGas; }",
   "constructor(address registry_, Shares split, Parameters parameters)",
   "error FM3_NoHalfLife()",
+  "error RW11_NoFund()",
+  "error RW11_RulesIncomplete()",
   "error RW2_SharesDoNotSum(uint256 sum)",
   "error RW4_NoWindow()",
   "error RW5_FundTooLarge(uint256 amount)",
@@ -135,16 +140,22 @@ export const rewardVaultAbi = parseAbi([
   "event Lapsed(uint256 amount)",
   "event PayoutChanged(address indexed account, address indexed receiver)",
   "event PotShort(uint64 indexed number, uint256 proverFees, uint256 pot)",
+  "event RefundShort(uint64 indexed number, uint256 due, uint256 paid)",
   "event Released(uint8 indexed reserve, uint64 firstNumber, uint64 lastNumber, uint256 amount)",
   "event Reserved(uint8 indexed reserve, uint64 firstNumber, uint64 lastNumber, uint256 amount)",
+  "event RolledOver(uint256 amount)",
+  "event Substituted(uint64 indexed number, address indexed assignee, address indexed prover)",
   "event TurnMissed(uint64 indexed turn, address indexed holder, uint256 lost)",
+  "function assignees() view returns (uint32)",
   "function claim(address account) returns (uint256 amount)",
   "function creditOf(address account) view returns (uint256)",
   "function debtOf(uint64 number) view returns (address prover, uint96 amount)",
   "function endow() payable",
   "function forfeit(uint64 firstTurn, address[] holders)",
   "function fund() payable",
+  "function fundSettlement() payable",
   "function lapse()",
+  "function market() view returns (MarketRules)",
   "function owed() view returns (uint256)",
   "function payDebts(uint256 blocks)",
   "function payOutTo(address account, address receiver)",
@@ -152,11 +163,13 @@ export const rewardVaultAbi = parseAbi([
   "function protocolReserve() view returns (uint256)",
   "function redundancyReserve() view returns (uint256)",
   "function redundancyWindow() view returns (uint40)",
+  "function refund(address submitter, uint64 firstNumber, uint64 blocks)",
   "function registry() view returns (address)",
   "function reputationHalfLife() view returns (uint32)",
   "function reputationOf(address account) view returns (uint256 reputation, uint256 updates)",
   "function reward(Leaf[] leaves, address[] mergers, uint256[] bonuses, uint64 firstNumber, address submitter, uint80 bounty, uint256 submissionCost) returns (uint256[] redundancyShares)",
   "function rewardRedundancy(address holder, uint64 firstNumber, uint256[] earned, uint64 settledAt) returns (uint256 sum)",
+  "function settlementFund() view returns (uint256)",
   "function shares() view returns (Shares)",
   "function totalReputation() view returns (uint256)",
   "function unallocated() view returns (uint256)"
@@ -164,7 +177,8 @@ export const rewardVaultAbi = parseAbi([
 
 export const stateUpdateAbi = parseAbi([
   "struct Checkpoint { bytes32 parentId; uint64 number; bytes32 blockHash; bytes32 stateRoot; uint128 totalProverFees; uint128 totalProverGas; }",
-  "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; }",
+  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
+  "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; MarketRules market; }",
   "struct Leaf { bytes32 blockHash; address prover; uint96 proverFees; uint64 proverGas; }",
   "struct Update { uint8 system; address submitter; uint32 tooFew; bytes32 from; Leaf[] leaves; address[] mergers; Checkpoint[] checkpoints; bytes32[] ancestry; bytes proof; }",
   "struct Transition { bytes32 from; uint64 fromNumber; uint8 system; Leaf[] leaves; uint256[] shares; address holder; uint64 settledAt; }",
@@ -231,6 +245,7 @@ export const stateUpdateAbi = parseAbi([
   "function proofDeadline() view returns (uint64)",
   "function provers() view returns (address)",
   "function redundancyWindow() view returns (uint64)",
+  "function refundsGas() view returns (bool)",
   "function registry() view returns (address)",
   "function revertDueAt() view returns (uint64)",
   "function revertUnproven(Checkpoint fallbackTo, Checkpoint oldest)",
@@ -249,7 +264,8 @@ export const stateUpdateAbi = parseAbi([
 ])
 
 export const feeSignalAbi = parseAbi([
-  "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; }",
+  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
+  "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; MarketRules market; }",
   "constructor(address vault, address provers_, Parameters parameters)",
   "error FM3_AlreadyFlagged(uint256 epoch)",
   "error FM3_CapOutOfRange()",
@@ -262,6 +278,7 @@ export const feeSignalAbi = parseAbi([
   "error FM3_NotRegistered(address prover)",
   "error FM3_QuorumOutOfRange()",
   "error FM3_StepOutOfRange()",
+  "error FM7_BlocksOnTime()",
   "event Flagged(uint40 indexed epoch, address indexed prover, uint256 weight, uint256 gathered, uint256 total)",
   "event MultiplierRaised(uint40 indexed epoch, uint64 multiplier)",
   "function epoch() view returns (uint40)",
@@ -274,6 +291,7 @@ export const feeSignalAbi = parseAbi([
   "function signalCap() view returns (uint16)",
   "function signalDecay() view returns (uint32)",
   "function signalEpoch() view returns (uint32)",
+  "function signalIdle() view returns (uint32)",
   "function signalMax() view returns (uint32)",
   "function signalQuorum() view returns (uint16)",
   "function signalStep() view returns (uint32)"

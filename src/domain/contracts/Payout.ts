@@ -1,0 +1,259 @@
+/**
+ * What the vault pays for an update and for a redundant proof (RW-1 to RW-4, RW-6, RW-10 to RW-13). Amounts are in wei.
+ */
+import { BlockNumber, Wei } from "../Amount.ts"
+import type { Address } from "../Hash.ts"
+import type { Leaf } from "../Proof.ts"
+import { assigneeOf } from "./Assignment.ts"
+import type { Emission, Outcome } from "./Emission.ts"
+import { refundDue, rulesOf, topUpDue } from "./MarketRules.ts"
+import type { ProtocolParameters } from "./ProtocolParameters.ts"
+import { addWork, type TotalReputation, work } from "./Reputation.ts"
+import { type CreditKind, type Reserve, splitPot, submissionCover } from "./Rewards.ts"
+import { type Account, type Debts, lapse, newAccount, type Vault } from "./Vault.ts"
+
+const least = (a: bigint, b: bigint): bigint => a < b ? a : b
+
+/** Credits and reputations that change within one call, and what is said of them. */
+class Posting {
+  readonly accounts: Map<Address, Account>
+  readonly effects: Array<Emission>
+  totalReputation: TotalReputation
+  readonly #halfLife: bigint
+  readonly #now: bigint
+
+  constructor({ effects, state }: Outcome<Vault>, { reputationHalfLife }: ProtocolParameters, now: bigint) {
+    this.accounts = new Map(state.accounts)
+    this.totalReputation = state.totalReputation
+    this.effects = [...effects]
+    this.#halfLife = BigInt(reputationHalfLife)
+    this.#now = now
+  }
+
+  /** An amount of zero changes no credit and emits no event. */
+  credit(number: BlockNumber, account: Address, kind: CreditKind, amount: bigint): void {
+    if (amount === 0n) return
+    const known = this.accounts.get(account) ?? newAccount
+    this.accounts.set(account, { ...known, credit: known.credit + amount })
+    this.effects.push({ _tag: "Credited", number, account, kind, amount })
+  }
+
+  work(account: Address, gas: bigint): void {
+    if (gas === 0n) return
+    const known = this.accounts.get(account) ?? newAccount
+    this.accounts.set(account, { ...known, reputation: work(known.reputation, gas, this.#now, this.#halfLife) })
+    this.totalReputation = addWork(this.totalReputation, gas, this.#now, this.#halfLife)
+  }
+
+  move(_tag: "Reserved" | "Released", reserve: Reserve, firstNumber: BlockNumber, lastNumber: BlockNumber, amount: bigint): void {
+    if (amount !== 0n) this.effects.push({ _tag, reserve, firstNumber, lastNumber, amount })
+  }
+}
+
+/** The payments for the new blocks of an update. */
+export interface Payment {
+  /** The blocks, oldest first. */
+  readonly leaves: ReadonlyArray<Pick<Leaf, "prover" | "proverFees" | "proverGas">>
+  readonly firstNumber: BlockNumber
+  /** One entry for each merge; none where the proof system merges nothing. */
+  readonly mergers: ReadonlyArray<Address>
+  /** What the protocol reserve adds to each block's pot, as far as it can (RW-6). */
+  readonly bonuses: ReadonlyArray<bigint>
+  /** The account that earns the submission share; none in another prover's turn (ST-6). */
+  readonly submitter: Address | undefined
+  /** What the protocol reserve pays the submitter on top, as far as it can (ST-6). */
+  readonly bounty: bigint
+  /** L1's base fee in the block of the update (RW-10). */
+  readonly baseFee: bigint
+  /** The registered provers in the order of turns. Only assigned blocks depend on it (RW-13). */
+  readonly order?: ReadonlyArray<Address>
+}
+
+/** The new blocks of an update, and the account that it was proven for. */
+export interface Refund {
+  readonly submitter: Address
+  readonly firstNumber: BlockNumber
+  readonly blocks: number
+  readonly baseFee: bigint
+}
+
+/** Credits an update's gas from the settlement fund, as far as it suffices (RW-11). */
+export const refund = (vault: Vault, parameters: ProtocolParameters, update: Refund): Outcome<Vault> => {
+  const { baseFee, blocks, firstNumber, submitter } = update
+  const due = refundDue(rulesOf(parameters), blocks, baseFee)
+  if (due === 0n) return { state: vault, effects: [] }
+  const paid = least(due, vault.settlementFund)
+  const number = BlockNumber.make(firstNumber + blocks - 1)
+  const effects: ReadonlyArray<Emission> = paid < due ? [{ _tag: "RefundShort", number, due, paid }] : []
+  const posting = new Posting({ state: vault, effects }, parameters, 0n)
+  posting.move("Released", "settlement", firstNumber, number, paid)
+  posting.credit(number, submitter, "refund", paid)
+  return {
+    state: { ...vault, accounts: posting.accounts, settlementFund: vault.settlementFund - paid },
+    effects: posting.effects
+  }
+}
+
+/** The pots of one update, while they are split block by block. */
+class Pots {
+  /** What the pots took from the unallocated money, the settlement fund and the protocol reserve. */
+  fees = 0n
+  topUps = 0n
+  bonuses = 0n
+  /** Their shares that are not credited yet. */
+  merge = 0n
+  submission = 0n
+  redundancy = 0n
+  reserve = 0n
+  debts: Debts
+  readonly #vault: Vault
+  readonly #parameters: ProtocolParameters
+  readonly #payment: Payment
+  readonly #posting: Posting
+
+  constructor(vault: Vault, parameters: ProtocolParameters, payment: Payment, posting: Posting) {
+    this.debts = vault.debts
+    this.#vault = vault
+    this.#parameters = parameters
+    this.#payment = payment
+    this.#posting = posting
+  }
+
+  /** Credits the prover of the update's block with an index, and returns the block's redundancy share. */
+  split(index: number): bigint {
+    const { baseFee, bonuses, firstNumber, leaves, mergers, submitter } = this.#payment
+    const { shares, submissionGas } = this.#parameters
+    const [leaf, number] = [leaves[index]!, BlockNumber.make(firstNumber + index)]
+    const fees = this.#feesOf(leaf, number)
+    const bonus = least(bonuses[index]!, this.#vault.protocolReserve - this.bonuses)
+    const cover = submitter === undefined ? 0n : submissionCover(submissionGas, baseFee, fees + bonus)
+    const parts = splitPot(Wei.make(fees), shares, mergers.length > 0, Wei.make(bonus), cover)
+    this.bonuses += bonus
+    this.merge += parts.merge
+    this.redundancy += parts.redundancy
+    this.reserve += parts.reserve
+    if (submitter === undefined) this.reserve += parts.submission
+    else this.submission += parts.submission
+    this.#posting.work(leaf.prover, leaf.proverGas)
+    this.#posting.credit(number, leaf.prover, "leaf", parts.leaf)
+    this.#posting.credit(number, leaf.prover, "bonus", parts.bonus)
+    return parts.redundancy
+  }
+
+  /** A block's pot without its bonus. A substitute gets none of it, and is owed nothing (RW-13). */
+  #feesOf({ prover, proverFees }: Payment["leaves"][number], number: BlockNumber): bigint {
+    const { assignees: among, settlementFund, unallocated } = this.#vault
+    const fees = least(proverFees, unallocated - this.fees)
+    this.fees += fees
+    const assignee = assigneeOf({ order: this.#payment.order ?? [], among }, number)
+    if (assignee !== undefined && assignee !== prover) {
+      this.#posting.effects.push({ _tag: "Substituted", number, assignee, prover })
+      this.reserve += fees
+      return 0n
+    }
+    if (fees < proverFees) {
+      this.#posting.effects.push({ _tag: "PotShort", number, proverFees, pot: fees })
+      this.#owe(number, prover, proverFees - fees)
+    }
+    const topUp = least(topUpDue(rulesOf(this.#parameters), proverFees), settlementFund - this.topUps)
+    this.topUps += topUp
+    return fees + topUp
+  }
+
+  #owe(number: BlockNumber, prover: Address, amount: bigint): void {
+    const { debts } = this
+    this.debts = {
+      ...debts,
+      of: new Map(debts.of).set(number, { prover, amount }),
+      owed: debts.owed + amount,
+      oldest: debts.owed === 0n ? number : debts.oldest
+    }
+  }
+}
+
+/** Splits the pots of newly proven blocks. `shares` is what proving each block again earns (RW-4, RW-12). */
+export const reward = (
+  before: Vault,
+  parameters: ProtocolParameters,
+  payment: Payment,
+  now: bigint
+): Outcome<Vault> & { readonly shares: ReadonlyArray<bigint> } => {
+  const { bounty, firstNumber, leaves, mergers, order = [], submitter } = payment
+  const { assignedBlocks, updateBlocks } = rulesOf(parameters)
+  const lapsed = lapse(before, parameters, now)
+  const vault = lapsed.state
+  const posting = new Posting(lapsed, parameters, now)
+  const lastNumber = BlockNumber.make(firstNumber + leaves.length - 1)
+  const pots = new Pots(vault, parameters, payment, posting)
+  const shares = leaves.map((_, index) => pots.split(index))
+
+  const each = mergers.length === 0 ? 0n : pots.merge / BigInt(mergers.length)
+  for (const merger of mergers) posting.credit(lastNumber, merger, "merge", each)
+  const reserve = pots.reserve + pots.merge - each * BigInt(mergers.length)
+  posting.move("Released", "settlement", firstNumber, lastNumber, pots.topUps)
+  if (submitter !== undefined) posting.credit(lastNumber, submitter, "submission", pots.submission)
+  posting.move("Released", "protocol", firstNumber, lastNumber, pots.bonuses)
+  posting.move("Reserved", "redundancy", firstNumber, lastNumber, pots.redundancy)
+  posting.move("Reserved", "protocol", firstNumber, lastNumber, reserve)
+  let protocolReserve = vault.protocolReserve - pots.bonuses + reserve
+  if (submitter !== undefined) {
+    const paid = least(bounty, protocolReserve)
+    protocolReserve -= paid
+    posting.move("Released", "protocol", lastNumber, lastNumber, paid)
+    posting.credit(lastNumber, submitter, "bounty", paid)
+  }
+  const rolledEach = vault.rolled / BigInt(Math.max(leaves.length, updateBlocks))
+  const rolledIn = rolledEach * BigInt(leaves.length)
+  return {
+    state: {
+      ...vault,
+      accounts: posting.accounts,
+      totalReputation: posting.totalReputation,
+      unallocated: vault.unallocated - pots.fees,
+      debts: pots.debts,
+      protocolReserve,
+      young: vault.young + pots.redundancy + rolledIn,
+      rolled: vault.rolled - rolledIn,
+      settlementFund: vault.settlementFund - pots.topUps,
+      assignees: assignedBlocks ? order.length : 0
+    },
+    effects: posting.effects,
+    shares: shares.map((share) => share + rolledEach)
+  }
+}
+
+/** The reward of a redundant proof (RW-4). */
+export interface RedundancyPayment {
+  readonly holder: Address
+  readonly firstNumber: BlockNumber
+  /** The redundancy share of each block of the transition that it earns, 0 of the others. */
+  readonly earned: ReadonlyArray<bigint>
+  /** L1 time of the update. */
+  readonly settledAt: bigint
+}
+
+/** Pays the holder of a redundancy turn out of the shares that its update set aside (RW-4). */
+export const rewardRedundancy = (
+  before: Vault,
+  parameters: ProtocolParameters,
+  { earned, firstNumber, holder, settledAt }: RedundancyPayment,
+  now: bigint
+): Outcome<Vault> => {
+  const lapsed = lapse(before, parameters, now)
+  const vault = lapsed.state
+  const posting = new Posting(lapsed, parameters, now)
+  const sum = earned.reduce((total, each) => total + each, 0n)
+  earned.forEach((share, i) => posting.credit(BlockNumber.make(firstNumber + i), holder, "redundancy", share))
+  posting.move("Released", "redundancy", firstNumber, BlockNumber.make(firstNumber + earned.length - 1), sum)
+  const isYoung = settledAt / BigInt(parameters.redundancyWindow) === vault.window
+  return {
+    state: {
+      ...vault,
+      accounts: posting.accounts,
+      totalReputation: posting.totalReputation,
+      young: isYoung ? vault.young - sum : vault.young,
+      old: isYoung ? vault.old : vault.old - sum
+    },
+    effects: posting.effects
+  }
+}

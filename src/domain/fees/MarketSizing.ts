@@ -1,0 +1,108 @@
+/**
+ * Derives a rollup's update size, its market rules and its provers' limits from the highest base fee that it must
+ * survive. Times are in milliseconds, amounts in wei. `docs/mechanism.md` has the reasons.
+ *
+ * Deployed contracts are compared with these results. So a change needs a new edition in `rollup/Defaults.ts`.
+ */
+import { type MarketRules, refundDue } from "../contracts/MarketRules.ts"
+import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
+import { day } from "../outbox/Budget.ts"
+import { usualMaxPriorityFeePerGas } from "../outbox/GasPolicy.ts"
+import { gasLimit } from "../outbox/TransactionSize.ts"
+import type { CallGas } from "./CallGas.ts"
+
+const minute = 60_000
+
+export interface UpdateSize {
+  readonly blocksPerUpdate: number
+  readonly maxBlocks: number
+}
+
+/** A rollup's pace and prices. */
+export interface SizingTerms {
+  readonly parameters: Pick<ProtocolParameters, "idleFallback" | "targetLag" | "turnLength">
+  readonly blockTime: number
+  readonly checkpointInterval: number
+  /** The prover fees of a block at the target and the floor. */
+  readonly usualPot: bigint
+  readonly highestBaseFee: bigint
+}
+
+/** About the gas of an update without its blocks, for any proof system that merges. */
+const fixedGas = 1_000_000n
+
+/** The time that one node needs for an update: the proof for L1, and the confirmations. */
+const updateTime = 2 * minute
+
+/** The size of updates with which one turn settles all blocks that have come since the last one (ST-6). */
+export const blocksToCatchUp = ({ blockTime, parameters }: Pick<SizingTerms, "blockTime" | "parameters">): number => {
+  const blocks = 1_000 * (parameters.idleFallback + parameters.turnLength) / blockTime
+  return Math.ceil(blocks / Math.max(Math.floor(1_000 * parameters.turnLength / updateTime), 1))
+}
+
+/** Updates grow until their fixed gas costs a block a quarter of its pot, or they take half of the target lag. */
+export const updateSizeFor = (terms: SizingTerms): UpdateSize => {
+  const { blockTime, checkpointInterval, highestBaseFee, parameters, usualPot } = terms
+  const costsTooMuch = (blocks: number): boolean => 4n * fixedGas * highestBaseFee > usualPot * BigInt(blocks)
+  const isTimely = (blocks: number): boolean => 2 * blocks * blockTime <= 1_000 * parameters.targetLag
+  let blocks = checkpointInterval
+  while (costsTooMuch(blocks) && isTimely(2 * blocks)) blocks *= 2
+  return { blocksPerUpdate: blocks, maxBlocks: blocks * Math.max(Math.ceil(blocksToCatchUp(terms) / blocks), 2) }
+}
+
+/** A size within the most blocks that a proof system takes. It still ends at checkpoints, if it can. */
+export const sizeWithin = (size: UpdateSize, most: number, checkpointInterval: number): UpdateSize => {
+  const whole = most < checkpointInterval ? most : most - most % checkpointInterval
+  const blocksPerUpdate = size.blocksPerUpdate <= most ? size.blocksPerUpdate : whole
+  return { blocksPerUpdate, maxBlocks: size.maxBlocks <= most ? size.maxBlocks : most - most % blocksPerUpdate }
+}
+
+/** How long a node waits for a full update before it sends a smaller one, of which the fund refunds only a part. */
+export const patienceFor = (updateBlocks: number, blockTime: number): number => Math.max(Math.ceil(updateBlocks * blockTime * 5 / 4 / minute), 2) * minute
+
+/** The rules that pay for updates of so many blocks. */
+export const rulesFor = (terms: SizingTerms, gas: Pick<CallGas, "block" | "update">, blocks: number): MarketRules => ({
+  refundMaxBaseFee: terms.highestBaseFee,
+  // An eighth on top pays for tips and claims. It is per block, so that it does not depend on the update's size.
+  refundBlockGas: Number(gas.block + (gas.block + gas.update / BigInt(blocks)) / 8n),
+  refundUpdateGas: Number(gas.update),
+  updateBlocks: blocks,
+  // An empty Ethereum block takes a fifth of the proving time of a block at the target.
+  minPot: terms.usualPot / 4n,
+  rollover: true,
+  assignedBlocks: false,
+  signalIdle: Math.max(patienceFor(blocks, terms.blockTime) + 2 * minute, 10 * minute) / 1_000
+})
+
+/** What the fund pays for a full update of empty blocks at a base fee. */
+export const fullUpdateCost = (rules: MarketRules, baseFee: bigint): bigint =>
+  refundDue(rules, rules.updateBlocks, baseFee) + rules.minPot * BigInt(rules.updateBlocks)
+
+/** What the fund holds beyond the cost of the blocks that wait. It pays if the base fee rises before their update. */
+export const advanceFor = (rules: MarketRules): bigint => 2n * fullUpdateCost(rules, rules.refundMaxBaseFee)
+
+/** The limits of a node that keeps settling up to the highest base fee. */
+export interface OperatorLimits {
+  readonly maxFeePerGas: bigint
+  /** For the gas that earnings have not offset yet. */
+  readonly dailyBudget: bigint
+  /** For all gas of a day. */
+  readonly grossDailyBudget: bigint
+}
+
+/** The updates that a node sends before the earnings of the first one are final. */
+const updatesInFlight = 4n
+
+export const limitsFor = (
+  highestBaseFee: bigint,
+  gas: Pick<CallGas, "block" | "update">,
+  { blocksPerUpdate, maxBlocks }: UpdateSize,
+  blockTime: number
+): OperatorLimits => {
+  const tip = usualMaxPriorityFeePerGas / 2n
+  const maxFeePerGas = highestBaseFee + (highestBaseFee / 8n > tip ? highestBaseFee / 8n : tip)
+  const gasOf = (blocks: number): bigint => gas.update + gas.block * BigInt(blocks)
+  const dailyBudget = updatesInFlight * gasLimit(gasOf(maxBlocks)) * maxFeePerGas
+  const updates = BigInt(Math.ceil(day / (blocksPerUpdate * blockTime)))
+  return { maxFeePerGas, dailyBudget, grossDailyBudget: dailyBudget + updates * gasOf(blocksPerUpdate) * maxFeePerGas }
+}

@@ -1,0 +1,111 @@
+/**
+ * The section `market` of `rollup.json`, and the parameters that follow from it.
+ */
+import { Duration, Schema } from "effect"
+import { ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
+import { RewardShares } from "../domain/contracts/Rewards.ts"
+import { defaulting } from "../domain/Defaulting.ts"
+import { AmountWithUnit } from "../domain/Ether.ts"
+import { type CallGas, callGasOf } from "../domain/fees/CallGas.ts"
+import { rulesFor, sizeWithin, type SizingTerms, type UpdateSize, updateSizeFor } from "../domain/fees/MarketSizing.ts"
+import { FiniteDuration } from "../domain/FiniteDuration.ts"
+import type { ProofSystemId } from "../domain/Proof.ts"
+import { valueAt } from "../platform/config/ConfigurationFields.ts"
+
+const gwei = 10n ** 9n
+const Gas = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 30_000_000 }))
+const Amount = AmountWithUnit.check(Schema.makeFilter((wei: bigint) => wei < 1n << 79n || "less than 600,000 ETH"))
+
+export const MarketSection = Schema.Struct({
+  /** The rollup stays live up to this base fee, and its settlement fund refunds no higher one. */
+  highestBaseFee: AmountWithUnit.check(
+    Schema.makeFilter((wei: bigint) => (wei >= gwei / 1_000n && wei <= 10_000n * gwei) || `a base fee from 0.001 to 10,000 gwei, such as "100 gwei"`)
+  ),
+  /** The gas of an update without its blocks, and of each block. Default: measured, for the built-in proof systems. */
+  gas: Schema.optionalKey(Schema.Struct({ update: Gas, block: Gas })),
+  /** What the settlement fund holds beyond the cost of the blocks that wait. Default: two updates at the highest fee. */
+  advance: Schema.optionalKey(Amount),
+  /** The least pot of a block. Default: a quarter of the pot at the target and the floor. */
+  minPot: Schema.optionalKey(Amount),
+  rollover: defaulting(Schema.Boolean, true),
+  assignedBlocks: defaulting(Schema.Boolean, false),
+  /** Idle time from which flags count. Default: a little more than the provers' patience. */
+  signalIdle: Schema.optionalKey(FiniteDuration.check(
+    Schema.makeFilter((time: Duration.Duration) => Duration.toDays(time) <= 1 || "at most a day")
+  ))
+})
+export type MarketSection = typeof MarketSection.Type
+
+/** The fields of `rollup.json` that the market depends on, or changes. */
+export interface MarketFields {
+  readonly market?: MarketSection
+  readonly parameters: ProtocolParameters
+  readonly price: { readonly floor: bigint }
+  readonly blockGas: number
+  readonly blockTime: Duration.Duration
+  readonly checkpointInterval: number
+  readonly settling: UpdateSize
+}
+
+const sizingOf = (file: MarketFields, { highestBaseFee }: MarketSection): SizingTerms => ({
+  parameters: file.parameters,
+  blockTime: Duration.toMillis(file.blockTime),
+  checkpointInterval: file.checkpointInterval,
+  usualPot: file.price.floor * BigInt(Math.floor(file.blockGas / 2)),
+  highestBaseFee
+})
+
+/** Any prover can take the shares of merges and submission. So they are small where leaves are assigned. */
+const assignedShares = new RewardShares({ leaf: 8_200, merge: 150, submission: 150, redundancy: 1_000, reserve: 500 })
+
+const usualParameters = ({ assignedBlocks, signalIdle }: MarketSection): Partial<ProtocolParameters> => ({
+  // The fund refunds the gas, so the pots do not.
+  submissionGas: 0,
+  // Each raise costs users a wait. So raises follow each other quickly, and last long.
+  ...signalIdle !== undefined && Duration.isZero(signalIdle) ? {} : { signalEpoch: 600, signalDecay: 990_000 },
+  ...assignedBlocks ? { shares: assignedShares } : {}
+})
+
+/** Puts the market's defaults into the fields that a file's JSON does not name. They depend on no proof system. */
+export const withMarketDefaults = <File extends MarketFields>(file: File, json: unknown): File => {
+  const { market, parameters, settling } = file
+  if (market === undefined) return file
+  const isOpen = (path: string): boolean => valueAt(json, path) === undefined
+  const usual = Object.entries(usualParameters(market)).filter(([name]) => isOpen(`parameters.${name}`))
+  const fallsInTime = ([name]: [string, unknown]): boolean => name !== "signalDecay" || isOpen("parameters.signalMax")
+  return {
+    ...file,
+    parameters: new ProtocolParameters({ ...parameters, ...Object.fromEntries(usual.filter(fallsInTime)) }),
+    settling: isOpen("settling") ? updateSizeFor(sizingOf(file, market)) : settling
+  }
+}
+
+/** The proof system that provers prefer. */
+export interface PreferredSystem {
+  readonly id: ProofSystemId
+  /** The most blocks in an update. */
+  readonly maxBlocks: number
+}
+
+/** The gas of the rollup's updates: as its team states it, or else as measured. */
+export const updateGasOf = ({ market }: Pick<MarketFields, "market">, system: ProofSystemId): CallGas => {
+  if (market?.gas === undefined) return callGasOf(system)
+  const [update, block] = [BigInt(market.gas.update), BigInt(market.gas.block)]
+  return { update, block, redundant: update, ancestry: 0n }
+}
+
+/** Completes the parameters with the market's rules, for the updates of a proof system. */
+export const withMarketRules = <File extends MarketFields>(file: File, system: PreferredSystem): File => {
+  const { checkpointInterval, market, parameters } = file
+  if (market === undefined) return file
+  const { assignedBlocks, minPot, rollover, signalIdle } = market
+  const settling = sizeWithin(file.settling, system.maxBlocks, checkpointInterval)
+  const rules = {
+    ...rulesFor(sizingOf(file, market), updateGasOf(file, system.id), settling.blocksPerUpdate),
+    rollover,
+    assignedBlocks,
+    ...minPot === undefined ? {} : { minPot },
+    ...signalIdle === undefined ? {} : { signalIdle: Math.ceil(Duration.toSeconds(signalIdle)) }
+  }
+  return { ...file, settling, parameters: new ProtocolParameters({ ...parameters, market: rules }) }
+}
