@@ -224,7 +224,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The next transaction could cost more than is left of the operator's budget for 24 hours."
-          description: "If the costs are fair, raise settling.dailyBudget. Else look up on L1 what the transactions were paid."
+          description: "If the costs are fair, raise settling.dailyBudget, or settling.grossDailyBudget if the alarm names it. Else look up on L1 what the transactions were paid. Earnings offset gas only with two providers in l1.url."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumGasTooDear
         expr: "lignum_condition{code=\"GasTooDear\"} == 1"
@@ -232,7 +232,7 @@ groups:
           severity: blocking
         annotations:
           summary: "Gas has cost more than the operator's limit for 20 minutes. L1 reverts blocks that are not settled in time."
-          description: "Wait until gas is cheaper, or raise settling.maxFeePerGas or settling.maxPriorityFeePerGas. Blocks that are not settled in time are reverted."
+          description: "Wait until gas is cheaper, or raise settling.maxFeePerGas, settling.maxPriorityFeePerGas or settling.maxLoss, whichever the alarm names. Blocks that are not settled in time are reverted."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRepeatedReverts
         expr: "lignum_condition{code=\"RepeatedReverts\"} == 1"

@@ -9,6 +9,8 @@ import { livenessTermsOf, marketOf } from "../../src/laboratory/market/Market.ts
 import { builtInSystems } from "../../src/laboratory/market/Study.ts"
 import { dollars, hour, outcomeOf, settingOf } from "./markets.ts"
 
+const anyLoss = { maxLoss: String(10n ** 18n) }
+
 describe("the pure engine", () => {
   it("gives the same result for the same seed, and another for another", async () => {
     const run = (seed) => outcomeOf(settingOf(0.1, { duration: "1 hour", seed, demand: { spread: 0.5 } }))
@@ -18,16 +20,17 @@ describe("the pure engine", () => {
 
   it.each(Object.values(builtInSystems))("conserves money with $id", async (system) => {
     const { provers: [{ earned }], reserve, settledBlocks } = await outcomeOf(
-      settingOf(10, { duration: "20 minutes" }, { reserve: "0 wei" }, system)
+      settingOf(10, { duration: "20 minutes", provers: [{ count: 3, settling: anyLoss }] }, { reserve: "0 wei" }, system)
     )
     const pots = BigInt(settledBlocks) * 225n * 10n ** 12n
     // At this base fee, half of each pot is for gas. A tenth of the rest still waits for redundant proofs.
     expect(Number(3n * earned + reserve + pots / 20n) / Number(pots)).toBeCloseTo(1, 9)
   })
 
-  it("stops at block 248 at 10 gwei, as whole nodes that see pending updates do", async () => {
-    const outcome = await outcomeOf(settingOf(10, { duration: "110 minutes", l1: { seesPending: true } }))
-    expect([outcome.settledBlocks, outcome.updates, outcome.lostRaces]).toEqual([248, 21, 0])
+  it("stops at 10 gwei once not even a smaller update fits into the gross budget", async () => {
+    const provers = [{ count: 3, settling: { ...anyLoss, grossDailyBudget: String(10n ** 17n) } }]
+    const outcome = await outcomeOf(settingOf(10, { duration: "110 minutes", l1: { seesPending: true }, provers }))
+    expect([outcome.settledBlocks, outcome.updates, outcome.lostRaces]).toEqual([264, 22, 0])
   })
 
   it("CP-4: finds when a revert is possible", async () => {
@@ -101,7 +104,7 @@ describe("the computed limits", () => {
       },
       { blockTime: "2 minutes", price: { floor } }
     )
-  const budget = { dailyBudget: String(10n ** 16n) }
+  const budget = { dailyBudget: String(10n ** 16n), grossDailyBudget: String(10n ** 16n) }
 
   it.each([
     ["one prover", 1, budget, "0.01 gwei", "dailyBudget"],

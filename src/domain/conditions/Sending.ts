@@ -13,14 +13,18 @@ export const sendingConditions = {
     meaning: "The next transaction could cost more than is left of the operator's budget for 24 hours.",
     facts: alarmingHolds.BudgetSpent,
     message: (facts) => explainHold({ _tag: "BudgetSpent", ...facts }),
-    cure: () => "If the costs are fair, raise settling.dailyBudget. Else look up on L1 what the transactions were paid."
+    cure: () =>
+      "If the costs are fair, raise settling.dailyBudget, or settling.grossDailyBudget if the alarm names it. " +
+      "Else look up on L1 what the transactions were paid. Earnings offset gas only with two providers in l1.url."
   }),
   GasTooDear: kind({
     severity: "blocking",
     meaning: "Gas has cost more than the operator's limit for 20 minutes. L1 reverts blocks that are not settled in time.",
     facts: alarmingHolds.GasTooDear,
     message: (facts) => explainHold({ _tag: "GasTooDear", ...facts }),
-    cure: () => "Wait until gas is cheaper, or raise settling.maxFeePerGas or settling.maxPriorityFeePerGas. Blocks that are not settled in time are reverted."
+    cure: () =>
+      "Wait until gas is cheaper, or raise settling.maxFeePerGas, settling.maxPriorityFeePerGas or settling.maxLoss, " +
+      "whichever the alarm names. Blocks that are not settled in time are reverted."
   }),
   RepeatedReverts: kind({
     severity: "warning",

@@ -10,13 +10,33 @@ const amount = Schema.BigIntFromString
 /** Milliseconds since 1970. */
 const moment = Schema.Finite
 
+/** Why earnings offset no gas, or too little of it. */
+export const Unconfirmed = Schema.Literals(["OneProvider", "NoAnswer", "Disagreement"])
+export type Unconfirmed = typeof Unconfirmed.Type
+
+const whyUnconfirmed: Readonly<Record<Unconfirmed, string>> = {
+  OneProvider: "earnings offset nothing, because two L1 providers must confirm them and l1.url has one",
+  NoAnswer: "some earnings offset nothing, because fewer than two L1 providers show the finalized blocks' credits",
+  Disagreement: "some earnings offset nothing, because the L1 providers state different credits"
+}
+
 /** Those holds that the operator must know of, if they last. Amounts are in wei. */
 export const alarmingHolds = {
   /**
    * The next transaction could cost more than is left of the operator's budget for 24 hours. `resumesAt` is `null` where it costs more
    * than the whole budget.
    */
-  BudgetSpent: { budget: amount, spent: amount, needed: amount, resumesAt: Schema.NullOr(moment) },
+  BudgetSpent: {
+    budget: amount,
+    spent: amount,
+    needed: amount,
+    resumesAt: Schema.NullOr(moment),
+    /** The part of `spent` that confirmed earnings offset. */
+    offset: Schema.optionalKey(amount),
+    /** Whether `budget` is the limit for all gas, which nothing offsets. */
+    isGross: Schema.optionalKey(Schema.Boolean),
+    unconfirmed: Schema.optionalKey(Unconfirmed)
+  },
   /** The account cannot pay for the gas. */
   AccountEmpty: { balance: amount, needed: amount },
   /** L1 reverted several transactions of a kind in a row. */
@@ -51,11 +71,21 @@ export type Hold = typeof Hold.Type
 
 const at = (milliseconds: number): string => `${new Date(milliseconds).toISOString().slice(0, 16).replace("T", " ")} UTC`
 
+const explainBudget = (hold: Extract<Hold, { readonly _tag: "BudgetSpent" }>): string => {
+  const { budget, isGross, needed, offset = 0n, resumesAt, spent, unconfirmed } = hold
+  const kind = isGross ? " (grossDailyBudget)" : offset > 0n ? ` beyond earnings of ${ether(offset)}` : ""
+  return [
+    `${ether(spent - offset)} of the ${ether(budget)} for 24 hours are spent${kind}, ` +
+    `and the next transaction may cost ${ether(needed)}`,
+    resumesAt === null ? "that never fits into the budget" : `the node continues at ${at(resumesAt)}`,
+    ...(unconfirmed === undefined ? [] : [whyUnconfirmed[unconfirmed]])
+  ].join("; ")
+}
+
 export const explainHold = (hold: Hold): string => {
   switch (hold._tag) {
     case "BudgetSpent":
-      return `${ether(hold.spent)} of the ${ether(hold.budget)} for 24 hours are spent, and the next transaction may cost ${ether(hold.needed)}; ` +
-        (hold.resumesAt === null ? "that never fits into the budget" : `the node continues at ${at(hold.resumesAt)}`)
+      return explainBudget(hold)
     case "RepeatedReverts":
       return `L1 reverted ${hold.reverts} transactions in a row that were to ${deeds[hold.kind]}; the node tries again at ${at(hold.resumesAt)}`
     case "ForeignTransaction":

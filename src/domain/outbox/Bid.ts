@@ -5,7 +5,7 @@
  */
 import { Result } from "effect"
 import type { Hold } from "./Activity.ts"
-import { type Cost, overBudget } from "./Budget.ts"
+import type { Cost } from "./Budget.ts"
 import {
   type Fees,
   type GasMarket,
@@ -18,6 +18,7 @@ import {
   usualMinPriorityFeePerGas,
   withTipLimit
 } from "./GasPolicy.ts"
+import { type Earnings, overBudgets } from "./NetBudget.ts"
 import { emptyGas, gasLimit } from "./TransactionSize.ts"
 
 /** An operator's limits. Fees are in wei per gas. */
@@ -28,8 +29,10 @@ export interface SenderLimits {
   readonly maxPriorityFeePerGas: bigint
   /** The lowest tip. Default: {@link usualMinPriorityFeePerGas}. */
   readonly minPriorityFeePerGas?: bigint | undefined
-  /** The most wei that L1 may take for gas in 24 hours. Default: no limit. */
+  /** The most wei that L1 may take for gas in 24 hours, beyond confirmed earnings. Default: no limit. */
   readonly dailyBudget?: bigint | undefined
+  /** The same for all gas, whatever was earned. Default: five times `dailyBudget`. */
+  readonly grossDailyBudget?: bigint | undefined
 }
 
 /** What gas costs, and what the account has left for it. */
@@ -40,6 +43,8 @@ export interface Funds {
   readonly balance: bigint
   /** Those of the last day at least. */
   readonly spendings: ReadonlyArray<Cost>
+  /** Default: nothing offsets the spendings. */
+  readonly earnings?: Earnings | undefined
 }
 
 /** A transaction that is not signed yet. */
@@ -87,9 +92,11 @@ const feesFor = (
   return Result.mapError(fees, tooExpensive)
 }
 
-const withinBudget = ({ dailyBudget }: SenderLimits, funds: Funds, bid: Bid): Result.Result<Bid, NoBid> => {
+const withinBudget = (limits: SenderLimits, funds: Funds, bid: Bid): Result.Result<Bid, NoBid> => {
+  const { dailyBudget, grossDailyBudget } = limits
   if (dailyBudget === undefined) return Result.succeed(bid)
-  const hold = overBudget(dailyBudget, funds.spendings, worstCostOf(bid), funds.now)
+  const { earnings, now, spendings } = funds
+  const hold = overBudgets({ dailyBudget, grossDailyBudget }, spendings, earnings, worstCostOf(bid), now)
   return hold === undefined ? Result.succeed(bid) : Result.fail(hold)
 }
 

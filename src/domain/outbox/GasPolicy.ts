@@ -25,7 +25,12 @@ export interface GasPolicy {
   readonly maxFeePerGas: bigint
   /** Whether an update must earn this node what its gas costs, until patience runs out. */
   readonly profitableOnly: boolean
+  /** The most wei that any update may lose. Default: {@link usualMaxLoss} with `profitableOnly`, else no limit. */
+  readonly maxLoss?: bigint | undefined
 }
+
+/** What an update may lose if its operator has chosen no limit. */
+export const usualMaxLoss = 10n ** 16n
 
 /** The stop-loss of an operator that has chosen none. */
 export const usualMaxFeePerGas = 100n * 10n ** 9n
@@ -42,8 +47,8 @@ const amount = Schema.BigIntFromString
 export const PriceBound = Schema.TaggedUnion({
   /** The operator's `maxFeePerGas`. */
   StopLoss: { price: amount },
-  /** An update must earn its gas until patience runs out. */
-  Earnings: { price: amount, gas: amount, earned: amount },
+  /** An update must earn its gas until patience runs out. After that, it may lose `maxLoss`. */
+  Earnings: { price: amount, gas: amount, earned: amount, maxLoss: Schema.optionalKey(amount) },
   /** The transaction is never worth more than so much. */
   Worth: { price: amount, gas: amount, worth: amount },
   /** The operator's `maxPriorityFeePerGas`, which bounds the part that goes to block builders. */
@@ -56,7 +61,10 @@ const explainBound = (bound: PriceBound, price: bigint): string => {
     case "StopLoss":
       return `the operator's stop-loss of ${gwei(bound.price)} (maxFeePerGas)`
     case "Earnings":
-      return `${gwei(bound.price)}: it costs ${shortAmount(price * bound.gas)}, earns ${shortAmount(bound.earned)}, and is sent anyway once patience runs out`
+      return `${gwei(bound.price)}: it costs ${shortAmount(price * bound.gas)}, earns ${shortAmount(bound.earned)}, and ` +
+        (bound.maxLoss === undefined
+          ? "may make a loss only once patience runs out"
+          : `may lose at most ${shortAmount(bound.maxLoss)} (raise settling.maxLoss to send it)`)
     case "Worth":
       return `${gwei(bound.price)}: it costs ${shortAmount(price * bound.gas)}, and is worth ${shortAmount(bound.worth)}`
     case "Tip":
@@ -81,9 +89,17 @@ export const explainPrice = ({ bound, price }: TooDear): string => `${gwei(price
  * @param overdue whether it has waited so long that it need not pay any more
  */
 export const priceLimit = (policy: GasPolicy, earned: bigint, gas: bigint, overdue: boolean): PriceBound => {
-  const price = earned / gas
-  return policy.profitableOnly && !overdue && price < policy.maxFeePerGas ? { _tag: "Earnings", price, gas, earned } : stopLoss(policy.maxFeePerGas)
+  const { maxFeePerGas, profitableOnly, maxLoss = profitableOnly ? usualMaxLoss : undefined } = policy
+  const mustPay = profitableOnly && !overdue
+  const loss = mustPay ? 0n : maxLoss
+  if (loss === undefined) return stopLoss(maxFeePerGas)
+  const price = (earned + loss) / gas
+  if (price >= maxFeePerGas) return stopLoss(maxFeePerGas)
+  return { _tag: "Earnings", price, gas, earned, ...(mustPay ? {} : { maxLoss: loss }) }
 }
+
+/** Whether a bound is the operator's limit of an update's loss. */
+export const isLossLimit = (bound: PriceBound): boolean => bound._tag === "Earnings" && bound.maxLoss !== undefined
 
 /** The highest price of gas for what may never cost more than so many wei: the stop-loss, or less. */
 export const worthLimit = ({ maxFeePerGas }: Pick<GasPolicy, "maxFeePerGas">, worth: bigint, gas: bigint): PriceBound => {

@@ -10,7 +10,7 @@ import type { TransactionHash } from "../Hash.ts"
 import type { Hold, OutboxActivity } from "./Activity.ts"
 import { type Bid, bidFor, cancellationBid, type Funds, type NoBid, savesLastRaises, type SenderLimits } from "./Bid.ts"
 import { countedCost, type Outcome, restOf, type Spending } from "./Budget.ts"
-import { type Fees, type GasPolicy, type PriceBound, priceLimit, stopLoss, worthLimit } from "./GasPolicy.ts"
+import { type Fees, type GasPolicy, isLossLimit, type PriceBound, priceLimit, stopLoss, worthLimit } from "./GasPolicy.ts"
 import type { Outgoing, OutgoingKind } from "./Outgoing.ts"
 import { maxCallBytes } from "./TransactionSize.ts"
 
@@ -84,6 +84,8 @@ export interface Weight {
   readonly bytes?: number
   /** What it is worth in wei, if that bounds its price. */
   readonly worth: bigint | null
+  /** Whether an update may make no loss, however long it has waited. */
+  readonly mustPay?: boolean | undefined
 }
 
 /** How long the node waits for L1 to show what used a nonce, in milliseconds. */
@@ -93,9 +95,9 @@ export const unexplainedWait = 10 * 60_000
 const refusedRounds = 3
 
 /** The highest price of gas for a transaction. */
-const boundOf = (policy: GasPolicy, { gas, kind, worth }: Weight, overdue: boolean): PriceBound => {
+const boundOf = (policy: GasPolicy, { gas, kind, mustPay, worth }: Weight, overdue: boolean): PriceBound => {
   if (worth === null) return stopLoss(policy.maxFeePerGas)
-  return kind === "update" ? priceLimit(policy, worth, gas, overdue) : worthLimit(policy, worth, gas)
+  return kind === "update" && !mustPay ? priceLimit(policy, worth, gas, overdue) : worthLimit(policy, worth, gas)
 }
 
 /**
@@ -231,10 +233,14 @@ const replace = (situation: Situation): Step => {
   })
 }
 
-/** A claim or a flag would keep updates waiting until gas is as cheap again as it was. */
+/**
+ * A claim or a flag would keep updates waiting until gas is as cheap again as it was. So would an update whose
+ * earnings were computed at a lower base fee, although its refund and its bonus have grown since.
+ */
 const withoutReplacement = (situation: Situation, hold: NoBid): Step => {
-  const { cancelled, kind } = situation.flight.outgoing
-  const givesWay = hold._tag === "GasTooDear" && !cancelled && (kind === "claim" || kind === "flag")
+  const { account: { market }, flight: { fees, outgoing: { cancelled, kind } } } = situation
+  const givesWay = hold._tag === "GasTooDear" && !cancelled &&
+    (kind === "claim" || kind === "flag" || (isLossLimit(hold.bound) && market.baseFee > fees.maxFeePerGas))
   return givesWay ? cancel(situation, "gas has become too expensive for it") : wait(situation, hold)
 }
 

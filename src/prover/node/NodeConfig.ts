@@ -10,7 +10,7 @@ import { Address, HexBytes, zeroAddress } from "../../domain/Hash.ts"
 import { StrategyName } from "../../domain/planning/Strategy.ts"
 import { ConfiguredWei as amount } from "../../domain/Ether.ts"
 import { FiniteDuration, PositiveDuration } from "../../domain/FiniteDuration.ts"
-import { usualMaxFeePerGas, usualMaxPriorityFeePerGas } from "../../domain/outbox/GasPolicy.ts"
+import { usualMaxFeePerGas, usualMaxLoss, usualMaxPriorityFeePerGas } from "../../domain/outbox/GasPolicy.ts"
 import { defaultConfirmations, HttpUrl, JoinFile, LedgerConfig, readJoinDocument, RollupConfig } from "../../chains/JoinFile.ts"
 import { Multiaddress, WithBootstrap } from "../../chains/Multiaddress.ts"
 import { JobSize } from "../jobs/Jobs.ts"
@@ -120,11 +120,14 @@ export const SettlingConfig = Schema.Struct({
   maxBlocks: field("Cover at most this many blocks by an update", natural),
   patience: field("Wait this long to settle an incomplete or unprofitable update", defaulting(FiniteDuration, Duration.minutes(2))),
   profitableOnly: field("Settle only updates that earn their gas, until `patience` has passed", defaulting(Schema.Boolean, true)),
+  /** Without it, `profitableOnly: false` allows any loss. */
+  maxLoss: field("Lose at most this much by an update, also in a turn (default: 0.01 ETH)", Schema.optionalKey(amount)),
   maxFeePerGas: field("Offer at most this fee per gas in any transaction, like `30 gwei`", defaulting(amount, usualMaxFeePerGas)),
   maxPriorityFeePerGas: field("Offer at most this priority fee per gas, like `2 gwei`", defaulting(amount, usualMaxPriorityFeePerGas)),
   minPriorityFeePerGas: field("Offer at least this priority fee per gas (default: 0.001 gwei)", Schema.optionalKey(amount)),
   /** The default pays for some sixty updates at 2 gwei. */
-  dailyBudget: field("Spend at most this much on L1 gas in 24 hours, like `0.1 ETH`", defaulting(amount, 10n ** 17n)),
+  dailyBudget: field("Spend at most this much on gas in 24 hours beyond earnings, like `0.1 ETH`", defaulting(amount, 10n ** 17n)),
+  grossDailyBudget: field("Spend at most this much on gas in 24 hours in all (default: 5 budgets)", Schema.optionalKey(amount)),
   replaceAfter: field("Replace a pending transaction after this time, at a higher fee", defaulting(FiniteDuration, Duration.minutes(1))),
   /** In an order drawn for every update. It saves gas and proofs for L1, because those of the losers are wasted. */
   headStart: field("Let the provers of a race start this far apart (default: measured)", Schema.optionalKey(FiniteDuration)),
@@ -220,6 +223,9 @@ const readCommonPart = Effect.fnUntraced(function*(path: string, own: unknown) {
   const { l1: { url, ...l1 }, ledger, rollup, settling } = yield* Effect.orDie(Schema.encodeEffect(JoinFile)(join))
   const { keys, setup } = join.proving
   const at = (folder: string) => resolve(dirname(path), folder)
+  // Only the operator can lift the limit of an update's loss.
+  const keepsLossLimit = settling.profitableOnly === false && !isDevelopmentChain(join.chainId) &&
+    valueAt(own, "settling.profitableOnly") === undefined
   return {
     rollup,
     // Where ether has a value, a prover must trust its L1 provider, so it chooses one itself.
@@ -227,7 +233,7 @@ const readCommonPart = Effect.fnUntraced(function*(path: string, own: unknown) {
     ...(ledger === undefined ? {} : { ledger }),
     proving: { keys: keys.map(at), ...(setup === undefined ? {} : { setup: at(setup) }) },
     ...(join.bootstrap.length === 0 ? {} : { gossip: { listen: ["/ip4/0.0.0.0/tcp/0"], bootstrap: join.bootstrap } }),
-    settling
+    settling: keepsLossLimit ? { ...settling, maxLoss: String(usualMaxLoss) } : settling
   }
 })
 

@@ -4,6 +4,7 @@
 import { Clock, Effect } from "effect"
 import type { ConditionCode } from "../../domain/Condition.ts"
 import { alarmingHolds, type Hold } from "../../domain/outbox/Activity.ts"
+import { isLossLimit } from "../../domain/outbox/GasPolicy.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 
 type AlarmingHold = Extract<Hold, { readonly _tag: keyof typeof alarmingHolds }>
@@ -28,7 +29,7 @@ const forgottenAfter = 2 * minute
 /** A transaction that is not worth its gas may wait for ever. One that only the operator's limit holds back may not. */
 const isAlarming = (hold: Hold): hold is AlarmingHold =>
   hold._tag === "GasTooDear" ?
-    hold.bound._tag === "StopLoss" || hold.bound._tag === "Tip"
+    hold.bound._tag === "StopLoss" || hold.bound._tag === "Tip" || isLossLimit(hold.bound)
     // Only a large update keeps the node from settling.
     : hold._tag in alarmingHolds && (hold._tag !== "TransactionTooLarge" || hold.kind === "update")
 

@@ -20,13 +20,23 @@ describe("the price that an update is worth", () => {
       Result.isFailure(refused) ? explainPrice(refused.failure) : "",
       /4 gwei is above 3 gwei: it costs 0\.002 ETH, earns 0\.0015 ETH/
     )
-    assert.strictEqual(priceLimit(policy, earned, 500_000n, true).price, gwei(50))
+    assert.strictEqual(priceLimit(policy, earned, 500_000n, true).price, gwei(3 + 20))
+  })
+
+  it("never pays 0.044 ETH to earn 0.0013 ETH, unless the operator says so", () => {
+    const overdue = (settings) => offer({ baseFee: gwei(44), priorityFee: 0n }, priceLimit({ ...policy, ...settings }, 13n * 10n ** 14n, 1_000_000n, true))
+    assert.match(
+      explainPrice(Result.getOrThrow(Result.flip(overdue({})))),
+      /it costs 0\.044 ETH, earns 0\.0013 ETH, and may lose at most 0\.01 ETH \(raise settling\.maxLoss/
+    )
+    const settings = [{ maxLoss: 10n ** 17n }, { profitableOnly: false }, { profitableOnly: false, maxLoss: 10n ** 16n }]
+    assert.deepStrictEqual(settings.map((each) => Result.isSuccess(overdue(each))), [true, true, false])
   })
 
   it("is never more than the stop-loss, and is the stop-loss where earnings do not count", () => {
     assert.strictEqual(priceLimit(policy, 1_000n * earned, 500_000n, false).price, gwei(50))
     assert.strictEqual(priceLimit({ ...policy, profitableOnly: false }, 0n, 500_000n, false).price, gwei(50))
-    assert.deepStrictEqual(priceLimit(policy, 0n, 500_000n, true), stopLoss(gwei(50)))
+    assert.deepStrictEqual(priceLimit(policy, 0n, 100_000n, true), stopLoss(gwei(50)))
   })
 })
 

@@ -11,10 +11,11 @@ import { type Event, start, type State, step } from "../../../domain/contracts/S
 import { revertDueAt, turnAt } from "../../../domain/contracts/Turns.ts"
 import { usualMarket } from "../../../domain/fees/Liveness.ts"
 import type { GasMarket } from "../../../domain/outbox/GasPolicy.ts"
-import { type BlockHash, type CheckpointId, StateRoot, toHex32, zeroAddress } from "../../../domain/Hash.ts"
+import { type Address, type BlockHash, type CheckpointId, StateRoot, toHex32, zeroAddress } from "../../../domain/Hash.ts"
 import type { OpenCheckpoint, RollupFacts } from "../../../domain/settling/Settling.ts"
 import type { Books } from "../Books.ts"
 import type { Market } from "../Market.ts"
+import { Credits } from "./Credits.ts"
 
 /** Seconds from one L1 block to the next. */
 export const slot = 12
@@ -40,6 +41,7 @@ export class Chain {
   readonly checkpoints: Array<OpenCheckpoint> = []
   readonly #market: Market
   readonly #books: Books
+  readonly #credits = new Map<Address, Credits>()
   readonly #genesis = genesisCheckpoint(
     new BlockRef({ number: BlockNumber.make(0), hash: hashOf(0) }),
     stateRoot
@@ -98,9 +100,16 @@ export class Chain {
     )
     this.state = state
     for (const effect of effects) {
-      if (effect._tag === "Credited") this.#books.post(effect.account, "earned", this.second, effect.amount)
+      if (effect._tag !== "Credited") continue
+      this.#books.post(effect.account, "earned", this.second, effect.amount)
+      this.creditsOf(effect.account).add(effect.amount, 1_000 * this.second)
     }
     return effects
+  }
+
+  creditsOf(account: Address): Credits {
+    if (!this.#credits.has(account)) this.#credits.set(account, new Credits())
+    return this.#credits.get(account)!
   }
 
   /** Registers the checkpoint of a block, and pays the prover fees up to it into the vault. */

@@ -3,6 +3,7 @@
  */
 import { Duration, Result } from "effect"
 import type { Address } from "../../../domain/Hash.ts"
+import type { Hold } from "../../../domain/outbox/Activity.ts"
 import type { Bid } from "../../../domain/outbox/Bid.ts"
 import { countedCost, day, type Spending } from "../../../domain/outbox/Budget.ts"
 import { type AccountFacts, firstOffer, type OutboxPolicy, type Weight } from "../../../domain/outbox/NextStep.ts"
@@ -65,6 +66,11 @@ export class Prover {
 
   /** What its node offers for a transaction. Undefined if the node holds it back. */
   offer(transaction: Weight, atAnyPrice = false): Bid | undefined {
+    return Result.getOrUndefined(this.weigh(transaction, atAnyPrice))
+  }
+
+  /** What its node offers for a transaction, or why it holds it back. */
+  weigh(transaction: Weight, atAnyPrice: boolean): Result.Result<Bid, Hold> {
     const { at, gasMarket, second } = this.#chain
     const facts: AccountFacts = {
       now: 1_000 * second,
@@ -73,9 +79,10 @@ export class Prover {
       pendingNonce: this.#nonce,
       market: gasMarket,
       balance,
-      spendings: this.#spendings
+      spendings: this.#spendings,
+      earnings: this.#chain.creditsOf(this.address).earningsAt(1_000 * second)
     }
-    return Result.getOrUndefined(firstOffer(this.#policy, facts, transaction, atAnyPrice))
+    return firstOffer(this.#policy, facts, transaction, atAnyPrice)
   }
 
   /** Pays for a transaction that L1 includes in this block. */

@@ -1,13 +1,14 @@
 /**
  * The race for state updates in the pure engine. The node's own functions decide what each prover sends.
  */
-import { Duration, Option } from "effect"
+import { Duration, Option, Result } from "effect"
 import { BlockNumber } from "../../../domain/Amount.ts"
 import type { Emission } from "../../../domain/contracts/Emission.ts"
 import { type CreditLine, earningsOf, updateCredits } from "../../../domain/contracts/UpdateRewards.ts"
 import { lateUpdateGas, updateGas } from "../../../domain/fees/CallGas.ts"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import type { Bid } from "../../../domain/outbox/Bid.ts"
+import { isUnaffordable, smallerUpdates, type WeighedUpdate } from "../../../domain/settling/AffordableUpdate.ts"
 import { headStartsBehind, usualHeadStart } from "../../../domain/settling/RaceOrder.ts"
 import { decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type SettlingStep } from "../../../domain/settling/Settling.ts"
 import type { Weight } from "../../../domain/outbox/NextStep.ts"
@@ -47,6 +48,13 @@ interface Racer {
   readonly prover: Prover
   readonly proposal: Proposal
   readonly sendsAt: number
+}
+
+/** The update that a racer sends. */
+interface Offer {
+  readonly proposal: Proposal
+  readonly transaction: Weight
+  readonly bid: Bid
 }
 
 /** Seconds until a node has seen an L1 block, on average. */
@@ -101,11 +109,11 @@ export class Race {
       if (winner !== undefined && (this.#market.seesPending || racer.sendsAt >= this.#chain.second)) break
       const offered = this.#offerOf(racer)
       if (offered === undefined) continue
-      const { proofs } = racer.proposal
+      const { proofs } = offered.proposal
       racer.prover.payFor(this.#market.mergeTime)
       racer.prover.send(offered.transaction, offered.bid, winner && lateUpdateGas(proofs.length))
       if (winner !== undefined) this.#books.counts.lostRaces++
-      winner ??= racer
+      winner ??= { ...racer, proposal: offered.proposal }
     }
     if (winner !== undefined) return { proofs: winner.proposal.proofs, effects: this.#submit(winner) }
     for (const { atAnyPrice, provers, settler } of proposals) {
@@ -186,16 +194,35 @@ export class Race {
     })
   }
 
-  #offerOf({ proposal, prover }: Racer): { readonly transaction: Weight; readonly bid: Bid } | undefined {
+  #weigh({ credits, proofs, step: { plan } }: Proposal, { address }: Prover): WeighedUpdate {
+    const gas = updateGas(this.#market.gas, proofs.length, plan.endIsCheckpoint)
+    const worth = earningsOf(credits, address) + earningsOf(credits, zeroAddress)
+    return { plan, weight: { kind: "update", gas, worth } }
+  }
+
+  /** The part of a proposal that a smaller plan covers. */
+  #cut(proposal: Proposal, { plan }: WeighedUpdate): Proposal {
+    const step = { ...proposal.step, plan }
+    const proofs = proposal.proofs.slice(0, plan.pieces.length)
+    const mergers = proposal.mergers.slice(0, proofs.length - 1)
+    return { ...proposal, step, proofs, mergers, credits: this.#creditsOf(step, proofs, mergers) }
+  }
+
+  #offerOf({ proposal, prover }: Racer): Offer | undefined {
     if (!prover.canSend) return undefined
-    const { atAnyPrice, credits, proofs, step } = proposal
-    const transaction: Weight = {
-      kind: "update",
-      gas: updateGas(this.#market.gas, proofs.length, step.plan.endIsCheckpoint),
-      worth: earningsOf(credits, prover.address) + earningsOf(credits, zeroAddress)
+    const { atAnyPrice, settler } = proposal
+    const largest = this.#weigh(proposal, prover)
+    const terms = prover.weigh(largest.weight, atAnyPrice)
+    if (Result.isSuccess(terms)) return { proposal, transaction: largest.weight, bid: terms.success }
+    if (!isUnaffordable(terms.failure)) return undefined
+    for (const estimated of smallerUpdates(largest, settler.policy, this.#market.gas)) {
+      if (prover.offer(estimated.weight, atAnyPrice) === undefined) continue
+      const smaller = this.#cut(proposal, estimated)
+      const transaction = { ...estimated.weight, ...this.#weigh(smaller, prover).weight }
+      const bid = prover.offer(transaction, atAnyPrice)
+      if (bid !== undefined) return { proposal: smaller, transaction, bid }
     }
-    const bid = prover.offer(transaction, atAnyPrice)
-    return bid && { transaction, bid }
+    return undefined
   }
 
   #submit(
