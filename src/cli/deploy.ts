@@ -3,24 +3,27 @@
  */
 import { Console, Duration, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
-import { callGasOf } from "../domain/fees/CallGas.ts"
 import { explainLiveness } from "../domain/fees/Liveness.ts"
+import { limitsFor } from "../domain/fees/MarketSizing.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { defaultConfirmations, JoinFile } from "../chains/JoinFile.ts"
 import { SettlingConfig } from "../prover/node/NodeConfig.ts"
 import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
+import { updateGasOf, withMarketRules } from "../rollup/MarketTerms.ts"
 import { rollupConfigOf } from "../rollup/RollupTerms.ts"
 import { readTerms } from "../laboratory/market/Study.ts"
 import { toStderr, withLog } from "./log.ts"
 
 /** Says up to which gas price nodes with default settings keep the rollup live. */
 const tellLiveness = Effect.fnUntraced(function*(config: string) {
-  const { system, terms } = yield* readTerms(config)
-  const { id } = Option.getOrThrow(system)
-  const rollup = rollupConfigOf(terms, id)
-  const settling = SettlingConfig.make(terms.settling)
+  const read = yield* readTerms(config)
+  const system = Option.getOrThrow(read.system)
+  const terms = withMarketRules(read.terms, system)
+  const [rollup, gas] = [rollupConfigOf(terms, system.id), updateGasOf(terms, system.id)]
   const blockTime = Duration.toMillis(rollup.blockTime)
-  const liveness = explainLiveness({ ...rollup, blockTime, gas: callGasOf(id), confirmations: defaultConfirmations, settling })
+  const limits = terms.market && limitsFor(terms.market.highestBaseFee, gas, terms.settling, blockTime)
+  const settling = SettlingConfig.make({ ...terms.settling, ...limits })
+  const liveness = explainLiveness({ ...rollup, blockTime, gas, confirmations: defaultConfirmations, settling })
   yield* Console.error(`with default nodes, ${liveness}. ${shellCommand("lignum", "simulate", "--config", config)} says what to change`)
 })
 

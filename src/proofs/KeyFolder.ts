@@ -3,6 +3,7 @@
  */
 import { Effect, Predicate, Schema } from "effect"
 import path from "node:path"
+import { builtInSystems, type SystemLimits } from "../domain/BuiltInSystems.ts"
 import { defaulting } from "../domain/Defaulting.ts"
 import type { Bytes32 } from "../domain/Hash.ts"
 import { ProofSystemId } from "../domain/Proof.ts"
@@ -13,6 +14,7 @@ import { KeyFileDamaged, type KeyFileError } from "./keys/CircuitManifest.ts"
 import { readCommandManifest, readManifestDocument } from "./command/CommandManifest.ts"
 import { readHonkManifest } from "./honk/HonkManifest.ts"
 import { verifyingKeysHash } from "./keys/VerifierKeys.ts"
+import { mostMergedBlocks } from "./WorkTree.ts"
 
 /** The part that the manifests of all proof systems have in common. */
 const Kind = Schema.Struct({
@@ -59,4 +61,12 @@ export const readReach = Effect.fn("readReach")(function*(directory: string, max
   if (system === "ultrahonk") return { system, maxBlocks, maxHeaders: (yield* readHonkManifest(directory)).maxHeaders }
   const manifest = yield* readCommandManifest(directory)
   return { system, maxBlocks: Math.min(maxBlocks, manifest.maxBlocks), maxHeaders: manifest.maxHeaders }
+})
+
+/** Reads the proof system of a key folder. */
+export const readSystem = Effect.fnUntraced(function*(directory: string): Effect.fn.Return<SystemLimits, KeyFileError> {
+  const { system } = yield* readKeyFolder(directory)
+  if (system === "groth16" || system === "ultrahonk") return builtInSystems[system]
+  const { maxBlocks, merges } = yield* readCommandManifest(directory)
+  return { id: system, merges, maxBlocks: merges ? Math.min(maxBlocks, mostMergedBlocks) : maxBlocks }
 })

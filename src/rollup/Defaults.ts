@@ -18,7 +18,7 @@ export const markOf = (edition: Edition): { readonly defaults?: 2 } => edition =
 
 /** The edition of an `addresses.json` by its mark, or of a `join.json`, which has none, by its parameters. */
 export const editionOf = (mark: 2 | undefined, parameters: ProtocolParameters | undefined): Edition =>
-  mark ?? (parameters?.signalEpoch === newParameters.signalEpoch ? 2 : 1)
+  mark ?? (parameters?.market !== undefined || parameters?.signalEpoch === newParameters.signalEpoch ? 2 : 1)
 
 const isMarked = Schema.is(Schema.Struct({ defaults: Schema.Literal(2) }))
 

@@ -1,19 +1,32 @@
 /**
  * A deployed rollup: its configuration, with the files that `lignum deploy` wrote beside it.
  */
-import { Effect } from "effect"
+import { Duration, Effect } from "effect"
 import { dirname, resolve } from "node:path"
+import { limitsFor } from "../domain/fees/MarketSizing.ts"
+import { usualMaxFeePerGas } from "../domain/outbox/GasPolicy.ts"
 import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
-import { defaultConfirmations, readJoinFile } from "../chains/JoinFile.ts"
+import { defaultConfirmations, type JoinFile, readJoinFile } from "../chains/JoinFile.ts"
 import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
+import { refuseChangedMarket } from "./MarketChecks.ts"
 import { openRollupAccount } from "./RollupAccount.ts"
 import { readRollupFile } from "./RollupFile.ts"
+import { advanceOf } from "./RollupTerms.ts"
+
+/** The account's highest fee per gas, if checkpoints need more than the usual one at the market's highest base fee. */
+const raisedFeeLimit = ({ rollup: { blockTime, parameters, settlementGas }, settling }: JoinFile): bigint | undefined => {
+  const highest = parameters.market?.refundMaxBaseFee ?? 0n
+  const { maxFeePerGas } = limitsFor(highest, settlementGas, settling, Math.max(Duration.toMillis(blockTime), 1))
+  return maxFeePerGas > usualMaxFeePerGas ? maxFeePerGas : undefined
+}
 
 /** Reads a rollup that was deployed with `lignum deploy --config path`. */
 export const readDeployedRollup = Effect.fn("readDeployedRollup")(function*(path: string) {
   const at = (name: string) => resolve(dirname(resolve(path)), name)
   const file = yield* readRollupFile(path)
-  const { l1, rollup } = yield* readJoinFile(at("join.json"))
+  const joinFile = yield* readJoinFile(at("join.json"))
+  const { l1, rollup } = joinFile
+  yield* refuseChangedMarket(path, file.market, rollup.parameters.market)
   return {
     ...rollup,
     genesis: file.genesis,
@@ -23,6 +36,9 @@ export const readDeployedRollup = Effect.fn("readDeployedRollup")(function*(path
     deployment: yield* readDeployment(at("join.json")),
     // The account that paid for the deployment also pays for the rollup's transactions.
     ...yield* openRollupAccount(file, at),
+    maxFeePerGas: file.l1.maxFeePerGas ?? raisedFeeLimit(joinFile),
+    /** What the settlement fund holds beyond the cost of the blocks that wait; 0 without a fund. */
+    advance: advanceOf({ ...file, parameters: rollup.parameters }),
     confirmations: l1.confirmations ?? defaultConfirmations,
     /** Returns the path of a file beside the configuration. */
     at

@@ -4,7 +4,9 @@
  * change them.
  */
 import type { Effect } from "effect"
-import type { PublicClient } from "viem"
+import { decodeFunctionResult, encodeFunctionData, type PublicClient } from "viem"
+import type { MarketRules } from "../domain/contracts/MarketRules.ts"
+import { revertOf } from "../chains/l1/Calls.ts"
 import { type L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.ts"
 import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../chains/l1/contracts/abi.ts"
 import type { Deployment } from "../chains/l1/contracts/Deployment.ts"
@@ -34,6 +36,18 @@ export const readHeadAndFees = async (
   // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block. The fees of blocks
   // that a recovery skipped (ST-11) count as both. No prover gets them, so they pay for later blocks.
   return { head, paid: unallocated + settledFees - debts }
+}
+
+/** The market's rules, or undefined if the vault has no settlement fund. */
+export const readFundRules = async (client: PublicClient, { vault }: Deployment): Promise<MarketRules | undefined> => {
+  const market = { abi: rewardVaultAbi, functionName: "market" } as const
+  const { data } = await client.call({ to: vault, data: encodeFunctionData(market) }).catch((error: unknown) => {
+    // A vault of an earlier version lacks the function.
+    if (revertOf(error) === undefined) throw error
+    return { data: undefined }
+  })
+  const rules = data && decodeFunctionResult({ ...market, data })
+  return rules === undefined || rules.refundMaxBaseFee === 0n ? undefined : rules
 }
 
 /** The number of reverts so far, and the proven tip's number at the last one. */

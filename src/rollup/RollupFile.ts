@@ -15,10 +15,12 @@ import { RewardShares } from "../domain/contracts/Rewards.ts"
 import { HttpUrl, LedgerConfig } from "../chains/JoinFile.ts"
 import { urlsOf } from "../chains/l1/Providers.ts"
 import { WithBootstrap } from "../chains/Multiaddress.ts"
-import { decodeDocument, readConfigurationFile, readDocument } from "../platform/config/ConfigurationFile.ts"
-import { isObject } from "../platform/config/TypedJson.ts"
+import { valueAt } from "../platform/config/ConfigurationFields.ts"
+import { decodeDocument, type Document, readConfigurationFile, readDocument } from "../platform/config/ConfigurationFile.ts"
+import { isObject, rewriteJson } from "../platform/config/TypedJson.ts"
 import { expandPath } from "../platform/config/TypedPath.ts"
 import { defaultsBeside, type Edition, newParameters, withDefaults } from "./Defaults.ts"
+import { refuseDoubleRefund } from "./MarketChecks.ts"
 import { MarketSection } from "./MarketTerms.ts"
 
 const { fields } = ProtocolParameters
@@ -222,10 +224,20 @@ const readRollupDocument = Effect.fnUntraced(function*(path: string) {
   return { ...document, json: { ...json, validators: yield* Effect.forEach([json["validators"]].flat(), readValidator) } }
 })
 
+/** The fields that a configuration states, in their strict form. People may write "parameters.bond" as one name. */
+export const statedIn = ({ folder, json }: Document): unknown => rewriteJson(RollupFile.ast, json, folder).json
+
+const decodeRollup = Effect.fnUntraced(function*(document: Document) {
+  const file = yield* decodeDocument(RollupFile, document)
+  const isStated = valueAt(statedIn(document), "parameters.submissionGas") !== undefined
+  yield* refuseDoubleRefund(document.name, file, isStated ? file.parameters.submissionGas : 0)
+  return file
+})
+
 /** Reads a rollup's configuration, and the files of its validators. */
 export const readRollupFile = Effect.fnUntraced(function*(path: string) {
   const document = yield* readRollupDocument(path)
-  return withDefaults(yield* defaultsBeside(path), yield* decodeDocument(RollupFile, document), document.json)
+  return withDefaults(yield* defaultsBeside(path), yield* decodeRollup(document), statedIn(document))
 })
 
 /** The values that only provers use. A mistake in them stops a deployment, but not the sequencer of a deployed rollup. */
@@ -241,7 +253,7 @@ const ForProvers = Schema.Struct({
 /** Reads a rollup's configuration, and also checks what `join.json` will pass on to provers. */
 export const readRollupFileToPublish = Effect.fnUntraced(function*(path: string, edition: Edition) {
   const document = yield* readRollupDocument(path)
-  const file = yield* decodeDocument(RollupFile, document)
+  const file = yield* decodeRollup(document)
   yield* decodeDocument(ForProvers, document, "ignore")
-  return withDefaults(edition, file, document.json)
+  return withDefaults(edition, file, statedIn(document))
 })

@@ -3,10 +3,13 @@
  */
 import { Duration, Schema, Struct } from "effect"
 import { ProverGas, type Wei } from "../domain/Amount.ts"
+import { rulesOf } from "../domain/contracts/MarketRules.ts"
+import { advanceFor } from "../domain/fees/MarketSizing.ts"
 import { usualRule } from "../domain/fees/ProverPrice.ts"
 import { settlementGasOf } from "../domain/fees/Quote.ts"
 import type { ProofSystemId } from "../domain/Proof.ts"
 import type { RollupConfig } from "../chains/JoinFile.ts"
+import { updateGasOf } from "./MarketTerms.ts"
 import { RollupFile } from "./RollupFile.ts"
 
 const names = [
@@ -26,10 +29,14 @@ export type RollupTerms = typeof RollupTerms.Type
 /** What the protocol reserve should have. */
 export const reserveOf = ({ parameters, reserve }: RollupTerms): Wei => reserve ?? parameters.fallbackBounty
 
+/** What the settlement fund should hold beyond the cost of the blocks that wait. The market's rules must be complete. */
+export const advanceOf = ({ market, parameters }: Pick<RollupTerms, "market" | "parameters">): bigint => market?.advance ?? advanceFor(rulesOf(parameters))
+
 /** The values that all provers of the rollup share. */
 export const rollupConfigOf = (terms: RollupTerms, system: ProofSystemId): RollupConfig => {
   const { blockTime, checkpointInterval, parameters, price, settling: { blocksPerUpdate } } = terms
   const blockGas = ProverGas.make(BigInt(terms.blockGas))
+  const { block, update } = updateGasOf(terms, system)
   const pace = {
     blockTime: BigInt(Math.round(Duration.toMillis(blockTime))),
     targetLag: 1_000n * BigInt(parameters.targetLag)
@@ -40,6 +47,10 @@ export const rollupConfigOf = (terms: RollupTerms, system: ProofSystemId): Rollu
     blockGas,
     blockTime,
     checkpointInterval,
-    settlementGas: settlementGasOf(system, { blocksPerUpdate, blocksPerCheckpoint: checkpointInterval })
+    settlementGas: {
+      ...settlementGasOf(system, { blocksPerUpdate, blocksPerCheckpoint: checkpointInterval }),
+      update,
+      block
+    }
   }
 }

@@ -4,13 +4,13 @@
 import { Duration, Effect, Option, Record, Schema } from "effect"
 import { dirname, resolve } from "node:path"
 import { formatGwei } from "viem/utils"
+import { builtInSystems } from "../../domain/BuiltInSystems.ts"
 import { isMeasured } from "../../domain/fees/CallGas.ts"
 import { ConfigurationUnusable, decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { expandPath } from "../../platform/config/TypedPath.ts"
-import { readCommandManifest } from "../../proofs/command/CommandManifest.ts"
-import { readKeyFolder } from "../../proofs/KeyFolder.ts"
+import { readSystem } from "../../proofs/KeyFolder.ts"
 import { defaultsBeside, withDefaults } from "../../rollup/Defaults.ts"
-import { RollupFile } from "../../rollup/RollupFile.ts"
+import { RollupFile, statedIn } from "../../rollup/RollupFile.ts"
 import { RollupTerms } from "../../rollup/RollupTerms.ts"
 import { covers, feesFrom, startOf } from "./FeeSeries.ts"
 import { fittedFees } from "./FittedFees.ts"
@@ -29,10 +29,7 @@ export interface Study {
   readonly notes: ReadonlyArray<string>
 }
 
-export const builtInSystems = {
-  groth16: { id: "groth16", merges: false, maxBlocks: 64 },
-  ultrahonk: { id: "ultrahonk", merges: true, maxBlocks: 128 }
-} satisfies Record<string, SystemTraits>
+export { builtInSystems }
 
 /** The most blocks in a run. A rollup that settles nothing keeps all of them in memory. */
 const mostBlocks = 3_000_000
@@ -44,19 +41,11 @@ const Draft = Schema.Struct({
   proofSystems: Schema.optionalKey(RollupFile.fields.proofSystems)
 })
 
-/** Reads the proof system of a key folder. */
-const readSystem = Effect.fnUntraced(function*(folder: string) {
-  const { system } = yield* readKeyFolder(folder)
-  if (system === "groth16" || system === "ultrahonk") return builtInSystems[system]
-  const { maxBlocks, merges } = yield* readCommandManifest(folder)
-  return { id: system, maxBlocks, merges }
-})
-
 /** Reads the terms of a `rollup.json`, and the proof system of its first keys. */
 export const readTerms = Effect.fnUntraced(function*(path: string) {
   const document = yield* readDocument(path)
   const draft = yield* decodeDocument(Draft, document)
-  const terms: RollupTerms = withDefaults(yield* defaultsBeside(path), draft, document.json)
+  const terms: RollupTerms = withDefaults(yield* defaultsBeside(path), draft, statedIn(document))
   const keys = draft.proofSystems?.[0].keys
   const system: Option.Option<SystemTraits> = keys === undefined
     ? Option.none()

@@ -8,6 +8,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Duration, Effect, Fiber, Layer, Option, Scope } from "effect"
 import os from "node:os"
 import { bytesToHex, hexToBytes } from "viem/utils"
+import { builtInSystems } from "../../domain/BuiltInSystems.ts"
 import type { Header } from "../../domain/Block.ts"
 import type { HexBytes } from "../../domain/Hash.ts"
 import { AncestryProof, blockStatement, concatStatements, Proof } from "../../domain/Proof.ts"
@@ -41,7 +42,7 @@ export interface Groth16Options {
   readonly workerMemoryLimit?: number
 }
 
-const defaultMaxLeaves = 64
+const defaultMaxLeaves = builtInSystems.groth16.maxBlocks
 const defaultMemoryLimit = 1_000_000_000
 
 /**

@@ -5,6 +5,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Layer, Option, Result } from "effect"
 import { bytesToHex, concat } from "viem/utils"
+import { builtInSystems } from "../../domain/BuiltInSystems.ts"
 import type { BlockWitness } from "../../domain/BlockWitness.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { blockStatement, concatStatements, Proof, type ProofSystemId, type Statement } from "../../domain/Proof.ts"
@@ -24,8 +25,7 @@ import { recursiveCircuitMemory } from "../ProofMemory.ts"
 
 const id: ProofSystemId = "ultrahonk"
 
-/** The most blocks in one proof. Their rewards, not the proof, limit how many L1 can settle in one transaction. */
-const defaultMaxLeaves = 128
+const defaultMaxLeaves = builtInSystems.ultrahonk.maxBlocks
 
 export interface UltraHonkOptions extends Barretenberg.BarretenbergOptions {
   /** Folder of the keys. */

@@ -10,6 +10,8 @@ import { type DeployOptions, expectedOf, rootOf } from "./Deploy.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { readVerifierCode } from "./VerifierCode.ts"
 import { defaultsBeside, type Edition, markOf } from "../Defaults.ts"
+import { readSystem } from "../../proofs/KeyFolder.ts"
+import { applyMarket } from "../MarketChecks.ts"
 import { readRollupFileToPublish } from "../RollupFile.ts"
 
 /** The contracts to check others against. */
@@ -22,10 +24,11 @@ export const compiledContracts = buildContracts({ onCompile: Effect.logInfo("com
  */
 export const readRollup = Effect.fn("readRollup")(function*(path: string, given?: Edition) {
   const edition = given ?? (yield* defaultsBeside(path))
-  const file = yield* readRollupFileToPublish(path, edition)
+  const stated = yield* readRollupFileToPublish(path, edition)
   /** Where a file is that the configuration names. */
   const at = (name: string) => resolve(dirname(resolve(path)), name)
-  const [first, ...others] = yield* Effect.forEach(file.proofSystems, ({ keys }) => readVerifierCode(at(keys)))
+  const [first, ...others] = yield* Effect.forEach(stated.proofSystems, ({ keys }) => readVerifierCode(at(keys)))
+  const file = yield* applyMarket(path, stated, yield* readSystem(at(stated.proofSystems[0].keys)))
   const contracts = {
     contracts: yield* compiledContracts,
     genesis: file.genesis,

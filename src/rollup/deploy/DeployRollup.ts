@@ -2,28 +2,32 @@
  * Deploys a rollup as its configuration says, and writes the files that its provers need. The process can be killed at any moment: the next run
  * completes the same deployment.
  */
-import { Effect, FileSystem, Schema } from "effect"
+import { Duration, Effect, FileSystem, Schema } from "effect"
 import { dirname, join, resolve } from "node:path"
 import { concat, keccak256 } from "viem"
 import { explainCondition } from "../../domain/Condition.ts"
 import { beyondReach } from "../../domain/settling/Reach.ts"
 import { readReach } from "../../proofs/KeyFolder.ts"
 import { ether, roughEther } from "../../domain/Ether.ts"
+import { patienceFor } from "../../domain/fees/MarketSizing.ts"
 import { Address, Bytes32, toAddress } from "../../domain/Hash.ts"
 import { rehearse } from "./Rehearsal.ts"
 import { carryOut, type DeployOptions, expectChain, planDeployment, startDeployment } from "./Deploy.ts"
 import { Deployment, readDeployment, writeDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { findProblem } from "../../chains/l1/contracts/DeploymentCheck.ts"
-import { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
+import { attempt, DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import { readerOf, withAccount } from "../../chains/l1/account/Inclusion.ts"
 import { defaultConfirmations, JoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
-import { readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { ConfigurationUnusable, readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import { openRollupAccount } from "../RollupAccount.ts"
 import { markOf } from "../Defaults.ts"
-import { reserveOf, rollupConfigOf } from "../RollupTerms.ts"
+import { refuseChangedMarket } from "../MarketChecks.ts"
+import { readFundRules } from "../PostingState.ts"
+import { advanceOf, reserveOf, rollupConfigOf } from "../RollupTerms.ts"
 import { configuredDeployment, readRollup } from "./ConfiguredRollup.ts"
-import { fillReserve } from "../../chains/l1/account/Registration.ts"
+import { summariseMarket, withoutMarket } from "./MarketSummary.ts"
+import { fillReserve, fillSettlementFund } from "../../chains/l1/account/Registration.ts"
 
 /** A deployment that has begun. With the configuration, it determines every transaction. */
 const Started = Schema.Struct({
@@ -61,7 +65,7 @@ const readDeployable = Effect.fnUntraced(function*(path: string) {
     confirmations,
     ...yield* openRollupAccount(rollup.file, rollup.at)
   } satisfies DeployOptions
-  return { ...rollup, options }
+  return { ...rollup, options, path }
 })
 type Deployable = Effect.Success<ReturnType<typeof readDeployable>>
 
@@ -69,7 +73,8 @@ type Deployable = Effect.Success<ReturnType<typeof readDeployable>>
 const joinFileOf = ({ file, options }: Deployable, deployed: Deployment): JoinFile => {
   // Older nodes refuse a field that they do not know. The file states all values, so it needs no mark of its defaults.
   const { defaults: _, ...deployment } = deployed
-  const { bootstrap, ledger, settling } = file
+  const { blockTime, bootstrap, ledger, market, settling } = file
+  const patience = Duration.millis(patienceFor(settling.blocksPerUpdate, Duration.toMillis(blockTime)))
   return new JoinFile({
     ...deployment,
     rollup: rollupConfigOf(file, options.verifiers[0].system),
@@ -77,13 +82,29 @@ const joinFileOf = ({ file, options }: Deployable, deployed: Deployment): JoinFi
     bootstrap,
     l1: { confirmations: options.confirmations },
     proving: { keys: file.proofSystems.map(({ keys }) => keys) },
-    settling
+    settling: market === undefined ? settling : { ...settling, patience }
   })
 }
+
+/** Checks that the vault has the rules that follow from the section `market`, or that neither exists. */
+const checkMarket = Effect.fnUntraced(function*({ file, options, path }: Deployable, deployed: Deployment) {
+  const client = readerOf(options)
+  const step = "reading the market's rules"
+  // The general check explains contracts that are missing.
+  if ((yield* attempt(step, () => client.getCode({ address: deployed.vault }))) === undefined) return
+  const rules = yield* attempt(step, () => readFundRules(client, deployed))
+  yield* refuseChangedMarket(path, file.market, rules)
+  const { blocksPerUpdate } = file.settling
+  if (rules === undefined || rules.updateBlocks === blocksPerUpdate) return
+  const reason = `the settlement fund refunds updates of ${rules.updateBlocks} blocks, and this file leads to ` +
+    `${blocksPerUpdate}. Undo the change, or set \`settling.blocksPerUpdate\` to ${rules.updateBlocks}`
+  return yield* new ConfigurationUnusable({ path, reason })
+})
 
 /** Checks that deployed contracts are those of the configured rollup. */
 const checkDeployed = Effect.fnUntraced(function*(rollup: Deployable, deployed: Deployment, path: string) {
   yield* expectChain(rollup.options)
+  yield* checkMarket(rollup, deployed)
   const { deployment, expected } = configuredDeployment(rollup, deployed)
   const found = yield* findProblem(readerOf(rollup.options), deployment, expected)
   if (found !== undefined) return yield* new DeploymentDiffers({ path, reason: found.reason })
@@ -119,6 +140,16 @@ const planOrResume = Effect.fnUntraced(function*({ options }: Deployable, path: 
   return { plan, started: started ?? { ...start, account, contracts, ...markOf(options.defaults ?? 1) } }
 })
 
+/** Says what the market's rules are and cost, or that the rollup could have them. */
+const tellMarket = Effect.fnUntraced(function*({ file, options }: Deployable, baseFee: bigint) {
+  const { l1: { chainId, maxFeePerGas }, market } = file
+  if (market === undefined) return isDevelopmentChain(chainId) ? undefined : yield* Effect.logInfo(withoutMarket)
+  for (const line of summariseMarket(file, options.verifiers[0].system, baseFee)) yield* Effect.logInfo(line)
+  if (maxFeePerGas !== undefined && maxFeePerGas <= market.highestBaseFee) {
+    yield* Effect.logWarning("checkpoints stop below `market.highestBaseFee`: raise or remove `l1.maxFeePerGas`")
+  }
+})
+
 interface Files {
   readonly addresses: string
   readonly join: string
@@ -137,17 +168,20 @@ const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addres
   }
   yield* checkReach(rollup)
   const { plan, started } = yield* planOrResume(rollup, path)
-  const { contracts, gas, maxFeePerGas, wei } = yield* rehearse(options, plan.creations, reserveOf(rollup.file))
+  const [reserve, advance] = [reserveOf(rollup.file), advanceOf(rollup.file)]
+  const { baseFee, contracts, gas, maxFeePerGas, wei } = yield* rehearse(options, plan.creations, reserve + advance)
   const all = plan.creations.length
   if (contracts < all) yield* Effect.logInfo(`going on with the deployment that has begun: L1 has ${all - contracts} of ${all} contracts`)
   if (contracts > 0) {
     yield* Effect.logInfo(
       `${contracts === 1 ? "1 contract" : `${contracts} contracts`} on chain ${options.chainId}: ${started.account} pays some ${roughEther(wei)} ` +
         `for ${gas.toLocaleString("en")} gas (at most ${roughEther(gas * maxFeePerGas)}, if the gas price rises), and ${
-          ether(reserveOf(rollup.file))
-        } into the protocol reserve`
+          ether(reserve)
+        } into the protocol reserve` +
+        (advance === 0n ? "" : `, and ${ether(advance)} into the settlement fund`)
     )
   }
+  yield* tellMarket(rollup, baseFee)
   if (dryRun) return undefined
   // From here on, L1 may include transactions of this deployment.
   yield* writeJson(path, started)
@@ -163,8 +197,8 @@ const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addres
 })
 
 /**
- * Deploys the rollup that a configuration describes, writes `addresses.json` and `join.json` beside it, and fills the protocol reserve. If the
- * contracts exist, they stay, and the rest is done again.
+ * Deploys the rollup that a configuration describes, writes `addresses.json` and `join.json` beside it, and fills the protocol reserve and the
+ * settlement fund. If the contracts exist, they stay, and the rest is done again.
  *
  * @param dryRun whether to stop before anything is spent or written
  */
@@ -181,6 +215,9 @@ export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dr
     yield* fs.remove(files.started, { force: true })
     const paid = yield* fillReserve({ ...rollup.options, deployment }, reserveOf(rollup.file))
     if (paid > 0n) yield* Effect.logInfo(`the protocol reserve got ${ether(paid)}`)
+    const advance = advanceOf(rollup.file)
+    const advanced = advance === 0n ? 0n : yield* fillSettlementFund({ ...rollup.options, deployment }, advance)
+    if (advanced > 0n) yield* Effect.logInfo(`the settlement fund got ${ether(advanced)}`)
     yield* Effect.logInfo(`provers need ${files.join}, and the proving keys at the places that it names`)
     return joinFile
   }).pipe(withAccount(rollup.options, true))

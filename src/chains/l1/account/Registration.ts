@@ -181,3 +181,13 @@ export const fillReserve = (contracts: PaidContracts, amount: Wei) => {
     return held < amount ? amount - held : undefined
   })
 }
+
+/** Fills the settlement fund up to an amount (RW-11). Returns what it paid. The contracts must have a fund. */
+export const fillSettlementFund = (contracts: PaidContracts, amount: bigint): Effect.Effect<bigint, L1StepFailed> => {
+  const vault = { address: contracts.deployment.vault, abi: rewardVaultAbi } as const
+  const call = { to: vault.address, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "fundSettlement" }) }
+  return sendOnce(contracts, "paying the advance into the settlement fund", call, async (client, blockNumber) => {
+    const held = await client.readContract({ ...vault, functionName: "settlementFund", blockNumber })
+    return held < amount ? amount - held : undefined
+  })
+}

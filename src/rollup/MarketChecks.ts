@@ -1,0 +1,88 @@
+/**
+ * Refuses a section `market` that contradicts the rest of `rollup.json`, or the contracts that are deployed.
+ */
+import { Duration, Effect } from "effect"
+import type { MarketRules } from "../domain/contracts/MarketRules.ts"
+import { exactAmount } from "../domain/Ether.ts"
+import { isMeasured } from "../domain/fees/CallGas.ts"
+import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
+import { type MarketFields, type MarketSection, type PreferredSystem, withMarketRules } from "./MarketTerms.ts"
+
+type Checked<A> = Effect.Effect<A, ConfigurationUnusable>
+
+/** Completes a file's parameters with the market's rules. Fails if they would be a guess, or pay gas twice. */
+export const applyMarket = <File extends MarketFields>(
+  path: string,
+  file: File,
+  system: PreferredSystem
+): Checked<File> => {
+  const unusable = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path, reason })
+  if (file.market !== undefined && file.market.gas === undefined && !isMeasured(system.id)) {
+    return Effect.fail(unusable(
+      `market.gas is missing: the settlement fund refunds a fixed amount of gas, and that of ${system.id} is not ` +
+        "known. Measure two updates of different sizes on a test chain, and state the gas of an update without its " +
+        `blocks and of one block, such as "gas": { "update": 450000, "block": 14000 }`
+    ))
+  }
+  return Effect.try({
+    try: () => withMarketRules(file, system),
+    catch: () =>
+      unusable(
+        "market: a value that follows from `price.floor`, `blockGas` or `blockTime` is too large for the contracts. " +
+          "Correct these, or state `market.minPot` and `market.signalIdle`"
+      )
+  })
+}
+
+/** @param stated the file's own `parameters.submissionGas`, or 0 */
+export const refuseDoubleRefund = (path: string, { market }: MarketFields, stated: number): Checked<void> =>
+  market === undefined || stated === 0 ? Effect.void : Effect.fail(
+    new ConfigurationUnusable({
+      path,
+      reason: "parameters.submissionGas pays an update's gas from the pots, and the section `market` refunds it " +
+        "from the settlement fund. Together they would pay it twice: remove `parameters.submissionGas`"
+    })
+  )
+
+type Stated = bigint | boolean | number | undefined
+
+const textOf = (value: Stated): string => typeof value === "bigint" ? exactAmount(value) : String(value)
+
+/** The fields of a section that state other values than the rules have. */
+const differences = (section: MarketSection, rules: MarketRules): ReadonlyArray<string> => {
+  const { assignedBlocks, gas, highestBaseFee, minPot, rollover, signalIdle } = section
+  const compared: ReadonlyArray<readonly [field: string, stated: Stated, deployed: Stated]> = [
+    ["highestBaseFee", highestBaseFee, rules.refundMaxBaseFee],
+    ["gas.update", gas?.update, rules.refundUpdateGas],
+    ["minPot", minPot, rules.minPot],
+    ["rollover", rollover, rules.rollover],
+    ["assignedBlocks", assignedBlocks, rules.assignedBlocks],
+    ["signalIdle in seconds", signalIdle && Math.ceil(Duration.toSeconds(signalIdle)), rules.signalIdle]
+  ]
+  return compared
+    .filter(([, stated, deployed]) => stated !== undefined && stated !== deployed)
+    .map(([field, stated, deployed]) => `market.${field} is ${textOf(stated)}, and was ${textOf(deployed)}`)
+}
+
+const changeOf = (section: MarketSection | undefined, rules: MarketRules | undefined): string | undefined => {
+  if (section === undefined) {
+    return rules && "the rollup was deployed with a section `market`, and the file has none. Put it back"
+  }
+  if (rules === undefined) {
+    return "the rollup was deployed without the section `market`, so its contracts have no settlement fund. " +
+      "Remove the section, or deploy a new rollup in another folder"
+  }
+  const changed = differences(section, rules)
+  if (changed.length === 0) return undefined
+  return `${changed.join(" at the deployment; ")} at the deployment. Of this section, only \`advance\` can change later`
+}
+
+/** @param deployed the rules that the contracts have, or undefined if they have no fund */
+export const refuseChangedMarket = (
+  path: string,
+  section: MarketSection | undefined,
+  deployed: MarketRules | undefined
+): Checked<void> => {
+  const reason = changeOf(section, deployed)
+  return reason === undefined ? Effect.void : Effect.fail(new ConfigurationUnusable({ path, reason }))
+}

@@ -1,0 +1,69 @@
+import { assert, describe } from "@effect/vitest"
+import { Duration, Effect, Fiber, Logger } from "effect"
+import { readerOf } from "../../src/chains/l1/account/Inclusion.ts"
+import { rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
+import { deployRollup } from "../../src/rollup/deploy/DeployRollup.ts"
+import { readDeployedRollup } from "../../src/rollup/DeployedRollup.ts"
+import { readFundRules } from "../../src/rollup/PostingState.ts"
+import { account, live, transactions } from "./deploying.ts"
+
+const market = { highestBaseFee: "200 gwei" }
+const ether = 10n ** 18n
+const messageOf = (effect) => Effect.map(Effect.flip(effect), ({ message }) => message)
+const fundOf = (chain, { vault }) => Effect.promise(() => chain.readContract({ address: vault, abi: rewardVaultAbi, functionName: "settlementFund" }))
+
+describe("lignum deploy with a market", () => {
+  live("says what it costs, deploys its rules, and pays the advance once", ({ at, chain, configure, deploy, refusal, sent, url }) =>
+    Effect.gen(function*() {
+      configure({ market: { ...market, advance: "20000 ETH" } })
+      assert.match(yield* refusal, /has 10000 ETH, and needs 20000\./)
+      configure({ market })
+      const log = []
+      const logger = Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])
+      yield* Effect.provide(deployRollup(at("rollup.json"), true), logger)
+      assert.match(log.join("\n"), /1\.8016 ETH into the settlement fund\nan update has 64 blocks.*\n.*\n.* at 200 gwei/)
+      assert.strictEqual(yield* sent, 0)
+
+      const joinFile = yield* deploy
+      yield* deploy
+      const rollup = yield* readDeployedRollup(at("rollup.json"))
+      const rules = yield* Effect.promise(() => readFundRules(readerOf({ url, chainId: 31_337 }), joinFile))
+      assert.deepStrictEqual(rules, rollup.parameters.market)
+      assert.deepStrictEqual([yield* sent, yield* fundOf(chain, joinFile)], [transactions + 1, rollup.advance])
+      assert.deepStrictEqual([joinFile.settling.blocksPerUpdate, Duration.toMinutes(joinFile.settling.patience)], [64, 16])
+      assert.strictEqual(rollup.maxFeePerGas, 225n * 10n ** 9n, "checkpoints go on up to the highest base fee")
+
+      configure({ market, settling: { blocksPerUpdate: 8, maxBlocks: 16 } })
+      assert.match(yield* refusal, /refunds updates of 64 blocks, and this file leads to 8/)
+      configure({})
+      assert.match(yield* refusal, /was deployed with a section `market`/)
+
+      // It is stopped while a higher advance waits for its block.
+      configure({ market: { ...market, advance: "5 ETH" } })
+      yield* Effect.promise(() => chain.setAutomine(false))
+      const run = yield* Effect.forkChild(deploy)
+      yield* Effect.promise(() => chain.getTransactionCount({ address: account.address, blockTag: "pending" })).pipe(
+        Effect.delay("20 millis"),
+        Effect.repeat({ until: (count) => count === transactions + 2 })
+      )
+      yield* Fiber.interrupt(run)
+      const again = yield* Effect.forkChild(deploy)
+      yield* Effect.sleep("1 second")
+      yield* Effect.promise(() => chain.mine({ blocks: 1 }))
+      yield* Fiber.join(again)
+      assert.deepStrictEqual([yield* sent, yield* fundOf(chain, joinFile)], [transactions + 2, 5n * ether])
+    }))
+
+  live("refuses a market that was added after the deployment", ({ at, configure, deploy, refusal, url }) =>
+    Effect.gen(function*() {
+      const joinFile = yield* deploy
+      assert.notProperty(joinFile.settling, "patience")
+      configure({ market })
+      for (const message of [yield* refusal, yield* messageOf(readDeployedRollup(at("rollup.json")))]) {
+        assert.match(message, /rollup\.json: the rollup was deployed without the section `market`/)
+      }
+      // The registry stands in for an earlier version's vault: both lack the function.
+      const earlier = { ...joinFile, vault: joinFile.registry }
+      assert.isUndefined(yield* Effect.promise(() => readFundRules(readerOf({ url, chainId: 31_337 }), earlier)))
+    }))
+})

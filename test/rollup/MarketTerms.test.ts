@@ -1,0 +1,123 @@
+/** The section `market` of rollup.json, without a chain. */
+import { Duration } from "effect"
+import { beforeEach, describe, expect, it } from "vitest"
+import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
+import { provePossession, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
+import { editionOf } from "../../src/rollup/Defaults.ts"
+import { summariseMarket } from "../../src/rollup/deploy/MarketSummary.ts"
+import { applyMarket, refuseChangedMarket } from "../../src/rollup/MarketChecks.ts"
+import { readRollupFile } from "../../src/rollup/RollupFile.ts"
+import { advanceOf, rollupConfigOf } from "../../src/rollup/RollupTerms.ts"
+import { refusal, run, useFolder } from "../config/files.ts"
+
+const { write } = useFolder()
+const gwei = 10n ** 9n
+const { groth16, ultrahonk } = builtInSystems
+const own = { id: "zkvm", maxBlocks: 18 }
+
+const pair = validatorKeyPairFrom("only for tests")
+beforeEach(() => void write("validator.json", { publicKey: pair.publicKey, possession: provePossession(pair) }))
+
+const market = { highestBaseFee: "100 gwei" }
+const fileWith = (changes) =>
+  write("rollup.json", {
+    l1: { url: "http://127.0.0.1:8545", chainId: 31_337, keyFile: "deployer.key" },
+    genesis: { stateRoot: `0x${"0c".repeat(32)}` },
+    validators: ["validator.json"],
+    proofSystems: [{ keys: "keys" }],
+    blockGas: 22_000,
+    blockTime: "12 seconds",
+    checkpointInterval: 4,
+    market,
+    ...changes
+  })
+const stated = (changes) => run(readRollupFile(fileWith(changes)))
+const termsOf = async (changes, system = ultrahonk) => run(applyMarket("rollup.json", await stated(changes), system))
+
+describe("what follows from the highest base fee", () => {
+  // Deployed contracts are compared with these values. A change needs a new edition in Defaults.ts.
+  it.each([
+    [ultrahonk, "100 gwei", [64, 128], [17_301, 967_000, 1_080], 421_892_800n * gwei],
+    [groth16, "10 gwei", [64, 64], [64_789, 340_000, 1_080], 96_769_920n * gwei],
+    [groth16, "0.1 gwei", [4, 64], [74_750, 340_000, 600], 567_800n * gwei]
+  ])("%j up to %s", async (system, highestBaseFee, sizes, figures, advance) => {
+    const terms = await termsOf({ market: { highestBaseFee } }, system)
+    const { market: rules, signalDecay, signalEpoch, submissionGas } = terms.parameters
+    expect([terms.settling.blocksPerUpdate, terms.settling.maxBlocks]).toEqual(sizes)
+    expect([rules.refundBlockGas, rules.refundUpdateGas, rules.signalIdle]).toEqual(figures)
+    expect(rules).toMatchObject({ updateBlocks: sizes[0], minPot: 55_000n * gwei, rollover: true, assignedBlocks: false })
+    expect([submissionGas, signalEpoch, signalDecay, advanceOf(terms)]).toEqual([0, 600, 990_000, advance])
+  })
+
+  it("without the section, nothing changes", async () => {
+    const terms = await termsOf({ market: undefined }, own)
+    expect(terms.parameters).not.toHaveProperty("market")
+    expect([terms.settling, terms.parameters.submissionGas, advanceOf(terms)])
+      .toEqual([{ blocksPerUpdate: 8, maxBlocks: 16 }, 60_000, 0n])
+  })
+
+  it("stated values go before derived ones", async () => {
+    const terms = await termsOf({
+      market: { ...market, advance: "3 ETH", minPot: "0 wei", rollover: false, signalIdle: "5 minutes" },
+      settling: { blocksPerUpdate: 12, maxBlocks: 24 },
+      "parameters.signalEpoch": "20 minutes"
+    })
+    expect(terms.parameters.market).toMatchObject({ updateBlocks: 12, minPot: 0n, rollover: false, signalIdle: 300 })
+    expect([terms.parameters.signalEpoch, advanceOf(terms)]).toEqual([1_200, 3n * 10n ** 18n])
+  })
+
+  it("a rollup's own proof system has its gas and its limit in the rules and in quotes", async () => {
+    const terms = await termsOf({ market: { ...market, gas: { update: 480_000, block: 8_000 } } }, own)
+    expect(terms.settling).toEqual({ blocksPerUpdate: 16, maxBlocks: 16 })
+    expect(terms.parameters.market).toMatchObject({ refundUpdateGas: 480_000, refundBlockGas: 12_750 })
+    expect(rollupConfigOf(terms, own.id).settlementGas).toMatchObject({ update: 480_000n, block: 8_000n })
+  })
+
+  it("the join.json of a rollup with a market has the newest defaults", async () => {
+    expect(editionOf(undefined, (await termsOf({})).parameters)).toBe(2)
+  })
+
+  it("the summary has a day's cost at the present and at the highest base fee", async () => {
+    // A block takes 17,301 + 967,000 / 64 gas of refund, and 196,000 / 4 of its checkpoint.
+    expect(summariseMarket(await termsOf({}), "ultrahonk", gwei).at(-1))
+      .toMatch(/7,200 blocks cost the rollup 0\.58615 ETH at .* 1 gwei, and 58\.615 ETH at 100 gwei.* 0\.396 ETH/)
+  })
+})
+
+describe("a section that cannot be used", () => {
+  it.each([
+    [{ market: {} }, /market\.highestBaseFee: this field is missing/],
+    [{ market: true }, /market: Expected/],
+    [{ market: { highestBaseFee: 100 } }, /market\.highestBaseFee: .*the unit is missing \(line \d+\)/],
+    [{ market: { highestBaseFee: "100 ETH" } }, /market\.highestBaseFee: Expected a base fee from 0\.001 to 10,000 gwei/],
+    [{ market: { highestBaseFee: "0 gwei" } }, /market\.highestBaseFee: Expected a base fee/],
+    [{ market: { ...market, advanse: "1 ETH" } }, /did you mean `advance`/],
+    [{ market: { ...market, advance: "-1 ETH" } }, /market\.advance: Expected/],
+    [{ market: { ...market, gas: { update: 0, block: 1.5 } } }, /market\.gas\.update: .*\n.*market\.gas\.block: /],
+    [{ market: { ...market, signalIdle: "2 days" } }, /market\.signalIdle: Expected at most a day/],
+    [{ parameters: { submissionGas: 60_000 } }, /pay it twice: remove `parameters\.submissionGas`/],
+    [{ "parameters.submissionGas": 1 }, /pay it twice/]
+  ])("%j", async (changes, message) => expect(await refusal(readRollupFile(fileWith(changes)))).toMatch(message))
+
+  it("a submissionGas of 0 pays nothing twice", async () => {
+    expect((await stated({ parameters: { submissionGas: 0 } })).parameters.submissionGas).toBe(0)
+  })
+
+  it("a proof system without measured gas", async () => {
+    expect(await refusal(applyMarket("rollup.json", await stated({}), own))).toMatch(/market\.gas is missing.*zkvm/)
+  })
+
+  it("a derived value that the contracts cannot hold", async () => {
+    const file = await stated({ price: { floor: "1 ETH" }, blockGas: 10 ** 9 })
+    expect(await refusal(applyMarket("rollup.json", file, groth16))).toMatch(/too large for the contracts/)
+  })
+
+  it("a change after the deployment, except of the advance", async () => {
+    const { market: section, parameters: { market: rules } } = await termsOf({})
+    const changed = { ...section, highestBaseFee: 200n * gwei, signalIdle: Duration.minutes(1) }
+    expect(await refusal(refuseChangedMarket("r", changed, rules)))
+      .toMatch(/highestBaseFee is 200 gwei, and was 100 gwei.*signalIdle in seconds is 60/)
+    expect(await refusal(refuseChangedMarket("r", undefined, rules))).toMatch(/deployed with a section `market`/)
+    await run(refuseChangedMarket("r", { ...section, advance: 1n }, rules))
+  })
+})
