@@ -13,7 +13,7 @@ abstract contract Assignment is Balances {
     /// @dev Zero if blocks are not assigned.
     IProverRegistry internal immutable _assignedAmong;
     /// @inheritdoc IRewardVault
-    /// @dev The count at the last update, so that a registration does not reassign blocks that are already proven.
+    /// @dev The count at the last update, so that a registration does not reassign the blocks of the next one.
     uint32 public assignees;
 
     constructor(IProverRegistry provers) {

@@ -43,7 +43,7 @@ abstract contract SettlementFund is Balances {
     }
 
     function _refund(address submitter, uint64 firstNumber, uint64 blocks) internal {
-        // A successor may have been deployed with other rules than the vault.
+        // A successor with other code may call it without a fund.
         if (_refundMaxBaseFee == 0) return;
         uint256 gas = uint256(_refundBlockGas) * blocks;
         gas += _refundUpdateGas * Math.min(blocks, _updateBlocks) / _updateBlocks;

@@ -29,6 +29,7 @@ interface Vm {
     function prank(address) external;
     function recordLogs() external;
     function snapshotGasLastCall(string calldata, string calldata) external returns (uint256);
+    function snapshotValue(string calldata, string calldata, uint256) external;
     function warp(uint256) external;
 }
 

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 pragma solidity 0.8.37;
 
+import {MarketRules} from "../src/Parameters.sol";
 import {IRewardVault} from "../src/interfaces/IRewardVault.sol";
 import {Base} from "./Base.sol";
+import {Defaults} from "./Defaults.sol";
 import {History} from "./History.sol";
 
 /// @notice What holds over every history. A call of the history that reverts fails, too: it asks for nothing that may be refused.
@@ -11,7 +13,7 @@ contract ConservationTest is Base {
     History private history;
 
     function setUp() public {
-        history = new History();
+        history = new History(Defaults.parameters());
     }
 
     function targetContracts() external view returns (address[] memory targets) {
@@ -117,5 +119,52 @@ contract ConservationTest is Base {
         invariant_RW7_balancesAreAsTold();
         invariant_CP4_oneChainIsLive();
         invariant_FM3_theTotalCoversEveryPart();
+    }
+}
+
+/// @notice The same for money, with a settlement fund, a rollover and assigned blocks (RW-11 to RW-13).
+/// forge-config: default.invariant.runs = 16
+contract MarketConservationTest is Base {
+    History private history;
+
+    function setUp() public {
+        MarketRules memory rules = Defaults.market();
+        rules.assignedBlocks = true;
+        history = new History(Defaults.parameters(rules));
+    }
+
+    function targetContracts() external view returns (address[] memory targets) {
+        targets = new address[](1);
+        targets[0] = address(history);
+    }
+
+    function invariant_RW11_RW12_RW13_everyWeiIsInOnePlaceAsTold() public view {
+        (uint256 owed, uint256 reserves, uint256 unallocated, uint256 balance) = history.sums();
+        vm.assertEq(owed + history.claimed() + reserves, history.pots() + history.endowed());
+        vm.assertEq(owed + reserves + unallocated, balance);
+        vm.assertEq(unallocated, history.funded() - history.pots());
+        vm.assertEq(history.owed(), history.debts());
+        history.requireBalancesAsTold();
+        vm.assertTrue(history.earnable() <= history.redundancyReserve());
+    }
+
+    /// @dev This history refunds, runs the fund dry, substitutes, rolls over, and pays a redundant proof from that.
+    function test_RW5_theHistoryIsMade() public {
+        history.advance(0.05 ether);
+        history.enroll(0);
+        history.enroll(1);
+        for (uint8 round; round < 4; ++round) {
+            history.register(5);
+            history.update(0, 5, 4, 1 + round);
+            if (round == 3) history.redundant(3, 0xffff);
+            history.wait(7200);
+            invariant_RW11_RW12_RW13_everyWeiIsInOnePlaceAsTold();
+        }
+        vm.assertTrue(history.credits(IRewardVault.Kind.Refund) != 0);
+        vm.assertTrue(history.credits(IRewardVault.Kind.Redundancy) != 0);
+        vm.assertTrue(history.shortRefunds() != 0);
+        vm.assertTrue(history.substitutes() != 0);
+        vm.assertTrue(history.rollovers() != 0);
+        vm.assertEq(history.lapses(), 0);
     }
 }

@@ -35,6 +35,27 @@ library Defaults {
         });
     }
 
+    /// @notice About the rules that `lignum deploy` derives for Groth16 updates of eight blocks.
+    function market() internal pure returns (MarketRules memory) {
+        return MarketRules({
+            refundMaxBaseFee: 100 gwei,
+            refundBlockGas: 67_000,
+            refundUpdateGas: 350_000,
+            updateBlocks: 8,
+            minPot: 0.001 ether,
+            rollover: true,
+            assignedBlocks: false,
+            signalIdle: 10 minutes
+        });
+    }
+
+    /// @notice The default parameters with rules for expensive gas. The fund refunds the gas, so the pots do not.
+    function parameters(MarketRules memory rules) internal pure returns (Parameters memory given) {
+        given = parameters();
+        given.submissionGas = 0;
+        given.market = rules;
+    }
+
     function shares() internal pure returns (IRewardVault.Shares memory) {
         return IRewardVault.Shares({leaf: 6000, merge: 1500, submission: 1000, redundancy: 1000, reserve: 500});
     }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 pragma solidity 0.8.37;
 
+import {MarketRules, Parameters} from "../src/Parameters.sol";
 import {Checkpoint, CheckpointRecord, Leaf, checkpointId} from "../src/Types.sol";
 import {IRewardVault} from "../src/interfaces/IRewardVault.sol";
 import {IStateUpdate} from "../src/interfaces/IStateUpdate.sol";
 import {Vm} from "./Base.sol";
-import {Defaults} from "./Defaults.sol";
 import {Settlement} from "./Settlement.sol";
 
 /// @notice Drives every entry point of all contracts through random histories and keeps its own books.
@@ -15,6 +15,7 @@ contract History is Settlement {
 
     // Books of what was done.
     uint256 public funded;
+    /// @notice Into the protocol reserve and the settlement fund.
     uint256 public endowed;
     uint256 public claimed;
     /// @notice What the vault must have paid out of `funded` so far, block by block.
@@ -28,7 +29,9 @@ contract History is Settlement {
     // Books of what events told (RW-7).
     mapping(address account => uint256) public credited;
     uint256 public protocolReserve;
-    /// @notice Redundancy shares by the window of time that their update came in.
+    uint256 public settlementFund;
+    uint256 public redundancyReserve;
+    /// @notice Redundancy shares by the window of time that their update came in. Not kept with a rollover (RW-12).
     mapping(uint256 window => uint256) public redundancyOf;
     /// @notice The last window that the vault looked at the time in.
     uint256 public window = START / WINDOW;
@@ -39,7 +42,11 @@ contract History is Settlement {
     uint256 public lapses;
     uint256 public reverts;
     uint256 public missed;
+    uint256 public rollovers;
+    uint256 public substitutes;
+    uint256 public shortRefunds;
 
+    MarketRules private rules;
     bytes32[] private registered;
     uint64[] private boundaries;
     /// @dev ABI-encoded transitions that nobody proved once more yet.
@@ -48,9 +55,10 @@ contract History is Settlement {
     address[6] private accounts =
         [address(0xA0), address(0xA1), address(0xA2), address(0xA3), SUBMITTER, address(0xD0)];
 
-    constructor() {
+    constructor(Parameters memory parameters) {
         vm.warp(clock);
-        deployTrusting(Defaults.parameters());
+        deployTrusting(parameters);
+        rules = parameters.market;
         funded = 1000 ether;
         boundaries.push(0);
     }
@@ -79,6 +87,13 @@ contract History is Settlement {
     function endow(uint72 amount) external booked {
         vm.deal(address(this), amount);
         vault.endow{value: amount}();
+        endowed += amount;
+    }
+
+    /// @dev RW-11: small amounts, so that the fund runs dry now and then.
+    function advance(uint56 amount) external booked {
+        if (rules.refundMaxBaseFee == 0) return;
+        fundSettlement(amount);
         endowed += amount;
     }
 
@@ -116,7 +131,7 @@ contract History is Settlement {
             for (uint64 number = tipNumber + 1; number <= to; ++number) {
                 uint256 fees = _feesOf(number);
                 if (fees > available) {
-                    debts += fees - available;
+                    if (!_isSubstitute(number)) debts += fees - available;
                     fees = available;
                 }
                 available -= fees;
@@ -126,6 +141,8 @@ contract History is Settlement {
             ++moves;
             window = clock / WINDOW;
         }
+        // Below, at and above the highest base fee that the fund refunds.
+        vm.fee(uint256(merges) % 5 * rules.refundMaxBaseFee / 2);
         (bytes32 fromHash,) = state.tip();
         _submit(next, accounts[submitter % 6], fromHash);
     }
@@ -203,7 +220,7 @@ contract History is Settlement {
         for (uint256 i; i < 6; ++i) {
             owed += vault.creditOf(accounts[i]);
         }
-        reserves = vault.redundancyReserve() + vault.protocolReserve();
+        reserves = vault.redundancyReserve() + vault.protocolReserve() + vault.settlementFund();
         return (owed, reserves, vault.unallocated(), address(vault).balance);
     }
 
@@ -213,7 +230,9 @@ contract History is Settlement {
             vm.assertEq(vault.creditOf(accounts[i]), credited[accounts[i]]);
         }
         vm.assertEq(vault.protocolReserve(), protocolReserve);
-        vm.assertEq(vault.redundancyReserve(), redundancyOf[window] + redundancyOf[window - 1]);
+        vm.assertEq(vault.settlementFund(), settlementFund);
+        vm.assertEq(vault.redundancyReserve(), redundancyReserve);
+        if (!rules.rollover) vm.assertEq(redundancyReserve, redundancyOf[window] + redundancyOf[window - 1]);
     }
 
     /// @notice What can still be earned by redundant proofs at most (RW-4).
@@ -311,20 +330,48 @@ contract History is Settlement {
                 pots += amount;
                 debts -= amount;
             } else if (topic == IRewardVault.Lapsed.selector) {
-                protocolReserve += abi.decode(logs[i].data, (uint256));
+                uint256 amount = abi.decode(logs[i].data, (uint256));
+                protocolReserve += amount;
+                redundancyReserve -= amount;
                 ++lapses;
+            } else if (topic == IRewardVault.RolledOver.selector) {
+                ++rollovers;
+            } else if (topic == IRewardVault.Substituted.selector) {
+                ++substitutes;
+            } else if (topic == IRewardVault.RefundShort.selector) {
+                ++shortRefunds;
             } else if (topic == IRewardVault.TurnMissed.selector) {
                 ++missed;
             } else if (topic == IRewardVault.Reserved.selector) {
-                (,, uint256 amount) = abi.decode(logs[i].data, (uint64, uint64, uint256));
-                if (uint256(logs[i].topics[1]) == uint256(IRewardVault.Reserve.Protocol)) protocolReserve += amount;
-                else redundancyOf[clock / WINDOW] += amount;
+                _reserve(IRewardVault.Reserve(uint256(logs[i].topics[1])), logs[i].data);
             } else if (topic == IRewardVault.Released.selector) {
-                (uint64 firstNumber,, uint256 amount) = abi.decode(logs[i].data, (uint64, uint64, uint256));
-                if (uint256(logs[i].topics[1]) == uint256(IRewardVault.Reserve.Protocol)) protocolReserve -= amount;
-                else redundancyOf[_windowOf(firstNumber)] -= amount;
+                _release(IRewardVault.Reserve(uint256(logs[i].topics[1])), logs[i].data);
             }
         }
+    }
+
+    function _reserve(IRewardVault.Reserve which, bytes memory data) private {
+        (,, uint256 amount) = abi.decode(data, (uint64, uint64, uint256));
+        if (which == IRewardVault.Reserve.Protocol) protocolReserve += amount;
+        if (which == IRewardVault.Reserve.Settlement) settlementFund += amount;
+        if (which != IRewardVault.Reserve.Redundancy) return;
+        redundancyReserve += amount;
+        if (!rules.rollover) redundancyOf[clock / WINDOW] += amount;
+    }
+
+    function _release(IRewardVault.Reserve which, bytes memory data) private {
+        (uint64 firstNumber,, uint256 amount) = abi.decode(data, (uint64, uint64, uint256));
+        if (which == IRewardVault.Reserve.Protocol) protocolReserve -= amount;
+        if (which == IRewardVault.Reserve.Settlement) settlementFund -= amount;
+        if (which != IRewardVault.Reserve.Redundancy) return;
+        redundancyReserve -= amount;
+        if (!rules.rollover) redundancyOf[_windowOf(firstNumber)] -= amount;
+    }
+
+    /// @dev RW-13: whether the prover that `update` names for a block is not its assignee.
+    function _isSubstitute(uint64 number) private view returns (bool) {
+        (address assignee,) = provers.proverAt(number, vault.assignees());
+        return assignee != address(0) && assignee != accounts[number % 4];
     }
 
     /// @dev The window of the update that proved a block, from what the holder kept of it.

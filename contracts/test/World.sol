@@ -78,6 +78,11 @@ abstract contract World is Base {
         vault.fund{value: amount}();
     }
 
+    function fundSettlement(uint256 amount) internal {
+        vm.deal(address(this), amount);
+        vault.fundSettlement{value: amount}();
+    }
+
     function blockHash(uint64 number) internal pure returns (bytes32) {
         return bytes32(uint256(keccak256(abi.encode("block", number))) % SimulatedGroth16.ORDER);
     }

@@ -12,6 +12,7 @@ const snapshot = (group: string) => (name: string): number => {
 }
 
 const update = snapshot("StateUpdate")
+const market = snapshot("Market")
 const registry = snapshot("CheckpointRegistry")
 const unverified = (blocks: number): number => snapshot("Griefing")(`${blocks} blocks without a proof to verify`)
 
@@ -35,6 +36,13 @@ const updates = () => ({
   "a lost race, 8 blocks": update("8 blocks, behind the tip")
 })
 
+const marketUpdates = () => ({
+  "8 blocks, refunded by the settlement fund": market("8 blocks, refunded"),
+  "the same, opening a redundancy turn": market("8 blocks, refunded, redundancy turn"),
+  "with that turn, filled pots and a rollover": market("8 blocks, refunded, redundancy turn, filled pots, rollover"),
+  "with that turn and assigned blocks": market("8 blocks, refunded, redundancy turn, assigned")
+})
+
 const furtherBlocks = () => ({
   "with its Groth16 proof": (update("8 blocks, one ancestry proof") - update("1 block, one ancestry proof")) / 7,
   "only paying its prover, if one proof covers all blocks": (unverified(300) - unverified(100)) / 200
@@ -45,6 +53,7 @@ const provers = () => ({
   "leave": snapshot("ProverRegistry")("deregister"),
   "claim": snapshot("RewardVault")("claim"),
   "flag": snapshot("FeeSignal")("flag"),
+  "flag, if only late flags count": market("flag while blocks are late"),
   "announce a revert": snapshot("Revert")("announce a revert"),
   "revert": snapshot("Revert")("revert"),
   "revert after eight missed turns": snapshot("Revert")("revert, eight missed turns")
@@ -69,6 +78,10 @@ This page is generated from \`contracts/snapshots\`, which \`npm run -s contract
 These are whole transactions with Groth16 proofs, including their calldata.
 
 ${table("update", updates())}
+
+The [rules for expensive gas](protocol/rewards.md#rw-11-the-settlement-fund) are off there. With them:
+
+${table("update", marketUpdates())}
 
 ## Each further block
 

@@ -8,6 +8,7 @@ import { BlockNumber } from "../../src/domain/Amount.ts"
 import { Checkpoint, checkpointDigest, encodeCheckpoint } from "../../src/domain/Checkpoint.ts"
 import { BlockHash, type CheckpointId, StateRoot, toHex32 } from "../../src/domain/Hash.ts"
 import { certifyDigest, handOverDigest, provePossession, type ValidatorKeyPair, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
+import { noMarketRules } from "../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters, ProtocolParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { RewardShares } from "../../src/domain/contracts/Rewards.ts"
 import {
@@ -163,7 +164,7 @@ describe("deployment on a real chain", () => {
               `0x${possessions.map((each) => each.slice(2)).join("")}`,
               provers,
               account.address,
-              { ...here.options.parameters, designation: 1 }
+              { ...here.options.parameters, designation: 1, market: noMarketRules }
             ]
           }),
         catch: String
@@ -206,6 +207,8 @@ describe("deployment on a real chain", () => {
       "switchOff",
       "fund",
       "endow",
+      "fundSettlement",
+      "refund",
       "reward",
       "rewardRedundancy",
       "forfeit",

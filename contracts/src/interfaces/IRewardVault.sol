@@ -185,7 +185,8 @@ interface IRewardVault {
     /// @param holders The holders of the turns, in order; zero for a turn without a holder.
     function forfeit(uint64 firstTurn, address[] calldata holders) external;
 
-    /// @notice Moves expired redundancy shares to the protocol reserve (RW-4). Anyone may call it. Rewards do the same.
+    /// @notice Moves expired redundancy shares to the protocol reserve (RW-4), or rolls them over (RW-12). Anyone may
+    /// call it. Rewards do the same.
     function lapse() external;
 
     /// @notice Pays an account its whole credit (RW-5). Anyone may call it, but the money goes to the account itself, or to

@@ -20,7 +20,7 @@ contract Lens {
         IFeeSignal signal;
     }
 
-    uint256 private constant FIXED = 31;
+    uint256 private constant FIXED = 33;
 
     /// @notice All that can be observed now.
     /// @param at Where the contracts are.
@@ -67,6 +67,8 @@ contract Lens {
         words[next++] = at.vault.owed();
         words[next++] = at.vault.redundancyReserve();
         words[next++] = at.vault.protocolReserve();
+        words[next++] = at.vault.settlementFund();
+        words[next++] = at.vault.assignees();
         words[next++] = address(at.vault).balance;
         words[next++] = address(at.provers).balance;
         words[next++] = at.signal.epoch();
