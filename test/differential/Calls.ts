@@ -192,6 +192,8 @@ export const transactionOf = (
       return to(at.vault, "RewardVault", "fund", [], event.amount)
     case "Endow":
       return to(at.vault, "RewardVault", "endow", [], event.amount)
+    case "FundSettlement":
+      return to(at.vault, "RewardVault", "fundSettlement", [], event.amount)
     case "Claim":
       return to(at.vault, "RewardVault", "claim", [event.account])
     case "PayDebts":

@@ -20,6 +20,7 @@ export const successes: ReadonlyArray<string> = [
     "Withdraw",
     "Fund",
     "Endow",
+    "FundSettlement",
     "Claim",
     "PayOutTo",
     "PayDebts",
@@ -27,6 +28,12 @@ export const successes: ReadonlyArray<string> = [
     "Flag"
   ].map((kind) => `${kind} succeeded`),
   ...["AlreadyProven", "UpdatedInTurn", "TurnMissed", "PotShort", "DebtPaid", "Lapsed", "RedundancyOpened", "MultiplierRaised"].map((name) => `saw ${name}`),
+  ...["RefundShort", "RolledOver", "Substituted"].map((name) => `saw ${name}`),
+  "saw a refund",
+  "saw a refund above the highest base fee",
+  "saw the fund fill a pot",
+  "saw a redundant proof under the rollover",
+  "saw a flag while blocks are late",
   "saw TurnMissed at a RevertUnproven",
   "saw a turn that changed hands",
   "saw an update in a turn that goes on",
@@ -84,9 +91,10 @@ export const refusals: ReadonlyArray<string> = Object.entries({
   Withdraw: ["ST6_NothingToWithdraw", "ST6_BondLocked", "ST6_PaymentRefused"],
   Fund: ["RW5_FundTooLarge"],
   Endow: ["RW5_FundTooLarge"],
+  FundSettlement: ["RW5_FundTooLarge", "RW11_NoFund"],
   PayOutTo: ["RW5_OnlyPayee"],
   Claim: ["RW5_NothingToClaim", "RW5_PaymentRefused"],
-  Flag: ["FM3_NotRegistered", "FM3_NotActive", "FM3_AlreadyFlagged", "FM3_NoReputation"]
+  Flag: ["FM3_NotRegistered", "FM3_NotActive", "FM3_AlreadyFlagged", "FM3_NoReputation", "FM7_BlocksOnTime"]
 }).flatMap(([kind, errors]) => errors.map((error) => `${kind} ${error}`))
 
 export class Coverage {

@@ -8,6 +8,7 @@ import { type Address, BlockHash, StateRoot, toAddress, toHex32, zeroAddress } f
 import { remembered } from "../../src/domain/Remembered.ts"
 import { Leaf } from "../../src/domain/Proof.ts"
 import type { StatedTransition } from "../../src/domain/contracts/Transition.ts"
+import { rulesOf } from "../../src/domain/contracts/MarketRules.ts"
 import { isLive } from "../../src/domain/contracts/Registry.ts"
 import { idleClock, runningAt, revertDueAt, turnAt } from "../../src/domain/contracts/Turns.ts"
 import type { Event, State } from "../../src/domain/contracts/Settlement.ts"
@@ -156,6 +157,7 @@ const boundaries = (draft: Omit<Draft, "at">, now: bigint): ReadonlyArray<readon
     ...[...provers.leaving.values()].map((time) => [time, "Withdraw"] as const),
     [next(seconds("redundancyWindow")), "SubmitRedundant"],
     [next(seconds("redundancyWindow")) + seconds("redundancyWindow"), "Lapse"],
+    [idleClock(draft.state).since + BigInt(rulesOf(parameters).signalIdle), "Flag"],
     [next(seconds("signalEpoch")), "Flag"],
     [next(seconds("signalEpoch")) + 7n * seconds("signalEpoch"), "Flag"],
     ...[...vault.accounts.values()].slice(0, 2).map(({ reputation }) => [reputation.workedAt + seconds("reputationHalfLife"), "Flag"] as const)

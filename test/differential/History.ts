@@ -48,6 +48,7 @@ const weights: ReadonlyArray<readonly [number, Kind]> = [
   [4, "Withdraw"],
   [6, "Fund"],
   [4, "Endow"],
+  [3, "FundSettlement"],
   [5, "Claim"],
   [2, "PayOutTo"],
   [2, "PayDebts"],
@@ -70,6 +71,7 @@ const early: ReadonlyArray<readonly [number, Kind]> = [
   [5, "RegisterProver"],
   [3, "Fund"],
   [2, "Endow"],
+  [1, "FundSettlement"],
   [4, "RegisterCheckpoint"]
 ]
 
@@ -213,6 +215,9 @@ const draw = (draft: Draft, kind: Kind, pairs: ReadonlyArray<ValidatorKeyPair>):
     case "Fund":
     case "Endow":
       return only({ _tag: kind, sender, at, amount: drawAmount(random) })
+    case "FundSettlement":
+      // Often about one refund, so that the fund runs dry within an update.
+      return only({ _tag: kind, sender, at, amount: random.chance(1, 2) ? random.below(10n ** 17n) : drawAmount(random) })
     case "Claim": {
       const owed = [...state.vault.accounts].filter(([, { credit }]) => credit > 0n).map(([account]) => account)
       const account = random.chance(4, 5) && owed.length > 0 ? pick(random, owed) : pick(random, everybody)

@@ -2,10 +2,11 @@
  * The sets of parameters that histories run under: the protocol's own, and such as bring other rules to the fore.
  */
 import { Wei } from "../../src/domain/Amount.ts"
+import { type MarketRules, noMarketRules } from "../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters, ProtocolParameters, scaleTime } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { RewardShares } from "../../src/domain/contracts/Rewards.ts"
 
-export const parameterSets: ReadonlyArray<ProtocolParameters> = [
+const withoutMarket: ReadonlyArray<ProtocolParameters> = [
   defaultParameters,
   // A devnet's clock, flags from the first update on, and an easy quorum: the multiplier reaches its highest and falls again.
   new ProtocolParameters({
@@ -50,4 +51,47 @@ export const parameterSets: ReadonlyArray<ProtocolParameters> = [
     minUpdates: 2,
     shares: new RewardShares({ leaf: 0, merge: 5000, submission: 0, redundancy: 5000, reserve: 0 })
   })
+]
+
+/** Rules for expensive gas, one set for each of the sets above. Each rule is on and off among them. */
+const markets: ReadonlyArray<MarketRules> = [
+  // About what `lignum deploy` derives.
+  {
+    refundMaxBaseFee: 10n ** 11n,
+    refundBlockGas: 67_000,
+    refundUpdateGas: 350_000,
+    updateBlocks: 4,
+    minPot: 10n ** 14n,
+    rollover: true,
+    assignedBlocks: false,
+    signalIdle: 600
+  },
+  // Every rule, amounts that do not divide, and a least pot that half of the blocks miss.
+  {
+    refundMaxBaseFee: 10n ** 9n + 1n,
+    refundBlockGas: 1_009,
+    refundUpdateGas: 1_000_003,
+    updateBlocks: 3,
+    minPot: 5n * 10n ** 16n + 1n,
+    rollover: true,
+    assignedBlocks: true,
+    signalIdle: 2
+  },
+  // No fund, and updates that are never full.
+  { ...noMarketRules, updateBlocks: 64, rollover: true, assignedBlocks: true },
+  // The largest refund, without a rollover.
+  {
+    ...noMarketRules,
+    refundMaxBaseFee: (1n << 64n) - 1n,
+    refundBlockGas: 2 ** 32 - 1,
+    refundUpdateGas: 2 ** 32 - 1,
+    updateBlocks: 1,
+    minPot: (1n << 80n) - 1n,
+    signalIdle: 7
+  }
+]
+
+export const parameterSets: ReadonlyArray<ProtocolParameters> = [
+  ...withoutMarket,
+  ...withoutMarket.map((parameters, i) => new ProtocolParameters({ ...parameters, market: markets[i]! }))
 ]

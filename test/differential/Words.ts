@@ -47,6 +47,8 @@ export const wordsOf = (observed: Observation, at: bigint, { bond }: ProtocolPar
     ["owed", observed.owed],
     ["redundancyReserve", observed.redundancyReserve],
     ["protocolReserve", observed.protocolReserve],
+    ["settlementFund", observed.settlementFund],
+    ["assignees", BigInt(observed.assignees)],
     ["vault's balance", observed.balance],
     // Bonds of those that are registered, and of those that left and were not paid yet.
     ["prover registry's balance", bond * BigInt(observed.provers.length + leaving)],

@@ -159,6 +159,21 @@ const hasTurnOfNobody = (effects: ReadonlyArray<Emission>): boolean => {
   return effects.some((effect) => effect._tag === "UpdatedInTurn" && effect.holder !== zeroAddress && missed < Math.min(effect.turn, mostMissed))
 }
 
+/** What a successful call showed of the rules for expensive gas (RW-11, RW-12, FM-7). */
+const marketSights = ({ parameters }: State, event: Event, effects: ReadonlyArray<Emission>): ReadonlyArray<string> => {
+  const { refundMaxBaseFee, rollover, signalIdle } = rulesOf(parameters)
+  const refunds = effects.filter((effect) => effect._tag === "Credited" && effect.kind === "refund").length
+  const releases = effects.filter((effect) => effect._tag === "Released" && effect.reserve === "settlement").length
+  const sights = {
+    "a refund": refunds > 0,
+    "a refund above the highest base fee": refunds > 0 && event._tag === "SubmitUpdate" && event.baseFee > refundMaxBaseFee,
+    "the fund fill a pot": releases > refunds,
+    "a redundant proof under the rollover": rollover && event._tag === "SubmitRedundant",
+    "a flag while blocks are late": signalIdle > 0 && event._tag === "Flag"
+  }
+  return Object.entries(sights).flatMap(([name, seen]) => seen ? [name] : [])
+}
+
 /** One deployment, to which each history returns. */
 export class World {
   /** The pure settlement as of the deployment. */
@@ -274,6 +289,7 @@ export class World {
         coverage?.note(event._tag)
         for (const { _tag } of effects) coverage?.saw(_tag)
         if (effects.some(({ _tag }) => _tag === "TurnMissed")) coverage?.saw(`TurnMissed at a ${event._tag}`)
+        for (const sight of marketSights(state, event, effects)) coverage?.saw(sight)
         if (hasTurnOfNobody(effects)) coverage?.saw("a turn that changed hands")
         if (effects.some(({ _tag }) => _tag === "StateUpdated")) {
           const running = runningAt(state.tip, event.at)

@@ -3,6 +3,7 @@ import { Result } from "effect"
 import { signalOne } from "../../../src/domain/Block.ts"
 import { type Event, observe, type State, step } from "../../../src/domain/contracts/Settlement.ts"
 import type { Emission } from "../../../src/domain/contracts/Emission.ts"
+import { redundancyReserve } from "../../../src/domain/contracts/Vault.ts"
 import { everybody } from "../../differential/Draws.ts"
 import { drawHistory } from "../../differential/History.ts"
 import { parameterSets } from "../../differential/Parameters.ts"
@@ -34,11 +35,11 @@ const histories = (each: number): ReadonlyArray<ReadonlyArray<Stepped>> =>
     })
   )
 
-const all = histories(40)
+const all = histories(24)
 const calls = all.flat()
 
 const credits = ({ vault }: State) => [...vault.accounts.values()].reduce((sum, { credit }) => sum + credit, 0n)
-const reserves = ({ vault }: State) => vault.protocolReserve + vault.young + vault.old
+const reserves = ({ vault }: State) => vault.protocolReserve + redundancyReserve(vault) + vault.settlementFund
 
 const sum = (effects: ReadonlyArray<Emission>, tag: "Credited" | "Reserved" | "Released" | "Claimed" | "Funded", reserve?: string) =>
   effects.reduce(
@@ -53,6 +54,7 @@ describe("RW-5: conservation over random histories", () => {
       const unallocated = free + backed
       assert.strictEqual(balance, unallocated + reserves(after) + credits(after))
       assert.isTrue(unallocated >= 0n && after.vault.protocolReserve >= 0n && after.vault.young >= 0n && after.vault.old >= 0n)
+      assert.isTrue(after.vault.settlementFund >= 0n && after.vault.rolled >= 0n)
       assert.isTrue(unallocated + reserves(after) < 1n << 80n)
     }
   })
@@ -63,8 +65,9 @@ describe("RW-5: conservation over random histories", () => {
       const { after } = history.at(-1)!
       const lapsed = effects.reduce((total, effect) => effect._tag === "Lapsed" ? total + effect.amount : total, 0n)
       assert.strictEqual(credits(after), sum(effects, "Credited") - sum(effects, "Claimed"))
-      assert.strictEqual(after.vault.young + after.vault.old, sum(effects, "Reserved", "redundancy") - sum(effects, "Released", "redundancy") - lapsed)
+      assert.strictEqual(redundancyReserve(after.vault), sum(effects, "Reserved", "redundancy") - sum(effects, "Released", "redundancy") - lapsed)
       assert.strictEqual(after.vault.protocolReserve, sum(effects, "Reserved", "protocol") - sum(effects, "Released", "protocol") + lapsed)
+      assert.strictEqual(after.vault.settlementFund, sum(effects, "Reserved", "settlement") - sum(effects, "Released", "settlement"))
       assert.strictEqual(after.vault.balance, sum(effects, "Funded") - sum(effects, "Claimed"))
     }
   })
