@@ -50,7 +50,7 @@ const listed = {
   "examples/counter/README.md": {},
   "ops/README.md": {
     "run as commands of docs/operating.md, where prover.json is the default": [
-      "lignum check deployment join.json --l1 https://l1.example",
+      "lignum check deployment join.json --l1 https://l1.example --as-prover",
       "lignum init --join join.json --l1 https://l1.example",
       "lignum balance --config prover.json",
       "lignum register --config prover.json",

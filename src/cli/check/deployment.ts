@@ -38,6 +38,17 @@ const checkOf = ({ name, needs, problem, subject }: Requirement): Check => ({
   })
 })
 
+/** A prover cannot cure low funds, and they cannot cost it its bond. So they pass, with a remark. */
+const asRemark = Effect.fnUntraced(function*(funds: Requirement): Effect.fn.Return<Check> {
+  const problem = yield* Effect.cached(funds.problem)
+  const remark = (found: string | undefined): string | undefined =>
+    found === undefined ? undefined : `your bond is not at risk, but tell the rollup's team that ${found}`
+  return {
+    ...checkOf({ ...funds, problem: Effect.as(problem, undefined) }),
+    remark: Effect.map(Effect.orElseSucceed(problem, () => undefined), remark)
+  }
+})
+
 /** What is not checked, because the files do not say what L1 should have. */
 const uncheckedIn = ({ parameters, validators }: Expected): ReadonlyArray<Check> => [
   ...(parameters === undefined
@@ -54,15 +65,21 @@ export const checkDeployment = Command.make(
     file: Argument.String("file").pipe(Argument.withDescription("join.json or addresses.json of the rollup")),
     l1: Flag.String("l1").pipe(Flag.withSchema(ProviderList), Flag.withDescription("JSON-RPC URL of L1. Repeat it for further providers"), Flag.atLeast(1)),
     config: Flag.String("config").pipe(Flag.withDescription("rollup.json, to compare its values and keys, too"), Flag.optional),
+    asProver: Flag.Boolean("as-prover").pipe(
+      Flag.withDescription("Report low funds as a remark: they do not risk a bond"),
+      Flag.withDefault(false)
+    ),
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object"), Flag.withDefault(false))
   },
-  Effect.fn(function*({ config, file, json, l1 }) {
+  Effect.fn(function*({ asProver, config, file, json, l1 }) {
     const { deployment, expected } = yield* withLog("Info", ({ message }) => toStderr(message))(readExpected(file, config))
     const client = readerOf({ url: l1, chainId: deployment.chainId })
-    const requirements = [...requirementsOf(client, deployment, expected), creationOf(client, deployment, expected), fundsOf(client, deployment)]
+    const requirements = [...requirementsOf(client, deployment, expected), creationOf(client, deployment, expected)]
     const remark = Effect.orElseSucceed(lacksOf(client, deployment), () => undefined)
     const checks = requirements.map((each) => ({ ...checkOf(each), remark: each.name === "code" ? remark : undefined }))
-    yield* report("docs/deployment.md", [...checks, ...uncheckedIn(expected)], json)
+    const funds = fundsOf(client, deployment)
+    const money = asProver ? yield* asRemark(funds) : checkOf(funds)
+    yield* report("docs/deployment.md", [...checks, money, ...uncheckedIn(expected)], json)
   })
 ).pipe(
   Command.withDescription("Compare a rollup's contracts on L1 with its files"),

@@ -2,9 +2,9 @@
  * Checks the transactions that created a rollup's contracts. A contract's code does not show what was written into its storage when it was
  * created, such as one more verifier, with which false blocks could be proven.
  */
-import { decodeDeployData, getContractAddress, type Hex, type PublicClient } from "viem"
+import { decodeAbiParameters, getContractAddress, type Hex, parseAbiParameters, type PublicClient } from "viem"
 import { type Address, toAddress } from "../../domain/Hash.ts"
-import { checkpointRegistryAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
+import type { ContractName } from "../../chains/l1/contracts/ContractBuild.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { type Expected, knownContracts, type Requirement } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { attempt } from "../../chains/l1/contracts/DeploymentFailed.ts"
@@ -12,6 +12,12 @@ import { firstRevisionCreation } from "../../chains/l1/contracts/FirstRevision.t
 
 /** The most blocks that are searched for a deployment's transactions. */
 const searched = 1_000
+
+/** The first arguments of two constructors. The parameters, which come later, are shorter in the first revision. */
+const stateUpdateArguments = parseAbiParameters(
+  "address registry, address vault, address provers, bytes32[6] genesis, address[] verifiers"
+)
+const registryArguments = parseAbiParameters("bytes32[6] genesis, bytes keys")
 
 /** Returns the data of the transactions that created contracts, by the contracts' addresses. */
 const findCreations = async (client: PublicClient, firstBlock: number, addresses: ReadonlySet<Address>): Promise<ReadonlyMap<Address, Hex>> => {
@@ -35,27 +41,20 @@ export const creationOf = (client: PublicClient, deployment: Deployment, { contr
   problem: attempt("checking their creation", async () => {
     const known = knownContracts(deployment)
     const creations = await findCreations(client, deployment.block, new Set(known.map(([, address]) => address)))
-    const stateUpdateCode = firstRevisionCreation(creations.get(deployment.stateUpdate) ?? "0x") ?? contracts.StateUpdate.bytecode
+    const given = new Map<ContractName, Hex>()
     for (const [name, address] of known) {
       const data = creations.get(address)
       if (data === undefined) return `no transaction in the ${searched} blocks from block ${deployment.block} on created ${name} (${address})`
-      if (!data.startsWith(name === "StateUpdate" ? stateUpdateCode : contracts[name].bytecode))
-        return `${name} (${address}) was created by other code, which can have written anything into its storage`
+      const code = firstRevisionCreation(name, data) ?? contracts[name].bytecode
+      if (!data.startsWith(code)) return `${name} (${address}) was created by other code, which can have written anything into its storage`
+      given.set(name, `0x${data.slice(code.length)}`)
     }
-    const { args: [, , , , verifiers] } = decodeDeployData({
-      abi: stateUpdateAbi,
-      bytecode: stateUpdateCode,
-      data: creations.get(deployment.stateUpdate)!
-    })
+    const [, , , , verifiers] = decodeAbiParameters(stateUpdateArguments, given.get("StateUpdate")!)
     const listed = new Set(Object.values(deployment.proofSystems).map(({ verifier }) => verifier))
     const hidden = verifiers.filter((verifier) => !listed.has(toAddress(verifier)))
     if (hidden.length > 0)
       return `the state update was created with the verifier ${hidden.join(", ")}, which the file does not have. Its maker may be able to prove false blocks`
-    const { args: [, keys] } = decodeDeployData({
-      abi: checkpointRegistryAbi,
-      bytecode: contracts.CheckpointRegistry.bytecode,
-      data: creations.get(deployment.registry)!
-    })
+    const [, keys] = decodeAbiParameters(registryArguments, given.get("CheckpointRegistry")!)
     return validators === undefined || keys === validators ? undefined : "the registry was created with other validators"
   })
 })

@@ -2,6 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { toAddress } from "../../../src/domain/Hash.ts"
+import { rewardVaultAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { deploymentRules } from "../../../src/chains/l1/contracts/DeploymentCheck.ts"
 import { RollupFile } from "../../../src/rollup/RollupFile.ts"
 import { account, live } from "../../rollup/deploying.ts"
@@ -59,17 +60,22 @@ describe("lignum check deployment", () => {
 
       const config = ["--config", at("rollup.json")]
       expectFault(yield* check("join.json", ...config), "funds", /the protocol reserve has 0 ETH, and a bounty is 0\.01 ETH: run `lignum deploy` again/)
+      const joining = yield* check("join.json", "--as-prover")
+      const money = joining.checks.find(({ subject }) => subject === "the vault's money")!
+      assert.deepStrictEqual([joining.code, money.result], [0, "ok"])
+      assert.match(money.reason!, /^your bond is not at risk, but tell the rollup's team that the protocol reserve has 0 ETH/)
       configure({})
       yield* deploy
       const correct = yield* check("join.json", ...config)
       assert.deepStrictEqual([correct.code, ...correct.checks.filter(({ result }) => result !== "ok")], [0])
 
       // The file differs from L1.
-      const withFile = (changes: object) => {
+      const withFile = (changes: object, ...more) => {
         writeFileSync(at("changed.json"), JSON.stringify({ ...addresses, ...changes }))
-        return check("changed.json")
+        return check("changed.json", ...more)
       }
       expectFault(yield* withFile({ chainId: 1 }), "chain", /L1 is chain 31337, and the contracts are on chain 1/)
+      expectFault(yield* withFile({ chainId: 1 }, "--as-prover"), "chain", /L1 is chain 31337/)
       expectFault(yield* withFile({ provers: account.address }), "contracts", /ProverRegistry \(0xf39F/)
       expectFault(yield* withFile({ genesis: `0x${"1".repeat(64)}` }), "genesis", /another hash or state root/)
       expectFault(
@@ -119,6 +125,43 @@ describe("lignum check deployment", () => {
       yield* deploy
       const { feeSignal } = JSON.parse(readFileSync(at("addresses.json"), "utf8")) as Addresses
       expectFault(yield* withFile({ feeSignal }), "links", /the fee signal's vault is 0x.* instead of 0x/)
+    }))
+
+  live("compares the rules for expensive gas, and finds a short settlement fund", ({ at, chain, configure, deploy, url, wallet }) =>
+    Effect.gen(function*() {
+      configure({ market: { highestBaseFee: "10 gwei", advance: "0 wei", assignedBlocks: true } })
+      yield* deploy
+      const join = JSON.parse(readFileSync(at("join.json"), "utf8"))
+      const faultsWith = (parameters) =>
+        Effect.promise(async () => {
+          writeFileSync(at("changed.json"), JSON.stringify({ ...join, rollup: { ...join.rollup, parameters } }))
+          const { stdout } = await lignumHere(["check", "deployment", at("changed.json"), "--l1", url, "--json"])
+          return (JSON.parse(stdout) as Report).checks.flatMap(({ reason, result }) => result === "missing" ? [reason!] : [])
+        })
+      const { parameters } = join.rollup
+      const [short, ...others] = yield* faultsWith(parameters)
+      assert.match(short!, /^the settlement fund has 0 ETH, and a full update takes up to .* gwei: .*`fundSettlement`/)
+      assert.deepStrictEqual(others, [])
+      yield* Effect.promise(async () => {
+        const hash = await wallet.writeContract({ address: join.vault, abi: rewardVaultAbi, functionName: "fundSettlement", value: 10n ** 18n })
+        await chain.waitForTransactionReceipt({ hash, pollingInterval: 50 })
+      })
+      assert.deepStrictEqual(yield* faultsWith(parameters), [])
+
+      const { market, ...without } = parameters
+      assert.deepStrictEqual(
+        yield* faultsWith({ ...without, market: { ...market, assignedBlocks: false } }),
+        ["market.assignedBlocks is true instead of false"]
+      )
+      assert.match((yield* faultsWith(without))[0]!, /^market.refundMaxBaseFee is 10000000000 instead of 0; .*market.signalIdle is \d+ instead of 0$/)
+
+      // A fee signal that enforces another idle time than the vault states.
+      const word = (value: number) => `7f${value.toString(16).padStart(64, "0")}`
+      yield* Effect.promise(async () => {
+        const code = (await chain.getCode({ address: join.feeSignal }))!
+        await chain.setCode({ address: join.feeSignal, bytecode: code.replaceAll(word(market.signalIdle), word(7)) as `0x${string}` })
+      })
+      assert.include((yield* faultsWith(parameters))[0], `the fee signal's signalIdle is 7 instead of ${market.signalIdle}`)
     }))
 
   live("finds a verifier that the files do not mention", ({ at, configure, configuration, deploy, url }) =>

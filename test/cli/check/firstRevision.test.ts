@@ -3,32 +3,68 @@ import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { readFileSync } from "node:fs"
 import { brotliDecompressSync } from "node:zlib"
+import { decodeDeployData, encodeDeployData } from "viem"
 import { buildContracts } from "../../../src/chains/l1/contracts/ContractBuild.ts"
 import { writeDeployment } from "../../../src/chains/l1/contracts/Deployment.ts"
-import { stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
+import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
+import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
+import { ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { DevnetLedgerConfig } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { decisionsOf } from "../../../src/devnet/scenarios/decisions.ts"
 import { readRollup } from "../../../src/rollup/deploy/ConfiguredRollup.ts"
-import { deploy as deployContracts, deploySuccessor } from "../../../src/rollup/deploy/Deploy.ts"
+import { carryOut, deploySuccessor, planDeployment, startDeployment } from "../../../src/rollup/deploy/Deploy.ts"
 import { account, live } from "../../rollup/deploying.ts"
 import { lignumHere } from "../lignum.ts"
 
 const stored = new URL("../../vectors/contracts-a59f82e.json.br", import.meta.url)
 const contracts = JSON.parse(brotliDecompressSync(readFileSync(stored)).toString())
 
-live("check deployment accepts the first revision's contracts, and names what they lack", ({ at, deploy, url }) =>
-  Effect.gen(function*() {
-    const rollup = yield* readRollup(at("rollup.json"))
-    const deployment = yield* deployContracts({ ...rollup.contracts, contracts, url, chainId: 31_337, account })
-    yield* writeDeployment(at("addresses.json"), deployment)
-    assert.strictEqual((yield* deploy)?.stateUpdate, deployment.stateUpdate)
+const abis = {
+  CheckpointRegistry: checkpointRegistryAbi,
+  ProverRegistry: proverRegistryAbi,
+  RewardVault: rewardVaultAbi,
+  StateUpdate: stateUpdateAbi,
+  FeeSignal: feeSignalAbi
+}
 
-    const command = ["check", "deployment", at("join.json"), "--l1", url, "--config", at("rollup.json")]
-    const { code, stdout } = yield* Effect.promise(() => lignumHere(command))
-    assert.strictEqual(code, 0, stdout)
-    assert.match(stdout, /✓ their code: .*first revision.*\(ST-9\).*\(RW-3\)/)
-    assert.include(stdout, "✓ their creation")
-  }))
+/** A creation as that revision encoded it: its parameters have no `market`. */
+const asThen = (creation) => {
+  const abi = abis[creation.name]
+  if (abi === undefined) return creation
+  const { bytecode } = contracts.contracts[creation.name]
+  const { args } = decodeDeployData({ abi, bytecode, data: creation.data })
+  const now = abi.find(({ type }) => type === "constructor")
+  const inputs = now.inputs.map((input) => ({ ...input, components: input.components?.filter(({ name }) => name !== "market") }))
+  const data = encodeDeployData({ abi: [{ ...now, inputs }], bytecode, args })
+  assert.isBelow(data.length, creation.data.length)
+  return { ...creation, data }
+}
+
+const deployContracts = Effect.fnUntraced(function*(options) {
+  const { creations, deployment } = planDeployment(options, yield* startDeployment(options))
+  yield* carryOut({ ...options, contracts: yield* buildContracts() }, { creations: creations.map(asThen), deployment })
+  return deployment
+})
+
+live(
+  "check deployment accepts the first revision's contracts, and names what they lack",
+  ({ at, configuration, configure, deploy, refusal, url }) =>
+    Effect.gen(function*() {
+      const rollup = yield* readRollup(at("rollup.json"))
+      const deployment = yield* deployContracts({ ...rollup.contracts, contracts, url, chainId: 31_337, account })
+      yield* writeDeployment(at("addresses.json"), deployment)
+      assert.strictEqual((yield* deploy)?.stateUpdate, deployment.stateUpdate)
+
+      const command = ["check", "deployment", at("join.json"), "--l1", url, "--config", at("rollup.json")]
+      const { code, stdout } = yield* Effect.promise(() => lignumHere(command))
+      assert.strictEqual(code, 0, stdout)
+      assert.match(stdout, /✓ their code: .*first revision.*\(ST-9\).*\(RW-3\)/)
+      assert.include(stdout, "✓ their creation")
+
+      configure({ market: { highestBaseFee: "10 gwei" }, parameters: { ...configuration.parameters, submissionGas: 0 } })
+      assert.match(yield* refusal, /market.refundMaxBaseFee is 0 instead of 10000000000/)
+    })
+)
 
 live(
   "ST-10: the present state update succeeds the first revision's, and does not take its word that a block is proven",
@@ -36,13 +72,17 @@ live(
     Effect.gen(function*() {
       const options = { ...(yield* readRollup(at("rollup.json"))).contracts, url, chainId: 31_337, account }
       const deployment = yield* deployContracts({ ...options, contracts })
-      const successor = yield* deploySuccessor({ ...options, contracts: yield* buildContracts(), deployment })
+      // The old vault cannot refund, whatever the successor's parameters say (RW-11).
+      const market = { ...noMarketRules, refundMaxBaseFee: 10n ** 10n, updateBlocks: 8 }
+      const parameters = new ProtocolParameters({ ...options.parameters, market })
+      const successor = yield* deploySuccessor({ ...options, contracts: yield* buildContracts(), deployment, parameters })
       const decisions = decisionsOf({ config: { ledger: new DevnetLedgerConfig({}) }, deployment, url })
       yield* decisions.name(successor)
       yield* Effect.promise(() => chain.increaseTime({ seconds: options.parameters.successionDelay + 1 }).then(() => chain.mine({ blocks: 1 })))
       yield* decisions.install
 
       const read = (address, functionName, ...args) => Effect.promise(() => chain.readContract({ address, abi: stateUpdateAbi, functionName, args }))
+      assert.isFalse(yield* read(successor, "refundsGas"))
       const { hash } = options.genesis
       assert.deepStrictEqual(yield* read(successor, "tip"), [hash, 0n])
       assert.isTrue((yield* read(deployment.stateUpdate, "boundary", hash))[0])

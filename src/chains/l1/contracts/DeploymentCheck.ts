@@ -6,12 +6,14 @@ import type { Abi, Hex, PublicClient } from "viem"
 import type { BlockNumber } from "../../../domain/Amount.ts"
 import { ether } from "../../../domain/Ether.ts"
 import { type Address, type BlockHash, type StateRoot, toAddress, zeroAddress } from "../../../domain/Hash.ts"
+import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import { designations, type ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import { checkpointRegistryAbi, feeSignalAbi, groth16BatchVerifierAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "./abi.ts"
 import type { ContractBuild, ContractName } from "./ContractBuild.ts"
 import type { Deployment } from "./Deployment.ts"
 import { firstRevisionLacks, isFirstRevision } from "./FirstRevision.ts"
 import { attempt, DeploymentFailed } from "./DeploymentFailed.ts"
+import { compareMarket, shortFund } from "./MarketCheck.ts"
 
 /** The genesis block, which is the first proven tip. */
 export interface Genesis {
@@ -39,7 +41,8 @@ export const deploymentRules = {
   validators: "The first validators are those of `rollup.json`, in the same order.",
   verifiers: "The state update accepts the verifiers in the file, and they have the provers' verifying keys.",
   parameters: "The contracts have the parameters in `join.json` and `rollup.json`.",
-  funds: "The protocol reserve has at least one `fallbackBounty`, and the vault owes nothing to provers."
+  funds: "The protocol reserve has at least one `fallbackBounty`, and the vault owes nothing to provers. " +
+    "A settlement fund can pay for a full update."
 } as const
 
 /** Something that must hold for a deployment. */
@@ -151,7 +154,7 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
     const other = await Promise.all(
       knownContracts(deployment).map(async ([name, address]) => {
         const found = await codeOf(address)
-        const isKnown = isCreatedBy(contracts[name].bytecode, found) || (name === "StateUpdate" && isFirstRevision(found))
+        const isKnown = isCreatedBy(contracts[name].bytecode, found) || isFirstRevision(name, found)
         return found === "0x" || isKnown ? [] : [`${name} (${address})`]
       })
     )
@@ -227,7 +230,7 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
         return [name, textOf(name === "designation" ? designations[Number(value)] : value), textOf(due[name])] as const
       })
     ))
-    return differences(found)
+    return differences([...found, ...await compareMarket(client, deployment, rulesOf(due))])
   }
 
   return [
@@ -256,7 +259,7 @@ export const fundsOf = (client: PublicClient, { stateUpdate, vault }: Deployment
     ])
     if (owed > 0n) return `the vault owes ${ether(owed)} to provers: pay the blocks' prover fees with its function \`fund\``
     return reserve >= bounty
-      ? undefined
+      ? await shortFund(client, vault)
       : `the protocol reserve has ${ether(reserve)}, and a bounty is ${ether(bounty)}: run \`lignum deploy\` again, or pay with the vault's function \`endow\``
   })
 })
@@ -265,7 +268,7 @@ export const fundsOf = (client: PublicClient, { stateUpdate, vault }: Deployment
 export const lacksOf = (client: PublicClient, { registry }: Deployment): Effect.Effect<string | undefined, DeploymentFailed> =>
   attempt("checking the state update's revision", async () => {
     const address = await client.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" })
-    return isFirstRevision((await client.getCode({ address })) ?? "0x") ? firstRevisionLacks : undefined
+    return isFirstRevision("StateUpdate", (await client.getCode({ address })) ?? "0x") ? firstRevisionLacks : undefined
   })
 
 interface Problem {

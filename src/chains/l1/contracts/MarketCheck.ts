@@ -1,0 +1,65 @@
+/**
+ * Reads which rules for expensive gas a rollup's contracts have (RW-11 to RW-13, FM-7), and checks its settlement fund.
+ */
+import { type PublicClient, toFunctionSelector } from "viem"
+import { hasFund, type MarketRules, noMarketRules } from "../../../domain/contracts/MarketRules.ts"
+import { ether, gwei } from "../../../domain/Ether.ts"
+import { fullUpdateCost } from "../../../domain/fees/MarketSizing.ts"
+import type { Address } from "../../../domain/Hash.ts"
+import { feeSignalAbi, rewardVaultAbi, stateUpdateAbi } from "./abi.ts"
+import type { Deployment } from "./Deployment.ts"
+
+/** Contracts of the first revision lack these views. The code shows that, while providers word a revert differently. */
+const hasView = async (client: PublicClient, address: Address, name: string): Promise<boolean> => {
+  const code = await client.getCode({ address })
+  return code?.includes(toFunctionSelector(`${name}()`).slice(2)) ?? false
+}
+
+const rulesIn = async (client: PublicClient, vault: Address): Promise<MarketRules> =>
+  await hasView(client, vault, "market")
+    ? client.readContract({ address: vault, abi: rewardVaultAbi, functionName: "market" })
+    : noMarketRules
+
+const signalIdleIn = async (client: PublicClient, feeSignal: Address): Promise<number> =>
+  await hasView(client, feeSignal, "signalIdle")
+    ? client.readContract({ address: feeSignal, abi: feeSignalAbi, functionName: "signalIdle" })
+    : 0
+
+const refundsGas = async (client: PublicClient, stateUpdate: Address): Promise<boolean> =>
+  await hasView(client, stateUpdate, "refundsGas") &&
+  client.readContract({ address: stateUpdate, abi: stateUpdateAbi, functionName: "refundsGas" })
+
+/** Lists each rule with its value on L1 and the expected one. */
+export const compareMarket = async (
+  client: PublicClient,
+  { feeSignal, stateUpdate, vault }: Deployment,
+  expected: MarketRules
+): Promise<ReadonlyArray<readonly [name: string, found: unknown, expected: unknown]>> => {
+  const [rules, signalIdle, refunds] = await Promise.all([
+    rulesIn(client, vault),
+    signalIdleIn(client, feeSignal),
+    refundsGas(client, stateUpdate)
+  ])
+  const names = Object.keys(noMarketRules) as Array<keyof MarketRules>
+  return [
+    ...names.map((name) => [`market.${name}`, rules[name], expected[name]] as const),
+    // These two repeat what the vault says, so that one wrong value is reported once.
+    ["the fee signal's signalIdle", signalIdle, rules.signalIdle],
+    ["the state update's refundsGas", refunds, hasFund({ market: rules })]
+  ]
+}
+
+/** Says what is wrong if the settlement fund cannot pay for a full update at L1's present base fee. */
+export const shortFund = async (client: PublicClient, vault: Address): Promise<string | undefined> => {
+  const market = await rulesIn(client, vault)
+  if (!hasFund({ market })) return undefined
+  const [held, { baseFeePerGas }] = await Promise.all([
+    client.readContract({ address: vault, abi: rewardVaultAbi, functionName: "settlementFund" }),
+    client.getBlock()
+  ])
+  const baseFee = baseFeePerGas ?? 0n
+  const cost = fullUpdateCost(market, baseFee)
+  if (held >= cost) return undefined
+  return `the settlement fund has ${ether(held)}, and a full update takes up to ${ether(cost)} at a base fee of ` +
+    `${gwei(baseFee)}: run \`lignum deploy\` again, or pay with the vault's function \`fundSettlement\``
+}
