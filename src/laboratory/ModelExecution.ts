@@ -83,6 +83,8 @@ const eventFor = (
       return { ...by, _tag: "Fund", amount: call.amount }
     case "endow":
       return { ...by, _tag: "Endow", amount: call.amount }
+    case "fundSettlement":
+      return { ...by, _tag: "FundSettlement", amount: call.amount }
     case "lapse":
       return { ...by, _tag: "Lapse" }
     case "nothing":

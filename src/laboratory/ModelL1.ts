@@ -163,8 +163,8 @@ const make = Effect.fnUntraced(function*(account: Address) {
         const { hash, state, timestamp } = blocks[block.number] ?? {}
         if (hash !== block.hash || state === undefined || timestamp === undefined)
           return Effect.fail(new L1Unavailable({ operation: "balances", reason: "the block was replaced" }))
-        const { accounts: [own], balance, protocolReserve, redundancyReserve, unallocated } = observe(state, timestamp, [account])
-        return Effect.succeed({ credit: own!.credit, unallocated, redundancyReserve, protocolReserve, balance })
+        const { accounts: [own], balance, protocolReserve, redundancyReserve, settlementFund, unallocated } = observe(state, timestamp, [account])
+        return Effect.succeed({ credit: own!.credit, unallocated, redundancyReserve, protocolReserve, settlementFund, balance })
       }),
     ...modelSnapshot(chain.blocks, account),
     takesProofs: (system) => Effect.map(chain.head, ({ state }) => state.systems.has(system)),

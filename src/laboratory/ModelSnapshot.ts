@@ -17,7 +17,7 @@ const unregistered = { number: BlockNumber.make(0), registeredAt: 0n, depth: 0, 
 const stateOf = (state: State, time: bigint, account: Address, validators: ValidatorSet): ContractState => {
   const { office, parameters, registry, signal, systems, tip } = state
   const seen = observe(state, time, [account])
-  const { balance, protocolReserve, redundancyReserve, unallocated } = seen
+  const { balance, protocolReserve, redundancyReserve, settlementFund, unallocated } = seen
   return {
     tip: new BlockRef(seen.tip),
     headId: registry.headId,
@@ -33,8 +33,9 @@ const stateOf = (state: State, time: bigint, account: Address, validators: Valid
     switchedOff: Object.values(modelProofSystems).map(({ id }) => id).filter((id) => !systems.has(id)),
     redundancyWindow: parameters.redundancyWindow,
     provers: seen.provers.map(({ prover }) => prover),
+    assignees: seen.assignees,
     signal,
-    vault: { credit: seen.accounts[0]!.credit, unallocated, redundancyReserve, protocolReserve, balance },
+    vault: { credit: seen.accounts[0]!.credit, unallocated, redundancyReserve, protocolReserve, settlementFund, balance },
     settledFees: seen.claimed.fees,
     debts: seen.owed
   }

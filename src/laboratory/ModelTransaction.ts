@@ -52,6 +52,8 @@ export const ModelCall = Schema.Union([
   Schema.Struct({ kind: Schema.Literal("fund"), amount: Wei }),
   /** Pays for bonuses and bounties (RW-6, ST-6). */
   Schema.Struct({ kind: Schema.Literal("endow"), amount: Wei }),
+  /** Pays into the settlement fund (RW-11). */
+  Schema.Struct({ kind: Schema.Literal("fundSettlement"), amount: Wei }),
   /** Moves redundancy shares whose time is over to the protocol reserve (RW-4). */
   Schema.Struct({ kind: Schema.Literal("lapse") }),
   /** Nothing: it uses its nonce. */
@@ -115,6 +117,7 @@ export const modelGas = (call: ModelCall, isLate = false): bigint => {
     case "claim":
     case "fund":
     case "endow":
+    case "fundSettlement":
     case "lapse":
       return 60_000n
     case "nothing":

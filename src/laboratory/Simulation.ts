@@ -19,6 +19,7 @@ import { signalOne } from "../domain/Block.ts"
 import { genesisCheckpoint } from "../domain/Checkpoint.ts"
 import { epochOf, multiplierIn } from "../domain/fees/FeeSignal.ts"
 import { type Address, toAddress } from "../domain/Hash.ts"
+import { hasFund } from "../domain/contracts/MarketRules.ts"
 import { defaultParameters, type ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { isLive } from "../domain/contracts/Registry.ts"
 import { L1 } from "../chains/l1/L1.ts"
@@ -61,12 +62,16 @@ export interface SimulationOptions {
   readonly funds?: bigint
   /** What the protocol reserve holds at first, in wei (RW-6, ST-6). */
   readonly endowment?: bigint
+  /** What the settlement fund holds at first, in wei. Default: 1,000 ETH, if the parameters have a fund (RW-11). */
+  readonly settlementFund?: bigint
 }
 
 const ether = 10n ** 18n
 
 const makeRollup = Effect.fnUntraced(function*(options: SimulationOptions) {
   const { endowment = ether, funds = 1_000n * ether, parameters = defaultParameters, provers = [], seed } = options
+  const { settlementFund = hasFund(parameters) ? 1_000n * ether : 0n } = options
+  const advance = { kind: "fundSettlement", amount: Wei.make(settlementFund) } as const
   const consensus = { seed, validators: 1, lag: Duration.seconds(1), upTo: Number.POSITIVE_INFINITY, ...options.consensus }
 
   /** The ledger is there before the chain that it looks at. */
@@ -98,6 +103,7 @@ const makeRollup = Effect.fnUntraced(function*(options: SimulationOptions) {
     first: [
       { sender: consensusAccount, call: { kind: "fund", amount: Wei.make(funds) } },
       { sender: consensusAccount, call: { kind: "endow", amount: Wei.make(endowment) } },
+      ...settlementFund === 0n ? [] : [{ sender: consensusAccount, call: advance }],
       ...provers.map((sender) => ({ sender, call: { kind: "join" } }) as const)
     ]
   }))

@@ -8,7 +8,7 @@ import { buildContracts } from "../../src/chains/l1/contracts/ContractBuild.ts"
 import type { L1Event } from "../../src/chains/l1/Events.ts"
 import { L1 } from "../../src/chains/l1/L1.ts"
 import { readSnapshot } from "../../src/chains/l1/RollupSnapshot.ts"
-import { afterEvent, beforeDeployment, type RollupState } from "../../src/chains/l1/RollupState.ts"
+import { afterEvent, assignmentOf, beforeDeployment, type Deed, type RollupState } from "../../src/chains/l1/RollupState.ts"
 import * as ViemL1 from "../../src/chains/l1/ViemL1.ts"
 import type { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
@@ -77,7 +77,9 @@ const used = (state: RollupState, parameters: ProtocolParameters, time: bigint) 
     switchedOff: state.predecessors === 0 ? state.switchedOff.toSorted() : undefined,
     reverts: [state.generation, counts.reverts],
     liveCheckpoints: counts.checkpoints - counts.dead,
-    provers: state.provers.toSorted(),
+    provers: state.provers,
+    assignment: assignmentOf(state, parameters),
+    fund: books.settlementFund ?? 0n,
     multipliers: [0n, 1n, 2n, 5n].map((later) => multiplierIn(parameters, signal, epochOf(parameters, time) + later)),
     vault: [unallocated(books), available(books), books.debts, books.redundancyReserve, books.protocolReserve, books.credited - books.claimed],
     credit: own.credited - own.claimed
@@ -132,7 +134,9 @@ describe("a view that starts from the contracts' state", () => {
 
           const continued = fold(snapshot, after, account)
           assert.deepStrictEqual(used(continued, parameters, end.timestamp), used(last, parameters, end.timestamp), where)
-          assert.deepStrictEqual(continued.own.deeds, last.own.deeds.filter(({ at }) => at.block > number), where)
+          // A vault that assigns no blocks does not count the assignees.
+          const audited = (deed: Deed) => parameters.market?.assignedBlocks ? deed : { ...deed, update: { ...deed.update, assignment: null } }
+          assert.deepStrictEqual(continued.own.deeds.map(audited), last.own.deeds.filter(({ at }) => at.block > number).map(audited), where)
           assert.deepStrictEqual(compareBooks(continued.books, continued.own.credited - continued.own.claimed, balances), [], where)
 
           const cases = {

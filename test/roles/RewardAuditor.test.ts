@@ -53,9 +53,9 @@ const lies: ReadonlyArray<{ readonly name: string; readonly provider: Provider; 
     provider: { balances: (truth) => ({ ...truth, balance: truth.balance / 2n }) },
     found: ({ _tag }) => _tag === "Shortfall"
   },
-  ...(["credit", "unallocated", "redundancyReserve", "protocolReserve"] as const).map((which) => ({
+  ...(["credit", "unallocated", "redundancyReserve", "protocolReserve", "settlementFund"] as const).map((which) => ({
     name: `one wei too much in ${which}`,
-    provider: { balances: (truth: VaultBalances) => ({ ...truth, [which]: truth[which] + 1n }) },
+    provider: { balances: (truth: VaultBalances) => ({ ...truth, [which]: truth[which]! + 1n }) },
     found: (difference: Difference) => difference._tag === "Balance" && difference.which === which && difference.onL1 === difference.byEvents + 1n
   })),
   {

@@ -33,7 +33,10 @@ export interface ContractState {
   readonly switchedOff: ReadonlyArray<number>
   /** In seconds (RW-4). */
   readonly redundancyWindow: number
+  /** In the order of turns. */
   readonly provers: ReadonlyArray<Address>
+  /** How many of them the blocks beyond the tip are assigned to. 0 if blocks are not assigned (RW-13). */
+  readonly assignees: number
   readonly signal: Pick<FeeSignal, "epoch" | "raised" | "multiplier">
   readonly vault: VaultBalances
   /** The prover fees of all blocks up to the tip (RW-8). */

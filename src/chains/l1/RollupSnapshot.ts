@@ -99,16 +99,18 @@ const raiseOf = ({ epoch, multiplier, raised }: ContractState["signal"]): Rollup
  * ether counts as credited. If that does not even cover this account, the audit finds the shortfall.
  */
 const booksOf = (vault: VaultBalances, debts: bigint, { claimed }: Books): Books => {
-  const { balance, credit, protocolReserve, redundancyReserve, unallocated } = vault
-  const uncredited = unallocated + redundancyReserve + protocolReserve
+  const { balance, credit, protocolReserve, redundancyReserve, settlementFund = 0n, unallocated } = vault
+  const uncredited = unallocated + redundancyReserve + protocolReserve + settlementFund
   const credited = claimed + max(balance - uncredited, credit)
-  return { funded: credited + uncredited, credited, claimed, debts, redundancyReserve, protocolReserve }
+  const books = { funded: credited + uncredited, credited, claimed, debts, redundancyReserve, protocolReserve }
+  return settlementFund === 0n ? books : { ...books, settlementFund }
 }
 
 /** The account's totals go on from earlier ones. What it earned and claimed in between is not known. */
 const ownOf = ({ debts, settledFees, vault }: ContractState, before: RollupState["own"]) => {
   const credited = max(before.credited, before.claimed + vault.credit)
   // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block.
+  // Fees that the vault lacked for a substitute's block count as paid: it owes them to nobody (RW-13).
   const funded = vault.unallocated + settledFees - debts
   return { funded, payment: null, credited, claimed: credited - vault.credit, deeds: before.deeds }
 }
@@ -156,6 +158,7 @@ export const readSnapshot = Effect.fnUntraced(function*(
     updates: updates.slice(-kept),
     reverts: openReverts(block, contracts, chain),
     provers: contracts.provers,
+    assignees: contracts.assignees,
     raise: raiseOf(contracts.signal),
     books: booksOf(contracts.vault, contracts.debts, before.books),
     short: before.short,

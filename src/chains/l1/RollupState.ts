@@ -6,7 +6,9 @@
  */
 import { Schema } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
+import { Assignment, assignmentWithin, noAssignment } from "../../domain/contracts/Assignment.ts"
 import { available, Books, emptyBooks, lapse, reserve } from "../../domain/contracts/Audit.ts"
+import { rulesOf, type WithMarket } from "../../domain/contracts/MarketRules.ts"
 import { BlockRef } from "../../domain/Block.ts"
 import { Checkpoint, QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { Address, CheckpointId, TransactionHash, zeroAddress } from "../../domain/Hash.ts"
@@ -60,7 +62,11 @@ const UpdateFound = Schema.Struct({
   baseFee: Schema.BigIntFromString,
   /** What the vault had for new pots before they were split. */
   unallocated: Schema.BigIntFromString,
-  protocolReserve: Schema.BigIntFromString
+  protocolReserve: Schema.BigIntFromString,
+  /** What the settlement fund held. Default: 0 (RW-11). */
+  settlementFund: Schema.optionalKey(Schema.BigIntFromString),
+  /** The assignees of the new blocks. It counts only in a rollup that assigns blocks (RW-13). */
+  assignment: Schema.optionalKey(Assignment)
 })
 
 /** A transaction of this node that earned something. */
@@ -102,8 +108,10 @@ export const RollupState = Schema.Struct({
   /** The newest updates and reverts, oldest first. */
   updates: Schema.Array(SeenUpdate),
   reverts: Schema.Array(SeenRevert),
-  /** Provers that are registered for turns (ST-6). */
+  /** Provers that are registered for turns, in L1's order (ST-6). */
   provers: Schema.Array(Address),
+  /** Their number at the last update. It counts only in a rollup that assigns blocks: use `assignmentOf` (RW-13). */
+  assignees: Schema.optionalKey(Schema.Int),
   /** The newest epoch whose flags reached the quorum, and the multiplier since then, in millionths (FM-3). */
   raise: Schema.NullOr(Schema.Struct({ epoch: Schema.BigIntFromString, multiplier: Schema.BigIntFromString })),
   books: Books,
@@ -111,7 +119,7 @@ export const RollupState = Schema.Struct({
   short: Schema.Array(BlockNumber),
   /** About this node's own account. */
   own: Schema.Struct({
-    /** What it paid to the vault for blocks, without its payments to the protocol reserve. A snapshot counts what any account paid. */
+    /** What it paid to the vault for blocks, without those to a reserve or the fund. A snapshot counts what any account paid. */
     funded: Schema.BigIntFromString,
     /** The last transaction in which it paid. */
     payment: Schema.NullOr(TransactionHash),
@@ -147,6 +155,21 @@ export const beforeDeployment: RollupState = {
   short: [],
   own: { funded: 0n, payment: null, credited: 0n, claimed: 0n, turns: [], deeds: [] },
   turn: null
+}
+
+const ifAssigned = ({ assignees = 0, provers }: Pick<RollupState, "assignees" | "provers">): Assignment => ({
+  order: provers,
+  among: assignees
+})
+
+/** Whose proofs earn the prover fees of the blocks beyond the tip (RW-13). */
+export const assignmentOf = (state: Pick<RollupState, "assignees" | "provers">, parameters: WithMarket): Assignment =>
+  rulesOf(parameters).assignedBlocks ? ifAssigned(state) : noAssignment
+
+/** The last prover takes the place of one that leaves, as in `ProverRegistry.sol`. */
+const withoutProver = (provers: ReadonlyArray<Address>, leaver: Address): ReadonlyArray<Address> => {
+  const place = provers.indexOf(leaver)
+  return place < 0 ? provers : provers.with(place, provers.at(-1)!).slice(0, -1)
 }
 
 /** The most entries in a list of the newest. It exceeds the depth of any reorganisation, and the number of updates in a redundancy window. */
@@ -193,6 +216,7 @@ const settled = (state: RollupState, event: StateUpdated, account: Address): Rol
     tip: event.to,
     updatedAt: event.at.timestamp,
     revertDueAt: null,
+    assignees: state.provers.length,
     behind: passed[passed.length - 1]?.checkpoint ?? state.behind,
     counts: { ...state.counts, updates: state.counts.updates + 1 },
     updates: continuedBy === undefined ? state.updates : newest(state.updates, { event, continuedBy, provers: [] })
@@ -208,7 +232,9 @@ const settled = (state: RollupState, event: StateUpdated, account: Address): Rol
       checkpoints: state.beyond.slice(0, passed.length + 1).map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })),
       baseFee: event.baseFee,
       unallocated: available(state.books),
-      protocolReserve: state.books.protocolReserve
+      protocolReserve: state.books.protocolReserve,
+      settlementFund: state.books.settlementFund ?? 0n,
+      assignment: assignmentWithin(ifAssigned(state), event.from.number + 1, event.to.number)
     }
   }))
 }
@@ -288,7 +314,7 @@ export const afterEvent = (state: RollupState, event: L1Event, account: Address)
     case "ProverRegistered":
       return { ...state, provers: [...state.provers, event.prover] }
     case "ProverLeft":
-      return { ...state, provers: state.provers.filter((prover) => prover !== event.prover) }
+      return { ...state, provers: withoutProver(state.provers, event.prover) }
     case "MultiplierRaised":
       return { ...state, raise: { epoch: event.epoch, multiplier: event.multiplier } }
     case "Funded": {
@@ -308,7 +334,7 @@ export const afterEvent = (state: RollupState, event: L1Event, account: Address)
     }
     case "Reserved": {
       const reserved = { ...state, books: reserve(books, event.reserve, event.amount) }
-      // A payment to the protocol reserve is no block's share.
+      // A payment to the protocol reserve or the settlement fund is no block's share.
       return event.lastBlock === 0 && own.payment === event.at.transaction ? { ...reserved, own: { ...own, funded: own.funded - event.amount } } : reserved
     }
     case "Released":

@@ -55,15 +55,19 @@ export interface VaultBalances {
   readonly unallocated: bigint
   readonly redundancyReserve: bigint
   readonly protocolReserve: bigint
+  /** Default: 0 (RW-11). */
+  readonly settlementFund?: bigint
   /** Ether that the contract holds. */
   readonly balance: bigint
 }
+
+const compared = ["credit", "unallocated", "redundancyReserve", "protocolReserve", "settlementFund"] as const
 
 /** A difference that the auditor found. */
 export const Difference = Schema.TaggedUnion({
   /** The contract and its events disagree about a balance. */
   Balance: {
-    which: Schema.Literals(["credit", "unallocated", "redundancyReserve", "protocolReserve"]),
+    which: Schema.Literals(compared),
     onL1: Schema.BigIntFromString,
     byEvents: Schema.BigIntFromString
   },
@@ -85,7 +89,8 @@ const balances = {
   credit: "this node's credit",
   unallocated: "the unallocated balance",
   redundancyReserve: "the redundancy reserve",
-  protocolReserve: "the protocol reserve"
+  protocolReserve: "the protocol reserve",
+  settlementFund: "the settlement fund"
 }
 
 /** A difference in one sentence. */
@@ -105,13 +110,12 @@ export const explainDifference = (difference: Difference): string => {
 }
 
 /** Compares the books with the contract's balances as of the same L1 block. `credit` is what the books owe the account. */
-export const compareBooks = (books: Books, credit: bigint, onL1: VaultBalances): ReadonlyArray<Difference> => {
-  const byEvents = { ...books, credit, unallocated: unallocated(books) }
-  const owes = owed(books) + books.redundancyReserve + books.protocolReserve + (books.settlementFund ?? 0n) + unallocated(books)
+export const compareBooks = (books: Books, credit: bigint, vault: VaultBalances): ReadonlyArray<Difference> => {
+  const onL1 = { settlementFund: 0n, ...vault }
+  const byEvents = { settlementFund: 0n, ...books, credit, unallocated: unallocated(books) }
+  const owes = owed(books) + books.redundancyReserve + books.protocolReserve + byEvents.settlementFund + unallocated(books)
   return [
-    ...(["credit", "unallocated", "redundancyReserve", "protocolReserve"] as const).flatMap((which) =>
-      onL1[which] === byEvents[which] ? [] : [{ _tag: "Balance" as const, which, onL1: onL1[which], byEvents: byEvents[which] }]
-    ),
+    ...compared.flatMap((which) => onL1[which] === byEvents[which] ? [] : [{ _tag: "Balance" as const, which, onL1: onL1[which], byEvents: byEvents[which] }]),
     ...(onL1.balance < owes ? [{ _tag: "Shortfall" as const, holds: onL1.balance, owes }] : [])
   ]
 }

@@ -6,6 +6,7 @@
  * but the others' patience.
  */
 import { concat, keccak256 } from "viem/utils"
+import { hasFund, type WithMarket } from "../contracts/MarketRules.ts"
 import type { Address, BlockHash } from "../Hash.ts"
 
 const draw = (tip: BlockHash, prover: Address) => keccak256(concat([tip, prover]))
@@ -25,7 +26,24 @@ export const startsBehind = (prover: Address, tip: BlockHash, registered: Readon
 }
 
 /** The head start where the proof for L1 takes no time, in milliseconds. */
-export const usualHeadStart = 3_000
+const usualHeadStart = 3_000
+
+/**
+ * The same in a rollup with a settlement fund, whose gas is expensive. The third prover starts 0.58 head starts after
+ * the second. That is more than a slot of L1, so it sees the second one's update before it sends its own.
+ */
+const fundedHeadStart = 24_000
+
+/**
+ * The head start without the time of the proof for L1, in milliseconds.
+ *
+ * @param given the operator's setting, if there is one
+ * @param isImpatient whether the node's patience has run out
+ */
+export const leastHeadStart = (parameters: WithMarket, given: number | undefined, isImpatient: boolean): number => {
+  if (given === undefined && hasFund(parameters)) return fundedHeadStart
+  return isImpatient ? 0 : given ?? usualHeadStart
+}
 
 /**
  * The head start where the proof for L1 takes a while. All times are in milliseconds.

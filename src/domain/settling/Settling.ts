@@ -9,7 +9,7 @@ import type { Checkpoint } from "../Checkpoint.ts"
 import type { Address, BlockHash } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
-import { scaledHeadStart, startsBehind } from "./RaceOrder.ts"
+import { leastHeadStart, scaledHeadStart, startsBehind } from "./RaceOrder.ts"
 import { planUpdate, type UpdatePlan, type UpdatePolicy } from "./UpdatePlan.ts"
 import { bountyAt } from "../contracts/Turns.ts"
 import { raceTerms, type SubmissionTerms, turnTerms } from "../contracts/UpdateRewards.ts"
@@ -61,8 +61,8 @@ export interface SettlingPolicy extends UpdatePolicy {
   readonly parameters: ProtocolParameters
   /** An update that was possible for so long is sent at any size and price. A revert that was possible for so long is announced. */
   readonly patience: number
-  /** The time by which the first goes earlier in a race than the second. */
-  readonly headStart: number
+  /** The time by which the first goes earlier in a race than the second. Undefined for the usual one. */
+  readonly headStart: number | undefined
   /** Whether the head start grows with the time that an update takes to assemble. */
   readonly scalesHeadStart?: boolean
   /** Whether this node brings updates outside its own turns. */
@@ -144,7 +144,7 @@ const revertOf = (rollup: RollupFacts, { proofDeadline }: ProtocolParameters) =>
 /** The time by which the first goes earlier in a race than the second. */
 const headStartOf = ({ assembly }: SettlingMemory, policy: SettlingPolicy, isImpatient: boolean): number => {
   // A node without patience still lets others finish their proofs for L1.
-  const least = isImpatient ? 0 : policy.headStart
+  const least = leastHeadStart(policy.parameters, policy.headStart, isImpatient)
   return policy.scalesHeadStart === true ? scaledHeadStart(least, assembly?.took ?? 0, policy.patience) : least
 }
 

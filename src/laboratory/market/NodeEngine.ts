@@ -5,7 +5,6 @@ import { Clock, Duration, Effect, Layer, Logger, Redacted, Ref } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
 import { lateUpdateGas, redundantGas, updateGas } from "../../domain/fees/CallGas.ts"
 import { usualMarket } from "../../domain/fees/Liveness.ts"
-import { usualHeadStart } from "../../domain/settling/RaceOrder.ts"
 import { HintSigner, makeHintSigner } from "../../prover/gossip/HintSignature.ts"
 import { ProofGossip } from "../../prover/gossip/ProofGossip.ts"
 import { layerNetwork, MemoryNetwork } from "../MemoryGossip.ts"
@@ -73,7 +72,6 @@ const settingsOf = (
     settling: {
       ...settling,
       races: settling.when === "race",
-      headStart: settling.headStart ?? usualHeadStart,
       scalesHeadStart: settling.headStart === undefined
     },
     planning: { reservationPrice: Effect.sync(() => ProverPrice.make(reservationPrice(now()))) },

@@ -3,7 +3,6 @@
  */
 import { Context, Duration, Effect, type Option } from "effect"
 import { defaultHintRules } from "../../domain/planning/Hint.ts"
-import { usualHeadStart } from "../../domain/settling/RaceOrder.ts"
 import { L1PollInterval } from "../../chains/l1/Follower.ts"
 import { BigFrom } from "../jobs/ProofJobs.ts"
 import { FeeOptions } from "../roles/FeeController.ts"
@@ -42,7 +41,6 @@ export const roleSettings = (
     Context.add(AuditorOptions, { ...usualClaims, claimAtLeast: settling.claimAtLeast ?? usualClaims.claimAtLeast }),
     Context.add(SettlerOptions, {
       ...settling,
-      headStart: settling.headStart ?? usualHeadStart,
       scalesHeadStart: settling.headStart === undefined,
       parameters,
       races: settling.when === "race",

@@ -1,9 +1,10 @@
 /**
- * Compares the credits from this node's transactions with the rules (RW-1 to RW-4, RW-6, ST-6).
+ * Compares the credits from this node's transactions with the rules (RW-1 to RW-4, RW-6, RW-11, RW-13, ST-6).
  */
 import { Result } from "effect"
 import type { Difference } from "../../domain/contracts/Audit.ts"
 import type { Address } from "../../domain/Hash.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { type CreditLine, mergersAfterOverlap, raceTerms, turnTerms, updateCredits } from "../../domain/contracts/UpdateRewards.ts"
 import type { Deed } from "../../chains/l1/RollupState.ts"
@@ -49,7 +50,9 @@ const dueOf = ({ account, parameters }: DeedRules, deed: Deed, expected: Readonl
     baseFee: update.baseFee,
     checkpoints: update.checkpoints,
     unallocated: update.unallocated,
-    protocolReserve: update.protocolReserve
+    protocolReserve: update.protocolReserve,
+    settlementFund: update.settlementFund,
+    assignment: rulesOf(parameters).assignedBlocks ? update.assignment : undefined
   })
 }
 

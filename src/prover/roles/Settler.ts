@@ -60,7 +60,7 @@ export interface SettlerOptions extends UpdatePolicy, OutboxOptions {
   readonly races?: boolean
   /**
    * The delay between one prover and the next in a race (`domain/settling/RaceOrder.ts`).
-   * @default 0
+   * Default: the usual one for the rollup with `scalesHeadStart`, and 0 without.
    */
   readonly headStart?: Duration.Input
   /**
@@ -165,6 +165,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
         })
       }
 
+      const hasUsualHeadStart = options.headStart === undefined && options.scalesHeadStart === true
       const policy: SettlingPolicy = {
         me: l1.account,
         parameters,
@@ -172,7 +173,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
         maxBlocks: Math.min(options.maxBlocks, maxLeaves),
         maxHeaders,
         patience: Duration.toMillis(options.patience),
-        headStart: Duration.toMillis(options.headStart ?? 0),
+        headStart: hasUsualHeadStart ? undefined : Duration.toMillis(options.headStart ?? 0),
         scalesHeadStart: updateWork && options.scalesHeadStart === true,
         races: options.races ?? true,
         revertsUnproven: options.revertUnproven ?? true

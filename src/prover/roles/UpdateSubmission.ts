@@ -20,6 +20,7 @@ import { reached } from "../../platform/telemetry/Traces.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { Outbox } from "./Outbox.ts"
 import { ProverPool } from "./ProverPool.ts"
+import { assignmentOf } from "../../chains/l1/RollupState.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 
 const zero = Wei.make(0n)
@@ -74,7 +75,8 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
   /** All credits that the update would bring if it were included now, for all accounts. */
   const creditsNow = Effect.fnUntraced(
     function*({ mergers, statement: { from, leaves } }: Update, checkpoints: ReadonlyArray<OpenCheckpoint>, terms: SubmissionTerms) {
-      const { block, books } = yield* rollup.present
+      const seen = yield* rollup.present
+      const { block, books } = seen
       const { baseFee } = yield* l1.gasMarket
       return updateCredits(options.parameters, {
         submitter: l1.account,
@@ -85,7 +87,9 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
         baseFee,
         checkpoints: checkpoints.map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })),
         unallocated: available(books),
-        protocolReserve: books.protocolReserve
+        protocolReserve: books.protocolReserve,
+        settlementFund: books.settlementFund,
+        assignment: assignmentOf(seen, options.parameters)
       })
     }
   )
@@ -169,7 +173,11 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
           const leaf = credits.find((credit) => credit.block === block && credit.kind === "leaf")
           return { block, account: prover, kind: "leaf" as const, amount: leaf?.amount ?? zero, proverFees }
         }),
-        ...credits.filter(({ kind }) => kind !== "leaf")
+        ...credits.filter(({ kind }) => kind !== "leaf"),
+        // The audit needs the mergers even if the pots are empty now: the fund may fill them before L1 includes this.
+        ...credits.some(({ kind }) => kind === "merge")
+          ? []
+          : update.mergers.map((account) => ({ block: to.number, account, kind: "merge" as const, amount: zero }))
       ]
     }, atAnyPrice)
   })

@@ -220,6 +220,15 @@ describe("ST-5: the head start where the proof for L1 is slow", () => {
     assert.strictEqual(waits(after(own), { policy: { scalesHeadStart: false } }), 3_000)
   })
 
+  it("is two slots of L1 in a rollup with a fund, also without patience, unless it is configured", () => {
+    const parameters = { ...defaults, market: { refundMaxBaseFee: 1n } }
+    const impatient = { ...fresh, settlable: { of: ref(0).hash, at: 0 } }
+    const both = (policy) => [waits(fresh, { policy }), waits(impatient, { now: 400_000, policy })]
+    assert.deepStrictEqual(both({ parameters, headStart: undefined }), [24_000, 24_000])
+    assert.deepStrictEqual(both({ parameters, headStart: 1_000 }), [1_000, 0])
+    assert.deepStrictEqual(both({ headStart: undefined }), [3_000, 0])
+  })
+
   it("outlasts patience, but not the node's turn", () => {
     const impatient = { ...after(own), settlable: { of: ref(0).hash, at: 0 } }
     assert.strictEqual(waits(impatient, { now: 400_000 }), 40_000)

@@ -126,7 +126,7 @@ const answers: Readonly<Record<string, unknown>> = {
   eth_estimateGas: "0x5208",
   eth_sendRawTransaction: hash,
   eth_getBalance: "0xde0b6b3a7640000",
-  [multicall]: answerToAll([5n], [5n], [5n], [5n]),
+  [multicall]: answerToAll([5n], [5n], [5n], [5n], [5n]),
   [signalCall]: answerToAll([12n], [1_000_000n], [0n], [3n], [1n], [16_000n, 3n]),
   ...Object.fromEntries([...calls].map(([key, { result }]) => [key, result]))
 }

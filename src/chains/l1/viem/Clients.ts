@@ -72,6 +72,17 @@ export const askOptional = <A>(
       throw error
     }))
 
+/** One call's part of the answer to a multicall that allows failures. */
+type CallAnswer<A> =
+  | { readonly status: "success"; readonly result: A }
+  | { readonly status: "failure"; readonly error: Error }
+
+/** The result of a call that must succeed. If the whole request has failed, it throws that error. */
+export const resultOf = <A>(answer: CallAnswer<A>): A => {
+  if (answer.status === "failure") throw answer.error
+  return answer.result
+}
+
 // Schemas of the provider's answers. viem does not validate numbers: they may be negative, too large or missing.
 export const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
 export const Amount = Schema.BigInt.check(Schema.isGreaterThanOrEqualToBigInt(0n))

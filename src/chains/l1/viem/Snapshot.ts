@@ -10,7 +10,7 @@ import { checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAb
 import type { ContractState, StoredCheckpoint } from "../ContractState.ts"
 import { decodeValidators } from "../EventDecoder.ts"
 import type { L1, L1Block } from "../L1.ts"
-import { ask, type Contracts } from "./Clients.ts"
+import { ask, type Contracts, resultOf } from "./Clients.ts"
 
 export interface SnapshotOptions extends Contracts {
   /** Compares the answers of all providers: every later audit builds on them. */
@@ -120,10 +120,21 @@ const readSignal = async (reader: Reader): Promise<ContractState["signal"]> => {
   return { epoch: field(0n, 40), raised: field(40n, 8) === 1n, multiplier: field(48n, 64) }
 }
 
+const readVault = async (reader: Reader): Promise<Pick<ContractState, "assignees" | "debts">> => {
+  const vault = { address: reader.vault, abi: rewardVaultAbi } as const
+  const [debts, assignees] = await reader.witnesses.multicall({
+    ...together(reader),
+    // A vault of the first revision assigns no blocks, and reverts.
+    allowFailure: true,
+    contracts: [{ ...vault, functionName: "owed" }, { ...vault, functionName: "assignees" }]
+  })
+  return { debts: resultOf(debts), assignees: assignees.result ?? 0 }
+}
+
 const readContracts = async (reader: Reader): Promise<Omit<ContractState, "vault">> => {
   const { blockNumber, witnesses } = reader
   const registry = registryOf(reader)
-  const [head, generation, floor, [epoch], inOffice, [successor, dueAt], count, debts] = await witnesses.multicall({
+  const [head, generation, floor, [epoch], inOffice, [successor, dueAt], count] = await witnesses.multicall({
     ...together(reader),
     contracts: [
       { ...registry, functionName: "headId" },
@@ -132,8 +143,7 @@ const readContracts = async (reader: Reader): Promise<Omit<ContractState, "vault
       { ...registry, functionName: "validatorSet" },
       { ...registry, functionName: "stateUpdate" },
       { ...registry, functionName: "successor" },
-      { address: reader.provers, abi: proverRegistryAbi, functionName: "count" },
-      { address: reader.vault, abi: rewardVaultAbi, functionName: "owed" }
+      { address: reader.provers, abi: proverRegistryAbi, functionName: "count" }
     ]
   })
   const headId = CheckpointId.make(head)
@@ -148,7 +158,7 @@ const readContracts = async (reader: Reader): Promise<Omit<ContractState, "vault
     successor: successor === zeroAddress ? null : { contract: toAddress(successor), dueAt },
     provers: await readProvers(reader, count),
     signal: await readSignal(reader),
-    debts
+    ...await readVault(reader)
   }
 }
 

@@ -9,7 +9,7 @@ import type { SignalStanding } from "../../../domain/fees/FlagPolicy.ts"
 import type { Address } from "../../../domain/Hash.ts"
 import { feeSignalAbi, proverRegistryAbi, rewardVaultAbi } from "../contracts/abi.ts"
 import type { L1, L1Block, L1Unavailable } from "../L1.ts"
-import { ask, type Clients } from "./Clients.ts"
+import { ask, type Clients, resultOf } from "./Clients.ts"
 import { latestBlock } from "./Reading.ts"
 
 export interface VaultOptions extends Clients {
@@ -33,14 +33,23 @@ const balances = (
       { ...contract, functionName: "creditOf", args: [account] },
       { ...contract, functionName: "unallocated" },
       { ...contract, functionName: "redundancyReserve" },
-      { ...contract, functionName: "protocolReserve" }
+      { ...contract, functionName: "protocolReserve" },
+      // A vault of the first revision has no fund, and reverts.
+      { ...contract, functionName: "settlementFund" }
     ] as const
-    const [[credit, unallocated, redundancyReserve, protocolReserve], balance] = await Promise.all([
-      // The call includes the code that makes the four calls, so this chain needs no multicall contract.
-      witnesses.multicall({ contracts, blockNumber, deployless: true, allowFailure: false }),
+    const [[credit, unallocated, redundancyReserve, protocolReserve, fund], balance] = await Promise.all([
+      // The call includes the code that makes these calls, so this chain needs no multicall contract.
+      witnesses.multicall({ contracts, blockNumber, deployless: true, allowFailure: true, batchSize: 0 }),
       witnesses.getBalance({ address: vault, blockNumber })
     ])
-    return { credit, unallocated, redundancyReserve, protocolReserve, balance }
+    return {
+      credit: resultOf(credit),
+      unallocated: resultOf(unallocated),
+      redundancyReserve: resultOf(redundancyReserve),
+      protocolReserve: resultOf(protocolReserve),
+      settlementFund: fund.result ?? 0n,
+      balance
+    }
   })
 
 const signalAt = (

@@ -9,7 +9,7 @@ import { lateUpdateGas, updateGas } from "../../../domain/fees/CallGas.ts"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import type { Bid } from "../../../domain/outbox/Bid.ts"
 import { isUnaffordable, smallerUpdates, type WeighedUpdate } from "../../../domain/settling/AffordableUpdate.ts"
-import { headStartsBehind, usualHeadStart } from "../../../domain/settling/RaceOrder.ts"
+import { headStartsBehind, leastHeadStart } from "../../../domain/settling/RaceOrder.ts"
 import { decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type SettlingStep } from "../../../domain/settling/Settling.ts"
 import type { Weight } from "../../../domain/outbox/NextStep.ts"
 import type { Books } from "../Books.ts"
@@ -163,7 +163,7 @@ export class Race {
     proofs: ReadonlyArray<BlockProof>,
     mergers: ReadonlyArray<Address>
   ) {
-    const { at, gasMarket, state: { parameters, tip, vault } } = this.#chain
+    const { at, gasMarket, state: { parameters, provers, tip, vault } } = this.#chain
     return updateCredits(parameters, {
       submitter: zeroAddress,
       terms,
@@ -173,18 +173,19 @@ export class Race {
       baseFee: gasMarket.baseFee,
       checkpoints: open.map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })),
       unallocated: vault.unallocated,
-      protocolReserve: vault.protocolReserve
+      protocolReserve: vault.protocolReserve,
+      settlementFund: vault.settlementFund,
+      assignment: { order: provers.order.map(({ prover }) => prover), among: vault.assignees }
     })
   }
 
   /** When each prover would send the update. The order of the race begins at a place that is drawn for each tip. */
   #racersOf(proposal: Proposal): ReadonlyArray<Racer> {
     const { atAnyPrice, proofs, provers } = proposal
-    const { second, state: { tip } } = this.#chain
+    const { second, state: { parameters, tip } } = this.#chain
     const readyAt = Math.max(second - slot + noticeTime, ...proofs.map(({ doneAt }) => doneAt))
-    const headStart = atAnyPrice
-      ? 0
-      : Duration.toSeconds(provers[0]!.group.settling.headStart ?? usualHeadStart)
+    const { headStart: given } = provers[0]!.group.settling
+    const headStart = leastHeadStart(parameters, given && Duration.toMillis(given), atAnyPrice) / 1_000
     const all = this.#places.size
     const first = Math.floor(this.#draws(tip.number) * all)
     return provers.map((prover) => {

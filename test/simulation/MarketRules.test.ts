@@ -1,0 +1,95 @@
+/**
+ * Whole nodes on a rollup that has all market rules, at a base fee of 10 gwei (RW-11 to RW-13, FM-7).
+ */
+import { assert, describe } from "@effect/vitest"
+import { Duration, Effect, Stream } from "effect"
+import { L1 } from "../../src/chains/l1/L1.ts"
+import { readSnapshot } from "../../src/chains/l1/RollupSnapshot.ts"
+import { afterEvent, assignmentOf, beforeDeployment } from "../../src/chains/l1/RollupState.ts"
+import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
+import { defaultParameters, ProtocolParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
+import { ModelChain } from "../../src/laboratory/ModelChain.ts"
+import { sendAs } from "../../src/laboratory/ModelConsensus.ts"
+import { makeOperator, operatorPorts, simulatedAccount } from "../../src/laboratory/Simulation.ts"
+import { pass, virtual } from "./virtual.ts"
+import { assertSound, auditOf, creditsOf, history, minute, said, until, worldOf } from "./world.ts"
+
+const [gwei, ether] = [10n ** 9n, 10n ** 18n]
+const accounts = [1, 2, 3, 4, 5].map(simulatedAccount)
+
+const market = {
+  refundMaxBaseFee: 100n * gwei,
+  refundBlockGas: 260_000,
+  refundUpdateGas: 300_000,
+  updateBlocks: 2,
+  minPot: ether / 1_000n,
+  rollover: true,
+  assignedBlocks: true,
+  signalIdle: 10 * minute
+}
+const parameters = new ProtocolParameters({
+  ...defaultParameters,
+  submissionGas: 0,
+  redundancyWindow: 5 * minute,
+  signalEpoch: 10 * minute,
+  signalDecay: 990_000,
+  market
+})
+
+const world = (seed, options = {}) =>
+  worldOf(seed, {
+    parameters,
+    provers: accounts,
+    chain: { gasPrice: 11n * gwei, emptyBlocks: Duration.minutes(1) },
+    ledger: { blockTime: Duration.minutes(1), length: 1_000 },
+    ...options
+  })
+
+/** Starts a node, and collects the codes of all alarms that it ever raises. */
+const start = Effect.fnUntraced(function*(account, options = {}) {
+  const settling = { blocksPerUpdate: 2, maxBlocks: 16, redundancy: false, dailyBudget: 10n * ether }
+  const pace = { tick: "10 seconds", l1Poll: "5 seconds" }
+  const node = yield* makeOperator({ name: account, account, settling, ...pace, ...options })
+  const codes = new Set()
+  const collect = (all) => Effect.sync(() => all.forEach(({ cause }) => codes.add(cause._tag)))
+  yield* Effect.forkScoped(Stream.runForEach(node.alarms.changes, collect))
+  yield* node.start
+  return { ...node, codes }
+})
+
+const settles = (count) => until("it settles", Effect.map(said("StateUpdated"), ({ length }) => length >= count), 10)
+
+describe("a rollup with all market rules", () => {
+  virtual("RW-11 to RW-13: refunds, top-ups, substitutes and the rollover pass the audit", () =>
+    Effect.gen(function*() {
+      const node = yield* start(accounts[4])
+      yield* settles(3)
+      // The last prover takes the first one's place, and with it other blocks.
+      yield* sendAs(accounts[0], { kind: "leave" })
+      yield* settles(10)
+      yield* pass(30)
+      yield* assertSound(node)
+      assert.deepStrictEqual(node.codes, new Set())
+
+      const { state } = yield* (yield* ModelChain).head
+      assert.strictEqual((yield* auditOf(node)).checkedBlocks, state.tip.number)
+      assert.isEmpty(yield* said("Lapsed"))
+      const turns = (yield* said("RedundancyOpened")).slice(1)
+      assert.isTrue(turns.some(({ shares }) => shares.every((share) => share > 0n)), "shares have rolled over")
+      const gas = 10n * 300_000n + BigInt(state.tip.number) * 260_000n
+      assert.strictEqual((yield* creditsOf(node.account)).refund, gas * 10n * gwei)
+      const paid = (yield* said("Credited")).filter(({ kind }) => kind === "leaf").map(({ block }) => block)
+      assert.deepStrictEqual(paid.filter((block) => block <= 5 || (block > 12 && block <= 20)), [1, 2, 4, 16, 20])
+      const fromFund = (yield* said("Released")).filter(({ reserve }) => reserve === "settlement")
+      assert.isAbove(fromFund.length, 10, "some pots were filled")
+
+      const l1 = yield* Effect.provide(L1, operatorPorts(node.account))
+      const snapshot = yield* readSnapshot({ l1, ledger: yield* LedgerSource }, yield* l1.latest, beforeDeployment)
+      const followed = (yield* history).reduce((seen, { event }) => afterEvent(seen, event, l1.account), beforeDeployment)
+      for (const seen of [snapshot, followed]) {
+        assert.deepStrictEqual(assignmentOf(seen, parameters), { order: [4, 1, 2, 3].map((i) => accounts[i]), among: 4 })
+        assert.strictEqual(assignmentOf(seen, defaultParameters).among, 0)
+        assert.strictEqual(seen.books.settlementFund, state.vault.settlementFund)
+      }
+    }).pipe(Effect.provide(world("audit"))))
+})
