@@ -126,7 +126,9 @@ describe("a view that starts from the contracts' state", () => {
           const snapshot = yield* readSnapshot({ l1: { ...l1, events }, ledger: ledgerAfter(before) }, block, beforeDeployment)
           const followed = fold(beforeDeployment, before, account)
           assert.deepStrictEqual(used(snapshot, parameters, block.timestamp), used(followed, parameters, block.timestamp), where)
-          assert.strictEqual(snapshot.own.funded, paidForBlocks(before), where)
+          // The vault forgets what it lacked for a substitute's block, so a snapshot counts that as paid (RW-13).
+          if (parameters.market?.assignedBlocks) assert.isTrue(snapshot.own.funded >= paidForBlocks(before), where)
+          else assert.strictEqual(snapshot.own.funded, paidForBlocks(before), where)
           if (hasLogs) assert.deepStrictEqual([snapshot.own.turns, snapshot.updates], [followed.own.turns, followed.updates], where)
           const news = ({ reverts }: RollupState) => reverts.slice(-1).map(({ event, tip }) => [event.generation, event.head, event.tip, tip.hash])
           const isOpen = before.findLast(({ _tag }) => _tag === "CheckpointsReverted" || _tag === "CheckpointRegistered")!._tag === "CheckpointsReverted"

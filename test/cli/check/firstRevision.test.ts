@@ -1,7 +1,7 @@
 /** The contracts as revision a59f82e compiled them. */
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
-import { readFileSync } from "node:fs"
+import { readFileSync, writeFileSync } from "node:fs"
 import { brotliDecompressSync } from "node:zlib"
 import { decodeDeployData, encodeDeployData } from "viem"
 import { buildContracts } from "../../../src/chains/l1/contracts/ContractBuild.ts"
@@ -48,7 +48,7 @@ const deployContracts = Effect.fnUntraced(function*(options) {
 
 live(
   "check deployment accepts the first revision's contracts, and names what they lack",
-  ({ at, configuration, configure, deploy, refusal, url }) =>
+  ({ at, deploy, url }) =>
     Effect.gen(function*() {
       const rollup = yield* readRollup(at("rollup.json"))
       const deployment = yield* deployContracts({ ...rollup.contracts, contracts, url, chainId: 31_337, account })
@@ -61,8 +61,11 @@ live(
       assert.match(stdout, /✓ their code: .*first revision.*\(ST-9\).*\(RW-3\)/)
       assert.include(stdout, "✓ their creation")
 
-      configure({ market: { highestBaseFee: "10 gwei" }, parameters: { ...configuration.parameters, submissionGas: 0 } })
-      assert.match(yield* refusal, /market.refundMaxBaseFee is 0 instead of 10000000000/)
+      const join = JSON.parse(readFileSync(at("join.json"), "utf8"))
+      join.rollup.parameters.market = { ...noMarketRules, refundMaxBaseFee: "7", minPot: "0", updateBlocks: 8 }
+      writeFileSync(at("join.json"), JSON.stringify(join))
+      const promised = yield* Effect.promise(() => lignumHere(command.slice(0, -2)))
+      assert.include(promised.stdout, "✗ the parameters: market.refundMaxBaseFee is 0 instead of 7; market.updateBlocks is 0")
     })
 )
 
