@@ -43,6 +43,11 @@ const hasFailed = ({ status }: { readonly status: string }) => status === "faile
 /** The tests that failed first and passed at their second try. */
 const retried: Array<string> = []
 
+/** The steps and tests that failed, with the beginning of each error. */
+const failures: Array<string> = []
+
+const beginningOf = (error: string) => error.split("\n").slice(0, 6).map((line) => `    ${line.slice(0, 300)}`).join("\n")
+
 const vitest = async (name: string, args: ReadonlyArray<string>, atEnd = false, tags = "!heavy"): Promise<Count> => {
   const report = join(scratch, `${name}.json`)
   const reporting = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`]
@@ -52,9 +57,14 @@ const vitest = async (name: string, args: ReadonlyArray<string>, atEnd = false, 
     for (const file of testResults) {
       const lucky = file.assertionResults.filter(({ failureMessages, status }) => status === "passed" && (failureMessages ?? []).length > 0)
       retried.push(...lucky.map(({ fullName }) => `${relative(root, file.name)}: ${fullName}`))
+      for (const { failureMessages, fullName } of file.assertionResults.filter(hasFailed)) {
+        failures.push(`${relative(root, file.name)}: ${fullName}\n${beginningOf(failureMessages?.at(-1) ?? "")}`)
+      }
     }
     // A file that cannot be loaded, or whose setup fails, has no failed test. It counts as one.
     const broken = testResults.filter((file) => hasFailed(file) && !file.assertionResults.some(hasFailed))
+    failures.push(...broken.map((file) => `${relative(root, file.name)}\n${beginningOf(file.message)}`))
+    if (!succeeded && numFailedTests + broken.length === 0) failures.push("an error outside any test: see \"Unhandled Errors\" above")
     return { passed: numPassedTests, failed: Math.max(numFailedTests + broken.length, succeeded ? 0 : 1) }
   } catch {
     return { passed: 0, failed: 1 }
@@ -143,7 +153,7 @@ for (const stage of stages) {
     const count = await step()
     passed += count.passed
     failed += count.failed
-    if (count.failed > 0) console.log(`== ${name}: ${count.failed} failed`)
+    if (count.failed > 0) failures.push(`== ${name}: ${count.failed} failed`)
   }))
 }
 rmSync(scratch, { recursive: true, force: true })
@@ -152,5 +162,6 @@ if (size !== "--quick" && postgresPrograms() === undefined) console.log(`\nThe t
 if (size !== "--quick" && pgbouncerProgram() === undefined) console.log("\nThe tests of a pooler were skipped. They need PgBouncer.")
 if (size !== "--quick" && chromiumProgram() === undefined) console.log(`\nThe tests of the node's page were skipped. ${chromiumMissing}`)
 if (retried.length > 0) console.log(`\nThese tests passed only at their second try:\n${retried.join("\n")}`)
+if (failures.length > 0) console.log(`\nThese tests failed:\n${failures.join("\n")}`)
 console.log(`\n${passed} passed, ${failed} failed`)
 process.exitCode = failed > 0 ? 1 : 0
