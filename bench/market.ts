@@ -1,8 +1,6 @@
 /**
- * The market at real prices, in the pure engine. The rollup has Ethereum's blocks and the defaults of a new deployment,
- * and its three provers have the defaults of a node. Each row is the worst of all seeds.
- *
- * Today's rules miss most of these bars, so the bench ends with 1. `docs/mechanism.md` explains why.
+ * The market at real prices, in the pure engine. The rollup has Ethereum's blocks, and what `deploy` and `init` derive
+ * from a highest base fee of 100 gwei. Each row is the worst of all seeds.
  */
 import { Effect, Schema } from "effect"
 import type { Outcome } from "../src/laboratory/market/Books.ts"
@@ -14,16 +12,20 @@ import { nodeEngine } from "../src/laboratory/market/NodeEngine.ts"
 import { readFees } from "../src/laboratory/market/Recordings.ts"
 import { Scenario } from "../src/laboratory/market/Scenario.ts"
 import { builtInSystems } from "../src/laboratory/market/Study.ts"
+import { withDefaults } from "../src/rollup/Defaults.ts"
 import { RollupTerms } from "../src/rollup/RollupTerms.ts"
 import { BadInput, type Bar, type Bench, cpuTime } from "./Report.ts"
 
 /** A pot of 0.000225 ETH at the target, as in the example of `docs/deployment.md`. */
-const terms = Schema.decodeSync(RollupTerms)({
+const file = {
   blockGas: 45_000_000,
   blockTime: "12 seconds",
   checkpointInterval: 4,
-  price: { floor: "0.01 gwei" }
-})
+  price: { floor: "0.01 gwei" },
+  market: { highestBaseFee: "100 gwei" }
+}
+
+const terms = withDefaults(2, Schema.decodeSync(RollupTerms)(file), file)
 
 const settingOf = (seed: number): Setting => ({
   terms,
@@ -79,13 +81,14 @@ const gas: Part = Effect.fnUntraced(function*(usual, fees) {
       const outcome = yield* run(trial({ ...setting, baseFees: feesFrom(fees, startOf(day)) }, { hours: 168 }))
       rows.push(...liveRows(`${system.id}, week of ${day}`, outcome, system.merges))
     }
-    const idle = yield* run(trial(setting, { hours: 24, baseFee: 0.1, demand: { targets: 0 } }))
-    rows.push({
-      id: `${system.id}, idle: profit`,
-      value: dollars(idle.provers[0]!.profitPerDay),
-      unit: "$ a day",
-      atLeast: 0
-    })
+    for (const baseFee of [0.1, 10]) {
+      const idle = yield* run(trial(setting, { hours: 24, baseFee, demand: { targets: 0 } }))
+      const value = dollars(idle.provers[0]!.profitPerDay)
+      rows.push({ id: `${system.id}, idle at ${baseFee} gwei: profit`, value, unit: "$ a day", atLeast: 0 })
+    }
+    const turns = [provers(setting, 3, { player: "turns-only" })] as const
+    const { longestWait } = yield* run(trial(setting, { hours: 48, baseFee: 1, provers: turns }))
+    rows.push({ id: `${system.id}, turns only: longest lag`, value: longestWait / hour, unit: "h", atMost: 7 })
   }
   return rows
 })
@@ -170,10 +173,10 @@ const notMeasured = [
   "a devnet's transactions through the model: `npm run differential` compares the model with the contracts"
 ]
 
-const readWeeks = async (file: string): Promise<FeeSeries> => {
-  const fees = await Effect.runPromise(Effect.mapError(readFees(file), ({ message }) => new BadInput(message)))
+const readWeeks = async (csv: string): Promise<FeeSeries> => {
+  const fees = await Effect.runPromise(Effect.mapError(readFees(csv), ({ message }) => new BadInput(message)))
   if (spikeWeeks.every((day) => covers(fees, startOf(day), 168 * hour))) return fees
-  throw new BadInput(`${file} must have the weeks from ${spikeWeeks.join(" and ")}`)
+  throw new BadInput(`${csv} must have the weeks from ${spikeWeeks.join(" and ")}`)
 }
 
 const worstOf = (runs: ReadonlyArray<ReadonlyArray<Bar>>): ReadonlyArray<Bar> =>
@@ -189,9 +192,9 @@ export const bench: Bench = {
     fees: "CSV file of L1's base fees in March and April 2024 (default: a fitted series)",
     only: `one part: ${Object.keys(parts).join(", ")}`
   },
-  measure: async ({ flags: { fees: file, only }, progress, runs, seed }) => {
+  measure: async ({ flags: { fees: csv, only }, progress, runs, seed }) => {
     if (only !== undefined && !Object.hasOwn(parts, only)) throw new BadInput(`there is no part "${only}"`)
-    const recorded = file === undefined ? undefined : await readWeeks(file)
+    const recorded = csv === undefined ? undefined : await readWeeks(csv)
     const bars: Array<Bar> = []
     for (const [name, part] of Object.entries(parts).filter(([name]) => only === undefined || name === only)) {
       const measured: Array<ReadonlyArray<Bar>> = []
@@ -201,6 +204,6 @@ export const bench: Bench = {
       }
       bars.push(...worstOf(measured))
     }
-    return { bars, details: { values: "the worst of all seeds", fees: file ?? "fitted", notMeasured } }
+    return { bars, details: { values: "the worst of all seeds", fees: csv ?? "fitted", notMeasured } }
   }
 }

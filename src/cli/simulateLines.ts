@@ -3,7 +3,8 @@
  */
 import { gwei } from "../domain/Ether.ts"
 import type { Answer, CaseAnswer, Verdict } from "../laboratory/market/Answer.ts"
-import type { Figure } from "../laboratory/market/Figures.ts"
+import { usersPay } from "../laboratory/market/Books.ts"
+import type { Figure } from "../laboratory/market/Chart.ts"
 import { rowsOf, threeDigits } from "../laboratory/market/ReportPage.ts"
 import { table } from "./output.ts"
 
@@ -34,8 +35,9 @@ const rowsFor = ({ cases, seconds }: Answer, money: Money): ReadonlyArray<Readon
       "a revert is possible",
       ({ revertPossibleAt }) => revertPossibleAt === null ? "never" : `after ${timeOf(revertPossibleAt)}`
     ),
-    row("a block costs its users", ({ perBlock }) => money(perBlock.proverFees + perBlock.checkpoints)),
+    row("a block costs its users", ({ perBlock }) => money(usersPay(perBlock))),
     row("  prover fees", ({ perBlock }) => money(perBlock.proverFees)),
+    row("  settlement fund", ({ perBlock }) => money(perBlock.settlement)),
     row("  checkpoints", ({ perBlock }) => money(perBlock.checkpoints)),
     row("highest price, in floors", ({ highestPrice }) => threeDigits(highestPrice)),
     row("updates a day", ({ updates }) => aDay(updates)),
@@ -65,7 +67,7 @@ const adviceLines = (money: Money) => (answer: CaseAnswer): ReadonlyArray<string
       changes.map(({ because, field, file, value }) => [`  ${file}`, field, JSON.stringify(value), because])
     ),
     `  The rollup is then ${verdictOf(changed)}. Users wait at most ${timeOf(longestWait)}, and pay ` +
-    `${money(perBlock.proverFees + perBlock.checkpoints)} a block. The lowest profit is ${money(least)} a day.`
+    `${money(usersPay(perBlock))} a block. The lowest profit is ${money(least)} a day.`
   ]
 }
 

@@ -12,14 +12,16 @@ import { FiniteDuration } from "../domain/FiniteDuration.ts"
 import type { ProofSystemId } from "../domain/Proof.ts"
 import { valueAt } from "../platform/config/ConfigurationFields.ts"
 
-const gwei = 10n ** 9n
+/** The range of `highestBaseFee`: 0.001 to 10,000 gwei. */
+export const [lowestBaseFee, highestBaseFeeLimit] = [10n ** 6n, 10n ** 13n]
+
 const Gas = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 30_000_000 }))
 const Amount = AmountWithUnit.check(Schema.makeFilter((wei: bigint) => wei < 1n << 79n || "less than 600,000 ETH"))
 
 export const MarketSection = Schema.Struct({
   /** The rollup stays live up to this base fee, and its settlement fund refunds no higher one. */
   highestBaseFee: AmountWithUnit.check(
-    Schema.makeFilter((wei: bigint) => (wei >= gwei / 1_000n && wei <= 10_000n * gwei) || `a base fee from 0.001 to 10,000 gwei, such as "100 gwei"`)
+    Schema.makeFilter((wei: bigint) => (wei >= lowestBaseFee && wei <= highestBaseFeeLimit) || `a base fee from 0.001 to 10,000 gwei, such as "100 gwei"`)
   ),
   /** The gas of an update without its blocks, and of each block. Default: measured, for the built-in proof systems. */
   gas: Schema.optionalKey(Schema.Struct({ update: Gas, block: Gas })),

@@ -27,11 +27,11 @@ describe("lignum simulate", () => {
     const { code, stdout } = await simulate("--duration", "2 hours")
     expect(code).toBe(0)
     expect(stdout).toMatch(
-      /live up to a base fee of 0\.1\d+ gwei\. The limit is the nodes' settling\.dailyBudget/
+      /live up to a base fee of 0\.\d+ gwei\. The limit is the nodes' settling\.grossDailyBudget/
     )
     expect(stdout).toMatch(/the rollup is +live +live +late, at a loss/)
     expect(stdout).toMatch(
-      /10 gwei: change these\n(.*\n)*  prover.json +settling.dailyBudget .*\n  The rollup is then live\./
+      /10 gwei: change these\n  rollup.json +market.highestBaseFee +"10 gwei" .*\n  The rollup is then live\./
     )
   })
 

@@ -159,8 +159,8 @@ describe("the advice", () => {
   })
 
   it.each([
-    ["10 gwei", 10, {}, "settling.dailyBudget"],
-    ["150 gwei", 150, {}, "settling.maxFeePerGas"],
+    ["10 gwei", 10, {}, "market.highestBaseFee"],
+    ["150 gwei", 150, {}, "market.highestBaseFee"],
     ["slow provers", 0.1, { provers: [{ count: 2, workers: 1, speed: 0.3 }] }, "proving.workers"]
   ])("makes a rollup live and profitable with %s", async (_, gwei, scenario, field) => {
     const before = settingOf(gwei, { duration: "3 hours", ...scenario })

@@ -2,6 +2,7 @@
  * Computes the base fee up to which provers settle a rollup's blocks as fast as they come, and up to which that pays.
  */
 import { cappedWei } from "../Amount.ts"
+import { hasFund, refundDue, rulesOf } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 import { type PotSplit, splitPot, submissionCover } from "../contracts/Rewards.ts"
 import { gwei } from "../Ether.ts"
@@ -22,11 +23,16 @@ export interface LivenessTerms {
   readonly confirmations: number
   /** Whether nodes see their rivals' pending updates. Many providers of L1 do not show them. */
   readonly seesPending?: boolean
+  /** Whether nodes have the two providers that must confirm earnings before these offset the budget. */
+  readonly confirmsEarnings?: boolean
   readonly settling: {
     readonly blocksPerUpdate: number
     readonly maxBlocks: number
     readonly maxFeePerGas: bigint
     readonly dailyBudget: bigint
+    readonly grossDailyBudget?: bigint | undefined
+    readonly maxLoss?: bigint | undefined
+    readonly profitableOnly?: boolean
     readonly redundancy: boolean
   }
 }
@@ -35,7 +41,7 @@ export interface LiveLimit {
   /** In wei per gas. */
   readonly baseFee: bigint
   /** The node's setting that ends it. */
-  readonly limitedBy: "dailyBudget" | "maxFeePerGas" | "maxBlocks"
+  readonly limitedBy: "dailyBudget" | "grossDailyBudget" | "maxFeePerGas" | "maxLoss" | "maxBlocks"
 }
 
 /** L1's prices where the tip is a tenth of the base fee. */
@@ -70,20 +76,42 @@ const turnsPay = (terms: LivenessTerms, provers: number, baseFee: bigint): boole
   return terms.settling.redundancy && prize >= costOf(redundantGas(terms.gas, blocks), baseFee)
 }
 
-/** How many provers send an update that comes too late. In the worst case, all but one do. */
-const losersOf = ({ seesPending }: LivenessTerms, provers: number): bigint => seesPending ? 0n : BigInt(provers - 1)
+/**
+ * How many provers send an update that comes too late. In the worst case, all but one do. With a settlement fund,
+ * their head starts are longer than a block of L1.
+ */
+const losersOf = ({ parameters, seesPending }: LivenessTerms, provers: number): bigint => seesPending || hasFund(parameters) ? 0n : BigInt(provers - 1)
 
 /** The most that a transaction can cost. A node's first offer leaves room for the base fee to double. */
 const worstCostOf = (gas: bigint, baseFee: bigint): bigint => costOf(gasLimit(gas), baseFee) + gasLimit(gas) * baseFee
 
-const budgetFor = (terms: LivenessTerms, provers: number, baseFee: bigint, withTurns: boolean): bigint => {
+/** What the usual update earns its submitter, if that has proven one of so many parts of its blocks. */
+const earningsOf = (terms: LivenessTerms, baseFee: bigint, parts: number): bigint => {
+  const [blocks, { leaf, submission }] = [usualBlocks(terms), usualPot(terms, baseFee)]
+  return refundDue(rulesOf(terms.parameters), blocks, baseFee) + (submission + leaf / BigInt(parts)) * BigInt(blocks)
+}
+
+/** The limits that each prover needs to keep up. */
+export interface Budgets {
+  readonly dailyBudget: bigint
+  readonly grossDailyBudget: bigint
+}
+
+/** Earnings are final after about a hundredth of a day on Ethereum. */
+const finalitiesADay = 96n
+
+const budgetsFor = (terms: LivenessTerms, provers: number, baseFee: bigint, withTurns: boolean): Budgets => {
   const [blocks, gas] = [usualBlocks(terms), usualUpdate(terms)]
+  const daily = (each: bigint) => each * BigInt(Math.ceil(day / (terms.blockTime * blocks))) / BigInt(provers)
   const lost = countedCost("done", costOf(lateUpdateGas(blocks), baseFee), worstCostOf(gas, baseFee))
-  const round = costOf(gas + (withTurns ? redundantGas(terms.gas, blocks) : 0n), baseFee) +
-    losersOf(terms, provers) * lost
-  const daily = round * BigInt(Math.ceil(day / (terms.blockTime * blocks))) / BigInt(provers)
-  // A node signs only what fits at its worst cost, and after a delay it tries the largest update.
-  return daily + worstCostOf(updateGas(terms.gas, terms.settling.maxBlocks, false), baseFee)
+  const spent = daily(
+    costOf(gas + (withTurns ? redundantGas(terms.gas, blocks) : 0n), baseFee) + losersOf(terms, provers) * lost
+  )
+  const earned = terms.confirmsEarnings === true ? daily(earningsOf(terms, baseFee, 1)) : 0n
+  const offset = earned - earned / finalitiesADay
+  // A node signs only what fits at its worst cost.
+  const next = worstCostOf(gas, baseFee)
+  return { dailyBudget: next + (spent > offset ? spent - offset : 0n), grossDailyBudget: next + spent }
 }
 
 /** Milliseconds between Ethereum's blocks. */
@@ -96,21 +124,39 @@ export const keepsPace = (terms: LivenessTerms, provers: number): boolean => {
   return largest * blockTime >= l1BlockTime * Math.max(confirmations / (seesPending ? provers : 1), 1)
 }
 
-/** The `dailyBudget` that each of so many provers needs to keep up at a base fee. */
-export const budgetNeeded = (terms: LivenessTerms, provers: number, baseFee: bigint): bigint =>
-  budgetFor(terms, provers, baseFee, turnsPay(terms, provers, baseFee))
+/** The budgets that each of so many provers needs to keep up at a base fee. */
+export const budgetsNeeded = (terms: LivenessTerms, provers: number, baseFee: bigint): Budgets =>
+  budgetsFor(terms, provers, baseFee, turnsPay(terms, provers, baseFee))
 
-/** The base fee up to which the limits of so many provers' nodes delay no update. */
+/** The budgets that the provers have. */
+export const budgetsOf = ({ settling: { dailyBudget, grossDailyBudget } }: LivenessTerms): Budgets => ({
+  dailyBudget,
+  grossDailyBudget: grossDailyBudget ?? 5n * dailyBudget
+})
+
+const withinBudget = (terms: LivenessTerms, provers: number, limitedBy: keyof Budgets): LiveLimit => {
+  const budget = budgetsOf(terms)[limitedBy]
+  const within = (withTurns: boolean) => highestFee((fee) => budgetsFor(terms, provers, fee, withTurns)[limitedBy] <= budget)
+  // Redundant proofs take from the same budget, as long as they pay.
+  return { baseFee: within(turnsPay(terms, provers, within(true))), limitedBy }
+}
+
+const withinLoss = (terms: LivenessTerms, provers: number, maxLoss: bigint): LiveLimit => ({
+  baseFee: highestFee((fee) => costOf(usualUpdate(terms), fee) <= earningsOf(terms, fee, provers) + maxLoss),
+  limitedBy: "maxLoss"
+})
+
+/** The base fee up to which the limits of so many provers' nodes delay no update beyond their patience. */
 export const liveUpTo = (terms: LivenessTerms, provers: number): LiveLimit => {
   if (!keepsPace(terms, provers)) return { baseFee: 0n, limitedBy: "maxBlocks" }
-  const { dailyBudget, maxFeePerGas } = terms.settling
-  const within = (withTurns: boolean) => highestFee((fee) => budgetFor(terms, provers, fee, withTurns) <= dailyBudget)
-  // Redundant proofs take from the same budget, as long as they pay.
-  const budgeted = within(turnsPay(terms, provers, within(true)))
-  const offered = highestFee((fee) => costOf(1n, fee) <= maxFeePerGas)
-  return offered < budgeted
-    ? { baseFee: offered, limitedBy: "maxFeePerGas" }
-    : { baseFee: budgeted, limitedBy: "dailyBudget" }
+  const { maxFeePerGas, maxLoss, profitableOnly } = terms.settling
+  const limits: ReadonlyArray<LiveLimit> = [
+    withinBudget(terms, provers, "dailyBudget"),
+    withinBudget(terms, provers, "grossDailyBudget"),
+    { baseFee: highestFee((fee) => costOf(1n, fee) <= maxFeePerGas), limitedBy: "maxFeePerGas" },
+    ...maxLoss === undefined || profitableOnly === false ? [] : [withinLoss(terms, provers, maxLoss)]
+  ]
+  return limits.reduce((lowest, each) => each.baseFee < lowest.baseFee ? each : lowest)
 }
 
 /**
@@ -120,8 +166,7 @@ export const liveUpTo = (terms: LivenessTerms, provers: number): LiveLimit => {
  */
 export const paysUpTo = (terms: LivenessTerms, provers: number, provingCost: bigint): bigint =>
   highestFee((baseFee) => {
-    const { leaf, submission } = usualPot(terms, baseFee)
-    const earned = (leaf + submission - provingCost) * BigInt(usualBlocks(terms))
+    const earned = earningsOf(terms, baseFee, 1) - provingCost * BigInt(usualBlocks(terms))
     return earned >=
       costOf(usualUpdate(terms) + losersOf(terms, provers) * lateUpdateGas(usualBlocks(terms)), baseFee)
   })

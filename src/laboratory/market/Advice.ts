@@ -4,9 +4,13 @@
 import { Array, Duration } from "effect"
 import { formatEther, formatGwei } from "viem/utils"
 import { ProverPrice, Wei } from "../../domain/Amount.ts"
-import { budgetNeeded, liveUpTo, paysUpTo, usualMarket } from "../../domain/fees/Liveness.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { budgetsNeeded, budgetsOf, liveUpTo, paysUpTo, usualMarket } from "../../domain/fees/Liveness.ts"
+import { advanceFor } from "../../domain/fees/MarketSizing.ts"
 import { highestPrice } from "../../domain/fees/ProverPrice.ts"
+import { highestBaseFeeLimit, lowestBaseFee } from "../../rollup/MarketTerms.ts"
 import type { Outcome } from "./Books.ts"
+import { withHighestBaseFee } from "./Variants.ts"
 import { livenessTermsOf, type Market, marketOf, racerCount, type Setting } from "./Market.ts"
 import type { ProverGroup } from "./Scenario.ts"
 
@@ -89,10 +93,36 @@ const moreWorkers: Remedy = (setting, { blockTime, groups, usualTime }) => {
   }
 }
 
+/** Whether gas alone delays updates, or makes them a loss. An idle rollup has no pots to pay for it. */
+const gasIsTooExpensive = (market: Market): boolean => {
+  const { price, ...terms } = livenessTermsOf(market)
+  const wanted = market.demand(0, price.floor)
+  const used = { ...terms, price: { floor: price.floor, target: wanted < price.target ? wanted : price.target } }
+  const [racers, fee] = [racerCount(market), worstDayFee(market)]
+  return fee > liveUpTo(used, racers).baseFee || fee > paysUpTo(used, racers, 0n)
+}
+
+const settlementFund: Remedy = (setting, market) => {
+  const { terms } = setting
+  const highestBaseFee = rounded(highestOf([...hourlyFees(market), lowestBaseFee]))
+  const isHigher = highestBaseFee > (terms.market?.highestBaseFee ?? 0n) && highestBaseFee <= highestBaseFeeLimit
+  if (!isHigher || (terms.market === undefined && !gasIsTooExpensive(market))) return undefined
+  return {
+    changes: [{
+      file: "rollup.json",
+      field: "market.highestBaseFee",
+      value: `${formatGwei(highestBaseFee)} gwei`,
+      because: "a fund refunds gas up to this fee, and sizes and limits follow from it"
+    }],
+    setting: { ...setting, terms: withHighestBaseFee(terms, highestBaseFee) }
+  }
+}
+
 const largerUpdates: Remedy = (setting, market) => {
   const { blockTime, rollup: { checkpointInterval, parameters }, system } = market
   const terms = livenessTermsOf(market)
   const [racers, fee] = [racerCount(market), worstDayFee(market)]
+  if (setting.terms.market !== undefined) return undefined
   if (fee <= liveUpTo(terms, racers).baseFee && fee <= paysUpTo(terms, racers, blockCost(market)))
     return undefined
   const most = Math.floor(Math.min(system.maxBlocks, parameters.targetLag / 2 / blockTime))
@@ -171,19 +201,39 @@ const higherFloor: Remedy = (setting, market, outcome) => {
   }
 }
 
-const largerBudget: Remedy = (setting, market) => {
+const budgetReasons = {
+  dailyBudget: "a node stops once its gas exceeds its earnings by this",
+  grossDailyBudget: "a node stops once it has spent this"
+}
+
+const largerBudget = (field: keyof typeof budgetReasons): Remedy => (setting, market) => {
   const terms = livenessTermsOf(market)
-  const needed = budgetNeeded(terms, racerCount(market), worstDayFee(market))
-  if (needed <= terms.settling.dailyBudget) return undefined
-  const dailyBudget = rounded(needed * 5n / 4n)
+  const needed = budgetsNeeded(terms, racerCount(market), worstDayFee(market))[field]
+  if (needed <= budgetsOf(terms)[field]) return undefined
+  const budget = rounded(needed * 5n / 4n)
   return {
     changes: [{
       file: "prover.json",
-      field: "settling.dailyBudget",
-      value: `${formatEther(dailyBudget)} ETH`,
-      because: "a node stops once it has spent this"
+      field: `settling.${field}`,
+      value: `${formatEther(budget)} ETH`,
+      because: budgetReasons[field]
     }],
-    setting: withSettling(setting, { dailyBudget })
+    setting: withSettling(setting, { [field]: budget })
+  }
+}
+
+const largerAdvance: Remedy = (setting, market, { shortRefunds }) => {
+  const { terms } = setting
+  const advance = rounded(advanceFor(rulesOf(market.rollup.parameters)))
+  if (terms.market === undefined || shortRefunds === 0 || advance <= market.advance) return undefined
+  return {
+    changes: [{
+      file: "rollup.json",
+      field: "market.advance",
+      value: `${formatEther(advance)} ETH`,
+      because: "the settlement fund could not pay every refund"
+    }],
+    setting: { ...setting, terms: { ...terms, market: { ...terms.market, advance } } }
   }
 }
 
@@ -226,10 +276,13 @@ const largerReserve: Remedy = (setting, market, outcome) => {
 /** In this order, because the floor depends on the size of updates, and the budget on both. */
 const remedies = [
   moreWorkers,
+  settlementFund,
   largerUpdates,
   higherStopLoss,
   higherFloor,
-  largerBudget,
+  largerBudget("dailyBudget"),
+  largerBudget("grossDailyBudget"),
+  largerAdvance,
   knownCosts,
   largerReserve
 ]

@@ -44,8 +44,10 @@ export interface Outcome {
   readonly longestWait: number
   /** The first time at which any account could have reverted the unproven checkpoints (CP-4). */
   readonly revertPossibleAt: number | null
-  /** What a block costs its users on average. The rollup pays for checkpoints, and has to charge for them. */
-  readonly perBlock: { readonly proverFees: bigint; readonly checkpoints: bigint }
+  /** What a block costs its users on average. The rollup pays for checkpoints and the fund, and has to charge for them. */
+  readonly perBlock: { readonly proverFees: bigint; readonly checkpoints: bigint; readonly settlement: bigint }
+  /** Updates whose whole refund the settlement fund could not pay. */
+  readonly shortRefunds: number
   /** In floors and in targets. */
   readonly highestPrice: number
   readonly meanUse: number
@@ -53,6 +55,8 @@ export interface Outcome {
   readonly provers: ReadonlyArray<Earnings>
   readonly samples: ReadonlyArray<Sample>
 }
+
+export const usersPay = ({ checkpoints, proverFees, settlement }: Outcome["perBlock"]): bigint => proverFees + checkpoints + settlement
 
 interface Account {
   earned: bigint
@@ -64,12 +68,12 @@ interface Account {
 const mostSamples = 2_000
 
 export class Books {
-  readonly counts = { lostRaces: 0, redundantProofs: 0, flags: 0 }
+  readonly counts = { lostRaces: 0, redundantProofs: 0, flags: 0, shortRefunds: 0 }
   readonly #market: Market
   readonly #accounts = new Map<Address, Account>()
   readonly #waits: Array<number> = []
   readonly #samples: Array<Sample> = []
-  readonly #blocks = { count: 0, fees: 0n, gas: 0n, checkpoints: 0n, highestPrice: 0n }
+  readonly #blocks = { count: 0, fees: 0n, gas: 0n, checkpoints: 0n, settlement: 0n, highestPrice: 0n }
   #updates = 0
   #revertPossibleAt: number | null = null
 
@@ -107,6 +111,11 @@ export class Books {
     this.#blocks.checkpoints += cost
   }
 
+  /** Records a payment of the settlement fund to provers. */
+  settlement(amount: bigint): void {
+    this.#blocks.settlement += amount
+  }
+
   /** Records an update that settles all blocks up to a number. */
   update(second: number, upTo: number): void {
     this.#updates++
@@ -128,7 +137,7 @@ export class Books {
   /** @param reserve what the protocol reserve has at the end */
   close(reserve: bigint): Outcome {
     const { groups, rollup, seconds } = this.#market
-    const { checkpoints, count, fees, gas, highestPrice } = this.#blocks
+    const { checkpoints, count, fees, gas, highestPrice, settlement } = this.#blocks
     const waits = Float64Array.from(this.#waits).sort()
     const blocks = BigInt(Math.max(count, 1))
     return {
@@ -139,7 +148,11 @@ export class Books {
       medianWait: waits[waits.length >> 1] ?? null,
       longestWait: Math.max(waits.at(-1) ?? 0, this.#lagAt(seconds)),
       revertPossibleAt: this.#revertPossibleAt,
-      perBlock: { proverFees: fees / blocks, checkpoints: checkpoints / blocks },
+      perBlock: {
+        proverFees: fees / blocks,
+        checkpoints: checkpoints / blocks,
+        settlement: settlement / BigInt(Math.max(waits.length, 1))
+      },
       highestPrice: this.#inFloors(highestPrice),
       meanUse: Number(gas) / Number(blocks * rollup.price.target),
       reserve,

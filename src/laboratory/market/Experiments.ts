@@ -6,7 +6,7 @@ import { ProverPrice } from "../../domain/Amount.ts"
 import { highestPrice } from "../../domain/fees/ProverPrice.ts"
 import type { RollupTerms } from "../../rollup/RollupTerms.ts"
 import type { Outcome } from "./Books.ts"
-import { marketOf, type Setting } from "./Market.ts"
+import { marketOf, neededPrice, type Setting } from "./Market.ts"
 import type { PlayerName } from "./Players.ts"
 import { pureEngine } from "./PureEngine.ts"
 import { ProverGroup, Scenario, type ScenarioJson } from "./Scenario.ts"
@@ -93,6 +93,8 @@ export interface CostShock {
   readonly hours?: number
 }
 
+const mean = (values: ReadonlyArray<number>): number => values.reduce((sum, each) => sum + each, 0) / values.length
+
 /** The shock comes after so many hours, in which provers earn their reputation. */
 export const shockHour = 3
 
@@ -111,9 +113,8 @@ export const costShock = Effect.fnUntraced(function*(setting: Setting, shock: Co
     terms: { price: { ...priceFor(setting, 2), backlog } }
   })
   const outcome = yield* run(shocked)
-  const { groups, rollup: { parameters: { shares }, price: rule }, usualTime } = marketOf(shocked)
-  const paid = Number(rule.floor * rule.target) * (shares.leaf + shares.merge) / 10_000
-  const needed = Number(groups[0].costOf(usualTime, shockHour * hour)) / paid
+  const market = marketOf(shocked)
+  const needed = Number(neededPrice(market, shockHour * hour)) / Number(market.rollup.price.floor)
   const prices = outcome.samples.map(({ price, second }) => ({
     hours: second / hour - shockHour,
     price: price / needed
@@ -126,7 +127,9 @@ export const costShock = Effect.fnUntraced(function*(setting: Setting, shock: Co
     /** Hours until the price covers 90 % of the cost. */
     coveredAfter: after.find(({ price }) => price >= 0.9)?.hours ?? Number.POSITIVE_INFINITY,
     /** The highest price, against the larger of the needed one and the one before. */
-    peak: Math.max(...after.map(({ price }) => price)) / Math.max(before, 1)
+    peak: Math.max(...after.map(({ price }) => price)) / Math.max(before, 1),
+    /** The mean price from two hours after the shock on. */
+    later: mean(after.filter((sample) => sample.hours >= 2).map(({ price }) => price))
   }
 })
 

@@ -5,49 +5,15 @@ import { Array, Effect } from "effect"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { updateGas } from "../../domain/fees/CallGas.ts"
 import { liveUpTo } from "../../domain/fees/Liveness.ts"
-import { adviceOn } from "./Advice.ts"
 import type { Outcome } from "./Books.ts"
-import { costShock, deviation, hour, priceFor, provers, provingCostOf, run, trial } from "./Experiments.ts"
+import { baseFeeAxis, type Chart, type Figure, lineOf } from "./Chart.ts"
+import { deviation, hour, priceFor, provers, provingCostOf, run, trial } from "./Experiments.ts"
 import { feesFrom, startOf } from "./FeeSeries.ts"
 import { fittedFees, spikeWeeks } from "./FittedFees.ts"
 import { livenessTermsOf, marketOf, type Setting } from "./Market.ts"
-
-export interface Axis {
-  readonly label: string
-  readonly isLogarithmic?: boolean
-}
-
-export interface Line {
-  readonly label: string
-  /** One for each value of the x axis. */
-  readonly values: ReadonlyArray<number | null>
-  readonly isDashed?: boolean
-}
-
-export interface Chart {
-  readonly title: string
-  readonly x: Axis & { readonly values: ReadonlyArray<number> }
-  readonly y: Axis
-  readonly lines: ReadonlyArray<Line>
-}
-
-export interface Figure {
-  readonly title: string
-  readonly caption: string
-  readonly charts: ReadonlyArray<Chart>
-}
-
-const baseFeeAxis = (values: ReadonlyArray<number>) => ({
-  label: "base fee, gwei",
-  isLogarithmic: true,
-  values
-})
-
-const lineOf = <A>(
-  label: string,
-  xs: ReadonlyArray<A>,
-  valueOf: (x: A) => Effect.Effect<number>
-): Effect.Effect<Line> => Effect.map(Effect.forEach(xs, valueOf), (values) => ({ label, values }))
+import type { PlayerName } from "./Players.ts"
+import { priceFigure } from "./PriceFigure.ts"
+import { withoutMarket, withRules } from "./Variants.ts"
 
 const cost = (setting: Setting): Effect.Effect<Figure> => {
   const market = marketOf(trial(setting, { hours: 1 }))
@@ -56,17 +22,16 @@ const cost = (setting: Setting): Effect.Effect<Figure> => {
   const sizes = [8, 16, 32, 64, 128].filter((size, i) => i === 0 || size <= market.system.maxBlocks)
   const inMoney = (wei: number) => wei / 1e18 * setting.scenario.etherPrice
   const ofGas = (gas: number) => fees.map((fee) => inMoney(1.1e9 * fee * gas))
-  const limit = (size: number, count: number) => {
-    const terms = livenessTermsOf(market)
-    return Number(
-      liveUpTo({ ...terms, settling: { ...terms.settling, blocksPerUpdate: size, maxBlocks: size } }, count)
-        .baseFee
-    ) / 1e9
+  const limit = (terms: Setting["terms"], size: number, count: number) => {
+    const settling = { blocksPerUpdate: size, maxBlocks: size }
+    const sized = livenessTermsOf(marketOf(trial({ ...setting, terms }, { hours: 1, terms: { settling } })))
+    return Number(liveUpTo(sized, count).baseFee) / 1e9
   }
+  const [plain, funded] = [withoutMarket(setting.terms), withRules(setting.terms, {})]
   return Effect.succeed({
     title: "What a block costs, and where the rollup is live",
     caption: "Proving costs the same at any base fee. Provers pay for updates, and the rollup pays for checkpoints. " +
-      "Above the limits of the second chart, the nodes' budgets delay updates. Both charts are computed.",
+      "Above the limits of the second chart, the nodes' limits delay updates. Both charts are computed.",
     charts: [{
       title: "Cost of one block",
       x: baseFeeAxis(fees),
@@ -86,93 +51,60 @@ const cost = (setting: Setting): Effect.Effect<Figure> => {
     }, {
       title: "Highest base fee at which the rollup is live",
       x: { label: "blocks in an update", values: sizes },
-      y: { label: "base fee, gwei" },
-      lines: [1, 3, 10].map((count) => ({
-        label: count === 1 ? "1 prover" : `${count} provers`,
-        values: sizes.map((size) => limit(size, count))
-      }))
+      y: { label: "base fee, gwei", isLogarithmic: true },
+      lines: [
+        { label: "1 prover", values: sizes.map((size) => limit(plain, size, 1)) },
+        { label: "3 provers", values: sizes.map((size) => limit(plain, size, 3)) },
+        { label: "3 provers and a fund", values: sizes.map((size) => limit(funded, size, 3)) }
+      ]
     }]
   })
 }
 
-const priceRules = [
-  { label: "EIP-1559 alone", backlog: false, flags: false },
-  { label: "with the backlog term", backlog: true, flags: false },
-  { label: "with the signal", backlog: false, flags: true },
-  { label: "with both", backlog: true, flags: true, isDashed: true }
-]
-
-const shockChart = Effect.fnUntraced(function*(setting: Setting, targets: number): Effect.fn.Return<Chart> {
-  const values = Array.makeBy(28, (quarter) => (quarter - 3) / 4)
-  const lines = yield* Effect.forEach(
-    priceRules,
-    ({ backlog, flags, ...line }) =>
-      Effect.map(
-        costShock(setting, { targets, backlog, flags, skipsLosses: true, hours: 6 }),
-        ({ prices }) => ({
-          ...line,
-          values: values.map((at) => prices.findLast(({ hours }) => hours <= at)?.price ?? null)
-        })
-      )
-  )
-  return {
-    title: `Demand of ${targets} ${targets === 1 ? "target" : "targets"} at the floor`,
-    x: { label: "hours after the shock", values },
-    y: { label: "price / needed price", isLogarithmic: true },
-    lines
-  }
-})
-
-const shock = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Figure> {
-  return {
-    title: "The price after proving becomes five times as expensive",
-    caption: "Before the shock, a pot at the floor is twice the cost of proving. Gas is almost free. " +
-      "Three provers skip blocks that do not pay, and demand falls with the square root of the price. " +
-      "At 1, the price covers the new cost.",
-    charts: yield* Effect.forEach([0.5, 1, 3], (targets) => shockChart(setting, targets))
-  }
-})
-
-const deviations = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Figure> {
+const deviationChart = Effect.fnUntraced(function*(setting: Setting, title: string): Effect.fn.Return<Chart> {
   const pots = [3, 5, 10, 25, 100]
-  const gainOf = (player: Parameters<typeof deviation>[1]) => (pot: number) =>
+  const gainOf = (player: PlayerName) => (pot: number) =>
     Effect.map(
-      deviation(setting, player, { hours: 2, baseFee: 0.01, terms: { price: priceFor(setting, pot) } }),
+      deviation(setting, player, { hours: 6, baseFee: 0.01, terms: { price: priceFor(setting, pot) } }),
       ({ gain }) => gain
     )
   const players = ["lone-racer", "no-gossip", "no-head-start", "turns-only"] as const
   return {
+    title,
+    x: { label: "pot / cost of proving", isLogarithmic: true, values: pots },
+    y: { label: "gain over an honest prover, %" },
+    lines: yield* Effect.forEach(players, (player) => lineOf(player, pots, gainOf(player)))
+  }
+})
+
+const deviations = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Figure> {
+  const ruled = (assignedBlocks: boolean) => ({ ...setting, terms: withRules(setting.terms, { assignedBlocks }) })
+  return {
     title: "What one of three provers gains if it does not share",
-    caption: "The base fee is 0.01 gwei. The lone racer has no gossip and no head start, " +
-      "and sends updates of 4 blocks. The open race is the only rule that lignum has for leaves.",
-    charts: [{
-      title: "Gain over an honest prover",
-      x: { label: "pot / cost of proving", isLogarithmic: true, values: pots },
-      y: { label: "gain, %" },
-      lines: yield* Effect.forEach(players, (player) => lineOf(player, pots, gainOf(player)))
-    }]
+    caption: "The base fee is 0.01 gwei, and the rollup has a settlement fund. " +
+      "The lone racer has no gossip and no head start, and sends updates of 4 blocks.",
+    charts: [yield* deviationChart(ruled(false), "Open race"), yield* deviationChart(ruled(true), "Assigned blocks")]
   }
 })
 
 const redundancy = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Figure> {
-  const [fees, hours] = [[0.01, 0.03, 0.06, 0.1, 0.15, 0.2, 0.3, 1, 10], 3]
-  const aDay = (flags: boolean) => (baseFee: number) =>
-    Effect.map(
-      run(trial(setting, { hours, baseFee, provers: [provers(setting, 3, { flags })] })),
-      ({ redundantProofs }) => redundantProofs * 24 / hours
+  const fees = [0.03, 0.1, 0.3, 1, 3, 10, 30]
+  const aDay = (rollover: boolean) => (baseFee: number) => {
+    const terms = withRules(setting.terms, { rollover })
+    return Effect.map(
+      run(trial(setting, { hours: 24, baseFee, provers: [provers(setting, 3, { flags: true })], terms })),
+      ({ redundantProofs }) => redundantProofs
     )
+  }
   return {
     title: "Redundant proofs",
-    caption: "A turn-holder sends a redundant proof only if its share of the pots pays for it. " +
-      "A share that is not earned lapses.",
+    caption: "A turn-holder sends a redundant proof only if its prize pays for proving and gas. " +
+      "The rollup has a settlement fund, which refunds no redundant proof.",
     charts: [{
-      title: "Redundant proofs a day, with three provers",
+      title: "Redundant proofs in a day, with three provers",
       x: baseFeeAxis(fees),
-      y: { label: "proofs a day" },
-      lines: [
-        yield* lineOf("nodes count gas", fees, aDay(false)),
-        yield* lineOf("nodes count gas and proving", fees, aDay(true))
-      ]
+      y: { label: "proofs" },
+      lines: [yield* lineOf("shares lapse", fees, aDay(false)), yield* lineOf("shares roll over", fees, aDay(true))]
     }]
   }
 })
@@ -180,8 +112,8 @@ const redundancy = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Retu
 const spikeChart = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Chart> {
   const baseFees = feesFrom(fittedFees(setting.scenario.seed), startOf(spikeWeeks[0]))
   const week = trial({ ...setting, baseFees }, { hours: 168 })
-  const outcome = yield* run(week)
-  const advised = yield* run(adviceOn(week, outcome).setting)
+  const plain = yield* run({ ...week, terms: withoutMarket(week.terms) })
+  const funded = yield* run({ ...week, terms: withRules(week.terms, {}) })
   const values = Array.makeBy(42, (index) => 4 * (index + 1))
   const lagsOf = ({ samples }: Outcome) =>
     values.map((at) =>
@@ -195,8 +127,8 @@ const spikeChart = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Retu
     x: { label: "hours", values },
     y: { label: "lag, hours" },
     lines: [
-      { label: "as configured", values: lagsOf(outcome) },
-      { label: "with the advised changes", values: lagsOf(advised) }
+      { label: "without a fund", values: lagsOf(plain) },
+      { label: "with a fund", values: lagsOf(funded) }
     ]
   }
 })
@@ -247,7 +179,7 @@ const lag = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Figu
   }
 })
 
-export const figures = { cost, shock, deviations, redundancy, lag } satisfies Record<
+export const figures = { cost, shock: priceFigure, deviations, redundancy, lag } satisfies Record<
   string,
   (setting: Setting) => Effect.Effect<Figure>
 >

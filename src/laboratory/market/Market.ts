@@ -5,16 +5,19 @@
 import { Array, Duration } from "effect"
 import { privateKeyToAddress } from "viem/accounts"
 import { ProverGas, type Wei } from "../../domain/Amount.ts"
-import { type CallGas, callGasOf } from "../../domain/fees/CallGas.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import type { CallGas } from "../../domain/fees/CallGas.ts"
 import type { FlagPolicy } from "../../domain/fees/FlagPolicy.ts"
+import { advanceFor, limitsFor, patienceFor } from "../../domain/fees/MarketSizing.ts"
 import { highestPrice } from "../../domain/fees/ProverPrice.ts"
 import type { LivenessTerms } from "../../domain/fees/Liveness.ts"
 import { type Address, type Bytes32, toAddress, toHex32 } from "../../domain/Hash.ts"
 import type { ProofSystemId } from "../../domain/Proof.ts"
 import { defaultConfirmations, type RollupConfig } from "../../chains/JoinFile.ts"
-import { type SettlingConfig, usualFlagAfter } from "../../prover/node/NodeConfig.ts"
-import { withMarketRules } from "../../rollup/MarketTerms.ts"
+import { SettlingConfig, usualFlagAfter } from "../../prover/node/NodeConfig.ts"
+import { updateGasOf, withMarketRules } from "../../rollup/MarketTerms.ts"
 import { reserveOf, rollupConfigOf, type RollupTerms } from "../../rollup/RollupTerms.ts"
+import type { BaselineName } from "./Baselines.ts"
 import { drawsOf } from "./Draws.ts"
 import type { BaseFees } from "./FeeSeries.ts"
 import { type Player, type PlayerName, players } from "./Players.ts"
@@ -36,6 +39,8 @@ export interface Setting {
   readonly baseFees: BaseFees
   /** Seconds for a block at the target, used in turn. They replace the scenario's `proving.time`. */
   readonly provingTimes?: ReadonlyArray<number> | undefined
+  /** Another price rule than the rollup's. */
+  readonly baseline?: BaselineName | undefined
 }
 
 /** Provers that are alike. */
@@ -61,10 +66,13 @@ export interface Market {
   readonly rollup: RollupConfig
   readonly blockTime: number
   readonly reserve: Wei
+  /** What the settlement fund holds beyond the cost of the blocks that wait; 0 without a fund. */
+  readonly advance: bigint
   readonly system: SystemTraits
   readonly gas: CallGas
   readonly groups: Array.NonEmptyReadonlyArray<Group>
   readonly baseFee: BaseFees
+  readonly baseline: BaselineName | undefined
   readonly seesPending: boolean
   /** The prover gas that users buy in a block at its price. */
   readonly demand: (block: number, price: bigint) => ProverGas
@@ -90,8 +98,20 @@ const accountOf = (index: number) => {
   return { key, address: toAddress(privateKeyToAddress(key)) }
 }
 
+/** The settings that `deploy` and `init` give the nodes of a rollup whose market rules are complete. */
+export const usualSettling = (terms: RollupTerms, system: ProofSystemId): typeof SettlingConfig.Type => {
+  const { market, settling: size } = terms
+  if (market === undefined) return SettlingConfig.make(size)
+  const blockTime = Duration.toMillis(terms.blockTime)
+  return SettlingConfig.make({
+    ...size,
+    ...limitsFor(market.highestBaseFee, updateGasOf(terms, system), size, blockTime),
+    patience: Duration.millis(patienceFor(size.blocksPerUpdate, blockTime))
+  })
+}
+
 const settlingOf = ({ system, terms }: Setting, given: ProverGroup): typeof SettlingConfig.Type => {
-  const settling = { ...terms.settling, ...given.settling, ...players[given.player].settling }
+  const settling = { ...usualSettling(terms, system.id), ...given.settling, ...players[given.player].settling }
   return { ...settling, maxBlocks: Math.min(settling.maxBlocks, system.maxBlocks) }
 }
 
@@ -144,13 +164,20 @@ const demandOf = (scenario: Scenario, { blockGas, blockTime, price: rule }: Roll
   }
 }
 
-const gasOf = ({ scenario: { proving: { gas } }, system }: Setting): CallGas =>
+const gasOf = ({ scenario: { proving: { gas } }, system, terms }: Setting): CallGas =>
   gas === undefined
-    ? callGasOf(system.id)
+    ? updateGasOf(terms, system.id)
     : { update: BigInt(gas.update), redundant: BigInt(gas.update), block: BigInt(gas.block), ancestry: 0n }
 
+/** The terms with their market's rules. The scenario's gas counts for the refund, unless the terms state another. */
+const ruledTerms = ({ scenario: { proving: { gas } }, system, terms }: Setting): RollupTerms => {
+  const { market } = terms
+  const measured = market === undefined || gas === undefined ? terms : { ...terms, market: { gas, ...market } }
+  return withMarketRules(measured, system)
+}
+
 export const marketOf = (given: Setting): Market => {
-  const setting = { ...given, terms: withMarketRules(given.terms, given.system) }
+  const setting = { ...given, terms: ruledTerms(given) }
   const { baseFees, scenario, system, terms } = setting
   const { emptyPart, mergeTime, time } = scenario.proving
   const rollup = rollupConfigOf(terms, system.id)
@@ -164,10 +191,12 @@ export const marketOf = (given: Setting): Market => {
     rollup,
     blockTime: Duration.toSeconds(rollup.blockTime),
     reserve: reserveOf(terms),
+    advance: terms.market?.advance ?? advanceFor(rulesOf(terms.parameters)),
     system,
     gas: gasOf(setting),
     groups: Array.map(scenario.provers, (_, index) => groupOf(setting, rollup, usualTime, index)),
     baseFee: (second) => BigInt(Math.round(Number(baseFees(second)) * feeFactor(second))),
+    baseline: setting.baseline,
     seesPending: scenario.l1.seesPending,
     demand: demandOf(scenario, rollup),
     provingTime: (block, gas) => times[block % times.length]! * partOfTime(gas),
@@ -175,6 +204,11 @@ export const marketOf = (given: Setting): Market => {
     mergeTime: system.merges ? Duration.toSeconds(mergeTime) : 0
   }
 }
+
+/** The price at which the shares of leaf and merge pay the first provers for a block at the target. */
+export const neededPrice = ({ groups, rollup: { parameters, price }, usualTime }: Market, second: number): bigint =>
+  groups[0].costOf(usualTime, second) * 10_000n / BigInt(parameters.shares.leaf + parameters.shares.merge || 1) /
+  price.target
 
 /** The groups that settle in the race. If there is none, all. */
 const racersOf = ({ groups }: Market): ReadonlyArray<Group> => {
@@ -193,5 +227,6 @@ export const livenessTermsOf = (market: Market): LivenessTerms => ({
   gas: market.gas,
   confirmations: defaultConfirmations,
   seesPending: market.seesPending,
+  confirmsEarnings: true,
   settling: racersOf(market)[0]!.settling
 })

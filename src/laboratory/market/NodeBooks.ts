@@ -2,6 +2,7 @@
  * Keeps the books of a run of whole nodes afterwards, from L1's blocks, the ledger and the provers' machines.
  */
 import { Effect, Ref } from "effect"
+import { refundDue, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import type { ModelBlock } from "../ModelChain.ts"
 import { headerIn, type ModelRollup } from "../ModelLedger.ts"
 import type { Operator } from "../Simulation.ts"
@@ -12,6 +13,13 @@ export interface RunningNode {
   readonly group: Group
   readonly operator: Operator
 }
+
+/** The refund for the update that ends at a block. */
+const refundIn = ({ events }: ModelBlock, last: number): bigint =>
+  events.reduce(
+    (sum, event) => event._tag === "Credited" && event.kind === "refund" && event.block === last ? event.amount : sum,
+    0n
+  )
 
 const postL1Block = (
   books: Books,
@@ -36,11 +44,14 @@ const postL1Block = (
   }
   for (const event of block.events) {
     if (event._tag === "Credited") books.post(event.account, "earned", second, event.amount)
+    if (event._tag === "Released" && event.reserve === "settlement") books.settlement(event.amount)
     if (event._tag === "RedundancyProven") books.counts.redundantProofs++
     if (event._tag === "CheckpointsReverted") books.revertPossible(second)
     if (event._tag !== "StateUpdated") continue
     books.update(second, event.to.number)
     books.counts.lostRaces--
+    const due = refundDue(rulesOf(market.rollup.parameters), event.to.number - event.from.number, event.baseFee)
+    if (refundIn(block, event.to.number) < due) books.counts.shortRefunds++
   }
 }
 

@@ -3,7 +3,7 @@
  */
 import { readFileSync } from "node:fs"
 import { createRequire } from "node:module"
-import type { Chart, Figure } from "./Figures.ts"
+import type { Chart, Figure } from "./Chart.ts"
 
 export interface Report {
   /** The command that made the summary, and its output. */

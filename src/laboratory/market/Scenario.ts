@@ -4,7 +4,7 @@
  */
 import { Duration, Schema } from "effect"
 import { defaulting } from "../../domain/Defaulting.ts"
-import { AmountWithUnit } from "../../domain/Ether.ts"
+import { AmountWithUnit, ConfiguredWei } from "../../domain/Ether.ts"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import { SettlingConfig } from "../../prover/node/NodeConfig.ts"
 import { playerNames } from "./Players.ts"
@@ -71,11 +71,14 @@ const Proving = Schema.Struct({
   gas: Schema.optionalKey(Schema.Struct({ update: count(10 ** 8), block: count(10 ** 8) }))
 })
 
-/** A node's section `settling`. The rollup has the defaults of the two sizes. */
+/** A node's section `settling`. The rollup has the defaults of the sizes, and its market those of the limits. */
 const Settling = Schema.Struct({
   ...SettlingConfig.fields,
   blocksPerUpdate: Schema.optionalKey(count(2_048)),
-  maxBlocks: Schema.optionalKey(count(2_048))
+  maxBlocks: Schema.optionalKey(count(2_048)),
+  patience: Schema.optionalKey(FiniteDuration),
+  maxFeePerGas: Schema.optionalKey(ConfiguredWei),
+  dailyBudget: Schema.optionalKey(ConfiguredWei)
 })
 
 /** Provers that are alike. */

@@ -6,9 +6,11 @@ import { BlockNumber } from "../../../domain/Amount.ts"
 import { BlockRef } from "../../../domain/Block.ts"
 import { Checkpoint, genesisCheckpoint, type ProverTotals, QuorumCertificate } from "../../../domain/Checkpoint.ts"
 import type { Emission } from "../../../domain/contracts/Emission.ts"
+import { hasFund, rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import type { CheckpointRecord } from "../../../domain/contracts/Registry.ts"
 import { type Event, start, type State, step } from "../../../domain/contracts/Settlement.ts"
 import { revertDueAt, turnAt } from "../../../domain/contracts/Turns.ts"
+import { depositDue, depositGas } from "../../../domain/fees/FundDeposit.ts"
 import { usualMarket } from "../../../domain/fees/Liveness.ts"
 import type { GasMarket } from "../../../domain/outbox/GasPolicy.ts"
 import { type Address, type BlockHash, type CheckpointId, StateRoot, toHex32, zeroAddress } from "../../../domain/Hash.ts"
@@ -66,6 +68,7 @@ export class Chain {
     this.#records = new Map(state.registry.records)
     this.state = state
     this.call({ _tag: "Endow", sender: zeroAddress, at: deployedAt, amount: market.reserve })
+    if (hasFund(parameters)) this.#deposit(market.advance)
     for (const { address } of market.groups.flatMap(({ accounts }) => accounts)) {
       this.call({ _tag: "RegisterProver", sender: address, at: deployedAt, value: parameters.bond })
     }
@@ -100,6 +103,8 @@ export class Chain {
     )
     this.state = state
     for (const effect of effects) {
+      if (effect._tag === "Released" && effect.reserve === "settlement") this.#books.settlement(effect.amount)
+      if (effect._tag === "RefundShort") this.#books.counts.shortRefunds++
       if (effect._tag !== "Credited") continue
       this.#books.post(effect.account, "earned", this.second, effect.amount)
       this.creditsOf(effect.account).add(effect.amount, 1_000 * this.second)
@@ -138,6 +143,7 @@ export class Chain {
     if (Result.isSuccess(funded)) this.state = funded.success.state
     this.checkpoints.push({ checkpoint, registeredAt: this.at })
     this.#books.checkpoint(this.costOf(this.#market.rollup.settlementGas.checkpoint))
+    this.#refill(number)
   }
 
   /** Drops the boundaries before a block. `step` copies all of them at each update. */
@@ -175,6 +181,27 @@ export class Chain {
       updatedAt: tip.updatedAt,
       revertDueAt: null
     }
+  }
+
+  /** Pays into the settlement fund what `lignum post` would after the checkpoint of a block. */
+  #refill(checkpointed: number): void {
+    const { parameters, tip, vault } = this.state
+    if (!hasFund(parameters)) return
+    const due = depositDue(rulesOf(parameters), {
+      fund: vault.settlementFund,
+      advance: this.#market.advance,
+      waitingBlocks: checkpointed - tip.number,
+      baseFee: this.gasMarket.baseFee
+    })
+    if (due === 0n) return
+    this.#deposit(due)
+    this.#books.checkpoint(this.costOf(depositGas))
+  }
+
+  /** A vault that is full takes no more. */
+  #deposit(amount: bigint): void {
+    const paid = step(this.state, { _tag: "FundSettlement", sender: zeroAddress, at: this.at, amount })
+    if (Result.isSuccess(paid)) this.state = paid.success.state
   }
 
   #setRecords(records: ReadonlyMap<CheckpointId, CheckpointRecord>): void {

@@ -8,8 +8,9 @@ import { overdueUpTo } from "../../../domain/fees/Backlog.ts"
 import { epochOf, multiplierIn } from "../../../domain/fees/FeeSignal.ts"
 import { nextExcess, proverFee, snapshotPrice } from "../../../domain/fees/ProverPrice.ts"
 import type { BlockHash } from "../../../domain/Hash.ts"
+import { baselinePrice } from "../Baselines.ts"
 import type { Books } from "../Books.ts"
-import type { Market } from "../Market.ts"
+import { type Market, neededPrice } from "../Market.ts"
 import { type Chain, hashOf } from "./Chain.ts"
 
 export interface Block {
@@ -39,6 +40,7 @@ export class Ledger {
   #totals = noTotals
   #excess = 0n
   #multiplier = signalOne
+  #baselinePrice: ProverPrice | undefined
   /** How many checkpoints are older than the target lag. */
   #aged = 0
 
@@ -86,8 +88,9 @@ export class Ledger {
     if ((number - 1) % checkpointInterval === 0) {
       this.#multiplier = multiplierIn(parameters, this.#chain.state.signal, epochOf(parameters, timestamp))
     }
-    const proverPrice = snapshotPrice(price, this.#excess, this.#multiplier)
+    const proverPrice = this.#baselinePrice ?? snapshotPrice(price, this.#excess, this.#multiplier)
     const proverGas = demand(number, proverPrice)
+    this.#baselinePrice = this.#baselineAfter(second, proverPrice, proverGas)
     const proverFees = proverFee(proverGas, proverPrice)
     this.#excess = nextExcess(price, this.#excess, proverGas, this.#overdueAt(timestamp))
     this.#totals = { fees: this.#totals.fees + proverFees, gas: this.#totals.gas + proverGas }
@@ -104,6 +107,13 @@ export class Ledger {
     this.#blocks.set(number, block)
     this.#books.block(proverPrice, proverGas)
     return block
+  }
+
+  #baselineAfter(second: number, price: bigint, used: bigint): ProverPrice | undefined {
+    const { baseline, blockTime, rollup } = this.#market
+    if (baseline === undefined) return undefined
+    const needed = neededPrice(this.#market, second)
+    return baselinePrice(baseline, rollup.price, { price, used, needed, second, nextSecond: second + blockTime })
   }
 
   /** The prover gas that is overdue (FM-2). Each checkpoint is looked at until it has aged, and then no more. */

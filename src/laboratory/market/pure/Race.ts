@@ -106,7 +106,7 @@ export class Race {
 
     let winner: Racer | undefined
     for (const racer of racers) {
-      if (winner !== undefined && (this.#market.seesPending || racer.sendsAt >= this.#chain.second)) break
+      if (winner !== undefined && (this.#market.seesPending || racer.sendsAt >= this.#seenAt(winner))) break
       const offered = this.#offerOf(racer)
       if (offered === undefined) continue
       const { proofs } = offered.proposal
@@ -121,6 +121,11 @@ export class Race {
         settler.restsUntil = this.#chain.second + restTime
     }
     return undefined
+  }
+
+  /** When the rivals of a racer have seen its update in a block. */
+  #seenAt({ sendsAt }: Racer): number {
+    return Math.max(this.#chain.second, slot * Math.ceil(sendsAt / slot))
   }
 
   #proposalsOf(settler: Settler, rollup: RollupFacts): ReadonlyArray<Proposal> {

@@ -1,0 +1,39 @@
+/**
+ * A rollup's terms under other rules, for comparisons and advice.
+ */
+import { Struct } from "effect"
+import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import { newParameters } from "../../rollup/Defaults.ts"
+import { type MarketSection, withMarketDefaults } from "../../rollup/MarketTerms.ts"
+import { usualUpdateSize } from "../../rollup/RollupFile.ts"
+import type { RollupTerms } from "../../rollup/RollupTerms.ts"
+
+/** The parameters whose defaults depend on the section `market`. */
+const dependent = ["submissionGas", "signalEpoch", "signalDecay", "shares"] as const
+
+/** The terms of a rollup that has no section `market`, and names nothing that depends on it. */
+export const withoutMarket = ({ market, ...terms }: RollupTerms): RollupTerms =>
+  market === undefined ? terms : {
+    ...terms,
+    parameters: new ProtocolParameters({ ...terms.parameters, ...Struct.pick(newParameters, dependent) }),
+    settling: usualUpdateSize
+  }
+
+/** The terms with another section `market`, and with the defaults that follow from it. */
+export const withMarket = (terms: RollupTerms, market: MarketSection): RollupTerms => {
+  const plain = withoutMarket(terms)
+  // A value that differs from its default is the team's choice.
+  const chosen = (["signalEpoch", "signalDecay", "signalMax"] as const)
+    .filter((name) => plain.parameters[name] !== newParameters[name])
+  const parameters = Struct.pick(plain.parameters, chosen)
+  return withMarketDefaults({ ...plain, market }, { parameters })
+}
+
+export const withHighestBaseFee = (terms: RollupTerms, highestBaseFee: bigint): RollupTerms =>
+  withMarket(terms, { rollover: true, assignedBlocks: false, ...terms.market, highestBaseFee })
+
+/** The terms with a change of their section `market`. A rollup without one gets it, for 100 gwei. */
+export const withRules = (terms: RollupTerms, change: Partial<MarketSection>): RollupTerms => {
+  const market = terms.market ?? { highestBaseFee: 10n ** 11n, rollover: true, assignedBlocks: false }
+  return withMarket(terms, { ...market, ...change })
+}
