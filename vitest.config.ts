@@ -52,9 +52,6 @@ export default defineConfig({
     // Proofs, compilers and chains run in these tests, and other programs may need the machine: only a test that hangs should ever reach this.
     testTimeout: 900_000,
     hookTimeout: 900_000,
-    // Many tests run real processes, chains and networks in real time. A busy machine can delay one so long that the test fails; it is then
-    // tried once more, and the report says so.
-    retry: 1,
     // The processes and threads that tests start share Node's compiled code.
     env: { NODE_COMPILE_CACHE: join(buildFolder, "node") },
     pool: "forks",

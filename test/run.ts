@@ -3,7 +3,7 @@
  * With `--quick`, it is `npm run check`. With `--heavy PATH…`, it runs the heavy tests of those paths.
  */
 import { spawn } from "node:child_process"
-import { mkdtempSync, readFileSync, rmSync } from "node:fs"
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join, relative } from "node:path"
 import { fileURLToPath } from "node:url"
@@ -48,27 +48,57 @@ const failures: Array<string> = []
 
 const beginningOf = (error: string) => error.split("\n").slice(0, 6).map((line) => `    ${line.slice(0, 300)}`).join("\n")
 
-const vitest = async (name: string, args: ReadonlyArray<string>, atEnd = false, tags = "!heavy"): Promise<Count> => {
-  const report = join(scratch, `${name}.json`)
-  const reporting = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`]
-  const { succeeded } = await run(binary("vitest"), ["run", `--tagsFilter=${tags}`, ...reporting, ...args], { atEnd })
-  try {
-    const { numFailedTests, numPassedTests, testResults } = JSON.parse(readFileSync(report, "utf8")) as JsonTestResults
-    for (const file of testResults) {
-      const lucky = file.assertionResults.filter(({ failureMessages, status }) => status === "passed" && (failureMessages ?? []).length > 0)
-      retried.push(...lucky.map(({ fullName }) => `${relative(root, file.name)}: ${fullName}`))
-      for (const { failureMessages, fullName } of file.assertionResults.filter(hasFailed)) {
-        failures.push(`${relative(root, file.name)}: ${fullName}\n${beginningOf(failureMessages?.at(-1) ?? "")}`)
-      }
-    }
-    // A file that cannot be loaded, or whose setup fails, has no failed test. It counts as one.
-    const broken = testResults.filter((file) => hasFailed(file) && !file.assertionResults.some(hasFailed))
-    failures.push(...broken.map((file) => `${relative(root, file.name)}\n${beginningOf(file.message)}`))
-    if (!succeeded && numFailedTests + broken.length === 0) failures.push("an error outside any test: see \"Unhandled Errors\" above")
-    return { passed: numPassedTests, failed: Math.max(numFailedTests + broken.length, succeeded ? 0 : 1) }
-  } catch {
-    return { passed: 0, failed: 1 }
+/** A test that failed, or a file that cannot be loaded or whose setup fails. */
+interface Failure {
+  readonly file: string
+  readonly name: string
+  readonly error: string
+}
+
+const failuresIn = ({ testResults }: JsonTestResults): ReadonlyArray<Failure> =>
+  testResults.filter(hasFailed).flatMap(({ assertionResults, message, name: path }) => {
+    const file = relative(root, path)
+    const tests = assertionResults.filter(hasFailed)
+    if (tests.length === 0) return [{ file, name: file, error: message }]
+    return tests.map(({ failureMessages, fullName }) => ({ file, name: `${file}: ${fullName}`, error: failureMessages?.[0] ?? "" }))
+  })
+
+const explain = ({ error, name }: Failure) => `${name}\n${beginningOf(error)}`
+
+/** Runs vitest once. A run that fails without a failed test counts as one failure, which gets no second try. */
+const tryOnce = async (name: string, args: ReadonlyArray<string>, atEnd: boolean) => {
+  const path = join(scratch, `${name}.json`)
+  const reporting = ["--reporter=default", "--reporter=json", `--outputFile.json=${path}`]
+  const { succeeded } = await run(binary("vitest"), ["run", "--retry=0", ...reporting, ...args], { atEnd })
+  const report = existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) as JsonTestResults : undefined
+  const failed = report === undefined ? [] : failuresIn(report)
+  const brokeOff = !succeeded && failed.length === 0
+  if (brokeOff) failures.push(`${name}: vitest failed outside any test. See its output above`)
+  return { passed: report?.numPassedTests ?? 0, failed, brokeOff }
+}
+
+interface VitestOptions {
+  readonly atEnd?: boolean
+  readonly tags?: string
+  readonly retries?: boolean
+}
+
+/** The second try is in a new process, because the files of the first one share theirs. */
+const vitest = async (name: string, args: ReadonlyArray<string>, options: VitestOptions = {}): Promise<Count> => {
+  const { atEnd = false, retries = true, tags = "!heavy" } = options
+  const first = await tryOnce(name, [`--tagsFilter=${tags}`, ...args], atEnd)
+  let { failed } = first
+  if (retries && failed.length > 0) {
+    const files = [...new Set(failed.map(({ file }) => file))]
+    const second = await tryOnce(`${name}, second try`, [`--tagsFilter=${tags}`, "--maxWorkers=1", ...files], atEnd)
+    // Where a whole file failed, none of its tests has passed.
+    const failsAgain = (one: Failure) =>
+      second.brokeOff || second.failed.some(({ file, name }) => name === one.name || (file === one.file && [name, one.name].includes(file)))
+    retried.push(...failed.filter((one) => !failsAgain(one)).map(explain))
+    failed = failed.filter(failsAgain)
   }
+  failures.push(...failed.map(explain))
+  return { passed: first.passed + first.failed.length - failed.length, failed: failed.length + Number(first.brokeOff) }
 }
 
 const forge = async (): Promise<Count> => {
@@ -105,13 +135,14 @@ const quickFolders = ["domain", "payments", "roles", "store", "ledger", "jobs", 
 
 const quickStages: ReadonlyArray<Stage> = [typeScriptChecks, {
   quick: () => {
-    const limits = ["--retry=0", "--testTimeout=60000", "--hookTimeout=60000", "--maxWorkers=2"]
-    return vitest("quick", [...limits, ...quickFolders.map((folder) => `test/${folder}/`)], false, "!heavy && !postgres")
+    const limits = ["--testTimeout=60000", "--hookTimeout=60000", "--maxWorkers=2"]
+    const folders = quickFolders.map((folder) => `test/${folder}/`)
+    return vitest("quick", [...limits, ...folders], { tags: "!heavy && !postgres", retries: false })
   }
 }]
 
 const heavyStages = (paths: ReadonlyArray<string>): ReadonlyArray<Stage> => [
-  { heavy: () => vitest("heavy", ["--hideSkippedTests", "--maxWorkers=2", ...paths], false, "heavy") }
+  { heavy: () => vitest("heavy", ["--hideSkippedTests", "--maxWorkers=2", ...paths], { tags: "heavy" }) }
 ]
 
 const usualStages: ReadonlyArray<Stage> = [
@@ -123,12 +154,12 @@ const usualStages: ReadonlyArray<Stage> = [
   },
   {
     contracts: forge,
-    ...Object.fromEntries(Object.entries(builds).map(([name, file]) => [name, () => vitest(name, [file], true)]))
+    ...Object.fromEntries(Object.entries(builds).map(([name, file]) => [name, () => vitest(name, [file], { atEnd: true })]))
   },
   {
     units: () => vitest("units", ["--exclude", "test/e2e/**", ...Object.values(builds).flatMap((file) => ["--exclude", file])]),
     // A devnet waits for its blocks most of the time.
-    "end to end": () => vitest("end to end", ["--maxWorkers", "2", "test/e2e"], true)
+    "end to end": () => vitest("end to end", ["--maxWorkers", "2", "test/e2e"], { atEnd: true })
   }
 ]
 
