@@ -4,13 +4,12 @@
 import { Console, Duration, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { explainLiveness } from "../domain/fees/Liveness.ts"
-import { limitsFor } from "../domain/fees/MarketSizing.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { defaultConfirmations, JoinFile } from "../chains/JoinFile.ts"
-import { SettlingConfig } from "../prover/node/NodeConfig.ts"
 import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
 import { updateGasOf, withMarketRules } from "../rollup/MarketTerms.ts"
 import { rollupConfigOf } from "../rollup/RollupTerms.ts"
+import { usualSettling } from "../laboratory/market/Market.ts"
 import { readTerms } from "../laboratory/market/Study.ts"
 import { toStderr, withLog } from "./log.ts"
 
@@ -21,10 +20,11 @@ const tellLiveness = Effect.fnUntraced(function*(config: string) {
   const terms = withMarketRules(read.terms, system)
   const [rollup, gas] = [rollupConfigOf(terms, system.id), updateGasOf(terms, system.id)]
   const blockTime = Duration.toMillis(rollup.blockTime)
-  const limits = terms.market && limitsFor(terms.market.highestBaseFee, gas, terms.settling, blockTime)
-  const settling = SettlingConfig.make({ ...terms.settling, ...limits })
-  const liveness = explainLiveness({ ...rollup, blockTime, gas, confirmations: defaultConfirmations, settling })
-  yield* Console.error(`with default nodes, ${liveness}. ${shellCommand("lignum", "simulate", "--config", config)} says what to change`)
+  const nodes = { confirmations: defaultConfirmations, confirmsEarnings: true, settling: usualSettling(terms, system.id) }
+  const liveness = explainLiveness({ ...rollup, ...nodes, blockTime, gas })
+  yield* Console.error(
+    `with default nodes, each with two L1 providers, ${liveness}. ${shellCommand("lignum", "simulate", "--config", config)} says what to change`
+  )
 })
 
 export const deploy = Command.make(

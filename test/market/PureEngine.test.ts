@@ -107,9 +107,11 @@ describe("the computed limits", () => {
   const budget = { dailyBudget: String(10n ** 16n), grossDailyBudget: String(10n ** 16n) }
 
   it.each([
-    ["one prover", 1, budget, "0.01 gwei", "dailyBudget"],
-    ["three provers", 3, budget, "0.01 gwei", "dailyBudget"],
-    ["provers whose redundant proofs pay", 3, budget, "1 gwei", "dailyBudget"],
+    ["one prover", 1, budget, "0.01 gwei", "grossDailyBudget"],
+    ["three provers", 3, budget, "0.01 gwei", "grossDailyBudget"],
+    ["provers whose redundant proofs pay", 3, budget, "1 gwei", "grossDailyBudget"],
+    ["provers that earn little", 3, { dailyBudget: String(10n ** 16n) }, "0.001 gwei", "dailyBudget"],
+    ["a low limit of loss", 1, { maxLoss: String(10n ** 14n) }, "0.001 gwei", "maxLoss"],
     ["a low stop-loss", 3, { maxFeePerGas: "110000000" }, "0.01 gwei", "maxFeePerGas"]
   ])(
     "%s: the engine is on time at the limit, and late at twice the limit",

@@ -7,7 +7,8 @@ import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 import { type PotSplit, splitPot, submissionCover } from "../contracts/Rewards.ts"
 import { gwei } from "../Ether.ts"
 import { countedCost, day } from "../outbox/Budget.ts"
-import type { GasMarket } from "../outbox/GasPolicy.ts"
+import { type GasMarket, usualMaxLoss } from "../outbox/GasPolicy.ts"
+import { grossBudgetOf } from "../outbox/NetBudget.ts"
 import { gasLimit } from "../outbox/TransactionSize.ts"
 import { type CallGas, lateUpdateGas, redundantGas, updateGas } from "./CallGas.ts"
 import type { PriceRule } from "./ProverPrice.ts"
@@ -129,9 +130,9 @@ export const budgetsNeeded = (terms: LivenessTerms, provers: number, baseFee: bi
   budgetsFor(terms, provers, baseFee, turnsPay(terms, provers, baseFee))
 
 /** The budgets that the provers have. */
-export const budgetsOf = ({ settling: { dailyBudget, grossDailyBudget } }: LivenessTerms): Budgets => ({
-  dailyBudget,
-  grossDailyBudget: grossDailyBudget ?? 5n * dailyBudget
+export const budgetsOf = ({ settling }: LivenessTerms): Budgets => ({
+  dailyBudget: settling.dailyBudget,
+  grossDailyBudget: grossBudgetOf(settling)
 })
 
 const withinBudget = (terms: LivenessTerms, provers: number, limitedBy: keyof Budgets): LiveLimit => {
@@ -149,12 +150,12 @@ const withinLoss = (terms: LivenessTerms, provers: number, maxLoss: bigint): Liv
 /** The base fee up to which the limits of so many provers' nodes delay no update beyond their patience. */
 export const liveUpTo = (terms: LivenessTerms, provers: number): LiveLimit => {
   if (!keepsPace(terms, provers)) return { baseFee: 0n, limitedBy: "maxBlocks" }
-  const { maxFeePerGas, maxLoss, profitableOnly } = terms.settling
+  const { maxFeePerGas, profitableOnly = true, maxLoss = profitableOnly ? usualMaxLoss : undefined } = terms.settling
   const limits: ReadonlyArray<LiveLimit> = [
     withinBudget(terms, provers, "dailyBudget"),
     withinBudget(terms, provers, "grossDailyBudget"),
     { baseFee: highestFee((fee) => costOf(1n, fee) <= maxFeePerGas), limitedBy: "maxFeePerGas" },
-    ...maxLoss === undefined || profitableOnly === false ? [] : [withinLoss(terms, provers, maxLoss)]
+    ...maxLoss === undefined ? [] : [withinLoss(terms, provers, maxLoss)]
   ]
   return limits.reduce((lowest, each) => each.baseFee < lowest.baseFee ? each : lowest)
 }

@@ -5,10 +5,9 @@
 import { Array, Duration } from "effect"
 import { privateKeyToAddress } from "viem/accounts"
 import { ProverGas, type Wei } from "../../domain/Amount.ts"
-import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import type { CallGas } from "../../domain/fees/CallGas.ts"
 import type { FlagPolicy } from "../../domain/fees/FlagPolicy.ts"
-import { advanceFor, limitsFor, patienceFor } from "../../domain/fees/MarketSizing.ts"
+import { limitsFor, patienceFor } from "../../domain/fees/MarketSizing.ts"
 import { highestPrice } from "../../domain/fees/ProverPrice.ts"
 import type { LivenessTerms } from "../../domain/fees/Liveness.ts"
 import { type Address, type Bytes32, toAddress, toHex32 } from "../../domain/Hash.ts"
@@ -16,7 +15,7 @@ import type { ProofSystemId } from "../../domain/Proof.ts"
 import { defaultConfirmations, type RollupConfig } from "../../chains/JoinFile.ts"
 import { SettlingConfig, usualFlagAfter } from "../../prover/node/NodeConfig.ts"
 import { updateGasOf, withMarketRules } from "../../rollup/MarketTerms.ts"
-import { reserveOf, rollupConfigOf, type RollupTerms } from "../../rollup/RollupTerms.ts"
+import { advanceOf, reserveOf, rollupConfigOf, type RollupTerms } from "../../rollup/RollupTerms.ts"
 import type { BaselineName } from "./Baselines.ts"
 import { drawsOf } from "./Draws.ts"
 import type { BaseFees } from "./FeeSeries.ts"
@@ -191,7 +190,7 @@ export const marketOf = (given: Setting): Market => {
     rollup,
     blockTime: Duration.toSeconds(rollup.blockTime),
     reserve: reserveOf(terms),
-    advance: terms.market?.advance ?? advanceFor(rulesOf(terms.parameters)),
+    advance: advanceOf(terms),
     system,
     gas: gasOf(setting),
     groups: Array.map(scenario.provers, (_, index) => groupOf(setting, rollup, usualTime, index)),
