@@ -5,7 +5,7 @@ import { Console, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { ProverGas } from "../domain/Amount.ts"
 import { ether, exactAmount, exactEther, gwei } from "../domain/Ether.ts"
-import { Quote } from "../domain/fees/Quote.ts"
+import { Quote, type SettlementShare } from "../domain/fees/Quote.ts"
 import { FeeControllerRpcs } from "../prover/roles/FeeController.ts"
 import { knock } from "../prover/rpc/HttpDoor.ts"
 import { typedFlag } from "./typedFlag.ts"
@@ -27,6 +27,11 @@ const table = (rows: ReadonlyArray<readonly [string, string, string]>): Readonly
   return rows.map(([name, value, remark]) => `${name.padEnd(names)}  ${value.padStart(values)}  ${remark}`.trimEnd())
 }
 
+const shareOf = ({ blockCost, gasPerBlock, l1GasPrice }: SettlementShare): string =>
+  blockCost === undefined
+    ? `share of ${grouped(gasPerBlock)} L1 gas a block · ${gwei(l1GasPrice)}`
+    : `share of the ${ether(blockCost)} that a block costs the rollup at ${gwei(l1GasPrice)}`
+
 const lines = ({ block, maxProverFee, parts, price, priceBound, proverGas, total }: Quote, blocks: number): ReadonlyArray<string> => {
   const { execution, proverFee, rulePrice, settlement, signalMultiplier } = parts
   return [
@@ -43,7 +48,7 @@ const lines = ({ block, maxProverFee, parts, price, priceBound, proverGas, total
       ],
       settlement === null
         ? ["settlement", "-", "the L1 gas price is not known yet"]
-        : ["settlement", ether(settlement.share), `share of ${grouped(settlement.gasPerBlock)} L1 gas a block · ${gwei(settlement.l1GasPrice)}`],
+        : ["settlement", ether(settlement.share), shareOf(settlement)],
       ["total", ether(total), ""]
     ]),
     "",

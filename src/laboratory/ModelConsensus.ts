@@ -4,13 +4,17 @@
  * Certificates are real: validators sign with BLS keys, and L1 and every node check them (CP-2).
  */
 import { Context, Duration, Effect, Layer, Queue, Ref, Stream } from "effect"
+import { Wei } from "../domain/Amount.ts"
 import { CertifiedCheckpoint, type Checkpoint, checkpointDigest, nextCheckpoint, type QuorumCertificate } from "../domain/Checkpoint.ts"
 import { type Address, type CheckpointId, toAddress, type TransactionHash } from "../domain/Hash.ts"
 import { ValidatorSet } from "../domain/QuorumCertificate.ts"
+import { rulesOf } from "../domain/contracts/MarketRules.ts"
 import { generationOf, type Registry } from "../domain/contracts/Registry.ts"
+import { depositDue } from "../domain/fees/FundDeposit.ts"
 import { nextCheckpointNumber } from "../rollup/ledger/CheckpointNumber.ts"
 import { certify, validatorKeys } from "./Certificates.ts"
 import { ModelChain, modelContracts, nonceIn } from "./ModelChain.ts"
+import { baseFeeOf } from "./ModelExecution.ts"
 import { ModelLedger, type ModelRollup, placeIn } from "./ModelLedger.ts"
 import { hashOf, type ModelCall, modelGas, ModelTransaction, rawOf } from "./ModelTransaction.ts"
 
@@ -30,6 +34,8 @@ export interface ModelConsensusOptions {
   readonly lag: Duration.Duration
   /** The last block that is checkpointed, at first. */
   readonly upTo: number
+  /** The settlement fund's advance, in wei. With it, consensus pays for every block into the fund (RW-11). */
+  readonly advance?: bigint
 }
 
 export class ModelConsensus extends Context.Service<ModelConsensus, {
@@ -99,6 +105,14 @@ const make = Effect.fnUntraced(function*(options: ModelConsensusOptions) {
   /** Whether L1 will include the last transaction. It will not if gas has risen, or if a reorganisation left a gap before its nonce. */
   const isOnItsWay = Effect.map(chain.pending, ({ transactions }) => transactions.some(({ hash }) => hash === last))
 
+  const deposit = Effect.fnUntraced(function*({ number }: Checkpoint, advance: bigint) {
+    const { state: { parameters, tip, vault } } = yield* chain.head
+    const baseFee = baseFeeOf(yield* Ref.get(chain.gasPrice))
+    const facts = { fund: vault.settlementFund, advance, waitingBlocks: number - tip.number, baseFee }
+    const due = depositDue(rulesOf(parameters), facts)
+    if (due > 0n) yield* sendAs(consensusAccount, { kind: "fundSettlement", amount: Wei.make(due) })
+  })
+
   const post = Effect.gen(function*() {
     if ((yield* next) === undefined || (yield* isOnItsWay)) return
     yield* Effect.sleep(options.lag)
@@ -106,6 +120,7 @@ const make = Effect.fnUntraced(function*(options: ModelConsensusOptions) {
     if (checkpoint === undefined) return
     const certificate = certified(checkpoint)
     yield* ledger.addCheckpoint(new CertifiedCheckpoint({ checkpoint, certificate }))
+    if (options.advance !== undefined) yield* deposit(checkpoint, options.advance)
     last = yield* sendAs(consensusAccount, { kind: "checkpoint", checkpoint, certificate })
   })
 

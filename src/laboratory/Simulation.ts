@@ -62,7 +62,7 @@ export interface SimulationOptions {
   readonly funds?: bigint
   /** What the protocol reserve holds at first, in wei (RW-6, ST-6). */
   readonly endowment?: bigint
-  /** What the settlement fund holds at first, in wei. Default: 1,000 ETH, if the parameters have a fund (RW-11). */
+  /** What the settlement fund holds at first, in wei. Default: consensus' `advance`, or else 1,000 ETH (RW-11). */
   readonly settlementFund?: bigint
 }
 
@@ -70,7 +70,7 @@ const ether = 10n ** 18n
 
 const makeRollup = Effect.fnUntraced(function*(options: SimulationOptions) {
   const { endowment = ether, funds = 1_000n * ether, parameters = defaultParameters, provers = [], seed } = options
-  const { settlementFund = hasFund(parameters) ? 1_000n * ether : 0n } = options
+  const { settlementFund = hasFund(parameters) ? options.consensus?.advance ?? 1_000n * ether : 0n } = options
   const advance = { kind: "fundSettlement", amount: Wei.make(settlementFund) } as const
   const consensus = { seed, validators: 1, lag: Duration.seconds(1), upTo: Number.POSITIVE_INFINITY, ...options.consensus }
 

@@ -1,6 +1,6 @@
 /**
- * Posts certified checkpoints to the registry, and pays the prover fees of their blocks to the vault. It belongs to consensus, not to a
- * prover's node.
+ * Posts certified checkpoints to the registry, and pays for their blocks: the prover fees, and the settlement fund. It belongs to
+ * consensus, not to a prover's node.
  */
 import { Effect, Stream } from "effect"
 import { encodeFunctionData } from "viem"
@@ -18,6 +18,7 @@ import { compareVault, readAsOf } from "../chains/l1/VaultAudit.ts"
 import { type PaidContracts, payerOf } from "../chains/l1/account/Registration.ts"
 import { ether } from "../domain/Ether.ts"
 import { exceedsCap, feesDue, type Payments, withPayment } from "../domain/outbox/PaymentCap.ts"
+import { type FundOptions, makeFundKeeper } from "./FundKeeper.ts"
 import { readHeadAndFees } from "./PostingState.ts"
 
 const withinCap = (step: string, payments: Payments): Effect.Effect<Payments, L1StepFailed> => {
@@ -35,71 +36,85 @@ const withinCap = (step: string, payments: Payments): Effect.Effect<Payments, L1
  * The account owes the prover fees of all blocks up to a checkpoint, minus everything that any account ever paid for blocks. So the fees of blocks
  * that were dropped after a revert count towards those of the blocks that replace them. The contracts' state says what was paid, and no log does.
  *
+ * If the contracts have a settlement fund, it keeps that at the advance plus the cost of the blocks that wait (RW-11).
+ *
  * It pays nothing for a checkpoint that L1 would refuse, because the ledger may be faulty, and L1 returns no payment.
  *
  * Nothing is stored. Each transaction follows from the state of one L1 block, and has the account's next nonce in that block. So it takes the
  * place of a transaction that an earlier process has sent since, and a restart pays nothing twice.
  */
-export const postCheckpoints = Effect.fnUntraced(function*(contracts: PaidContracts): Effect.fn.Return<never, never, L1 | LedgerSource | RollupView> {
-  const l1 = yield* L1
-  const ledger = yield* LedgerSource
-  const view = yield* RollupView
-  const payer = payerOf(contracts)
-  const client = readerOf(payer)
-  const { account: { address }, deployment } = contracts
-  const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
+export const postCheckpoints = Effect.fnUntraced(
+  function*(contracts: PaidContracts & FundOptions): Effect.fn.Return<never, never, L1 | LedgerSource | RollupView> {
+    const l1 = yield* L1
+    const ledger = yield* LedgerSource
+    const view = yield* RollupView
+    const payer = payerOf(contracts)
+    const client = readerOf(payer)
+    const { account: { address }, deployment } = contracts
+    const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
 
-  let payments: Payments | undefined
+    const fund = makeFundKeeper(contracts)
+    let payments: Payments | undefined
+    let lastFees = 0n
 
-  /** The registry's head, the account's next nonce, and everything that was ever paid for blocks, as of one block. */
-  const readL1 = Effect.gen(function*() {
-    const newest = yield* onL1Step("reading the newest block", () => client.getBlockNumber())
-    const read = yield* Stream.runHead(Stream.filter(view.changes, ({ block }) => block.number >= newest))
-    // The changes of the view have no end.
-    const { block, books, own } = yield* Effect.orDie(Effect.fromOption(read))
-    const [difference] = yield* compareVault(l1, { block, books, own })
-    if (difference !== undefined) {
-      yield* view.doubt
-      const reason = `its provider may have left out events, so it is not known what was paid: ${explainDifference(difference)}`
-      return yield* new L1StepFailed({ step: "reading the payments to the vault", reason })
-    }
-    const blockNumber = BigInt(block.number)
-    const readHead = onL1Step(
-      "reading the registry's head",
-      () => Promise.all([readHeadAndFees(client, deployment, blockNumber), client.getTransactionCount({ address, blockNumber })])
-    )
-    // With the nonce of the next block, a payment in that block would be made again.
-    const [{ head, paid }, nonce] = yield* readAsOf(l1, block, readHead)
-    return { head, nonce, paid }
-  })
+    /** The registry's head, the account's next nonce, and everything that was ever paid for blocks, as of one block. */
+    const readL1 = Effect.gen(function*() {
+      const newest = yield* onL1Step("reading the newest block", () => client.getBlockNumber())
+      const read = yield* Stream.runHead(Stream.filter(view.changes, ({ block }) => block.number >= newest))
+      // The changes of the view have no end.
+      const { block, books, own, tip } = yield* Effect.orDie(Effect.fromOption(read))
+      const [difference] = yield* compareVault(l1, { block, books, own })
+      if (difference !== undefined) {
+        yield* view.doubt
+        const reason = `its provider may have left out events, so it is not known what was paid: ${explainDifference(difference)}`
+        return yield* new L1StepFailed({ step: "reading the payments to the vault", reason })
+      }
+      const blockNumber = BigInt(block.number)
+      const readHead = onL1Step(
+        "reading the registry's head",
+        () => Promise.all([readHeadAndFees(client, deployment, blockNumber), client.getTransactionCount({ address, blockNumber })])
+      )
+      // With the nonce of the next block, a payment in that block would be made again.
+      const [{ head, paid }, nonce] = yield* readAsOf(l1, block, readHead)
+      return { head, nonce, paid, l1Block: block.number, tip: tip.number }
+    })
 
-  const postOne = Effect.fnUntraced(function*({ certificate: { signature, signers }, checkpoint }: CertifiedCheckpoint) {
-    const { id, number, totalProverFees: due } = checkpoint
-    const register = encodeFunctionData({ abi: checkpointRegistryAbi, functionName: "register", args: [encodeCheckpoint(checkpoint), signers, signature] })
-    const registration = { to: deployment.registry, data: register }
-    const registering = `registering the checkpoint of block ${number}`
-    yield* Effect.gen(function*() {
-      const { head, nonce, paid } = yield* readL1
-      if (head === id) return true
-      if (due > paid) {
-        yield* onL1Step(registering, () => client.call({ account: address, ...registration }))
-        const payment = { to: deployment.vault, value: due - paid, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "fund" }) }
-        const paying = `paying the prover fees up to block ${number}`
-        payments = yield* withinCap(paying, withPayment(payments, { nonce, paid, due }))
-        yield* offerNext(payer, paying, { nonce, ...payment })
-      } else yield* offerNext(payer, registering, { nonce, ...registration })
-      return false
-    }).pipe(withAccount(payer), Effect.repeat({ until: (isPosted) => isPosted }))
-  })
+    const postOne = Effect.fnUntraced(function*({ certificate: { signature, signers }, checkpoint }: CertifiedCheckpoint) {
+      const { id, number, totalProverFees: due } = checkpoint
+      const register = encodeFunctionData({ abi: checkpointRegistryAbi, functionName: "register", args: [encodeCheckpoint(checkpoint), signers, signature] })
+      const registration = { to: deployment.registry, data: register }
+      const registering = `registering the checkpoint of block ${number}`
+      const rehearse = onL1Step(registering, () => client.call({ account: address, ...registration }))
+      yield* Effect.gen(function*() {
+        const { head, l1Block, nonce, paid, tip } = yield* readL1
+        if (head === id) return true
+        if (due > paid) {
+          yield* rehearse
+          const payment = { to: deployment.vault, value: due - paid, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "fund" }) }
+          const paying = `paying the prover fees up to block ${number}`
+          payments = yield* withinCap(paying, withPayment(payments, { nonce, paid, due }))
+          yield* offerNext(payer, paying, { nonce, ...payment })
+          lastFees = payment.value
+          return false
+        }
+        const occasion = { checkpoint, l1Block, tip, nonce, fees: lastFees }
+        const deposit = yield* fund.plan(occasion)
+        const isNonceUsed = deposit > 0n && (yield* Effect.andThen(rehearse, fund.pay(occasion, deposit)))
+        if (!isNonceUsed) yield* offerNext(payer, registering, { nonce, ...registration })
+        return false
+      }).pipe(withAccount(payer), Effect.repeat({ until: (isPosted) => isPosted }))
+    })
 
-  const missing = Effect.gen(function*() {
-    const { head } = yield* readL1
-    const { number } = yield* onL1Step("reading the registry's head", () => client.readContract({ ...registry, functionName: "record", args: [head] }))
-    return ledger.checkpoints(BlockNumber.make(Number(number)))
-  })
+    const missing = Effect.gen(function*() {
+      const { head } = yield* readL1
+      const { number } = yield* onL1Step("reading the registry's head", () => client.readContract({ ...registry, functionName: "record", args: [head] }))
+      fund.startAfter(Number(number))
+      return ledger.checkpoints(BlockNumber.make(Number(number)))
+    })
 
-  const pause = { first: "250 millis", longest: "5 seconds" } as const
-  const posted = retryStream(Stream.mapEffect(Stream.unwrap(missing), postOne), { what: "post the next checkpoint", pause, reportAfter: 0 })
-  // Neither the retries nor the ledger's streams end.
-  return yield* Effect.andThen(Effect.orDie(Stream.runDrain(posted)), Effect.never)
-})
+    const pause = { first: "250 millis", longest: "5 seconds" } as const
+    const posted = retryStream(Stream.mapEffect(Stream.unwrap(missing), postOne), { what: "post the next checkpoint", pause, reportAfter: 0 })
+    // Neither the retries nor the ledger's streams end.
+    return yield* Effect.andThen(Effect.orDie(Stream.runDrain(posted)), Effect.never)
+  }
+)

@@ -17,12 +17,13 @@ import { RollupView } from "../chains/l1/RollupView.ts"
 import { readerOf } from "../chains/l1/account/Inclusion.ts"
 import { postCheckpoints } from "./CheckpointPoster.ts"
 import { confirmedRebuild } from "./ConfirmedRebuild.ts"
+import type { FundOptions } from "./FundKeeper.ts"
 import { readNewestRevert } from "./PostingState.ts"
 import type { PriceSignalReader } from "./PriceSignals.ts"
 import type { PaidContracts, RollupContracts } from "../chains/l1/account/Registration.ts"
 import { followReverts, type RevertFollowerOptions } from "./RevertFollower.ts"
 
-export interface L1ConnectionOptions extends PaidContracts, RevertFollowerOptions {
+export interface L1ConnectionOptions extends PaidContracts, FundOptions, RevertFollowerOptions {
   /** The signals for the ledger's headers. */
   readonly signals: PriceSignalReader
 }

@@ -8,6 +8,7 @@ import { RollupMemory, RollupView } from "../chains/l1/RollupView.ts"
 import { listenHttp } from "../platform/net/HttpListener.ts"
 import { streamLimits } from "../platform/net/JsonAnswers.ts"
 import type { Address } from "../platform/net/SecureSocket.ts"
+import { makeCostReader } from "./CostReader.ts"
 import { ledgerUrlOf, readDeployedRollup } from "./DeployedRollup.ts"
 import { connectToL1 } from "./L1Connection.ts"
 import { makePriceSignals } from "./PriceSignals.ts"
@@ -15,7 +16,7 @@ import { sequencerRoutes } from "./SequencerServer.ts"
 import { viewFile } from "./ViewFile.ts"
 
 /**
- * Posts the checkpoints of a rollup's ledger to L1 and pays their prover fees, until the scope closes. Returns the URL at which it answers the
+ * Posts the checkpoints of a rollup's ledger to L1 and pays for their blocks, until the scope closes. Returns the URL at which it answers the
  * sequencer, and the rollup's state on L1.
  *
  * @param path of the configuration that the rollup was deployed with
@@ -25,7 +26,8 @@ export const postRollup = Effect.fn("postRollup")(function*(path: string, listen
   const ledger = yield* Layer.build(RemoteLedger.layer(yield* ledgerUrlOf(rollup, path)))
   const signals = makePriceSignals(rollup.parameters)
   const reverts = yield* SubscriptionRef.make<ReadonlyArray<Reverted>>([])
-  const url = yield* listenHttp(sequencerRoutes({ ...rollup, signals, reverts }), listen, streamLimits)
+  const cost = yield* makeCostReader(rollup)
+  const url = yield* listenHttp(sequencerRoutes({ ...rollup, signals, reverts, cost }), listen, streamLimits)
   const isSame = (one: Reverted, other: Reverted) => one.generation === other.generation && one.tip.hash === other.tip.hash && one.head === other.head
   const view = yield* connectToL1({
     ...rollup,

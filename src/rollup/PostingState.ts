@@ -4,12 +4,12 @@
  * change them.
  */
 import type { Effect } from "effect"
-import { decodeFunctionResult, encodeFunctionData, type PublicClient } from "viem"
-import type { MarketRules } from "../domain/contracts/MarketRules.ts"
-import { revertOf } from "../chains/l1/Calls.ts"
+import type { PublicClient } from "viem"
+import { hasFund, type MarketRules } from "../domain/contracts/MarketRules.ts"
 import { type L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.ts"
 import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../chains/l1/contracts/abi.ts"
 import type { Deployment } from "../chains/l1/contracts/Deployment.ts"
+import { rulesIn } from "../chains/l1/contracts/MarketCheck.ts"
 
 /** The request includes the code that makes its calls, so the chain needs no multicall contract. */
 const oneRequest = { deployless: true, allowFailure: false } as const
@@ -40,14 +40,8 @@ export const readHeadAndFees = async (
 
 /** The market's rules, or undefined if the vault has no settlement fund. */
 export const readFundRules = async (client: PublicClient, { vault }: Deployment): Promise<MarketRules | undefined> => {
-  const market = { abi: rewardVaultAbi, functionName: "market" } as const
-  const { data } = await client.call({ to: vault, data: encodeFunctionData(market) }).catch((error: unknown) => {
-    // A vault of an earlier version lacks the function.
-    if (revertOf(error) === undefined) throw error
-    return { data: undefined }
-  })
-  const rules = data && decodeFunctionResult({ ...market, data })
-  return rules === undefined || rules.refundMaxBaseFee === 0n ? undefined : rules
+  const market = await rulesIn(client, vault)
+  return hasFund({ market }) ? market : undefined
 }
 
 /** The number of reverts so far, and the proven tip's number at the last one. */

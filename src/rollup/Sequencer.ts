@@ -19,6 +19,7 @@ import { makeBlockCheck } from "../proofs/BlockCheck.ts"
 import { RollupMemory, RollupView } from "../chains/l1/RollupView.ts"
 import type { Address } from "../platform/net/SecureSocket.ts"
 import { readValidators } from "./Certification.ts"
+import { type CostReader, makeCostReader } from "./CostReader.ts"
 import { ledgerUrlOf, readDeployedRollup } from "./DeployedRollup.ts"
 import { connectToL1 } from "./L1Connection.ts"
 import { serveLedger } from "./ledger/LedgerServer.ts"
@@ -55,8 +56,10 @@ export interface SequencerOptions<State, Input, E, R> extends StoredTypes<State,
    * replaced after a revert on L1 (CP-4), its inputs are offered again.
    *
    * Undefined makes no block in this slot. Provers settle only up to a checkpoint, so a rollup that pauses needs a `checkpointInterval` of 1.
+   *
+   * `cost` tells what the block costs the rollup on L1. The sequencer pays that, and the rollup charges it to its users.
    */
-  readonly execute: (state: State, inputs: ReadonlyArray<Input>, header: NextHeader) => Effect.Effect<ExecutedBlock<State> | undefined, E, R>
+  readonly execute: (state: State, inputs: ReadonlyArray<Input>, header: NextHeader, cost: CostReader) => Effect.Effect<ExecutedBlock<State> | undefined, E, R>
   /**
    * Keys of more than two thirds of the validators that are in office on L1. Add the keys of the next ones before a hand-over (CP-3), so that
    * the checkpoints go on.
@@ -197,10 +200,11 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
     Effect.forkScoped
   )
 
+  const cost = yield* makeCostReader(rollup)
   const produce = append(Effect.fnUntraced(function*(parent, before: State) {
     const next = nextHeader(rollup, parent, signals, yield* headerTime)
     const waiting = yield* stored.waiting
-    const executed = yield* options.execute(before, waiting.map(({ input }) => input), next)
+    const executed = yield* options.execute(before, waiting.map(({ input }) => input), next, cost)
     if (executed === undefined) return yield* Effect.fail(noBlock)
     const { data, state, ...made } = executed
     const proverGasUsed = ProverGas.make(made.proverGas)

@@ -1,16 +1,18 @@
 /**
- * Tells a sequencer in another language what L1 says: the fields of its next header, and the reverts that its ledger must follow.
+ * Tells a sequencer in another language what L1 says: the fields of its next header, a block's cost, and the reverts that its ledger must follow.
  */
-import { Effect, Layer, Schema, Stream, Struct, SubscriptionRef } from "effect"
+import { Effect, Layer, Record, Schema, Stream, Struct, SubscriptionRef } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { Header } from "../domain/Block.ts"
 import { type HeaderRules, nextHeader, type PriceSignals } from "../domain/fees/NextHeader.ts"
+import type { CostReader } from "./CostReader.ts"
 import type { Reverted } from "./ledger/LedgerTables.ts"
 import { headerTime } from "./ledger/Slots.ts"
 import { answerLines, encoderOf, refuse, withNumber } from "../platform/net/JsonAnswers.ts"
 
 export interface SequencerAnswers extends HeaderRules {
   readonly signals: PriceSignals
+  readonly cost: CostReader
   /** All reverts on L1 that the ledger must follow, in order. */
   readonly reverts: SubscriptionRef.SubscriptionRef<ReadonlyArray<Reverted>>
 }
@@ -19,7 +21,7 @@ const NextHeaderFields = Schema.Struct(Struct.pick(Header.fields, ["number", "pa
 const encodeNext = encoderOf(NextHeaderFields)
 
 /** The routes of `docs/sequencer.md`. */
-export const sequencerRoutes = ({ reverts, signals, ...rules }: SequencerAnswers) =>
+export const sequencerRoutes = ({ cost, reverts, signals, ...rules }: SequencerAnswers) =>
   Layer.mergeAll(
     HttpRouter.add(
       "POST",
@@ -41,5 +43,13 @@ export const sequencerRoutes = ({ reverts, signals, ...rules }: SequencerAnswers
           ({ generation, head, tip }) => ({ generation, tip, head })
         ))
     ),
-    HttpRouter.add("*", "*", refuse(404, "a sequencer can ask POST /next-header and GET /reverts?after=GENERATION"))
+    HttpRouter.add(
+      "GET",
+      "/settlement-cost",
+      Effect.map(cost, (known) =>
+        known === undefined
+          ? refuse(503, "L1 has not told its base fee yet: ask again in some seconds")
+          : HttpServerResponse.jsonUnsafe(Record.map({ ...known }, String)))
+    ),
+    HttpRouter.add("*", "*", refuse(404, "a sequencer can ask POST /next-header, GET /settlement-cost and GET /reverts?after=GENERATION"))
   )

@@ -12,7 +12,7 @@ const ether = 10n ** 18n
 const messageOf = (effect) => Effect.map(Effect.flip(effect), ({ message }) => message)
 const fundOf = (chain, { vault }) => Effect.promise(() => chain.readContract({ address: vault, abi: rewardVaultAbi, functionName: "settlementFund" }))
 
-describe("lignum deploy with a market", () => {
+describe("lignum deploy with a market", { tags: "heavy" }, () => {
   live("says what it costs, deploys its rules, and pays the advance once", ({ at, chain, configure, deploy, refusal, sent, url }) =>
     Effect.gen(function*() {
       configure({ market: { ...market, advance: "20000 ETH" } })

@@ -3,8 +3,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, FileSystem, Layer, Logger, Schedule, Schema } from "effect"
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
-import { encodeAbiParameters, encodeEventTopics, type Log, pad, toHex } from "viem"
+import { encodeAbiParameters, encodeEventTopics, type Log, pad, toFunctionSelector, toHex } from "viem"
 import { Header } from "../../src/domain/Block.ts"
+import { blockCost, depositBatch } from "../../src/domain/fees/FundDeposit.ts"
 import { toHex32 } from "../../src/domain/Hash.ts"
 import { certifyDigest, type ValidatorKeyPair, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
 import { checkpointRegistryAbi, rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
@@ -77,13 +78,13 @@ const openSequencer = Effect.fnUntraced(function*(first: ReadonlyArray<Validator
 })
 
 /** A rollup whose `post` has one provider, which `lie` changes. `heard` waits for a line of the log. */
-const behindLiar = (name: string, lie, test) =>
+const behindLiar = (name: string, lie, test, options = {}) =>
   it.live(name, () => {
     const log: Array<string> = []
     const heard = (text: string) => Effect.repeat(Effect.delay(Effect.sync(() => log.some((line) => line.includes(text))), "100 millis"), { until: Boolean })
     return Effect.gen(function*() {
       const { deployed, ledger, makeBlock } = yield* openSequencer(validators)
-      const rollup = yield* deployCounter(ledger)
+      const rollup = yield* deployCounter(ledger, options)
       const { config, deployment, l1 } = rollup
       yield* deployed({ deployment, url: l1 })
       const provider = yield* startHostileProvider(l1)
@@ -164,6 +165,85 @@ describe("lignum post behind a provider that lies", () => {
       )
       assert.strictEqual(first, "refused")
     })
+  )
+})
+
+describe("RW-11: lignum post with a settlement fund", { tags: "heavy" }, () => {
+  const gwei = 10n ** 9n
+  const market = { highestBaseFee: "10 gwei", advance: "0.01 ETH", minPot: "0.001 ETH" }
+  const advance = 10n ** 16n
+  const read = ({ chain, deployment }, functionName) =>
+    Effect.promise(() => chain.readContract({ address: deployment.vault, abi: rewardVaultAbi, functionName }))
+  const asks = (call, signature) => call.data === toFunctionSelector(signature)
+  const honest = () => Effect.void
+
+  behindLiar(
+    "pays for every block in few deposits, which count as no prover fees, and tells the sequencer the cost",
+    honest,
+    Effect.fnUntraced(function*(its) {
+      const { chain, deployment, makeBlocks, registers, url } = its
+      const rules = yield* read(its, "market")
+      yield* makeBlocks(6)
+      yield* registers(6n)
+      const { baseFeePerGas } = yield* Effect.promise(() => chain.getBlock())
+      assert.isTrue((yield* read(its, "settlementFund")) >= advance + 6n * blockCost(rules, baseFeePerGas))
+      assert.strictEqual(yield* read(its, "unallocated"), 6n * price)
+      const events = { address: deployment.vault, abi: rewardVaultAbi, eventName: "Reserved", fromBlock: 0n }
+      const reserved = yield* Effect.promise(() => chain.getContractEvents(events))
+      assert.lengthOf(reserved, 3, "the protocol reserve, the advance, and one deposit for three checkpoints")
+
+      const cost = yield* Effect.promise(async () => (await fetch(`${url}/settlement-cost`)).json()).pipe(
+        Effect.delay("100 millis"),
+        Effect.repeat({ until: (answer) => "total" in answer })
+      )
+      const baseFee = BigInt(cost.baseFee)
+      assert.strictEqual(BigInt(cost.total), blockCost(rules, baseFee) + 98_000n * baseFee)
+    }),
+    { market }
+  )
+
+  behindLiar(
+    "pays no more than its blocks allow if the provider shows an empty fund",
+    (provider) => Effect.sync(() => provider.lie("eth_call", ([call], ask) => asks(call, "settlementFund()") ? pad("0x00") : ask())),
+    Effect.fnUntraced(function*(its) {
+      const rules = yield* read(its, "market")
+      yield* its.makeBlocks(12)
+      yield* its.registers(12n)
+      yield* its.heard("this program's blocks can cost no more")
+      const allowed = advance + 2n * depositBatch(rules, 10n * gwei) + 2n * 12n * blockCost(rules, 10n * gwei)
+      assert.isTrue((yield* read(its, "settlementFund")) <= advance + allowed)
+    }),
+    { market }
+  )
+
+  behindLiar(
+    "pays nothing by rules that the provider invents, and goes on with the checkpoints",
+    (provider) =>
+      Effect.sync(() => provider.lie("eth_call", async ([call], ask) => asks(call, "market()") ? pad("0xffffffffffff") + (await ask()).slice(66) : ask())),
+    Effect.fnUntraced(function*(its) {
+      yield* its.makeBlocks(2)
+      yield* its.registers(2n)
+      yield* its.heard("other market rules")
+      assert.strictEqual(yield* read(its, "settlementFund"), advance)
+    }),
+    { market }
+  )
+
+  behindLiar(
+    "goes on with the checkpoints of an account that cannot pay the fund, and catches up when it can",
+    honest,
+    Effect.fnUntraced(function*(its) {
+      const [address] = yield* Effect.promise(() => its.chain.request({ method: "eth_accounts" }))
+      yield* Effect.promise(() => its.chain.setBalance({ address, value: 3n * 10n ** 15n }))
+      yield* its.makeBlocks(4)
+      yield* its.registers(4n)
+      yield* its.heard("Send ether to it. Checkpoints go on")
+      yield* Effect.promise(() => its.chain.setBalance({ address, value: 10n ** 18n }))
+      yield* its.makeBlocks(2)
+      yield* its.registers(6n)
+      assert.isTrue((yield* read(its, "settlementFund")) >= advance + 6n * 10n ** 15n)
+    }),
+    { market }
   )
 })
 

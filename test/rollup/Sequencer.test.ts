@@ -1,11 +1,12 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Logger, Schema } from "effect"
+import { Deferred, Effect, Logger, Schema } from "effect"
 import { rmSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { BlockNumber } from "../../src/domain/Amount.ts"
 import { toHex32 } from "../../src/domain/Hash.ts"
 import { validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
+import { rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { L1PollInterval } from "../../src/chains/l1/Follower.ts"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../src/chains/ledger/RemoteLedger.ts"
@@ -62,6 +63,25 @@ describe("a rollup with a single sequencer", () => {
       assert.notStrictEqual(replacement.blockHash, all[1]!.blockHash)
       assert.strictEqual((yield* present).state, 20n)
       assert.strictEqual(yield* paid, 20n * price)
+    }).pipe(Effect.scoped))
+
+  live("RW-11: tells the rollup what a block costs it, and pays that into the fund", () =>
+    Effect.gen(function*() {
+      const market = { highestBaseFee: "10 gwei", advance: "0 ETH", minPot: "0.001 ETH" }
+      const { chain, config, deployment, registers } = yield* deployCounter("http://ledger.example", { market })
+      const told = yield* Deferred.make()
+      const execute = (state, inputs, header, cost) =>
+        cost.pipe(
+          Effect.tap((known) => known === undefined ? Effect.void : Deferred.succeed(told, known)),
+          Effect.andThen(counter.execute(state, inputs, header))
+        )
+      const { submit } = yield* startSequencer(config, { ...counter, execute })
+      const { checkpoint, refund, topUp, total } = yield* Deferred.await(told)
+      assert.deepStrictEqual([refund > 0n, topUp, total], [true, 10n ** 15n, refund + topUp + checkpoint])
+      yield* submit(1n)
+      const { number } = (yield* registers(1n)).at(-1)
+      const fund = { address: deployment.vault, abi: rewardVaultAbi, functionName: "settlementFund" }
+      assert.isTrue((yield* Effect.promise(() => chain.readContract(fund))) >= number * topUp)
     }).pipe(Effect.scoped))
 
   live("makes no block in a slot in which the rollup has nothing to execute", () =>

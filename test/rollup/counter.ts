@@ -64,7 +64,7 @@ export const l1Of = (url: string, { registry, stateUpdate }: Pick<Deployment, "r
 }
 
 /** Deploys the rollup. Its provers would read the ledger at the URL. */
-export const deployCounter = Effect.fnUntraced(function*(ledger: string, { first = genesis, keys = devnetKeysDirectory } = {}) {
+export const deployCounter = Effect.fnUntraced(function*(ledger: string, { first = genesis, keys = devnetKeysDirectory, market = undefined } = {}) {
   const { url } = yield* Anvil.start({ port: 0, chainId: anvil.id })
   const folder = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
   const config = join(folder, "rollup.json")
@@ -77,6 +77,7 @@ export const deployCounter = Effect.fnUntraced(function*(ledger: string, { first
       validators: validators.map((pair) => ({ publicKey: pair.publicKey, possession: provePossession(pair) })),
       // No block is proven here. The keys are for another rollup, so its circuit refuses all blocks of the counter.
       proofSystems: [{ keys }],
+      market,
       blockGas: 100,
       blockTime: "500 millis",
       checkpointInterval: 2,

@@ -60,6 +60,16 @@ const start = Effect.fnUntraced(function*(account, options = {}) {
 const settles = (count) => until("it settles", Effect.map(said("StateUpdated"), ({ length }) => length >= count), 10)
 
 describe("a rollup with all market rules", () => {
+  virtual("RW-11: consensus pays for every block, so that no refund is short even without an advance", () =>
+    Effect.gen(function*() {
+      const node = yield* start(accounts[4])
+      yield* settles(6)
+      const { state: { tip, vault } } = yield* (yield* ModelChain).head
+      const gas = 6n * 300_000n + BigInt(tip.number) * 260_000n
+      assert.strictEqual((yield* creditsOf(node.account)).refund, gas * 10n * gwei)
+      assert.isTrue(vault.settlementFund < ether / 20n, "it pays little ahead")
+    }).pipe(Effect.provide(world("deposits", { consensus: { advance: 0n } }))))
+
   virtual("RW-11 to RW-13: refunds, top-ups, substitutes and the rollover pass the audit", () =>
     Effect.gen(function*() {
       const node = yield* start(accounts[4])

@@ -7,8 +7,10 @@ import { Schema } from "effect"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../Amount.ts"
 import { type Header, signalOne } from "../Block.ts"
 import type { ProofSystemId } from "../Proof.ts"
+import type { MarketRules } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 import { excessBehind, highestPrice, nextExcess, priceAt, type PriceRule, proverFee, snapshotPrice } from "./ProverPrice.ts"
+import { settlementCost } from "./SettlementCost.ts"
 
 /** L1 gas that settling takes, by what it is paid for; measured, see `npm run -s bench -- gas`. */
 export interface SettlementGas {
@@ -44,6 +46,8 @@ export class SettlementShare extends Schema.Class<SettlementShare>("lignum/Settl
   gasPerBlock: Schema.BigIntFromString,
   /** Wei per L1 gas. */
   l1GasPrice: Schema.BigIntFromString,
+  /** Wei that a block at the target costs a rollup with a settlement fund (RW-11). Absent without a fund. */
+  blockCost: Schema.optionalKey(Schema.BigIntFromString),
   /** Wei; a block at the target divides its cost among its transactions by their prover gas. Rounded up. */
   share: Schema.BigIntFromString
 }) {}
@@ -148,22 +152,41 @@ export const priceBound = (header: PricedHeader, { blockGas, blocks, highestSign
 /** The charges besides proving, as far as they are known. */
 export interface OtherParts {
   readonly execution?: { readonly gas: bigint; readonly price: bigint }
-  readonly settlement?: { readonly gas: SettlementGas; readonly l1GasPrice: bigint }
+  readonly settlement?: SettlementFacts
+}
+
+interface SettlementFacts {
+  readonly gas: SettlementGas
+  readonly l1GasPrice: bigint
+  readonly market?: MarketRules | undefined
+}
+
+/** With a settlement fund, the rollup pays the fund's rules for a block, and not the gas that provers use. */
+const settlementShare = (facts: SettlementFacts, proverGas: ProverGas, target: bigint, price: bigint): SettlementShare => {
+  const { gas, l1GasPrice, market } = facts
+  const shareOf = (cost: bigint): bigint => roundedUp(cost * proverGas, target)
+  if (market === undefined || market.refundMaxBaseFee === 0n) {
+    const gasPerBlock = settlementGasPerBlock(gas)
+    return new SettlementShare({ gasPerBlock, l1GasPrice, share: shareOf(gasPerBlock * l1GasPrice) })
+  }
+  const refunded = { update: BigInt(market.refundUpdateGas), block: BigInt(market.refundBlockGas) }
+  const gasPerBlock = settlementGasPerBlock({ ...gas, ...refunded, blocksPerUpdate: market.updateBlocks })
+  const blockCost = settlementCost(market, gas, l1GasPrice, price * target).total
+  return new SettlementShare({ gasPerBlock, l1GasPrice, blockCost, share: shareOf(blockCost) })
 }
 
 /** The quote for a transaction of `proverGas`, below 2^32 (so that at the highest price its fee is still an amount). */
 export const quote = (header: PricedHeader, proverGas: ProverGas, options: BoundOptions, { execution, settlement }: OtherParts = {}): Quote => {
   const bound = priceBound(header, options)
   const fee = proverFee(proverGas, header.proverPrice)
-  const gasPerBlock = settlement === undefined ? 0n : settlementGasPerBlock(settlement.gas)
   const executionFee = execution === undefined ? 0n : execution.gas * execution.price
-  const share = settlement === undefined ? 0n : roundedUp(gasPerBlock * settlement.l1GasPrice * proverGas, options.rule.target)
+  const settling = settlement && settlementShare(settlement, proverGas, options.rule.target, header.proverPrice)
   return new Quote({
     block: header.number,
     proverGas,
     price: header.proverPrice,
     fee,
-    total: executionFee + fee + share,
+    total: executionFee + fee + (settling?.share ?? 0n),
     priceBound: bound,
     maxProverFee: proverFee(proverGas, bound),
     parts: new QuoteParts({
@@ -171,7 +194,7 @@ export const quote = (header: PricedHeader, proverGas: ProverGas, options: Bound
       rulePrice: header.proverPrice === highestPrice ? highestPrice : priceAt(options.rule, excessBehind(options.rule, header)),
       signalMultiplier: header.signalMultiplier,
       proverFee: fee,
-      settlement: settlement === undefined ? null : new SettlementShare({ gasPerBlock, l1GasPrice: settlement.l1GasPrice, share })
+      settlement: settling ?? null
     })
   })
 }

@@ -3,7 +3,6 @@
  */
 import { type MarketRules, topUpDue } from "../contracts/MarketRules.ts"
 import { blockCost } from "./FundDeposit.ts"
-import type { SettlementGas } from "./Quote.ts"
 
 /** In wei. */
 export interface SettlementCost {
@@ -19,7 +18,7 @@ export interface SettlementCost {
 /** @param proverFees of the block; the default is an empty block, which costs the most */
 export const settlementCost = (
   rules: MarketRules,
-  gas: Pick<SettlementGas, "blocksPerCheckpoint" | "checkpoint">,
+  gas: { readonly checkpoint: bigint; readonly blocksPerCheckpoint: number },
   baseFee: bigint,
   proverFees: bigint = 0n
 ): SettlementCost => {

@@ -49,7 +49,7 @@ export const roleSettings = (
     Context.add(FeeOptions, {
       rule: rollup.price,
       blockGas: rollup.blockGas,
-      settlement: { gas: rollup.settlementGas, l1GasPrice },
+      settlement: { gas: rollup.settlementGas, l1GasPrice, market: parameters.market },
       signal: {
         ...parameters,
         blockTime: Duration.toSeconds(rollup.blockTime),

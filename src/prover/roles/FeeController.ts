@@ -6,6 +6,7 @@ import { Context, Effect, Equal, Layer, Option, Schedule, Schema, Stream, Subscr
 import { Rpc, RpcGroup } from "effect/rpc"
 import { BlockNumber, cappedGas, ProverGas, ProverPrice, sumOf } from "../../domain/Amount.ts"
 import { type Header, isGenesis } from "../../domain/Block.ts"
+import type { MarketRules } from "../../domain/contracts/MarketRules.ts"
 import type { PriceRule } from "../../domain/fees/ProverPrice.ts"
 import { Flagging, type LowMargin, nextLowMargin } from "../../domain/fees/FlagPolicy.ts"
 import { highestSignalWithin, Quote, quote, type SettlementGas, type SignalCourse } from "../../domain/fees/Quote.ts"
@@ -27,6 +28,7 @@ export interface FeeOptions {
   readonly settlement?: {
     /** Used until L1 shows other figures. */
     readonly gas: SettlementGas
+    readonly market?: MarketRules | undefined
     /** Wei per L1 gas, or none while it is unknown. Quotes wait for this effect, so it must complete quickly. */
     readonly l1GasPrice: Effect.Effect<Option.Option<bigint>>
   }
@@ -170,7 +172,7 @@ export class FeeController extends Context.Service<FeeController, RoleShape<type
           },
           {
             ...(execution === undefined ? {} : { execution: { gas: asked.executionGas ?? execution.gas, price: execution.price } }),
-            ...(gas === undefined || Option.isNone(l1GasPrice) ? {} : { settlement: { gas, l1GasPrice: l1GasPrice.value } })
+            ...(gas === undefined || Option.isNone(l1GasPrice) ? {} : { settlement: { gas, l1GasPrice: l1GasPrice.value, market: settlement?.market } })
           }
         )
       })

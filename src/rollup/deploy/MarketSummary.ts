@@ -11,7 +11,7 @@ import type { ProofSystemId } from "../../domain/Proof.ts"
 import { advanceOf, rollupConfigOf, type RollupTerms } from "../RollupTerms.ts"
 
 export const withoutMarket: string = "this rollup has no settlement fund: provers pay L1's gas from the blocks' " +
-  `fees, and stop when it is dearer. The section "market": { "highestBaseFee": "100 gwei" } adds one, but only ` +
+  `fees, and stop when it costs more. The section "market": { "highestBaseFee": "100 gwei" } adds one, but only ` +
   "before the deployment: see docs/deployment.md"
 
 const inMinutes = (seconds: number): string => `${Number((seconds / 60).toFixed(1))} min`

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import { BlockNumber, ProverGas, ProverPrice } from "../../../src/domain/Amount.ts"
+import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { excessBehind, highestPrice, largestExcess, nextExcess, priceAt, PriceRule, snapshotPrice } from "../../../src/domain/fees/ProverPrice.ts"
 import { highestSignalWithin, priceBound, quote, settlementGasPerBlock, type SignalCourse } from "../../../src/domain/fees/Quote.ts"
 import { devnetPriceRule as rule } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
@@ -85,6 +86,17 @@ describe("FM-5: a quote", () => {
       (268_334n * 10n ** 9n + 10_999n) / 11_000n
     )
     assert.isNull(quote(header, gas(11_000n), { rule, blockGas, blocks: 1 }).parts.settlement)
+  })
+
+  it("RW-11: with a fund, the settlement part is what a block at the target costs the rollup", () => {
+    const header = headerAt(93_500n, 1_250_000n)
+    const refunds = { refundMaxBaseFee: 10n, refundBlockGas: 70_000, refundUpdateGas: 400_000, updateBlocks: 4 }
+    const market = { ...noMarketRules, ...refunds, minPot: 11_000n * header.proverPrice + 6n }
+    const partAt = (l1GasPrice) =>
+      quote(header, gas(5_500n), { rule, blockGas, blocks: 1 }, { settlement: { ...settlement, l1GasPrice, market } }).parts.settlement
+    assert.deepStrictEqual({ ...partAt(2n) }, { gasPerBlock: 268_000n, l1GasPrice: 2n, blockCost: 536_006n, share: 268_003n })
+    assert.strictEqual(partAt(50n).blockCost, 170_000n * 10n + 98_000n * 50n + 6n, "only the checkpoint follows a higher price")
+    assert.notProperty(quote(header, gas(1n), { rule, blockGas, blocks: 1 }, { settlement }).parts.settlement, "blockCost")
   })
 
   it("the three parts make up the total; what is not known counts nothing", () => {

@@ -15,7 +15,7 @@ const hasView = async (client: PublicClient, address: Address, name: string): Pr
   return code?.includes(toFunctionSelector(`${name}()`).slice(2)) ?? false
 }
 
-const rulesIn = async (client: PublicClient, vault: Address): Promise<MarketRules> =>
+export const rulesIn = async (client: PublicClient, vault: Address): Promise<MarketRules> =>
   await hasView(client, vault, "market")
     ? client.readContract({ address: vault, abi: rewardVaultAbi, functionName: "market" })
     : noMarketRules

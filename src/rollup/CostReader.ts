@@ -1,0 +1,37 @@
+/**
+ * Tells a sequencer what a block costs its rollup on L1 at the present base fee, so that it can charge it (FM-5).
+ */
+import { Effect } from "effect"
+import { rulesOf } from "../domain/contracts/MarketRules.ts"
+import { type SettlementCost, settlementCost } from "../domain/fees/SettlementCost.ts"
+import type { RollupConfig } from "../chains/JoinFile.ts"
+import { readerOf } from "../chains/l1/account/Inclusion.ts"
+import type { RollupContracts } from "../chains/l1/account/Registration.ts"
+
+/** The cost of an empty block. A block's prover fees lower `topUp` by their amount. */
+export interface PresentCost extends SettlementCost {
+  /** L1's base fee, in wei per gas. */
+  readonly baseFee: bigint
+}
+
+/**
+ * Asks L1 at most once in a slot, and waits for it at most a second, because blocks must not wait for L1. Then it
+ * answers with the last cost that it knows, or with undefined.
+ */
+export type CostReader = Effect.Effect<PresentCost | undefined>
+
+export const makeCostReader = (
+  { deployment: { chainId }, parameters, settlementGas, url }:
+    & RollupContracts
+    & Pick<RollupConfig, "parameters" | "settlementGas">
+): Effect.Effect<CostReader> => {
+  const client = readerOf({ chainId, url })
+  let last: PresentCost | undefined
+  // An answer that comes too late still counts for the next question.
+  const ask = async (): Promise<void> => {
+    const baseFee = (await client.getBlock()).baseFeePerGas ?? 0n
+    last = { ...settlementCost(rulesOf(parameters), settlementGas, baseFee), baseFee }
+  }
+  const refresh = Effect.ignore(Effect.timeout(Effect.tryPromise(ask), "1 second"))
+  return Effect.map(Effect.cachedWithTTL(refresh, "12 seconds"), Effect.map(() => last))
+}

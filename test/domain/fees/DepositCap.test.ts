@@ -1,0 +1,60 @@
+import { describe, expect, it } from "vitest"
+import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
+import { firstAllowance, limitDeposit, withBlocksUpTo, withDeposit } from "../../../src/domain/fees/DepositCap.ts"
+import { depositDue } from "../../../src/domain/fees/FundDeposit.ts"
+
+/** At the highest base fee, a block costs 1,000,000 wei, and a batch 20,000,000. */
+const rules = { ...noMarketRules, refundMaxBaseFee: 10n, refundBlockGas: 100_000, updateBlocks: 20 }
+const terms = { rules, advance: 40_000_000n }
+const rich = { nonce: 0, balance: 10n ** 30n, checkpointCost: 0n }
+
+/** Posts a checkpoint of every fourth block. Returns the deposits. */
+const post = (checkpoints, factsAt) => {
+  let allowance = firstAllowance(terms, 0)
+  let paid = 0n
+  return Array.from({ length: checkpoints }, (_, nonce) => {
+    const block = 4 * (nonce + 1)
+    allowance = withBlocksUpTo(allowance, terms, block)
+    const due = depositDue(rules, { advance: terms.advance, baseFee: 10n, ...factsAt(block, paid) })
+    const deposit = limitDeposit(due, allowance, { ...rich, nonce })
+    allowance = withDeposit(allowance, nonce, deposit.amount)
+    paid += deposit.amount
+    return { ...deposit, paid }
+  })
+}
+
+describe("RW-11: the cap on deposits", () => {
+  it("never limits an honest chain at the highest base fee, even with an empty fund and no update", () => {
+    const deposits = post(3_000, (block, paid) => ({ fund: paid, waitingBlocks: block }))
+    expect(deposits.filter(({ limitedBy }) => limitedBy !== undefined)).toEqual([])
+  })
+
+  it("lets a liar take twice the highest cost of the blocks, beside the advance and two batches", () => {
+    const deposits = post(100, () => ({ fund: 0n, waitingBlocks: 1e9, baseFee: 10n ** 15n }))
+    expect(deposits.at(-1)).toMatchObject({ limitedBy: "cap", paid: 80_000_000n + 400n * 2_000_000n })
+  })
+
+  it("does not save up the allowance of months", () => {
+    expect(withBlocksUpTo(firstAllowance(terms, 0), terms, 1e6).left).toBe(80_000_000n + 2_048n * 2_000_000n)
+  })
+
+  it("allows nothing for the blocks that replace reverted ones", () => {
+    const before = withBlocksUpTo(firstAllowance(terms, 0), terms, 40)
+    expect(withBlocksUpTo(withBlocksUpTo(before, terms, 4), terms, 40)).toEqual(before)
+  })
+
+  it("counts the highest deposit of a nonce once", () => {
+    const twice = withDeposit(withDeposit({ left: 100n, block: 0 }, 7, 60n), 7, 80n)
+    expect([twice.left, withDeposit(twice, 7, 10n).left]).toEqual([20n, 20n])
+    expect([7, 8].map((nonce) => limitDeposit(500n, twice, { ...rich, nonce }).amount)).toEqual([100n, 20n])
+  })
+
+  it.each([
+    [50n, 250n, { amount: 50n }],
+    [50n, 230n, { amount: 30n, limitedBy: "balance" }],
+    [50n, 5n, { amount: 0n, limitedBy: "balance" }],
+    [0n, 5n, { amount: 0n }]
+  ])("keeps the ether for 20 checkpoints: %i due, and a balance of %i", (due, balance, deposit) => {
+    expect(limitDeposit(due, { left: 100n, block: 0 }, { nonce: 0, balance, checkpointCost: 10n })).toEqual(deposit)
+  })
+})
