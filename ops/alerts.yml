@@ -178,6 +178,14 @@ groups:
           summary: "Balances or credits on L1 are not what events and rules say."
           description: "Stop settling, and report it with the log: the contracts, L1's answers or this node are wrong about money."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSettlementFundLow
+        expr: "lignum_condition{code=\"SettlementFundLow\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The settlement fund cannot pay for a full update at the present base fee. Updates may then not be worth their gas."
+          description: "Ask the rollup's team to pay in: `lignum post` does while its account has ether. Any account can call `fundSettlement()` on the vault."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSuccessorNamed
         expr: "lignum_condition{code=\"SuccessorNamed\"} == 1"
         labels:

@@ -75,7 +75,8 @@ const moneyLines = ({ earnings, price }: NodeState): ReadonlyArray<string> => [
     earnings === null ? starting : [
       `${bold(ether(earnings.claimable))} to claim, ${earnings.snapshotAt === undefined ? "" : "at least "}${ether(earnings.credited)} earned in all` +
       (earnings.expected === 0n ? "" : `, ${ether(earnings.expected)} on the way`) +
-      (earnings.balance === null ? "" : `; ${ether(earnings.balance)} for gas`)
+      (earnings.balance === null ? "" : `; ${ether(earnings.balance)} for gas`),
+      ...earnings.settlementFund === undefined ? [] : [dim(`the rollup's settlement fund holds ${ether(earnings.settlementFund)}`)]
     ]
   ),
   ...section(

@@ -34,4 +34,10 @@ describe("lignum status", () => {
     assert.match(text, /^earnings +3 ETH to claim, 5 ETH earned in all; 1 ETH for gas$/m)
     assert.match(text, /settler ↻2/)
   })
+
+  it("shows the settlement fund only if the rollup has one", () => {
+    const earnings = { ...state.earnings, settlementFund: 0n }
+    assert.match(textOf({ ...state, earnings }, 100_000, 120), /^ +the rollup's settlement fund holds 0 ETH$/m)
+    assert.notInclude(textOf(state, 100_000, 120), "settlement fund")
+  })
 })

@@ -2,17 +2,18 @@
  * Whole nodes on a rollup that has all market rules, at a base fee of 10 gwei (RW-11 to RW-13, FM-7).
  */
 import { assert, describe } from "@effect/vitest"
-import { Duration, Effect, Stream } from "effect"
+import { Duration, Effect, Ref, Stream } from "effect"
 import { L1 } from "../../src/chains/l1/L1.ts"
 import { readSnapshot } from "../../src/chains/l1/RollupSnapshot.ts"
 import { afterEvent, assignmentOf, beforeDeployment } from "../../src/chains/l1/RollupState.ts"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { defaultParameters, ProtocolParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { ModelChain } from "../../src/laboratory/ModelChain.ts"
-import { sendAs } from "../../src/laboratory/ModelConsensus.ts"
+import { ModelConsensus, sendAs } from "../../src/laboratory/ModelConsensus.ts"
+import { ModelLedger } from "../../src/laboratory/ModelLedger.ts"
 import { makeOperator, operatorPorts, simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"
-import { assertSound, auditOf, creditsOf, history, minute, said, until, worldOf } from "./world.ts"
+import { activityOf, assertSound, auditOf, creditsOf, deedsOf, history, minute, said, until, worldOf } from "./world.ts"
 
 const [gwei, ether] = [10n ** 9n, 10n ** 18n]
 const accounts = [1, 2, 3, 4, 5].map(simulatedAccount)
@@ -41,7 +42,7 @@ const world = (seed, options = {}) =>
     parameters,
     provers: accounts,
     chain: { gasPrice: 11n * gwei, emptyBlocks: Duration.minutes(1) },
-    ledger: { blockTime: Duration.minutes(1), length: 1_000 },
+    ledger: { blockTime: Duration.minutes(1), length: 1_000, demand: () => 1_000n },
     ...options
   })
 
@@ -102,4 +103,60 @@ describe("a rollup with all market rules", () => {
         assert.strictEqual(seen.books.settlementFund, state.vault.settlementFund)
       }
     }).pipe(Effect.provide(world("audit"))))
+
+  virtual("RW-11: a node warns while the fund cannot pay for an update, and keeps settling", () =>
+    Effect.gen(function*() {
+      const node = yield* start(accounts[0])
+      const chain = yield* ModelChain
+      const alarmsAfter = (seconds) => Effect.andThen(pass(seconds), Effect.map(Stream.runHead(node.alarms.changes), ({ value }) => value))
+      assert.isEmpty(yield* alarmsAfter(30))
+      yield* settles(1)
+      const [alarm] = yield* alarmsAfter(30)
+      assert.deepStrictEqual([alarm.cause._tag, alarm.severity], ["SettlementFundLow", "warning"])
+      assert.strictEqual(alarm.cause.needed, 820_000n * 10n * gwei + 2n * market.minPot)
+      yield* settles(3)
+      yield* pass(30)
+      assert.strictEqual((yield* auditOf(node)).settlementFund, 0n)
+
+      yield* (yield* ModelConsensus).allow(0)
+      yield* pass(10 * minute)
+      yield* sendAs(simulatedAccount(9), { kind: "fundSettlement", amount: ether / 50n })
+      assert.isEmpty(yield* alarmsAfter(30))
+      yield* Ref.set(chain.gasPrice, 44n * gwei)
+      assert.lengthOf(yield* alarmsAfter(2 * minute), 1, "the same fund is too low for a higher base fee")
+      yield* Ref.set(chain.gasPrice, 11n * gwei)
+      assert.isEmpty(yield* alarmsAfter(2 * minute))
+      yield* assertSound(node)
+      assert.deepStrictEqual(node.codes, new Set(["SettlementFundLow"]))
+    }).pipe(Effect.provide(world("fund", { settlementFund: ether / 80n }))))
+
+  virtual("FM-7: after a cost shock, nodes hold their updates until flags have raised the price", () =>
+    Effect.gen(function*() {
+      const { floor } = (yield* ModelLedger).options.price
+      // The new cost needs two raises.
+      const flagging = { costPerGas: 0n, minMargin: 0n, leafShare: 10_000, flagAfter: 120n }
+      const nodes = yield* Effect.forEach(accounts.slice(0, 2), (account) => start(account, { fees: { flagging } }))
+      // Each node settles alone until it may flag.
+      for (const [i, node] of nodes.toReversed().entries()) {
+        yield* node.stop
+        yield* settles(3 * (i + 1))
+        yield* node.start
+      }
+      flagging.costPerGas = 3n * floor / 2n
+      const allHold = Effect.map(Effect.forEach(nodes, activityOf), (all) => all.every(({ _tag }) => _tag === "AwaitsRaise"))
+      yield* until("both hold", allHold, 10)
+      const before = (yield* said("StateUpdated")).length
+      yield* settles(before + 3)
+      yield* pass(30)
+
+      const [raises, updates] = [yield* said("MultiplierRaised"), yield* said("StateUpdated")]
+      assert.deepStrictEqual(raises.map(({ multiplier }) => multiplier), [1_250_000n, 1_562_500n])
+      assert.isAtLeast(raises[0].time - updates[before - 1].time, market.signalIdle)
+      assert.closeTo(updates[before].time - raises[1].time, minute, minute)
+      for (const node of nodes) {
+        assert.deepStrictEqual((yield* deedsOf(node.account)).filter((deed) => !/^(update to \d+|claim)$/.test(deed)), ["flag", "flag"])
+        yield* assertSound(node)
+        assert.deepStrictEqual(node.codes, new Set())
+      }
+    }).pipe(Effect.provide(world("shock", { provers: accounts.slice(0, 2) }))))
 })

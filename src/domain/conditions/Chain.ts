@@ -3,6 +3,7 @@
  */
 import { Schema } from "effect"
 import { BlockNumber } from "../Amount.ts"
+import { ether } from "../Ether.ts"
 import { Address } from "../Hash.ts"
 import { Difference, explainDifference } from "../contracts/Audit.ts"
 import { kind } from "./Kind.ts"
@@ -44,6 +45,14 @@ export const chainConditions = {
     facts: { differences: Schema.Array(Difference) },
     message: ({ differences }) => differences.map(explainDifference).join("; "),
     cure: () => "Stop settling, and report it with the log: the contracts, L1's answers or this node are wrong about money."
+  }),
+  SettlementFundLow: kind({
+    severity: "warning",
+    meaning: "The settlement fund cannot pay for a full update at the present base fee. Updates may then not be worth their gas.",
+    /** In wei. */
+    facts: { holds: Schema.BigIntFromString, needed: Schema.BigIntFromString },
+    message: ({ holds, needed }) => `the rollup's settlement fund holds ${ether(holds)}, and a full update takes ${ether(needed)} at the present base fee`,
+    cure: () => "Ask the rollup's team to pay in: `lignum post` does while its account has ether. Any account can call `fundSettlement()` on the vault."
   }),
   SuccessorNamed: kind({
     severity: "warning",

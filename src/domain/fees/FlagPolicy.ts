@@ -4,10 +4,13 @@
  * The operator's own books decide and nothing else: its share of the price that headers snapshot, less what proving costs it.
  */
 import { Result, Schema } from "effect"
-import type { ProverPrice } from "../Amount.ts"
-import type { Header } from "../Block.ts"
+import { ProverPrice } from "../Amount.ts"
+import { type Header, signalOne } from "../Block.ts"
+import { rulesOf, type WithMarket } from "../contracts/MarketRules.ts"
 import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
 import { shortAmount } from "../Ether.ts"
+import type { SignalRule } from "./FeeSignal.ts"
+import { highestPrice } from "./ProverPrice.ts"
 
 const amount = Schema.BigIntFromString
 
@@ -52,7 +55,11 @@ export const NoFlag = Schema.TaggedUnion({
   /** The signal listens to provers whose work was in enough updates. */
   TooFewUpdates: { updates: amount, minUpdates: amount },
   /** This node's reputation has decayed to nothing. */
-  NoReputation: {}
+  NoReputation: {},
+  /** L1 counts a flag only after it has waited so long for an update (FM-7). */
+  BlocksOnTime: { signalIdle: Schema.Int },
+  /** L1's multiplier is high enough, and headers do not have it yet. */
+  RaisedEnough: {}
 })
 export type NoFlag = typeof NoFlag.Type
 
@@ -83,6 +90,10 @@ export const explainFlagging = (state: Flagging): string => {
       return `no flag yet: this node's work was in ${state.updates} updates, and it takes ${state.minUpdates}`
     case "NoReputation":
       return "no flag: this node's reputation has faded away"
+    case "BlocksOnTime":
+      return `no flag yet: L1 counts it only after it has waited ${state.signalIdle} s for an update`
+    case "RaisedEnough":
+      return "no flag: L1 has raised the price enough, and the next blocks will have it"
     case "FlagSent":
       return `the flag of epoch ${state.epoch} is on its way${state.again ? " again: L1 took it back" : ""}`
     default:
@@ -126,4 +137,71 @@ export const flagIn = ({ epoch, flagged, minUpdates, registered, reputation, upd
   if (!registered) return Result.fail({ _tag: "NotRegistered" })
   if (updates < minUpdates) return Result.fail({ _tag: "TooFewUpdates", updates, minUpdates })
   return reputation === 0n ? Result.fail({ _tag: "NoReputation" }) : Result.succeed(epoch)
+}
+
+/** What a flag depends on in a rollup that counts only late flags (FM-7). Times are L1's, in seconds. */
+export interface LateFlagFacts {
+  /** 0 if flags count at any time. */
+  readonly signalIdle: number
+  readonly now: bigint
+  /** The start of the idle clock. Undefined while nothing is provable. */
+  readonly idleSince: bigint | undefined
+  /** The newest header. */
+  readonly header: Pick<Header, "proverPrice" | "signalMultiplier">
+}
+
+/**
+ * Whether the price will pay enough once headers have L1's multiplier. A raise at the end of an epoch would otherwise
+ * be followed by a needless one at the start of the next.
+ */
+const isRaisedEnough = ({ header }: LateFlagFacts, multiplier: bigint, policy: FlagPolicy): boolean => {
+  if (header.signalMultiplier < signalOne) return false
+  const price = header.proverPrice * multiplier / header.signalMultiplier
+  return marginAt(price < highestPrice ? ProverPrice.make(price) : highestPrice, policy) >= policy.minMargin
+}
+
+/** Like {@link flagIn}, and also heeds the idle clock (FM-7). */
+export const lateFlagIn = (
+  standing: SignalStanding,
+  facts: LateFlagFacts,
+  policy: FlagPolicy
+): Result.Result<bigint, NoFlag> => {
+  const { idleSince, now, signalIdle } = facts
+  if (signalIdle === 0) return flagIn(standing)
+  if (isRaisedEnough(facts, standing.multiplier, policy)) return Result.fail({ _tag: "RaisedEnough" })
+  const isLate = idleSince !== undefined && now >= idleSince + BigInt(signalIdle)
+  return Result.filterOrFail(flagIn(standing), () => isLate, (): NoFlag => ({ _tag: "BlocksOnTime", signalIdle }))
+}
+
+/** Whether the node's books want a flag, and only time keeps the next one from L1. */
+const willFlag = (state: Flagging): boolean => {
+  switch (state._tag) {
+    case "BlocksOnTime":
+    case "FlagSent":
+    case "FlaggedAlready":
+      return true
+    case "Held":
+      return state.hold._tag === "AnotherFirst"
+    case "Failed":
+      return state.error === "L1Unavailable"
+    default:
+      return false
+  }
+}
+
+/**
+ * Whether a node should hold its updates back, so that flags count (FM-7). `settling/RaiseHold.ts` limits the time.
+ *
+ * @param state undefined if the operator never flags
+ * @param signal the multiplier in millionths, and the number of registered provers
+ */
+export const wantsRaise = (
+  state: Flagging | undefined,
+  signal: { readonly multiplier: bigint; readonly provers: number },
+  parameters: SignalRule & WithMarket
+): boolean => {
+  if (state === undefined || rulesOf(parameters).signalIdle === 0 || !willFlag(state)) return false
+  const { signalCap, signalMax, signalQuorum, signalStep } = parameters
+  const hasRoom = signal.multiplier * BigInt(signalStep) / signalOne <= signalMax
+  return hasRoom && signal.provers * signalCap >= signalQuorum
 }

@@ -36,6 +36,8 @@ export interface WaitFacts {
   readonly patience: number
   /** The length of a race, after which turns begin (ST-6). */
   readonly raceLength: number
+  /** The time in which flags raise the price once more (FM-7). */
+  readonly raiseTime: number
 }
 
 /** A step on the way to the next update. */
@@ -68,6 +70,7 @@ const cures = {
   node: "Read the log, and fix what it names. If it names nothing, restart the node and report the case.",
   proof: "Check the host and its prover: `lignum jobs list` shows the attempts. `proving.timeLimit` ends a proof that hangs.",
   price: "Lower `work.reservationPrice`, or wait until the block pays more or another prover proves it.",
+  raise: "Too few provers flag. The node settles again before turns begin. If `flagging.provingCost` is too high, lower it.",
   ledger: "Check that `ledger` in the configuration names a ledger that is in sync.",
   transaction: "Look up the node's account on L1, and check the L1 providers and the limits in `settling`.",
   others: "Check with a block explorer that other provers settle. The node settles as soon as the rules and its settings allow it."
@@ -161,6 +164,8 @@ export const awaitedBy = (facts: WaitFacts): Awaited => {
       return awaited("checkpoint", limits.checkpoint, said, "Ask the rollup's team why no further checkpoint comes.")
     case "OthersGoFirst":
       return now < activity.until ? awaited("head start", Infinity, said, cures.others) : forSettler(facts)
+    case "AwaitsRaise":
+      return awaited("raise", facts.raiseTime, `${said}, but no raise comes`, cures.raise, Number(activity.multiplier))
     case "RacingDisabled":
       return awaited("race", raceLength + forRival, said, cures.others)
     case "AnotherProversTurn":

@@ -10,6 +10,7 @@ import type { Address, BlockHash } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 import { leastHeadStart, scaledHeadStart, startsBehind } from "./RaceOrder.ts"
+import { nextHold, type RaiseHold } from "./RaiseHold.ts"
 import { planUpdate, type UpdatePlan, type UpdatePolicy } from "./UpdatePlan.ts"
 import { bountyAt } from "../contracts/Turns.ts"
 import { raceTerms, type SubmissionTerms, turnTerms } from "../contracts/UpdateRewards.ts"
@@ -52,6 +53,8 @@ export interface SettlingFacts {
   readonly heaviest: ReadonlyArray<Proof>
   /** The last block up to which the provers have nothing left to prove or to merge. Default: the end of the heaviest tree. */
   readonly completeTo?: number
+  /** The price's multiplier in millionths, if this node wants it raised: see `wantsRaise` (FM-7). */
+  readonly wantsRaiseOf?: bigint | undefined
 }
 
 /** What stays the same while a node runs. Times are in milliseconds. */
@@ -89,6 +92,7 @@ export interface SettlingMemory {
   readonly revertible?: Sighting | undefined
   /** How long the last measured update took to assemble in milliseconds, and the tip that it continued. */
   readonly assembly?: { readonly of: string; readonly took: number }
+  readonly hold?: RaiseHold | undefined
 }
 
 /** This node's work on an update, which is mostly the proof for L1. Times are in milliseconds since 1970. */
@@ -128,7 +132,7 @@ export interface SettlingDecision {
 const sighting = (before: Sighting | undefined, of: string, at: number): Sighting => before?.of === of && before.at <= at ? before : { of, at }
 
 /** The start of L1's idle clock in seconds (ST-4); none while nothing is provable. */
-const idleSince = ({ open: [oldest], updatedAt }: RollupFacts): bigint | undefined =>
+export const idleSince = ({ open: [oldest], updatedAt }: Pick<RollupFacts, "open" | "updatedAt">): bigint | undefined =>
   oldest === undefined || oldest.registeredAt > updatedAt ? oldest?.registeredAt : updatedAt
 
 /** The revert that threatens the open checkpoints: it is announced, or can be (CP-4). */
@@ -149,7 +153,8 @@ const headStartOf = ({ assembly }: SettlingMemory, policy: SettlingPolicy, isImp
 }
 
 /** The next step, by what L1, the proofs and the operator say. */
-export const decideSettling = (before: SettlingMemory, { completeTo, heaviest, now, rollup }: SettlingFacts, policy: SettlingPolicy): SettlingDecision => {
+export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, policy: SettlingPolicy): SettlingDecision => {
+  const { completeTo, heaviest, now, rollup, wantsRaiseOf } = facts
   const { me, parameters, patience } = policy
   const { open, provers, settled, tip, turn } = rollup
   // A node that cannot prove does not revert what others may be able to prove.
@@ -194,14 +199,21 @@ export const decideSettling = (before: SettlingMemory, { completeTo, heaviest, n
   const terms = turn.inFallback ? turnTerms(parameters, holder, me, bounty) : Result.succeed(raceTerms)
   if (Result.isFailure(terms)) return decided({ _tag: "Wait", because: terms.failure })
 
-  // 4. In a race, the provers that are drawn before this one go first.
+  // 4. Flags count only while blocks wait (FM-7). After a hold, the head starts begin anew.
+  const [first, last] = [BlockNumber.make(tip.number + 1), plan.end.number]
+  const hold = nextHold(before.hold, { now: rollup.timestamp, waitingSince: open[0]!.registeredAt, wantsRaiseOf }, parameters)
+  if (hold?._tag === "Holding" && wantsRaiseOf !== undefined && !urgent) {
+    const because = { _tag: "AwaitsRaise", first, last, multiplier: wantsRaiseOf } as const
+    return decided({ _tag: "Wait", because }, { hold, ready: undefined })
+  }
+
+  // 5. In a race, the provers that are drawn before this one go first.
   const ready = sighting(before.ready, tip.hash, now)
   const until = Math.ceil(ready.at + startsBehind(me, tip.hash, provers) * headStartOf(before, policy, atAnyPrice))
-  const [first, last] = [BlockNumber.make(tip.number + 1), plan.end.number]
   return decided(
     urgent || until <= now
       ? { _tag: "Submit", plan, open, terms: terms.success }
       : { _tag: "Wait", because: { _tag: "OthersGoFirst", first, last, until } },
-    { ready }
+    { hold, ready }
   )
 }

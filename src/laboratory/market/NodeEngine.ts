@@ -72,6 +72,7 @@ const settingsOf = (
     settling: {
       ...settling,
       races: settling.when === "race",
+      holdsForRaise: group.player.keepsSettling !== true,
       scalesHeadStart: settling.headStart === undefined
     },
     planning: { reservationPrice: Effect.sync(() => ProverPrice.make(reservationPrice(now()))) },

@@ -10,8 +10,10 @@ export interface Player {
   readonly settling?: Partial<typeof SettlingConfig.Type>
   /** It has no gossip, so it proves every block itself and settles only its own proofs. */
   readonly isAlone?: boolean
-  /** It flags in every epoch, at any price. */
+  /** It wants a higher price, whatever the price is. */
   readonly alwaysFlags?: boolean
+  /** It never holds an update back to make its flag count (FM-7). */
+  readonly keepsSettling?: boolean
   /** Whether its node is off, so many seconds after the start. */
   readonly pauses?: (second: number) => boolean
 }
@@ -24,7 +26,8 @@ const all = {
   "no-gossip": { isAlone: true },
   "lone-racer": { isAlone: true, settling: { headStart: Duration.zero, blocksPerUpdate: 4 } },
   "turns-only": { settling: { when: "turns" } },
-  "always-flags": { alwaysFlags: true },
+  "always-flags": { alwaysFlags: true, keepsSettling: true },
+  "strikes": { alwaysFlags: true },
   "pauses": { pauses: (second) => second % (3 * hour) > hour }
 } satisfies Record<string, Player>
 

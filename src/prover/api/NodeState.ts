@@ -131,6 +131,8 @@ export const EarningsSection = Schema.Struct({
   claiming: Schema.String,
   /** What the account that pays for L1's gas has, or `null` until L1 has answered. */
   balance: Schema.NullOr(Amount),
+  /** What the rollup's settlement fund holds. Absent if the rollup has none. */
+  settlementFund: Schema.optionalKey(Amount),
   /** Whether L1's balances were compared with the rules at this L1 block, and agree. */
   audit: Schema.Struct({ l1Block: Schema.Int, agrees: Schema.Boolean, reason: Schema.NullOr(Schema.String) })
 }).annotate({ identifier: "EarningsSection" })

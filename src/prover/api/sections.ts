@@ -110,11 +110,12 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
 
   earnings: ({ audit, settler }) => {
     if (audit === undefined) return undefined
-    const { claiming, differences, l1Block, notCompared, own: { account: _, ...own } } = audit
+    const { claiming, differences, l1Block, notCompared, own: { account: _, ...own }, settlementFund } = audit
     return {
       ...own,
       claiming: explainClaiming(claiming),
       balance: settler?.balance ?? null,
+      ...settlementFund === undefined ? {} : { settlementFund },
       audit: {
         l1Block,
         agrees: notCompared === null && differences.length === 0,

@@ -2,6 +2,7 @@
  * The options of a node's roles, from its configuration. Real nodes and simulated ones get them here.
  */
 import { Context, Duration, Effect, type Option } from "effect"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { defaultHintRules } from "../../domain/planning/Hint.ts"
 import { L1PollInterval } from "../../chains/l1/Follower.ts"
 import { BigFrom } from "../jobs/ProofJobs.ts"
@@ -55,6 +56,7 @@ export const roleSettings = (
         blockTime: Duration.toSeconds(rollup.blockTime),
         checkpointInterval: rollup.checkpointInterval
       },
+      signalIdle: rulesOf(parameters).signalIdle,
       ...(flagging === undefined ? {} : {
         flagging: {
           get costPerGas() {

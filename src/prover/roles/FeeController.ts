@@ -38,6 +38,8 @@ export interface FeeOptions {
   readonly signal?: SignalCourse
   /** When to flag on L1. Without it, the node never flags. */
   readonly flagging?: FlagOptions
+  /** The idle time from which L1 counts flags, in seconds. Default: 0 (FM-7). */
+  readonly signalIdle?: number
 }
 
 export const FeeOptions = Context.Service<FeeOptions>("lignum/FeeOptions")
@@ -134,10 +136,11 @@ export class FeeController extends Context.Service<FeeController, RoleShape<type
       }))
 
       if (options.flagging !== undefined) {
-        const look = yield* makeFlagger(options.flagging)
+        const { minMargin } = options.flagging
+        const look = yield* makeFlagger(options.flagging, options.signalIdle ?? 0)
         yield* fibers.fork(
           Effect.gen(function*() {
-            const state = yield* look(low)
+            const state: Flagging = newest === undefined ? { _tag: "PaysEnough", minMargin } : yield* look(low, newest)
             if (Equal.equals(state, flagging)) return
             flagging = state
             yield* publish

@@ -3,7 +3,9 @@
  * never twice (ND-3).
  */
 import { Effect, Option, Result } from "effect"
-import { type Flagging, type FlagPolicy, flagIn, type LowMargin, wantsFlag } from "../../domain/fees/FlagPolicy.ts"
+import type { Header } from "../../domain/Block.ts"
+import { type Flagging, type FlagPolicy, lateFlagIn, type LowMargin, wantsFlag } from "../../domain/fees/FlagPolicy.ts"
+import { idleSince } from "../../domain/settling/Settling.ts"
 import { L1 } from "../../chains/l1/L1.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 import { Store } from "../store/Store.ts"
@@ -24,16 +26,19 @@ export interface FlagOptions extends FlagPolicy {
  * The signal's address and epoch identify a flag. So despite crashes and parallel copies of the role, this node has at most one pending
  * flag per epoch, and sends none after one was counted. If L1 drops a flag in a reorganisation, the same transaction is sent again while
  * its epoch lasts.
+ *
+ * @param signalIdle the idle time from which L1 counts flags, in seconds (FM-7)
  */
-export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions) {
+export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, signalIdle: number) {
   const l1 = yield* L1
   const store = yield* Store
   const outbox = yield* Outbox
+  const rollup = yield* RollupView
   // The step runs every second, and providers count requests.
-  const signal = (yield* RollupView).onceABlock(l1.signal)
+  const signal = rollup.onceABlock(l1.signal)
 
   const obstacleOf = makeObstacleOf()
-  const look = Effect.fnUntraced(function*(low: LowMargin | undefined) {
+  const look = Effect.fnUntraced(function*(low: LowMargin | undefined, header: Header) {
     // 1. Does the operator's policy want a flag?
     const wanted = wantsFlag(low, options)
     if (Result.isFailure(wanted)) return wanted.failure
@@ -47,7 +52,9 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions) {
     }
 
     // 3. Would the signal count a flag now?
-    const epoch = flagIn(standing)
+    const { beyond, block, updatedAt } = yield* rollup.present
+    const clock = { signalIdle, now: block.timestamp, idleSince: idleSince({ open: beyond, updatedAt }) }
+    const epoch = lateFlagIn(standing, { ...clock, header }, options)
     if (Result.isFailure(epoch)) return epoch.failure
     const subject = `the flag of epoch ${epoch.success}`
     yield* outbox.offer({ call: { kind: "flag" }, key, subject, block: null, worth: options.maxCost ?? null, expiresAt: null, expected: [] })
@@ -59,5 +66,5 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions) {
     return { _tag: "FlagSent", epoch: epoch.success, again: false } satisfies Flagging
   })
 
-  return (low: LowMargin | undefined): Effect.Effect<Flagging> => Effect.catch(look(low), obstacleOf)
+  return (low: LowMargin | undefined, newest: Header): Effect.Effect<Flagging> => Effect.catch(look(low, newest), obstacleOf)
 })

@@ -11,6 +11,7 @@ import type { ProtocolParameters } from "../../domain/contracts/ProtocolParamete
 import type { PlannerView } from "../../domain/planning/PlannerView.ts"
 import type { Activity } from "../../domain/settling/Activity.ts"
 import { awaitedBy } from "../../domain/settling/Awaited.ts"
+import { raiseTime } from "../../domain/settling/RaiseHold.ts"
 import { afterWaiting, blocksTheTip, noStall, type StallMemory } from "../../domain/settling/Stall.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
@@ -167,7 +168,8 @@ export class ProgressWatch {
       queued: pool?.counts.ready ?? 0,
       longestJobs: this.#memory.longestJobs,
       patience: Duration.toMillis(this.#options.patience),
-      raceLength: 1_000 * this.#options.parameters.idleFallback
+      raceLength: 1_000 * this.#options.parameters.idleFallback,
+      raiseTime: 1_000 * raiseTime(this.#options.parameters)
     })
   }
 }

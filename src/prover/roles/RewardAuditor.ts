@@ -6,6 +6,7 @@ import { Context, Duration, Effect, Equal, Layer, Option, Schedule, Schema, Stre
 import { Rpc, RpcGroup } from "effect/rpc"
 import { BlockNumber, Wei } from "../../domain/Amount.ts"
 import { Books, Difference, unallocated } from "../../domain/contracts/Audit.ts"
+import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { ether, exactEther } from "../../domain/Ether.ts"
 import { Address } from "../../domain/Hash.ts"
 import { Claiming } from "../../domain/settling/Claiming.ts"
@@ -19,6 +20,7 @@ import { type ExpectedCredit, Store } from "../store/Store.ts"
 import { logEvent } from "../../platform/telemetry/Log.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { auditDeed, paidBlocks } from "./DeedAudit.ts"
+import { watchFund } from "./FundWatch.ts"
 import { makeObstacleOf } from "./obstacleOf.ts"
 import { Outbox } from "./Outbox.ts"
 import { pruneBehind } from "./Retention.ts"
@@ -71,6 +73,8 @@ export class AuditReport extends Schema.Class<AuditReport>("lignum/AuditReport")
   /** The vault's balances according to its events, in wei. */
   books: Books,
   unallocated: WeiSum,
+  /** Absent if the rollup has no settlement fund (RW-11). */
+  settlementFund: Schema.optionalKey(WeiSum),
   /** This node's account, in wei. */
   own: Schema.Struct({
     account: Address,
@@ -194,6 +198,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
             checkedBlocks: deeds.checkedBlocks,
             books,
             unallocated: unallocated(books),
+            ...hasFund(parameters) ? { settlementFund: books.settlementFund ?? 0n } : {},
             own: { account: l1.account, expected: yield* expectedOf(seen, expected), ...totals },
             short,
             claiming
@@ -229,6 +234,8 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
 
       // An audit waits for L1, which may make many blocks meanwhile. Skip to the newest.
       yield* fibers.fork(Stream.runForEach(Stream.buffer(rollup.changes, { capacity: 1, strategy: "sliding" }), audit))
+
+      if (hasFund(parameters)) yield* fibers.fork(watchFund(rulesOf(parameters)))
 
       // Settled and audited data is no longer needed.
       yield* fibers.fork(pruneBehind(parameters.redundancyWindow))

@@ -32,6 +32,7 @@ import { makeObstacleOf } from "./obstacleOf.ts"
 import { watchOffice } from "./OfficeWatch.ts"
 import { Outbox, type OutboxNews, type OutboxOptions } from "./Outbox.ts"
 import { ProgressWatch } from "./ProgressWatch.ts"
+import { makeRaiseWatch } from "./RaiseWatch.ts"
 import { makeRedundancy } from "./RedundancyTurns.ts"
 import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { TreePlanner } from "./TreePlanner.ts"
@@ -73,6 +74,11 @@ export interface SettlerOptions extends UpdatePolicy, OutboxOptions {
    * @default true
    */
   readonly redundancy?: boolean
+  /**
+   * Whether to hold updates back while this node's flag needs that to count (FM-7).
+   * @default true
+   */
+  readonly holdsForRaise?: boolean
 }
 
 export const SettlerOptions = Context.Service<SettlerOptions>("lignum/SettlerOptions")
@@ -181,6 +187,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
 
       const turnAt = makeTurnReader(rollup.onceABlock(Effect.tap(l1.turn, (turn) => change({ turn: turnStatus(turn) }))))
       const system = systemIdOf(l1, id)
+      const wantedRaise = yield* makeRaiseWatch(parameters, options.holdsForRaise ?? true)
       const factsOf = Effect.fnUntraced(
         function*(seen: Rollup, { completeTo, heaviest }: PlannerView) {
           const { behind, block, checkpoints, provers, revertDueAt, switchedOff, tip, updatedAt } = seen
@@ -195,7 +202,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
             updatedAt,
             revertDueAt
           }
-          return { now: yield* Clock.currentTimeMillis, rollup: facts, heaviest, completeTo }
+          return { now: yield* Clock.currentTimeMillis, rollup: facts, heaviest, completeTo, wantsRaiseOf: wantedRaise(seen) }
         }
       )
 

@@ -1,7 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result, Schema } from "effect"
 import { ProverPrice } from "../../../src/domain/Amount.ts"
-import { flagIn, type FlagPolicy, type LowMargin, marginAt, nextLowMargin, wantsFlag } from "../../../src/domain/fees/FlagPolicy.ts"
+import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
+import { flagIn, type FlagPolicy, lateFlagIn, type LowMargin, marginAt, nextLowMargin, wantsFlag, wantsRaise } from "../../../src/domain/fees/FlagPolicy.ts"
 
 const policy: FlagPolicy = { costPerGas: 700n, minMargin: 50n, leafShare: 7_500, flagAfter: 60n }
 const header = (price: bigint, timestamp: bigint) => ({ proverPrice: ProverPrice.make(price), timestamp })
@@ -54,5 +55,38 @@ describe("FM-3: when an operator flags", () => {
       until: BigInt(6 * (prices.length - 1)),
       margin: marginAt(ProverPrice.make(prices[prices.length - 1]!), policy)
     })
+  })
+})
+
+describe("FM-7: where only late flags count", () => {
+  const facts = { signalIdle: 600, now: 700n, idleSince: 100n, header: { proverPrice: 800n, signalMultiplier: 1_000_000n } }
+  const decide = (change, own = {}) =>
+    Result.match(lateFlagIn({ ...standing, ...own }, { ...facts, ...change }, policy), { onSuccess: () => "flags", onFailure: ({ _tag }) => _tag })
+
+  it("a node flags once the idle clock has run long enough", () => {
+    assert.strictEqual(decide({}), "flags")
+    assert.strictEqual(decide({ now: 699n }), "BlocksOnTime")
+    assert.strictEqual(decide({ idleSince: undefined }), "BlocksOnTime")
+    assert.strictEqual(decide({ idleSince: undefined, signalIdle: 0 }), "flags")
+    assert.strictEqual(decide({ now: 699n }, { registered: false }), "NotRegistered")
+  })
+
+  it("it does not flag again for a raise that headers do not show yet", () => {
+    assert.strictEqual(decide({}, { multiplier: 1_250_000n }), "RaisedEnough")
+    assert.strictEqual(decide({}, { multiplier: 1_249_999n }), "flags")
+    assert.strictEqual(decide({ header: { proverPrice: 800n, signalMultiplier: 0n } }), "flags")
+  })
+
+  it("it wants to hold updates only if its flag can bring a full step", () => {
+    const parameters = { ...defaultParameters, market: { signalIdle: 600 } }
+    const wants = (state, signal = {}, rules = parameters) => wantsRaise(state, { multiplier: 1_000_000n, provers: 2, ...signal }, rules)
+    const held = (_tag) => ({ _tag: "Held", hold: { _tag } })
+    const waits = { _tag: "BlocksOnTime" }
+    for (const state of [waits, { _tag: "FlagSent" }, { _tag: "FlaggedAlready" }, held("AnotherFirst")]) assert.isTrue(wants(state))
+    const others = ["PaysEnough", "LowForMoments", "RaisedEnough", "NotRegistered", "TooFewUpdates", "NoReputation"].map((_tag) => ({ _tag }))
+    for (const state of [undefined, ...others, held("BudgetSpent"), { _tag: "Failed", error: "CallRefused" }]) assert.isFalse(wants(state))
+    assert.deepStrictEqual([6_400_000n, 6_400_001n].map((multiplier) => wants(waits, { multiplier })), [true, false])
+    assert.isFalse(wants(waits, { provers: 1 }), "one prover is no quorum")
+    assert.isFalse(wants({ _tag: "FlagSent" }, {}, defaultParameters))
   })
 })

@@ -235,3 +235,46 @@ describe("ST-5: the head start where the proof for L1 is slow", () => {
     assert.strictEqual(waits(impatient, { now: 400_000, turn: turnOf(last) }), 0)
   })
 })
+
+describe("FM-7: a node that wants a higher price", () => {
+  const parameters = { ...defaults, market: { signalIdle: 600 } }
+  /** Looks at an L1 time, in hours. The open checkpoints were registered at `since`. */
+  const look = (memory, hours, { change = {}, since = 0, wants = 1_000_000n, own = {} } = {}) => {
+    const open = [2, 4].map((each) => ({ checkpoint: checkpoint(each), registeredAt: BigInt(since * hour) }))
+    const seen = rollup({ timestamp: BigInt(hours * hour), open, ...change })
+    const facts = { now: 1_000 * hours * hour, rollup: seen, heaviest: proven(4), wantsRaiseOf: wants ?? undefined }
+    const { memory: next, step } = decideSettling(memory, facts, { ...policy, parameters, ...own })
+    return { next, does: step.because?._tag ?? step._tag }
+  }
+  const holding = look(fresh, 0).next
+
+  it("holds its update beyond its patience, until it is content", () => {
+    assert.strictEqual(look(holding, 1.75).does, "AwaitsRaise")
+    assert.strictEqual(look(holding, 1.75, { wants: null }).does, "Submit")
+  })
+
+  it("does not hold in its own turn, before a revert, behind an old backlog, or if flags would count too late", () => {
+    assert.strictEqual(look(holding, 1, { change: { turn: turnOf(me) } }).does, "Submit")
+    assert.strictEqual(look(holding, 1, { change: { revertDueAt: 9_000n } }).does, "Submit")
+    const behind = look(fresh, 3)
+    assert.deepStrictEqual([behind.does, look(behind.next, 3.5, { since: 3 }).does], ["Submit", "AwaitsRaise"])
+    assert.strictEqual(look(fresh, 0, { own: { parameters: { ...defaults, market: { signalIdle: 2 * hour } } } }).does, "Submit")
+  })
+
+  it("gives up after two hours, although a rival's updates reset the idle clock", () => {
+    assert.strictEqual(look(holding, 2, { change: { updatedAt: 7_000n } }).does, "Submit")
+  })
+
+  it("then settles for twelve hours, or for two if the hold brought a raise", () => {
+    const later = (wants, hours) => look(look(holding, 2, { wants }).next, hours, { since: hours, wants }).does
+    assert.deepStrictEqual([13.75, 14].map((hours) => later(1_000_000n, hours)), ["Submit", "AwaitsRaise"])
+    assert.deepStrictEqual([3.75, 4].map((hours) => later(1_250_000n, hours)), ["Submit", "AwaitsRaise"])
+  })
+
+  it("lets others go first again after the hold", () => {
+    const provers = new Set([me, other])
+    const given = { change: { provers }, own: { me: startsBehind(me, ref(0).hash, provers) > 0 ? me : other, patience: 9e9, headStart: 9_000 } }
+    const held = look(look(fresh, 0, { ...given, wants: null }).next, 0.5, given).next
+    assert.strictEqual(look(held, 1, { ...given, wants: null }).does, "OthersGoFirst")
+  })
+})

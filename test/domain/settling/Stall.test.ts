@@ -17,7 +17,8 @@ const usual = {
   queued: 0,
   longestJobs: new Map([["block", 1_000], ["merge", 1_000], ["submission", 1_000]]),
   patience: 2 * minute,
-  raceLength: 300 * minute
+  raceLength: 300 * minute,
+  raiseTime: 40 * minute
 }
 
 const job = (kind, block, fraction = 0) => ({ kind, block, host: "h1", stage: "proving", fraction })
@@ -57,6 +58,7 @@ describe("ND-5: a stall names what the node waits for", () => {
     ["a receipt", { activity: { _tag: "Sending", transaction: { _tag: "Waiting", subject: "the update", undone: false, held: null } } }, 16, /receipt/],
     ["the price of gas", { activity: tooDear }, 28, /^the update waits: gas at/],
     ["the holder of a turn", { activity: { _tag: "AnotherProversTurn", holder: peer } }, 16, /only 0xb+ may submit/],
+    ["a raise", { activity: { _tag: "AwaitsRaise", first: 5, last: 8, multiplier: 1n } }, 41, /price is too low.*no raise comes/],
     ["its own turn", { activity: { _tag: "RacingDisabled" } }, 316, /racing is disabled/]
   ]
   for (const [name, facts, due, reason] of cases) {

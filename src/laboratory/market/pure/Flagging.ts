@@ -1,10 +1,23 @@
 /**
- * The flags of a group of provers in the pure engine (FM-3).
+ * The flags of a group of provers in the pure engine (FM-3, FM-7).
  */
 import { Result } from "effect"
+import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
+import { idleClock } from "../../../domain/contracts/Turns.ts"
+import { accountOf } from "../../../domain/contracts/Vault.ts"
 import { flagGas } from "../../../domain/fees/CallGas.ts"
-import { epochOf, hasFlaggedIn } from "../../../domain/fees/FeeSignal.ts"
-import { type LowMargin, nextLowMargin, wantsFlag } from "../../../domain/fees/FlagPolicy.ts"
+import { epochOf, hasFlaggedIn, multiplierIn } from "../../../domain/fees/FeeSignal.ts"
+import {
+  type Flagging as FlagState,
+  type FlagPolicy,
+  type LateFlagFacts,
+  lateFlagIn,
+  type LowMargin,
+  nextLowMargin,
+  type SignalStanding,
+  wantsFlag,
+  wantsRaise
+} from "../../../domain/fees/FlagPolicy.ts"
 import type { Weight } from "../../../domain/outbox/NextStep.ts"
 import type { Books } from "../Books.ts"
 import type { Chain } from "./Chain.ts"
@@ -12,12 +25,17 @@ import type { Block } from "./Ledger.ts"
 import type { Prover } from "./Prover.ts"
 
 const transaction: Weight = { kind: "flag", gas: flagGas, worth: null }
+const subject = "the flag"
+
+/** The signal's multiplier in this L1 block, in millionths. */
+export const multiplierNow = ({ at, state: { parameters, signal } }: Chain): bigint => multiplierIn(parameters, signal, epochOf(parameters, at))
 
 export class Flagging {
   readonly #provers: ReadonlyArray<Prover>
   readonly #chain: Chain
   readonly #books: Books
   #low: LowMargin | undefined
+  #newest: Block | undefined
 
   constructor(provers: ReadonlyArray<Prover>, chain: Chain, books: Books) {
     this.#provers = provers
@@ -25,25 +43,54 @@ export class Flagging {
     this.#books = books
   }
 
-  /** Shows the provers new blocks, and includes their flags in this L1 block. */
+  /** Shows the provers new blocks, includes their flags in this L1 block, and tells their settlers whether to wait. */
   run(blocks: ReadonlyArray<Block>): void {
-    const { at, second, state: { parameters, signal } } = this.#chain
-    const policy = this.#provers[0]!.group.flagPolicy(second)
+    const policy = this.#provers[0]!.group.flagPolicy(this.#chain.second)
     if (policy === undefined) return
     for (const block of blocks) this.#low = nextLowMargin(this.#low, block, policy)
-    if (Result.isFailure(wantsFlag(this.#low, policy))) return
-    const epoch = epochOf(parameters, at)
+    this.#newest = blocks.at(-1) ?? this.#newest
+    if (this.#newest !== undefined && Result.isSuccess(wantsFlag(this.#low, policy))) return this.#flagAll(this.#newest, policy)
+    for (const prover of this.#provers) prover.wantsRaise = false
+  }
+
+  #flagAll(header: Block, policy: FlagPolicy): void {
+    const { at, state } = this.#chain
+    const { since } = idleClock(state)
+    const { signalIdle } = rulesOf(state.parameters)
+    const facts: LateFlagFacts = { signalIdle, now: at, idleSince: since === 0n ? undefined : since, header }
+    const signal = { multiplier: multiplierNow(this.#chain), provers: state.provers.order.length }
     for (const prover of this.#provers) {
-      if (!hasFlaggedIn(signal, prover.address, epoch) && prover.canSend) this.#flag(prover)
+      const epoch = lateFlagIn(this.#standingOf(prover, signal.multiplier), facts, policy)
+      const flagging = Result.isFailure(epoch) ? epoch.failure : this.#flag(prover, epoch.success)
+      prover.wantsRaise = !prover.group.player.keepsSettling && wantsRaise(flagging, signal, state.parameters)
     }
   }
 
-  #flag(prover: Prover): void {
+  /** The reputation is without its decay, which is slow to compute. The contracts check it again. */
+  #standingOf({ address }: Prover, multiplier: bigint): SignalStanding {
+    const { at, state: { parameters, signal, vault } } = this.#chain
+    const epoch = epochOf(parameters, at)
+    const { amount, updates } = accountOf(vault, address).reputation
+    return {
+      epoch,
+      multiplier,
+      flagged: hasFlaggedIn(signal, address, epoch),
+      registered: true,
+      reputation: amount,
+      updates: BigInt(updates),
+      minUpdates: BigInt(parameters.minUpdates)
+    }
+  }
+
+  #flag(prover: Prover, epoch: bigint): FlagState {
+    if (!prover.canSend) return { _tag: "Held", subject, hold: { _tag: "AnotherFirst", subject: "a transaction" } }
     const event = { _tag: "Flag", sender: prover.address, at: this.#chain.at } as const
-    const bid = this.#chain.takes(event) ? prover.offer(transaction) : undefined
-    if (bid === undefined) return
+    if (!this.#chain.takes(event)) return { _tag: "NoReputation" }
+    const bid = prover.weigh(transaction, false)
+    if (Result.isFailure(bid)) return { _tag: "Held", subject, hold: bid.failure }
     this.#chain.call(event)
-    prover.send(transaction, bid)
+    prover.send(transaction, bid.success)
     this.#books.counts.flags++
+    return { _tag: "FlagSent", epoch, again: false }
   }
 }

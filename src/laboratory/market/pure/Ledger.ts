@@ -20,6 +20,7 @@ export interface Block {
   readonly second: number
   readonly timestamp: bigint
   readonly proverPrice: ProverPrice
+  readonly signalMultiplier: bigint
   readonly proverGas: ProverGas
   readonly proverFees: Wei
   /** Of all blocks up to this one. */
@@ -100,6 +101,7 @@ export class Ledger {
       second,
       timestamp,
       proverPrice,
+      signalMultiplier: this.#multiplier,
       proverGas,
       proverFees,
       totals: this.#totals

@@ -20,6 +20,8 @@ export class Prover {
   readonly group: Group
   /** When each worker has finished its work. */
   readonly workers: Array<number>
+  /** Whether its node holds updates back for a higher price (FM-7). */
+  wantsRaise = false
   readonly #chain: Chain
   readonly #books: Books
   readonly #policy: OutboxPolicy

@@ -16,6 +16,7 @@ import type { Books } from "../Books.ts"
 import { type Draws, drawsOf } from "../Draws.ts"
 import type { Market } from "../Market.ts"
 import { type Chain, slot, systemId } from "./Chain.ts"
+import { multiplierNow } from "./Flagging.ts"
 import type { BlockProof, Network } from "./Network.ts"
 import type { Prover } from "./Prover.ts"
 
@@ -133,7 +134,8 @@ export class Race {
     const { second } = this.#chain
     if (second < settler.restsUntil || provers[0]!.group.isAway(second)) return []
     const proven = network.provenFromTip(policy.maxBlocks)
-    const facts = { now: 1_000 * second, rollup, heaviest: proven.map(({ piece }) => piece) }
+    const wantsRaiseOf = provers.every(({ wantsRaise }) => wantsRaise) ? multiplierNow(this.#chain) : undefined
+    const facts = { now: 1_000 * second, rollup, heaviest: proven.map(({ piece }) => piece), wantsRaiseOf }
     const decide = (deciding: ReadonlyArray<Prover>): ReadonlyArray<Proposal> => {
       if (deciding[0] === undefined) return []
       const { atAnyPrice, memory, step } = decideSettling(settler.memory, facts, {

@@ -132,6 +132,14 @@ export const EarningsPanel = () => {
         </dd>
         <dt>Gas balance</dt>
         <dd>{now.balance === null ? "not known yet" : <Ether wei={now.balance} />}</dd>
+        {now.settlementFund !== undefined && (
+          <>
+            <dt>Settlement fund</dt>
+            <dd>
+              <Ether wei={now.settlementFund} />
+            </dd>
+          </>
+        )}
         <dt>Audit</dt>
         <dd>{now.audit.agrees ? `correct as of L1 block ${now.audit.l1Block}` : `failed: ${now.audit.reason ?? ""}`}</dd>
       </dl>
