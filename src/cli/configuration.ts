@@ -82,9 +82,9 @@ const given = (flags: Configuration) => [Option.getOrUndefined(fileOf(flags)), R
 const suspiciouslyLow = 1_000_000n
 
 const warnOfLowLimits = ({ settling }: NodeConfig): Effect.Effect<void> =>
-  Effect.forEach([["maxFeePerGas", "gwei"], ["dailyBudget", "ETH"]] as const, ([name, unit]) => {
+  Effect.forEach([["maxFeePerGas", "gwei"], ["dailyBudget", "ETH"], ["grossDailyBudget", "ETH"], ["maxLoss", "ETH"]] as const, ([name, unit]) => {
     const wei = settling[name]
-    if (wei === 0n || wei >= suspiciouslyLow) return Effect.void
+    if (wei === undefined || wei === 0n || wei >= suspiciouslyLow) return Effect.void
     return Effect.logWarning(`settling.${name} is only ${wei} wei, so the node may send nothing: if you mean ${unit}, write "${wei} ${unit}"`)
   }, { discard: true })
 

@@ -1,12 +1,11 @@
 /**
  * `lignum init`: writes the configuration of a prover's node from a rollup's `join.json`, and makes its L1 key.
  */
-import { Console, Effect, FileSystem, Option, Redacted, Schema } from "effect"
+import { Console, Effect, FileSystem, Option, Redacted, Result, Schema } from "effect"
 import { Command, Flag, Prompt, TerminalCapabilities } from "effect/cli"
 import { basename, dirname, relative, resolve } from "node:path"
-import { parseEther } from "viem"
 import { generatePrivateKey, privateKeyToAddress } from "viem/accounts"
-import { AmountWithUnit, ether, exactEther } from "../domain/Ether.ts"
+import { AmountWithUnit, exactEther, parseAmount } from "../domain/Ether.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { type KeyFile, readAccountKey } from "../chains/l1/account/AccountKey.ts"
 import { encryptKey, isKeystore } from "../chains/l1/account/Keystore.ts"
@@ -18,9 +17,11 @@ import { ConfigurationUnusable, writeJson } from "../platform/config/Configurati
 import { isDevelopmentChain } from "../proofs/keys/DevelopmentKeys.ts"
 import { readNewPassword } from "../platform/config/Password.ts"
 import { PrivateFileUnusable, readPrivateFile, writePrivateFile } from "../platform/config/PrivateFile.ts"
+import { MarketSection } from "../rollup/MarketTerms.ts"
 import { usualFile } from "./configuration.ts"
 import { askNewPassword } from "./passwords.ts"
 import { faultOfKeys } from "./provingKeys.ts"
+import { explainBudgets, explainLimits, explainOneProvider, highestBaseFeeOf, settlingSection } from "./spendingLimits.ts"
 
 /** The node needs an L1 provider, and `join.json` cannot choose one. */
 class ProviderMissing extends Schema.TaggedError<ProviderMissing>()("ProviderMissing", { chainId: Schema.Int }) {
@@ -39,6 +40,16 @@ const askForProvider = Effect.fnUntraced(function*({ chainId, l1 }: JoinFile) {
     validate: (text) => Schema.is(ProviderList)(text) ? Effect.succeed(text) : Effect.fail("an address like https://l1.example")
   })
   return yield* Effect.mapError(Prompt.run(prompt), () => missing)
+})
+
+/** The operator's cost for each prover gas. None without a terminal, or if the operator does not know it yet. */
+const askForCost = Effect.fnUntraced(function*() {
+  if (!(yield* TerminalCapabilities.TerminalCapabilities).canPrompt) return Option.none<bigint>()
+  const prompt = Prompt.String({
+    message: "Your cost for each prover gas, like \"2 gwei\" (empty: measure it later)",
+    validate: (text) => text.trim() === "" ? Effect.succeed(text) : Effect.as(Effect.fromResult(parseAmount(text)), text)
+  })
+  return Option.flatMap(yield* Effect.option(Prompt.run(prompt)), (text) => Result.getSuccess(parseAmount(text)))
 })
 
 /**
@@ -94,17 +105,28 @@ export const init = Command.make(
       Flag.withSchema(AmountWithUnit),
       Flag.withDescription("Your cost for each prover gas, like \"2 gwei\", for flags on L1"),
       Flag.optional
+    ),
+    highestBaseFee: Flag.String("highest-base-fee").pipe(
+      Flag.withSchema(MarketSection.fields.highestBaseFee),
+      Flag.withDescription("Set limits for base fees up to this one (default: the rollup's)"),
+      Flag.optional
     )
   },
-  Effect.fn(function*({ config, join, keyFile, l1, passwordFile, provingCost }) {
+  Effect.fn(function*({ config, join, keyFile, l1, passwordFile, ...given }) {
     const fs = yield* FileSystem.FileSystem
     if (yield* fs.exists(config))
       return yield* new ConfigurationUnusable({ path: config, reason: "it exists already: delete it, or write another file with --config" })
     const rollup = yield* readJoinFile(join)
     const urls = urlsOf((Option.isSome(l1) ? l1.value : yield* askForProvider(rollup)) ?? [])
     const url = urls.length > 1 ? urls : urls[0]
+    const isTest = isDevelopmentChain(rollup.chainId)
+    // An operator that has named the provider by a flag gets no further question.
+    const asksCost = Option.isNone(given.provingCost) && Option.isNone(l1) && !isTest
+    const provingCost = asksCost ? yield* askForCost() : given.provingCost
+    const highestBaseFee = highestBaseFeeOf(rollup, Option.getOrUndefined(given.highestBaseFee))
+    const settling = settlingSection(rollup, highestBaseFee)
     const files: KeyFile = { keyFile, passwordFile: Option.getOrUndefined(passwordFile) }
-    const address = yield* provideKey(files, isDevelopmentChain(rollup.chainId))
+    const address = yield* provideKey(files, isTest)
     const from = (path: string) => relative(dirname(resolve(config)), resolve(path))
     // Only its owner may read it, because the provider's address may contain a key.
     yield* writeJson(config, {
@@ -117,20 +139,23 @@ export const init = Command.make(
         ...(Option.isNone(passwordFile) ? {} : { passwordFile: from(passwordFile.value) })
       },
       ...(Option.isNone(provingCost) ? {} : { flagging: { provingCost: String(provingCost.value) } }),
-      // Test ether costs nothing, and devnets are settled every few seconds.
-      ...(isDevelopmentChain(rollup.chainId) ? { settling: { dailyBudget: String(parseEther("100")) } } : {})
+      ...(settling === undefined ? {} : { settling })
     }, 0o600)
     const node = yield* readNodeConfig(config)
     const keysFault = yield* faultOfKeys(node, rollup)
     const isEncrypted = isKeystore(Redacted.value(yield* readPrivateFile(keyFile)))
+    const limits = highestBaseFee === undefined ? [] : explainLimits(node, highestBaseFee)
+    const oneProvider = isTest ? undefined : explainOneProvider(node)
     yield* Console.log(
       `${config} is ready. The prover's account is ${address}.\n` +
         `Back up ${keyFile}${isEncrypted ? " and its password" : ""} first: no one can restore the account, its bond or its rewards without it.\n` +
-        (isEncrypted || isDevelopmentChain(rollup.chainId) ? "" : `${plainKeyWarning}\n`) +
+        (isEncrypted || isTest ? "" : `${plainKeyWarning}\n`) +
         `1. Send it ${exactEther(rollup.rollup.parameters.bond)} for the bond, and ether for gas: ` +
-        `the node spends at most ${ether(node.settling.dailyBudget)} a day.\n` +
+        `${explainBudgets(node)}.\n` +
         `2. Run ${shellCommand("lignum", "register", "--config", config)}.\n` +
         `3. Run ${shellCommand("lignum", "node", "--config", config)}.` +
+        limits.map((line) => `\n${line}`).join("") +
+        (oneProvider === undefined ? "" : `\n${oneProvider}`) +
         (Option.isSome(provingCost) ? "" : `\n${costAdvice(config)}`) +
         (keysFault === undefined ? "" : `\n\n${keysFault}\nFix this before you register, because that locks the bond.`)
     )

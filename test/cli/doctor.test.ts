@@ -85,6 +85,7 @@ describe("lignum doctor", () => {
         const examine = Effect.map(lignum(`doctor --config ${config} --json`), ({ code, stderr, stdout }) => {
           assert.notStrictEqual(stdout, "", stderr)
           if (code === 0) assert.match(stdout, /"the highest gas price".*with this node's settings, .*base fee/)
+          if (code === 0) assert.match(stdout, /"the cost of proving".*it is not set.*lignum price --config \S+ --cost-per-hour/)
           return { code, stderr, faults: (JSON.parse(stdout) as Report).checks.filter(({ result }) => result !== "ok") }
         })
 

@@ -7,6 +7,8 @@ import type { VaultBalances } from "../../domain/contracts/Audit.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import type { SignalStanding } from "../../domain/fees/FlagPolicy.ts"
 import type { GasSamples } from "../../domain/fees/MeasuredGas.ts"
+import type { BlockRange } from "../../domain/outbox/Confirmation.ts"
+import type { Earning } from "../../domain/outbox/NetBudget.ts"
 import type { Fees, GasMarket } from "../../domain/outbox/GasPolicy.ts"
 import type { Address, BlockHash, Bytes32, CheckpointId, HexBytes, TransactionHash } from "../../domain/Hash.ts"
 import type { ProofSystemId, Statement } from "../../domain/Proof.ts"
@@ -151,6 +153,14 @@ export interface Reputation {
   readonly updates: bigint
 }
 
+/** One provider's own word on the account's earnings. */
+export interface Witness {
+  /** The number of L1's finalized block. */
+  readonly finalized: Effect.Effect<number, L1Unavailable>
+  /** The account's credits in some blocks, and the time of the first block. */
+  readonly earned: (range: BlockRange) => Effect.Effect<Earning, L1Unavailable>
+}
+
 export class L1 extends Context.Service<L1, {
   /** The prover's account: it is registered, named in proofs and updates, and paid. */
   readonly account: Address
@@ -218,6 +228,8 @@ export class L1 extends Context.Service<L1, {
   /** Sends a signed transaction. Succeeds if L1 already has it. */
   readonly send: (transaction: SignedTransaction) => Effect.Effect<void, TransactionRefused | L1Unavailable>
   readonly receipt: (hash: TransactionHash) => Effect.Effect<Option.Option<Receipt>, L1Unavailable>
+  /** One for each different provider. Without two, no earnings offset the budget (ND-3). */
+  readonly witnesses?: ReadonlyArray<Witness> | undefined
   /** An account's credit in the vault. */
   readonly creditOf: (account: Address) => Effect.Effect<Wei, L1Unavailable>
   /** The vault's balances and this account's credit, as of one L1 block. Providers have this state for recent blocks only. */

@@ -15,6 +15,7 @@ import { makeSending } from "./viem/Sending.ts"
 import { makeSnapshot } from "./viem/Snapshot.ts"
 import { makeStateUpdate } from "./viem/StateUpdate.ts"
 import { makeVault } from "./viem/Vault.ts"
+import { makeWitnesses } from "./Witnesses.ts"
 
 /** The contracts' addresses and this node's account. */
 export interface ViemL1Options extends Contracts {
@@ -53,6 +54,7 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
       ...makeSending({ ...clients, signer, chainId, office, vault, feeSignal }),
       ...makeStateUpdate(clients.client, office),
       ...money,
+      witnesses: yield* makeWitnesses(options.url, { chainId, vault, account }),
       ...makeSnapshot({ ...options, ...clients, balances: money.balances })
     })
   })

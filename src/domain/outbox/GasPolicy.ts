@@ -32,6 +32,9 @@ export interface GasPolicy {
 /** What an update may lose if its operator has chosen no limit. */
 export const usualMaxLoss = 10n ** 16n
 
+/** The most that an update may lose; undefined if the operator allows any loss. */
+export const lossLimitOf = ({ maxLoss, profitableOnly }: GasPolicy): bigint | undefined => maxLoss ?? (profitableOnly ? usualMaxLoss : undefined)
+
 /** The stop-loss of an operator that has chosen none. */
 export const usualMaxFeePerGas = 100n * 10n ** 9n
 
@@ -89,9 +92,9 @@ export const explainPrice = ({ bound, price }: TooDear): string => `${gwei(price
  * @param overdue whether it has waited so long that it need not pay any more
  */
 export const priceLimit = (policy: GasPolicy, earned: bigint, gas: bigint, overdue: boolean): PriceBound => {
-  const { maxFeePerGas, profitableOnly, maxLoss = profitableOnly ? usualMaxLoss : undefined } = policy
+  const { maxFeePerGas, profitableOnly } = policy
   const mustPay = profitableOnly && !overdue
-  const loss = mustPay ? 0n : maxLoss
+  const loss = mustPay ? 0n : lossLimitOf(policy)
   if (loss === undefined) return stopLoss(maxFeePerGas)
   const price = (earned + loss) / gas
   if (price >= maxFeePerGas) return stopLoss(maxFeePerGas)

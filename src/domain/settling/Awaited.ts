@@ -3,6 +3,7 @@
  * and one step comes out, with the time that the step takes at most on a healthy rollup.
  */
 import type { Hold, OutboxActivity } from "../outbox/Activity.ts"
+import { isLossLimit } from "../outbox/GasPolicy.ts"
 import type { PlannerView } from "../planning/PlannerView.ts"
 import { explain } from "../planning/Strategy.ts"
 import { type Activity, explainActivity } from "./Activity.ts"
@@ -73,6 +74,7 @@ const cures = {
   raise: "Too few provers flag. The node settles again before turns begin. If `flagging.provingCost` is too high, lower it.",
   ledger: "Check that `ledger` in the configuration names a ledger that is in sync.",
   transaction: "Look up the node's account on L1, and check the L1 providers and the limits in `settling`.",
+  loss: "Wait until gas is cheaper. To settle at this loss, raise `settling.maxLoss`.",
   others: "Check with a block explorer that other provers settle. The node settles as soon as the rules and its settings allow it."
 }
 
@@ -138,7 +140,7 @@ const forAssembly = (facts: WaitFacts, last: number): Awaited => {
 /** A transaction that is not worth its gas waits until the node's patience ends. */
 const forHold = ({ activity, patience }: WaitFacts, hold: Hold | null): Awaited =>
   hold?._tag === "GasTooDear"
-    ? awaited("gas price", patience + limits.gasPrice, explainActivity(activity), cures.transaction)
+    ? awaited("gas price", patience + limits.gasPrice, explainActivity(activity), isLossLimit(hold.bound) ? cures.loss : cures.transaction)
     : awaited("transaction", limits.transaction, explainActivity(activity), cures.transaction)
 
 const forTransaction = (facts: WaitFacts, transaction: OutboxActivity): Awaited => {

@@ -12,6 +12,7 @@ import { type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
 import { apiFile, RpcFile, rpcFile } from "../node/NodeFiles.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { answerWithin, type Check } from "./Check.ts"
+import { costCheck } from "./CostCheck.ts"
 import { databaseCheck } from "./DatabaseCheck.ts"
 import { attemptCheck, diskCheck, fileChecks } from "./FileChecks.ts"
 import { historyCheck } from "./HistoryCheck.ts"
@@ -98,6 +99,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     historyCheck({ deployment: contracts, url: [l1.url].flat().join(",") }),
     reachCheck(config),
     livenessCheck(config, contracts),
+    costCheck(config),
     ...(Result.isSuccess(sender) ? [gasCheck(config, contracts, sender.success)] : []),
     ...(account === undefined ? [] : proverChecks(l1, contracts, account))
   ]

@@ -12,13 +12,14 @@
 import { Context, Duration, Effect, Layer } from "effect"
 import { type CallRefused, L1, type L1Unavailable } from "../../chains/l1/L1.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
-import type { OutboxBusy } from "../../domain/outbox/Activity.ts"
-import type { OutboxPolicy } from "../../domain/outbox/NextStep.ts"
+import type { Hold, OutboxBusy } from "../../domain/outbox/Activity.ts"
+import type { OutboxPolicy, Weight } from "../../domain/outbox/NextStep.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { Store } from "../store/Store.ts"
 import { makeHoldAlarms } from "./HoldAlarms.ts"
 import { advance } from "./outbox/Advance.ts"
-import { type Intent, type NamedWeight, offer, weigh } from "./outbox/Offer.ts"
+import { ConfirmedEarnings } from "./outbox/Earnings.ts"
+import { holdOf, type Intent, type NamedWeight, offer, weigh } from "./outbox/Offer.ts"
 import type { Sender } from "./outbox/Sender.ts"
 import type { OutboxNews } from "./outbox/Steps.ts"
 
@@ -38,6 +39,8 @@ export class Outbox extends Context.Service<Outbox, {
    * @param overdue whether an update may cost more than it earns
    */
   readonly weigh: (weight: NamedWeight, overdue?: boolean) => Effect.Effect<void, OutboxBusy | L1Unavailable>
+  /** Why {@link weigh} would fail. Raises no alarm, so that the caller can look for a transaction that passes. */
+  readonly holdOf: (weight: Weight, overdue: boolean) => Effect.Effect<Hold | undefined, L1Unavailable>
   /**
    * Signs and stores a transaction. Fails if another one is pending, if L1 would refuse it, if its gas costs more than it is worth, or if
    * the operator's budget is exhausted. The next call of `advance` sends it.
@@ -62,10 +65,12 @@ export class Outbox extends Context.Service<Outbox, {
         store: yield* Store,
         alarms: yield* Alarms,
         holds: yield* makeHoldAlarms,
+        earnings: new ConfirmedEarnings(yield* L1, options, yield* Effect.scope),
         memory: { verified: new Set(), refusals: new Map() }
       }
       return Outbox.of({
         weigh: (weight, overdue = false) => weigh(sender, weight, overdue),
+        holdOf: (weight, overdue) => holdOf(sender, weight, overdue),
         offer: (intent, overdue = false) => offer(sender, intent, overdue),
         advance: (news, overdue) => advance(sender, news, overdue)
       })

@@ -1,11 +1,11 @@
 /**
  * Builds a state update from a plan and offers it to the outbox (ST-1, ST-2), unless the outbox would refuse it. An update that is too large
- * for L1 is halved before anything is signed.
+ * for L1, or for the operator's limits, is made smaller before anything is signed.
  */
 import { Clock, Effect, Stream } from "effect"
 import { BlockNumber, Wei } from "../../domain/Amount.ts"
 import { available } from "../../domain/contracts/Audit.ts"
-import type { BlockHash } from "../../domain/Hash.ts"
+import { callGasOf } from "../../domain/fees/CallGas.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import type { Activity } from "../../domain/settling/Activity.ts"
 import type { Assembly, OpenCheckpoint, SettlingStep } from "../../domain/settling/Settling.ts"
@@ -22,6 +22,7 @@ import { Outbox } from "./Outbox.ts"
 import { ProverPool } from "./ProverPool.ts"
 import { assignmentOf } from "../../chains/l1/RollupState.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
+import { type Choice, type Occasion, UpdateChoice } from "./UpdateChoice.ts"
 
 const zero = Wei.make(0n)
 
@@ -37,7 +38,7 @@ const mayLackGas = (refusal: CallRefused): boolean => refusal.error === outOfGas
  * @param onAssembly hears when the work on an update has ended
  */
 export const makeUpdateSubmission = Effect.fnUntraced(function*(
-  options: { readonly parameters: ProtocolParameters },
+  options: { readonly parameters: ProtocolParameters; readonly blocksPerUpdate: number },
   say: (activity: Activity) => Effect.Effect<void>,
   onAssembly: (assembly: Assembly) => void
 ) {
@@ -94,8 +95,16 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
     }
   )
 
-  /** Gas and earnings of the last update that had to wait, kept so that it is not built again at every check. */
-  let weighed: { readonly end: BlockHash; readonly paid: boolean; readonly gas: bigint; readonly bytes: number; readonly worth: bigint } | undefined
+  const { blocksPerUpdate } = options
+  const choice = new UpdateChoice(outbox, { blocksPerUpdate, maxHeaders: proofs.maxHeaders }, callGasOf(proofs.id))
+
+  const occasionOf = ({ open, terms }: Submit, atAnyPrice: boolean): Effect.Effect<Occasion> =>
+    Effect.map(rollup.present, ({ block }) => ({
+      paid: terms.paid,
+      atAnyPrice,
+      block: block.hash,
+      worthOf: (update) => Effect.map(creditsNow(update, open, terms), (credits) => earningsOf(credits, l1.account))
+    }))
 
   let sizeLimit: SizeLimit | undefined
   /** Lets the next attempt take half of a plan. Returns false if there is no smaller update. */
@@ -126,11 +135,13 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
     return gas > gasCap && (yield* shrink(plan, `it needs ${gas} gas, and L1 allows ${gasCap}`)) ? undefined : gas
   })
 
-  const submit = Effect.fnUntraced(function*({ open, plan, terms }: Submit, atAnyPrice: boolean) {
+  const submit = Effect.fnUntraced(function*({ open, plan: largest, terms }: Submit, { mustPay, plan }: Choice, occasion: Occasion) {
+    const { atAnyPrice } = occasion
     const subject = `the update to block ${plan.end.number}`
 
     // 1. Check the last update's cost again, before building it.
-    if (weighed?.end === plan.end.hash && weighed.paid === terms.paid) yield* outbox.weigh({ kind: "update", subject, ...weighed }, atAnyPrice)
+    const known = yield* choice.recall(plan, occasion)
+    if (known !== undefined) yield* outbox.weigh({ ...known.weight, subject, mustPay }, atAnyPrice)
 
     // 2. Build the update.
     yield* say({
@@ -154,8 +165,11 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
     const earned = earningsOf(credits, l1.account)
     const gas = yield* measure(plan, call, bytes, subject)
     if (gas === undefined) return
-    weighed = { end: plan.end.hash, paid: terms.paid, gas, bytes, worth: earned }
-    yield* outbox.weigh({ kind: "update", subject, ...weighed }, atAnyPrice)
+    const weight = { kind: "update", gas, bytes, worth: earned } as const
+    choice.remember({ plan, weight, update, paid: terms.paid, valuedAt: occasion.block })
+    // If its real cost makes another update the better one, the next attempt builds that.
+    if ((yield* choice.choose(largest, occasion)).plan.end.hash !== plan.end.hash) return
+    yield* outbox.weigh({ ...weight, subject, mustPay }, atAnyPrice)
 
     // 4. Offer it to the outbox.
     yield* outbox.offer({
@@ -165,6 +179,7 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
       subject,
       block: to.number,
       worth: earned,
+      mustPay,
       expiresAt: null,
       // The leaf credits of other provers are part of the same update.
       expected: [
@@ -184,11 +199,13 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
 
   return Effect.fnUntraced(function*(step: Submit, atAnyPrice: boolean) {
     const plan = cutPlan(step.plan, blocksAllowed(sizeLimit, yield* Clock.currentTimeMillis), proofs.maxHeaders)
+    const occasion = yield* occasionOf(step, atAnyPrice)
+    const chosen = yield* choice.choose(plan, occasion)
     yield* Effect.tapErrorTag(
-      submit({ ...step, plan }, atAnyPrice),
+      submit({ ...step, plan }, chosen, occasion),
       "OutboxBusy",
       // L1 has refused an update of this size. Its limits may be lower than the usual ones.
-      ({ hold }) => hold._tag === "TransactionRefused" ? shrink(plan, explainHold(hold)) : Effect.void
+      ({ hold }) => hold._tag === "TransactionRefused" ? shrink(chosen.plan, explainHold(hold)) : Effect.void
     )
   })
 })

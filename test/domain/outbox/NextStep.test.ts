@@ -95,6 +95,18 @@ const life: ReadonlyArray<readonly [story: string, flight: Partial<FlightFacts>,
     pendingNonce: 8,
     spendings: [new Spending({ nonce: 6, kind: "update", outcome: "done", cost: 95n * 10n ** 15n, at: account.now - 1 })]
   }, "wait: BudgetSpent"],
+  [
+    "it would lose too much at the new base fee, by its earnings at the old one",
+    { ...late, outgoing: outgoing({ worth: 10n ** 15n }) },
+    { pendingNonce: 8, market: { baseFee: 40n * gwei, priorityFee: gwei } },
+    "undo at 50"
+  ],
+  [
+    "a replacement would lose too much, and its own fees still cover the base fee",
+    { ...late, outgoing: outgoing({ worth: 10n ** 15n }), call: Result.succeed(500_000n) },
+    { pendingNonce: 8 },
+    "wait: GasTooDear"
+  ],
   ["L1 lost it", { since: account.now - 1_000 }, {}, "send"],
   ["L1 loses it again and again", { since: account.now - 60_000 }, {}, "again at 23"],
   ["a dearer one was stored and not sent", { outgoing: outgoing({ variants: [variant(1), variant(2)] }), ...waits }, { pendingNonce: 8 }, "send"],

@@ -3,9 +3,7 @@
  */
 import { day } from "../../../domain/outbox/Budget.ts"
 import type { Earning, Earnings } from "../../../domain/outbox/NetBudget.ts"
-
-/** Milliseconds until a block of Ethereum is final, on average. */
-const finalAfter = 15 * 60_000
+import { finalAfter } from "../../ModelWitness.ts"
 
 export class Credits {
   readonly #young: Array<{ amount: bigint; readonly at: number }> = []
@@ -25,7 +23,8 @@ export class Credits {
   }
 
   #age(now: number): void {
-    while (this.#young[0] !== undefined && now - this.#young[0].at >= finalAfter) this.#final.push(this.#young.shift()!)
+    while (this.#young[0] !== undefined && now - this.#young[0].at >= 1_000 * finalAfter)
+      this.#final.push(this.#young.shift()!)
     while (this.#final[0] !== undefined && now - this.#final[0].at >= day) this.#final.shift()
   }
 }

@@ -2,6 +2,7 @@
  * Drills in which L1, the account or the signer keeps a node from sending as usual (ND-3).
  */
 import { Clock, Effect, Ref } from "effect"
+import { grossBudgetOf } from "../../../domain/outbox/NetBudget.ts"
 import { type Call, CallRefused, outOfGas, SignatureMissing, TransactionRefused } from "../../../chains/l1/L1.ts"
 import { Wei } from "../../../domain/Amount.ts"
 import { gasCap } from "../../../domain/outbox/TransactionSize.ts"
@@ -29,10 +30,10 @@ const emptyAccount = ({ chain, node: { operator: { account, line } } }: Scene): 
   within: 8
 })
 
-/** The books have a transaction that took the whole budget, and leaves it after five minutes. */
+/** The books have a transaction that took the whole gross budget, and leaves it after five minutes. */
 const spentBudget = (scene: Scene): Drill => ({
   fault: Effect.flatMap(Clock.currentTimeMillis, (now) => {
-    const [cost, at] = [String(scene.node.settings.dailyBudget), Math.floor(now) - (24 * 60 - 5) * 60_000]
+    const [cost, at] = [String(grossBudgetOf(scene.node.settings)), Math.floor(now) - (24 * 60 - 5) * 60_000]
     return Effect.orDie(sqlOf(scene)`INSERT INTO spendings VALUES (-1, 'flag', 'done', ${cost}, ${at})`)
   }),
   alarms: ["BudgetSpent"],

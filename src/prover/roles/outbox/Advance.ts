@@ -58,7 +58,9 @@ const bringForward = (sender: Sender, outgoing: Outgoing, account: AccountFacts,
   Effect.gen(function*() {
     yield* checkOwn(sender, outgoing)
     const flight = yield* readFlight(sender, outgoing, account)
-    yield* performNextStep(sender, { account, flight, news, overdue })
+    // A replacement needs room in the budget, too.
+    if (flight.included === undefined) yield* sender.earnings.confirm(account.spendings, flight.worst, false)
+    yield* performNextStep(sender, { account: { ...account, earnings: sender.earnings.known }, flight, news, overdue })
     return flight.included?.block
   }).pipe(Effect.catchTag(
     "TransactionForeign",

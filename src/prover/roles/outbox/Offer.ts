@@ -4,6 +4,8 @@
 import { Effect, Option, Result } from "effect"
 import type { Call } from "../../../chains/l1/L1.ts"
 import type { BlockNumber } from "../../../domain/Amount.ts"
+import type { Hold } from "../../../domain/outbox/Activity.ts"
+import { type Bid, worstCostOf } from "../../../domain/outbox/Bid.ts"
 import { type AccountFacts, firstOffer, type Weight } from "../../../domain/outbox/NextStep.ts"
 import { Outgoing, Variant } from "../../../domain/outbox/Outgoing.ts"
 import { restAfterRefusal } from "../../../domain/outbox/Refusal.ts"
@@ -13,7 +15,7 @@ import { awaitSignature, holdBack, type Sender } from "./Sender.ts"
 import { storedPending, storedRemoved } from "./Stored.ts"
 
 /** An L1 transaction that a role wants to send. */
-export interface Intent extends Pick<Outgoing, "key" | "subject" | "worth" | "expiresAt"> {
+export interface Intent extends Pick<Outgoing, "key" | "subject" | "worth" | "expiresAt">, Pick<Weight, "mustPay"> {
   readonly call: Call
   /** L1's estimate of its gas, if the role has just asked for it. */
   readonly gas?: bigint
@@ -24,12 +26,28 @@ export interface Intent extends Pick<Outgoing, "key" | "subject" | "worth" | "ex
 
 export type NamedWeight = Weight & Pick<Intent, "subject">
 
+/** The terms for a new transaction, or why it must wait. */
+const bidOf = Effect.fnUntraced(function*({ earnings, memory, policy }: Sender, facts: AccountFacts, weight: Weight, overdue: boolean) {
+  const decide = (): Result.Result<Bid, Hold> => {
+    const rest = restAfterRefusal(memory.refusals.get(weight.kind), weight.gas, facts.now)
+    return rest === undefined ? firstOffer(policy, { ...facts, earnings: earnings.known }, weight, overdue) : Result.fail(rest)
+  }
+  const bid = decide()
+  if (Result.isSuccess(bid)) return yield* Effect.as(earnings.confirm(facts.spendings, worstCostOf(bid.success), false), bid)
+  if (bid.failure._tag !== "BudgetSpent" || bid.failure.isGross) return bid
+  yield* earnings.confirm(facts.spendings, bid.failure.needed, true)
+  return decide()
+})
+
+export const holdOf = Effect.fnUntraced(function*(sender: Sender, weight: Weight, overdue: boolean) {
+  const bid = yield* bidOf(sender, yield* recentAccount(sender), weight, overdue)
+  return Result.isFailure(bid) ? bid.failure : undefined
+})
+
 /** The terms for a new transaction. Fails with the reason if it must wait. */
 const termsOf = Effect.fnUntraced(function*(sender: Sender, facts: AccountFacts, weight: NamedWeight, overdue: boolean) {
-  const { memory, policy } = sender
-  const rest = restAfterRefusal(memory.refusals.get(weight.kind), weight.gas, facts.now)
-  if (rest !== undefined) return yield* holdBack(sender, weight.subject, rest)
-  const bid = firstOffer(policy, facts, weight, overdue)
+  const { memory } = sender
+  const bid = yield* bidOf(sender, facts, weight, overdue)
   if (Result.isSuccess(bid)) return bid.success
   // The operator must not see an older, higher balance beside this hold.
   if (bid.failure._tag === "AccountEmpty") memory.balanceCheckedAt = undefined
@@ -56,7 +74,7 @@ const expectNew = Effect.fnUntraced(function*(sender: Sender, { call, key, subje
 
 export const offer = Effect.fn("Outbox.offer")(function*(sender: Sender, intent: Intent, overdue: boolean) {
   const { holds, l1, store } = sender
-  const { block, call, expected, expiresAt, key, subject, worth } = intent
+  const { block, call, expected, expiresAt, key, mustPay, subject, worth } = intent
   const { kind } = call
 
   // 1. One transaction at a time, and each only once.
@@ -72,7 +90,7 @@ export const offer = Effect.fn("Outbox.offer")(function*(sender: Sender, intent:
   yield* expectNew(sender, intent, recent.nextNonce)
 
   // 2. The terms. They are decided again on fresh facts, because the operator may just have sent a transaction.
-  const weight = { kind, subject, worth, bytes: l1.sizeOf(call), gas: intent.gas ?? (yield* l1.dryRun(call)) }
+  const weight = { kind, subject, worth, mustPay, bytes: l1.sizeOf(call), gas: intent.gas ?? (yield* l1.dryRun(call)) }
   yield* termsOf(sender, recent, weight, overdue)
   const present = yield* readAccount(sender)
   const { fees, gas } = yield* termsOf(sender, present, weight, overdue)

@@ -13,6 +13,7 @@ import type { Refusal } from "../../../domain/outbox/Refusal.ts"
 import type { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import type { Store } from "../../store/Store.ts"
 import type { makeHoldAlarms } from "../HoldAlarms.ts"
+import type { ConfirmedEarnings } from "./Earnings.ts"
 
 /** A look at L1. Times are in milliseconds since 1970. */
 export interface Look {
@@ -61,6 +62,7 @@ export interface Sender {
   readonly store: Store["Service"]
   readonly alarms: Alarms["Service"]
   readonly holds: Effect.Success<typeof makeHoldAlarms>
+  readonly earnings: ConfirmedEarnings
   readonly memory: SenderMemory
 }
 

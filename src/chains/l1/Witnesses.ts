@@ -1,0 +1,84 @@
+/**
+ * Asks each provider on its own for an account's credits. No answer comes from another provider or from a cache.
+ */
+import { Effect, Schema } from "effect"
+import { encodeEventTopics, numberToHex } from "viem"
+import type { Address } from "../../domain/Hash.ts"
+import type { BlockRange } from "../../domain/outbox/Confirmation.ts"
+import { rewardVaultAbi } from "./contracts/abi.ts"
+import { L1Unavailable, type Witness } from "./L1.ts"
+import { type ProviderUrls, urlsOf } from "./Providers.ts"
+import { ProviderOf } from "./providers/HttpProvider.ts"
+import { Member } from "./providers/Member.ts"
+import { type Reply, RpcBlock } from "./providers/Replies.ts"
+
+export interface WitnessOptions {
+  readonly chainId: number
+  readonly vault: Address
+  /** The account that is paid. */
+  readonly account: Address
+}
+
+/** The data of an event `Credited` are two words: the kind, and the amount. */
+const CreditLogs = Schema.Array(Schema.Struct({ data: Schema.String.check(Schema.isPattern(/^0x[0-9a-f]{128}$/i)) }))
+
+const decoded = <A>(operation: string, isValid: (value: unknown) => value is A, reply: Reply): Effect.Effect<A, L1Unavailable> => {
+  if (reply._tag === "Result" && isValid(reply.value)) return Effect.succeed(reply.value)
+  const reason = reply._tag === "Failure" ? reply.reason : "its answer is empty or invalid"
+  return Effect.fail(new L1Unavailable({ operation, reason }))
+}
+
+const witnessOf = (member: Member, { account, vault }: WitnessOptions): Witness => {
+  const topics = encodeEventTopics({ abi: rewardVaultAbi, eventName: "Credited", args: { account } })
+  /** The most blocks whose logs the provider gives at once. */
+  let span = Infinity
+
+  const header = (block: string): Effect.Effect<RpcBlock, L1Unavailable> => {
+    const method = "eth_getBlockByNumber"
+    const asked = member.send({ method, params: [block, false] })
+    return Effect.flatMap(asked, (reply) => decoded(method, Schema.is(RpcBlock), reply))
+  }
+
+  const credited = Effect.fnUntraced(function*({ from, to }: BlockRange) {
+    let sum = 0n
+    for (let first = from; first <= to;) {
+      const blocks = Math.min(to - first + 1, span)
+      const filter = { address: vault, topics, fromBlock: numberToHex(first), toBlock: numberToHex(first + blocks - 1) }
+      const reply = yield* member.send({ method: "eth_getLogs", params: [filter] })
+      if (reply._tag === "Failure" && reply.cause === "size" && blocks > 1) {
+        span = Math.floor(blocks / 2)
+        continue
+      }
+      for (const { data } of yield* decoded("eth_getLogs", Schema.is(CreditLogs), reply)) sum += BigInt(`0x${data.slice(66)}`)
+      first += blocks
+    }
+    // A refusal may have been a passing one.
+    span += 1
+    return sum
+  })
+
+  return {
+    finalized: Effect.map(header("finalized"), ({ number }) => Number(number)),
+    earned: (range) =>
+      Effect.zipWith(
+        header(numberToHex(range.from)),
+        credited(range),
+        ({ timestamp }, amount) => ({ amount, at: 1_000 * Number(timestamp) }),
+        { concurrent: true }
+      )
+  }
+}
+
+/** The hosts of a list of providers. Two addresses of one host are one provider. */
+const hostsOf = (urls: ProviderUrls): ReadonlySet<string> => new Set(urlsOf(urls).map((url) => new URL(url).host))
+
+/** Whether a list has the two providers that must confirm earnings. */
+export const confirmsEarnings = (urls: ProviderUrls): boolean => hostsOf(urls).size > 1
+
+export const makeWitnesses = (urls: ProviderUrls, options: WitnessOptions): Effect.Effect<ReadonlyArray<Witness>> =>
+  ProviderOf.useSync((providerOf) =>
+    [...hostsOf(urls)].map((host) => {
+      const provider = providerOf(urlsOf(urls).find((url) => new URL(url).host === host)!)
+      return witnessOf(new Member(provider, host, { chainId: options.chainId }), options)
+    })
+  )

@@ -1,0 +1,71 @@
+/**
+ * The limits of spending that `lignum init` writes, and what it says about them.
+ */
+import { Duration } from "effect"
+import type { JoinFile } from "../chains/JoinFile.ts"
+import { confirmsEarnings } from "../chains/l1/Witnesses.ts"
+import { hasFund, rulesOf } from "../domain/contracts/MarketRules.ts"
+import { isDevelopmentChain } from "../domain/DevelopmentChain.ts"
+import { ether, exactAmount, exactEther, gwei, inUnit } from "../domain/Ether.ts"
+import { limitsFor } from "../domain/fees/MarketSizing.ts"
+import { lossLimitOf } from "../domain/outbox/GasPolicy.ts"
+import { grossBudgetOf } from "../domain/outbox/NetBudget.ts"
+import type { NodeConfig } from "../prover/node/NodeConfig.ts"
+import { AuditorOptions } from "../prover/roles/RewardAuditor.ts"
+
+/** Test ether costs nothing, and devnets are settled every few seconds. */
+const testBudget = 100n * 10n ** 18n
+
+/** Keeps three digits. */
+const roundedUp = (wei: bigint): bigint => {
+  const step = 10n ** BigInt(Math.max(String(wei).length - 3, 0))
+  return (wei + step - 1n) / step * step
+}
+
+const atLeast = (least: bigint, wei: bigint): bigint => wei > least ? wei : least
+
+/** The base fee that the limits are for: the operator's choice, or the highest that the rollup's fund refunds. */
+export const highestBaseFeeOf = ({ rollup: { parameters } }: JoinFile, chosen: bigint | undefined): bigint | undefined =>
+  chosen ?? (hasFund(parameters) ? rulesOf(parameters).refundMaxBaseFee : undefined)
+
+/** The section `settling` of a new configuration. Its limits are written out, so no later `join.json` changes them. */
+export const settlingSection = (join: JoinFile, highestBaseFee: bigint | undefined): Record<string, string> | undefined => {
+  const { blockTime, settlementGas } = join.rollup
+  const least = isDevelopmentChain(join.chainId) ? testBudget : 0n
+  if (highestBaseFee === undefined) return least === 0n ? undefined : { dailyBudget: String(least) }
+  const limits = limitsFor(highestBaseFee, settlementGas, join.settling, Math.max(Duration.toMillis(blockTime), 1))
+  return {
+    maxFeePerGas: `${inUnit(roundedUp(limits.maxFeePerGas), "gwei")} gwei`,
+    dailyBudget: exactEther(atLeast(least, roundedUp(limits.dailyBudget))),
+    grossDailyBudget: exactEther(atLeast(grossBudgetOf({ dailyBudget: least }), roundedUp(limits.grossDailyBudget)))
+  }
+}
+
+/** What the node may spend, as a clause. */
+export const explainBudgets = ({ settling }: NodeConfig): string =>
+  `the node spends at most ${exactEther(settling.dailyBudget)} a day beyond what it earns, ` +
+  `and ${exactEther(grossBudgetOf(settling))} in all`
+
+/** The lines about limits that were derived from a base fee. */
+export const explainLimits = ({ rollup, settling }: NodeConfig, highestBaseFee: bigint): ReadonlyArray<string> => {
+  const { claimAtLeast = AuditorOptions.defaultValue().claimAtLeast, dailyBudget, maxFeePerGas } = settling
+  const refunded = rulesOf(rollup.parameters).refundMaxBaseFee
+  const maxLoss = lossLimitOf(settling)
+  const refund = refunded === 0n ? "refunds no gas" : `refunds gas only up to ${gwei(refunded)}`
+  return [
+    `The limits are for base fees up to ${gwei(highestBaseFee)}. --highest-base-fee chooses another price.`,
+    `  settling.maxFeePerGas      ${inUnit(maxFeePerGas, "gwei")} gwei`,
+    `  settling.dailyBudget       ${exactAmount(dailyBudget)}`,
+    `  settling.grossDailyBudget  ${exactAmount(grossBudgetOf(settling))}`,
+    `To settle at that price, keep ${ether(dailyBudget + claimAtLeast)} in the account. Claims refill it, unless l1.earnings is set.`,
+    ...highestBaseFee <= refunded || maxLoss === undefined
+      ? []
+      : [`The rollup ${refund}, and the node sends no update that loses more than ${ether(maxLoss)} (settling.maxLoss).`]
+  ]
+}
+
+/** The warning for a node whose earnings can offset nothing. */
+export const explainOneProvider = ({ l1 }: Pick<NodeConfig, "l1">): string | undefined =>
+  confirmsEarnings(l1.url)
+    ? undefined
+    : "One L1 provider confirms no earnings, so the node stops once its gas reaches settling.dailyBudget. Name a second one in l1.url."

@@ -1,0 +1,67 @@
+/** The limits of spending that `lignum init` writes. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { Effect } from "effect"
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+import { expect, it, onTestFinished } from "vitest"
+import { lossLimitOf } from "../../src/domain/outbox/GasPolicy.ts"
+import { readNodeConfig } from "../../src/prover/node/NodeConfig.ts"
+import { leastJoin } from "../node/configurations.ts"
+import { lignumHere } from "./lignum.ts"
+
+const withFund = (refundMaxBaseFee) => {
+  const gas = { refundBlockGas: 70_000, refundUpdateGas: 340_000, updateBlocks: 3 }
+  const market = { ...gas, refundMaxBaseFee, minPot: "0", rollover: true, assignedBlocks: false, signalIdle: 0 }
+  return { ...leastJoin, rollup: { ...leastJoin.rollup, parameters: { ...leastJoin.rollup.parameters, market } } }
+}
+
+const initWith = async (joinFile, providers, ...flags) => {
+  const folder = mkdtempSync(join(tmpdir(), "lignum-init-"))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const [config, joinPath] = [join(folder, "prover.json"), join(folder, "join.json")]
+  const publish = (json) => writeFileSync(joinPath, JSON.stringify(json))
+  publish(joinFile)
+  const key = ["--key-file", join(folder, "l1.key")]
+  return {
+    ...await lignumHere(["init", "--join", joinPath, "--config", config, ...key, "--l1", providers, ...flags]),
+    publish,
+    written: () => JSON.parse(readFileSync(config, "utf8")).settling,
+    read: async (texts?) => (await Effect.runPromise(Effect.provide(readNodeConfig(config, texts), NodeServices.layer))).settling
+  }
+}
+
+const [one, two] = ["https://l1.example", "https://l1.example,https://other.example"]
+
+it("writes and prints the limits of a rollup with a fund, which a later join.json does not raise", async () => {
+  const { publish, read, stdout, written } = await initWith(withFund("100000000000"), two)
+  expect(written()).toEqual({ maxFeePerGas: "113 gwei", dailyBudget: "0.677 ETH", grossDailyBudget: "277 ETH" })
+  for (const [name, value] of Object.entries(written())) expect(stdout).toMatch(new RegExp(`settling.${name} +${value}\n`))
+  expect(stdout).toContain("keep 0.727 ETH in the account")
+  expect(stdout).not.toMatch(/One L1 provider|maxLoss/)
+
+  const before = await read()
+  publish(withFund("900000000000"))
+  expect(await read()).toEqual(before)
+})
+
+it("takes the operator's price, also without a fund, and warns of a single provider", async () => {
+  const lower = await initWith(withFund("100000000000"), `${one}/a,${one}/b`, "--highest-base-fee", "10 gwei")
+  expect(lower.written().maxFeePerGas).toBe("12.5 gwei")
+  expect(lower.stdout).toContain("One L1 provider confirms no earnings")
+
+  const unfunded = await initWith(leastJoin, two, "--highest-base-fee", "10 gwei")
+  expect(unfunded.written()).toEqual(lower.written())
+  expect(unfunded.stdout).toMatch(/refunds no gas.*0\.01 ETH \(settling\.maxLoss\)/)
+})
+
+it.each(["100", "0 gwei", "1 ETH"])("refuses the highest base fee %s", async (fee) => {
+  const { code, stderr } = await initWith(leastJoin, one, "--highest-base-fee", fee)
+  expect([code, stderr]).toEqual([2, expect.stringContaining("highest-base-fee")])
+})
+
+it("lets only the operator allow any loss, and not join.json", async () => {
+  const { read } = await initWith({ ...leastJoin, settling: { ...leastJoin.settling, profitableOnly: false } }, one)
+  expect(lossLimitOf(await read())).toBe(10n ** 16n)
+  expect(lossLimitOf(await read({ "settling.profitableOnly": "false" }))).toBeUndefined()
+})
