@@ -84,6 +84,7 @@ export const startDevnet = Effect.fnUntraced(function*(config: DevnetConfig) {
   const view = yield* connectToL1({
     ...contracts,
     account: l1Accounts.sequencer,
+    parameters: config.parameters,
     signals,
     rebuild: Context.get(consensus, DevnetLedger).rebuild,
     // anvil has no reorganisations by itself.

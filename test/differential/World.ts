@@ -9,10 +9,10 @@ import { type Address, toAddress, zeroAddress } from "../../src/domain/Hash.ts"
 import { rulesOf } from "../../src/domain/contracts/MarketRules.ts"
 import { designations, type ProtocolParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { provePossession } from "../../src/domain/QuorumCertificate.ts"
-import { creditKinds, reserves } from "../../src/domain/contracts/Rewards.ts"
 import type { Emission } from "../../src/domain/contracts/Emission.ts"
 import { runningAt, mostMissed, revertDueAt } from "../../src/domain/contracts/Turns.ts"
 import { type Event, observe, type State, step } from "../../src/domain/contracts/Settlement.ts"
+import { emitted, written } from "../../src/devnet/replay/EventText.ts"
 import { type Addresses, type Certifier, makeCertifier, type Transaction, transactionOf } from "./Calls.ts"
 import type { Compiled } from "./Compile.ts"
 import type { Coverage } from "./Coverage.ts"
@@ -56,22 +56,6 @@ interface Receipt {
   readonly status: Hex
   readonly logs: ReadonlyArray<Log>
   readonly contractAddress?: Hex
-}
-
-/** Any integer as a bigint, any object by its keys in order: what viem decodes and what the pure settlement says in one writing. */
-const written = (value: unknown): string =>
-  JSON.stringify(value, (_, each: unknown) => {
-    if (typeof each === "number" || typeof each === "bigint") return `${each}`
-    if (each === null || typeof each !== "object" || Array.isArray(each)) return each
-    return Object.fromEntries(Object.entries(each).sort(([a], [b]) => a < b ? -1 : 1))
-  })
-
-const emitted = ({ _tag, ...args }: Emission): string => {
-  const changed: Record<string, unknown> = { ...args }
-  if ("kind" in args) changed.kind = creditKinds.indexOf(args.kind)
-  if ("reserve" in args) changed.reserve = reserves.indexOf(args.reserve)
-  if ("keys" in args) changed.keys = `0x${args.keys.map((key) => key.slice(2)).join("")}`
-  return `${_tag} ${written(changed)}`
 }
 
 /** L1 time of the first deployment: fixed, so that a seed always gives the same history. */

@@ -1,4 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
+import { replayStep } from "../../src/devnet/scenarios/refund.ts"
 import { scenarioNames } from "../../src/devnet/scenarios/summaries.ts"
 import { lignum } from "../cli/lignum.ts"
 import { played } from "./played.ts"
@@ -15,6 +16,15 @@ describe("scenarios", () => {
       assert.isAtLeast(report.updates.length, 2)
     }
   )
+
+  it("RW-11, RW-12: refund: at 10 gwei, gas is refunded, shares roll over, and the model agrees to the wei", { tags: "heavy" }, async () => {
+    const { evidence } = await played("refund")
+    assert.strictEqual(evidence("the fund refunds an update at 10 gwei").baseFee, "10000000000")
+    const { earned, withoutRollover } = evidence("a redundant proof earns them, and more than its gas")
+    assert.isTrue(BigInt(earned) > BigInt(withoutRollover))
+    const { balances, events, transactions } = evidence(replayStep)
+    assert.isTrue(Number(transactions) >= 9 && Number(events) >= 20 && Number(balances) >= 9, `${transactions}, ${events}, ${balances}`)
+  })
 
   it("an unknown scenario is refused, and the refusal lists those that there are", async () => {
     const { code, stderr, stdout } = await lignum(["devnet", "--scenario", "no-such"]).ended

@@ -54,6 +54,24 @@ describe("lignum deploy with a market", { tags: "heavy" }, () => {
       assert.deepStrictEqual([yield* sent, yield* fundOf(chain, joinFile)], [transactions + 2, 5n * ether])
     }))
 
+  live(
+    "says on a public chain that the section exists, and warns of a fee limit that defeats it",
+    ({ at, chain, configuration, configure }) =>
+      Effect.gen(function*() {
+        const dryRun = (changes) => {
+          const log = []
+          configure(changes)
+          const logger = Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])
+          return Effect.map(Effect.provide(deployRollup(at("rollup.json"), true), logger), () => log.join("\n"))
+        }
+        assert.notInclude(yield* dryRun({}), "market")
+        const l1 = { ...configuration.l1, chainId: 11_155_111, maxFeePerGas: "50 gwei" }
+        yield* Effect.promise(() => chain.request({ method: "anvil_setChainId", params: [l1.chainId] }))
+        assert.match(yield* dryRun({ l1, developmentKeys: true }), /has no settlement fund.*"highestBaseFee"/)
+        assert.include(yield* dryRun({ l1, developmentKeys: true, market }), "raise or remove `l1.maxFeePerGas`")
+      })
+  )
+
   live("refuses a market that was added after the deployment", ({ at, configure, deploy, refusal, url }) =>
     Effect.gen(function*() {
       const joinFile = yield* deploy

@@ -7,6 +7,7 @@ import { fallback } from "./fallback.ts"
 import { hostChaos } from "./hostChaos.ts"
 import { hostLoss } from "./hostLoss.ts"
 import { otherRedundancy, redundancy } from "./redundancy.ts"
+import { refund } from "./refund.ts"
 import { reorg } from "./reorg.ts"
 import { rollingRestart } from "./rollingRestart.ts"
 import type { Scenario } from "./Scenario.ts"
@@ -19,6 +20,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   fallback,
   redundancy,
   "other-redundancy": otherRedundancy,
+  refund,
   copycat,
   unprovable,
   successor,

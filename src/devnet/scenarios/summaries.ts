@@ -5,6 +5,7 @@ export const scenarioSummaries = {
   fallback: "no prover races; the turn-holder settles and earns submission share and bounty",
   redundancy: "two provers prove all blocks; the loser of the race earns the redundancy share",
   "other-redundancy": "the same with a second proof of another proof system, on a development setup",
+  refund: "at 10 gwei, the fund refunds gas, and shares roll over to a redundant proof",
   copycat: "the turn-holder submits copied proofs; L1 reverts them, and it earns nothing",
   unprovable: "a block cannot be proven; it is reverted after the deadline, and updates go on",
   successor: "a verifier is switched off; a new state update goes on, and nothing is lost",
