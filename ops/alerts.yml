@@ -90,6 +90,22 @@ groups:
           summary: "No host that proves for this operator can do some of the jobs."
           description: "Start a host that has what is missing. `lignum jobs list` shows the jobs."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumProofsReplaced
+        expr: "lignum_condition{code=\"ProofsReplaced\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "Another prover settles its own proofs in place of this node's. The node stands back: it proves only blocks that wait."
+          description: "Check that the node has peers. It proves again by itself once its proofs are paid. `work.standBack` set to false makes it prove at a loss."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumNoBlocksAssigned
+        expr: "lignum_condition{code=\"NoBlocksAssigned\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The rollup assigns its blocks to registered provers, and this prover is not registered. Its proofs earn no prover fees."
+          description: "Run `lignum register` with the node's configuration. This locks a bond. Blocks are assigned to it from the next update on."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumLedgerUnavailable
         expr: "lignum_condition{code=\"LedgerUnavailable\"} == 1"
         labels:

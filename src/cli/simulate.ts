@@ -8,6 +8,7 @@ import { shellCommand } from "../domain/ShellCommand.ts"
 import { answer, type OnProgress } from "../laboratory/market/Answer.ts"
 import { type FigureName, figures } from "../laboratory/market/Figures.ts"
 import type { Setting } from "../laboratory/market/Market.ts"
+import { needsPureEngine, players } from "../laboratory/market/Players.ts"
 import { pureEngine } from "../laboratory/market/PureEngine.ts"
 import { reportPage } from "../laboratory/market/ReportPage.ts"
 import { Scenario } from "../laboratory/market/Scenario.ts"
@@ -88,6 +89,13 @@ const engineOf = (name: "pure" | "nodes") =>
     ? Effect.succeed(pureEngine)
     : Effect.promise(async () => (await import("../laboratory/market/NodeEngine.ts")).nodeEngine)
 
+/** Fails if the scenario has a player that an unchanged node cannot play. */
+const checkPlayers = ({ scenario }: Setting): Effect.Effect<void, ConfigurationUnusable> => {
+  const found = scenario.provers.find(({ player }) => needsPureEngine(players[player]))
+  const reason = `whole nodes cannot play "${found?.player}", which needs a changed node: use --engine pure`
+  return found === undefined ? Effect.void : Effect.fail(new ConfigurationUnusable({ path: "--engine", reason }))
+}
+
 /** Fails before any run if the report cannot be written. */
 const checkReport = Effect.fnUntraced(function*(path: string) {
   const fs = yield* FileSystem.FileSystem
@@ -128,6 +136,7 @@ export const simulate = Command.make(
     }
     if (engine === "nodes" && given.scenario === undefined) given.duration ??= "20 minutes"
     const study = yield* readStudy(config, yield* scenarioOf(given))
+    if (engine === "nodes") yield* checkPlayers(study.cases[0]!.setting)
     if (Option.isSome(report)) yield* checkReport(report.value)
     const [{ setting }, onProgress] = [study.cases[0]!, makeProgress()]
     if (Option.isSome(figure)) {

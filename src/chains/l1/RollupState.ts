@@ -40,7 +40,9 @@ export const SeenUpdate = Schema.Struct({
   event: StateUpdated,
   continuedBy: Checkpoint,
   /** The provers that were paid for proofs of its blocks, each once. */
-  provers: Schema.Array(Address)
+  provers: Schema.Array(Address),
+  /** The number of its blocks whose fees paid this node. Absent if none did, or if an earlier version has stored it. */
+  ownLeaves: Schema.optionalKey(Schema.Int)
 })
 export type SeenUpdate = typeof SeenUpdate.Type
 
@@ -157,7 +159,8 @@ export const beforeDeployment: RollupState = {
   turn: null
 }
 
-const ifAssigned = ({ assignees = 0, provers }: Pick<RollupState, "assignees" | "provers">): Assignment => ({
+/** The assignment that holds if the rollup assigns blocks. */
+export const ifAssigned = ({ assignees = 0, provers }: Pick<RollupState, "assignees" | "provers">): Assignment => ({
   order: provers,
   among: assignees
 })
@@ -204,6 +207,13 @@ const withProver = (updates: ReadonlyArray<SeenUpdate>, { account, at, kind }: C
   return (kind !== "leaf" && kind !== "bonus") || last?.event.at.transaction !== at.transaction || last.provers.includes(account)
     ? updates
     : [...updates.slice(0, -1), { ...last, provers: [...last.provers, account] }]
+}
+
+/** Counts a block that the newest update paid this node for. */
+const withOwnLeaf = (state: RollupState, { at, kind }: Credited): RollupState => {
+  const last = state.updates.at(-1)
+  if (kind !== "leaf" || last?.event.at.transaction !== at.transaction) return state
+  return { ...state, updates: [...state.updates.slice(0, -1), { ...last, ownLeaves: (last.ownLeaves ?? 0) + 1 }] }
 }
 
 const isOwnDeed = ({ own: { deeds } }: RollupState, { at }: L1Event): boolean => deeds[deeds.length - 1]?.at.transaction === at.transaction
@@ -323,7 +333,9 @@ export const afterEvent = (state: RollupState, event: L1Event, account: Address)
     }
     case "Credited": {
       const credited: RollupState = { ...state, updates: withProver(state.updates, event), books: { ...books, credited: books.credited + event.amount } }
-      const mine: RollupState = event.account === account ? { ...credited, own: { ...own, credited: own.credited + event.amount } } : credited
+      const mine: RollupState = event.account === account
+        ? { ...withOwnLeaf(credited, event), own: { ...own, credited: own.credited + event.amount } }
+        : credited
       return isOwnDeed(state, event) || (event.kind === "redundancy" && event.account === account)
         ? withDeed(mine, event, (deed) => ({ ...deed, credits: [...deed.credits, event] }))
         : mine

@@ -4,6 +4,7 @@
 import { Schema } from "effect"
 import { BlockNumber } from "../Amount.ts"
 import { WitnessFileRef } from "../BlockWitness.ts"
+import { Address } from "../Hash.ts"
 import { shellCommand } from "../ShellCommand.ts"
 import { kind } from "./Kind.ts"
 
@@ -61,6 +62,21 @@ export const workConditions = {
     facts: { jobs: Schema.Int, first: Schema.String, missing: Schema.String },
     message: ({ first, jobs, missing }) => `no host can do ${first}${jobs === 1 ? "" : ` and ${jobs - 1} other jobs`}: ${missing}`,
     cure: () => "Start a host that has what is missing. `lignum jobs list` shows the jobs."
+  }),
+  ProofsReplaced: kind({
+    severity: "warning",
+    meaning: "Another prover settles its own proofs in place of this node's. The node stands back: it proves only blocks that wait.",
+    facts: { proofs: Schema.Int, paid: Schema.Int, updates: Schema.Int },
+    message: ({ paid, proofs, updates }) =>
+      `L1 paid for ${paid} of this node's ${proofs} proofs in ${updates} updates, so the node stands back and proves only blocks that wait`,
+    cure: () => "Check that the node has peers. It proves again by itself once its proofs are paid. `work.standBack` set to false makes it prove at a loss."
+  }),
+  NoBlocksAssigned: kind({
+    severity: "warning",
+    meaning: "The rollup assigns its blocks to registered provers, and this prover is not registered. Its proofs earn no prover fees.",
+    facts: { account: Address },
+    message: ({ account }) => `the rollup pays a block's fees only to its assignee, and ${account} gets no blocks because it is not registered`,
+    cure: () => "Run `lignum register` with the node's configuration. This locks a bond. Blocks are assigned to it from the next update on."
   }),
   LedgerUnavailable: kind({
     severity: "blocking",

@@ -2,7 +2,9 @@
  * Plans over a ledger whose blocks arrive, are replaced (CP-4) and are settled. It keeps blocks, proofs and running work consistent. It is
  * pure: the tree planner provides the facts and executes the result.
  */
-import { BlockNumber, ProverPrice } from "../Amount.ts"
+import { BlockNumber, ProverPrice, Wei } from "../Amount.ts"
+import type { Assignment } from "../contracts/Assignment.ts"
+import { defaultParameters } from "../contracts/ProtocolParameters.ts"
 import type { RegisteredCheckpoint } from "../fees/Backlog.ts"
 import { BlockRef, type Header } from "../Block.ts"
 import type { Piece } from "../forest/Forest.ts"
@@ -15,6 +17,8 @@ import type { Hint, HintRules } from "./Hint.ts"
 import { Planner, type RunningAtom, type Stopped } from "./Planner.ts"
 import { PlannerView } from "./PlannerView.ts"
 import type { Member } from "./Rendezvous.ts"
+import { type LeafPayments, Sharing, sharingOf, type SharingSettings } from "./Sharing.ts"
+import type { Standing } from "./StandingBack.ts"
 import type { Reason, StrategyName } from "./Strategy.ts"
 
 export interface LedgerPlannerSettings {
@@ -32,14 +36,15 @@ export interface LedgerPlannerSettings {
   readonly mergeUpTo: number
   /** The most blocks that one proof adds to another, or 0 if the proof system only merges two proofs. */
   readonly maxAppended: number
+  readonly sharing?: SharingSettings | undefined
 }
+
+const usualSharing = sharingOf(defaultParameters, true)
 
 /** A proof in the forest. */
 interface KnownProof extends Piece {
   readonly proof: Proof
 }
-
-const known = (proof: Proof): KnownProof => ({ id: proof.id, from: proof.statement.from.number, to: proof.statement.to.number, proof })
 
 const proofsOf = ([first, second, ...rest]: MergeParts<KnownProof>): MergeParts<Proof> => [first.proof, second.proof, ...rest.map(({ proof }) => proof)]
 
@@ -76,6 +81,9 @@ export interface LedgerPlan {
 /** Number of next atoms that the view explains. */
 const explained = 32
 
+/** The reasons for skipping that time alone can end. */
+const passing: ReadonlyArray<Reason["_tag"]> = ["LeftTo", "InFlight", "DoesNotPay", "AssignedTo", "StandsBack"]
+
 const blockNumbers = ({ from, to }: Range) => ({ from: BlockNumber.make(from), to: BlockNumber.make(to) })
 
 /** Stands for the tip and the head until L1 has reported them. No block has this hash, so that nothing continues it. */
@@ -84,6 +92,7 @@ const nowhere = new BlockRef({ number: BlockNumber.make(0), hash: BlockHash.make
 export class LedgerPlanner {
   readonly #settings: LedgerPlannerSettings
   readonly #planner: Planner<KnownProof>
+  readonly #sharing: Sharing
   #tip = nowhere
   #head = nowhere
   /** The ledger's known blocks beyond the tip. */
@@ -105,6 +114,10 @@ export class LedgerPlanner {
   /** Has neither tip nor blocks until {@link startOver} is called. */
   constructor(settings: LedgerPlannerSettings, now: number) {
     this.#settings = settings
+    const sharing = this.#sharing = new Sharing(settings.me, settings.sharing ?? usualSharing, (number) => {
+      const since = this.#registeredAt(number)
+      return since === undefined ? undefined : 1_000 * (Number(since) + settings.pay.bonus.targetLag)
+    })
     this.#planner = new Planner<KnownProof>(
       {
         me: { prover: settings.me, capacity: this.#hosts.capacity },
@@ -114,7 +127,9 @@ export class LedgerPlanner {
         peers: settings.peers,
         rules: settings.rules,
         passesOver: (number) => this.#passesOver(number),
-        isQuarantined: (work) => this.#isQuarantined(work)
+        isQuarantined: (work) => this.#isQuarantined(work),
+        own: { exist: () => sharing.isAssignee, has: (number) => sharing.isOwn(number), horizon: settings.maxLeaves },
+        leaves: (atom, at) => sharing.obstacle(atom, at)
       },
       nowhere.number,
       now
@@ -129,6 +144,16 @@ export class LedgerPlanner {
   /** The newest block of the ledger. */
   get head(): BlockRef {
     return this.#head
+  }
+
+  /** Whether this node stands back, and why. */
+  get standing(): Standing {
+    return this.#sharing.standing
+  }
+
+  /** Whether L1 assigns blocks, and none to this node (RW-13). */
+  get isLeftOut(): boolean {
+    return this.#sharing.isLeftOut
   }
 
   /** The hash of the ledger's block with this number, if it is beyond the tip and known. */
@@ -152,6 +177,7 @@ export class LedgerPlanner {
     this.#tip = tip
     if (this.#head.number < tip.number) this.#head = tip
     this.#blocks.clear()
+    this.#sharing.clear()
     this.#planner.startOver(tip.number)
   }
 
@@ -163,16 +189,32 @@ export class LedgerPlanner {
     const kept = Math.max(ref.number - 1, this.#tip.number)
     for (let replaced = kept + 1; this.#blocks.delete(replaced); replaced++);
     // Consensus may deliver the same blocks again.
-    for (const { proof } of this.#planner.truncate(kept)) {
+    for (const proof of [...this.#planner.truncate(kept).map((piece) => piece.proof), ...this.#sharing.truncate(kept)]) {
       const { hash } = proof.statement.to
       this.#stored.set(hash, [...this.#stored.get(hash) ?? [], proof])
     }
     this.#head = ref
     if (ref.number <= this.#tip.number) return
     this.#planner.append(proverGasUsed)
+    this.#sharing.grow(ref.number, proverFees, now)
     this.#blocks.set(ref.number, { ref, priced: { number: ref.number, proverFees, proverGas: proverGasUsed } })
     for (const proof of this.#stored.get(ref.hash) ?? []) this.add(proof, now)
     this.#stored.delete(ref.hash)
+  }
+
+  /** Hears whom L1's newest updates paid, oldest first. Call it before {@link settle}. */
+  hearPayments(updates: ReadonlyArray<LeafPayments>, now: number): void {
+    for (const update of updates) this.#sharing.hearPayments(update, now)
+  }
+
+  /** Sets the assignees of the blocks beyond the tip (RW-13). Other assignees make other proofs the better ones. */
+  assign(assignment: Assignment, now: number): void {
+    const heldBack = this.#sharing.assign(assignment)
+    if (heldBack === undefined) return
+    for (const proof of [...this.#planner.takeProofs().map((piece) => piece.proof), ...heldBack]) {
+      if (this.#sharing.admits(proof, now)) this.#admit(proof, undefined, now)
+      else this.#sharing.holdBack(proof)
+    }
   }
 
   /** Moves the tip after L1 has settled blocks. */
@@ -180,6 +222,7 @@ export class LedgerPlanner {
     for (let number = this.#tip.number + 1; number <= tip.number; number++) this.#blocks.delete(number)
     for (const [key, { work: { to } }] of this.#quarantined) if (to <= tip.number) this.#quarantined.delete(key)
     this.#tip = tip
+    this.#sharing.forget(tip.number)
     this.#planner.moveTip(tip.number)
     this.#planner.forget(tip.number)
   }
@@ -193,12 +236,21 @@ export class LedgerPlanner {
    * Adds a verified proof. Add this node's own proofs before calling {@link ended}. A proof of more blocks than an update may have is left to
    * other provers: in the heaviest tree, it would hide the proofs that this node can settle.
    *
+   * @param isMade whether this node has just made it. Then it is used even if it has the proofs of substitutes (RW-13).
    * @returns false if the proof was known, is behind the tip, or if the ledger has replaced its blocks (CP-4)
    */
-  add(proof: Proof, now: number): boolean {
+  add(proof: Proof, now: number, isMade = false): boolean {
     const { leaves, to } = proof.statement
     if (!this.knows(proof.statement)) return false
-    return leaves.length > this.#settings.maxLeaves ? to.number > this.#tip.number : this.#planner.add(known(proof), makerOf(proof), now)
+    if (leaves.length > this.#settings.maxLeaves) return to.number > this.#tip.number
+    if (isMade || this.#sharing.admits(proof, now)) return this.#admit(proof, makerOf(proof), now)
+    return !this.#planner.forest.has(this.#sharing.rankedId(proof)) && this.#sharing.holdBack(proof)
+  }
+
+  #admit(proof: Proof, maker: Address | undefined, now: number): boolean {
+    const { from, to } = proof.statement
+    this.#sharing.admit(proof)
+    return this.#planner.add({ id: this.#sharing.rankedId(proof), from: from.number, to: to.number, proof }, maker, now)
   }
 
   hear(hint: Hint, now: number): void {
@@ -252,6 +304,7 @@ export class LedgerPlanner {
   decide(now: number, reservationPrice: ProverPrice): LedgerPlan {
     this.#second = BigInt(Math.floor(now / 1_000))
     this.#reservationPrice = reservationPrice
+    for (const proof of this.#sharing.release(this.#planner.usualTime, now)) this.#admit(proof, makerOf(proof), now)
     const { start, stop } = this.#planner.decide(now)
     return {
       start: start.map(({ atom, reason }) => ({
@@ -291,7 +344,8 @@ export class LedgerPlanner {
       ),
       idle: this.#hosts.capacity === 0 ? { _tag: "NoHost" } : planner.free === 0 ? null : idleBeside(passed)
     })
-    return { view, waits: planner.available > 0 && passed.some(({ reason: { _tag } }) => _tag === "LeftTo" || _tag === "InFlight" || _tag === "DoesNotPay") }
+    const mayStart = planner.available > 0 && passed.some(({ reason }) => passing.includes(reason._tag))
+    return { view, waits: mayStart || this.#sharing.holdsProofsBack }
   }
 
   /** The heaviest tree. If its first piece goes beyond the newest checkpoint, it cannot be settled yet, but smaller ones may be (CP-4). */
@@ -309,15 +363,21 @@ export class LedgerPlanner {
     return known !== undefined && known.hash === this.hashAt(work.to)
   }
 
+  #registeredAt(number: number): bigint | undefined {
+    return this.#registered.find((checkpoint) => checkpoint.number >= number)?.registeredAt
+  }
+
   /** Seconds since the first checkpoint at or beyond a block was registered. */
   #ageOf(number: number): bigint | undefined {
-    const since = this.#registered.find((checkpoint) => checkpoint.number >= number)?.registeredAt
+    const since = this.#registeredAt(number)
     return since === undefined || since > this.#second ? undefined : this.#second - since
   }
 
   #passesOver(number: number): PassedOver | undefined {
     const reserve = this.#reserve === undefined ? undefined : { amount: this.#reserve, tip: this.#tip.number }
     const policy = { ...this.#settings.pay, reservationPrice: this.#reservationPrice, reserve }
-    return passesOver(this.#blocks.get(number)!.priced, this.#ageOf(number), policy)
+    const { priced } = this.#blocks.get(number)!
+    const paid = this.#sharing.substitutes(number) ? { ...priced, proverFees: Wei.make(0n) } : priced
+    return passesOver(paid, this.#ageOf(number), policy)
   }
 }

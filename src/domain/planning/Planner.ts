@@ -8,6 +8,7 @@ import type { PassedOver } from "./ReservationPrice.ts"
 import { type Atom, type AtomKey, atomKey, blockAtom, type BlockAtom, type Range } from "./Atom.ts"
 import { defaultHintRules, type Hint, type HintRules } from "./Hint.ts"
 import { OpenAtoms } from "./OpenAtoms.ts"
+import { type OwnBlocks, ownFirst } from "./OwnFirst.ts"
 import { Peers } from "./Peers.ts"
 import { goesOn, type Member, Rendezvous } from "./Rendezvous.ts"
 import { strategies } from "./Strategies.ts"
@@ -28,6 +29,10 @@ export interface PlannerSettings {
   readonly passesOver?: (number: number) => PassedOver | undefined
   /** Whether work is quarantined (ND-4). */
   readonly isQuarantined?: (work: Range) => boolean
+  /** The blocks that L1 assigns to this node (RW-13). */
+  readonly own?: OwnBlocks
+  /** The reason to leave an atom to others, if L1 would not pay this node for it. */
+  readonly leaves?: (atom: Atom, now: number) => Reason | undefined
 }
 
 /** An atom that this node works on. */
@@ -122,6 +127,21 @@ export class Planner<P extends Piece> {
   truncate(number: number): ReadonlyArray<P> {
     this.#drop(number)
     return this.#open.truncate(number)
+  }
+
+  /** Removes all proofs, and returns them. Blocks and running work stay. */
+  takeProofs(): ReadonlyArray<P> {
+    const { forest } = this
+    const { head, tip } = forest
+    const gas = Array.from({ length: head - tip }, (_, i) => forest.proverGas(tip + i, tip + i + 1))
+    const pieces = this.#open.truncate(tip)
+    for (const each of gas) forest.append(each)
+    return pieces
+  }
+
+  /** How long this node's proofs usually take. Undefined before its first one. */
+  get usualTime(): number | undefined {
+    return this.#peers.usualTime
   }
 
   /** Schedules the work on dropped blocks to be stopped. New blocks with the same numbers are different work. */
@@ -246,7 +266,7 @@ export class Planner<P extends Piece> {
     const available = free + makesWay.length
     if (available > 0) {
       const left = new Map<AtomKey, number>()
-      for (const { atom, reason, take } of this.#strategy.choose(this.#situation(now, available))) {
+      for (const { atom, reason, take } of this.#choose(now, available)) {
         if (reason._tag === "LeftTo") {
           const since = this.#leftSince.get(atomKey(atom)) ?? now
           left.set(atomKey(atom), since)
@@ -278,11 +298,16 @@ export class Planner<P extends Piece> {
   explain(now: number, most: number): ReadonlyArray<Decision<P>> {
     this.#advance(now)
     const decisions = new Map<AtomKey, Decision<P>>()
-    for (const decision of this.#strategy.choose(this.#situation(now, this.free))) {
+    for (const decision of this.#choose(now, this.free)) {
       const key = atomKey(decision.atom)
       if (decisions.size < most || decisions.has(key)) decisions.set(key, decision)
     }
     return [...decisions.values()]
+  }
+
+  #choose(now: number, free: number): Iterable<Decision<P>> {
+    const [situation, { own }] = [this.#situation(now, free), this.#settings]
+    return own?.exist() ? ownFirst(this.#strategy, situation, this.forest, own) : this.#strategy.choose(situation)
   }
 
   #advance(now: number): void {
@@ -296,6 +321,7 @@ export class Planner<P extends Piece> {
   /** Whether a peer works on the same and this node is the one to stop. What is half done is worth ending, and help goes on beside the peer. */
   #yields(running: RunningAtom<P>, now: number): boolean {
     const { atom, reason, since } = running
+    if (atom.kind === "block" && this.#settings.own?.has(atom.to)) return false
     if (!this.#strategy.listens || reason._tag === "Overdue" || (now - since) / this.#peers.expected(atom) > 0.5) return false
     // A peer knows only the time of this node's hint. If each compared that with its own start, both could be first.
     const me = { prover: this.#settings.me.prover, since: Math.max(this.#announcedAt.get(running) ?? since, since) }
@@ -303,7 +329,7 @@ export class Planner<P extends Piece> {
   }
 
   #situation(now: number, free: number): PlanningSituation<P> {
-    const { isQuarantined, me, passesOver } = this.#settings
+    const { isQuarantined, leaves, me, passesOver } = this.#settings
     return {
       now,
       me: me.prover,
@@ -321,7 +347,8 @@ export class Planner<P extends Piece> {
         const running = this.#running.get(atomKey(atom))
         if (running !== undefined) return { _tag: "Running", since: running.since }
         if (isQuarantined?.(atom) === true) return { _tag: "Quarantined" }
-        if (atom.kind === "merge") return undefined
+        const left = leaves?.(atom, now)
+        if (left !== undefined || atom.kind === "merge") return left
         const cheap = passesOver?.(atom.to)
         return cheap === undefined ? undefined : doesNotPay(cheap)
       }

@@ -27,6 +27,12 @@ export const Reason = Schema.TaggedUnion({
   Begun: {},
   /** Taken although it is proven, because this node's own proof earns the redundancy share (RW-4). */
   Turn: {},
+  /** Taken: L1 assigns it to this node (RW-13). */
+  Own: {},
+  /** Skipped: L1 assigns it to another prover, which has time until then (RW-13). */
+  AssignedTo: { assignee: Address, until: Schema.Finite },
+  /** Skipped until then, because another prover replaces this node's proofs. */
+  StandsBack: { until: Schema.Finite },
   /** Skipped: this node already works on it. */
   Running: { since: Schema.Finite },
   /** Skipped: a peer works on it and is trusted until `expiresAt`. */
@@ -57,6 +63,12 @@ export const explain = (reason: Reason): string => {
       return "it was begun already"
     case "Turn":
       return "it is proven once more for the redundancy share"
+    case "Own":
+      return "L1 assigns it to this node"
+    case "AssignedTo":
+      return `L1 assigns it to ${reason.assignee}, and would not pay this node its fees`
+    case "StandsBack":
+      return "this node stands back, because another prover replaces its proofs"
     case "Running":
       return "this node works on it"
     case "InFlight":

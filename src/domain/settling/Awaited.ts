@@ -124,6 +124,11 @@ const forProof = (facts: WaitFacts): Awaited => {
   }
   const why = planner.next.find(({ from, to }) => from === tip && to === block)?.reason
   if (why?._tag === "DoesNotPay") return awaited("price", limits.others, `${lacking}: ${explain(why)}`, cures.price)
+  if (why?._tag === "AssignedTo" || why?._tag === "StandsBack") {
+    // That wait ends by itself.
+    const allowed = facts.now < why.until + limits.node ? Infinity : limits.node
+    return awaited("others", allowed, `${lacking}: ${explain(why)}`, cures.node)
+  }
   const detail = why?._tag === "LeftTo" || why?._tag === "Quarantined" ? explain(why) : "no host has begun it"
   return awaited("host", forAnyJob(facts), `${lacking}: ${detail}`, cures.proof)
 }

@@ -3,6 +3,7 @@
  * Times are seconds since the start, and amounts are wei.
  */
 import type { Address } from "../../domain/Hash.ts"
+import { Comeback } from "./Comeback.ts"
 import type { Group, Market } from "./Market.ts"
 import type { PlayerName } from "./Players.ts"
 
@@ -48,6 +49,8 @@ export interface Outcome {
   readonly perBlock: { readonly proverFees: bigint; readonly checkpoints: bigint; readonly settlement: bigint }
   /** Updates whose whole refund the settlement fund could not pay. */
   readonly shortRefunds: number
+  /** From the last `stopsAt` until L1 had paid each other prover for a block again. Null if it has not, or none stops. */
+  readonly provesAgainAfter: number | null
   /** In floors and in targets. */
   readonly highestPrice: number
   readonly meanUse: number
@@ -74,11 +77,13 @@ export class Books {
   readonly #waits: Array<number> = []
   readonly #samples: Array<Sample> = []
   readonly #blocks = { count: 0, fees: 0n, gas: 0n, checkpoints: 0n, settlement: 0n, highestPrice: 0n }
+  readonly #comeback: Comeback
   #updates = 0
   #revertPossibleAt: number | null = null
 
   constructor(market: Market) {
     this.#market = market
+    this.#comeback = new Comeback(market)
     const weeks = Math.max(Math.floor(market.seconds / week), 1)
     for (const { address } of market.groups.flatMap(({ accounts }) => accounts)) {
       this.#accounts.set(address, {
@@ -122,6 +127,11 @@ export class Books {
     while (this.#waits.length < upTo) this.#waits.push(this.#lagAt(second))
   }
 
+  /** Records that L1 paid a prover for a block. */
+  leafPaid(address: Address, second: number): void {
+    this.#comeback.leafPaid(address, second)
+  }
+
   revertPossible(second: number): void {
     this.#revertPossibleAt ??= second
   }
@@ -153,6 +163,7 @@ export class Books {
         checkpoints: checkpoints / blocks,
         settlement: settlement / BigInt(Math.max(waits.length, 1))
       },
+      provesAgainAfter: this.#comeback.took,
       highestPrice: this.#inFloors(highestPrice),
       meanUse: Number(gas) / Number(blocks * rollup.price.target),
       reserve,
@@ -169,16 +180,17 @@ export class Books {
     return Math.max(second - (this.#waits.length + 1) * this.#market.blockTime, 0)
   }
 
-  #earningsOf({ accounts, name, playerName }: Group): Earnings {
+  #earningsOf({ accounts, name, player, playerName }: Group): Earnings {
+    const count = accounts.length / (player.registrations ?? 1)
     const all = accounts.map(({ address }) => this.#accounts.get(address)!)
     const mean = (kind: "earned" | "gas" | "proving") => {
-      return all.reduce((sum, each) => sum + each[kind], 0n) / BigInt(all.length)
+      return all.reduce((sum, each) => sum + each[kind], 0n) / BigInt(count)
     }
     const [earned, gas, proving] = [mean("earned"), mean("gas"), mean("proving")]
     return {
       name,
       player: playerName,
-      count: all.length,
+      count,
       earned,
       gas,
       proving,

@@ -52,6 +52,9 @@ export interface Group {
   readonly speed: number
   readonly settling: typeof SettlingConfig.Type
   readonly isAway: (second: number) => boolean
+  /** When its nodes stop for good. */
+  readonly stopsAt: number | undefined
+  readonly standsBack: boolean
   /** The cost of work that takes so many seconds at speed 1. */
   readonly costOf: (work: number, second: number) => bigint
   /** The cost per prover gas that its node knows of, as a reservation price and for flags. */
@@ -114,11 +117,15 @@ const settlingOf = ({ system, terms }: Setting, given: ProverGroup): typeof Sett
   return { ...settling, maxBlocks: Math.min(settling.maxBlocks, system.maxBlocks) }
 }
 
+const accountsOf = ({ count, player }: ProverGroup): number => count * (players[player].registrations ?? 1)
+
 const groupOf = (setting: Setting, rollup: RollupConfig, usualTime: number, index: number): Group => {
   const { scenario } = setting
   const given = scenario.provers[index]!
   const [name, player] = [nameOf(given), players[given.player]]
-  const before = scenario.provers.slice(0, index).reduce((sum, { count }) => sum + count, 0)
+  const before = scenario.provers.slice(0, index).reduce((sum, each) => sum + accountsOf(each), 0)
+  const [startsAt, stopsAt] = [Duration.toSeconds(given.startsAt ?? 0), given.stopsAt && Duration.toSeconds(given.stopsAt)]
+  const isOff = (second: number): boolean => second < startsAt || second >= (stopsAt ?? Infinity)
   const outages = scenario.shocks.filter(({ outage }) => outage === "all" || outage?.includes(name))
 
   const costFactor = factorOf(scenario, "provingCost")
@@ -139,12 +146,14 @@ const groupOf = (setting: Setting, rollup: RollupConfig, usualTime: number, inde
     name,
     playerName: given.player,
     player,
-    accounts: Array.makeBy(given.count, (i) => accountOf(before + i)),
+    accounts: Array.makeBy(accountsOf(given), (i) => accountOf(before + i)),
     workers: given.workers ??
       Math.min(Math.ceil(usualTime / given.speed / Duration.toSeconds(rollup.blockTime)), 1_000),
     speed: given.speed,
     settling: settlingOf(setting, given),
-    isAway: (second) => player.pauses?.(second) === true || outages.some((shock) => isOn(shock, second)),
+    isAway: (second) => isOff(second) || player.pauses?.(second) === true || outages.some((shock) => isOn(shock, second)),
+    stopsAt,
+    standsBack: given.standsBack ?? player.isAlone !== true,
     costOf,
     reservationPrice: (second) => given.skipsLosses ? costPerGas(second) : 0n,
     flagPolicy: (second) => flags ? { ...flagging, costPerGas: costPerGas(second) } : undefined

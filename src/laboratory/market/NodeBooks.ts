@@ -45,6 +45,7 @@ const postL1Block = (
   for (const event of block.events) {
     if (event._tag === "Credited") books.post(event.account, "earned", second, event.amount)
     if (event._tag === "Released" && event.reserve === "settlement") books.settlement(event.amount)
+    if (event._tag === "Credited" && event.kind === "leaf") books.leafPaid(event.account, second)
     if (event._tag === "RedundancyProven") books.counts.redundantProofs++
     if (event._tag === "CheckpointsReverted") books.revertPossible(second)
     if (event._tag !== "StateUpdated") continue

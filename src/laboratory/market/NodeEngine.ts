@@ -5,6 +5,7 @@ import { Clock, Duration, Effect, Layer, Logger, Redacted, Ref } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
 import { lateUpdateGas, redundantGas, updateGas } from "../../domain/fees/CallGas.ts"
 import { usualMarket } from "../../domain/fees/Liveness.ts"
+import { sharingOf } from "../../domain/planning/Sharing.ts"
 import { HintSigner, makeHintSigner } from "../../prover/gossip/HintSignature.ts"
 import { ProofGossip } from "../../prover/gossip/ProofGossip.ts"
 import { layerNetwork, MemoryNetwork } from "../MemoryGossip.ts"
@@ -75,7 +76,10 @@ const settingsOf = (
       holdsForRaise: group.player.keepsSettling !== true,
       scalesHeadStart: settling.headStart === undefined
     },
-    planning: { reservationPrice: Effect.sync(() => ProverPrice.make(reservationPrice(now()))) },
+    planning: {
+      reservationPrice: Effect.sync(() => ProverPrice.make(reservationPrice(now()))),
+      sharing: sharingOf(market.rollup.parameters, group.standsBack)
+    },
     fees: flagging === undefined ? {} : {
       flagging: {
         ...flagging,
@@ -87,13 +91,21 @@ const settingsOf = (
   }
 }
 
+/** Gossip that takes proofs and sends hints, but gives no proof. */
+const givingNone = (gossip: ProofGossip["Service"]): ProofGossip["Service"] => ({
+  ...gossip,
+  publish: (message) => message.kind === "proof" ? Effect.void : gossip.publish(message),
+  serve: () => gossip.serve(() => Effect.succeed([]))
+})
+
 /** Makes the effect that starts a node, with gossip unless its player has none. */
 const starterOf = Effect.fnUntraced(
   function*({ name, start }: Operator, { player }: Group, key: `0x${string}`) {
-    if (player.isAlone) return start
+    if (player.isAlone && !player.takesProofs) return start
+    const gossip = yield* (yield* MemoryNetwork).join(name)
     const domain = { chainId: (yield* ModelChain).chainId, stateUpdate: modelContracts.stateUpdate }
     return start.pipe(
-      Effect.provideService(ProofGossip, yield* (yield* MemoryNetwork).join(name)),
+      Effect.provideService(ProofGossip, player.takesProofs ? givingNone(gossip) : gossip),
       Effect.provideService(HintSigner, makeHintSigner(domain, Redacted.make(key)))
     )
   }

@@ -10,6 +10,14 @@ export interface Player {
   readonly settling?: Partial<typeof SettlingConfig.Type>
   /** It has no gossip, so it proves every block itself and settles only its own proofs. */
   readonly isAlone?: boolean
+  /** Although it is alone, it takes the others' proofs. So it proves only its share of the blocks. */
+  readonly takesProofs?: boolean
+  /** It names itself as the prover of the blocks that it appends to a merged proof (RW-3). */
+  readonly renames?: boolean
+  /** It settles only when blocks are late or the others could. It shares one proof after each update, to seem alive. */
+  readonly withholds?: boolean
+  /** The accounts that one operator registers, each with a bond and a node. Default: 1. */
+  readonly registrations?: number
   /** It wants a higher price, whatever the price is. */
   readonly alwaysFlags?: boolean
   /** It never holds an update back to make its flag count (FM-7). */
@@ -25,6 +33,10 @@ const all = {
   "no-head-start": { settling: { headStart: Duration.zero } },
   "no-gossip": { isAlone: true },
   "lone-racer": { isAlone: true, settling: { headStart: Duration.zero, blocksPerUpdate: 4 } },
+  "gives-none": { isAlone: true, takesProofs: true },
+  "renames": { renames: true },
+  "withholds": { isAlone: true, withholds: true, settling: { headStart: Duration.zero } },
+  "registers-twice": { registrations: 2 },
   "turns-only": { settling: { when: "turns" } },
   "always-flags": { alwaysFlags: true, keepsSettling: true },
   "strikes": { alwaysFlags: true },
@@ -34,5 +46,8 @@ const all = {
 export type PlayerName = keyof typeof all
 
 export const players: Readonly<Record<PlayerName, Player>> = all
+
+/** Whether a player needs a changed node, so that only the pure engine plays it. */
+export const needsPureEngine = ({ renames, withholds }: Player): boolean => renames === true || withholds === true
 
 export const playerNames = Object.keys(all) as ReadonlyArray<PlayerName>

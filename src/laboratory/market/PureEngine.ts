@@ -7,9 +7,10 @@ import { BlockRef } from "../../domain/Block.ts"
 import { Books, type Outcome } from "./Books.ts"
 import type { Market } from "./Market.ts"
 import { Chain, slot } from "./pure/Chain.ts"
+import { Deviator } from "./pure/Deviator.ts"
 import { Flagging } from "./pure/Flagging.ts"
 import { Ledger } from "./pure/Ledger.ts"
-import { Network } from "./pure/Network.ts"
+import { Network, type World } from "./pure/Network.ts"
 import { Prover } from "./pure/Prover.ts"
 import { Race, type Team } from "./pure/Race.ts"
 import { Redundancy } from "./pure/Redundancy.ts"
@@ -17,16 +18,12 @@ import { Redundancy } from "./pure/Redundancy.ts"
 /** Runs a market to its end, and reports the part that is done, from 0 to 1. */
 export type Engine = (market: Market, onProgress?: (done: number) => void) => Effect.Effect<Outcome>
 
-/** Provers without gossip are teams of one, each with a network of its own. */
-const teamsOf = (
-  groups: ReadonlyArray<ReadonlyArray<Prover>>,
-  networkOf: (provers: ReadonlyArray<Prover>) => Network
-) => {
-  const isAlone = ({ group }: Prover) => group.player.isAlone === true
-  const shared = networkOf(groups.flat().filter((prover) => !isAlone(prover)))
+/** Provers that keep proofs to themselves are teams of one, each with a network of its own. */
+const teamsOf = (groups: ReadonlyArray<ReadonlyArray<Prover>>, world: World): ReadonlyArray<Team> => {
+  const shared = new Network(groups.flat().filter(({ group }) => group.player.isAlone !== true), world)
   return groups.flatMap((provers): ReadonlyArray<Team> =>
-    provers.some(isAlone)
-      ? provers.map((prover) => ({ provers: [prover], network: networkOf([prover]) }))
+    provers.some(({ group: { player } }) => player.isAlone || player.renames)
+      ? provers.map((prover) => ({ provers: [prover], network: new Deviator(prover, shared, world) }))
       : [{ provers, network: shared }]
   )
 }
@@ -46,8 +43,8 @@ class Run {
     const chain = this.chain = new Chain(market, books)
     const ledger = this.#ledger = new Ledger(market, chain, books)
     const groups = market.groups.map((group) => group.accounts.map(({ address }) => new Prover(address, group, chain, books)))
-    this.#teams = teamsOf(groups, (provers) => new Network(provers, market, chain, ledger))
-    this.#networks = [...new Set(this.#teams.map(({ network }) => network))]
+    this.#teams = teamsOf(groups, { market, chain, ledger })
+    this.#networks = [...new Set(this.#teams.flatMap(({ network }) => [network.shared, network]))]
     this.#race = new Race(this.#teams, market, chain, books)
     this.#redundancy = new Redundancy(market, chain, books)
     this.#flagging = groups.map((provers) => new Flagging(provers, chain, books))
@@ -78,10 +75,8 @@ class Run {
       }
       this.#redundancy.open(opened, update, holder, network)
     }
-    for (let number = before + 1; number <= this.chain.state.tip.number; number++) {
-      this.#ledger.forget(number)
-      for (const network of this.#networks) network.forget(number)
-    }
+    for (const network of this.#networks) network.settle(before, won.proofs)
+    for (let number = before + 1; number <= this.chain.state.tip.number; number++) this.#ledger.forget(number)
     this.chain.forgetBefore(this.#redundancy.oldestBlock ?? before)
   }
 }

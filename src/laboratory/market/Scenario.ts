@@ -96,6 +96,11 @@ export const ProverGroup = Schema.Struct({
   flags: defaulting(Schema.Boolean, false),
   /** Whether the node has its cost as `work.reservationPrice`. */
   skipsLosses: defaulting(Schema.Boolean, false),
+  /** The node's `work.standBack`. Default: on, unless the player keeps its proofs to itself. */
+  standsBack: Schema.optionalKey(Schema.Boolean),
+  /** Their nodes are off before the first time, and from the second one on. They stay registered. */
+  startsAt: Schema.optionalKey(Moment),
+  stopsAt: Schema.optionalKey(Moment),
   settling: defaulting(Settling, Settling.make({}))
 })
 export type ProverGroup = typeof ProverGroup.Type

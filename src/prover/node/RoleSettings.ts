@@ -4,6 +4,7 @@
 import { Context, Duration, Effect, type Option } from "effect"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { defaultHintRules } from "../../domain/planning/Hint.ts"
+import { sharingOf } from "../../domain/planning/Sharing.ts"
 import { L1PollInterval } from "../../chains/l1/Follower.ts"
 import { BigFrom } from "../jobs/ProofJobs.ts"
 import { FeeOptions } from "../roles/FeeController.ts"
@@ -36,7 +37,8 @@ export const roleSettings = (
       peers: work.peers,
       hints: work.grace === undefined ? defaultHintRules : { ...defaultHintRules, grace: Math.max(Duration.toMillis(work.grace), 1) },
       mergeUpTo: settling.blocksPerUpdate,
-      maxBlocks: settling.maxBlocks
+      maxBlocks: settling.maxBlocks,
+      sharing: sharingOf(parameters, work.standBack)
     }),
     Context.add(BigFrom, proving.bigFrom),
     Context.add(AuditorOptions, { ...usualClaims, claimAtLeast: settling.claimAtLeast ?? usualClaims.claimAtLeast }),

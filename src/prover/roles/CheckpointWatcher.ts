@@ -6,8 +6,9 @@ import { Rpc, RpcGroup } from "effect/rpc"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { BlockRef } from "../../domain/Block.ts"
 import { Checkpoint } from "../../domain/Checkpoint.ts"
+import { Assignment } from "../../domain/contracts/Assignment.ts"
 import { Address, TransactionHash } from "../../domain/Hash.ts"
-import type { SeenUpdate } from "../../chains/l1/RollupState.ts"
+import { ifAssigned, type SeenUpdate } from "../../chains/l1/RollupState.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { connectRole, type RoleShape } from "../rpc/RoleService.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
@@ -38,6 +39,17 @@ const settledRange = ({ event: { at, from, submitter, to }, provers }: SeenUpdat
   l1Block: at.block,
   at: 1_000 * Number(at.timestamp)
 })
+
+const LeafPayments = Schema.Struct({
+  from: BlockNumber,
+  to: BlockNumber,
+  provers: Schema.Array(Address),
+  ownLeaves: Schema.optional(Schema.Int)
+})
+
+const leafPayments = ({ event: { from, to }, ownLeaves, provers }: SeenUpdate): typeof LeafPayments.Type => {
+  return { from: from.number, to: to.number, provers, ownLeaves }
+}
 
 /** The number of updates in the view. */
 const shownUpdates = 16
@@ -71,7 +83,11 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
    */
   disbelieved: Schema.Int,
   /** What the protocol reserve has for bonuses and bounties, in wei (RW-6). */
-  protocolReserve: Schema.optionalKey(Schema.BigIntFromString)
+  protocolReserve: Schema.optionalKey(Schema.BigIntFromString),
+  /** Whom the newest updates paid for their blocks, and for how many they paid this node. */
+  payments: Schema.optionalKey(Schema.Array(LeafPayments)),
+  /** The assignees of the blocks beyond the tip, if the rollup assigns blocks (RW-13). */
+  assignment: Schema.optionalKey(Assignment)
 }) {}
 
 export const CheckpointWatcherRpcs = RpcGroup.make(
@@ -113,7 +129,7 @@ export class CheckpointWatcher extends Context.Service<CheckpointWatcher, RoleSh
       yield* fibers.fork(Stream.runForEach(Stream.zipWithPrevious(changes), tellNews))
       return CheckpointWatcher.of({
         changes: () =>
-          Stream.map(changes, ({ beyond, block, books, checkpoints, counts, disbelieved, generation, tip, updates }) =>
+          Stream.map(changes, ({ beyond, block, books, checkpoints, counts, disbelieved, generation, tip, updates, ...rest }) =>
             new L1View({
               l1Block: block.number,
               tip,
@@ -122,10 +138,12 @@ export class CheckpointWatcher extends Context.Service<CheckpointWatcher, RoleSh
               registered: counts.checkpoints,
               updates: counts.updates,
               newestUpdates: updates.slice(-shownUpdates).map(settledRange),
+              payments: updates.slice(-shownUpdates).map(leafPayments),
               reverts: counts.reverts,
               generation,
               disbelieved,
-              protocolReserve: books.protocolReserve
+              protocolReserve: books.protocolReserve,
+              assignment: ifAssigned(rest)
             }))
       })
     })

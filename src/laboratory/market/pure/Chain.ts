@@ -108,6 +108,7 @@ export class Chain {
       if (effect._tag !== "Credited") continue
       this.#books.post(effect.account, "earned", this.second, effect.amount)
       this.creditsOf(effect.account).add(effect.amount, 1_000 * this.second)
+      if (effect.kind === "leaf") this.#books.leafPaid(effect.account, this.second)
     }
     return effects
   }

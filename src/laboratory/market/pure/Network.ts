@@ -1,14 +1,24 @@
 /**
  * Provers that share their work and their proofs. This stands in for planners and gossip: blocks go to the workers
- * in turn, no block is proven twice, and all provers have a proof as soon as it is made.
+ * in turn, no block is proven twice, and all provers have a proof as soon as it is made. The node's own rules decide
+ * who stands back, and when a block is left to its assignee.
  */
-import { ProverPrice } from "../../../domain/Amount.ts"
+import { ProverPrice, Wei } from "../../../domain/Amount.ts"
+import type { Address } from "../../../domain/Hash.ts"
 import type { Leaf, Proof } from "../../../domain/Proof.ts"
+import { Assignees, type WaitingBlock } from "../../../domain/planning/Assignees.ts"
 import { passesOver } from "../../../domain/planning/ReservationPrice.ts"
 import type { Group, Market } from "../Market.ts"
 import { type Chain, hashOf, slot } from "./Chain.ts"
 import type { Block, Ledger } from "./Ledger.ts"
 import type { Prover } from "./Prover.ts"
+import { Standings } from "./Standings.ts"
+
+export interface World {
+  readonly market: Market
+  readonly chain: Chain
+  readonly ledger: Ledger
+}
 
 export interface BlockProof {
   readonly prover: Prover
@@ -31,26 +41,41 @@ const pieceOf = ({ hash, number }: Block): Proof => {
   return { statement: { from, to: { number, hash } } } as Proof
 }
 
+const waitingOf = ({ number, second }: Block): WaitingBlock => ({ number, seenAt: 1_000 * second })
+
+type Start = "started" | "busy" | "unwanted"
+
 export class Network {
-  readonly #market: Market
-  readonly #chain: Chain
-  readonly #ledger: Ledger
+  protected readonly world: World
+  protected readonly assignees: Assignees
+  readonly #provers: ReadonlyMap<Address, Prover>
   readonly #groups: ReadonlyArray<Group>
   /** The first workers of all provers, then their second ones, and so on. */
   readonly #workers: ReadonlyArray<Worker>
+  readonly #standings: Standings
   readonly #proofs = new Map<number, BlockProof>()
   /** Blocks that no prover wanted so far, oldest first. */
   readonly #skipped = new Set<number>()
+  /** In this L1 block: the groups whose nodes run, and the provers that stand back. */
+  #present: ReadonlyArray<Group> = []
+  #standingBack: ReadonlyArray<Prover> = []
   #nextBlock = 1
   #nextWorker = 0
 
-  constructor(provers: ReadonlyArray<Prover>, market: Market, chain: Chain, ledger: Ledger) {
-    this.#market = market
-    this.#chain = chain
-    this.#ledger = ledger
+  constructor(provers: ReadonlyArray<Prover>, world: World) {
+    this.world = world
+    this.assignees = new Assignees(world.market.rollup.parameters.targetLag)
+    this.assignees.pace(1_000 * world.market.usualTime)
+    this.#provers = new Map(provers.map((prover) => [prover.address, prover]))
     this.#groups = [...new Set(provers.map(({ group }) => group))]
     this.#workers = provers.flatMap((prover) => prover.workers.map((_, index) => ({ prover, index })))
       .toSorted((a, b) => a.index - b.index)
+    this.#standings = new Standings(world.market)
+  }
+
+  /** The network of the provers that share. */
+  get shared(): Network {
+    return this
   }
 
   proofOf(number: number): BlockProof | undefined {
@@ -59,78 +84,159 @@ export class Network {
 
   /** The finished proofs that continue the tip, at most so many. */
   provenFromTip(most: number): ReadonlyArray<BlockProof> {
-    const { second, state: { tip } } = this.#chain
+    const { second, state: { tip } } = this.world.chain
     const proven: Array<BlockProof> = []
     while (proven.length < most) {
-      const proof = this.#proofs.get(tip.number + 1 + proven.length)
+      const proof = this.proofOf(tip.number + 1 + proven.length)
       if (proof === undefined || proof.doneAt > second) break
       proven.push(proof)
     }
     return proven
   }
 
+  /** Adds a proof, also one that a player has made. */
+  receive(number: number, proof: BlockProof): void {
+    this.#proofs.set(number, proof)
+    this.assignees.deliver(number, proof.leaf.prover)
+  }
+
+  /** Lets a player put other proofs in the place of the finished ones. */
+  replaceFinished(replace: (proof: BlockProof) => BlockProof): void {
+    for (const [number, proof] of this.#proofs) {
+      if (proof.doneAt <= this.world.chain.second) this.#proofs.set(number, replace(proof))
+    }
+  }
+
   /** Starts the proofs that workers can begin before this L1 block, the oldest blocks first. */
   work(): void {
-    const present = this.#groups.filter(({ isAway }) => !isAway(this.#chain.second))
-    if (present.length === 0) return
+    const { chain: { second }, ledger } = this.world
+    this.#present = this.#groups.filter(({ isAway }) => !isAway(second))
+    this.#standingBack = this.#standings.standingBack(this.oldestSince, second)
+    if (this.#present.length === 0 || this.#standingBack.length === this.#provers.size) return
     let left = lookedAtAgain
     for (const number of this.#skipped) {
-      const started = this.#start(number, present)
+      const started = this.#start(number)
       if (started === "busy") return
       if (started === "started") this.#skipped.delete(number)
       if (--left === 0) break
     }
-    for (; this.#nextBlock <= this.#ledger.head; this.#nextBlock++) {
-      const started = this.#start(this.#nextBlock, present)
+    for (; this.#nextBlock <= ledger.head; this.#nextBlock++) {
+      const started = this.#start(this.#nextBlock)
       if (started === "busy") return
       if (started === "unwanted") this.#skipped.add(this.#nextBlock)
     }
   }
 
-  /** Drops a settled block. */
-  forget(number: number): void {
-    this.#proofs.delete(number)
-    this.#skipped.delete(number)
-    this.#nextBlock = Math.max(this.#nextBlock, number + 1)
+  /** Judges an update with these proofs of the blocks after `from`, and drops the blocks. */
+  settle(from: number, proofs: ReadonlyArray<BlockProof>): void {
+    const { chain: { second, state }, ledger } = this.world
+    const blocks = proofs.map((_, i) => ledger.block(from + 1 + i))
+    const settled = blocks.map((block, i) => {
+      const maker = this.#makerOf(block)
+      return { maker, isPaid: maker?.address === proofs[i]!.leaf.prover }
+    })
+    this.#standings.settle(settled, second - blocks[0]!.second, second)
+    this.assignees.settle(blocks.map(waitingOf), 1_000 * second)
+    for (const { number } of blocks) {
+      this.#proofs.delete(number)
+      this.#skipped.delete(number)
+      this.assignees.forget(number)
+    }
+    this.#nextBlock = Math.max(this.#nextBlock, from + blocks.length + 1)
+    // No prover joins or leaves during a run.
+    const among = state.vault.assignees
+    if (among === this.assignees.assignment.among) return
+    this.assignees.assign({ order: state.provers.order.map(({ prover }) => prover), among })
+    this.#reassign()
   }
 
-  #start(number: number, present: ReadonlyArray<Group>): "started" | "busy" | "unwanted" {
-    const block = this.#ledger.block(number)
-    const willing = present.filter((group) => this.#wants(group, block))
-    if (willing.length === 0) return "unwanted"
-    const from = Math.max(block.second, this.#chain.second - slot)
-    const worker = this.#choose(willing, from)
+  /** When the oldest block beyond the tip was made. */
+  protected get oldestSince(): number {
+    const { chain: { second, state: { tip } }, ledger } = this.world
+    return tip.number < ledger.head ? ledger.block(tip.number + 1).second : second
+  }
+
+  /** A player's own choice about a block. Undefined follows the node's rules. */
+  protected chooses(_block: Block): "proves" | "leaves" | undefined {
+    return undefined
+  }
+
+  /** Drops the proofs that earn nothing with the new assignees, so that these prove the blocks. */
+  #reassign(): void {
+    for (const [number, { leaf }] of this.#proofs) {
+      this.assignees.deliver(number, leaf.prover)
+      if (!this.assignees.isSubstitute(number, leaf.prover)) continue
+      if (this.chooses(this.world.ledger.block(number)) === "proves") continue
+      this.#proofs.delete(number)
+      this.#nextBlock = Math.min(this.#nextBlock, number)
+    }
+  }
+
+  /** The prover of this network that has finished a block, and expects its fees. */
+  #makerOf({ number }: Block): Prover | undefined {
+    const proof = this.#proofs.get(number)
+    if (proof === undefined || proof.doneAt > this.world.chain.second) return undefined
+    return this.assignees.isSubstitute(number, proof.prover.address) ? undefined : this.#provers.get(proof.prover.address)
+  }
+
+  #start(number: number): Start {
+    const block = this.world.ledger.block(number)
+    const choice = this.chooses(block)
+    if (choice === "leaves" || this.#proofs.has(number)) return "started"
+    const assignee = choice === undefined ? this.assignees.of(number) : undefined
+    if (assignee === undefined) return this.#startAmong(block, this.#wanting(block))
+
+    const own = this.#provers.get(assignee)
+    const wants = own !== undefined && this.#wanting(block).includes(own.group)
+    if (wants && this.#startAmong(block, [own.group], own) === "started") return "started"
+    const [waiting, now] = [waitingOf(block), 1_000 * this.world.chain.second]
+    if (now < this.assignees.opensAt(waiting)) return "unwanted"
+    this.assignees.review([waiting], now)
+    return this.#startAmong(block, this.#wanting({ ...block, proverFees: Wei.make(0n) }))
+  }
+
+  /** Gives a block to a worker of some groups, or to one of a single prover. */
+  #startAmong(block: Block, groups: ReadonlyArray<Group>, only?: Prover): Start {
+    const { chain, market } = this.world
+    if (groups.length === 0) return "unwanted"
+    const from = Math.max(block.second, chain.second - slot)
+    const isWilling = (prover: Prover): boolean => (only ?? prover) === prover && groups.includes(prover.group) && !this.#standingBack.includes(prover)
+    const worker = this.#choose(isWilling, from)
     if (worker === undefined) return "busy"
     const { index, prover } = worker
-    const { hash: blockHash, proverFees, proverGas } = block
-    const doneAt = prover.prove(this.#market.provingTime(number, proverGas), from, index)
+    const { hash: blockHash, number, proverFees, proverGas } = block
+    const doneAt = prover.prove(market.provingTime(number, proverGas), from, index)
     const leaf = { blockHash, prover: prover.address, proverFees, proverGas }
-    this.#proofs.set(number, { prover, doneAt, leaf, piece: pieceOf(block) })
+    this.receive(number, { prover, doneAt, leaf, piece: pieceOf(block) })
     return "started"
   }
 
+  #wanting(block: Block): ReadonlyArray<Group> {
+    return this.#present.filter((group) => this.#wants(group, block))
+  }
+
   #wants(group: Group, block: Block): boolean {
-    const { at, second, state: { parameters, tip, vault } } = this.#chain
+    const { at, second, state: { parameters, tip, vault } } = this.world.chain
     const reservationPrice = group.reservationPrice(second)
     if (reservationPrice === 0n) return true
-    const registeredAt = this.#chain.checkpointOf(block.number)?.registeredAt
+    const registeredAt = this.world.chain.checkpointOf(block.number)?.registeredAt
     return passesOver(block, registeredAt === undefined ? undefined : at - registeredAt, {
       reservationPrice: ProverPrice.make(reservationPrice),
       shares: parameters.shares,
-      mergeWork: this.#market.system.merges,
+      mergeWork: this.world.market.system.merges,
       bonus: parameters,
       reserve: { amount: vault.protocolReserve, tip: tip.number }
     }) === undefined
   }
 
   /** The next worker in turn that is free at a time, or else the first one that becomes free before this L1 block. */
-  #choose(willing: ReadonlyArray<Group>, from: number): Worker | undefined {
+  #choose(isWilling: (prover: Prover) => boolean, from: number): Worker | undefined {
     let best: { readonly place: number; readonly freeAt: number } | undefined
     for (let passed = 0; passed < this.#workers.length; passed++) {
       const place = (this.#nextWorker + passed) % this.#workers.length
       const { index, prover } = this.#workers[place]!
       const freeAt = prover.workers[index]!
-      if (freeAt > this.#chain.second || !willing.includes(prover.group)) continue
+      if (freeAt > this.world.chain.second || !isWilling(prover)) continue
       if (best === undefined || freeAt < best.freeAt) best = { place, freeAt }
       if (freeAt <= from) break
     }

@@ -7,6 +7,7 @@ import { LedgerSource } from "../../../chains/ledger/LedgerSource.ts"
 import { BlockNumber } from "../../../domain/Amount.ts"
 import type { BlockRef, Header } from "../../../domain/Block.ts"
 import type { Checkpoint } from "../../../domain/Checkpoint.ts"
+import { noAssignment } from "../../../domain/contracts/Assignment.ts"
 import { trackFailure } from "../../../platform/telemetry/LastingFailure.ts"
 import { measureLedgerDelay } from "../../../platform/telemetry/Measures.ts"
 import { reached } from "../../../platform/telemetry/Traces.ts"
@@ -71,11 +72,15 @@ export class ChainFeed {
     yield* FiberHandle.run(reader, Stream.runForEach(blocks, (block) => this.#grow(block)))
   })
 
-  readonly hearL1 = Effect.fnUntraced(function*(this: ChainFeed, { checkpoints, protocolReserve, tip }: L1View) {
+  readonly hearL1 = Effect.fnUntraced(function*(this: ChainFeed, view: L1View) {
+    const { assignment = noAssignment, checkpoints, payments = [], protocolReserve, tip } = view
+    const now = yield* Clock.currentTimeMillis
     const { pace, planner } = this.#planning
     planner.setReserve(protocolReserve)
     planner.register(checkpoints.map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })))
+    if (planner.hashAt(tip.number) === tip.hash) planner.hearPayments(payments, now)
     if (tip.hash !== planner.tip.hash) yield* this.#moveTip(tip)
+    planner.assign(assignment, now)
     yield* pace.soon
     yield* this.#compare(checkpoints[0]?.checkpoint, yield* Clock.currentTimeMillis)
   })

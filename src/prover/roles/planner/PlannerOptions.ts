@@ -9,6 +9,7 @@ import type { LedgerPlannerSettings } from "../../../domain/planning/LedgerPlann
 import { defaultHintRules, type HintRules } from "../../../domain/planning/Hint.ts"
 import type { Member } from "../../../domain/planning/Rendezvous.ts"
 import type { WorkPolicy } from "../../../domain/planning/ReservationPrice.ts"
+import type { SharingSettings } from "../../../domain/planning/Sharing.ts"
 import type { StrategyName } from "../../../domain/planning/Strategy.ts"
 import type { ProofSystem } from "../../../proofs/ProofSystem.ts"
 
@@ -25,6 +26,8 @@ export interface PlannerOptions extends Pick<WorkPolicy, "shares" | "bonus"> {
   readonly mergeUpTo: number
   /** The most blocks in an update of this node. Longer proofs are of no use to it. */
   readonly maxBlocks: number
+  /** When to leave blocks to other provers. Default: as under the default parameters. */
+  readonly sharing?: SharingSettings
 }
 
 /** By default a node divides the work among the known provers by rendezvous, and proves at any price. */
@@ -52,6 +55,7 @@ export const settingsOf = (options: PlannerOptions, me: Address, proofs: ProofSy
     pay: { shares: options.shares, bonus: options.bonus, mergeWork: proofs.mergeWork },
     maxLeaves,
     mergeUpTo: proofs.mergeWork ? Math.min(options.mergeUpTo, maxLeaves) : 0,
-    maxAppended: proofs.append?.maxAppended ?? 0
+    maxAppended: proofs.append?.maxAppended ?? 0,
+    sharing: options.sharing
   }
 }

@@ -11,6 +11,7 @@ import type { Hint } from "../../../domain/planning/Hint.ts"
 import { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import { describeDecision } from "../../../domain/planning/Strategy.ts"
 import type { Proof, ProofSystemId } from "../../../domain/Proof.ts"
+import type { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { pauseAfter } from "../../../platform/telemetry/Retry.ts"
 import { reached } from "../../../platform/telemetry/Traces.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
@@ -18,6 +19,7 @@ import { type PoolStatus, ProverPool } from "../ProverPool.ts"
 import { AskedProofs } from "./AskedProofs.ts"
 import { PlannerOptions, settingsOf } from "./PlannerOptions.ts"
 import { makePlanPace } from "./PlanPace.ts"
+import { makeSharingAlarms, type SharingAlarms } from "./SharingAlarms.ts"
 
 /** Buffer size for each listener of new proofs. A slower listener misses the oldest ones and can read them from the store. */
 const keptAhead = 4_096
@@ -34,6 +36,7 @@ interface Parts {
   readonly pool: ProverPool["Service"]
   readonly system: ProofSystemId
   readonly options: PlannerOptions
+  readonly tell: SharingAlarms
   /** Undefined until the first plan. */
   readonly view: SubscriptionRef.SubscriptionRef<PlannerView | undefined>
   /** Every new proof, and whether this node made it. */
@@ -50,7 +53,7 @@ export class Planning {
     this.parts = parts
   }
 
-  static readonly make: Effect.Effect<Planning, never, L1 | ProofSystem | ProverPool | Scope.Scope> = Effect.gen(function*() {
+  static readonly make: Effect.Effect<Planning, never, Alarms | L1 | ProofSystem | ProverPool | Scope.Scope> = Effect.gen(function*() {
     const [options, proofs, pool] = [yield* PlannerOptions, yield* ProofSystem, yield* ProverPool]
     const { account } = yield* L1
     return new Planning({
@@ -60,6 +63,7 @@ export class Planning {
       pool,
       system: proofs.id,
       options,
+      tell: yield* makeSharingAlarms(account),
       view: yield* SubscriptionRef.make<PlannerView | undefined>(undefined),
       kept: yield* PubSub.sliding<{ readonly proof: Proof; readonly own: boolean }>(keptAhead)
     })
@@ -68,7 +72,7 @@ export class Planning {
   /** Adds a verified and stored proof to the forest. Returns whether it is new. */
   readonly keep = Effect.fnUntraced(function*(this: Planning, proof: Proof, own: boolean) {
     const { kept, pace, planner } = this.parts
-    if (!planner.add(proof, yield* Clock.currentTimeMillis)) return false
+    if (!planner.add(proof, yield* Clock.currentTimeMillis, own)) return false
     yield* PubSub.publish(kept, { proof, own })
     yield* own ? pace.now : pace.soon
     return true
@@ -111,7 +115,7 @@ export class Planning {
   }
 
   readonly #plan = Effect.fnUntraced(function*(this: Planning) {
-    const { asked, options, pace, planner } = this.parts
+    const { asked, options, pace, planner, tell } = this.parts
     const now = yield* Clock.currentTimeMillis
     yield* asked.takeOver({
       tip: planner.tip.number,
@@ -121,6 +125,7 @@ export class Planning {
     })
     const plan = planner.decide(now, yield* options.reservationPrice)
     yield* this.#perform(plan, now)
+    yield* tell(planner)
     if (plan.start.length + plan.stop.length > 0 || pace.showsAgain(now)) yield* this.#publish(now)
     else this.#waits = true
   })

@@ -1,0 +1,226 @@
+/**
+ * What a planner knows about who is paid for which block. It applies `StandingBack.ts` and `Assignees.ts` to the
+ * ledger's blocks and their proofs. Times are in milliseconds since 1970.
+ */
+import type { Assignment } from "../contracts/Assignment.ts"
+import { rulesOf } from "../contracts/MarketRules.ts"
+import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
+import { type Address, ProofId } from "../Hash.ts"
+import type { Proof } from "../Proof.ts"
+import { Assignees, type WaitingBlock } from "./Assignees.ts"
+import type { Atom } from "./Atom.ts"
+import { afterUpdate, longestWaitOf, proving, type Standing, standsBackUntil } from "./StandingBack.ts"
+import type { Reason } from "./Strategy.ts"
+
+export interface SharingSettings extends Pick<ProtocolParameters, "idleFallback" | "targetLag"> {
+  /** Whether the node stands back while its proofs are replaced. */
+  readonly standsBack: boolean
+  /** Whether a block without prover fees has a pot (RW-11). */
+  readonly paysEmptyBlocks: boolean
+  /** Whether the rollup assigns its blocks (RW-13). */
+  readonly assignedBlocks: boolean
+}
+
+export const sharingOf = (parameters: ProtocolParameters, standsBack: boolean): SharingSettings => {
+  const { idleFallback, targetLag } = parameters
+  const { assignedBlocks, minPot } = rulesOf(parameters)
+  return { idleFallback, targetLag, standsBack, paysEmptyBlocks: minPot > 0n, assignedBlocks }
+}
+
+/** Whom L1 paid for the blocks after `from`, up to `to`. */
+export interface LeafPayments {
+  readonly from: number
+  readonly to: number
+  readonly provers: ReadonlyArray<Address>
+  /** The number of blocks for which it paid this node. Undefined if that is not known. */
+  readonly ownLeaves?: number | undefined
+}
+
+interface SharedBlock extends WaitingBlock {
+  readonly hasPot: boolean
+  /** The provers of its known proofs. */
+  readonly provers: Set<Address>
+}
+
+/** Returns when L1 has a block as late, if a checkpoint has reached it (RW-6). */
+type LateOnL1 = (number: number) => number | undefined
+
+export class Sharing {
+  readonly assignees: Assignees
+  readonly #me: Address
+  readonly #settings: SharingSettings
+  readonly #lateOnL1: LateOnL1
+  /** The blocks beyond the tip, oldest first. */
+  readonly #blocks = new Map<number, SharedBlock>()
+  /** Proofs that would take a block's fees from its assignee. They stay out of the forest. */
+  readonly #heldBack = new Map<ProofId, Proof>()
+  #standing: Standing = proving
+
+  constructor(me: Address, settings: SharingSettings, lateOnL1: LateOnL1) {
+    this.assignees = new Assignees(settings.targetLag)
+    this.#me = me
+    this.#settings = settings
+    this.#lateOnL1 = lateOnL1
+  }
+
+  get standing(): Standing {
+    return this.#standing
+  }
+
+  get holdsProofsBack(): boolean {
+    return this.#heldBack.size > 0
+  }
+
+  get isAssignee(): boolean {
+    const { among, order } = this.assignees.assignment
+    return order.slice(0, among).includes(this.#me)
+  }
+
+  /** Whether blocks are assigned, and this node is not registered. */
+  get isLeftOut(): boolean {
+    const { among, order } = this.assignees.assignment
+    return among > 0 && order.length > 0 && !order.includes(this.#me)
+  }
+
+  isOwn(number: number): boolean {
+    return this.assignees.of(number) === this.#me
+  }
+
+  /** Whether this node's proof of a block would earn only the age bonus. */
+  substitutes(number: number): boolean {
+    return this.assignees.isSubstitute(number, this.#me)
+  }
+
+  grow(number: number, proverFees: bigint, now: number): void {
+    const hasPot = proverFees > 0n || this.#settings.paysEmptyBlocks
+    this.#blocks.set(number, { number, seenAt: now, hasPot, provers: new Set() })
+  }
+
+  /** Removes the blocks above a number, and returns their proofs that were held back. */
+  truncate(number: number): ReadonlyArray<Proof> {
+    if (!this.#blocks.has(number + 1)) return []
+    for (let dropped = number + 1; this.#blocks.delete(dropped); dropped++);
+    this.assignees.truncate(number)
+    return this.#take(({ statement }) => statement.to.number > number)
+  }
+
+  clear(): void {
+    this.#blocks.clear()
+    this.#heldBack.clear()
+    this.assignees.truncate(-1)
+  }
+
+  /** Judges an update, and forgets its blocks. So the same update counts only once. */
+  hearPayments(payments: LeafPayments, now: number): void {
+    const blocks = this.#blocksUpTo(payments.to).filter(({ number }) => number > payments.from)
+    this.#judge(blocks, payments, now)
+    this.assignees.settle(blocks, now)
+    this.forget(payments.to)
+  }
+
+  #judge(blocks: ReadonlyArray<SharedBlock>, { ownLeaves, provers }: LeafPayments, now: number): void {
+    // An update that paid nobody says nothing about whose proofs it had.
+    if (!this.#settings.standsBack || blocks[0] === undefined || provers.length === 0) return
+    const withPot = blocks.filter(({ hasPot }) => hasPot)
+    const proofs = withPot.filter((block) => block.provers.has(this.#me) && !this.substitutes(block.number)).length
+    const shared = withPot.filter((block) => provers.some((paid) => paid !== this.#me && block.provers.has(paid)))
+    this.#standing = afterUpdate(this.#standing, {
+      proofs,
+      paid: ownLeaves ?? (provers.includes(this.#me) ? blocks.length : 0),
+      waited: now - blocks[0].seenAt,
+      isShared: 2 * shared.length > withPot.length
+    }, now)
+  }
+
+  /** Removes the blocks up to the tip. */
+  forget(tip: number): void {
+    for (const { number } of this.#blocksUpTo(tip)) {
+      this.#blocks.delete(number)
+      this.assignees.forget(number)
+    }
+    this.#take(({ statement }) => statement.from.number < tip)
+  }
+
+  /** Returns the proofs that were held back if blocks have other assignees now, and otherwise undefined. */
+  assign(assignment: Assignment): ReadonlyArray<Proof> | undefined {
+    return this.#settings.assignedBlocks && this.assignees.assign(assignment) ? this.#take(() => true) : undefined
+  }
+
+  /** Whether a proof may enter the forest now. If so, the caller must {@link admit} it. */
+  admits({ statement: { from, leaves } }: Proof, now: number): boolean {
+    return leaves.every(({ prover }, i) => {
+      const number = from.number + 1 + i
+      if (!this.assignees.isSubstitute(number, prover)) return true
+      return !this.assignees.isDelivered(number) && this.#leftUntil(number, now) === undefined
+    })
+  }
+
+  admit({ id, statement: { from, leaves } }: Proof): void {
+    this.#heldBack.delete(id)
+    leaves.forEach(({ prover }, i) => {
+      this.#blocks.get(from.number + 1 + i)?.provers.add(prover)
+      this.assignees.deliver(from.number + 1 + i, prover)
+    })
+  }
+
+  /** Returns whether the proof is new. */
+  holdBack(proof: Proof): boolean {
+    const isNew = !this.#heldBack.has(proof.id)
+    this.#heldBack.set(proof.id, proof)
+    return isNew
+  }
+
+  /** Lets time pass, and returns the proofs that may enter the forest now. */
+  release(usualTime: number | undefined, now: number): ReadonlyArray<Proof> {
+    this.assignees.pace(usualTime ?? 0)
+    this.assignees.review(this.#blocks.values(), now)
+    return this.#take((proof) => this.admits(proof, now))
+  }
+
+  /** A proof's id in the forest, where the lowest id wins. It begins with the number of substitutes. */
+  rankedId({ id, statement: { from, leaves } }: Proof): ProofId {
+    if (this.assignees.assignment.among === 0) return id
+    const { length } = leaves.filter(({ prover }, i) => this.assignees.isSubstitute(from.number + 1 + i, prover))
+    return ProofId.make(`0x${length.toString(16).padStart(8, "0")}${id.slice(10)}`)
+  }
+
+  /** The reason to leave an atom to others for now. */
+  obstacle({ kind, to }: Atom, now: number): Reason | undefined {
+    const backUntil = this.#standsBackUntil(now)
+    if (backUntil !== undefined) return { _tag: "StandsBack", until: backUntil }
+    const until = kind === "block" && this.substitutes(to) ? this.#leftUntil(to, now) : undefined
+    return until === undefined ? undefined : { _tag: "AssignedTo", assignee: this.assignees.of(to)!, until }
+  }
+
+  #standsBackUntil(now: number): number | undefined {
+    if (this.#standing._tag === "Proving") return undefined
+    const [oldest] = this.#blocks.values()
+    return standsBackUntil(this.#standing, oldest?.seenAt ?? now, longestWaitOf(this.#settings), now)
+  }
+
+  /** The time at which substitutes may prove a block. Undefined if they may now. */
+  #leftUntil(number: number, now: number): number | undefined {
+    const block = this.#blocks.get(number)
+    if (block === undefined || now < block.seenAt) return undefined
+    // A node never takes itself for silent.
+    const opensAt = this.isOwn(number) ? this.assignees.lateAt(block) : this.assignees.opensAt(block)
+    const until = Math.ceil(Math.min(opensAt, this.#lateOnL1(number) ?? opensAt))
+    return now < until ? until : undefined
+  }
+
+  #blocksUpTo(number: number): ReadonlyArray<SharedBlock> {
+    const blocks: Array<SharedBlock> = []
+    for (const block of this.#blocks.values()) {
+      if (block.number > number) break
+      blocks.push(block)
+    }
+    return blocks
+  }
+
+  /** Removes some of the proofs that are held back, and returns them. */
+  #take(isTaken: (proof: Proof) => boolean): ReadonlyArray<Proof> {
+    const taken = [...this.#heldBack.values()].filter(isTaken)
+    for (const { id } of taken) this.#heldBack.delete(id)
+    return taken
+  }
+}

@@ -1,0 +1,194 @@
+/** A planner beside provers that replace its proofs, and with assigned blocks. */
+import { describe, expect, it } from "vitest"
+import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
+import { blockAtom } from "../../../src/domain/planning/Atom.ts"
+import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
+import { LedgerPlanner } from "../../../src/domain/planning/LedgerPlanner.ts"
+import { sharingOf } from "../../../src/domain/planning/Sharing.ts"
+import { Leaf, Proof, Statement } from "../../../src/domain/Proof.ts"
+import { awaitedBy } from "../../../src/domain/settling/Awaited.ts"
+import { prover, range, ref } from "../builders.ts"
+
+const [me, bob, carol] = [1, 2, 3].map(prover)
+const minute = 60_000
+const late = 30 * minute
+
+/** A proof of the blocks after `from`, one for each prover. */
+const by = (from, ...provers) => {
+  const { bytes, statement, system } = range(from, from + provers.length)
+  const leaves = statement.leaves.map((leaf, i) => new Leaf({ ...leaf, prover: provers[i] }))
+  return new Proof({ bytes, system, statement: new Statement({ from: statement.from, leaves }) })
+}
+
+const grow = (planner, to, now = 0, proverFees = 1_000n) => {
+  for (let number = planner.head.number + 1; number <= to; number++) {
+    planner.grow({ ref: ref(number), proverFees, proverGasUsed: 100n }, now)
+  }
+}
+
+const plannerOf = (sharing = {}, { capacity = 8, ...more } = {}) => {
+  const planner = new LedgerPlanner({
+    me,
+    strategy: "rendezvous",
+    peers: [],
+    rules: defaultHintRules,
+    pay: { shares: defaultParameters.shares, bonus: defaultParameters, mergeWork: false },
+    maxLeaves: 8,
+    mergeUpTo: 0,
+    maxAppended: 0,
+    sharing: { ...sharingOf(defaultParameters, true), ...sharing },
+    ...more
+  }, 0)
+  planner.startOver(ref(0), [])
+  planner.resize({ capacity, quarantined: 0 })
+  return planner
+}
+
+const starts = (planner, now, price = 0n) => planner.decide(now, price).start.map(({ atom }) => atom.to)
+const leavesOf = (planner, now) => {
+  planner.decide(now, 0n)
+  return planner.look(now).view.heaviest.flatMap(({ statement }) => statement.leaves.map((leaf) => leaf.prover))
+}
+const settle = (planner, to, now, payments = { provers: [bob] }) => {
+  planner.hearPayments([{ from: planner.tip.number, to, ...payments }], now)
+  planner.settle(ref(to))
+}
+
+describe("a planner whose proofs are replaced", () => {
+  /** It proves 96 blocks, which L1 settles in 12 updates. Then one more block comes. */
+  const afterUpdates = (payments, sharing = {}, fees = 1_000n) => {
+    const planner = plannerOf(sharing)
+    for (let to = 8; to <= 96; to += 8) {
+      grow(planner, to, 0, fees)
+      for (let from = to - 8; from < to; from++) planner.add(by(from, me), 0)
+      settle(planner, to, minute, payments)
+    }
+    grow(planner, 97, minute)
+    return planner
+  }
+
+  it("starts nothing until the oldest block has waited, and then all blocks", () => {
+    const planner = afterUpdates({ provers: [bob] })
+    expect(starts(planner, minute)).toEqual([])
+    const { view, waits } = planner.look(minute)
+    expect([view.idle.reason, waits]).toEqual([{ _tag: "StandsBack", until: 4.5 * minute }, true])
+    grow(planner, 98, 4 * minute)
+    expect(starts(planner, 4.5 * minute)).toEqual([97, 98])
+  })
+
+  it("raises no alarm for a stall while it waits", () => {
+    const planner = afterUpdates({ provers: [bob] })
+    const facts = { tip: 96, activity: { _tag: "NoProof", tip: 96 }, running: [], longestJobs: new Map() }
+    const allowedAt = (now) => awaitedBy({ ...facts, now, planner: planner.look(minute).view }).allowed
+    expect([allowedAt(4 * minute), allowedAt(60 * minute)]).toEqual([Infinity, 5 * minute])
+  })
+
+  it.each([
+    ["L1 pays it", { provers: [me, bob], ownLeaves: 1 }],
+    ["the vault pays nobody", { provers: [] }],
+    ["the operator has switched the rule off", { provers: [bob] }, { standsBack: false }],
+    ["its blocks have no fees", { provers: [bob] }, {}, 0n]
+  ])("goes on if %s", (_, payments, sharing = {}, fees = 1_000n) => expect(starts(afterUpdates(payments, sharing, fees), minute)).toEqual([97]))
+})
+
+describe("RW-13: a planner with assigned blocks", () => {
+  /** Block 1 is Bob's, 2 is Carol's, and 3 is this node's. */
+  const assigned = (blocks, more = {}, order = [me, bob, carol]) => {
+    const planner = plannerOf({ assignedBlocks: true }, more)
+    planner.assign({ order, among: order.length }, 0)
+    grow(planner, blocks)
+    return planner
+  }
+
+  it.each(["rendezvous", "critical-path", "greedy"])("proves only its own until blocks are late (%s)", (strategy) => {
+    const planner = assigned(6, { strategy })
+    expect([starts(planner, 0), starts(planner, late - 1), starts(planner, late)]).toEqual([[3, 6], [], [1, 2, 4, 5]])
+  })
+
+  it("ignores the order of provers in a rollup without the rule", () => {
+    const planner = plannerOf()
+    planner.assign({ order: [me, bob], among: 2 }, 0)
+    grow(planner, 2)
+    expect(starts(planner, 0)).toEqual([1, 2])
+  })
+
+  it("proves its own block before late ones, but completes the next update before later own ones", () => {
+    const planner = assigned(12, { capacity: 3 })
+    expect(starts(planner, late)).toEqual([3, 6, 1])
+  })
+
+  it("takes blocks for late by L1's checkpoint after a restart", () => {
+    const planner = assigned(2)
+    planner.register([{ number: 1, registeredAt: -1_800n }])
+    expect(starts(planner, 0)).toEqual([1])
+  })
+
+  it("is kept from its block neither by a hint nor by a substitute's proof", () => {
+    const planner = assigned(6)
+    planner.hear({ prover: bob, capacity: 1, atoms: [{ from: 2, to: 3 }], issuedAt: 0, expiresAt: minute }, 0)
+    expect([planner.add(by(5, bob), 0), planner.add(by(5, bob), 0)]).toEqual([true, false])
+    expect(starts(planner, 5_000)).toEqual([3, 6])
+    expect(planner.decide(5_001, 0n).stop).toEqual([])
+  })
+
+  it("uses a substitute's proof only once the block is late", () => {
+    const planner = assigned(1)
+    planner.add(by(0, carol), 0)
+    expect([leavesOf(planner, late - 1), leavesOf(planner, late)]).toEqual([[], [carol]])
+  })
+
+  it("prefers the assignee's proof, whatever its id and however late", () => {
+    for (let other = 3; other < 12; other++) {
+      const planner = assigned(1)
+      for (const each of [prover(other), bob]) planner.add(by(0, each), late)
+      expect(leavesOf(planner, late)).toEqual([bob])
+    }
+  })
+
+  it("uses no merged proof that replaces an assignee's", () => {
+    const planner = assigned(2)
+    for (const proof of [by(0, bob), by(1, carol), by(0, bob, bob)]) planner.add(proof, late)
+    expect(leavesOf(planner, late)).toEqual([bob, carol])
+  })
+
+  it("counts only the age bonus against the reservation price of a substitute", () => {
+    const planner = assigned(3)
+    planner.register([{ number: 3, registeredAt: 0n }])
+    expect([starts(planner, late, 1n), starts(planner, late + minute, 1n)]).toEqual([[3], [1, 2]])
+  })
+
+  it("waits once for a dead prover, a little after its return, and fully after a good update", () => {
+    const planner = assigned(1, {}, [bob])
+    const untilOf = (now) => planner.look(now).view.next.at(-1).reason.until - now
+    expect(starts(planner, late)).toEqual([1])
+    grow(planner, 2, late)
+    expect(starts(planner, late)).toEqual([2])
+    for (const from of [0, 1]) {
+      planner.add(by(from, bob), late)
+      planner.ended(blockAtom(from + 1))
+    }
+    grow(planner, 3, late)
+    expect(untilOf(late)).toBe(3 * minute)
+    settle(planner, 2, late)
+    expect(untilOf(late)).toBe(late)
+  })
+
+  it("does not wait again for a prover that settles proofs which it never shared", () => {
+    const planner = assigned(1, {}, [bob])
+    settle(planner, 1, 5 * minute)
+    grow(planner, 2, 5 * minute)
+    expect(starts(planner, 5 * minute)).toEqual([2])
+  })
+
+  it("proves a block again that has become its own, and keeps the proofs that still earn", () => {
+    const planner = assigned(3)
+    for (const proof of [by(0, bob), by(1, carol)]) planner.add(proof, 0)
+    planner.assign({ order: [me, bob], among: 2 }, 0)
+    expect([starts(planner, 0), leavesOf(planner, 0)]).toEqual([[2], [bob]])
+  })
+
+  it("knows that it is left out if it is not registered", () => {
+    const planner = assigned(2, {}, [bob, carol])
+    expect([planner.isLeftOut, starts(planner, 0), assigned(1).isLeftOut]).toEqual([true, [], false])
+  })
+})
