@@ -51,6 +51,8 @@ const outboxBehind = Effect.fnUntraced(function*(story: Story, first: Partial<Cl
   const nonce = Effect.sync(() => claims.nonce)
   const lying = L1.of({
     ...real,
+    // It also invents credits. A second provider says nothing but that there are none.
+    witnesses: [1_000n * budget, 0n].map((amount) => ({ finalized: Effect.succeed(100), earned: () => Effect.succeed({ amount, at: 0 }) })),
     nextNonce: nonce,
     pendingNonce: nonce,
     gasMarket: Effect.sync(() => ({ baseFee: claims.price / 2n, priorityFee: claims.price / 2n })),

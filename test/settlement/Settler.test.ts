@@ -205,7 +205,7 @@ describe("reverts", () => {
       yield* registerCheckpoint(world, 2)
       yield* setBaseFee(world, 100n * gwei)
       yield* warp(world, 24 * hour + 1)
-      yield* startNode(world, { settling: { blocksPerUpdate: 3 } })
+      yield* startNode(world, { settling: { blocksPerUpdate: 3, maxLoss: 10n ** 17n } })
       yield* eventOf(world, "StateUpdated")
       yield* Effect.sleep("1 second")
       assert.isFalse((yield* allEvents(world)).some(({ _tag }) => _tag === "CheckpointsReverted"))
