@@ -18,7 +18,7 @@ import { deployRollup } from "../../src/rollup/deploy/DeployRollup.ts"
 import { serveLedger } from "../../src/rollup/ledger/LedgerServer.ts"
 import { postRollup } from "../../src/rollup/PostRollup.ts"
 import type { RollupContracts } from "../../src/chains/l1/account/Registration.ts"
-import { startHostileProvider } from "../attacks/hostileProvider.ts"
+import { RpcRefusal, startHostileProvider } from "../attacks/hostileProvider.ts"
 import { deployCounter, genesis, price, stateRoot, validators } from "./counter.ts"
 
 /** Those that take office later (CP-3). */
@@ -225,6 +225,31 @@ describe("RW-11: lignum post with a settlement fund", { tags: "heavy" }, () => {
       yield* its.registers(2n)
       yield* its.heard("other market rules")
       assert.strictEqual(yield* read(its, "settlementFund"), advance)
+    }),
+    { market }
+  )
+
+  behindLiar(
+    "registers a checkpoint whose deposit L1 refuses, and pays again for one that L1 takes back",
+    (provider) =>
+      Effect.sync(() => provider.lie("eth_estimateGas", ([call], ask) => asks(call, "fundSettlement()") ? Promise.reject(new RpcRefusal("not today")) : ask())),
+    Effect.fnUntraced(function*(its) {
+      yield* its.makeBlocks(2)
+      yield* its.registers(2n)
+      yield* its.heard("not today. Checkpoints go on")
+      assert.strictEqual(yield* read(its, "settlementFund"), advance)
+
+      its.provider.lie("eth_estimateGas", undefined)
+      const before = yield* Effect.promise(() => its.chain.getBlockNumber({ cacheTime: 0 }))
+      yield* its.makeBlocks(2)
+      yield* its.registers(4n)
+      const once = yield* read(its, "settlementFund")
+      const depth = Number((yield* Effect.promise(() => its.chain.getBlockNumber({ cacheTime: 0 }))) - before)
+      yield* Effect.promise(() => its.chain.request({ method: "anvil_reorg", params: [depth, []] }))
+      yield* its.makeBlocks(2)
+      yield* its.registers(6n)
+      const held = yield* read(its, "settlementFund")
+      assert.isTrue(held >= advance + 6n * 10n ** 15n && held < once + advance, `${held} wei after ${once}`)
     }),
     { market }
   )
