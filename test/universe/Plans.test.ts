@@ -3,8 +3,9 @@ import { assert, describe, test } from "@effect/vitest"
 import { Schema } from "effect"
 import { Alarm } from "../../src/domain/Alarm.ts"
 import { alarmWithoutCause, silentStall } from "../../src/laboratory/universe/AlarmChecks.ts"
-import { drillNames, Fault, Plan, providerFaults } from "../../src/laboratory/universe/Plan.ts"
+import { drillNames, Fault, Plan, providerFaults, scenarioNames } from "../../src/laboratory/universe/Plan.ts"
 import { planOf } from "../../src/laboratory/universe/RandomPlan.ts"
+import { scenarioPlanOf } from "../../src/laboratory/universe/scenarios/ScenarioPlans.ts"
 import { shrink } from "../../src/laboratory/universe/Shrink.ts"
 import { isCalm } from "../../src/laboratory/universe/Truth.ts"
 
@@ -25,6 +26,11 @@ describe("plans", () => {
       assert.hasAllKeys(new Set(plans.map(({ drill }) => drill)), [...drillNames])
       assert.isAtLeast(plans.filter(isCalm).length, 4)
     }
+  })
+
+  test("any 30 seeds in a row have a valid plan for every scenario", () => {
+    const plans = Array.from({ length: 30 }, (_, at) => Schema.decodeUnknownSync(Plan)(scenarioPlanOf(77 + at)))
+    assert.hasAllKeys(new Set(plans.map(({ scenario }) => scenario)), [...scenarioNames])
   })
 
   test("one that names an unknown prover is refused", () => {

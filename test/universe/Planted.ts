@@ -2,7 +2,9 @@
  * Measures whether the universe finds bugs: plants mutants, and counts those that make a seed violate
  * an invariant.
  */
-import { planOf } from "../../src/laboratory/universe/RandomPlan.ts"
+import type { Violation } from "../../src/laboratory/universe/Journal.ts"
+import type { Plan } from "../../src/laboratory/universe/Plan.ts"
+import { plansOf } from "../../src/laboratory/universe/scenarios/ScenarioPlans.ts"
 import { isCalm } from "../../src/laboratory/universe/Truth.ts"
 import { shareOf } from "../mutants/Run.ts"
 import { allSites } from "./Mutation.ts"
@@ -15,38 +17,54 @@ export interface PlantedOptions {
   readonly mutants: number
   /** The seeds that each mutant meets. */
   readonly seeds: ReadonlyArray<number>
-  /** The most seeds that one mutant meets. With fewer than all, the result is a lower bound. */
+  /** The most runs that one mutant meets. A seed has two. With fewer than all, the result is a lower bound. */
   readonly tries: number
   readonly lanes: number
   readonly say: (line: string) => void
 }
 
 interface Baseline extends Result {
-  readonly seed: number
+  readonly plan: Plan
 }
 
-const costOf = ({ seconds, seed }: Baseline): number => seconds * planOf(seed).provers.length
+interface Verdict {
+  readonly mutant: string
+  /** The number of runs that execute its site. */
+  readonly reachedBy: number
+  readonly found: Violation & { readonly seed: number; readonly scenario: string | null } | null
+}
+
+const costOf = ({ plan, seconds }: Baseline): number => (60 + seconds) * plan.provers.length
 
 /**
- * Runs a mutant until a seed finds it. The order only saves time: two calm seeds, which have the most
- * checks, and then those that execute its site most often for their length.
+ * The runs that can find a mutant, in three rounds. The order only saves time: scenarios are short, calm
+ * runs have the most checks, and a run is likelier if it executes the site more often for its length.
  *
- * A seed that never executes the site would repeat the baseline byte for byte, and is skipped. One
- * that fails without the mutant shows nothing.
+ * A run that never executes the site would repeat the baseline byte for byte, and is left out. One that
+ * fails without the mutant shows nothing.
  */
-const judge = async (mutant: Site, baselines: ReadonlyArray<Baseline>, tries: number) => {
+const roundsOf = (mutant: Site, baselines: ReadonlyArray<Baseline>, tries: number): Array<Array<Plan>> => {
   const executions = ({ reached }: Baseline) => reached[mutant.name] ?? 0
   const useful = baselines.filter((each) => each.violation === undefined && executions(each) > 0)
     .sort((a, b) => executions(b) / costOf(b) - executions(a) / costOf(a))
-  const calm = useful.filter(({ seed }) => isCalm(planOf(seed))).slice(0, 2)
-  const verdict = { mutant: mutant.name, reachedBy: useful.length }
+    .map(({ plan }) => plan)
+  const scenarios = useful.filter(({ scenario }) => scenario !== undefined)
+  const random = useful.filter(({ scenario }) => scenario === undefined)
+  const first = [...scenarios.slice(0, 3), ...random.filter(isCalm).slice(0, 2), ...scenarios]
+  const all = [...new Set([...first, ...random])].slice(0, tries)
+  const { size } = new Set(first)
+  return [all.slice(0, size), all.slice(size, size + 5), all.slice(size + 5)]
+}
+
+/** Runs a mutant until a plan finds it. */
+const find = async (mutant: Site, plans: ReadonlyArray<Plan>): Promise<Verdict["found"]> => {
   const runner = new Runner({ mutant })
   try {
-    for (const { seed } of [...new Set([...calm, ...useful])].slice(0, tries)) {
-      const { violation } = await runner.run(planOf(seed))
-      if (violation !== undefined) return { ...verdict, found: { seed, ...violation } }
+    for (const plan of plans) {
+      const { violation } = await runner.run(plan)
+      if (violation !== undefined) return { seed: Number(plan.seed), scenario: plan.scenario ?? null, ...violation }
     }
-    return { ...verdict, found: null }
+    return null
   } finally {
     runner.stop()
   }
@@ -59,19 +77,25 @@ export const plant = async ({ lanes, mutants, say, seed, seeds, tries }: Planted
   const planted = shareOf(population, mutants, String(seed))
   say(`${planted.length} of ${population.length} mutants. First the ${seeds.length} seeds run without one.`)
 
-  const run = async (seed: number, runner: Runner) => ({ seed, ...await runner.run(planOf(seed)) })
-  const baselines = await inLanes(seeds, lanes, run, { probes: planted })
-  const unclean = baselines.filter(({ violation }) => violation !== undefined).map(({ seed }) => seed)
-  if (unclean.length > 0) say(`These seeds fail without a mutant, and do not count: ${unclean.join(", ")}`)
+  const run = async (plan: Plan, runner: Runner) => ({ plan, ...await runner.run(plan) })
+  const baselines = await inLanes(seeds.flatMap(plansOf), lanes, run, { probes: planted })
+  const unclean = baselines.filter(({ violation }) => violation !== undefined).map(({ plan }) => Number(plan.seed))
+  if (unclean.length > 0) say(`These seeds have a run that fails without a mutant, and does not count: ${unclean.join(", ")}`)
 
-  const verdicts = await inLanes(planted, lanes, async (mutant) => {
-    const verdict = await judge(mutant, baselines, tries)
-    const { found, reachedBy } = verdict
-    const outcome = found
-      ? `seed ${found.seed}, ${found.invariant}: ${found.detail}`
-      : `SURVIVED; ${reachedBy} seeds execute it`
-    say(`${mutant.name}\n    ${outcome}`)
-    return verdict
-  })
+  const found = new Map<Site, Verdict["found"]>()
+  for (const round of [0, 1, 2]) {
+    await inLanes(planted.filter((mutant) => !found.has(mutant)), lanes, async (mutant) => {
+      const finding = await find(mutant, roundsOf(mutant, baselines, tries)[round]!)
+      if (finding === null) return say(`${mutant.name}\n    ${round === 2 ? "SURVIVED" : "not found yet"}`)
+      found.set(mutant, finding)
+      say(`${mutant.name}\n    seed ${finding.seed}, ${finding.invariant}: ${finding.detail}`)
+    })
+    say(`After round ${round + 1} of 3, ${found.size} are found.`)
+  }
+  const verdicts = planted.map((mutant): Verdict => ({
+    mutant: mutant.name,
+    reachedBy: roundsOf(mutant, baselines, Infinity).flat().length,
+    found: found.get(mutant) ?? null
+  }))
   return { population: population.length, unclean, verdicts }
 }

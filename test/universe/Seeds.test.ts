@@ -4,6 +4,7 @@ import { Schema } from "effect"
 import { remembered } from "../../src/domain/Remembered.ts"
 import { Plan } from "../../src/laboratory/universe/Plan.ts"
 import { planOf } from "../../src/laboratory/universe/RandomPlan.ts"
+import { scenarioPlanOf } from "../../src/laboratory/universe/scenarios/ScenarioPlans.ts"
 import { Runner } from "./Runner.ts"
 
 // Plans run faster in a process of their own than among vitest's modules.
@@ -16,6 +17,12 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])("ND-1, ND-3, ND-5: seed %i violates n
   const { log, violation } = await runSeed(seed)
   assert.isUndefined(violation, `${violation?.detail}; see \`npm run -s universe -- --seed ${seed}\``)
   assert.isTrue(log.some((line) => line.includes("code=BlocksSettled")))
+})
+
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])("ND-3, ND-5: the node of seed %i follows its scenario", async (seed) => {
+  const { log, violation } = await runner.run(scenarioPlanOf(seed))
+  assert.isUndefined(violation, `${violation?.detail}; see \`npm run -s universe -- --seed ${seed}\``)
+  assert.isTrue(log.some((line) => line.includes("code=ProofMade")))
 })
 
 test("a plan from a file replays byte for byte", async () => {

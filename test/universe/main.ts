@@ -11,7 +11,7 @@ import { join, relative } from "node:path"
 import { parseArgs } from "node:util"
 import type { Violation } from "../../src/laboratory/universe/Journal.ts"
 import { Plan } from "../../src/laboratory/universe/Plan.ts"
-import { planOf } from "../../src/laboratory/universe/RandomPlan.ts"
+import { plansOf } from "../../src/laboratory/universe/scenarios/ScenarioPlans.ts"
 import { shrink } from "../../src/laboratory/universe/Shrink.ts"
 import { inLanes, Runner } from "./Runner.ts"
 import { root } from "./Site.ts"
@@ -20,12 +20,12 @@ const help = `npm run -s universe -- [OPTIONS]
 
   --seeds N     Run so many seeds (default: 10; with --planted: 30 each)
   --from N      Start at this seed (default: 1)
-  --seed N      Run one seed, and print its log and the log's hash.
+  --seed N      Run one seed, and print its two logs and their hashes.
                 With --planted: choose the mutants by this seed (default: 1)
   --plan FILE   Run the plan in a file, as --seed does
   --planted     Plant mutants, and count those that the seeds find
   --mutants N   Plant so many (default: 40)
-  --tries N     Give a mutant only its N likeliest seeds, for a lower bound
+  --tries N     Give a mutant only its N likeliest runs, for a lower bound
   --no-shrink   Do not reduce a failure to its fewest faults
   --workers N   Use so many processes (default: one for each core)
   --json        End with one line of JSON
@@ -80,7 +80,7 @@ const explain = async (plan: Plan, violation: Violation, runner: Runner) => {
     async (each) => (await runner.run(each)).violation?.invariant === violation.invariant
   )
   const folder = join(root, "build", "universe")
-  const file = join(folder, `${encodeURIComponent(plan.seed)}.json`)
+  const file = join(folder, `${encodeURIComponent(plan.seed)}${plan.scenario === undefined ? "" : "-scenario"}.json`)
   mkdirSync(folder, { recursive: true })
   writeFileSync(file, `${JSON.stringify(shrunk, undefined, 2)}\n`)
   const faults = shrunk.faults.map((fault) => `\n    ${JSON.stringify(fault)}`).join("")
@@ -94,29 +94,31 @@ const runPlans = async (plans: ReadonlyArray<Plan>, printsLog: boolean) => {
   const runs = await inLanes(plans, lanes, async (plan, runner) => {
     const { cpu, hash, log, seconds, violation } = await runner.run(plan)
     if (printsLog) console.log(`${log.join("\n")}\nsha256 ${hash}`)
+    const what = plan.scenario ?? `${plan.provers.length} provers, ${plan.faults.length} faults`
     say(
-      `seed ${plan.seed}: ${plan.provers.length} provers, ${plan.faults.length} faults, ${Math.round(seconds / 60)} min, ${cpu.toFixed(1)} s of CPU`
+      `seed ${plan.seed}: ${what}, ${Math.round(seconds / 60)} min, ${cpu.toFixed(1)} s of CPU`
     )
     return { cpu, seconds, faults: plan.faults.length, failure: violation && await explain(plan, violation, runner) }
   })
   const sum = (name: "cpu" | "seconds" | "faults") => Math.round(runs.reduce((all, run) => all + run[name], 0))
   const failures = runs.flatMap(({ failure }) => failure ?? [])
-  if (!printsLog) console.log(`${plans.length} seeds, ${sum("faults")} faults, ${failures.length} failed`)
+  const [seeds, failed] = [plans, failures.map(({ plan }) => plan)].map((all) => new Set(all.map(({ seed }) => seed)).size)
+  if (!printsLog) console.log(`${seeds} seeds, ${sum("faults")} faults, ${failed} failed`)
   return {
     seed: plans[0]!.seed,
-    runs: plans.length,
+    runs: seeds,
     faults: sum("faults"),
     virtualSeconds: sum("seconds"),
     cpuSeconds: sum("cpu"),
     failures,
-    bars: [{ id: "failed", value: failures.length, unit: "seeds", atMost: 0, holds: failures.length === 0 }]
+    bars: [{ id: "failed", value: failed, unit: "seeds", atMost: 0, holds: failed === 0 }]
   }
 }
 
 const runPlanted = async () => {
   const seed = numberOf("seed", 1, 0)
   const seeds = seedsOf(30)
-  const settings = { seed, mutants: numberOf("mutants", 40), seeds, tries: numberOf("tries", seeds.length), lanes, say }
+  const settings = { seed, mutants: numberOf("mutants", 40), seeds, tries: numberOf("tries", 2 * seeds.length), lanes, say }
   const { verdicts, ...rest } = await (await import("./Planted.ts")).plant(settings)
   const found = verdicts.filter(({ found }) => found !== null).length
   const atLeast = Math.ceil(verdicts.length * 4 / 5)
@@ -129,11 +131,11 @@ const run = () => {
   const given = ["plan", "seed", "seeds", "from"].filter((name) => name in options)
   if (options.planted) return options.plan === undefined ? runPlanted() : refuse("--planted takes no --plan")
   for (const name of ["mutants", "tries"]) if (name in options) refuse(`--${name} needs --planted`)
-  if (given.length > 1 && given[0] !== "seeds") refuse(`--${given[0]} runs one plan, so it takes no --${given[1]}`)
+  if (given.length > 1 && given[0] !== "seeds") refuse(`--${given[0]} runs one seed or plan, so it takes no --${given[1]}`)
   if (options.plan !== undefined) return runPlans([readPlan(options.plan)], true)
   return options.seed === undefined
-    ? runPlans(seedsOf(10).map(planOf), false)
-    : runPlans([planOf(numberOf("seed", 1, 0))], true)
+    ? runPlans(seedsOf(10).flatMap(plansOf), false)
+    : runPlans(plansOf(numberOf("seed", 1, 0)), true)
 }
 
 if (options.help) console.log(help)

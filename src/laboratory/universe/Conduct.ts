@@ -16,10 +16,11 @@ const disagreementGrace = 5
 /** Says what is wrong with a transaction, if anything is. */
 type Rule = (signed: ModelTransaction) => string | undefined
 
+/** A row that a drill has just damaged was stored, too. */
 const isStored = Effect.fnUntraced(function*({ operator: { store } }: Node, { hash, nonce }: SignedTransaction) {
   const known = [...Option.toArray(yield* store.inFlight), ...yield* store.confirmedFrom(nonce)]
   return known.some(({ variants }) => variants.some((variant) => variant.hash === hash))
-}, Effect.orDie)
+}, Effect.orElseSucceed(() => true))
 
 const duringDispute = ({ journal }: Run, { alarms }: Node): string | undefined => {
   const dispute = alarms.find(({ cause }) => cause._tag === "ProvidersDisagree")

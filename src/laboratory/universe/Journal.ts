@@ -78,7 +78,7 @@ export class Journal {
       const told = Object.entries(facts).map(([name, value]) => ` ${name}=${value}`).join("")
       this.write(String(node), `${logLevel}: ${message}${told}`)
       this.entries.push({ second: this.now, node: String(node), facts })
-      if (logLevel !== "Info") this.warning ??= { second: this.now, text: `${node} logs "${message}"` }
+      if (logLevel !== "Info" && logLevel !== "Debug") this.warning ??= { second: this.now, text: `${node} logs "${message}"` }
     })
   }
 }

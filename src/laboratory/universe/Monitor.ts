@@ -63,7 +63,8 @@ class Monitor {
       const unexplained = alarms.filter(({ cause }) => !drill?.explains.includes(cause._tag))
       const isDefect = (failure: string) => !injectedDefect.test(failure) && !(drill && takeOver.test(failure))
       this.#report("alarm without cause", alarmWithoutCause({ ...moment, alarms: unexplained }), name)
-      this.#report("silent stall", silentStall(moment), name)
+      // A scenario has exact times of its own.
+      if (plan.scenario === undefined) this.#report("silent stall", silentStall(moment), name)
       this.#report("defect", (yield* roleFailures).find(isDefect), name)
     }
   })

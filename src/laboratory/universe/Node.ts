@@ -40,6 +40,8 @@ export interface DrillState {
   readonly leaves: ReadonlyArray<ConditionCode>
   /** Changes what all of the node's providers answer. */
   readonly change: (model: L1["Service"]) => L1["Service"]
+  /** Changes what its roles get from all providers together. */
+  readonly overlay?: (port: L1["Service"]) => L1["Service"]
 }
 
 /** A machine's clock, whose time of day may be wrong by some milliseconds. */
@@ -56,7 +58,7 @@ const clockOf = (clock: Clock.Clock, error: () => number): Clock.Clock => {
 }
 
 const hintDomain = { chainId: 1n, stateUpdate: modelContracts.stateUpdate }
-const hintSignerOf = remembered(
+export const hintSignerOf: (prover: number) => HintSigner = remembered(
   (prover: number) => makeHintSigner(hintDomain, Redacted.make(keyOf(prover))),
   String
 )
@@ -122,7 +124,10 @@ export class Node {
     let clockError = () => 0
     const operator: Operator = yield* makeOperator({
       ...options,
-      provider: (model) => checkedL1(run, node, connect(node.drill?.change(model) ?? model, operator.alarms))
+      provider: (model) => {
+        const port = connect(node.drill?.change(model) ?? model, operator.alarms)
+        return checkedL1(run, node, node.drill?.overlay?.(port) ?? port)
+      }
     }).pipe(
       Effect.provideService(ModelChain, viewOf(chain)),
       Effect.provideService(Clock.Clock, clockOf(clock, () => clockError())),

@@ -64,6 +64,41 @@ export const drillNames = [
 ] as const
 export type DrillName = typeof drillNames[number]
 
+/** The scripts for one node in a world of its own. The files in `scenarios/` have each of them. */
+export const scenarioNames = [
+  "restingNode",
+  "watchedUpdate",
+  "stuckUpdate",
+  "hiddenReceipt",
+  "missingNonce",
+  "deepReorg",
+  "dearGas",
+  "claimGivesWay",
+  "explainedRefusal",
+  "lostTransaction",
+  "tooLarge",
+  "spentBooks",
+  "oldStore",
+  "oldRows",
+  "damagedRows",
+  "writtenTwice",
+  "plannerCrash",
+  "leftOverJobs",
+  "overtakenWork",
+  "hangingProof",
+  "lastingRefusal",
+  "failingJobs",
+  "wrongRequests",
+  "honestHints",
+  "missingProofs",
+  "repeatedProofs",
+  "peersClocks",
+  "usedTurn",
+  "wrongBalances",
+  "revertedBlock"
+] as const
+export type ScenarioName = typeof scenarioNames[number]
+
 /** A merged proof cannot be cut into single blocks, and the model's second proof system does not merge. */
 export const needsJoinedProofs = (drill: DrillName | undefined): boolean => {
   return drill === "gasCap" || drill === "outOfGas" || drill === "verifierOff"
@@ -131,7 +166,9 @@ const Fields = Schema.Struct({
   gossipLoss: between(0, 500),
   faults: Schema.Array(Fault),
   /** What the first prover meets alone, after all have come to rest. */
-  drill: Schema.optionalKey(Schema.Literals(drillNames))
+  drill: Schema.optionalKey(Schema.Literals(drillNames)),
+  /** A script that takes the place of the faults and of the drill. */
+  scenario: Schema.optionalKey(Schema.Literals(scenarioNames))
 })
 
 const namesUnknownProver = ({ faults, provers }: typeof Fields.Type): boolean =>

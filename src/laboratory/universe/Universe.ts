@@ -13,6 +13,7 @@ import { monitor } from "./Monitor.ts"
 import { Node, type Run } from "./Node.ts"
 import type { Plan } from "./Plan.ts"
 import { expectRecovery } from "./Recovery.ts"
+import { runScenario } from "./scenarios/Scenarios.ts"
 import { ageL1, unprovableBlocks, worldOf } from "./World.ts"
 
 export interface Outcome {
@@ -32,8 +33,9 @@ const live = Effect.fnUntraced(function*(run: Run) {
   yield* Effect.andThen(ageL1, run.journal.open)
   const nodes = yield* Effect.forEach(run.plan.provers, (_, prover) => Node.make(run, prover))
   yield* monitor(run, nodes)
+  const { drill, scenario } = run.plan
+  if (scenario !== undefined) return yield* Effect.raceFirst(run.journal.violation, runScenario(run, nodes, scenario))
   yield* injectFaults(run, nodes)
-  const { drill } = run.plan
   const all = Effect.andThen(
     expectRecovery(run, nodes),
     drill === undefined ? Effect.void : runDrill(run, nodes, drill)
