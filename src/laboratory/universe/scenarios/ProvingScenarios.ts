@@ -33,8 +33,9 @@ const isOpen = ({ node }: Stage, id: JobId): Effect.Effect<boolean> =>
   Effect.map(node.operator.jobs.list({ states: ["ready", "running"], most: 100 }), (all) => all.some((job) => job.id === id))
 
 const ownJob = Effect.fnUntraced(function*(stage: Stage, block: number) {
-  const readWitness = yield* Effect.provideContext(makeWitnessReader, stage.node.operator.ports)
-  return yield* blockJob(systemOf(stage), yield* readWitness(BlockNumber.make(block)), stage.node.operator.account)
+  const { account, ports } = stage.node.operator
+  const witness = Effect.flatMap(makeWitnessReader, (read) => read(BlockNumber.make(block)))
+  return yield* blockJob(systemOf(stage), yield* Effect.provideContext(witness, ports), account)
 })
 
 /** A job that no host takes, so that it stays until it is cancelled. */

@@ -24,7 +24,7 @@ const hangingProof: Scenario = Effect.fnUntraced(function*(stage) {
   stage.allow("ProverFailing", "JobQuarantined")
   yield* slowDown(stage, 86_400)
   yield* stage.makeBlocks(2)
-  yield* stage.raises("SettlingStalled", 9 * 60, 20 * 60)
+  yield* stage.raises("SettlingStalled", 9 * 60, 14 * 60)
   stage.says("the alarm", stage.alarm("SettlingStalled")?.reason, /block job for block 3 makes no progress/)
 })
 

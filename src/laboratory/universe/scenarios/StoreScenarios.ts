@@ -134,6 +134,8 @@ const damagedRows: Scenario = Effect.fnUntraced(function*(stage) {
   yield* store.putProof(proof)
   stage.same("its proofs", yield* column(stage, "SELECT id FROM proofs"), [proof.id])
   yield* stage.during(60, "the alarm stays", () => stage.alarm("RowUnreadable") !== undefined)
+  node.clockError = 3_600_000
+  yield* stage.ends("RowUnreadable", 15)
 })
 
 /** A second process repeats the writes of the first, or contradicts them. */
