@@ -80,7 +80,7 @@ export const plant = async ({ lanes, mutants, say, seed, seeds, tries }: Planted
   const run = async (plan: Plan, runner: Runner) => ({ plan, ...await runner.run(plan) })
   const baselines = await inLanes(seeds.flatMap(plansOf), lanes, run, { probes: planted })
   const unclean = baselines.filter(({ violation }) => violation !== undefined).map(({ plan }) => Number(plan.seed))
-  if (unclean.length > 0) say(`These seeds have a run that fails without a mutant, and does not count: ${unclean.join(", ")}`)
+  if (unclean.length > 0) say(`Runs of these seeds fail without a mutant, and do not count: ${unclean.join(", ")}`)
 
   const found = new Map<Site, Verdict["found"]>()
   for (const round of [0, 1, 2]) {

@@ -18,8 +18,9 @@ import { slowDown } from "./StallScenarios.ts"
 
 const exchangeOf = (stage: Stage) => present(stage.role(ProofExchange).changes())
 
-const isProvenTo = (stage: Stage, block: number): Effect.Effect<boolean> =>
-  Effect.map(planOf(stage), ({ provenTo }) => provenTo.number === block)
+const isProvenTo = (stage: Stage, block: number): Effect.Effect<boolean> => {
+  return Effect.map(planOf(stage), ({ provenTo }) => provenTo.number === block)
+}
 
 /** Sends a hint of the second prover, whose clock may be ahead by some milliseconds. */
 const sendHint = ({ gossip }: Peer, atoms: ReadonlyArray<HintedAtom>, ahead = 0): Effect.Effect<void> =>
@@ -28,8 +29,9 @@ const sendHint = ({ gossip }: Peer, atoms: ReadonlyArray<HintedAtom>, ahead = 0)
     return gossip.publish(hintSignerOf(1).sign({ capacity: 1, atoms, issuedAt, expiresAt: issuedAt + 30_000 }))
   })
 
-const withBytes = ({ statement, system }: Proof, word: bigint): Proof =>
-  new Proof({ statement, system, bytes: HexBytes.make(toHex32(word)) })
+const withBytes = ({ statement, system }: Proof, word: bigint): Proof => {
+  return new Proof({ statement, system, bytes: HexBytes.make(toHex32(word)) })
+}
 
 /** A node's hints name its work, and it shows a peer's work until the hint expires. */
 const honestHints: Scenario = Effect.fnUntraced(function*(stage) {
@@ -66,7 +68,8 @@ const missingProofs: Scenario = Effect.fnUntraced(function*(stage) {
   const from = new BlockRef({ number: BlockNumber.make(9), hash: BlockHash.make(toHex32(9n)) })
   const leaves = [{ ...second.statement.leaves[0], blockHash: BlockHash.make(toHex32(10n)) }] as const
   const before = peer.requests.length
-  yield* peer.send(new Proof({ statement: Statement.make({ from, leaves }), system: second.system, bytes: second.bytes }))
+  const statement = Statement.make({ from, leaves })
+  yield* peer.send(new Proof({ statement, system: second.system, bytes: second.bytes }))
   yield* stage.within(5, "it fetches after a proof of later blocks", isProvenTo(stage, 2))
   yield* wait(10)
   stage.same("its requests", peer.requests.slice(before), [1])

@@ -10,15 +10,18 @@ import { TreePlanner } from "../../../prover/roles/TreePlanner.ts"
 import { present } from "../Truth.ts"
 import type { Stage } from "./Stage.ts"
 
-export const statusOf = (stage: Stage): Effect.Effect<SettlerStatus> =>
-  Effect.orDie(present(stage.role(Settler).changes()))
+export const statusOf = (stage: Stage): Effect.Effect<SettlerStatus> => {
+  return Effect.orDie(present(stage.role(Settler).changes()))
+}
 
-export const planOf = (stage: Stage): Effect.Effect<PlannerView> =>
-  Effect.orDie(present(stage.role(TreePlanner).changes()))
+export const planOf = (stage: Stage): Effect.Effect<PlannerView> => {
+  return Effect.orDie(present(stage.role(TreePlanner).changes()))
+}
 
 /** The settler's activity, as the page words it. */
-export const wordsOf = (stage: Stage): Effect.Effect<string> =>
-  Effect.map(statusOf(stage), ({ activity }) => explainActivity(activity))
+export const wordsOf = (stage: Stage): Effect.Effect<string> => {
+  return Effect.map(statusOf(stage), ({ activity }) => explainActivity(activity))
+}
 
 /** What holds the settler's transaction back, before or after its signature. */
 export const holdOf = (stage: Stage): Effect.Effect<Hold | undefined> =>
@@ -28,8 +31,9 @@ export const holdOf = (stage: Stage): Effect.Effect<Hold | undefined> =>
     return isWaiting ? activity.transaction.held ?? undefined : undefined
   })
 
-export const isHeldBy = (stage: Stage, tag: Hold["_tag"]): Effect.Effect<boolean> =>
-  Effect.map(holdOf(stage), (hold) => hold?._tag === tag)
+export const isHeldBy = (stage: Stage, tag: Hold["_tag"]): Effect.Effect<boolean> => {
+  return Effect.map(holdOf(stage), (hold) => hold?._tag === tag)
+}
 
 /** Collects all that a stream says from now on. */
 export const record = <A, E>(changes: Stream.Stream<A, E>): Effect.Effect<Array<A>, never, Scope.Scope> =>

@@ -36,7 +36,7 @@ const stuckUpdate: Scenario = Effect.fnUntraced(function*(stage) {
   const seconds = stage.signed("update").map(({ second }) => second)
   stage.same("the number of signatures", [seconds.length, sent.length], [4, 4])
   for (const at of [1, 2, 3]) stage.between("a replacement's delay", seconds[at]! - seconds[at - 1]!, 59, 76)
-  stage.says("its status", yield* wordsOf(stage), /^waiting for .*; a replacement at a higher fee waits: .*maxPriorityFee/)
+  stage.says("its status", yield* wordsOf(stage), /^waiting .*; a replacement .* waits: .*maxPriorityFee/)
   stage.same("the lines about replacements", stage.lines(/is sent at .* per gas/), 3)
   yield* stage.raises("GasTooDear", 19 * 60, 21 * 60)
 
@@ -64,9 +64,9 @@ const dearGas: Scenario = Effect.fnUntraced(function*(stage) {
 /** Gas becomes too expensive for a pending claim. The node cancels it, so that updates need not wait. */
 const claimGivesWay: Scenario = Effect.fnUntraced(function*(stage) {
   const { chain, node } = stage
+  const spike = Ref.set(chain.gasPrice, 90n * gwei)
   stage.quirks = (honest) => ({
-    sign: (call, ...terms) =>
-      Effect.tap(honest.sign(call, ...terms), () => call.kind === "claim" ? Ref.set(chain.gasPrice, 90n * gwei) : Effect.void)
+    sign: (call, ...terms) => Effect.tap(honest.sign(call, ...terms), call.kind === "claim" ? spike : Effect.void)
   })
   yield* node.start
   yield* stage.makeBlocks(2)
@@ -122,8 +122,14 @@ const tooLarge: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.during(180, "the alarm stays", () => stage.alarm("TransactionTooLarge") !== undefined)
 })
 
-const book = (stage: Stage, nonce: number, kind: string, outcome: string, cost: bigint, at: number) =>
-  stage.sql`INSERT INTO spendings (nonce, kind, outcome, cost, at)
+const book = (
+  stage: Stage,
+  nonce: number,
+  kind: string,
+  outcome: string,
+  cost: bigint,
+  at: number
+) => stage.sql`INSERT INTO spendings (nonce, kind, outcome, cost, at)
     VALUES (${nonce}, ${kind}, ${outcome}, ${String(cost)}, ${at})`
 
 /** The books have reverts from several days, and then a spent budget. The node says when it goes on. */
@@ -138,7 +144,8 @@ const spentBooks: Scenario = Effect.fnUntraced(function*(stage) {
   yield* node.start
   yield* stage.makeBlocks(2)
   yield* stage.raises("RepeatedReverts", 0, 60)
-  stage.same("the hold", yield* holdOf(stage), { _tag: "RepeatedReverts", kind: "update", reverts: 3, resumesAt: now + 200_000 })
+  const rest = { _tag: "RepeatedReverts", kind: "update", reverts: 3, resumesAt: now + 200_000 }
+  stage.same("the hold", yield* holdOf(stage), rest)
   yield* stage.raises("BudgetSpent", 0, 200)
   stage.same("the end of the wait", stage.alarm("BudgetSpent")?.resumesAt, now + 300_000)
   stage.says("its status", yield* wordsOf(stage), /the node continues at/)

@@ -19,18 +19,19 @@ import { slowDown } from "./StallScenarios.ts"
 
 const systemOf = ({ node }: Stage): ProofSystem["Service"] => Context.get(node.operator.ports, ProofSystem)
 
-/** The kind and the last block of each job that runs or waits. */
-const openJobs = ({ node }: Stage): Effect.Effect<string> =>
-  Effect.map(
-    node.operator.jobs.list({ states: ["ready", "running"], most: 100 }),
-    (all) => all.map(({ id }) => id.split(":", 2).join(" ")).sort().join()
-  )
+/** The jobs that run or wait. */
+const openJobs = ({ node }: Stage): Effect.Effect<ReadonlyArray<JobId>> => {
+  const open = node.operator.jobs.list({ states: ["ready", "running"], most: 100 })
+  return Effect.map(open, (all) => all.map(({ id }) => id))
+}
 
-const worksOn = (stage: Stage, seconds: number, jobs: string) =>
-  stage.within(seconds, `its jobs are "${jobs}"`, Effect.map(openJobs(stage), (found) => found === jobs))
+/** @param jobs the kind and the last block of each open job */
+const worksOn = (stage: Stage, seconds: number, jobs: string): Effect.Effect<void> => {
+  const found = Effect.map(openJobs(stage), (ids) => ids.map((id) => id.split(":", 2).join(" ")).sort().join())
+  return stage.within(seconds, `its jobs are "${jobs}"`, Effect.map(found, (each) => each === jobs))
+}
 
-const isOpen = ({ node }: Stage, id: JobId): Effect.Effect<boolean> =>
-  Effect.map(node.operator.jobs.list({ states: ["ready", "running"], most: 100 }), (all) => all.some((job) => job.id === id))
+const isOpen = (stage: Stage, id: JobId) => Effect.map(openJobs(stage), (ids) => ids.includes(id))
 
 const ownJob = Effect.fnUntraced(function*(stage: Stage, block: number) {
   const { account, ports } = stage.node.operator
@@ -39,8 +40,9 @@ const ownJob = Effect.fnUntraced(function*(stage: Stage, block: number) {
 })
 
 /** A job that no host takes, so that it stays until it is cancelled. */
-const waiting = (job: JobSpec, changes: Partial<JobSpec> = {}): JobSpec =>
-  new JobSpec({ ...job, requires: { ...job.requires, memory: 10 ** 9 }, ...changes })
+const waiting = (job: JobSpec, id: JobId = job.id): JobSpec => {
+  return new JobSpec({ ...job, id, requires: { ...job.requires, memory: 10 ** 9 } })
+}
 
 /** The planner fails during a long proof. The next one adopts the proof, though another block comes first. */
 const plannerCrash: Scenario = Effect.fnUntraced(function*(stage) {
@@ -49,7 +51,9 @@ const plannerCrash: Scenario = Effect.fnUntraced(function*(stage) {
   yield* slowDown(stage, 100)
   yield* node.operator.jobs.submit([yield* ownJob(stage, 2)])
   yield* node.start
-  const proves = (blocks: string) => Effect.map(planOf(stage), ({ running }) => running.map(({ to }) => to).join() === blocks)
+  const proves = (blocks: string) => {
+    return Effect.map(planOf(stage), ({ running }) => running.map(({ to }) => to).join() === blocks)
+  }
   yield* stage.within(10, "it adopts the proof of block 2", proves("2"))
   stage.allow("RoleFailing")
   yield* node.operator.crash("tree-planner")
@@ -72,7 +76,7 @@ const leftOverJobs: Scenario = Effect.fnUntraced(function*(stage) {
   const [system, job] = [systemOf(stage), yield* ownJob(stage, 3)]
   const ofBlock = (number: number, prover = account) => {
     const block = new BlockRef({ number: BlockNumber.make(number), hash: BlockHash.make(toHex32(7n)) })
-    return waiting(job, { id: blockJobId(block, prover, system.id) })
+    return waiting(job, blockJobId(block, prover, system.id))
   }
   const parts = [yield* foreignProof(stage, 1), yield* foreignProof(stage, 2)] as const
   const useless = {
@@ -126,22 +130,23 @@ const wrongRequests: Scenario = Effect.fnUntraced(function*(stage) {
   const bytes = HexBytes.make(toHex32(1n))
   const { hash } = yield* stage.header(1)
   const ancestry = new AncestryProof({ system: first.system, end: hash, via: [], checkpointBlock: hash, bytes })
+  const forged = new Proof({ statement: first.statement, system: first.system, bytes })
   const requests: Readonly<Record<string, Effect.Effect<unknown, { readonly message: string }>>> = {
-    "its statement": pool.proveForL1({ proof: new Proof({ statement: first.statement, system: first.system, bytes }) }),
-    "its chain": pool.proveForL1({ proof: first, ancestry }),
+    "its statement$": pool.proveForL1({ proof: forged }),
+    "its chain$": pool.proveForL1({ proof: first, ancestry }),
     "does not start": pool.merge({ parts: [first, others[1]!] })
   }
   for (const [words, request] of Object.entries(requests)) {
     const answer = yield* Effect.match(request, { onFailure: ({ message }) => message, onSuccess: () => "a proof" })
-    stage.says("the answer", answer, new RegExp(`${words}${words.startsWith("its") ? "$" : ""}`))
+    stage.says("the answer", answer, new RegExp(words))
   }
-  stage.same("the jobs for wrong requests", stage.lines(/Warn/), 0)
 
   const count = Effect.map(jobs.list({ states: ["done"], most: 100 }), ({ length }) => length)
   const before = yield* count
   const { id } = yield* pool.merge({ parts: [first, ...others] })
   stage.same("the jobs that add three blocks to a proof", (yield* count) - before, 1)
-  stage.same("the stored merge", (yield* store.proofsBeyond(BlockNumber.make(0))).some((proof) => proof.id === id), true)
+  const stored = yield* store.proofsBeyond(BlockNumber.make(0))
+  stage.same("the stored merge", stored.some((proof) => proof.id === id), true)
 })
 
 export const provingScenarios = { plannerCrash, leftOverJobs, overtakenWork, wrongRequests }

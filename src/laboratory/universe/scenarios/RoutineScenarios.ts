@@ -36,7 +36,13 @@ const restingNode: Scenario = Effect.fnUntraced(function*(stage) {
   const plans = yield* record(stage.role(TreePlanner).changes())
   const audits = yield* record(stage.role(RewardAuditor).changes())
   yield* wait(20 * 60)
-  expectQuestions(stage, since, { balance: [1, 2], nextNonce: [3, 5], balances: [3, 4], turn: [9, 11], receipt: [0, 0] })
+  expectQuestions(stage, since, {
+    balance: [1, 2],
+    nextNonce: [3, 5],
+    balances: [3, 4],
+    turn: [9, 11],
+    receipt: [0, 0]
+  })
   stage.between("the number of its hints", peer.heard.length - heard, 115, 125)
   stage.between("the number of its requests for proofs", peer.requests.length - requests, 18, 20)
   stage.between("the number of the planner's views", plans.length, 1, 2)
@@ -134,8 +140,9 @@ const usedTurn: Scenario = Effect.fnUntraced(function*(stage) {
 const wrongBalances: Scenario = Effect.fnUntraced(function*(stage) {
   let wrongAnswers = 1
   stage.quirks = (honest) => ({
-    balances: (block) =>
-      Effect.map(honest.balances(block), (vault) => wrongAnswers-- > 0 ? { ...vault, balance: vault.balance - 1n } : vault)
+    balances: (block) => Effect.map(honest.balances(block), (vault) => {
+      return wrongAnswers-- > 0 ? { ...vault, balance: vault.balance - 1n } : vault
+    })
   })
   stage.allow()
   yield* stage.node.start
@@ -144,7 +151,8 @@ const wrongBalances: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.raises("MoneyDiffers", 0, 15 * 60)
   const audits = yield* record(stage.role(RewardAuditor).changes())
   yield* wait(60)
-  stage.same("what the reports say", steps(audits.map(({ compared, differences }) => compared && differences.length)), [1])
+  const reported = steps(audits.map(({ compared, differences }) => compared && differences.length))
+  stage.same("the number of differences in its reports", reported, [1])
   wrongAnswers = 0
   yield* stage.ends("MoneyDiffers", 20)
 })

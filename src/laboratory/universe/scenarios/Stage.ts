@@ -22,11 +22,13 @@ type Condition = Effect.Effect<boolean, unknown> | (() => boolean)
 
 type Cause<Code extends ConditionCode> = Extract<Alarm["cause"], { readonly _tag: Code }>
 
-const evaluate = (condition: Condition): Effect.Effect<boolean> =>
-  Effect.isEffect(condition) ? Effect.orDie(condition) : Effect.sync(condition)
+const evaluate = (condition: Condition): Effect.Effect<boolean> => {
+  return Effect.isEffect(condition) ? Effect.orDie(condition) : Effect.sync(condition)
+}
 
-const show = (value: unknown): string =>
-  JSON.stringify(value, (_, each) => typeof each === "bigint" ? `${each}n` : each) ?? "undefined"
+const show = (value: unknown): string => {
+  return JSON.stringify(value, (_, each) => typeof each === "bigint" ? `${each}n` : each) ?? "undefined"
+}
 
 export const wait = (seconds: number): Effect.Effect<void> => Effect.sleep(Duration.seconds(seconds))
 

@@ -80,7 +80,8 @@ const failingJobs: Scenario = Effect.fnUntraced(function*(stage) {
 
   let cancelled = 0
   yield* Effect.forkScoped(Stream.runForEach(jobs.changes, ({ hosts }) => {
-    const ids = hosts.flatMap(({ running }) => running.map(({ job }) => job)).filter((id) => id.startsWith("submission"))
+    const ids = hosts.flatMap(({ running }) => running.map(({ job }) => job))
+      .filter((id) => id.startsWith("submission"))
     return ids.length > 0 && cancelled++ < 8 ? Effect.delay(jobs.cancel(ids, "by hand"), "1 second") : Effect.void
   }))
   yield* Ref.set(prover.failure, usual)
@@ -98,7 +99,7 @@ const revertedBlock: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.makeBlocks(2)
   yield* stage.within(600, "it announces the revert", () => stage.signed("announce").length > 0)
   yield* wait(1)
-  stage.same("the warnings", [stage.lines(/settled for \d+ s: announcing/), stage.lines(/settled for \d+ s: the/)], [1, 0])
+  stage.same("the warnings", [stage.lines(/ s: announcing the revert/), stage.lines(/ s: the revert/)], [1, 0])
   yield* stage.within(600, "it reverts", () => stage.signed("revert").length > 0)
   yield* wait(60)
   const subjects = steps(statuses.flatMap(({ inFlight }) => inFlight?.subject.split(" of ")[0] ?? []))

@@ -25,8 +25,9 @@ const transaction = (word: number, key: string, nonce: number): Outgoing => {
 
 const credit = { block: BlockNumber.make(1), account: simulatedAccount(1), kind: "leaf", amount: Wei.make(1n) } as const
 
-const column = ({ sql }: Stage, query: string) =>
-  Effect.map(sql.unsafe(query), (rows) => rows.map((row) => Object.values(row)[0]))
+const column = ({ sql }: Stage, query: string) => {
+  return Effect.map(sql.unsafe(query), (rows) => rows.map((row) => Object.values(row)[0]))
+}
 
 /** The store's tables, and their indexes. Without one, a query reads a table that grows for ever. */
 const layout: Readonly<Record<string, ReadonlyArray<string>>> = {
@@ -60,9 +61,13 @@ const makeOldStore = Effect.fnUntraced(function*(stage: Stage, proof: Proof) {
   yield* sql`CREATE INDEX proofs_by_block ON proofs (end_hash, prover)`
   yield* sql`DELETE FROM migrations WHERE migration_id > 2`
   const body = JSON.stringify({ raw: "0x01", from: { hash: "a" }, to: { hash: "b" } })
-  for (const nonce of [0, 1]) yield* sql`INSERT INTO submissions VALUES (${hashOf(nonce)}, 2, ${nonce}, 'confirmed', ${body})`
-  yield* sql`INSERT INTO replacements VALUES (${hashOf(1)}, 1, ${hashOf(2)}, ${JSON.stringify({ raw: "0x02", hash: hashOf(2) })})`
-  yield* sql`INSERT INTO proofs VALUES (${proof.id}, 1, 0, ${proof.statement.to.hash}, NULL, ${Schema.encodeSync(inJson(Proof))(proof)})`
+  for (const nonce of [0, 1]) {
+    yield* sql`INSERT INTO submissions VALUES (${hashOf(nonce)}, 2, ${nonce}, 'confirmed', ${body})`
+  }
+  const replacement = JSON.stringify({ raw: "0x02", hash: hashOf(2) })
+  yield* sql`INSERT INTO replacements VALUES (${hashOf(1)}, 1, ${hashOf(2)}, ${replacement})`
+  const proofText = Schema.encodeSync(inJson(Proof))(proof)
+  yield* sql`INSERT INTO proofs VALUES (${proof.id}, 1, 0, ${proof.statement.to.hash}, NULL, ${proofText})`
 })
 
 /** A new store has all its indexes. One of the second format is upgraded, and a newer one is refused. */
@@ -93,9 +98,10 @@ const oldRows: Scenario = Effect.fnUntraced(function*(stage) {
   const { node, sql } = stage
   const { store } = node.operator
   const count = (table: string) => Effect.map(column(stage, `SELECT count(*) FROM ${table}`), ([rows]) => Number(rows))
-  const addProofs = (system: string) =>
-    sql`WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 450)
-      INSERT INTO proofs (id, end_number, start_number, end_hash, system, body) SELECT n, 0, 0, n, ${system}, '' FROM numbers`
+  const addProofs = (system: string) => sql`
+    WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 450)
+    INSERT INTO proofs (id, end_number, start_number, end_hash, system, body)
+    SELECT n, 0, 0, n, ${system}, '' FROM numbers`
   // Its proofs were made with other keys.
   yield* store.keepProofsOf("groth16", Bytes32.make(toHex32(1n)))
   yield* addProofs("groth16")
