@@ -83,10 +83,11 @@ const fees: Part = Effect.fnUntraced(function*({ head, node, plan, rollup }) {
 })
 
 /** A quote follows from the newest block, L1's price and the question (FM-5). */
-const quotes: Part = Effect.fnUntraced(function*({ node: { operator: { ports, roles } }, rollup }) {
+const quotes: Part = Effect.fnUntraced(function*({ head, node: { operator: { ports, roles } }, rollup }) {
   const { blockGas, rule, settlement, signal } = Context.get(ports, FeeOptions)
   const { header } = rollup.blocks.at(-1)!
-  const parts = { settlement: { gas: settlement!.gas, l1GasPrice: usualGasPrice } }
+  const { market } = head.state.parameters
+  const parts = { settlement: { gas: settlement!.gas, l1GasPrice: usualGasPrice, market } }
   const isRight = (bounds: { readonly overdue?: ProverGas; readonly highestSignal?: bigint }) => {
     const asked = { proverGas: ProverGas.make(1_000n), blocks: 40, ...bounds }
     const highestSignal = highestSignalWithin(header.signalMultiplier, asked.blocks, signal!)

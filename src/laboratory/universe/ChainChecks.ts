@@ -19,9 +19,10 @@ const total = (events: ReadonlyArray<{ readonly amount: bigint }>): bigint => su
 
 /** Finds money that the vault has lost or made (RW-5). */
 export const lostMoney = (blocks: ReadonlyArray<ModelBlock>): string | undefined => {
-  const { accounts, balance, debts, old, protocolReserve, unallocated, young } = blocks.at(-1)!.state.vault
+  const { vault } = blocks.at(-1)!.state
+  const { accounts, balance, debts, old, protocolReserve, rolled, settlementFund, unallocated, young } = vault
   const credits = sumOf([...accounts.values()].map(({ credit }) => credit))
-  const owed = credits + unallocated + debts.backed + protocolReserve + young + old
+  const owed = credits + unallocated + debts.backed + protocolReserve + settlementFund + young + old + rolled
   if (owed !== balance) return `the vault holds ${balance} wei, and its books say ${owed}`
   const paidIn = total(eventsIn(blocks, "Funded")) - total(eventsIn(blocks, "Claimed"))
   return paidIn === balance ? undefined : `the vault holds ${balance} wei, and was paid ${paidIn}`

@@ -165,6 +165,7 @@ export const planOf = (seed: number): Plan => {
     faults: plan.faults.filter((fault) => !isUnopposedLie(fault, plan.faults)),
     drill,
     ...needsJoinedProofs(drill) && { proofs: "joined" },
-    ...seed % 7 === 0 && { faults: [], gossipLoss: 0 }
+    ...seed % 7 === 0 && { faults: [], gossipLoss: 0 },
+    ...seed % 11 === 0 && { market: { assignedBlocks: seed % 22 === 0 } }
   }
 }

@@ -38,6 +38,13 @@ export const blockTime = 30
 
 const blockGas = 22_000n
 
+const parametersOf = ({ blocksPerUpdate, market }: Plan): ProtocolParameters => {
+  if (market === undefined) return parameters
+  const fund = { refundMaxBaseFee: 100n * gwei, refundBlockGas: 260_000, refundUpdateGas: 300_000, minPot: 10n ** 14n }
+  const rules = { ...fund, updateBlocks: blocksPerUpdate, rollover: true, signalIdle: 45, ...market }
+  return new ProtocolParameters({ ...parameters, submissionGas: 0, market: rules })
+}
+
 export const keyOf = (prover: number): `0x${string}` => pad(`0x${(prover + 1).toString(16)}`)
 
 export const accountOf = remembered(
@@ -66,7 +73,7 @@ export const worldOf = (plan: Plan, unprovable: Set<number>) => {
   const rollup = Simulation.layer({
     // All runs have the same validator, whose key is slow to derive.
     seed: "universe",
-    parameters,
+    parameters: parametersOf(plan),
     provers: plan.provers.map((_, prover) => accountOf(prover)),
     funds: 10n ** 24n,
     ledger: {

@@ -6,6 +6,7 @@ import { BlockNumber } from "../../../domain/Amount.ts"
 import { BlockRef } from "../../../domain/Block.ts"
 import { BlockHash, HexBytes, toHex32 } from "../../../domain/Hash.ts"
 import { AncestryProof, Proof } from "../../../domain/Proof.ts"
+import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { type JobId, JobSpec } from "../../../prover/jobs/Jobs.ts"
 import { blockJob, blockJobId, mergeJob } from "../../../prover/jobs/ProofJobs.ts"
@@ -34,9 +35,10 @@ const worksOn = (stage: Stage, seconds: number, jobs: string): Effect.Effect<voi
 const isOpen = (stage: Stage, id: JobId) => Effect.map(openJobs(stage), (ids) => ids.includes(id))
 
 const ownJob = Effect.fnUntraced(function*(stage: Stage, block: number) {
-  const { account, ports } = stage.node.operator
+  const { account, alarms, ports } = stage.node.operator
   const witness = Effect.flatMap(makeWitnessReader, (read) => read(BlockNumber.make(block)))
-  return yield* blockJob(systemOf(stage), yield* Effect.provideContext(witness, ports), account)
+  const services = Context.add(ports, Alarms, alarms)
+  return yield* blockJob(systemOf(stage), yield* Effect.provideContext(witness, services), account)
 })
 
 /** A job that no host takes, so that it stays until it is cancelled. */
