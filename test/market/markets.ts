@@ -4,6 +4,7 @@ import { marketOf } from "../../src/laboratory/market/Market.ts"
 import { pureEngine } from "../../src/laboratory/market/PureEngine.ts"
 import { Scenario } from "../../src/laboratory/market/Scenario.ts"
 import { builtInSystems } from "../../src/laboratory/market/Study.ts"
+import { withDefaults } from "../../src/rollup/Defaults.ts"
 import { RollupTerms } from "../../src/rollup/RollupTerms.ts"
 
 export const hour = 3_600
@@ -16,7 +17,7 @@ export const rollup = {
 }
 
 export const settingOf = (gwei: number, scenario = {}, terms = {}, system = builtInSystems.groth16) => ({
-  terms: Schema.decodeSync(RollupTerms)({ ...rollup, ...terms }),
+  terms: withDefaults(2, Schema.decodeSync(RollupTerms)({ ...rollup, ...terms }), terms),
   system,
   scenario: Schema.decodeSync(Scenario)(scenario),
   baseFees: () => BigInt(Math.round(1e9 * gwei))

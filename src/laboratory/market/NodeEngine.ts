@@ -3,6 +3,7 @@
  */
 import { Clock, Duration, Effect, Layer, Logger, Redacted, Ref } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
+import { hasFund } from "../../domain/contracts/MarketRules.ts"
 import { lateUpdateGas, redundantGas, updateGas } from "../../domain/fees/CallGas.ts"
 import { usualMarket } from "../../domain/fees/Liveness.ts"
 import { sharingOf } from "../../domain/planning/Sharing.ts"
@@ -42,6 +43,7 @@ const worldOf = (market: Market) => {
     parameters,
     provers: market.groups.flatMap(({ accounts }) => accounts.map(({ address }) => address)),
     endowment: market.reserve,
+    ...hasFund(parameters) ? { consensus: { advance: market.advance } } : {},
     funds: 10n ** 23n,
     ledger: { blockTime, checkpointInterval, price, demand: market.demand },
     chain: {

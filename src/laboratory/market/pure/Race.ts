@@ -31,6 +31,8 @@ interface Settler extends Team {
   memory: SettlingMemory
   /** After its nodes have held an overdue update back, they look again at this time. */
   restsUntil: number
+  /** When its nodes first had an update from a tip. Their head starts count from then. */
+  ready?: { readonly tip: number; readonly at: number }
 }
 
 /** An update that some provers want to send. */
@@ -61,6 +63,9 @@ interface Offer {
 /** Seconds until a node has seen an L1 block, on average. */
 const noticeTime = 1
 
+/** Nodes without a head start still differ by at most so many seconds. */
+const moment = 0.01
+
 /** Seconds between looks at an update that a node holds back. A real node looks every second. */
 const restTime = 60
 
@@ -71,7 +76,8 @@ const settlerOf = (team: Team, { rollup: { parameters } }: Market): Settler => {
     parameters,
     blocksPerUpdate,
     maxBlocks,
-    patience: Duration.toMillis(patience),
+    // A node's patience runs from its look at the L1 block before.
+    patience: Duration.toMillis(patience) - 1_000 * (slot - noticeTime),
     headStart: 0,
     races: when === "race",
     revertsUnproven: false
@@ -107,7 +113,7 @@ export class Race {
 
     let winner: Racer | undefined
     for (const racer of racers) {
-      if (winner !== undefined && (this.#market.seesPending || racer.sendsAt >= this.#seenAt(winner))) break
+      if (racer.sendsAt > this.#chain.second + moment || (winner !== undefined && this.#market.seesPending)) break
       const offered = this.#offerOf(racer)
       if (offered === undefined) continue
       const { proofs } = offered.proposal
@@ -117,16 +123,12 @@ export class Race {
       winner ??= { ...racer, proposal: offered.proposal }
     }
     if (winner !== undefined) return { proofs: winner.proposal.proofs, effects: this.#submit(winner) }
+    if (racers.at(-1)!.sendsAt > this.#chain.second + moment) return undefined
     for (const { atAnyPrice, provers, settler } of proposals) {
       if (atAnyPrice && provers.every(({ canSend }) => canSend))
         settler.restsUntil = this.#chain.second + restTime
     }
     return undefined
-  }
-
-  /** When the rivals of a racer have seen its update in a block. */
-  #seenAt({ sendsAt }: Racer): number {
-    return Math.max(this.#chain.second, slot * Math.ceil(sendsAt / slot))
   }
 
   #proposalsOf(settler: Settler, rollup: RollupFacts): ReadonlyArray<Proposal> {
@@ -188,17 +190,20 @@ export class Race {
 
   /** When each prover would send the update. The order of the race begins at a place that is drawn for each tip. */
   #racersOf(proposal: Proposal): ReadonlyArray<Racer> {
-    const { atAnyPrice, proofs, provers } = proposal
+    const { atAnyPrice, proofs, provers, settler } = proposal
     const { second, state: { parameters, tip } } = this.#chain
-    const readyAt = Math.max(second - slot + noticeTime, ...proofs.map(({ doneAt }) => doneAt))
+    const earliest = Math.max(second - slot + noticeTime, ...proofs.map(({ doneAt }) => doneAt))
+    if (settler.ready?.tip !== tip.number) settler.ready = { tip: tip.number, at: earliest }
+    const readyAt = settler.ready.at
     const { headStart: given } = provers[0]!.group.settling
     const headStart = leastHeadStart(parameters, given && Duration.toMillis(given), atAnyPrice) / 1_000
     const all = this.#places.size
     const first = Math.floor(this.#draws(tip.number) * all)
     return provers.map((prover) => {
       const before = (this.#places.get(prover)! + first) % all
-      // Nodes without a head start still differ by a moment.
-      return { prover, proposal, sendsAt: readyAt + headStartsBehind(before) * headStart + before / all / 100 }
+      // Head starts pass while nodes wait for cheaper gas. Then all of them send at once.
+      const sendsAt = Math.max(earliest, readyAt + headStartsBehind(before) * headStart) + moment * before / all
+      return { prover, proposal, sendsAt }
     })
   }
 
