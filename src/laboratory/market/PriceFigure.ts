@@ -84,7 +84,9 @@ const tradeOffCharts = Effect.fnUntraced(function*(setting: Setting): Effect.fn.
       const calm = { hours: 12, baseFee: 0.001, demand: { targets: 0.8 } }
       return {
         shock: yield* costShock(ruled, { targets: 1, flags: true, skipsLosses: false, hours: 4 }),
-        flagging: yield* deviation(ruled, "always-flags", calm, [3, 3])
+        flagging: yield* deviation(ruled, "always-flags", calm, [3, 3]),
+        two: yield* deviation(ruled, "strikes", calm, [2, 3]),
+        all: yield* deviation(ruled, "strikes", calm, [3, 3])
       }
     })
   )
@@ -102,7 +104,9 @@ const tradeOffCharts = Effect.fnUntraced(function*(setting: Setting): Effect.fn.
     x,
     y: { label: "gain in 12 hours, %" },
     lines: [
-      { label: "all flag", values: points.map(({ flagging }) => flagging.gain) }
+      { label: "all flag", values: points.map(({ flagging }) => flagging.gain) },
+      { label: "two of three strike", values: points.map(({ two }) => two.gain) },
+      { label: "all strike", values: points.map(({ all }) => all.gain), isDashed: true }
     ]
   }]
 })
