@@ -7,7 +7,7 @@ import { explainLiveness } from "../domain/fees/Liveness.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { defaultConfirmations, JoinFile } from "../chains/JoinFile.ts"
 import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
-import { updateGasOf, withMarketRules } from "../rollup/MarketTerms.ts"
+import { callGasFor, withMarketRules } from "../rollup/MarketTerms.ts"
 import { rollupConfigOf } from "../rollup/RollupTerms.ts"
 import { usualSettling } from "../laboratory/market/Market.ts"
 import { readTerms } from "../laboratory/market/Study.ts"
@@ -18,7 +18,7 @@ const tellLiveness = Effect.fnUntraced(function*(config: string) {
   const read = yield* readTerms(config)
   const system = Option.getOrThrow(read.system)
   const terms = withMarketRules(read.terms, system)
-  const [rollup, gas] = [rollupConfigOf(terms, system.id), updateGasOf(terms, system.id)]
+  const [rollup, gas] = [rollupConfigOf(terms, system.id), callGasFor(terms, system.id)]
   const blockTime = Duration.toMillis(rollup.blockTime)
   const nodes = { confirmations: defaultConfirmations, confirmsEarnings: true, settling: usualSettling(terms, system.id) }
   const liveness = explainLiveness({ ...rollup, ...nodes, blockTime, gas })

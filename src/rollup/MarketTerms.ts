@@ -89,9 +89,17 @@ export interface PreferredSystem {
   readonly maxBlocks: number
 }
 
+/** The measured gas with what the refund, the rollover and the assignment add to it. */
+const withRulesGas = (gas: CallGas, { assignedBlocks }: MarketSection): CallGas => ({
+  ...gas,
+  update: gas.update + 30_000n,
+  block: gas.block + (assignedBlocks ? 2_900n : 700n)
+})
+
 /** The gas of the rollup's updates: as its team states it, or else as measured. */
-export const updateGasOf = ({ market }: Pick<MarketFields, "market">, system: ProofSystemId): CallGas => {
-  if (market?.gas === undefined) return callGasOf(system)
+export const callGasFor = ({ market }: Pick<MarketFields, "market">, system: ProofSystemId): CallGas => {
+  if (market === undefined) return callGasOf(system)
+  if (market.gas === undefined) return withRulesGas(callGasOf(system), market)
   const [update, block] = [BigInt(market.gas.update), BigInt(market.gas.block)]
   return { update, block, redundant: update, ancestry: 0n }
 }
@@ -103,7 +111,7 @@ export const withMarketRules = <File extends MarketFields>(file: File, system: P
   const { assignedBlocks, minPot, rollover, signalIdle } = market
   const settling = sizeWithin(file.settling, system.maxBlocks, checkpointInterval)
   const rules = {
-    ...rulesFor(sizingOf(file, market), updateGasOf(file, system.id), settling.blocksPerUpdate),
+    ...rulesFor(sizingOf(file, market), callGasFor(file, system.id), settling.blocksPerUpdate),
     rollover,
     assignedBlocks,
     ...minPot === undefined ? {} : { minPot },

@@ -9,7 +9,7 @@ import { usualRule } from "../domain/fees/ProverPrice.ts"
 import { settlementGasOf } from "../domain/fees/Quote.ts"
 import type { ProofSystemId } from "../domain/Proof.ts"
 import type { RollupConfig } from "../chains/JoinFile.ts"
-import { updateGasOf } from "./MarketTerms.ts"
+import { callGasFor } from "./MarketTerms.ts"
 import { RollupFile } from "./RollupFile.ts"
 
 const names = [
@@ -36,7 +36,7 @@ export const advanceOf = ({ market, parameters }: Pick<RollupTerms, "market" | "
 export const rollupConfigOf = (terms: RollupTerms, system: ProofSystemId): RollupConfig => {
   const { blockTime, checkpointInterval, parameters, price, settling: { blocksPerUpdate } } = terms
   const blockGas = ProverGas.make(BigInt(terms.blockGas))
-  const { block, update } = updateGasOf(terms, system)
+  const { block, update } = callGasFor(terms, system)
   const pace = {
     blockTime: BigInt(Math.round(Duration.toMillis(blockTime))),
     targetLag: 1_000n * BigInt(parameters.targetLag)

@@ -21,7 +21,7 @@ describe("lignum deploy with a market", { tags: "heavy" }, () => {
       const log = []
       const logger = Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])
       yield* Effect.provide(deployRollup(at("rollup.json"), true), logger)
-      assert.match(log.join("\n"), /1\.8016 ETH into the settlement fund\nan update has 64 blocks.*\n.*\n.* at 200 gwei/)
+      assert.match(log.join("\n"), /1\.835\d ETH into the settlement fund\nan update has 64 blocks.*\n.*\n.* at 200 gwei/)
       assert.strictEqual(yield* sent, 0)
 
       const joinFile = yield* deploy

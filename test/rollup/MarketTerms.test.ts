@@ -37,9 +37,9 @@ const termsOf = async (changes, system = ultrahonk) => run(applyMarket("rollup.j
 describe("what follows from the highest base fee", () => {
   // Deployed contracts are compared with these values. A change needs a new edition in Defaults.ts.
   it.each([
-    [ultrahonk, "100 gwei", [64, 128], [17_301, 967_000, 1_080], 421_892_800n * gwei],
-    [groth16, "10 gwei", [64, 64], [64_789, 340_000, 1_080], 96_769_920n * gwei],
-    [groth16, "0.1 gwei", [4, 64], [74_750, 340_000, 600], 567_800n * gwei]
+    [ultrahonk, "100 gwei", [64, 128], [18_147, 997_000, 1_080], 438_721_600n * gwei],
+    [groth16, "10 gwei", [64, 64], [65_635, 370_000, 1_080], 98_452_800n * gwei],
+    [groth16, "0.1 gwei", [4, 64], [76_475, 370_000, 600], 575_180n * gwei]
   ])("%j up to %s", async (system, highestBaseFee, sizes, figures, advance) => {
     const terms = await termsOf({ market: { highestBaseFee } }, system)
     const { market: rules, signalDecay, signalEpoch, submissionGas } = terms.parameters

@@ -14,7 +14,7 @@ import { type Address, type Bytes32, toAddress, toHex32 } from "../../domain/Has
 import type { ProofSystemId } from "../../domain/Proof.ts"
 import { defaultConfirmations, type RollupConfig } from "../../chains/JoinFile.ts"
 import { SettlingConfig, usualFlagAfter } from "../../prover/node/NodeConfig.ts"
-import { updateGasOf, withMarketRules } from "../../rollup/MarketTerms.ts"
+import { callGasFor, withMarketRules } from "../../rollup/MarketTerms.ts"
 import { advanceOf, reserveOf, rollupConfigOf, type RollupTerms } from "../../rollup/RollupTerms.ts"
 import type { BaselineName } from "./Baselines.ts"
 import { drawsOf } from "./Draws.ts"
@@ -107,7 +107,7 @@ export const usualSettling = (terms: RollupTerms, system: ProofSystemId): typeof
   const blockTime = Duration.toMillis(terms.blockTime)
   return SettlingConfig.make({
     ...size,
-    ...limitsFor(market.highestBaseFee, updateGasOf(terms, system), size, blockTime),
+    ...limitsFor(market.highestBaseFee, callGasFor(terms, system), size, blockTime),
     patience: Duration.millis(patienceFor(size.blocksPerUpdate, blockTime))
   })
 }
@@ -174,7 +174,7 @@ const demandOf = (scenario: Scenario, { blockGas, blockTime, price: rule }: Roll
 
 const gasOf = ({ scenario: { proving: { gas } }, system, terms }: Setting): CallGas =>
   gas === undefined
-    ? updateGasOf(terms, system.id)
+    ? callGasFor(terms, system.id)
     : { update: BigInt(gas.update), redundant: BigInt(gas.update), block: BigInt(gas.block), ancestry: 0n }
 
 /** The terms with their market's rules. The scenario's gas counts for the refund, unless the terms state another. */
