@@ -1,0 +1,49 @@
+/**
+ * What a prover gains if it does not share, and what the others earn beside it.
+ */
+import { Duration, Effect } from "effect"
+import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
+import { deviation, provers, run, trial } from "../../src/laboratory/market/Experiments.ts"
+import type { Setting } from "../../src/laboratory/market/Market.ts"
+import type { PlayerName } from "../../src/laboratory/market/Players.ts"
+import { withRules } from "../../src/laboratory/market/Variants.ts"
+import type { Bar } from "../Report.ts"
+import { dollars, type Part } from "./Part.ts"
+
+const players: ReadonlyArray<PlayerName> = [
+  "no-head-start",
+  "gives-none",
+  "no-gossip",
+  "lone-racer",
+  "turns-only",
+  "renames",
+  "withholds"
+]
+
+/** Minutes until the honest provers prove again, after a player has stopped. */
+const comeback = Effect.fnUntraced(function*(setting: Setting, player: PlayerName): Effect.fn.Return<number> {
+  const playing = provers(setting, 1, { player, stopsAt: Duration.hours(6) })
+  const outcome = yield* run(trial(setting, { hours: 8, baseFee: 0.1, provers: [playing, provers(setting, 2)] }))
+  return (outcome.provesAgainAfter ?? Number.POSITIVE_INFINITY) / 60
+})
+
+export const sharing: Part = Effect.fnUntraced(function*(usual) {
+  const open = { ...usual, system: builtInSystems.ultrahonk }
+  const assigned = { ...open, terms: withRules(open.terms, { assignedBlocks: true }) }
+  const rows: Array<Bar> = []
+  for (const player of players) {
+    for (const baseFee of [0.1, 1]) {
+      const [name, given] = [`${player}, ${baseFee} gwei`, { hours: 24, baseFee }]
+      const [race, ruled] = [yield* deviation(open, player, given), yield* deviation(assigned, player, given)]
+      rows.push(
+        { id: `${name}: honest profit`, value: dollars(race.honestProfit), unit: "$ a day", atLeast: 0 },
+        { id: `${name}: gain in the open race`, value: race.gain, unit: "%" },
+        { id: `${name}: gain with assigned blocks`, value: ruled.gain, unit: "%", atMost: 10 }
+      )
+    }
+    rows.push({ id: `${player} stops: others prove after`, value: yield* comeback(open, player), unit: "min", atMost: 30 })
+  }
+  // It pays a second bond for its gain.
+  const { gain } = yield* deviation(assigned, "registers-twice", { hours: 24, baseFee: 0.1 })
+  return [...rows, { id: "registers-twice: gain with assigned blocks", value: gain, unit: "%" }]
+})
