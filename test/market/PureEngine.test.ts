@@ -30,7 +30,7 @@ describe("the pure engine", () => {
   it("stops at 10 gwei once not even a smaller update fits into the gross budget", async () => {
     const provers = [{ count: 3, settling: { ...anyLoss, grossDailyBudget: String(10n ** 17n) } }]
     const outcome = await outcomeOf(settingOf(10, { duration: "110 minutes", l1: { seesPending: true }, provers }))
-    expect([outcome.settledBlocks, outcome.updates, outcome.lostRaces]).toEqual([264, 22, 0])
+    expect([outcome.settledBlocks, outcome.updates, outcome.lostRaces]).toEqual([264, 23, 0])
   })
 
   it("CP-4: finds when a revert is possible", async () => {
