@@ -3,6 +3,8 @@
  * exceeds its operator's limits. The checks are pure.
  */
 import { sumOf } from "../../domain/Amount.ts"
+import type { Address } from "../../domain/Hash.ts"
+import { grossBudgetOf } from "../../domain/outbox/NetBudget.ts"
 import type { L1Event } from "../../chains/l1/Events.ts"
 import type { SettlerOptions } from "../../prover/roles/Settler.ts"
 import type { Mined, ModelBlock } from "../ModelChain.ts"
@@ -58,16 +60,31 @@ export const doneTwice = (blocks: ReadonlyArray<ModelBlock>): string | undefined
   return found && `${found} twice`
 }
 
+/** Credits offset gas once they are so many seconds old. */
+const creditAge = 15n * 60n
+
+/** The most gas that a node may have paid for, in wei. Only a second provider can confirm its credits (ND-3). */
+export const budgetOf = (
+  blocks: ReadonlyArray<ModelBlock>,
+  { account, providers }: { readonly account: Address; readonly providers: number },
+  limits: SettlerOptions
+): bigint => {
+  const before = blocks.at(-1)!.timestamp - creditAge
+  const credits = eventsIn(blocks, "Credited").filter((each) => each.account === account && each.at.timestamp <= before)
+  const [net, gross] = [limits.dailyBudget + (providers > 1 ? total(credits) : 0n), grossBudgetOf(limits)]
+  return net < gross ? net : gross
+}
+
 /** Finds what a node's transaction offers or costs beyond its operator's limits. */
 export const beyondLimits = (
   { gasUsed, transaction: { call, gas, maxFeePerGas, maxPriorityFeePerGas } }: Mined,
-  paidInAll: bigint,
+  { budget, paidInAll }: { readonly budget: bigint; readonly paidInAll: bigint },
   limits: SettlerOptions
 ): string | undefined => {
   if (maxFeePerGas > limits.maxFeePerGas) return `offers ${maxFeePerGas} wei per gas`
   if (maxPriorityFeePerGas > limits.maxPriorityFeePerGas) return `tips ${maxPriorityFeePerGas} wei per gas`
   if (gas < gasUsed) return `allows ${gas} gas, and needs ${gasUsed}`
   // Cancelling is allowed beyond the budget.
-  const isOverBudget = call.kind !== "nothing" && paidInAll > limits.dailyBudget
+  const isOverBudget = call.kind !== "nothing" && paidInAll > budget
   return isOverBudget ? `brings the day's gas to ${paidInAll} wei` : undefined
 }

@@ -9,7 +9,7 @@ import { type ModelBlock, ModelChain } from "../ModelChain.ts"
 import type { ModelLedger } from "../ModelLedger.ts"
 import { alarmWithoutCause, silentStall } from "./AlarmChecks.ts"
 import { workInProgress } from "./Calm.ts"
-import { beyondLimits, doneTwice, lostMoney } from "./ChainChecks.ts"
+import { beyondLimits, budgetOf, doneTwice, lostMoney } from "./ChainChecks.ts"
 import type { Invariant } from "./Journal.ts"
 import type { Node, Run } from "./Node.ts"
 import { differencesOf, isCalm, ownTransactions } from "./Truth.ts"
@@ -93,8 +93,11 @@ class Monitor {
       this.#run.journal.write("L1", `block ${number}: ${what}, ${mined.hash.slice(0, 10)}: ${outcome}`)
       // Only wallets fund the vault.
       if (node === undefined || call.kind === "fund") continue
-      const own = ownTransactions({ blocks: blocks.slice(0, number + 1), node })
-      this.#report("limits", beyondLimits(mined, sumOf(own.map(({ paid }) => paid)), node.settings), what)
+      const soFar = blocks.slice(0, number + 1)
+      const paidInAll = sumOf(ownTransactions({ blocks: soFar, node }).map(({ paid }) => paid))
+      const { providers } = this.#run.plan.provers[node.prover]!
+      const budget = budgetOf(soFar, { account: sender, providers }, node.settings)
+      this.#report("limits", beyondLimits(mined, { budget, paidInAll }, node.settings), what)
     }
   }
 
