@@ -18,6 +18,8 @@ const flags: Part = ({ blocks, head, node, plan }) => {
   const { accounts: [own], signal } = observe(head.state, head.timestamp, [account])
   const last = eventsIn(blocks, "Flagged").findLast(({ prover }) => prover === account)
   if (!plan.provers[node.prover]!.flags) return Effect.succeed({ epoch: [last?.epoch, undefined] })
+  // Such a rollup counts flags only while updates are late, and at rest none is (FM-7).
+  if (plan.market !== undefined) return Effect.succeed({})
   const mayFlag = own!.updates >= parameters.minUpdates && own!.reputation > 0n
   return Effect.succeed({
     "a recent flag": [!mayFlag || (last !== undefined && last.epoch >= signal.epoch - 1n), true]
