@@ -61,6 +61,7 @@ describe("lignum simulate", () => {
   it.each([
     [{ provers: [{ count: 0 }] }, /provers\[0\]\.count.*between 1 and/s, 4],
     [{ provers: [{ player: "lone racer" }] }, /provers\[0\]\.player.*lone-racer/s, 4],
+    [{ provers: [{ stopsAt: "1 hour", startsAt: "2 hours" }] }, /provers\[0\]\.stopsAt.*after `startsAt`/s, 4],
     [{ demand: { target: 1 } }, /demand\.target.*targets/s, 3],
     [{ shocks: [{ at: "1 hour", outage: ["alice"] }] }, /shocks\[0\]\.outage.*names of provers: honest/s, 5],
     [{ duration: "5 years" }, /duration/, 2]
@@ -77,6 +78,10 @@ describe("lignum simulate", () => {
     ],
     [["--fees", "fitted", "--from", "2025-01-01"], /its fees are from 2023-12-22 to 2024-09-27/],
     [["--from", "2024-03-02"], /constant fees have no dates/],
+    [
+      ["--engine", "nodes", "--scenario", written("renames.json", { provers: [{ player: "renames" }] })],
+      /whole nodes cannot play "renames".*--engine pure/
+    ],
     [["--base-fee", "1"], /--base-fee.*unit/s],
     [["--report", config], /name a file like report.html/]
   ])("refuses %j", async (flags, message) => {

@@ -8,6 +8,7 @@ import { readSnapshot } from "../../src/chains/l1/RollupSnapshot.ts"
 import { afterEvent, assignmentOf, beforeDeployment } from "../../src/chains/l1/RollupState.ts"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { defaultParameters, ProtocolParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
+import { sharingOf } from "../../src/domain/planning/Sharing.ts"
 import { ModelChain } from "../../src/laboratory/ModelChain.ts"
 import { ModelConsensus, sendAs } from "../../src/laboratory/ModelConsensus.ts"
 import { ModelLedger } from "../../src/laboratory/ModelLedger.ts"
@@ -73,7 +74,8 @@ describe("a rollup with all market rules", () => {
 
   virtual("RW-11 to RW-13: refunds, top-ups, substitutes and the rollover pass the audit", () =>
     Effect.gen(function*() {
-      const node = yield* start(accounts[4])
+      // This node ignores the assignment, so that it is a substitute from the first blocks on.
+      const node = yield* start(accounts[4], { planning: { sharing: sharingOf(defaultParameters, true) } })
       yield* settles(3)
       // The last prover takes the first one's place, and with it other blocks.
       yield* sendAs(accounts[0], { kind: "leave" })

@@ -102,7 +102,11 @@ export const ProverGroup = Schema.Struct({
   startsAt: Schema.optionalKey(Moment),
   stopsAt: Schema.optionalKey(Moment),
   settling: defaulting(Settling, Settling.make({}))
-})
+}).check(
+  Schema.makeFilter(({ startsAt = Duration.zero, stopsAt = Duration.infinity }) =>
+    Duration.isLessThan(startsAt, stopsAt) || { path: ["stopsAt"], issue: "Expected a time after `startsAt`" }
+  )
+)
 export type ProverGroup = typeof ProverGroup.Type
 
 export const nameOf = ({ name, player }: ProverGroup): string => name ?? player
