@@ -95,7 +95,14 @@ export const createVerifier = Effect.fnUntraced(function*({ url }: Pick<World, "
 /** Sends a transaction, the sequencer's unless told, and answers the gas that it used. */
 export const send = (
   { url }: Pick<World, "url">,
-  request: { readonly address: Address; readonly abi: Abi; readonly functionName: string; readonly args?: ReadonlyArray<unknown>; readonly value?: bigint },
+  request: {
+    readonly address: Address
+    readonly abi: Abi
+    readonly functionName: string
+    readonly args?: ReadonlyArray<unknown>
+    readonly value?: bigint
+    readonly gas?: bigint
+  },
   account: LocalAccount = l1Accounts.sequencer
 ) =>
   Effect.promise(async () => {

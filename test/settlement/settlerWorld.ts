@@ -154,7 +154,9 @@ export const registerCheckpoint = Effect.fnUntraced(function*(world: World, numb
 export const rivalSettles = Effect.fnUntraced(function*(world: World, checkpoint: Checkpoint) {
   const { bytes, statement } = joined(proofBy(rival, 1), proofBy(rival, 2))
   const update = { statement, submitter: rival, tooFew: 0, system: 1, mergers: [], checkpoints: [checkpoint], ancestry: [], proof: bytes } as const
-  yield* send(world, { address: world.deployment.stateUpdate, abi: stateUpdateAbi, functionName: "submit", args: [encodeUpdate(update)] })
+  // An estimate has no margin, and L1 includes the update at another time and base fee.
+  const gas = 1_000_000n
+  yield* send(world, { address: world.deployment.stateUpdate, abi: stateUpdateAbi, functionName: "submit", args: [encodeUpdate(update)], gas })
 })
 
 /** Starts a node; it runs until the scope closes. */

@@ -26,6 +26,9 @@ export interface Periods {
 /** A period's credits leave the 24 hours with its first block. On Ethereum, that is at most 20 minutes early. */
 const longestPeriod = 100
 
+/** A day of blocks of a second. It bounds the requests, whatever times the blocks have. */
+const mostBlocks = 86_400
+
 /** The newest block that two providers call finalized. One liar cannot raise it. */
 export const agreedFinalized = (stated: ReadonlyArray<number>): number | undefined => stated.toSorted((a, b) => b - a)[1]
 
@@ -38,10 +41,10 @@ export const agreedEarning = (stated: ReadonlyArray<Earning>): Earning | undefin
 /** The newest blocks that are not read yet. */
 export const nextRange = ({ oldest, periods }: Periods, finalized: number): BlockRange | undefined => {
   let to = finalized
-  let first = oldest
+  let first = Math.max(oldest, finalized - mostBlocks + 1)
   for (const period of periods.toReversed()) {
     if (period.to < to) {
-      first = period.to + 1
+      first = Math.max(first, period.to + 1)
       break
     }
     to = Math.min(to, period.from - 1)

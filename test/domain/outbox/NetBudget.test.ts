@@ -59,6 +59,11 @@ describe("ND-3: confirmed earnings", () => {
     expect([[truth], [truth, more], [truth, later], [more, truth, truth]].map(agreedEarning)).toEqual([undefined, undefined, undefined, truth])
   })
 
+  it("reach back no further than a day of blocks of a second", () => {
+    const periods = [{ from: 913_601, to: 1_000_000, amount: 0n, at: now }]
+    expect(nextRange({ oldest: 1, periods }, 1_000_000)).toBeUndefined()
+  })
+
   it("cover each block of the last day once, also if reading is interrupted and the finalized block falls back", () => {
     let read = { oldest: 1, periods: [] } as Parameters<typeof nextRange>[0]
     for (const [finalized, most] of [[10_000, 3], [10_250, 1], [10_120, 2], [10_400, Infinity]]) {
