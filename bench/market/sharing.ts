@@ -32,7 +32,7 @@ export const sharing: Part = Effect.fnUntraced(function*(usual) {
   const assigned = { ...open, terms: withRules(open.terms, { assignedBlocks: true }) }
   const rows: Array<Bar> = []
   for (const player of players) {
-    for (const baseFee of [0.1, 1]) {
+    for (const baseFee of [0.1, 1, 10]) {
       const [name, given] = [`${player}, ${baseFee} gwei`, { hours: 24, baseFee }]
       const [race, ruled] = [yield* deviation(open, player, given), yield* deviation(assigned, player, given)]
       rows.push(

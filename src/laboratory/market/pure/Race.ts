@@ -201,8 +201,10 @@ export class Race {
     const first = Math.floor(this.#draws(tip.number) * all)
     return provers.map((prover) => {
       const before = (this.#places.get(prover)! + first) % all
+      // A prover that has switched its head start off outbids the others.
+      const tie = given !== undefined && Duration.isZero(given) ? before / all / 2 : (1 + before / all) / 2
       // Head starts pass while nodes wait for cheaper gas. Then all of them send at once.
-      const sendsAt = Math.max(earliest, readyAt + headStartsBehind(before) * headStart) + moment * before / all
+      const sendsAt = Math.max(earliest, readyAt + headStartsBehind(before) * headStart) + moment * tie
       return { prover, proposal, sendsAt }
     })
   }
