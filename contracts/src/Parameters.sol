@@ -15,6 +15,7 @@ enum Designation {
 /// @param refundBlockGas Gas that the fund refunds for each new block (RW-11).
 /// @param refundUpdateGas Gas that the fund refunds once for an update of at least `updateBlocks` blocks (RW-11).
 /// @param updateBlocks The size of a full update. A smaller one gets a part of `refundUpdateGas` and of the rollover.
+/// @param updateInterval After this time without an update, one of any size gets all of `refundUpdateGas` (RW-11).
 /// @param minPot The fund fills a block's pot up to this amount, in wei (RW-11).
 /// @param rollover Whether unearned redundancy shares go to later turn-holders (RW-12).
 /// @param assignedBlocks Whether a block's prover fees are paid only for the proof of its assignee (RW-13).
@@ -25,6 +26,7 @@ struct MarketRules {
     uint32 refundBlockGas;
     uint32 refundUpdateGas;
     uint32 updateBlocks;
+    uint32 updateInterval;
     uint80 minPot;
     bool rollover;
     bool assignedBlocks;

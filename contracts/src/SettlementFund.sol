@@ -11,12 +11,14 @@ import {IRewardVault} from "./interfaces/IRewardVault.sol";
 /// @notice The rollup pays for the settlement of every block, empty or not. The fund refunds an update's gas at L1's base
 /// fee, and fills small pots. It pays what it holds, and never stops an update.
 /// @dev The refund follows from the number of new blocks, and not from the gas that was used. So padding or repeating an
-/// update earns nothing. Only a full update gets the whole fixed part, so splitting one earns nothing either.
+/// update earns nothing. Only a full update, or one in each interval, gets the whole fixed part. So splitting one earns
+/// nothing either.
 abstract contract SettlementFund is Balances {
     uint64 internal immutable _refundMaxBaseFee;
     uint32 internal immutable _refundBlockGas;
     uint32 internal immutable _refundUpdateGas;
     uint32 internal immutable _updateBlocks;
+    uint32 internal immutable _updateInterval;
     uint80 internal immutable _minPot;
 
     constructor(MarketRules memory rules) {
@@ -27,6 +29,7 @@ abstract contract SettlementFund is Balances {
         _refundBlockGas = rules.refundBlockGas;
         _refundUpdateGas = rules.refundUpdateGas;
         _updateBlocks = rules.updateBlocks;
+        _updateInterval = rules.updateInterval;
         _minPot = rules.minPot;
     }
 
@@ -42,11 +45,13 @@ abstract contract SettlementFund is Balances {
         return _settlementFund;
     }
 
-    function _refund(address submitter, uint64 firstNumber, uint64 blocks) internal {
+    function _refund(address submitter, uint64 firstNumber, uint64 blocks, uint64 elapsed) internal {
         // A successor with other code may call it without a fund.
         if (_refundMaxBaseFee == 0) return;
         uint256 gas = uint256(_refundBlockGas) * blocks;
-        gas += _refundUpdateGas * Math.min(blocks, _updateBlocks) / _updateBlocks;
+        // A rollup that is slow, or has paused, has no full update.
+        bool isDue = _updateInterval != 0 && elapsed >= _updateInterval;
+        gas += isDue ? _refundUpdateGas : _refundUpdateGas * Math.min(blocks, _updateBlocks) / _updateBlocks;
         uint256 due = gas * Math.min(block.basefee, _refundMaxBaseFee);
         uint256 paid = Math.min(due, _settlementFund);
         uint64 lastNumber = firstNumber + blocks - 1;

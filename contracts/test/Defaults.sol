@@ -42,6 +42,7 @@ library Defaults {
             refundBlockGas: 67_000,
             refundUpdateGas: 350_000,
             updateBlocks: 8,
+            updateInterval: 0,
             minPot: 0.001 ether,
             rollover: true,
             assignedBlocks: false,

@@ -29,7 +29,7 @@ contract SettlementFundTest is Settlement {
 
     function test_RW11_holdsWhatItWasGiven() public {
         MarketRules memory rules = Defaults.market();
-        rules.assignedBlocks = true;
+        (rules.assignedBlocks, rules.updateInterval) = (true, 960);
         deployTrusting(Defaults.parameters(rules));
         vm.assertEq(abi.encode(vault.market()), abi.encode(rules));
         vm.assertTrue(state.refundsGas());
@@ -82,6 +82,24 @@ contract SettlementFundTest is Settlement {
         extend(20);
         submit(_empty(0, 20));
         vm.assertEq(vault.creditOf(SUBMITTER), (UPDATE_GAS + 20 * BLOCK_GAS) * BASE_FEE);
+    }
+
+    function test_RW11_oneSmallUpdateInEachIntervalGetsTheWholeFixedPart() public {
+        MarketRules memory rules = Defaults.market();
+        (rules.minPot, rules.updateInterval) = (0, 960);
+        deployTrusting(Defaults.parameters(rules));
+        fundSettlement(FUND);
+        extend(8);
+        uint256 part = (UPDATE_GAS / 4 + 2 * BLOCK_GAS) * BASE_FEE;
+        uint256 whole = (UPDATE_GAS + 2 * BLOCK_GAS) * BASE_FEE;
+        vm.warp(START + 959);
+        state.submit(_empty(0, 2));
+        vm.assertEq(vault.creditOf(SUBMITTER), part);
+        vm.warp(START + 959 + 960);
+        state.submit(_empty(2, 4));
+        vm.assertEq(vault.creditOf(SUBMITTER), part + whole);
+        state.submit(_empty(4, 6));
+        vm.assertEq(vault.creditOf(SUBMITTER), 2 * part + whole);
     }
 
     function test_RW11_repeatingEarnsNothing() public {
@@ -168,7 +186,7 @@ contract SettlementFundTest is Settlement {
     function test_RW11_onlyTheStateUpdateRefunds() public {
         fundSettlement(FUND);
         vm.expectRevert(abi.encodeWithSelector(V.RW5_OnlyStateUpdate.selector, address(this)));
-        vault.refund(address(this), 1, 8);
+        vault.refund(address(this), 1, 8, 0);
     }
 
     function test_RW11_theFundCountsTowardsTheVaultsLimit() public {
@@ -187,7 +205,7 @@ contract SettlementFundTest is Settlement {
         vm.expectRevert(abi.encodeWithSelector(V.RW11_NoFund.selector));
         vault.fundSettlement{value: 1}();
         vm.prank(address(state));
-        vault.refund(SUBMITTER, 1, 8);
+        vault.refund(SUBMITTER, 1, 8, 0);
         vm.assertEq(vault.creditOf(SUBMITTER), 0);
     }
 

@@ -12,7 +12,7 @@ import { lignumHere } from "./lignum.ts"
 
 const withFund = (refundMaxBaseFee) => {
   const gas = { refundBlockGas: 70_000, refundUpdateGas: 340_000, updateBlocks: 3 }
-  const market = { ...gas, refundMaxBaseFee, minPot: "0", rollover: true, assignedBlocks: false, signalIdle: 0 }
+  const market = { ...gas, refundMaxBaseFee, minPot: "0", rollover: true, assignedBlocks: false, signalIdle: 0, updateInterval: 0 }
   return { ...leastJoin, rollup: { ...leastJoin.rollup, parameters: { ...leastJoin.rollup.parameters, market } } }
 }
 

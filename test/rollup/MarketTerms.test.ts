@@ -45,6 +45,7 @@ describe("what follows from the highest base fee", () => {
     const { market: rules, signalDecay, signalEpoch, submissionGas } = terms.parameters
     expect([terms.settling.blocksPerUpdate, terms.settling.maxBlocks]).toEqual(sizes)
     expect([rules.refundBlockGas, rules.refundUpdateGas, rules.signalIdle]).toEqual(figures)
+    expect(rules.updateInterval).toBe(sizes[0] === 64 ? 960 : 120)
     expect(rules).toMatchObject({ updateBlocks: sizes[0], minPot: 55_000n * gwei, rollover: true, assignedBlocks: false })
     expect([submissionGas, signalEpoch, signalDecay, advanceOf(terms)]).toEqual([0, 600, 990_000, advance])
   })

@@ -24,6 +24,7 @@ const market = {
   refundBlockGas: 260_000,
   refundUpdateGas: 300_000,
   updateBlocks: 2,
+  updateInterval: 0,
   minPot: ether / 1_000n,
   rollover: true,
   assignedBlocks: true,
@@ -37,6 +38,9 @@ const parameters = new ProtocolParameters({
   signalDecay: 990_000,
   market
 })
+
+/** Most of the refund is for the update, and not for its blocks. */
+const paused = { ...market, refundBlockGas: 1_000, refundUpdateGas: 900_000, updateBlocks: 16, updateInterval: 2 * minute }
 
 const world = (seed, options = {}) =>
   worldOf(seed, {
@@ -71,6 +75,22 @@ describe("a rollup with all market rules", () => {
       assert.strictEqual((yield* creditsOf(node.account)).refund, gas * 10n * gwei)
       assert.isTrue(vault.settlementFund < ether / 20n, "it pays little ahead")
     }).pipe(Effect.provide(world("deposits", { consensus: { advance: 0n } }))))
+
+  virtual("RW-11: the last blocks of a rollup that pauses are settled at 60 gwei, without a loss", () =>
+    Effect.gen(function*() {
+      const node = yield* start(accounts[4], { settling: { blocksPerUpdate: 16, maxBlocks: 16, dailyBudget: ether } })
+      yield* settles(1)
+      yield* pass(2)
+      yield* assertSound(node)
+      const [{ baseFee, to }] = yield* said("StateUpdated")
+      const { refund } = yield* creditsOf(node.account)
+      assert.strictEqual(refund, (900_000n + 1_000n * BigInt(to.number)) * baseFee)
+      assert.isBelow(to.number, 16)
+    }).pipe(Effect.provide(world("paused", {
+      parameters: new ProtocolParameters({ ...parameters, market: paused }),
+      chain: { gasPrice: 66n * gwei, emptyBlocks: Duration.minutes(1), gas: () => 800_000n },
+      ledger: { blockTime: Duration.seconds(10), length: 4, demand: () => 1_000n }
+    }))))
 
   virtual("RW-11 to RW-13: refunds, top-ups, substitutes and the rollover pass the audit", () =>
     Effect.gen(function*() {

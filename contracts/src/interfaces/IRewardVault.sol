@@ -147,7 +147,8 @@ interface IRewardVault {
     /// @param submitter The account that the update was proven for.
     /// @param firstNumber Number of the first new block.
     /// @param blocks The number of new blocks.
-    function refund(address submitter, uint64 firstNumber, uint64 blocks) external;
+    /// @param elapsed Seconds since the last update.
+    function refund(address submitter, uint64 firstNumber, uint64 blocks, uint64 elapsed) external;
 
     /// @notice Splits the pots of freshly proven blocks into credits and reserves (RW-1, RW-2, RW-3, RW-6). Only by the
     /// state update.

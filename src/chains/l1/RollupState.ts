@@ -67,6 +67,8 @@ const UpdateFound = Schema.Struct({
   protocolReserve: Schema.BigIntFromString,
   /** What the settlement fund held. Default: 0 (RW-11). */
   settlementFund: Schema.optionalKey(Schema.BigIntFromString),
+  /** L1 time of the update before (RW-11). */
+  updatedAt: Schema.optionalKey(Schema.BigIntFromString),
   /** The assignees of the new blocks. It counts only in a rollup that assigns blocks (RW-13). */
   assignment: Schema.optionalKey(Assignment)
 })
@@ -244,6 +246,7 @@ const settled = (state: RollupState, event: StateUpdated, account: Address): Rol
       unallocated: available(state.books),
       protocolReserve: state.books.protocolReserve,
       settlementFund: state.books.settlementFund ?? 0n,
+      updatedAt: state.updatedAt,
       assignment: assignmentWithin(ifAssigned(state), event.from.number + 1, event.to.number)
     }
   }))

@@ -36,7 +36,7 @@ const sizing = {
 /** The fund fills all pots to this. The shares of one update do not pay a redundant proof's gas, and those of two do. */
 const minPot = 15n * 10n ** 15n
 
-const market: MarketRules = { ...rulesFor(sizing, callGasOf("groth16"), blocksPerUpdate), minPot }
+const market: MarketRules = { ...rulesFor(sizing, callGasOf("groth16"), blocksPerUpdate), minPot, updateInterval: 0 }
 const parameters = scenarioParameters({ ...times, submissionGas: 0, market })
 
 /** A block's redundancy share before the rollover. */

@@ -16,6 +16,8 @@ export const MarketRules = Schema.Struct({
   refundUpdateGas: Uint32,
   /** The size of a full update. A smaller one gets a part of `refundUpdateGas` and of the rollover. */
   updateBlocks: Uint32,
+  /** After so many seconds without an update, one of any size gets all of `refundUpdateGas`. */
+  updateInterval: Uint32,
   /** The fund fills a block's pot up to this amount, in wei. */
   minPot: uint(80n),
   /** Whether unearned redundancy shares go to later turn-holders (RW-12). */
@@ -37,6 +39,7 @@ export const noMarketRules: MarketRules = {
   refundBlockGas: 0,
   refundUpdateGas: 0,
   updateBlocks: 0,
+  updateInterval: 0,
   minPot: 0n,
   rollover: false,
   assignedBlocks: false,
@@ -52,17 +55,22 @@ export const rulesOf = ({ market }: WithMarket): MarketRules => market ?? noMark
 
 export const hasFund = (parameters: WithMarket): boolean => rulesOf(parameters).refundMaxBaseFee > 0n
 
-/** The gas that the fund refunds for an update with so many new blocks. */
-export const refundGas = (rules: MarketRules, blocks: number): bigint => {
-  const { refundBlockGas, refundMaxBaseFee, refundUpdateGas, updateBlocks } = rules
+/**
+ * The gas that the fund refunds for an update with so many new blocks.
+ *
+ * @param elapsed seconds since the last update
+ */
+export const refundGas = (rules: MarketRules, blocks: number, elapsed: bigint = 0n): bigint => {
+  const { refundBlockGas, refundMaxBaseFee, refundUpdateGas, updateBlocks, updateInterval } = rules
   if (refundMaxBaseFee === 0n) return 0n
-  const fixed = BigInt(refundUpdateGas) * BigInt(Math.min(blocks, updateBlocks)) / BigInt(updateBlocks)
+  const isDue = updateInterval > 0 && elapsed >= updateInterval
+  const fixed = BigInt(refundUpdateGas) * BigInt(isDue ? updateBlocks : Math.min(blocks, updateBlocks)) / BigInt(updateBlocks)
   return fixed + BigInt(refundBlockGas) * BigInt(blocks)
 }
 
 /** The refund for such an update in wei, if the fund holds enough. */
-export const refundDue = (rules: MarketRules, blocks: number, baseFee: bigint): bigint =>
-  refundGas(rules, blocks) * (baseFee < rules.refundMaxBaseFee ? baseFee : rules.refundMaxBaseFee)
+export const refundDue = (rules: MarketRules, blocks: number, baseFee: bigint, elapsed: bigint = 0n): bigint =>
+  refundGas(rules, blocks, elapsed) * (baseFee < rules.refundMaxBaseFee ? baseFee : rules.refundMaxBaseFee)
 
 /** What the fund adds to a block's pot, if it holds enough. */
 export const topUpDue = ({ minPot }: MarketRules, proverFees: bigint): bigint => proverFees < minPot ? minPot - proverFees : 0n

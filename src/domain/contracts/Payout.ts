@@ -74,13 +74,15 @@ export interface Refund {
   readonly submitter: Address
   readonly firstNumber: BlockNumber
   readonly blocks: number
+  /** Seconds since the last update. */
+  readonly elapsed: bigint
   readonly baseFee: bigint
 }
 
 /** Credits an update's gas from the settlement fund, as far as it suffices (RW-11). */
 export const refund = (vault: Vault, parameters: ProtocolParameters, update: Refund): Outcome<Vault> => {
-  const { baseFee, blocks, firstNumber, submitter } = update
-  const due = refundDue(rulesOf(parameters), blocks, baseFee)
+  const { baseFee, blocks, elapsed, firstNumber, submitter } = update
+  const due = refundDue(rulesOf(parameters), blocks, baseFee, elapsed)
   if (due === 0n) return { state: vault, effects: [] }
   const paid = least(due, vault.settlementFund)
   const number = BlockNumber.make(firstNumber + blocks - 1)

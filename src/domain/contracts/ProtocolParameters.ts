@@ -148,6 +148,8 @@ export const scaleTime = (parameters: ProtocolParameters, timeScale: number): Pr
     proofDeadline: Math.max(scaled(parameters.proofDeadline), idleFallback + turnLength + 1, targetLag + bonusRamp),
     signalEpoch: scaled(parameters.signalEpoch),
     reputationHalfLife: scaled(parameters.reputationHalfLife),
-    ...market === undefined ? {} : { market: { ...market, signalIdle: scaled(market.signalIdle) } }
+    ...market === undefined ? {} : {
+      market: { ...market, signalIdle: scaled(market.signalIdle), updateInterval: scaled(market.updateInterval) }
+    }
   })
 }

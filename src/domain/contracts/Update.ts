@@ -186,7 +186,8 @@ export const submit = (
     const forfeits = forfeit(chain.vault, parameters, missedAt(chain, now), now)
     const firstNumber = BlockNumber.make(tip.number + 1)
     const bonuses = bonusesOf(chain, update.checkpoints, leaves.map((_, i) => firstNumber + i), now)
-    const refunded = refund(forfeits.state, parameters, { submitter, firstNumber, blocks: leaves.length, baseFee })
+    const elapsed = now - tip.updatedAt
+    const refunded = refund(forfeits.state, parameters, { submitter, firstNumber, blocks: leaves.length, baseFee, elapsed })
     const order = chain.provers.order.map(({ prover }) => prover)
     const payment = { leaves, firstNumber, mergers, bonuses, submitter: payee, bounty, baseFee, order }
     const paid = reward(refunded.state, parameters, payment, now)

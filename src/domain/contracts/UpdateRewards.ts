@@ -67,6 +67,8 @@ export interface UpdateFacts {
   readonly protocolReserve: bigint
   /** Default: 0 (RW-11). */
   readonly settlementFund?: bigint | undefined
+  /** L1 time of the update before. Default: that of this one (RW-11). */
+  readonly updatedAt?: bigint | undefined
   /** Default: blocks are not assigned (RW-13). */
   readonly assignment?: Assignment | undefined
 }
@@ -90,7 +92,8 @@ export const updateCredits = (parameters: ProtocolParameters, facts: UpdateFacts
   const { assignment: { among: assignees, order } = noAssignment, settlementFund = 0n } = facts
   const window = settledAt / BigInt(parameters.redundancyWindow)
   const vault = { ...emptyVault, unallocated, protocolReserve, settlementFund, assignees, window }
-  const refunded = refund(vault, parameters, { submitter, firstNumber: first.number, blocks: blocks.length, baseFee })
+  const elapsed = settledAt - (facts.updatedAt ?? settledAt)
+  const refunded = refund(vault, parameters, { submitter, firstNumber: first.number, blocks: blocks.length, baseFee, elapsed })
   const { effects } = reward(
     refunded.state,
     parameters,

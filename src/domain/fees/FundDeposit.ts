@@ -17,7 +17,7 @@ export interface FundFacts {
 /** About the gas of a deposit. */
 export const depositGas = 35_000n
 
-/** The fund pays at most this for a block with these prover fees, however provers divide the blocks into updates. */
+/** The fund pays at most this for a block with these prover fees, unless blocks are too slow to fill the updates. */
 export const blockCost = (rules: MarketRules, baseFee: bigint, proverFees: bigint = 0n): bigint => {
   if (rules.refundMaxBaseFee === 0n) return 0n
   const blocks = BigInt(rules.updateBlocks)

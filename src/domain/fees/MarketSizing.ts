@@ -57,7 +57,7 @@ export const sizeWithin = (size: UpdateSize, most: number, checkpointInterval: n
   return { blocksPerUpdate, maxBlocks: size.maxBlocks <= most ? size.maxBlocks : most - most % blocksPerUpdate }
 }
 
-/** How long a node waits for a full update before it sends a smaller one, of which the fund refunds only a part. */
+/** How long a node waits for a full update before it sends a smaller one. From then on, the fund refunds any size. */
 export const patienceFor = (updateBlocks: number, blockTime: number): number => Math.max(Math.ceil(updateBlocks * blockTime * 5 / 4 / minute), 2) * minute
 
 /** The rules that pay for updates of so many blocks. */
@@ -67,6 +67,7 @@ export const rulesFor = (terms: SizingTerms, gas: Pick<CallGas, "block" | "updat
   refundBlockGas: Number(gas.block + (gas.block + gas.update / BigInt(blocks)) / 8n),
   refundUpdateGas: Number(gas.update),
   updateBlocks: blocks,
+  updateInterval: patienceFor(blocks, terms.blockTime) / 1_000,
   // An empty Ethereum block takes a fifth of the proving time of a block at the target.
   minPot: terms.usualPot / 4n,
   rollover: true,

@@ -37,7 +37,7 @@ export interface LeafPayments {
 }
 
 interface SharedBlock extends WaitingBlock {
-  readonly hasPot: boolean
+  readonly hasFees: boolean
   /** The provers of its known proofs. */
   readonly provers: Set<Address>
 }
@@ -92,8 +92,7 @@ export class Sharing {
   }
 
   grow(number: number, proverFees: bigint, now: number): void {
-    const hasPot = proverFees > 0n || this.#settings.paysEmptyBlocks
-    this.#blocks.set(number, { number, seenAt: now, hasPot, provers: new Set() })
+    this.#blocks.set(number, { number, seenAt: now, hasFees: proverFees > 0n, provers: new Set() })
   }
 
   /** Removes the blocks above a number, and returns their proofs that were held back. */
@@ -121,7 +120,9 @@ export class Sharing {
   #judge(blocks: ReadonlyArray<SharedBlock>, { ownLeaves, provers }: LeafPayments, now: number): void {
     // An update that paid nobody says nothing about whose proofs it had.
     if (!this.#settings.standsBack || blocks[0] === undefined || provers.length === 0) return
-    const withPot = blocks.filter(({ hasPot }) => hasPot)
+    // An empty fund pays nobody for blocks without fees. Only an update of nothing else shows that it pays.
+    const withFees = blocks.filter(({ hasFees }) => hasFees)
+    const withPot = withFees.length === 0 && this.#settings.paysEmptyBlocks ? blocks : withFees
     const proofs = withPot.filter((block) => block.provers.has(this.#me) && !this.substitutes(block.number)).length
     const shared = withPot.filter((block) => provers.some((paid) => paid !== this.#me && block.provers.has(paid)))
     this.#standing = afterUpdate(this.#standing, {

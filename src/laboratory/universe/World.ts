@@ -41,7 +41,7 @@ const blockGas = 22_000n
 const parametersOf = ({ blocksPerUpdate, market }: Plan): ProtocolParameters => {
   if (market === undefined) return parameters
   const fund = { refundMaxBaseFee: 100n * gwei, refundBlockGas: 260_000, refundUpdateGas: 300_000, minPot: 10n ** 14n }
-  const rules = { ...fund, updateBlocks: blocksPerUpdate, rollover: true, signalIdle: 45, ...market }
+  const rules = { ...fund, updateBlocks: blocksPerUpdate, updateInterval: 0, rollover: true, signalIdle: 45, ...market }
   return new ProtocolParameters({ ...parameters, submissionGas: 0, market: rules })
 }
 

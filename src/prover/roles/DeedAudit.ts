@@ -52,6 +52,7 @@ const dueOf = ({ account, parameters }: DeedRules, deed: Deed, expected: Readonl
     unallocated: update.unallocated,
     protocolReserve: update.protocolReserve,
     settlementFund: update.settlementFund,
+    updatedAt: update.updatedAt,
     assignment: rulesOf(parameters).assignedBlocks ? update.assignment : undefined
   })
 }

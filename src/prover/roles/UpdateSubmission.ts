@@ -14,6 +14,7 @@ import { gasCap, maxCallBytes } from "../../domain/outbox/TransactionSize.ts"
 import { blocksAllowed, cutPlan, halve, type SizeLimit } from "../../domain/settling/SmallerUpdate.ts"
 import type { UpdatePlan } from "../../domain/settling/UpdatePlan.ts"
 import { earningsOf, type SubmissionTerms, updateCredits } from "../../domain/contracts/UpdateRewards.ts"
+import { tooFewOf } from "../../domain/settling/Overlap.ts"
 import { type Call, type CallRefused, L1, outOfGas, revertedWithoutReason, systemIdOf, type Update } from "../../chains/l1/L1.ts"
 import { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { reached } from "../../platform/telemetry/Traces.ts"
@@ -60,8 +61,7 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
       statement: proof.statement,
       submitter: l1.account,
       system: systemIdOf(l1, proof.system),
-      // Verifying costs gas for every block. If a rival settles more than half of them first, the rest does not pay for it.
-      tooFew: Math.floor(proof.statement.leaves.length / 2),
+      tooFew: tooFewOf(options.parameters, proof.statement.leaves.length),
       mergers: proofs.mergersOf(proof),
       checkpoints: plan.checkpoints,
       ancestry: ancestry?.via ?? [],
@@ -90,6 +90,7 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
         unallocated: available(books),
         protocolReserve: books.protocolReserve,
         settlementFund: books.settlementFund,
+        updatedAt: seen.updatedAt,
         assignment: assignmentOf(seen, options.parameters)
       })
     }

@@ -67,6 +67,18 @@ describe("a planner whose proofs are replaced", () => {
     return planner
   }
 
+  it("does not blame a rival for blocks without fees, which an empty fund pays nobody for", () => {
+    const planner = plannerOf({ paysEmptyBlocks: true })
+    for (let to = 32; to <= 512; to += 32) {
+      grow(planner, to - 1, 0, 0n)
+      grow(planner, to)
+      for (let from = to - 32; from < to; from++) planner.add(by(from, me), 0)
+      settle(planner, to, minute, { provers: [me], ownLeaves: 1 })
+    }
+    grow(planner, 513, minute)
+    expect(starts(planner, minute)).toEqual([513])
+  })
+
   it("starts nothing until the oldest block has waited, and then all blocks", () => {
     const planner = afterUpdates({ provers: [bob] })
     expect(starts(planner, minute)).toEqual([])

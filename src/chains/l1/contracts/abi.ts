@@ -7,7 +7,7 @@ export { creditKinds, reserves } from "../../../domain/contracts/Rewards.ts"
 
 export const checkpointRegistryAbi = parseAbi([
   "struct Checkpoint { bytes32 parentId; uint64 number; bytes32 blockHash; bytes32 stateRoot; uint128 totalProverFees; uint128 totalProverGas; }",
-  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
+  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint32 updateInterval; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
   "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; MarketRules market; }",
   "struct CheckpointRecord { uint64 number; uint40 registeredAt; uint40 continuedAt; uint32 continuedAmong; uint48 depth; uint32 generation; }",
   "constructor(Checkpoint genesis, bytes keys, bytes possessions, address provers_, address stateUpdate_, Parameters parameters)",
@@ -91,7 +91,7 @@ export const ultraHonkVerifierAbi = parseAbi([
 ])
 
 export const proverRegistryAbi = parseAbi([
-  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
+  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint32 updateInterval; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
   "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; MarketRules market; }",
   "constructor(Parameters parameters)",
   "error ST6_AlreadyRegistered(address prover)",
@@ -119,7 +119,7 @@ export const proverRegistryAbi = parseAbi([
 
 export const rewardVaultAbi = parseAbi([
   "struct Shares { uint16 leaf; uint16 merge; uint16 submission; uint16 redundancy; uint16 reserve; }",
-  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
+  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint32 updateInterval; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
   "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; MarketRules market; }",
   "struct Leaf { bytes32 blockHash; address prover; uint96 proverFees; uint64 proverGas; }",
   "constructor(address registry_, Shares split, Parameters parameters)",
@@ -163,7 +163,7 @@ export const rewardVaultAbi = parseAbi([
   "function protocolReserve() view returns (uint256)",
   "function redundancyReserve() view returns (uint256)",
   "function redundancyWindow() view returns (uint40)",
-  "function refund(address submitter, uint64 firstNumber, uint64 blocks)",
+  "function refund(address submitter, uint64 firstNumber, uint64 blocks, uint64 elapsed)",
   "function registry() view returns (address)",
   "function reputationHalfLife() view returns (uint32)",
   "function reputationOf(address account) view returns (uint256 reputation, uint256 updates)",
@@ -177,7 +177,7 @@ export const rewardVaultAbi = parseAbi([
 
 export const stateUpdateAbi = parseAbi([
   "struct Checkpoint { bytes32 parentId; uint64 number; bytes32 blockHash; bytes32 stateRoot; uint128 totalProverFees; uint128 totalProverGas; }",
-  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
+  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint32 updateInterval; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
   "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; MarketRules market; }",
   "struct Leaf { bytes32 blockHash; address prover; uint96 proverFees; uint64 proverGas; }",
   "struct Update { uint8 system; address submitter; uint32 tooFew; bytes32 from; Leaf[] leaves; address[] mergers; Checkpoint[] checkpoints; bytes32[] ancestry; bytes proof; }",
@@ -264,7 +264,7 @@ export const stateUpdateAbi = parseAbi([
 ])
 
 export const feeSignalAbi = parseAbi([
-  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
+  "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint32 updateInterval; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
   "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; MarketRules market; }",
   "constructor(address vault, address provers_, Parameters parameters)",
   "error FM3_AlreadyFlagged(uint256 epoch)",

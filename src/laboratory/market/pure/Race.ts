@@ -184,6 +184,7 @@ export class Race {
       unallocated: vault.unallocated,
       protocolReserve: vault.protocolReserve,
       settlementFund: vault.settlementFund,
+      updatedAt: tip.updatedAt,
       assignment: { order: provers.order.map(({ prover }) => prover), among: vault.assignees }
     })
   }
