@@ -65,15 +65,17 @@ const failuresIn = ({ testResults }: JsonTestResults): ReadonlyArray<Failure> =>
 
 const explain = ({ error, name }: Failure) => `${name}\n${beginningOf(error)}`
 
-/** Runs vitest once. A run that fails without a failed test counts as one failure, which gets no second try. */
+/** Runs vitest once. Errors outside any test count as one failure, which gets no second try. */
 const tryOnce = async (name: string, args: ReadonlyArray<string>, atEnd: boolean) => {
   const path = join(scratch, `${name}.json`)
-  const reporting = ["--reporter=default", "--reporter=json", `--outputFile.json=${path}`]
-  const { succeeded } = await run(binary("vitest"), ["run", "--retry=0", ...reporting, ...args], { atEnd })
+  const reporting = ["--reporter=default", "--reporter=json", "--reporter=./test/UnhandledErrors.ts", `--outputFile.json=${path}`]
+  const env = { LIGNUM_TEST_UNHANDLED: join(scratch, `${name}.txt`) }
+  const { succeeded } = await run(binary("vitest"), ["run", "--retry=0", ...reporting, ...args], { atEnd, env })
+  const unhandled = existsSync(env.LIGNUM_TEST_UNHANDLED) ? readFileSync(env.LIGNUM_TEST_UNHANDLED, "utf8") : undefined
   const report = existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) as JsonTestResults : undefined
   const failed = report === undefined ? [] : failuresIn(report)
-  const brokeOff = !succeeded && failed.length === 0
-  if (brokeOff) failures.push(`${name}: vitest failed outside any test. See its output above`)
+  const brokeOff = !succeeded && (failed.length === 0 || unhandled !== undefined)
+  if (brokeOff) failures.push(`${name}: vitest failed outside any test\n${beginningOf(unhandled ?? "see its output above")}`)
   return { passed: report?.numPassedTests ?? 0, failed, brokeOff }
 }
 
