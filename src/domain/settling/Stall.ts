@@ -22,6 +22,9 @@ export const noStall: StallMemory = { steps: new Map(), stalledAt: undefined, aw
 /** A loop comes back to its step within this many milliseconds. */
 const longestLoop = 2 * 60_000
 
+/** Each attempt at an update passes these steps, often too fast to be seen. To reach them is no progress. */
+const firstSteps = ["assembly", "queue"]
+
 /** Counts some milliseconds of waiting. A stall ends with progress, or when its step is left for good. */
 export const afterWaiting = (memory: StallMemory, awaited: Awaited, elapsed: number): StallMemory => {
   const { allowed, progress, step } = awaited
@@ -30,7 +33,8 @@ export const afterWaiting = (memory: StallMemory, awaited: Awaited, elapsed: num
   const record = advances ? { progress, spent: 0 } : { ...known, spent: known.spent + elapsed }
   const steps = new Map(memory.steps).set(step, record)
   const awayFor = memory.awayFor + elapsed
-  const isInLoop = !advances && memory.stalledAt !== undefined && memory.stalledAt.step !== step && awayFor <= longestLoop
+  const isProgress = advances && !firstSteps.includes(step)
+  const isInLoop = !isProgress && memory.stalledAt !== undefined && memory.stalledAt.step !== step && awayFor <= longestLoop
   if (isInLoop) return { steps, stalledAt: memory.stalledAt, awayFor }
   return { steps, stalledAt: record.spent > allowed ? awaited : undefined, awayFor: 0 }
 }

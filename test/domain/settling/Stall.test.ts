@@ -75,6 +75,11 @@ describe("ND-5: a stall names what the node waits for", () => {
     assert.deepStrictEqual(changes, [[12, "the update to block 8 is not assembled: L1 says no"]])
   })
 
+  it("an attempt that is first seen after the alarm does not end it", () => {
+    const failed = { _tag: "Failed", error: "CallRefused", message: "L1 says no" }
+    assert.deepStrictEqual(stalls((at) => ({ activity: at === 9 ? assembling : failed })), [[6, "L1 says no"]])
+  })
+
   it("attempts that get no further than the first are no progress, nor are proofs of other blocks", () => {
     const changes = stalls((at) => ({ running: [job("block", 5, (at % 3) / 4), job("block", 6 + at)] }))
     assert.deepStrictEqual(changes.map(([at]) => at), [13])
