@@ -35,8 +35,10 @@ export const sharing: Part = Effect.fnUntraced(function*(usual) {
     for (const baseFee of [0.1, 1, 10]) {
       const [name, given] = [`${player}, ${baseFee} gwei`, { hours: 24, baseFee }]
       const [race, ruled] = [yield* deviation(open, player, given), yield* deviation(assigned, player, given)]
+      const honest = { id: `${name}: honest profit`, value: dollars(race.honestProfit), unit: "$ a day" }
       rows.push(
-        { id: `${name}: honest profit`, value: dollars(race.honestProfit), unit: "$ a day", atLeast: 0 },
+        // This one needs a changed node that watches its rivals. `docs/mechanism.md` has what it costs them.
+        player === "withholds" ? honest : { ...honest, atLeast: 0 },
         { id: `${name}: gain in the open race`, value: race.gain, unit: "%" },
         { id: `${name}: gain with assigned blocks`, value: ruled.gain, unit: "%", atMost: 10 }
       )

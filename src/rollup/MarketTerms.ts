@@ -58,7 +58,7 @@ const sizingOf = (file: MarketFields, { highestBaseFee }: MarketSection): Sizing
 })
 
 /** Any prover can take the shares of merges and submission. So they are small where leaves are assigned. */
-const assignedShares = new RewardShares({ leaf: 8_200, merge: 150, submission: 150, redundancy: 1_000, reserve: 500 })
+const assignedShares = new RewardShares({ leaf: 8_300, merge: 150, submission: 50, redundancy: 1_000, reserve: 500 })
 
 const usualParameters = ({ assignedBlocks, signalIdle }: MarketSection): Partial<ProtocolParameters> => ({
   // The fund refunds the gas, so the pots do not.

@@ -93,6 +93,32 @@ describe("FM-2, FM-3: the price of a new rollup", () => {
   })
 })
 
+describe("a rollup with a settlement fund", () => {
+  const market = { market: { highestBaseFee: "100 gwei" } }
+
+  it.each([["full", 1], ["empty", 0]])("RW-11: settles %s blocks at 80 gwei, and its provers earn", async (_, targets) => {
+    const setting = settingOf(80, { duration: "6 hours", demand: { targets } }, market, builtInSystems.ultrahonk)
+    const outcome = await outcomeOf(setting)
+    expect([isLate(marketOf(setting), outcome), losesMoney(outcome)]).toEqual([false, false])
+    expect([outcome.shortRefunds, outcome.lostRaces]).toEqual([0, 0])
+  })
+
+  it("ST-5: honest provers stop paying for races that a rival always wins", async () => {
+    const provers = [{ player: "no-head-start" }, { count: 2 }]
+    const outcome = await outcomeOf(settingOf(30, { duration: "6 hours", provers }, market))
+    expect([outcome.updates, outcome.lostRaces, losesMoney(outcome)]).toEqual([28, 4, false])
+  })
+
+  it("RW-12: gets redundant proofs at 1 gwei only if shares roll over", async () => {
+    const proofsWith = async (rollover) => {
+      const terms = { market: { ...market.market, rollover } }
+      return (await outcomeOf(settingOf(1, { duration: "6 hours" }, terms))).redundantProofs
+    }
+    expect(await proofsWith(false)).toBe(0)
+    expect(await proofsWith(true)).toBeGreaterThan(1)
+  })
+})
+
 describe("the computed limits", () => {
   // Few blocks make a day cheap to run, and a small budget keeps the limits near real fees.
   const settingAt = (gwei, count, settling, floor = "0.01 gwei") =>

@@ -92,6 +92,25 @@ describe("a rollup with all market rules", () => {
       ledger: { blockTime: Duration.seconds(10), length: 4, demand: () => 1_000n }
     }))))
 
+  virtual("ST-5: a node stops paying for races that a rival always wins", () =>
+    Effect.gen(function*() {
+      const settling = { blocksPerUpdate: 2, maxBlocks: 16, redundancy: false, dailyBudget: 10n * ether }
+      const planning = { sharing: sharingOf(defaultParameters, false), strategy: "greedy" }
+      const both = { planning, tick: "2 seconds", l1Poll: "2 seconds" }
+      const outbids = { headStart: Duration.zero, minPriorityFeePerGas: 3n * gwei, profitableOnly: false }
+      yield* start(accounts[0], { ...both, settling: { ...settling, ...outbids } })
+      yield* start(accounts[1], { ...both, settling: { ...settling, scalesHeadStart: true } })
+      yield* until("it settles", Effect.map(said("StateUpdated"), ({ length }) => length >= 12), 40)
+      const sent = (yield* (yield* ModelChain).blocks).flatMap(({ transactions }) => transactions)
+        .filter(({ transaction: { call, sender } }) => call.kind === "update" && sender === accounts[1])
+      const won = (yield* said("StateUpdated")).filter(({ submitter }) => submitter === accounts[1])
+      assert.deepStrictEqual([sent.length, won.length], [2, 0])
+    }).pipe(Effect.provide(world("outbid", {
+      parameters: new ProtocolParameters({ ...parameters, market: { ...market, assignedBlocks: false } }),
+      chain: { gasPrice: 11n * gwei, emptyBlocks: Duration.seconds(12), inclusionDelay: Duration.seconds(6) },
+      provers: accounts.slice(0, 2)
+    }))))
+
   virtual("RW-11 to RW-13: refunds, top-ups, substitutes and the rollover pass the audit", () =>
     Effect.gen(function*() {
       // This node ignores the assignment, so that it is a substitute from the first blocks on.

@@ -14,6 +14,7 @@ import { nextHold, type RaiseHold } from "./RaiseHold.ts"
 import { planUpdate, type UpdatePlan, type UpdatePolicy } from "./UpdatePlan.ts"
 import { bountyAt } from "../contracts/Turns.ts"
 import { raceTerms, type SubmissionTerms, turnTerms } from "../contracts/UpdateRewards.ts"
+import { type LostRaces, startsYielded } from "./LostRaces.ts"
 import type { Waiting } from "./Activity.ts"
 import type { Turn } from "./Turn.ts"
 
@@ -93,6 +94,7 @@ export interface SettlingMemory {
   /** How long the last measured update took to assemble in milliseconds, and the tip that it continued. */
   readonly assembly?: { readonly of: string; readonly took: number }
   readonly hold?: RaiseHold | undefined
+  readonly lostRaces?: LostRaces | undefined
 }
 
 /** This node's work on an update, which is mostly the proof for L1. Times are in milliseconds since 1970. */
@@ -209,7 +211,8 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
 
   // 5. In a race, the provers that are drawn before this one go first.
   const ready = sighting(before.ready, tip.hash, now)
-  const until = Math.ceil(ready.at + startsBehind(me, tip.hash, provers) * headStartOf(before, policy, atAnyPrice))
+  const starts = startsBehind(me, tip.hash, provers) + startsYielded(parameters, before.lostRaces, provers.size, now)
+  const until = Math.ceil(ready.at + starts * headStartOf(before, policy, atAnyPrice))
   return decided(
     urgent || until <= now
       ? { _tag: "Submit", plan, open, terms: terms.success }

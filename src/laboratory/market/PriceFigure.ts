@@ -92,7 +92,7 @@ const tradeOffCharts = Effect.fnUntraced(function*(setting: Setting): Effect.fn.
   )
   const minutesOf = (hours: number): number | null => Number.isFinite(hours) ? 60 * hours : null
   return [{
-    title: "Late flags make the price slower",
+    title: "What a raise costs users in time",
     x,
     y: { label: "minutes" },
     lines: [

@@ -10,6 +10,7 @@ import { ConfigurationUnusable, decodeDocument, readDocument } from "../../platf
 import { expandPath } from "../../platform/config/TypedPath.ts"
 import { readSystem } from "../../proofs/KeyFolder.ts"
 import { defaultsBeside, withDefaults } from "../../rollup/Defaults.ts"
+import { refuseDoubleRefund } from "../../rollup/MarketChecks.ts"
 import { RollupFile, statedIn } from "../../rollup/RollupFile.ts"
 import { RollupTerms } from "../../rollup/RollupTerms.ts"
 import { covers, feesFrom, startOf } from "./FeeSeries.ts"
@@ -46,6 +47,7 @@ export const readTerms = Effect.fnUntraced(function*(path: string) {
   const document = yield* readDocument(path)
   const draft = yield* decodeDocument(Draft, document)
   const terms: RollupTerms = withDefaults(yield* defaultsBeside(path), draft, statedIn(document))
+  yield* refuseDoubleRefund(path, terms, terms.parameters.submissionGas)
   const keys = draft.proofSystems?.[0].keys
   const system: Option.Option<SystemTraits> = keys === undefined
     ? Option.none()

@@ -15,6 +15,8 @@ import { OutgoingKind } from "../../domain/outbox/Outgoing.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import type { PlannerView } from "../../domain/planning/PlannerView.ts"
 import { Activity } from "../../domain/settling/Activity.ts"
+import { hasFund } from "../../domain/contracts/MarketRules.ts"
+import { afterRace } from "../../domain/settling/LostRaces.ts"
 import { beyondReach } from "../../domain/settling/Reach.ts"
 import { TurnActivity } from "../../domain/settling/RedundantProof.ts"
 import { afterAssembly, decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type SettlingStep } from "../../domain/settling/Settling.ts"
@@ -153,6 +155,13 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
         })
       const say = (activity: Activity) => change({ activity })
 
+      /** Counts an update that L1 has included. It has won if it moved the tip. */
+      const countRace = Effect.fnUntraced(function*(last: BlockNumber | null) {
+        const { updates } = yield* rollup.present
+        const won = updates.some(({ event: { submitter, to } }) => submitter === l1.account && to.number === last)
+        memory = { ...memory, lostRaces: afterRace(memory.lostRaces, won, yield* Clock.currentTimeMillis) }
+      })
+
       const trace = makeUpdateTrace()
       const news: OutboxNews = {
         balance: (balance) => change({ balance }),
@@ -167,6 +176,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
           const { block, kind, newest, subject } = outgoing
           yield* change({ inFlight: null, ...(kind === "update" && succeeded ? { lastSettled: block } : {}) })
           yield* trace.ended(outgoing, succeeded)
+          if (kind === "update" && succeeded && hasFund(parameters)) yield* countRace(block)
           if (succeeded) yield* logEvent("TransactionConfirmed", "transaction is confirmed", { subject, transaction: newest.hash })
         })
       }

@@ -7,6 +7,7 @@ import type { Hold } from "../../../domain/outbox/Activity.ts"
 import type { Bid } from "../../../domain/outbox/Bid.ts"
 import { countedCost, day, type Spending } from "../../../domain/outbox/Budget.ts"
 import { type AccountFacts, firstOffer, type OutboxPolicy, type Weight } from "../../../domain/outbox/NextStep.ts"
+import type { LostRaces } from "../../../domain/settling/LostRaces.ts"
 import { defaultConfirmations } from "../../../chains/JoinFile.ts"
 import type { Books } from "../Books.ts"
 import type { Group } from "../Market.ts"
@@ -22,6 +23,7 @@ export class Prover {
   readonly workers: Array<number>
   /** Whether its node holds updates back for a higher price (FM-7). */
   wantsRaise = false
+  lostRaces: LostRaces | undefined
   readonly #chain: Chain
   readonly #books: Books
   readonly #policy: OutboxPolicy

@@ -9,6 +9,7 @@ import { lateUpdateGas, updateGas } from "../../../domain/fees/CallGas.ts"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import type { Bid } from "../../../domain/outbox/Bid.ts"
 import { isUnaffordable, smallerUpdates, type WeighedUpdate } from "../../../domain/settling/AffordableUpdate.ts"
+import { afterRace, startsYielded } from "../../../domain/settling/LostRaces.ts"
 import { headStartsBehind, leastHeadStart } from "../../../domain/settling/RaceOrder.ts"
 import { decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type SettlingStep } from "../../../domain/settling/Settling.ts"
 import type { Weight } from "../../../domain/outbox/NextStep.ts"
@@ -120,6 +121,7 @@ export class Race {
       racer.prover.payFor(this.#market.mergeTime)
       racer.prover.send(offered.transaction, offered.bid, winner && lateUpdateGas(proofs.length))
       if (winner !== undefined) this.#books.counts.lostRaces++
+      racer.prover.lostRaces = afterRace(racer.prover.lostRaces, winner === undefined, 1_000 * this.#chain.second)
       winner ??= { ...racer, proposal: offered.proposal }
     }
     if (winner !== undefined) return { proofs: winner.proposal.proofs, effects: this.#submit(winner) }
@@ -205,7 +207,8 @@ export class Race {
       // A prover that has switched its head start off outbids the others.
       const tie = given !== undefined && Duration.isZero(given) ? before / all / 2 : (1 + before / all) / 2
       // Head starts pass while nodes wait for cheaper gas. Then all of them send at once.
-      const sendsAt = Math.max(earliest, readyAt + headStartsBehind(before) * headStart) + moment * tie
+      const starts = headStartsBehind(before) + startsYielded(parameters, prover.lostRaces, all, 1_000 * second)
+      const sendsAt = Math.max(earliest, readyAt + starts * headStart) + moment * tie
       return { prover, proposal, sendsAt }
     })
   }
