@@ -100,14 +100,14 @@ describe("a rollup with all market rules", () => {
       const outbids = { headStart: Duration.zero, minPriorityFeePerGas: 3n * gwei, profitableOnly: false }
       yield* start(accounts[0], { ...both, settling: { ...settling, ...outbids } })
       yield* start(accounts[1], { ...both, settling: { ...settling, scalesHeadStart: true } })
-      yield* until("it settles", Effect.map(said("StateUpdated"), ({ length }) => length >= 12), 40)
+      yield* until("it settles", Effect.map(said("StateUpdated"), ({ length }) => length >= 18), 40)
       const sent = (yield* (yield* ModelChain).blocks).flatMap(({ transactions }) => transactions)
         .filter(({ transaction: { call, sender } }) => call.kind === "update" && sender === accounts[1])
       const won = (yield* said("StateUpdated")).filter(({ submitter }) => submitter === accounts[1])
       assert.deepStrictEqual([sent.length, won.length], [2, 0])
     }).pipe(Effect.provide(world("outbid", {
       parameters: new ProtocolParameters({ ...parameters, market: { ...market, assignedBlocks: false } }),
-      chain: { gasPrice: 11n * gwei, emptyBlocks: Duration.seconds(12), inclusionDelay: Duration.seconds(6) },
+      chain: { gasPrice: 11n * gwei, emptyBlocks: Duration.seconds(12), inclusionDelay: Duration.seconds(6), visibleAfter: Duration.minutes(1) },
       provers: accounts.slice(0, 2)
     }))))
 
