@@ -27,11 +27,13 @@ const figuresOf = (
   profitPerDay
 })
 
-// They differ by more where every update waits for `patience`: see docs/simulate.md.
-it("both engines agree within 5 % where updates pay for their gas", async () => {
-  const setting = settingOf(0.1, { duration: "20 minutes" })
+it.each([
+  ["without a settlement fund", settingOf(0.1, { duration: "20 minutes" })],
+  ["with one", settingOf(10, { duration: "45 minutes" }, { market: { highestBaseFee: "100 gwei" } })]
+])("both engines agree within 5 %% %s", async (_, setting) => {
   const [pure, nodes] = [figuresOf(await outcomeOf(setting)), figuresOf(await outcomeOf(setting, nodeEngine))]
-  const differing = Object.keys(pure).filter((name) => !(Math.abs(Number(pure[name]) / Number(nodes[name]) - 1) <= 0.05))
+  const agrees = (name) => pure[name] === nodes[name] || Math.abs(Number(pure[name]) / Number(nodes[name]) - 1) <= 0.05
+  const differing = Object.keys(pure).filter((name) => !agrees(name))
   expect(differing.map((name) => `${name}: ${pure[name]} and ${nodes[name]}`)).toEqual([])
 }, 600_000)
 

@@ -1,0 +1,37 @@
+/**
+ * Stops a node from paying for one lost race after another (ST-5). Times are in milliseconds since 1970.
+ *
+ * A rival that ignores the order and outbids wins every race. Each node that goes first then pays for its update's
+ * bytes, and no fund refunds them. So a node that keeps losing goes last, and sends only if the rival has not.
+ */
+import { hasFund, type WithMarket } from "../contracts/MarketRules.ts"
+import { headStartsBehind } from "./RaceOrder.ts"
+
+/** The node's latest updates that all came too late, and the time of the last one. */
+export interface LostRaces {
+  readonly count: number
+  readonly at: number
+}
+
+/** One loss is bad luck. */
+const mostLosses = 2
+
+/** After this time, the node takes its place once more. */
+const yieldTime = 6 * 3_600_000
+
+export const afterRace = (before: LostRaces | undefined, won: boolean, now: number): LostRaces | undefined =>
+  won ? undefined : { count: (before?.count ?? 0) + 1, at: now }
+
+/**
+ * The head starts that a node waits beyond its place, so that it goes after so many provers. Without a settlement
+ * fund, head starts are shorter than a block of L1, and waiting would save nothing.
+ */
+export const startsYielded = (
+  parameters: WithMarket,
+  lost: LostRaces | undefined,
+  provers: number,
+  now: number
+): number => {
+  const yields = lost !== undefined && lost.count >= mostLosses && Math.abs(now - lost.at) < yieldTime
+  return yields && hasFund(parameters) ? headStartsBehind(provers) + 1 : 0
+}
