@@ -1,6 +1,6 @@
 /**
  * The market at real prices, in the pure engine. The rollup has Ethereum's blocks, and what `deploy` and `init` derive
- * from a highest base fee of 100 gwei. Each row is the worst of all seeds.
+ * from a highest base fee of 150 gwei. Each row is the worst of all seeds.
  */
 import { Effect, Schema } from "effect"
 import { builtInSystems } from "../src/domain/BuiltInSystems.ts"
@@ -25,7 +25,7 @@ const file = {
   blockTime: "12 seconds",
   checkpointInterval: 4,
   price: { floor: "0.01 gwei" },
-  market: { highestBaseFee: "100 gwei" }
+  market: { highestBaseFee: "150 gwei" }
 }
 
 const terms = withDefaults(2, Schema.decodeSync(RollupTerms)(file), file)

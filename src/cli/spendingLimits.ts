@@ -10,8 +10,8 @@ import { ether, exactAmount, exactEther, gwei, inUnit } from "../domain/Ether.ts
 import { limitsFor } from "../domain/fees/MarketSizing.ts"
 import { lossLimitOf } from "../domain/outbox/GasPolicy.ts"
 import { grossBudgetOf } from "../domain/outbox/NetBudget.ts"
+import { usualClaim } from "../domain/settling/Claiming.ts"
 import type { NodeConfig } from "../prover/node/NodeConfig.ts"
-import { AuditorOptions } from "../prover/roles/RewardAuditor.ts"
 
 /** Test ether costs nothing, and devnets are settled every few seconds. */
 const testBudget = 100n * 10n ** 18n
@@ -37,7 +37,8 @@ export const settlingSection = (join: JoinFile, highestBaseFee: bigint | undefin
   return {
     maxFeePerGas: `${inUnit(roundedUp(limits.maxFeePerGas), "gwei")} gwei`,
     dailyBudget: exactEther(atLeast(least, roundedUp(limits.dailyBudget))),
-    grossDailyBudget: exactEther(atLeast(grossBudgetOf({ dailyBudget: least }), roundedUp(limits.grossDailyBudget)))
+    grossDailyBudget: exactEther(atLeast(grossBudgetOf({ dailyBudget: least }), roundedUp(limits.grossDailyBudget))),
+    claimAtLeast: exactEther(roundedUp(limits.claimAtLeast))
   }
 }
 
@@ -48,7 +49,7 @@ export const explainBudgets = ({ settling }: NodeConfig): string =>
 
 /** The lines about limits that were derived from a base fee. */
 export const explainLimits = ({ rollup, settling }: NodeConfig, highestBaseFee: bigint): ReadonlyArray<string> => {
-  const { claimAtLeast = AuditorOptions.defaultValue().claimAtLeast, dailyBudget, maxFeePerGas } = settling
+  const { claimAtLeast = usualClaim, dailyBudget, maxFeePerGas } = settling
   const refunded = rulesOf(rollup.parameters).refundMaxBaseFee
   const maxLoss = lossLimitOf(settling)
   const refund = refunded === 0n ? "refunds no gas" : `refunds gas only up to ${gwei(refunded)}`
@@ -57,6 +58,7 @@ export const explainLimits = ({ rollup, settling }: NodeConfig, highestBaseFee: 
     `  settling.maxFeePerGas      ${inUnit(maxFeePerGas, "gwei")} gwei`,
     `  settling.dailyBudget       ${exactAmount(dailyBudget)}`,
     `  settling.grossDailyBudget  ${exactAmount(grossBudgetOf(settling))}`,
+    `  settling.claimAtLeast      ${exactAmount(claimAtLeast)}`,
     `To settle at that price, keep ${ether(dailyBudget + claimAtLeast)} in the account. Claims refill it, unless l1.earnings is set.`,
     ...highestBaseFee <= refunded || maxLoss === undefined
       ? []

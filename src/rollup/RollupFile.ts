@@ -240,14 +240,15 @@ export const readRollupFile = Effect.fnUntraced(function*(path: string) {
   return withDefaults(yield* defaultsBeside(path), yield* decodeRollup(document), statedIn(document))
 })
 
+/** A size of updates that nodes can follow. */
+export const UpdateSize = Schema.Struct({ blocksPerUpdate: natural, maxBlocks: natural }).check(
+  Schema.makeFilter(({ blocksPerUpdate, maxBlocks }) => blocksPerUpdate <= maxBlocks || "a `blocksPerUpdate` of at most `maxBlocks`")
+)
+
 /** The values that only provers use. A mistake in them stops a deployment, but not the sequencer of a deployed rollup. */
 const ForProvers = Schema.Struct({
   ...WithBootstrap.fields,
-  settling: Schema.optionalKey(
-    Schema.Struct({ blocksPerUpdate: natural, maxBlocks: natural }).check(
-      Schema.makeFilter(({ blocksPerUpdate, maxBlocks }) => blocksPerUpdate <= maxBlocks || "a `blocksPerUpdate` of at most `maxBlocks`")
-    )
-  )
+  settling: Schema.optionalKey(UpdateSize)
 })
 
 /** Reads a rollup's configuration, and also checks what `join.json` will pass on to provers. */

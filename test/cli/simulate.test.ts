@@ -52,6 +52,17 @@ describe("lignum simulate", () => {
     expect(answer.cases[0].perBlock.proverFees).toBe("225000000000000")
   })
 
+  it("refuses sizes of updates that deploy refuses", async () => {
+    const sizes = written("sizes.json", { ...rollup, settling: { blocksPerUpdate: 32, maxBlocks: 8 } })
+    const { code, stderr } = await lignumHere(["simulate", "--config", sizes])
+    expect([code, stderr]).toEqual([2, expect.stringMatching(/at most `maxBlocks`/)])
+  })
+
+  it("says that a shock comes after the end of the run", async () => {
+    const scenario = written("late.json", { duration: "10 minutes", shocks: [{ at: "1 hour", demand: 2 }] })
+    expect((await simulate("--scenario", scenario)).stdout).toContain("shocks[0].at is after the end of the run")
+  })
+
   it("prints one figure", async () => {
     expect((await simulate("--figure", "cost")).stdout).toMatch(
       /base fee, gwei +updates of 8 .*\n(.*\n){4}1 +0\.328 /

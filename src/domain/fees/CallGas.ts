@@ -55,3 +55,5 @@ export const expectedRedundantGas = (
 export const lateUpdateGas = (blocks: number): bigint => 35_000n + 10_720n * BigInt(blocks)
 
 export const flagGas = 68_000n
+
+export const claimGas = 65_000n

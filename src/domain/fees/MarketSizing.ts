@@ -6,6 +6,7 @@
  */
 import { type MarketRules, refundDue } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
+import { usualClaim } from "../settling/Claiming.ts"
 import { day } from "../outbox/Budget.ts"
 import { usualMaxPriorityFeePerGas } from "../outbox/GasPolicy.ts"
 import { gasLimit } from "../outbox/TransactionSize.ts"
@@ -89,6 +90,8 @@ export interface OperatorLimits {
   readonly dailyBudget: bigint
   /** For all gas of a day. */
   readonly grossDailyBudget: bigint
+  /** Refunds make credits large. Claiming each one would take more gas than the refund's margin pays. */
+  readonly claimAtLeast: bigint
 }
 
 /** The updates that a node sends before the earnings of the first one are final. */
@@ -105,5 +108,7 @@ export const limitsFor = (
   const gasOf = (blocks: number): bigint => gas.update + gas.block * BigInt(blocks)
   const dailyBudget = updatesInFlight * gasLimit(gasOf(maxBlocks)) * maxFeePerGas
   const updates = BigInt(Math.ceil(day / (blocksPerUpdate * blockTime)))
-  return { maxFeePerGas, dailyBudget, grossDailyBudget: dailyBudget + updates * gasOf(blocksPerUpdate) * maxFeePerGas }
+  const grossDailyBudget = dailyBudget + updates * gasOf(blocksPerUpdate) * maxFeePerGas
+  const claim = dailyBudget / updatesInFlight
+  return { maxFeePerGas, dailyBudget, grossDailyBudget, claimAtLeast: claim > usualClaim ? claim : usualClaim }
 }

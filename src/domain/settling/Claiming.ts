@@ -7,6 +7,9 @@ import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
 
 const amount = Schema.BigIntFromString
 
+/** The credit from which a node claims, unless its operator has chosen another. */
+export const usualClaim = 5n * 10n ** 16n
+
 /** Amounts are in wei. */
 export const Claiming = Schema.Union([
   Obstacle,

@@ -78,6 +78,7 @@ const settingsOf = (
       holdsForRaise: group.player.keepsSettling !== true,
       scalesHeadStart: settling.headStart === undefined
     },
+    ...settling.claimAtLeast === undefined ? {} : { auditing: { claimAtLeast: settling.claimAtLeast } },
     planning: {
       reservationPrice: Effect.sync(() => ProverPrice.make(reservationPrice(now()))),
       sharing: sharingOf(market.rollup.parameters, group.standsBack)

@@ -77,6 +77,7 @@ class Run {
     }
     for (const network of this.#networks) network.settle(before, won.proofs)
     for (let number = before + 1; number <= this.chain.state.tip.number; number++) this.#ledger.forget(number)
+    for (const { provers } of this.#teams) for (const prover of provers) prover.claim()
     this.chain.forgetBefore(this.#redundancy.oldestBlock ?? before)
   }
 }

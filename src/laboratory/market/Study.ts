@@ -5,13 +5,14 @@ import { Duration, Effect, Option, Record, Schema } from "effect"
 import { dirname, resolve } from "node:path"
 import { formatGwei } from "viem/utils"
 import { builtInSystems } from "../../domain/BuiltInSystems.ts"
+import { defaulting } from "../../domain/Defaulting.ts"
 import { isMeasured } from "../../domain/fees/CallGas.ts"
 import { ConfigurationUnusable, decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { expandPath } from "../../platform/config/TypedPath.ts"
 import { readSystem } from "../../proofs/KeyFolder.ts"
 import { defaultsBeside, withDefaults } from "../../rollup/Defaults.ts"
 import { refuseDoubleRefund } from "../../rollup/MarketChecks.ts"
-import { RollupFile, statedIn } from "../../rollup/RollupFile.ts"
+import { RollupFile, statedIn, UpdateSize, usualUpdateSize } from "../../rollup/RollupFile.ts"
 import { RollupTerms } from "../../rollup/RollupTerms.ts"
 import { covers, feesFrom, startOf } from "./FeeSeries.ts"
 import { fittedFees } from "./FittedFees.ts"
@@ -39,6 +40,7 @@ const mostBlocks = 3_000_000
 const Draft = Schema.Struct({
   ...Record.map(RollupFile.fields, () => Schema.optionalKey(Schema.Unknown)),
   ...RollupTerms.fields,
+  settling: defaulting(UpdateSize, usualUpdateSize),
   proofSystems: Schema.optionalKey(RollupFile.fields.proofSystems)
 })
 
@@ -104,6 +106,18 @@ export const withPathsOf = (path: string, scenario: Scenario): Scenario => {
   }
 }
 
+/** Notes on what a scenario plans for a time at which its run is over. */
+const afterTheEnd = ({ duration, provers, shocks }: Scenario): ReadonlyArray<string> => {
+  const note = (field: string, at: Duration.Duration | undefined): ReadonlyArray<string> =>
+    at !== undefined && Duration.toMillis(at) >= Duration.toMillis(duration)
+      ? [`${field} is after the end of the run: raise --duration to see it.`]
+      : []
+  return [
+    ...shocks.flatMap(({ at }, i) => note(`shocks[${i}].at`, at)),
+    ...provers.flatMap(({ startsAt }, i) => note(`provers[${i}].startsAt`, startsAt))
+  ]
+}
+
 /** @param config the path of `rollup.json` */
 export const readStudy = Effect.fnUntraced(function*(config: string, scenario: Scenario) {
   const { system: ofKeys, terms } = yield* readTerms(config)
@@ -131,7 +145,8 @@ export const readStudy = Effect.fnUntraced(function*(config: string, scenario: S
       ...!isMeasured(system.id) && scenario.proving.gas === undefined
         ? [`${system.id} counts with the gas of Groth16: \`proving.gas\` states its own.`]
         : [],
-      ...times.notes
+      ...times.notes,
+      ...afterTheEnd(scenario)
     ]
   }
   return study

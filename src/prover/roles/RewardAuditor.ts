@@ -9,7 +9,7 @@ import { Books, Difference, unallocated } from "../../domain/contracts/Audit.ts"
 import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { ether, exactEther } from "../../domain/Ether.ts"
 import { Address } from "../../domain/Hash.ts"
-import { Claiming } from "../../domain/settling/Claiming.ts"
+import { Claiming, usualClaim } from "../../domain/settling/Claiming.ts"
 import { replaceable } from "../../chains/l1/Follower.ts"
 import { L1 } from "../../chains/l1/L1.ts"
 import { compareVault } from "../../chains/l1/VaultAudit.ts"
@@ -38,7 +38,7 @@ export interface AuditorOptions {
 }
 
 export const AuditorOptions = Context.Reference<AuditorOptions>("lignum/AuditorOptions", {
-  defaultValue: () => ({ claimAtLeast: 5n * 10n ** 16n, claimGasShare: 20n })
+  defaultValue: () => ({ claimAtLeast: usualClaim, claimGasShare: 20n })
 })
 
 /** How often to check whether a claim is worth sending. Gas prices fall, and other transactions finish. */

@@ -2,11 +2,14 @@
  * A prover in the pure engine: its workers, and its L1 account under the limits of its node.
  */
 import { Duration, Result } from "effect"
+import { accountOf } from "../../../domain/contracts/Vault.ts"
+import { claimGas } from "../../../domain/fees/CallGas.ts"
 import type { Address } from "../../../domain/Hash.ts"
 import type { Hold } from "../../../domain/outbox/Activity.ts"
 import type { Bid } from "../../../domain/outbox/Bid.ts"
 import { countedCost, day, type Spending } from "../../../domain/outbox/Budget.ts"
 import { type AccountFacts, firstOffer, type OutboxPolicy, type Weight } from "../../../domain/outbox/NextStep.ts"
+import { usualClaim } from "../../../domain/settling/Claiming.ts"
 import type { LostRaces } from "../../../domain/settling/LostRaces.ts"
 import { defaultConfirmations } from "../../../chains/JoinFile.ts"
 import type { Books } from "../Books.ts"
@@ -87,6 +90,16 @@ export class Prover {
       earnings: this.#chain.creditsOf(this.address).earningsAt(1_000 * second)
     }
     return firstOffer(this.#policy, facts, transaction, atAnyPrice)
+  }
+
+  /** Pays for a claim once its credit is large enough. The claim delays no other transaction. */
+  claim(): void {
+    const { second, state: { vault } } = this.#chain
+    const { claimAtLeast = usualClaim } = this.group.settling
+    const [{ credit }, cost] = [accountOf(vault, this.address), this.#chain.costOf(claimGas)]
+    if (credit < claimAtLeast || 20n * cost > credit) return
+    this.#chain.call({ _tag: "Claim", sender: this.address, at: this.#chain.at, account: this.address, refused: false })
+    this.#books.post(this.address, "gas", second, cost)
   }
 
   /** Pays for a transaction that L1 includes in this block. */
