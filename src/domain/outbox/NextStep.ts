@@ -241,7 +241,7 @@ const withoutReplacement = (situation: Situation, hold: NoBid): Step => {
   const { account: { market }, flight: { fees, outgoing: { cancelled, kind } } } = situation
   const givesWay = hold._tag === "GasTooDear" && !cancelled &&
     (kind === "claim" || kind === "flag" || (isLossLimit(hold.bound) && market.baseFee > fees.maxFeePerGas))
-  return givesWay ? cancel(situation, "gas has risen above what it was worth when it was signed") : wait(situation, hold)
+  return givesWay ? cancel(situation, "gas has become too expensive for it") : wait(situation, hold)
 }
 
 const cancel = (situation: Situation, because: string): Step => {
