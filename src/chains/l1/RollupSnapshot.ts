@@ -110,7 +110,7 @@ const booksOf = (vault: VaultBalances, debts: bigint, { claimed }: Books): Books
 const ownOf = ({ debts, settledFees, vault }: ContractState, before: RollupState["own"]) => {
   const credited = max(before.credited, before.claimed + vault.credit)
   // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block.
-  // Fees that the vault lacked for a substitute's block count as paid: it owes them to nobody (RW-13).
+  // Fees that the vault lacked for a substitute's block count as paid: it records no debt for them (RW-13).
   const funded = vault.unallocated + settledFees - debts
   return { funded, payment: null, credited, claimed: credited - vault.credit, deeds: before.deeds }
 }

@@ -41,7 +41,7 @@ export const SeenUpdate = Schema.Struct({
   continuedBy: Checkpoint,
   /** The provers that were paid for proofs of its blocks, each once. */
   provers: Schema.Array(Address),
-  /** The number of its blocks whose fees paid this node. Absent if none did, or if an earlier version has stored it. */
+  /** The number of its blocks whose fees paid this node. Absent if none did, or if the number is unknown. */
   ownLeaves: Schema.optionalKey(Schema.Int)
 })
 export type SeenUpdate = typeof SeenUpdate.Type

@@ -26,7 +26,7 @@ export interface Periods {
 /** A period's credits leave the 24 hours with its first block. On Ethereum, that is at most 20 minutes early. */
 const longestPeriod = 100
 
-/** A day of blocks of a second. It bounds the requests, whatever times the blocks have. */
+/** A day of blocks of a second. It bounds the requests, even if the blocks' times are wrong. */
 const mostBlocks = 86_400
 
 /** The newest block that two providers call finalized. One liar cannot raise it. */

@@ -25,7 +25,7 @@ const openBlocks = <P extends Piece>(forest: Forest<P>, own: OwnBlocks): Readonl
   return open
 }
 
-/** Takes own blocks whatever peers say that they work on. The strategy shares out the rest. */
+/** Takes the node's own blocks, regardless of its peers' hints. The strategy shares out the rest. */
 export function* ownFirst<P extends Piece>(
   strategy: Strategy,
   situation: PlanningSituation<P>,

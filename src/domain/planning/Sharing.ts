@@ -118,9 +118,9 @@ export class Sharing {
   }
 
   #judge(blocks: ReadonlyArray<SharedBlock>, { ownLeaves, provers }: LeafPayments, now: number): void {
-    // An update that paid nobody says nothing about whose proofs it had.
+    // An update that paid no prover does not show whose proofs it had.
     if (!this.#settings.standsBack || blocks[0] === undefined || provers.length === 0) return
-    // An empty fund pays nobody for blocks without fees. Only an update of nothing else shows that it pays.
+    // An empty fund pays no prover for blocks without fees. So these count only in an update without any fees.
     const withFees = blocks.filter(({ hasFees }) => hasFees)
     const withPot = withFees.length === 0 && this.#settings.paysEmptyBlocks ? blocks : withFees
     const proofs = withPot.filter((block) => block.provers.has(this.#me) && !this.substitutes(block.number)).length
