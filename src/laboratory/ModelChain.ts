@@ -21,6 +21,7 @@ import { TransactionRefused } from "../chains/l1/L1.ts"
 import { checkCertificate } from "./Certificates.ts"
 import { eventOf } from "./ModelEvents.ts"
 import { baseFeeOf, errorOf, execute } from "./ModelExecution.ts"
+import { ModelMempool, type Waiting } from "./ModelMempool.ts"
 import { modelProofSystems } from "./ModelProofs.ts"
 import { hashOf, type ModelCall, modelGas, type ModelTransaction, transactionOf } from "./ModelTransaction.ts"
 
@@ -94,15 +95,6 @@ export interface ModelBlock {
   readonly paid: ReadonlyMap<Address, bigint>
 }
 
-/** A transaction that waits. */
-interface Waiting {
-  readonly hash: TransactionHash
-  readonly transaction: ModelTransaction
-  /** When it was sent, in milliseconds, and before which others. */
-  readonly since: number
-  readonly order: number
-}
-
 /** Where blocks are made from. */
 interface Ground {
   readonly parent: ModelBlock
@@ -122,6 +114,8 @@ export const modelContracts = {
 export const deploymentBlock = 1
 
 export const nonceIn = ({ nonces }: ModelBlock, account: Address): number => nonces.get(account) ?? 0
+
+const noncesAfter = (block: ModelBlock) => (account: Address): number => nonceIn(block, account)
 
 /** The L1 that all nodes of a simulation share. */
 export class ModelChain extends Context.Service<ModelChain, {
@@ -220,8 +214,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
   const writer = yield* Semaphore.make(1)
   const gasPrice = yield* Ref.make(options.gasPrice)
   const work = yield* Queue.sliding<void>(1)
-  let pool: ReadonlyArray<Waiting> = []
-  let order = 0
+  const pool = new ModelMempool()
   /** The block of each transaction. */
   const places = new Map<TransactionHash, number>()
 
@@ -260,25 +253,6 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
     return { number, hash, timestamp, gasPrice, baseFee, transactions, events, state, nonces, paid }
   }
 
-  /** The transactions of the next block: the highest priority fee first, then the oldest. Those of one account keep the order of their nonces. */
-  const candidates = (parent: ModelBlock, price: bigint, readyAt: number): ReadonlyArray<Waiting> => {
-    const open = pool.filter(({ since, transaction }) => since <= readyAt && transaction.maxFeePerGas >= price).toSorted((a, b) => {
-      const [mine, theirs] = [a.transaction.maxPriorityFeePerGas, b.transaction.maxPriorityFeePerGas]
-      return mine === theirs ? a.order - b.order : mine > theirs ? -1 : 1
-    })
-    const nonces = new Map<Address, number>()
-    const chosen: Array<Waiting> = []
-    for (let progress = true; progress;) {
-      const next = open.findIndex(({ transaction: { nonce, sender } }) => nonce === (nonces.get(sender) ?? nonceIn(parent, sender)))
-      progress = next >= 0
-      if (!progress) break
-      const [each] = open.splice(next, 1)
-      nonces.set(each!.transaction.sender, each!.transaction.nonce + 1)
-      chosen.push(each!)
-    }
-    return chosen
-  }
-
   const later = (a: bigint, b: bigint) => a > b ? a : b
 
   /** Makes a block now, if it would hold anything or is to be made all the same. */
@@ -287,11 +261,11 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
       const now = yield* Clock.currentTimeMillis
       const parent = yield* head
       const price = yield* Ref.get(gasPrice)
-      const chosen = candidates(parent, price, now - Duration.toMillis(options.inclusionDelay))
+      const chosen = pool.candidates(noncesAfter(parent), price, now - Duration.toMillis(options.inclusionDelay))
       if (chosen.length === 0 && !evenIfEmpty) return
       const timestamp = later(BigInt(Math.floor(now / 1_000)), parent.timestamp + 1n)
       const block = build({ parent, timestamp, gasPrice: price, hash: nameOf(parent.number + 1) }, chosen)
-      pool = pool.filter(({ transaction: { nonce, sender } }) => nonce >= nonceIn(block, sender))
+      pool.dropUsed(noncesAfter(block))
       for (const { hash } of block.transactions) places.set(hash, block.number)
       yield* SubscriptionRef.update(chain, (blocks) => [...blocks, block])
     }))
@@ -300,7 +274,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
 
   yield* Effect.forkScoped(Effect.forever(Effect.gen(function*() {
     yield* Queue.take(work)
-    while (pool.length > 0) {
+    while (!pool.isEmpty) {
       const now = yield* Clock.currentTimeMillis
       yield* Effect.sleep(Math.ceil(nextSlot(now) - now))
       yield* produce(false)
@@ -325,11 +299,11 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
       return build({ parent, timestamp, gasPrice: price, hash: nameOf(parent.number + 1) }, held)
     })
   const pending = Effect.gen(function*() {
-    return yield* being(candidates(yield* head, yield* Ref.get(gasPrice), Number.POSITIVE_INFINITY))
+    return yield* being(pool.candidates(noncesAfter(yield* head), yield* Ref.get(gasPrice), Number.POSITIVE_INFINITY))
   })
   const pendingFor = Effect.fnUntraced(function*(account: Address) {
     const sentBy = (yield* Clock.currentTimeMillis) - Duration.toMillis(options.visibleAfter)
-    const all = candidates(yield* head, yield* Ref.get(gasPrice), Number.POSITIVE_INFINITY)
+    const all = pool.candidates(noncesAfter(yield* head), yield* Ref.get(gasPrice), Number.POSITIVE_INFINITY)
     return yield* being(all.filter(({ since, transaction }) => since <= sentBy || transaction.sender === account))
   })
 
@@ -349,32 +323,21 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
     send: Effect.fnUntraced(function*(raw) {
       const hash = hashOf(raw)
       const parent = yield* head
-      if (places.has(hash) || pool.some((each) => each.hash === hash)) return
+      if (places.has(hash) || pool.has(hash)) return
       const transaction = transactionOf(raw)
-      const { maxFeePerGas, maxPriorityFeePerGas, nonce, sender } = transaction
-      if (nonce < nonceIn(parent, sender)) return yield* new TransactionRefused({ reason: "nonce too low" })
-      const rival = pool.find((each) => each.transaction.sender === sender && each.transaction.nonce === nonce)?.transaction
-      if (rival !== undefined && (10n * maxFeePerGas < 11n * rival.maxFeePerGas || 10n * maxPriorityFeePerGas < 11n * rival.maxPriorityFeePerGas)) {
-        return yield* new TransactionRefused({ reason: "replacement transaction underpriced" })
-      }
-      const since = yield* Clock.currentTimeMillis
-      pool = [...pool.filter((each) => each.transaction !== rival), { hash, transaction, since, order: order++ }]
+      const reason = pool.refusalOf(transaction, noncesAfter(parent))
+      if (reason !== undefined) return yield* new TransactionRefused({ reason })
+      pool.add({ hash, transaction, since: yield* Clock.currentTimeMillis })
       yield* Queue.offer(work, undefined)
     }),
-    pendingNonce: (account) =>
-      Effect.map(head, (block) => {
-        const waiting = new Set(pool.filter(({ transaction }) => transaction.sender === account).map(({ transaction }) => transaction.nonce))
-        let nonce = nonceIn(block, account)
-        while (waiting.has(nonce)) nonce++
-        return nonce
-      }),
+    pendingNonce: (account) => Effect.map(head, (block) => pool.pendingNonce(account, noncesAfter(block))),
     find: (hash) =>
       Effect.map(SubscriptionRef.get(chain), (blocks) => {
         const block = places.get(hash)
         const mined = block === undefined ? undefined : blocks[block]!.transactions.find((each) => each.hash === hash)
         return block === undefined || mined === undefined ? undefined : { block, mined }
       }),
-    waits: (hash) => Effect.sync(() => pool.some((each) => each.hash === hash)),
+    waits: (hash) => Effect.sync(() => pool.has(hash)),
     gasPrice,
     gasMarket: Effect.map(Ref.get(gasPrice), (price) => ({ baseFee: options.baseFeeOf(price), priorityFee: price - options.baseFeeOf(price) })),
     mine: produce(true),
@@ -391,9 +354,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
         }
         return kept
       })),
-    forget: Effect.sync(() => {
-      pool = []
-    }),
+    forget: Effect.sync(() => pool.clear()),
     amend: (change) =>
       writer.withPermit(Effect.gen(function*() {
         const parent = yield* head
