@@ -5,9 +5,10 @@ import { computed, signal, useSignalEffect } from "@preact/signals"
 import { useEffect, useRef } from "preact/hooks"
 import { chain, node, scene, work } from "./Connection.ts"
 import { Legend } from "./Legend.tsx"
-import { heightFor, Painter } from "./Painter.ts"
+import { Painter } from "./Painter.ts"
 import { type Tree, treesOver } from "./Scene.ts"
 import { describeBlock, Story } from "./Story.tsx"
+import { heightFor } from "./Viewport.ts"
 
 /** The picked block, and how many trees over it the pick has climbed. */
 const picked = signal<{ readonly block: number; readonly height: number } | undefined>(undefined)
@@ -57,12 +58,12 @@ export const ForestFigure = () => {
   const block = picked.value?.block ?? newest
   const moveTo = (end: number) => {
     // At the end, it stays with the newest block.
-    last.value = end >= newest ? Infinity : Math.max(oldest + (painter.current?.span ?? 0) - 1, end)
+    last.value = end >= newest ? Infinity : Math.max(oldest + (painter.current?.viewport.span ?? 0) - 1, end)
   }
   const pick = (next: number) => {
     const within = Math.min(newest, Math.max(oldest, next))
     picked.value = { block: within, height: 0 }
-    const { last: end = newest, span = 0 } = painter.current ?? {}
+    const { last: end = newest, span = 0 } = painter.current?.viewport ?? {}
     if (within > end - 1) moveTo(within + 1)
     else if (within < end - span + 2) moveTo(within + span - 2)
   }
@@ -94,7 +95,7 @@ export const ForestFigure = () => {
     const found = painter.current?.at(offsetX, offsetY)
     if (buttons === 0 || dragged.current === undefined) {
       if (found !== undefined) pickTree(found.block, found.tree)
-    } else moveTo(dragged.current.last + (dragged.current.x - offsetX) * (painter.current!.span / canvas.current!.clientWidth))
+    } else moveTo(dragged.current.last + (dragged.current.x - offsetX) * (painter.current!.viewport.span / canvas.current!.clientWidth))
   }
 
   return (
@@ -112,7 +113,7 @@ export const ForestFigure = () => {
         aria-valuetext={describeBlock(seen, now, block)}
         onKeyDown={onKeyDown}
         onPointerDown={(event) => {
-          dragged.current = { x: event.offsetX, last: painter.current!.last }
+          dragged.current = { x: event.offsetX, last: painter.current!.viewport.last }
           canvas.current!.setPointerCapture(event.pointerId)
           onPointerMove(event)
         }}

@@ -1,21 +1,9 @@
 /**
  * Paints the proof forest on a canvas. It paints only while something moves: each value moves to where it belongs, and then the painter rests.
  */
-import type { State } from "./Connection.ts"
-import { type Block, blockOf, branchesOf, levelOf, type Scene, type Tree } from "./Scene.ts"
+import { type Block, blockOf, branchesOf, type Tree } from "./Scene.ts"
 import { colours, crowns, speciesOf } from "./Species.tsx"
-
-/** What the painter shows. */
-export interface View {
-  readonly scene: Scene
-  readonly chain: NonNullable<State["chain"]>
-  readonly work: State["work"]
-  readonly account: string
-  /** The picked block, and the picked tree over it. */
-  readonly picked: { readonly block: number; readonly tree: Tree | undefined } | undefined
-  /** The last block to show, or `undefined` to follow the work. */
-  readonly last: number | undefined
-}
+import { type Picked, stem, type View, Viewport } from "./Viewport.ts"
 
 const names = ["ink", "soft", "line", "ground", "paper", "light", "wood"] as const
 type Palette = Readonly<Record<typeof names[number], string>> & { readonly provers: ReadonlyArray<string>; readonly font: string }
@@ -30,19 +18,8 @@ const paletteOf = (element: Element): Palette => {
   }
 }
 
-/** Pixels from the ground to the lowest crowns, from one level to the next, above the highest crown, and below the ground. */
-const [stem, storey, sky, soil] = [84, 46, 34, 116]
 /** Pixels below the ground where roots begin, and where they meet. */
 const [rootsFrom, rootsTo] = [30, 92]
-/** The least and the largest width of a block in pixels. */
-const [narrowest, broadest] = [11, 40]
-/** Blocks in view before the tip, and after the last one that a prover works on. */
-const [settledInView, waitingInView] = [18, 6]
-/** The free space after the newest block, in blocks. */
-const margin = 1.5
-
-/** The height of a canvas for trees of so many blocks. */
-export const heightFor = (widest: number): number => sky + stem + Math.log2(widest) * storey + soil
 
 /** How large a crown is: the heaviest tree is the one with the most prover gas. */
 const weightOf = (block: Block | undefined, mostGas: number): number => 0.6 + 0.4 * Math.sqrt(Number(block?.proverGas ?? 0) / mostGas)
@@ -51,6 +28,7 @@ const weightOf = (block: Block | undefined, mostGas: number): number => 0.6 + 0.
 const restless = 0.002
 
 export class Painter {
+  readonly viewport: Viewport
   readonly #canvas: HTMLCanvasElement
   readonly #context: CanvasRenderingContext2D
   readonly #crowns = crowns.map((path) => new Path2D(path))
@@ -61,9 +39,6 @@ export class Painter {
   #view: View | undefined
   #frame: number | undefined
   #paintedAt = 0
-  /** Where the picture is: the last block in view, and the width of a block. */
-  #last: number | undefined
-  #scale = broadest
   /** How much of each tree in view is there, from 0 to 1. */
   #grown = new Map<string, number>()
   /** The same for what is being proven here, by block. */
@@ -72,6 +47,7 @@ export class Painter {
   #reached = new Map<string, number>()
 
   constructor(canvas: HTMLCanvasElement) {
+    this.viewport = new Viewport(canvas)
     this.#canvas = canvas
     this.#context = canvas.getContext("2d")!
     this.#palette = paletteOf(canvas)
@@ -92,29 +68,8 @@ export class Painter {
   }
 
   /** The block at a place on the canvas, and the tree whose crown is there. */
-  at(x: number, y: number): { readonly block: number; readonly tree: Tree | undefined } | undefined {
-    if (this.#view === undefined || this.#last === undefined) return undefined
-    const { scene } = this.#view
-    const place = this.#last - (this.#canvas.clientWidth - x) / this.#scale
-    const block = Math.min(scene.newest, Math.max(1, Math.ceil(place)))
-    let tree: Tree | undefined
-    let nearest = 16
-    for (let end = Math.floor(place); end <= place + scene.widest + 1; end++)
-      for (const candidate of scene.trees.get(end) ?? []) {
-        const distance = Math.hypot(this.#x((candidate.from + candidate.to) / 2) - x, this.#y(candidate) - y)
-        if (distance < nearest) [tree, nearest] = [candidate, distance]
-      }
-    return { block: tree === undefined || (tree.from < block && block <= tree.to) ? block : tree.to, tree }
-  }
-
-  /** The last block in view. */
-  get last(): number {
-    return this.#last ?? 0
-  }
-
-  /** The number of blocks in view. */
-  get span(): number {
-    return this.#canvas.clientWidth / this.#scale
+  at(x: number, y: number): Picked | undefined {
+    return this.#view && this.viewport.at(this.#view.scene, x, y)
   }
 
   readonly #recolour = (): void => {
@@ -135,19 +90,7 @@ export class Painter {
   }
 
   get #radius(): number {
-    return Math.min(12, this.#scale * 0.4)
-  }
-
-  #x(block: number): number {
-    return this.#canvas.clientWidth - (this.#last! - block) * this.#scale
-  }
-
-  get #ground(): number {
-    return this.#canvas.clientHeight - soil
-  }
-
-  #y(tree: Pick<Tree, "from" | "to">): number {
-    return this.#ground - stem - levelOf(tree) * storey
+    return Math.min(12, this.viewport.scale * 0.4)
   }
 
   #paint(now: number): void {
@@ -157,17 +100,7 @@ export class Painter {
     if (view === undefined || width === 0) return
     const passed = Math.min(0.1, (now - this.#paintedAt) / 1_000)
     this.#paintedAt = now
-    const { chain: { provenTo, tip }, scene: { blocks, newest }, work } = view
-    const oldest = blocks[0]?.number ?? 0
-    // Many more blocks may wait than there is room for.
-    const front = Math.max(provenTo.number, ...(work?.running ?? []).map(({ block }) => block), ...(work?.elsewhere ?? []).map(({ to }) => to))
-    const inView = Math.min(newest + margin, front + waitingInView) - tip.number + settledInView
-    const scale = Math.min(broadest, Math.max(narrowest, width / inView))
-    const span = width / scale
-    // A young chain begins at the left, and moves once it has filled the picture.
-    const last = Math.max(span - margin, Math.min(newest + margin, view.last ?? tip.number - settledInView + span))
-    this.#scale = this.#last === undefined ? scale : this.#moved(this.#scale, scale, passed, 0.02)
-    this.#last = this.#last === undefined ? last : this.#moved(this.#last, last, passed, 0.01)
+    this.viewport.follow(view, (from, to, precision) => this.#moved(from, to, passed, precision))
 
     const ratio = devicePixelRatio
     if (this.#canvas.width !== Math.round(width * ratio) || this.#canvas.height !== Math.round(height * ratio)) {
@@ -180,8 +113,9 @@ export class Painter {
     context.lineCap = "round"
     context.lineJoin = "round"
 
-    const first = Math.max(1, oldest, Math.floor(this.#last - width / this.#scale))
-    const end = Math.min(newest, Math.ceil(this.#last))
+    const { blocks, newest } = view.scene
+    const first = Math.max(1, blocks[0]?.number ?? 0, Math.floor(this.viewport.last - this.viewport.span))
+    const end = Math.min(newest, Math.ceil(this.viewport.last))
     this.#paintLight(view)
     this.#paintPicked(view)
     this.#paintSaplings(view, passed)
@@ -193,13 +127,13 @@ export class Painter {
   /** The light that falls on the heaviest tree, from the tip to its end. */
   #paintLight({ chain: { provenTo, tip } }: View): void {
     if (provenTo.number <= tip.number) return
-    const [left, right] = [this.#x(tip.number), this.#x(provenTo.number)]
+    const [left, right] = [this.viewport.x(tip.number), this.viewport.x(provenTo.number)]
     const context = this.#context
-    const fade = context.createLinearGradient(0, 0, 0, this.#ground)
+    const fade = context.createLinearGradient(0, 0, 0, this.viewport.ground)
     fade.addColorStop(0, this.#palette.paper)
     fade.addColorStop(1, this.#palette.light)
     context.fillStyle = fade
-    context.fillRect(left, 0, right - left, this.#ground)
+    context.fillRect(left, 0, right - left, this.viewport.ground)
   }
 
   #paintPicked({ picked }: View): void {
@@ -208,7 +142,7 @@ export class Painter {
     const context = this.#context
     context.globalAlpha = 0.1
     context.fillStyle = this.#palette.ink
-    context.fillRect(this.#x(from), 0, (to - from) * this.#scale, this.#canvas.clientHeight)
+    context.fillRect(this.viewport.x(from), 0, (to - from) * this.viewport.scale, this.#canvas.clientHeight)
     context.globalAlpha = 1
   }
 
@@ -225,14 +159,14 @@ export class Painter {
         const share = this.#moved(this.#grown.get(key) ?? (this.#grown.size === 0 ? 1 : 0), 1, passed, 0.01)
         grown.set(key, share)
         shown.push([tree, share])
-        const [x, y] = [this.#x((tree.from + tree.to) / 2), this.#y(tree)]
+        const [x, y] = [this.viewport.x((tree.from + tree.to) / 2), this.viewport.y(tree)]
         const path = tree.isLit ? lit : unlit
         if (tree.to === tree.from + 1) {
-          path.moveTo(x, this.#ground)
-          path.lineTo(x, this.#ground - (this.#ground - y) * share)
+          path.moveTo(x, this.viewport.ground)
+          path.lineTo(x, this.viewport.ground - (this.viewport.ground - y) * share)
         }
         for (const branch of branchesOf(scene.trees, tree)) {
-          const [branchX, branchY] = [this.#x((branch.from + branch.to) / 2), this.#y(branch)]
+          const [branchX, branchY] = [this.viewport.x((branch.from + branch.to) / 2), this.viewport.y(branch)]
           path.moveTo(branchX, branchY)
           path.bezierCurveTo(branchX, (branchY + y) / 2, x, branchY, x, branchY + (y - branchY) * share)
         }
@@ -247,12 +181,12 @@ export class Painter {
 
     const mostGas = Math.max(1, ...shown.map(([{ to }]) => Number(blockOf(scene, to)?.proverGas ?? 0)))
     for (const [tree, share] of shown) {
-      const [x, y] = [this.#x((tree.from + tree.to) / 2), this.#y(tree)]
+      const [x, y] = [this.viewport.x((tree.from + tree.to) / 2), this.viewport.y(tree)]
       const radius = this.#radius * share * weightOf(blockOf(scene, tree.to), mostGas)
       if (tree.to > tree.from + 1) this.#paintFork(tree, x, y, share)
       else {
         // Further proofs of the same block stand below the one that counts.
-        const others = this.#scale > 18 ? tree.proofs.slice(1, 3) : []
+        const others = this.viewport.scale > 18 ? tree.proofs.slice(1, 3) : []
         for (const [i, proof] of others.entries()) this.#paintCrown(proof.provers[0]!, x, y + (i + 1) * 17 + 4, 0.5 * radius, false)
         this.#paintCrown(tree.proofs[0]!.provers[0]!, x, y, radius, tree.isLit || tree.to <= tip.number)
       }
@@ -317,13 +251,13 @@ export class Painter {
   #paintSapling(prover: string, from: number, to: number, share: number, isSecond: boolean): void {
     const context = this.#context
     const radius = this.#radius * (isSecond ? 0.5 : 0.8)
-    const x = this.#x((from + to) / 2) + (isSecond ? 0.32 * this.#scale : 0)
-    const top = isSecond ? this.#ground - stem / 3 : this.#y({ from, to })
+    const x = this.viewport.x((from + to) / 2) + (isSecond ? 0.32 * this.viewport.scale : 0)
+    const top = isSecond ? this.viewport.ground - stem / 3 : this.viewport.y({ from, to })
     const colour = this.#palette.provers[speciesOf(prover).colour]!
     const grow = (share: number) => {
       context.beginPath()
-      context.moveTo(x, this.#ground)
-      context.lineTo(x, this.#ground + (top + radius - this.#ground) * share)
+      context.moveTo(x, this.viewport.ground)
+      context.lineTo(x, this.viewport.ground + (top + radius - this.viewport.ground) * share)
       context.stroke()
     }
     context.setLineDash([1, 4])
@@ -346,16 +280,16 @@ export class Painter {
   /** The blocks, what L1 knows of them, and the updates that settled them. */
   #paintGround({ chain: { checkpoints, provenTo, tip } }: View, first: number, last: number): void {
     const context = this.#context
-    const ground = this.#ground
-    const gap = this.#scale > 20 ? 3 : 1
+    const ground = this.viewport.ground
+    const gap = this.viewport.scale > 20 ? 3 : 1
     const registered = new Set<number>(checkpoints.map(({ number }) => number))
-    const every = [1, 2, 4, 8, 16].find((step) => step * this.#scale >= Math.max(34, 7 * `${last}`.length + 6)) ?? 32
+    const every = [1, 2, 4, 8, 16].find((step) => step * this.viewport.scale >= Math.max(34, 7 * `${last}`.length + 6)) ?? 32
     context.font = `11px ${this.#palette.font}`
     context.textAlign = "center"
     context.textBaseline = "middle"
     for (let block = first; block <= last; block++) {
-      const left = this.#x(block - 1) + gap / 2
-      const width = this.#scale - gap
+      const left = this.viewport.x(block - 1) + gap / 2
+      const width = this.viewport.scale - gap
       context.fillStyle = this.#palette.wood
       context.strokeStyle = this.#palette.wood
       context.lineWidth = 1
@@ -364,7 +298,7 @@ export class Painter {
         context.strokeRect(left + 0.5, ground + 0.5, width - 1, 9)
         if (block <= provenTo.number) context.fillRect(left, ground + 5, width, 5)
       }
-      const x = this.#x(block - 0.5)
+      const x = this.viewport.x(block - 0.5)
       if (registered.has(block)) {
         context.fillStyle = this.#palette.ink
         context.beginPath()
@@ -383,18 +317,18 @@ export class Painter {
   /** The roots of each update: the blocks that it settled, and who brought them to L1. */
   #paintRoots({ chain: { provenTo, tip }, scene }: View, first: number, last: number, passed: number): void {
     const context = this.#context
-    const [from, to] = [this.#ground + rootsFrom, this.#ground + rootsTo]
+    const [from, to] = [this.viewport.ground + rootsFrom, this.viewport.ground + rootsTo]
     const reached = new Map<string, number>()
     for (const update of scene.updates) {
       if (update.to < first || update.from > last) continue
       const share = this.#moved(this.#reached.get(update.transaction) ?? (this.#reached.size === 0 ? 1 : 0), 1, passed, 0.01)
       reached.set(update.transaction, share)
-      const middle = this.#x((update.from + update.to) / 2)
+      const middle = this.viewport.x((update.from + update.to) / 2)
       context.lineWidth = 1.5
       context.strokeStyle = this.#palette.wood
       context.beginPath()
       for (let block = update.from + 1; block <= update.to; block++) {
-        const x = this.#x(block - 0.5)
+        const x = this.viewport.x(block - 0.5)
         const deep = from + (to - from) * share
         context.moveTo(x, from)
         context.bezierCurveTo(x, (from + deep) / 2, middle, (from + deep) / 2, x + (middle - x) * share, deep)
@@ -409,8 +343,8 @@ export class Painter {
   /** Writes below some blocks, if there is room. */
   #caption(text: string, from: number, to: number): void {
     const context = this.#context
-    const room = (to - from) * this.#scale
+    const room = (to - from) * this.viewport.scale
     context.fillStyle = this.#palette.soft
-    if (context.measureText(text).width < room) context.fillText(text, this.#x(from) + room / 2, this.#ground + rootsFrom + 12)
+    if (context.measureText(text).width < room) context.fillText(text, this.viewport.x(from) + room / 2, this.viewport.ground + rootsFrom + 12)
   }
 }
