@@ -3,6 +3,9 @@
  *
  * It has one connection and one writer. Statements run synchronously on the event loop, so keep them short. A statement is prepared once
  * and cached by its text. Only the first statement in a text runs, so send several separately.
+ *
+ * `@effect/sql-sqlite-node` does not fit: it binds whole numbers as floating point, and fails a query that reads an
+ * integer above 2^53. It hides its statements, so a wrapper could not change that without being this client again.
  */
 import { Duration, Effect, Layer, Schema, type Scope, Semaphore, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
