@@ -5,19 +5,23 @@ import { Effect, FileSystem, Option } from "effect"
 import { Flag } from "effect/cli"
 import { join } from "node:path"
 import { connectApi, NodeSilent } from "../prover/api/ApiClient.ts"
-import { merged } from "../prover/node/NodeConfig.ts"
+import { ApiConfig, merged } from "../prover/node/NodeConfig.ts"
 import { HttpUrl } from "../chains/JoinFile.ts"
 import { apiFile } from "../prover/node/NodeFiles.ts"
 import { valueAt } from "../platform/config/ConfigurationFields.ts"
 import { type Configuration, configuration, fileOf, readConfigurationSources } from "./configuration.ts"
 import { hasCode, reasonOf } from "../platform/errors/SystemFault.ts"
 
+const usualApi = ApiConfig.make({})
+const usualPort = String(usualApi.port)
+const usualUrl = `http://${usualApi.host}:${usualPort}`
+
 /** Flags that select a running node. */
 export const runningNode = {
   ...configuration,
   url: Flag.String("url").pipe(
     Flag.withSchema(HttpUrl),
-    Flag.withDescription("Ask the node at this address (default http://127.0.0.1:7710)"),
+    Flag.withDescription(`Ask the node at this address (default ${usualUrl})`),
     Flag.optional
   )
 }
@@ -25,9 +29,6 @@ export const runningNode = {
 interface Given extends Configuration {
   readonly url: Option.Option<string>
 }
-
-const usualPort = "7710"
-const usualUrl = `http://127.0.0.1:${usualPort}`
 
 /** The address that a running node has published in its data folder. */
 export const publishedIn = Effect.fnUntraced(function*(data: string) {

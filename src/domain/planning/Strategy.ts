@@ -139,5 +139,7 @@ export interface Strategy {
 export const StrategyName = Schema.Literals(["greedy", "rendezvous", "critical-path"])
 export type StrategyName = typeof StrategyName.Type
 
+export const defaultStrategy: StrategyName = "rendezvous"
+
 /** The reason for an atom that does not pay. */
 export const doesNotPay = ({ asked, pays }: PassedOver): Reason => ({ _tag: "DoesNotPay", pays, asked })

@@ -7,7 +7,7 @@ import { dirname, resolve } from "node:path"
 import { ProverGas, ProverPrice } from "../../domain/Amount.ts"
 import { defaulting } from "../../domain/Defaulting.ts"
 import { Address, HexBytes, zeroAddress } from "../../domain/Hash.ts"
-import { StrategyName } from "../../domain/planning/Strategy.ts"
+import { defaultStrategy, StrategyName } from "../../domain/planning/Strategy.ts"
 import { ConfiguredWei as amount } from "../../domain/Ether.ts"
 import { FiniteDuration, PositiveDuration } from "../../domain/FiniteDuration.ts"
 import { usualMaxFeePerGas, usualMaxLoss, usualMaxPriorityFeePerGas } from "../../domain/outbox/GasPolicy.ts"
@@ -91,7 +91,7 @@ export const keyFolders = ({ keys }: Pick<typeof ProvingConfig.Type, "keys">): R
 
 export const WorkConfig = Schema.Struct({
   reservationPrice: field("Skip work that pays less wei per prover gas", defaulting(ProverPrice, ProverPrice.make(0n))),
-  strategy: field("Choose work by this strategy: rendezvous, critical-path or greedy", defaulting(StrategyName, "rendezvous")),
+  strategy: field("Choose work by this strategy: rendezvous, critical-path or greedy", defaulting(StrategyName, defaultStrategy)),
   standBack: field("Stop proving while another prover replaces nearly all proofs", defaulting(Schema.Boolean, true)),
   grace: field("Wait this long for another prover to start its work (default: 2 seconds)", Schema.optionalKey(FiniteDuration)),
   peers: field(

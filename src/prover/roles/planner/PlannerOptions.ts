@@ -10,7 +10,7 @@ import { defaultHintRules, type HintRules } from "../../../domain/planning/Hint.
 import type { Member } from "../../../domain/planning/Rendezvous.ts"
 import type { WorkPolicy } from "../../../domain/planning/ReservationPrice.ts"
 import type { SharingSettings } from "../../../domain/planning/Sharing.ts"
-import type { StrategyName } from "../../../domain/planning/Strategy.ts"
+import { defaultStrategy, type StrategyName } from "../../../domain/planning/Strategy.ts"
 import type { ProofSystem } from "../../../proofs/ProofSystem.ts"
 
 export interface PlannerOptions extends Pick<WorkPolicy, "shares" | "bonus"> {
@@ -36,7 +36,7 @@ export const PlannerOptions = Context.Reference<PlannerOptions>("lignum/PlannerO
     reservationPrice: Effect.succeed(ProverPrice.make(0n)),
     shares: defaultParameters.shares,
     bonus: defaultParameters,
-    strategy: "rendezvous",
+    strategy: defaultStrategy,
     peers: [],
     hints: defaultHintRules,
     mergeUpTo: 64,
