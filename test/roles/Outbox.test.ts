@@ -103,7 +103,7 @@ const calls: Readonly<Record<OutgoingKind, Effect.Effect<Call, never, Knobs | Mo
   }),
   redundant: Effect.gen(function*() {
     // Who alone is registered when checkpoints come holds every turn.
-    yield* amend((state) => Result.getOrThrow(execute(state, { kind: "join" }, account, { timestamp: 0n, gasPrice: 0n }, () => false)).state)
+    yield* amend((state) => Result.getOrThrow(execute(state, { kind: "join" }, account, { timestamp: 0n, baseFee: 0n }, () => false)).state)
     yield* pass(30)
     const { events, settleForeign } = yield* Knobs
     yield* settleForeign(3)

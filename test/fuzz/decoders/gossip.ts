@@ -17,12 +17,19 @@ type Answer = Parameters<typeof ProofGossip.Service["serve"]>[0]
 
 /** A node whose network is this program, with what its roles do with messages, answers and questions. */
 const startListener = Effect.gen(function*() {
-  const reception = yield* Reception.make(defaultReception, { self: PeerId.make("self"), addresses: () => [], peers: () => [], cutOff: () => undefined })
+  const reception = yield* Reception.make(defaultReception, {
+    self: PeerId.make("self"),
+    addresses: () => [],
+    peers: () => [],
+    // No peer has the file that it announces.
+    askForFile: () => Effect.succeed(new Uint8Array()),
+    cutOff: () => undefined
+  })
   const [judging, serving] = [yield* Deferred.make<Judge>(), yield* Deferred.make<Answer>()]
   /** A defect of a judge, which the network may take for a verdict. */
   let defect: Cause.Cause<never> | undefined
-  const watched = (judge: Judge): Judge => (message, from) =>
-    Effect.tapCause(judge(message, from), (cause) => Effect.sync(() => Cause.hasDies(cause) && (defect = cause)))
+  const watched = (judge: Judge): Judge => (message, from, fetchFile) =>
+    Effect.tapCause(judge(message, from, fetchFile), (cause) => Effect.sync(() => Cause.hasDies(cause) && (defect = cause)))
   const gossip = ProofGossip.of({
     ...lonely,
     receive: (judge) => reception.receive(watched(judge)),
