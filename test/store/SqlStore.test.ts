@@ -27,6 +27,13 @@ const acrossRestart = <A, B, E, F>({ fresh }: TestDatabase, before: Effect.Effec
 
 for (const database of databases()) {
   describe(`ND-1: what the store has taken survives (${database.name})`, () => {
+    it.live("that an update must pay for itself", () =>
+      acrossRestart(
+        database,
+        Store.use((store) => store.putOutgoing(new Outgoing({ ...first, mustPay: true }), [])),
+        () => Store.use((store) => Effect.map(store.inFlight, (found) => assert.isTrue(Option.getOrThrow(found).mustPay)))
+      ))
+
     it.live("proofs, oldest first, each once", () =>
       acrossRestart(
         database,

@@ -223,11 +223,12 @@ const speedUp = (situation: Situation): Step => {
 }
 
 const replace = (situation: Situation): Step => {
-  const { account, flight: { call, fees, outgoing: { cancelled, kind, worth } }, overdue, policy } = situation
+  const { account, flight: { call, fees, outgoing: { cancelled, kind, mustPay, worth } }, overdue, policy } = situation
   const because = "L1 did not include it for less"
   if (cancelled || Result.isFailure(call)) return cancel(situation, because)
   const gas = call.success
-  return Result.match(bidFor(policy, account, { gas, bound: boundOf(policy, { gas, kind, worth }, overdue) }, fees), {
+  const bound = boundOf(policy, { gas, kind, worth, mustPay }, overdue)
+  return Result.match(bidFor(policy, account, { gas, bound }, fees), {
     onSuccess: (bid): Step => ({ _tag: "Sign", undo: false, because, ...bid }),
     onFailure: (hold) => withoutReplacement(situation, hold)
   })
@@ -238,9 +239,10 @@ const replace = (situation: Situation): Step => {
  * earnings were computed at a lower base fee, although its refund and its bonus have grown since.
  */
 const withoutReplacement = (situation: Situation, hold: NoBid): Step => {
-  const { account: { market }, flight: { fees, outgoing: { cancelled, kind } } } = situation
+  const { account: { market }, flight: { fees, outgoing: { cancelled, kind, mustPay } }, overdue } = situation
+  const isFinal = (bound: PriceBound) => isLossLimit(bound) || (mustPay === true && overdue && bound._tag === "Worth")
   const givesWay = hold._tag === "GasTooDear" && !cancelled &&
-    (kind === "claim" || kind === "flag" || (isLossLimit(hold.bound) && market.baseFee > fees.maxFeePerGas))
+    (kind === "claim" || kind === "flag" || (isFinal(hold.bound) && market.baseFee > fees.maxFeePerGas))
   return givesWay ? cancel(situation, "gas has become too expensive for it") : wait(situation, hold)
 }
 

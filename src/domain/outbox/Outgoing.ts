@@ -34,6 +34,8 @@ export class Outgoing extends Schema.Class<Outgoing>("lignum/Outgoing")({
   state: Schema.Literals(["pending", "confirmed", "abandoned"]),
   /** Wei that its gas may cost. `null` where nothing but the operator's stop-loss bounds that. */
   worth: Schema.NullOr(Schema.BigIntFromString),
+  /** Whether an update may make no loss, however long it has waited. */
+  mustPay: Schema.optionalKey(Schema.Boolean),
   /** The last L1 second in which it is of use; `null` where it has none. */
   expiresAt: Schema.NullOr(Schema.BigIntFromString),
   /** Every transaction that L1 may have, in the order in which they were signed. The dearest is the last. */

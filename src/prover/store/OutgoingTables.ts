@@ -14,7 +14,7 @@ import { inJson, reading, SqlInteger, whyUnreadable, withoutNews } from "./Rows.
 import { Earning, ExpectedCredit, TransactionUnreadable } from "./Store.ts"
 
 const VariantJson = inJson(Variant)
-const DetailsJson = inJson(Schema.Struct(Struct.pick(Outgoing.fields, ["subject", "block", "worth", "expiresAt"])))
+const DetailsJson = inJson(Schema.Struct(Struct.pick(Outgoing.fields, ["subject", "block", "worth", "mustPay", "expiresAt"])))
 const CreditJson = inJson(ExpectedCredit)
 const variantText = Schema.encodeSync(VariantJson)
 const detailsText = Schema.encodeSync(DetailsJson)

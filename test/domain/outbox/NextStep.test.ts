@@ -107,6 +107,24 @@ const life: ReadonlyArray<readonly [story: string, flight: Partial<FlightFacts>,
     { pendingNonce: 8 },
     "wait: GasTooDear"
   ],
+  [
+    "a replacement of an overdue update may make a loss",
+    { ...late, outgoing: outgoing({ worth: 400_000n * 22n * gwei }) },
+    { pendingNonce: 8 },
+    "again at 23"
+  ],
+  [
+    "a replacement of a small update may not",
+    { ...late, outgoing: outgoing({ worth: 400_000n * 22n * gwei, mustPay: true }) },
+    { pendingNonce: 8 },
+    "wait: GasTooDear"
+  ],
+  [
+    "a small update gives way once the base fee has passed its fees",
+    { ...late, outgoing: outgoing({ worth: 400_000n * 22n * gwei, mustPay: true }) },
+    { pendingNonce: 8, market: { baseFee: 40n * gwei, priorityFee: gwei } },
+    "undo at 50"
+  ],
   ["L1 lost it", { since: account.now - 1_000 }, {}, "send"],
   ["L1 loses it again and again", { since: account.now - 60_000 }, {}, "again at 23"],
   ["a dearer one was stored and not sent", { outgoing: outgoing({ variants: [variant(1), variant(2)] }), ...waits }, { pendingNonce: 8 }, "send"],

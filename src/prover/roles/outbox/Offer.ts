@@ -98,7 +98,8 @@ export const offer = Effect.fn("Outbox.offer")(function*(sender: Sender, intent:
   // 3. Sign and store.
   const { hash, nonce, raw } = yield* awaitSignature(sender, subject, l1.sign(call, present.nextNonce, gas, fees))
   const variants = [new Variant({ raw, hash, cancels: false })] as const
-  const outgoing = new Outgoing({ kind, key, subject, block, nonce, state: "pending", worth, expiresAt, variants })
+  const limits = { worth, expiresAt, ...mustPay === true ? { mustPay } : {} }
+  const outgoing = new Outgoing({ kind, key, subject, block, nonce, state: "pending", variants, ...limits })
   if (!(yield* store.putOutgoing(outgoing, expected))) return yield* waitFor(sender, intent, "another transaction")
   yield* holds.afforded
 })
