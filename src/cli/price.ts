@@ -121,7 +121,12 @@ export const price = Command.make(
         blockTime: Duration.toMillis(rollup.blockTime),
         proofTime,
         costPerHour,
-        pay: { shares: rollup.parameters.shares, mergeWork: system.mergeWork, bonus: rollup.parameters }
+        pay: {
+          shares: rollup.parameters.shares,
+          mergeWork: system.mergeWork,
+          bonus: rollup.parameters,
+          minPot: rollup.parameters.market?.minPot
+        }
       })
       const { breakEvenPrice, costPerProof, earnedPerHour, earnedPerProof, price, proofsPerHour, proverGas, reservationPrice } = outlook
       if (saveTo !== undefined) yield* saveCost(saveTo, reservationPrice)

@@ -73,4 +73,4 @@ export const refundDue = (rules: MarketRules, blocks: number, baseFee: bigint, e
   refundGas(rules, blocks, elapsed) * (baseFee < rules.refundMaxBaseFee ? baseFee : rules.refundMaxBaseFee)
 
 /** What the fund adds to a block's pot, if it holds enough. */
-export const topUpDue = ({ minPot }: MarketRules, proverFees: bigint): bigint => proverFees < minPot ? minPot - proverFees : 0n
+export const topUpDue = ({ minPot }: Pick<MarketRules, "minPot">, proverFees: bigint): bigint => proverFees < minPot ? minPot - proverFees : 0n

@@ -108,6 +108,8 @@ export class LedgerPlanner {
   #reservationPrice = ProverPrice.make(0n)
   /** What the protocol reserve has for bonuses, in wei. */
   #reserve: bigint | undefined
+  /** What the settlement fund has for small pots, in wei. */
+  #fund: bigint | undefined
   /** L1 time of the last decision in seconds. */
   #second = 0n
 
@@ -271,9 +273,10 @@ export class LedgerPlanner {
     return hosts.capacity !== before.capacity || hosts.quarantined !== before.quarantined
   }
 
-  /** Updates what the protocol reserve has, in wei (RW-6). */
-  setReserve(amount: bigint | undefined): void {
+  /** Updates what the protocol reserve and the settlement fund have, in wei (RW-6, RW-11). */
+  setReserve(amount: bigint | undefined, fund?: bigint): void {
     this.#reserve = amount
+    this.#fund = fund
   }
 
   /** Marks work as quarantined (ND-4). */
@@ -375,9 +378,10 @@ export class LedgerPlanner {
 
   #passesOver(number: number): PassedOver | undefined {
     const reserve = this.#reserve === undefined ? undefined : { amount: this.#reserve, tip: this.#tip.number }
-    const policy = { ...this.#settings.pay, reservationPrice: this.#reservationPrice, reserve }
+    const fund = this.#fund === undefined ? undefined : { amount: this.#fund, tip: this.#tip.number }
+    const policy = { ...this.#settings.pay, reservationPrice: this.#reservationPrice, reserve, fund }
     const { priced } = this.#blocks.get(number)!
-    const paid = this.#sharing.substitutes(number) ? { ...priced, proverFees: Wei.make(0n) } : priced
-    return passesOver(paid, this.#ageOf(number), policy)
+    if (!this.#sharing.substitutes(number)) return passesOver(priced, this.#ageOf(number), policy)
+    return passesOver({ ...priced, proverFees: Wei.make(0n) }, this.#ageOf(number), { ...policy, minPot: 0n })
   }
 }

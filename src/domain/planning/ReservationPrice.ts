@@ -2,6 +2,7 @@
  * Decides whether proving a block pays at the operator's reservation price (OC-3). Pure: the tree planner acts on the result.
  */
 import { type BlockNumber, cappedWei, type ProverGas, type ProverPrice, Wei } from "../Amount.ts"
+import { topUpDue } from "../contracts/MarketRules.ts"
 import { ageBonus, type BonusRule, type RewardShares, splitPot } from "../contracts/Rewards.ts"
 
 /** The data of a block that determines its pay. */
@@ -24,6 +25,10 @@ export interface WorkPolicy {
   readonly bonus: BonusRule
   /** The protocol reserve, which pays the bonuses, and the proven tip at that time. Undefined: it pays every bonus. */
   readonly reserve?: { readonly amount: bigint; readonly tip: number } | undefined
+  /** The amount up to which the settlement fund fills a pot (RW-11). Default: 0. */
+  readonly minPot?: bigint | undefined
+  /** The settlement fund, and the proven tip at that time. Undefined: it fills every pot. */
+  readonly fund?: { readonly amount: bigint; readonly tip: number } | undefined
 }
 
 /** A block that does not pay. */
@@ -42,14 +47,25 @@ const coveredBonus = (number: BlockNumber, bonus: bigint, { reserve }: WorkPolic
   return left >= bonus ? bonus : left > 0n ? left : 0n
 }
 
+/** The part of a block's top-up that the fund has, even if the blocks before it are empty. */
+const coveredTopUp = ({ number, proverFees }: PricedBlock, { fund, minPot = 0n }: WorkPolicy): bigint => {
+  const topUp = topUpDue({ minPot }, proverFees)
+  if (fund === undefined) return topUp
+  const left = fund.amount - minPot * BigInt(Math.max(number - fund.tip - 1, 0))
+  return left >= topUp ? topUp : left > 0n ? left : 0n
+}
+
 /**
- * The pay of a block's prover if the block were settled now: its share of the fees, and of the bonus as far as the reserve has it.
+ * The pay of a block's prover if the block were settled now: its share of the fees, and of the top-up and the bonus
+ * as far as the fund and the reserve have them.
  *
  * @param age seconds since L1 registered the first checkpoint at or after the block; undefined if there is none
  */
-export const leafPay = ({ number, proverFees }: PricedBlock, age: bigint | undefined, policy: WorkPolicy): Wei => {
+export const leafPay = (block: PricedBlock, age: bigint | undefined, policy: WorkPolicy): Wei => {
+  const { number, proverFees } = block
+  const pot = Wei.make(proverFees + coveredTopUp(block, policy))
   const bonus = age === undefined ? 0n : coveredBonus(number, ageBonus(policy.bonus, age), policy)
-  const split = splitPot(proverFees, policy.shares, policy.mergeWork, Wei.make(bonus))
+  const split = splitPot(pot, policy.shares, policy.mergeWork, Wei.make(bonus))
   return Wei.make(split.leaf + split.bonus)
 }
 

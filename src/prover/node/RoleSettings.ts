@@ -33,6 +33,7 @@ export const roleSettings = (
       reservationPrice: Effect.sync(() => costs.reservationPrice),
       shares: parameters.shares,
       bonus: parameters,
+      minPot: rulesOf(parameters).minPot,
       strategy: work.strategy,
       peers: work.peers,
       hints: work.grace === undefined ? defaultHintRules : { ...defaultHintRules, grace: Math.max(Duration.toMillis(work.grace), 1) },

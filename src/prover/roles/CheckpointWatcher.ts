@@ -84,6 +84,8 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   disbelieved: Schema.Int,
   /** What the protocol reserve has for bonuses and bounties, in wei (RW-6). */
   protocolReserve: Schema.optionalKey(Schema.BigIntFromString),
+  /** What the settlement fund has for refunds and small pots, in wei (RW-11). */
+  settlementFund: Schema.optionalKey(Schema.BigIntFromString),
   /** Whom the newest updates paid for their blocks, and for how many they paid this node. */
   payments: Schema.optionalKey(Schema.Array(LeafPayments)),
   /** The assignees of the blocks beyond the tip, if the rollup assigns blocks (RW-13). */
@@ -143,6 +145,7 @@ export class CheckpointWatcher extends Context.Service<CheckpointWatcher, RoleSh
               generation,
               disbelieved,
               protocolReserve: books.protocolReserve,
+              settlementFund: books.settlementFund ?? 0n,
               assignment: ifAssigned(rest)
             }))
       })

@@ -48,3 +48,18 @@ describe("RW-6: the expected bonus", () => {
     assert.deepStrictEqual([1, 2, 3].map((before) => pay(2_400_000n, before)), [1_500_000n, 1_050_000n, 750_000n])
   })
 })
+
+describe("RW-11: the expected top-up", () => {
+  const filled = { ...policy(15_000n), minPot: 2_000_000n }
+
+  it("makes a small pot pay, and leaves a large one as it is", () => {
+    assert.isDefined(passesOver(block, undefined, policy(15_000n)))
+    assert.isUndefined(passesOver(block, undefined, filled))
+    assert.strictEqual(leafPay(block, undefined, { ...filled, minPot: 500_000n }), 750_000n)
+  })
+
+  it("is limited to what the fund has left after older blocks", () => {
+    const pay = (before) => leafPay(block, undefined, { ...filled, fund: { amount: 2_400_000n, tip: block.number - 1 - before } })
+    assert.deepStrictEqual([0, 1, 2].map(pay), [1_500_000n, 1_050_000n, 750_000n])
+  })
+})

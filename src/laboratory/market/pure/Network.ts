@@ -225,7 +225,9 @@ export class Network {
       shares: parameters.shares,
       mergeWork: this.world.market.system.merges,
       bonus: parameters,
-      reserve: { amount: vault.protocolReserve, tip: tip.number }
+      reserve: { amount: vault.protocolReserve, tip: tip.number },
+      minPot: parameters.market?.minPot,
+      fund: { amount: vault.settlementFund, tip: tip.number }
     }) === undefined
   }
 

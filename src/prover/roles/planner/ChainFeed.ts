@@ -73,10 +73,10 @@ export class ChainFeed {
   })
 
   readonly hearL1 = Effect.fnUntraced(function*(this: ChainFeed, view: L1View) {
-    const { assignment = noAssignment, checkpoints, payments = [], protocolReserve, tip } = view
+    const { assignment = noAssignment, checkpoints, payments = [], protocolReserve, settlementFund, tip } = view
     const now = yield* Clock.currentTimeMillis
     const { pace, planner } = this.#planning
-    planner.setReserve(protocolReserve)
+    planner.setReserve(protocolReserve, settlementFund)
     planner.register(checkpoints.map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })))
     if (planner.hashAt(tip.number) === tip.hash) planner.hearPayments(payments, now)
     if (tip.hash !== planner.tip.hash) yield* this.#moveTip(tip)

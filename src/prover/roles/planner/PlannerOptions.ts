@@ -13,7 +13,7 @@ import type { SharingSettings } from "../../../domain/planning/Sharing.ts"
 import { defaultStrategy, type StrategyName } from "../../../domain/planning/Strategy.ts"
 import type { ProofSystem } from "../../../proofs/ProofSystem.ts"
 
-export interface PlannerOptions extends Pick<WorkPolicy, "shares" | "bonus"> {
+export interface PlannerOptions extends Pick<WorkPolicy, "shares" | "bonus" | "minPot"> {
   /** The current reservation price, in wei per prover gas. Work that pays less is skipped until it pays more (OC-3). */
   readonly reservationPrice: Effect.Effect<ProverPrice>
   /** Strategy for choosing the next atoms. */
@@ -52,7 +52,7 @@ export const settingsOf = (options: PlannerOptions, me: Address, proofs: ProofSy
     strategy: options.strategy,
     peers: options.peers,
     rules: options.hints,
-    pay: { shares: options.shares, bonus: options.bonus, mergeWork: proofs.mergeWork },
+    pay: { shares: options.shares, bonus: options.bonus, minPot: options.minPot, mergeWork: proofs.mergeWork },
     maxLeaves,
     mergeUpTo: proofs.mergeWork ? Math.min(options.mergeUpTo, maxLeaves) : 0,
     maxAppended: proofs.append?.maxAppended ?? 0,
