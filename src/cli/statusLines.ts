@@ -73,9 +73,11 @@ const moneyLines = ({ earnings, price }: NodeState): ReadonlyArray<string> => [
   ...section(
     "earnings",
     earnings === null ? starting : [
-      `${bold(ether(earnings.claimable))} to claim, ${earnings.snapshotAt === undefined ? "" : "at least "}${ether(earnings.credited)} earned in all` +
+      `${bold(ether(earnings.claimable))} to claim, ${earnings.snapshotAt === undefined ? "" : "at least "}` +
+      `${ether(earnings.earned ?? earnings.credited)} earned in all` +
       (earnings.expected === 0n ? "" : `, ${ether(earnings.expected)} on the way`) +
       (earnings.balance === null ? "" : `; ${ether(earnings.balance)} for gas`),
+      ...earnings.refunded === undefined ? [] : [`gas refunds of ${ether(earnings.refunded)} do not count as earned`],
       ...earnings.settlementFund === undefined ? [] : [dim(`the rollup's settlement fund holds ${ether(earnings.settlementFund)}`)]
     ]
   ),

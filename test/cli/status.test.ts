@@ -35,6 +35,11 @@ describe("lignum status", () => {
     assert.match(text, /settler ↻2/)
   })
 
+  it("does not count refunds of gas as earnings", () => {
+    const earnings = { ...state.earnings, earned: 10n ** 18n, refunded: 4n * 10n ** 18n }
+    assert.match(textOf({ ...state, earnings }, 100_000, 120), /, 1 ETH earned in all.*\n +gas refunds of 4 ETH /)
+  })
+
   it("shows the settlement fund only if the rollup has one", () => {
     const earnings = { ...state.earnings, settlementFund: 0n }
     assert.match(textOf({ ...state, earnings }, 100_000, 120), /^ +the rollup's settlement fund holds 0 ETH$/m)

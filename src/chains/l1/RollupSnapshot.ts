@@ -112,7 +112,9 @@ const ownOf = ({ debts, settledFees, vault }: ContractState, before: RollupState
   // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block.
   // Fees that the vault lacked for a substitute's block count as paid: it records no debt for them (RW-13).
   const funded = vault.unallocated + settledFees - debts
-  return { funded, payment: null, credited, claimed: credited - vault.credit, deeds: before.deeds }
+  const { deeds, refunded = 0n, unclassified = 0n } = before
+  const kinds = { refunded, unclassified: unclassified + credited - before.credited }
+  return { funded, payment: null, credited, ...kinds, claimed: credited - vault.credit, deeds }
 }
 
 /**

@@ -128,6 +128,10 @@ export const RollupState = Schema.Struct({
     /** The last transaction in which it paid. */
     payment: Schema.NullOr(TransactionHash),
     credited: Schema.BigIntFromString,
+    /** The part of `credited` that refunded gas (RW-11). Default: 0. */
+    refunded: Schema.optionalKey(Schema.BigIntFromString),
+    /** The part of `credited` that snapshots found, whose kind is not known. Default: 0. */
+    unclassified: Schema.optionalKey(Schema.BigIntFromString),
     claimed: Schema.BigIntFromString,
     /** Its unused redundancy turns, oldest first, including expired ones. */
     turns: Schema.Array(RedundancyTurn),
@@ -336,8 +340,9 @@ export const afterEvent = (state: RollupState, event: L1Event, account: Address)
     }
     case "Credited": {
       const credited: RollupState = { ...state, updates: withProver(state.updates, event), books: { ...books, credited: books.credited + event.amount } }
+      const refund = event.kind === "refund" ? { refunded: (own.refunded ?? 0n) + event.amount } : {}
       const mine: RollupState = event.account === account
-        ? { ...withOwnLeaf(credited, event), own: { ...own, credited: own.credited + event.amount } }
+        ? { ...withOwnLeaf(credited, event), own: { ...own, ...refund, credited: own.credited + event.amount } }
         : credited
       return isOwnDeed(state, event) || (event.kind === "redundancy" && event.account === account)
         ? withDeed(mine, event, (deed) => ({ ...deed, credits: [...deed.credits, event] }))

@@ -124,6 +124,9 @@ export const EarningsSection = Schema.Struct({
   expected: Amount,
   /** All credit since deployment. */
   credited: Amount,
+  /** That credit without refunds of gas, and those refunds. Absent without a fund. Lower bounds after a snapshot. */
+  earned: Schema.optionalKey(Amount),
+  refunded: Schema.optionalKey(Amount),
   /** The L1 block from whose state the node started without the events before it. Then `credited` and `claimed` are lower bounds. */
   snapshotAt: Schema.optionalKey(Schema.Int),
   claimable: Amount,

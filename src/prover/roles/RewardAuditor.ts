@@ -82,6 +82,9 @@ export class AuditReport extends Schema.Class<AuditReport>("lignum/AuditReport")
     expected: WeiSum,
     /** Total credit since deployment. */
     credited: WeiSum,
+    /** That credit as earnings and as refunds of gas. Absent if the rollup has no settlement fund (RW-11). */
+    earned: Schema.optionalKey(WeiSum),
+    refunded: Schema.optionalKey(WeiSum),
     /** The L1 block from whose state this node started without the events before it. Then `credited` and `claimed` are lower bounds. */
     snapshotAt: Schema.optionalKey(Schema.Int),
     /** Credit that has not been claimed yet. */
@@ -186,7 +189,8 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
           // The alarm stays on if L1 did not answer.
           if (vault.notCompared === null) yield* alarms.end("MoneyDiffers")
         } else if (!readsAgain) yield* alarms.raise({ _tag: "MoneyDiffers", differences })
-        const { books, own: { claimed, credited }, short, snapshotAt } = seen
+        const { books, own: { claimed, credited, refunded = 0n, unclassified = 0n }, short, snapshotAt } = seen
+        const kinds = hasFund(parameters) ? { earned: credited - refunded - unclassified, refunded } : {}
         const totals = { credited, claimable: credited - claimed, claimed, ...(snapshotAt === undefined ? {} : { snapshotAt }) }
         yield* SubscriptionRef.set(
           report,
@@ -199,7 +203,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
             books,
             unallocated: unallocated(books),
             ...hasFund(parameters) ? { settlementFund: books.settlementFund ?? 0n } : {},
-            own: { account: l1.account, expected: yield* expectedOf(seen, expected), ...totals },
+            own: { account: l1.account, expected: yield* expectedOf(seen, expected), ...totals, ...kinds },
             short,
             claiming
           })

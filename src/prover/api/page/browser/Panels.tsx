@@ -112,7 +112,7 @@ export const EarningsPanel = () => {
   return (
     <Panel title="Earnings">
       <p class="figure">
-        <Ether wei={now.credited} /> <span class="unit">earned in all{now.snapshotAt === undefined ? "" : ", at least"}</span>
+        <Ether wei={now.earned ?? now.credited} /> <span class="unit">earned in all{now.snapshotAt === undefined ? "" : ", at least"}</span>
       </p>
       <Flow parts={parts} />
       <dl class="amounts">
@@ -132,6 +132,14 @@ export const EarningsPanel = () => {
         </dd>
         <dt>Gas balance</dt>
         <dd>{now.balance === null ? "not known yet" : <Ether wei={now.balance} />}</dd>
+        {now.refunded !== undefined && (
+          <>
+            <dt>Gas refunds</dt>
+            <dd>
+              <Ether wei={now.refunded} />
+            </dd>
+          </>
+        )}
         {now.settlementFund !== undefined && (
           <>
             <dt>Settlement fund</dt>
