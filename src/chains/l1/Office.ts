@@ -7,6 +7,8 @@ import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { checkpointRegistryAbi } from "./contracts/abi.ts"
 import type { L1Event } from "./Events.ts"
 import type { L1Unavailable } from "./L1.ts"
+import { unansweredIn } from "./Providers.ts"
+import { SecondProviderMissing } from "./providers/Provider.ts"
 
 /** How long an answer is used. Events tell of a successor earlier. */
 const lifetime = Duration.toMillis("10 minutes")
@@ -29,8 +31,17 @@ export const makeOffice = <E>(
   let current = first
   let askedAt = Number.NEGATIVE_INFINITY
 
+  /** Whether the last question failed only because no second provider answers. */
+  let lacksSecond = false
+
+  const askOf = (one: PublicClient) => one.readContract({ ...contract, functionName: "stateUpdate" }).then(toAddress)
+
   const find = ask("CheckpointRegistry.stateUpdate", async () => {
-    const found = toAddress(await client.readContract({ ...contract, functionName: "stateUpdate" }))
+    lacksSecond = false
+    const found = await askOf(client).catch((error) => {
+      lacksSecond = unansweredIn(error) instanceof SecondProviderMissing
+      throw error
+    })
     const history: Array<Address> = []
     for (let at = found; at !== zeroAddress && !known.has(at) && !history.includes(at);) {
       if (history.push(at) > longestHistory) throw new Error(`it names more than ${longestHistory} state updates`)
@@ -50,8 +61,20 @@ export const makeOffice = <E>(
     return current
   })
 
+  /**
+   * Makes sure that events are read from the state update in office. While a second provider is missing, one may
+   * confirm the last answer, but cannot name another contract. Its word is not kept, so no transaction follows it.
+   */
+  const checkForReading = (single: PublicClient): Effect.Effect<void, E> =>
+    Effect.catch(Effect.asVoid(present), (error) => {
+      if (!lacksSecond) return Effect.fail(error)
+      const asked = ask("CheckpointRegistry.stateUpdate", () => askOf(single))
+      return Effect.flatMap(asked, (found) => found === current ? Effect.void : Effect.fail(error))
+    })
+
   return {
     present,
+    checkForReading,
     /** The last answer. */
     last: (): Address => current,
     known: known as ReadonlySet<Address>,

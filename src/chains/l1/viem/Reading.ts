@@ -101,7 +101,7 @@ export const makeReading = (
     events: Effect.fnUntraced(function*(from, to) {
       // A reorganisation can take back a succession.
       if (from <= seen.upTo) office.forget()
-      yield* office.present
+      yield* office.checkForReading(client)
       const found = yield* read(from, to)
       const isNew = yield* office.learn(found)
       if (office.last() !== seen.stateUpdate) seen = { stateUpdate: office.last(), upTo: to }
