@@ -4,6 +4,7 @@
 import { multiaddr } from "@multiformats/multiaddr"
 import { Effect, Schedule } from "effect"
 import { connect } from "node:net"
+import { networkInterfaces } from "node:os"
 import { genesisCheckpoint } from "../../domain/Checkpoint.ts"
 import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
 import { needsPoseidon2 } from "../../domain/Proof.ts"
@@ -55,14 +56,37 @@ const isReachable = (address: string) =>
     Effect.timeoutOrElse({ duration: "3 seconds", orElse: () => Effect.succeed(false) })
   )
 
-/** Checks whether at least one of the peers can be reached that the node should stay connected to. */
-export const peersCheck = (bootstrap: ReadonlyArray<string>): Check => ({
-  subject: "the other provers",
-  look: Effect.map(
-    Effect.forEach(bootstrap, isReachable, { concurrency: "unbounded" }),
-    (reachable) => bootstrap.length === 0 || reachable.includes(true) ? undefined : { _tag: "PeersUnreachable", peers: bootstrap }
-  )
-})
+type Gossip = Pick<NonNullable<NodeConfig["gossip"]>, "announce" | "bootstrap" | "listen">
+
+const machineHosts = (): ReadonlyArray<string> => {
+  const addresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
+  return ["localhost", ...addresses]
+}
+
+/** Whether an address names this node: by its peer id, or by a host and a port that it announces or listens on. */
+const isOwn = (address: string, { announce = [], listen }: Gossip, peerId: string | undefined): boolean => {
+  if (peerId !== undefined && address.endsWith(`/p2p/${peerId}`)) return true
+  const at = tcpAddressOf(address)
+  if (at === undefined) return false
+  const hostsOf = ({ host }: Address) => host === "0.0.0.0" || host === "::" ? machineHosts() : [host]
+  return [...announce, ...listen].flatMap((own) => tcpAddressOf(own) ?? [])
+    .some((own) => own.port === at.port && hostsOf(own).includes(at.host))
+}
+
+/**
+ * Checks whether at least one of the peers can be reached that the node should stay connected to. A list that all
+ * operators share names the node itself, too.
+ */
+export const peersCheck = (gossip: Gossip | undefined, peerId: string | undefined): Check => {
+  const peers = gossip?.bootstrap.filter((address) => !isOwn(address, gossip, peerId)) ?? []
+  return {
+    subject: "the other provers",
+    look: Effect.map(
+      Effect.forEach(peers, isReachable, { concurrency: "unbounded" }),
+      (reachable) => peers.length === 0 || reachable.includes(true) ? undefined : { _tag: "PeersUnreachable", peers }
+    )
+  }
+}
 
 /** Fails if the node cannot listen at an address, which the configuration names in `field`. */
 export const expectFree = (address: Address | undefined, field: string) =>

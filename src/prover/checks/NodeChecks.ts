@@ -1,6 +1,7 @@
 /**
  * The checks of a node, in the order in which to correct what they find.
  */
+import { peerIdFromPrivateKey } from "@libp2p/peer-id"
 import { Effect, FileSystem, Option, Result, Schema, type Scope } from "effect"
 import { existsSync } from "node:fs"
 import { join } from "node:path"
@@ -8,8 +9,9 @@ import type { NodeUnfit } from "../../domain/Condition.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { accountOf } from "../../chains/l1/account/Signer.ts"
+import { identityFrom } from "../gossip/libp2p/Identity.ts"
 import { type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
-import { apiFile, RpcFile, rpcFile } from "../node/NodeFiles.ts"
+import { apiFile, identityFile, RpcFile, rpcFile } from "../node/NodeFiles.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { answerWithin, type Check } from "./Check.ts"
 import { costCheck } from "./CostCheck.ts"
@@ -29,6 +31,8 @@ type Files = FileSystem.FileSystem
 /** The part of a configuration that says what is around the node. */
 interface Surroundings extends Pick<NodeConfig, "gossip" | "ledger" | "rollup"> {
   readonly data?: string | undefined
+  /** The key that the hosts of a cluster share. Default: the one in the data folder. */
+  readonly peerKey?: Uint8Array | undefined
   readonly l1: Pick<NodeConfig["l1"], "url" | "prover" | "earnings">
 }
 
@@ -49,6 +53,14 @@ export const proverChecks = ({ earnings, url }: Surroundings["l1"], deployment: 
 ]
 
 const readIn = (data: string, file: string) => Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(join(data, file)))
+
+/** The node's peer id, if it has a key yet. */
+const peerIdOf = ({ data, peerKey }: Surroundings): Effect.Effect<string | undefined, never, Files> =>
+  Effect.gen(function*() {
+    const fs = yield* FileSystem.FileSystem
+    const key = peerKey ?? (data === undefined ? undefined : yield* fs.readFile(join(data, identityFile)))
+    return key && (yield* Effect.try(() => peerIdFromPrivateKey(identityFrom(key)).toString()))
+  }).pipe(Effect.orElseSucceed(() => undefined))
 
 /** Whether a node answers at the address in its data folder. The file outlives a crash. */
 const isRunning = (data: string) =>
@@ -93,7 +105,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     ...fileChecks(config, contracts),
     ...yield* hostChecks(config),
     ...identityChecks(config, contracts),
-    peersCheck(config.gossip?.bootstrap ?? []),
+    peersCheck(config.gossip, yield* peerIdOf(config)),
     ...machineChecks(config),
     verifiersCheck(l1.url, contracts, proving),
     historyCheck({ deployment: contracts, url: [l1.url].flat().join(",") }),
@@ -127,6 +139,7 @@ export const watchNode = (
     const prover = Effect.forEach(proverChecks(l1, deployment, l1.prover?.account ?? sender), keepWatching, together)
     yield* Effect.all([awaitSound(providers), Effect.andThen(awaitSound(contracts), prover)], together)
   })
-  const peers = gossip === undefined ? Effect.void : Effect.delay(keepWatching(peersCheck(gossip.bootstrap)), gossip.startedWithin)
+  const watchPeers = Effect.flatMap(peerIdOf(config), (peerId) => keepWatching(peersCheck(gossip, peerId)))
+  const peers = gossip === undefined ? Effect.void : Effect.delay(watchPeers, gossip.startedWithin)
   return Effect.andThen(Effect.all([onL1, awaitSound(ledger), peers, ...machineChecks(config).map(keepWatching)], together), Effect.never)
 }

@@ -125,7 +125,7 @@ const start = Effect.fnUntraced(
     }).pipe(Effect.provideContext(Context.merge(yield* inRollupsOrder(systems, deployment), traces)))
     if (data !== undefined) yield* announceIn(join(data, rpcFile), yield* Effect.orDie(Schema.encodeEffect(RpcFile)({ ...host.address, pid: process.pid })))
     if (signer === undefined) return Effect.never
-    const watch = watchNode({ ...config, data }, deployment, account, true)
+    const watch = watchNode({ ...config, data, peerKey }, deployment, account, true)
     return Fiber.join(yield* Effect.forkScoped(Effect.provideService(watch, Alarms, host.alarms)))
   }
 )
