@@ -84,8 +84,7 @@ export const smallPots: Part = Effect.fnUntraced(function*(usual, fees) {
   const [name, setting] = ["small pots", { ...merged, terms: { ...usual.terms, price: priceFor(merged, 2) } }]
   return [
     ...yield* constantRows(name, setting, 1),
-    // The races that are lost when a spike ends can cost more than a week earns: see `docs/mechanism.md`.
-    ...(yield* spikeRows(name, setting, fees)).map((row) => row.unit === "$" ? withoutBar(row) : row),
+    ...yield* spikeRows(name, setting, fees),
     yield* idleRow(name, setting, 1)
   ]
 })

@@ -27,6 +27,13 @@ describe("the pure engine", () => {
     expect(Number(3n * earned + reserve + pots / 20n) / Number(pots)).toBeCloseTo(1, 9)
   })
 
+  it("loses no race when a spike of gas ends", async () => {
+    const setting = settingOf(10, { duration: "1 hour" }, { market: { highestBaseFee: "100 gwei" } }, builtInSystems.ultrahonk)
+    const baseFees = (second) => (second > 600 && second < 1_200 ? 1_000n : 10n) * 10n ** 9n
+    const { lostRaces, updates } = await outcomeOf({ ...setting, baseFees })
+    expect([lostRaces, updates]).toEqual([0, 4])
+  })
+
   it("stops at 10 gwei once not even a smaller update fits into the gross budget", async () => {
     const provers = [{ count: 3, settling: { ...anyLoss, grossDailyBudget: String(10n ** 17n) } }]
     const outcome = await outcomeOf(settingOf(10, { duration: "110 minutes", l1: { seesPending: true }, provers }))

@@ -2,12 +2,13 @@
  * Whole nodes on a rollup that has all market rules, at a base fee of 10 gwei (RW-11 to RW-13, FM-7).
  */
 import { assert, describe } from "@effect/vitest"
-import { Duration, Effect, Ref, Stream } from "effect"
+import { Duration, Effect, Logger, Ref, References, Stream } from "effect"
 import { L1 } from "../../src/chains/l1/L1.ts"
 import { readSnapshot } from "../../src/chains/l1/RollupSnapshot.ts"
 import { afterEvent, assignmentOf, beforeDeployment } from "../../src/chains/l1/RollupState.ts"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { defaultParameters, ProtocolParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
+import { exactEther } from "../../src/domain/Ether.ts"
 import { sharingOf } from "../../src/domain/planning/Sharing.ts"
 import { ModelChain } from "../../src/laboratory/ModelChain.ts"
 import { ModelConsensus, sendAs } from "../../src/laboratory/ModelConsensus.ts"
@@ -99,16 +100,52 @@ describe("a rollup with all market rules", () => {
       const both = { planning, tick: "2 seconds", l1Poll: "2 seconds" }
       const outbids = { headStart: Duration.zero, minPriorityFeePerGas: 3n * gwei, profitableOnly: false }
       yield* start(accounts[0], { ...both, settling: { ...settling, ...outbids } })
-      yield* start(accounts[1], { ...both, settling: { ...settling, scalesHeadStart: true } })
+      const logged = []
+      const logger = Logger.make(({ fiber }) => void logged.push(fiber.getRef(References.CurrentLogAnnotations)))
+      yield* start(accounts[1], { ...both, settling: { ...settling, scalesHeadStart: true } }).pipe(Effect.provide(Logger.layer([logger])))
       yield* until("it settles", Effect.map(said("StateUpdated"), ({ length }) => length >= 18), 40)
       const sent = (yield* (yield* ModelChain).blocks).flatMap(({ transactions }) => transactions)
         .filter(({ transaction: { call, sender } }) => call.kind === "update" && sender === accounts[1])
       const won = (yield* said("StateUpdated")).filter(({ submitter }) => submitter === accounts[1])
       assert.deepStrictEqual([sent.length, won.length], [2, 0])
+      assert.deepStrictEqual(
+        logged.filter(({ code }) => code === "RaceLost").map(({ cost, winner }) => [winner, cost]),
+        sent.map(({ paid }) => [accounts[0], exactEther(paid)])
+      )
     }).pipe(Effect.provide(world("outbid", {
       parameters: new ProtocolParameters({ ...parameters, market: { ...market, assignedBlocks: false } }),
       chain: { gasPrice: 11n * gwei, emptyBlocks: Duration.seconds(12), inclusionDelay: Duration.seconds(6), visibleAfter: Duration.minutes(1) },
       provers: accounts.slice(0, 2)
+    }))))
+
+  virtual("ST-5: when a spike of gas ends, only one node sends its update", () =>
+    Effect.gen(function*() {
+      const chain = yield* ModelChain
+      const settling = { blocksPerUpdate: 2, maxBlocks: 16, redundancy: false, dailyBudget: 10n * ether, scalesHeadStart: true }
+      const planning = { sharing: sharingOf(defaultParameters, false), strategy: "greedy" }
+      yield* Ref.set(chain.gasPrice, 1_000n * gwei)
+      for (const account of accounts.slice(0, 3)) yield* start(account, { planning, settling, tick: "2 seconds", l1Poll: "2 seconds" })
+      yield* pass(8 * minute)
+      assert.isEmpty(yield* said("StateUpdated"))
+      yield* Ref.set(chain.gasPrice, 11n * gwei)
+      yield* pass(2 * minute)
+      const deeds = (yield* Effect.forEach(accounts.slice(0, 3), deedsOf)).flat()
+      assert.deepStrictEqual(deeds.filter((deed) => /^(update|nothing)/.test(deed)), ["update to 4"])
+    }).pipe(Effect.provide(world("spike", {
+      parameters: new ProtocolParameters({ ...parameters, market: { ...market, assignedBlocks: false } }),
+      chain: { gasPrice: 11n * gwei, slot: Duration.seconds(12), emptyBlocks: Duration.seconds(12), visibleAfter: Duration.minutes(1) },
+      ledger: { blockTime: Duration.minutes(1), length: 4, demand: () => 1_000n },
+      provers: accounts.slice(0, 3)
+    }))))
+
+  virtual("RW-11: a node proves blocks that reach its reservation price only with the fund's top-up", () =>
+    Effect.gen(function*() {
+      const reservationPrice = Effect.succeed(market.minPot / 2n / 1_000n)
+      yield* start(accounts[4], { planning: { sharing: sharingOf(defaultParameters, false), reservationPrice } })
+      yield* pass(4 * minute)
+      assert.isNotEmpty(yield* said("StateUpdated"))
+    }).pipe(Effect.provide(world("top-up", {
+      parameters: new ProtocolParameters({ ...parameters, market: { ...market, assignedBlocks: false } })
     }))))
 
   virtual("RW-11 to RW-13: refunds, top-ups, substitutes and the rollover pass the audit", () =>
@@ -130,6 +167,8 @@ describe("a rollup with all market rules", () => {
       assert.isTrue(turns.some(({ shares }) => shares.every((share) => share > 0n)), "shares have rolled over")
       const gas = 10n * 300_000n + BigInt(state.tip.number) * 260_000n
       assert.strictEqual((yield* creditsOf(node.account)).refund, gas * 10n * gwei)
+      const { credited, earned, refunded } = (yield* auditOf(node)).own
+      assert.deepStrictEqual([refunded, earned], [gas * 10n * gwei, credited - gas * 10n * gwei])
       const paid = (yield* said("Credited")).filter(({ kind }) => kind === "leaf").map(({ block }) => block)
       assert.deepStrictEqual(paid.filter((block) => block <= 5 || (block > 12 && block <= 20)), [1, 2, 4, 16, 20])
       const fromFund = (yield* said("Released")).filter(({ reserve }) => reserve === "settlement")
@@ -138,6 +177,7 @@ describe("a rollup with all market rules", () => {
       const l1 = yield* Effect.provide(L1, operatorPorts(node.account))
       const snapshot = yield* readSnapshot({ l1, ledger: yield* LedgerSource }, yield* l1.latest, beforeDeployment)
       const followed = (yield* history).reduce((seen, { event }) => afterEvent(seen, event, l1.account), beforeDeployment)
+      assert.strictEqual(snapshot.own.unclassified, snapshot.own.credited, "a snapshot cannot tell refunds from earnings")
       for (const seen of [snapshot, followed]) {
         assert.deepStrictEqual(assignmentOf(seen, parameters), { order: [4, 1, 2, 3].map((i) => accounts[i]), among: 4 })
         assert.strictEqual(assignmentOf(seen, defaultParameters).among, 0)

@@ -8,6 +8,7 @@
 import { concat, keccak256 } from "viem/utils"
 import { hasFund, type WithMarket } from "../contracts/MarketRules.ts"
 import type { Address, BlockHash } from "../Hash.ts"
+import type { Hold } from "../outbox/Activity.ts"
 
 const draw = (tip: BlockHash, prover: Address) => keccak256(concat([tip, prover]))
 
@@ -52,3 +53,23 @@ export const leastHeadStart = (parameters: WithMarket, given: number | undefined
  * The operator's patience bounds what is added, so that a slow rival cannot teach a node to wait for long.
  */
 export const scaledHeadStart = (least: number, assemblyTime: number, patience: number): number => least + Math.min(2 * assemblyTime, patience)
+
+/** The moment from which a node's head starts count. */
+export interface Readiness {
+  /** The hash of the tip that its update continues. */
+  readonly of: string
+  readonly at: number
+  /** Whether the price of gas has held the update back since then. */
+  readonly isHeld?: boolean
+}
+
+/** Whether a hold ends when gas becomes cheaper, and so for many nodes at the same moment. */
+export const endsWithCheaperGas = ({ _tag }: Hold): boolean => {
+  return _tag === "GasTooDear" || _tag === "BudgetSpent" || _tag === "AccountEmpty"
+}
+
+/** Notes that the price of gas holds the update back. */
+export const heldBack = (ready: Readiness): Readiness => ({ ...ready, isHeld: true })
+
+/** Notes that the update can be sent. After a hold, the head starts begin anew: otherwise all would send at once. */
+export const released = (ready: Readiness, now: number): Readiness => ready.isHeld ? { of: ready.of, at: now } : ready

@@ -9,7 +9,7 @@ import type { Checkpoint } from "../Checkpoint.ts"
 import type { Address, BlockHash } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
-import { leastHeadStart, scaledHeadStart, startsBehind } from "./RaceOrder.ts"
+import { leastHeadStart, type Readiness, scaledHeadStart, startsBehind } from "./RaceOrder.ts"
 import { nextHold, type RaiseHold } from "./RaiseHold.ts"
 import { planUpdate, type UpdatePlan, type UpdatePolicy } from "./UpdatePlan.ts"
 import { bountyAt } from "../contracts/Turns.ts"
@@ -88,7 +88,7 @@ export interface SettlingMemory {
   /** The first time at which proofs and a checkpoint continued the tip. */
   readonly settlable?: Sighting | undefined
   /** The first time at which this node could bring an update from the tip. */
-  readonly ready?: Sighting | undefined
+  readonly ready?: Readiness | undefined
   /** The first time at which a revert of the oldest open checkpoint could be announced, or was, and no update would save it. */
   readonly revertible?: Sighting | undefined
   /** How long the last measured update took to assemble in milliseconds, and the tip that it continued. */
@@ -127,6 +127,8 @@ export interface SettlingDecision {
   readonly step: SettlingStep
   /** Whether updates go at any price below the stop-loss, those that are on their way included. */
   readonly atAnyPrice: boolean
+  /** Whether this node lets others go first with the update. */
+  readonly goesLater?: boolean
   readonly memory: SettlingMemory
 }
 
@@ -213,10 +215,11 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   const ready = sighting(before.ready, tip.hash, now)
   const starts = startsBehind(me, tip.hash, provers) + startsYielded(parameters, before.lostRaces, provers.size, now)
   const until = Math.ceil(ready.at + starts * headStartOf(before, policy, atAnyPrice))
-  return decided(
+  const decision = decided(
     urgent || until <= now
       ? { _tag: "Submit", plan, open, terms: terms.success }
       : { _tag: "Wait", because: { _tag: "OthersGoFirst", first, last, until } },
     { hold, ready }
   )
+  return !urgent && until > Math.ceil(ready.at) ? { ...decision, goesLater: true } : decision
 }

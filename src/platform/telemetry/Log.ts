@@ -14,6 +14,7 @@ export type EventCode =
   | "BlocksSettled"
   | "TransactionSent"
   | "TransactionConfirmed"
+  | "RaceLost"
   | "RewardCredited"
   | "RewardFinal"
 

@@ -10,13 +10,16 @@ import { Rpc, RpcGroup } from "effect/rpc"
 import { BlockNumber } from "../../domain/Amount.ts"
 import type { BlockRef } from "../../domain/Block.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
+import { exactEther } from "../../domain/Ether.ts"
 import { Address, TransactionHash } from "../../domain/Hash.ts"
-import { OutgoingKind } from "../../domain/outbox/Outgoing.ts"
+import type { OutboxBusy } from "../../domain/outbox/Activity.ts"
+import { type Outgoing, OutgoingKind } from "../../domain/outbox/Outgoing.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import type { PlannerView } from "../../domain/planning/PlannerView.ts"
 import { Activity } from "../../domain/settling/Activity.ts"
 import { hasFund } from "../../domain/contracts/MarketRules.ts"
 import { afterRace } from "../../domain/settling/LostRaces.ts"
+import { endsWithCheaperGas, heldBack, released } from "../../domain/settling/RaceOrder.ts"
 import { beyondReach } from "../../domain/settling/Reach.ts"
 import { TurnActivity } from "../../domain/settling/RedundantProof.ts"
 import { afterAssembly, decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type SettlingStep } from "../../domain/settling/Settling.ts"
@@ -162,6 +165,16 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
         memory = { ...memory, lostRaces: afterRace(memory.lostRaces, won, yield* Clock.currentTimeMillis) }
       })
 
+      /** Logs what an update has cost if a rival has continued its tip, and it has settled nothing itself. */
+      const tellLostRace = Effect.fnUntraced(function*({ key, newest, subject, variants }: Outgoing, paid: bigint) {
+        const events = (yield* rollup.present).updates.map(({ event }) => event)
+        const rival = events.findLast(({ from }) => key.startsWith(from.hash))
+        const hasSettled = events.some(({ at }) => variants.some(({ hash }) => hash === at.transaction))
+        if (rival === undefined || hasSettled) return
+        const facts = { subject, winner: rival.submitter, cost: exactEther(paid), transaction: newest.hash }
+        yield* logEvent("RaceLost", "race is lost: another prover's update came first", facts)
+      })
+
       const trace = makeUpdateTrace()
       const news: OutboxNews = {
         balance: (balance) => change({ balance }),
@@ -172,12 +185,13 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
           yield* trace.waits(outgoing, transaction)
           if (inFlight === null) yield* logEvent("TransactionSent", "transaction is sent", { subject, transaction: newest.hash })
         }),
-        ended: Effect.fnUntraced(function*(outgoing, succeeded) {
+        ended: Effect.fnUntraced(function*(outgoing, succeeded, paid) {
           const { block, kind, newest, subject } = outgoing
           yield* change({ inFlight: null, ...(kind === "update" && succeeded ? { lastSettled: block } : {}) })
           yield* trace.ended(outgoing, succeeded)
           if (kind === "update" && succeeded && hasFund(parameters)) yield* countRace(block)
           if (succeeded) yield* logEvent("TransactionConfirmed", "transaction is confirmed", { subject, transaction: newest.hash })
+          if (kind === "update" && paid > 0n) yield* tellLostRace(outgoing, paid)
         })
       }
 
@@ -216,9 +230,19 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
         }
       )
 
+      /** An update that the price of gas has held back waits for its head start once more. */
+      const mayGo = Effect.map(Clock.currentTimeMillis, (now) => {
+        const { ready } = memory
+        memory = { ...memory, ready: ready && released(ready, now) }
+        return ready?.isHeld !== true
+      })
+      const noteHold = ({ hold }: OutboxBusy) =>
+        Effect.sync(() => {
+          if (endsWithCheaperGas(hold)) memory = { ...memory, ready: memory.ready && heldBack(memory.ready) }
+        })
       const submit = yield* makeUpdateSubmission(options, say, (assembly) => {
         memory = afterAssembly(memory, assembly)
-      })
+      }, mayGo)
 
       const revert = Effect.fnUntraced(function*(step: Extract<SettlingStep, { readonly oldest: Checkpoint }>, tip: BlockRef, office: number) {
         const { oldest } = step
@@ -251,7 +275,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
         // 1. Decide.
         yield* watchReach(seen)
         const decision = decideSettling(memory, yield* factsOf(seen, known), policy)
-        const { atAnyPrice, step } = decision
+        const { atAnyPrice, goesLater, step } = decision
         memory = decision.memory
 
         // 2. First finish a pending transaction, or one that a reorganisation removed.
@@ -262,7 +286,9 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
         // 3. Perform the decision, and send its transaction.
         if (step._tag === "Wait") return yield* say(step.because)
         if (step._tag === "Submit") yield* trace.begins(step.plan.pieces.flatMap(({ statement }) => statement.leaves.map(({ blockHash }) => blockHash)))
-        yield* step._tag === "Submit" ? submit(step, atAnyPrice) : revert(step, seen.tip, seen.predecessors)
+        yield* step._tag === "Submit"
+          ? Effect.tapErrorTag(submit(step, atAnyPrice), "OutboxBusy", (busy) => goesLater ? noteHold(busy) : Effect.void)
+          : revert(step, seen.tip, seen.predecessors)
         yield* outbox.advance(news, atAnyPrice)
       }, Effect.catch((failure) => Effect.flatMap(obstacleOf(failure), say)))
 

@@ -37,11 +37,13 @@ const mayLackGas = (refusal: CallRefused): boolean => refusal.error === outOfGas
 /**
  * @param say receives the activity (ND-5)
  * @param onAssembly hears when the work on an update has ended
+ * @param mayGo is asked when the outbox would take the update. If it says no, the attempt ends.
  */
 export const makeUpdateSubmission = Effect.fnUntraced(function*(
   options: { readonly parameters: ProtocolParameters; readonly blocksPerUpdate: number },
   say: (activity: Activity) => Effect.Effect<void>,
-  onAssembly: (assembly: Assembly) => void
+  onAssembly: (assembly: Assembly) => void,
+  mayGo: Effect.Effect<boolean>
 ) {
   const alarms = yield* Alarms
   const l1 = yield* L1
@@ -143,6 +145,7 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
     // 1. Check the last update's cost again, before building it.
     const known = yield* choice.recall(plan, occasion)
     if (known !== undefined) yield* outbox.weigh({ ...known.weight, subject, mustPay }, atAnyPrice)
+    if (known !== undefined && !(yield* mayGo)) return
 
     // 2. Build the update.
     yield* say({
@@ -171,6 +174,7 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
     // If its real cost makes another update the better one, the next attempt builds that.
     if ((yield* choice.choose(largest, occasion)).plan.end.hash !== plan.end.hash) return
     yield* outbox.weigh({ ...weight, subject, mustPay }, atAnyPrice)
+    if (!(yield* mayGo)) return
 
     // 4. Offer it to the outbox.
     yield* outbox.offer({

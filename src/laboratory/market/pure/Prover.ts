@@ -11,6 +11,7 @@ import { countedCost, day, type Spending } from "../../../domain/outbox/Budget.t
 import { type AccountFacts, firstOffer, type OutboxPolicy, type Weight } from "../../../domain/outbox/NextStep.ts"
 import { usualClaim } from "../../../domain/settling/Claiming.ts"
 import type { LostRaces } from "../../../domain/settling/LostRaces.ts"
+import type { Readiness } from "../../../domain/settling/RaceOrder.ts"
 import { defaultConfirmations } from "../../../chains/JoinFile.ts"
 import type { Books } from "../Books.ts"
 import type { Group } from "../Market.ts"
@@ -27,6 +28,8 @@ export class Prover {
   /** Whether its node holds updates back for a higher price (FM-7). */
   wantsRaise = false
   lostRaces: LostRaces | undefined
+  /** When its node first had an update from a tip, or could send it again. In seconds. */
+  ready: Readiness | undefined
   readonly #chain: Chain
   readonly #books: Books
   readonly #policy: OutboxPolicy

@@ -10,7 +10,7 @@ import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import type { Bid } from "../../../domain/outbox/Bid.ts"
 import { isUnaffordable, smallerUpdates, type WeighedUpdate } from "../../../domain/settling/AffordableUpdate.ts"
 import { afterRace, startsYielded } from "../../../domain/settling/LostRaces.ts"
-import { headStartsBehind, leastHeadStart } from "../../../domain/settling/RaceOrder.ts"
+import { headStartsBehind, heldBack, leastHeadStart, released } from "../../../domain/settling/RaceOrder.ts"
 import { decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type SettlingStep } from "../../../domain/settling/Settling.ts"
 import type { Weight } from "../../../domain/outbox/NextStep.ts"
 import type { Books } from "../Books.ts"
@@ -32,8 +32,6 @@ interface Settler extends Team {
   memory: SettlingMemory
   /** After its nodes have held an overdue update back, they look again at this time. */
   restsUntil: number
-  /** When its nodes first had an update from a tip. Their head starts count from then. */
-  ready?: { readonly tip: number; readonly at: number }
 }
 
 /** An update that some provers want to send. */
@@ -115,8 +113,12 @@ export class Race {
     let winner: Racer | undefined
     for (const racer of racers) {
       if (racer.sendsAt > this.#chain.second + moment || (winner !== undefined && this.#market.seesPending)) break
+      if (!racer.prover.canSend || racer.prover.ready!.isHeld) continue
       const offered = this.#offerOf(racer)
-      if (offered === undefined) continue
+      if (offered === undefined) {
+        racer.prover.ready = heldBack(racer.prover.ready!)
+        continue
+      }
       const { proofs } = offered.proposal
       racer.prover.payFor(this.#market.mergeTime)
       racer.prover.send(offered.transaction, offered.bid, winner && lateUpdateGas(proofs.length))
@@ -193,11 +195,9 @@ export class Race {
 
   /** When each prover would send the update. The order of the race begins at a place that is drawn for each tip. */
   #racersOf(proposal: Proposal): ReadonlyArray<Racer> {
-    const { atAnyPrice, proofs, provers, settler } = proposal
+    const { atAnyPrice, proofs, provers } = proposal
     const { second, state: { parameters, tip } } = this.#chain
     const earliest = Math.max(second - slot + noticeTime, ...proofs.map(({ doneAt }) => doneAt))
-    if (settler.ready?.tip !== tip.number) settler.ready = { tip: tip.number, at: earliest }
-    const readyAt = settler.ready.at
     const { headStart: given } = provers[0]!.group.settling
     const headStart = leastHeadStart(parameters, given && Duration.toMillis(given), atAnyPrice) / 1_000
     const all = this.#places.size
@@ -206,9 +206,10 @@ export class Race {
       const before = (this.#places.get(prover)! + first) % all
       // A prover that has switched its head start off outbids the others.
       const tie = given !== undefined && Duration.isZero(given) ? before / all / 2 : (1 + before / all) / 2
-      // Head starts pass while nodes wait for cheaper gas. Then all of them send at once.
+      const ready = prover.ready?.of === tip.hash ? prover.ready : { of: tip.hash, at: earliest }
+      prover.ready = ready.isHeld && this.#offerOf({ prover, proposal }) ? released(ready, earliest) : ready
       const starts = headStartsBehind(before) + startsYielded(parameters, prover.lostRaces, all, 1_000 * second)
-      const sendsAt = Math.max(earliest, readyAt + starts * headStart) + moment * tie
+      const sendsAt = Math.max(earliest, prover.ready.at + starts * headStart) + moment * tie
       return { prover, proposal, sendsAt }
     })
   }
@@ -227,7 +228,7 @@ export class Race {
     return { ...proposal, step, proofs, mergers, credits: this.#creditsOf(step, proofs, mergers) }
   }
 
-  #offerOf({ proposal, prover }: Racer): Offer | undefined {
+  #offerOf({ proposal, prover }: Omit<Racer, "sendsAt">): Offer | undefined {
     if (!prover.canSend) return undefined
     const { atAnyPrice, settler } = proposal
     const largest = this.#weigh(proposal, prover)

@@ -67,7 +67,7 @@ const bringForward = (sender: Sender, outgoing: Outgoing, account: AccountFacts,
     Effect.fnUntraced(function*({ reason }) {
       yield* sender.alarms.raise({ _tag: "StoredTransactionForeign", hash: outgoing.newest.hash, reason })
       yield* sender.store.settleOutgoing(outgoing.id, "abandoned")
-      yield* news.ended(outgoing, false)
+      yield* news.ended(outgoing, false, 0n)
       return undefined
     })
   ))

@@ -17,7 +17,8 @@ export interface OutboxNews {
   /** The account's wei, from time to time. */
   readonly balance: (balance: bigint) => Effect.Effect<void>
   readonly waits: (outgoing: Outgoing, activity: OutboxActivity) => Effect.Effect<void>
-  readonly ended: (outgoing: Outgoing, succeeded: boolean) => Effect.Effect<void>
+  /** `paid` is what its receipt says, in wei. */
+  readonly ended: (outgoing: Outgoing, succeeded: boolean, paid: bigint) => Effect.Effect<void>
 }
 
 /** One round of work on a transaction. */
@@ -99,7 +100,7 @@ const conclude = Effect.fnUntraced(function*(
   memory.refused = undefined
   memory.verified.clear()
   yield* countTransaction(kind, outcome, paid)
-  yield* news.ended(outgoing, outcome === "done")
+  yield* news.ended(outgoing, outcome === "done", paid)
   if (outcome === "undone") yield* Effect.logInfo(`${subject} was cancelled at a cost of ${shortAmount(paid)}`)
   if (outcome === "reverted") yield* Effect.logWarning(`${subject} was reverted on L1`)
   if (outcome === "foreign") {
