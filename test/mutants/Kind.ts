@@ -13,6 +13,8 @@ export interface Mutant {
 export interface Kind<M extends Mutant = Mutant> {
   /** Every mutant there is, always in the same order. */
   readonly mutants: () => ReadonlyArray<M>
+  /** Builds at once what these mutants need, before any is judged. */
+  prepare?(mutants: ReadonlyArray<M>): Promise<void>
   /** Builds a mutant and says what noticed it; `undefined` if it survived. */
   judge(mutant: M): Promise<string | undefined>
   /** How many mutants can be judged at the same time. */

@@ -16,6 +16,7 @@ export const shareOf = <M extends Mutant>(mutants: ReadonlyArray<M>, share: numb
  * is among them, too.
  */
 export const survivorsOf = async <M extends Mutant>(kind: Kind<M>, mutants: ReadonlyArray<M>, say: (line: string) => void): Promise<ReadonlyArray<string>> => {
+  await kind.prepare?.(mutants)
   const survivors = new Set<M>()
   const waiting = mutants.values()
   let judged = 0
