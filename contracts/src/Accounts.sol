@@ -52,12 +52,15 @@ abstract contract Accounts is IReputation {
 
     /// @dev Adds prover gas to a reputation. The caller must add the same amount to the total, once for all accounts.
     function _work(Account memory account, uint256 gas) internal view {
-        uint256 elapsed = block.timestamp - account.workedAt;
-        uint256 grown = gas + (elapsed == 0 ? account.reputation : _decayed(account.reputation, elapsed));
-        account.reputation = grown < type(uint80).max ? uint80(grown) : type(uint80).max;
+        uint256 grown = account.reputation;
         // The leaves of one update have the same timestamp and count as one update.
-        if (elapsed != 0) ++account.updates;
-        account.workedAt = uint40(block.timestamp);
+        if (account.workedAt != block.timestamp) {
+            grown = _decayed(grown, block.timestamp - account.workedAt);
+            account.workedAt = uint40(block.timestamp);
+            ++account.updates;
+        }
+        grown += gas;
+        account.reputation = grown < type(uint80).max ? uint80(grown) : type(uint80).max;
     }
 
     function _addToTotal(uint256 gas) internal {
@@ -90,7 +93,10 @@ abstract contract Accounts is IReputation {
         uint256 halves = elapsed / reputationHalfLife;
         // The largest total is below 2^96, so 96 halvings leave less than one.
         if (halves >= 96 || gas == 0) return (0, 1);
-        uint256 exponent = (elapsed % reputationHalfLife) * LN2 / reputationHalfLife;
-        return (gas * ONE, integerExponential(ONE, exponent, ONE) << halves);
+        // Each product has one factor below 2^96, and one below 2^40.
+        unchecked {
+            uint256 exponent = (elapsed % reputationHalfLife) * LN2 / reputationHalfLife;
+            return (gas * ONE, integerExponential(ONE, exponent, ONE) << halves);
+        }
     }
 }

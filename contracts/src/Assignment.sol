@@ -20,16 +20,11 @@ abstract contract Assignment is Balances {
         _assignedAmong = provers;
     }
 
-    /// @dev Whether a block has an assignee other than its prover.
-    function _isSubstitute(address prover, uint64 number) internal returns (bool) {
-        if (address(_assignedAmong) == address(0)) return false;
-        (address assignee,) = _assignedAmong.proverAt(number, assignees);
-        if (assignee == address(0) || assignee == prover) return false;
-        emit Substituted(number, assignee, prover);
-        return true;
-    }
-
-    function _countAssignees() internal {
-        if (address(_assignedAmong) != address(0)) assignees = SafeCastLib.toUint32(_assignedAmong.count());
+    /// @dev Returns the assignee of each block of an update, or an empty list. Counts the assignees for the next update.
+    function _assign(uint64 firstNumber, uint256 blocks) internal returns (address[] memory assigned) {
+        if (address(_assignedAmong) == address(0)) return assigned;
+        uint64 registered;
+        (assigned, registered) = _assignedAmong.proversFrom(firstNumber, blocks, assignees);
+        assignees = SafeCastLib.toUint32(registered);
     }
 }

@@ -101,6 +101,20 @@ contract ProverRegistry is IProverRegistry {
     }
 
     /// @inheritdoc IProverRegistry
+    function proversFrom(uint64 first, uint256 length, uint256 among)
+        external
+        view
+        returns (address[] memory provers, uint64 all)
+    {
+        all = _count;
+        if (all == 0 || among == 0) return (provers, all);
+        provers = new address[](length);
+        for (uint256 i; i < length; ++i) {
+            provers[i] = _order[addmod(first, i, among) % all].prover;
+        }
+    }
+
+    /// @inheritdoc IProverRegistry
     function isRegistered(address prover) external view returns (bool) {
         return _provers[prover].place != 0;
     }

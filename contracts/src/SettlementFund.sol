@@ -48,11 +48,7 @@ abstract contract SettlementFund is Balances {
     function _refund(address submitter, uint64 firstNumber, uint64 blocks, uint64 elapsed) internal {
         // A successor with other code may call it without a fund.
         if (_refundMaxBaseFee == 0) return;
-        uint256 gas = uint256(_refundBlockGas) * blocks;
-        // A rollup that is slow, or has paused, has no full update.
-        bool isDue = _updateInterval != 0 && elapsed >= _updateInterval;
-        gas += isDue ? _refundUpdateGas : _refundUpdateGas * Math.min(blocks, _updateBlocks) / _updateBlocks;
-        uint256 due = gas * Math.min(block.basefee, _refundMaxBaseFee);
+        uint256 due = _refundOf(blocks, elapsed);
         uint256 paid = Math.min(due, _settlementFund);
         uint64 lastNumber = firstNumber + blocks - 1;
         if (paid != due) emit RefundShort(lastNumber, due, paid);
@@ -62,9 +58,14 @@ abstract contract SettlementFund is Balances {
         emit Credited(lastNumber, submitter, Kind.Refund, paid);
     }
 
-    /// @dev What the fund adds to a block's pot, after it has promised `promised` to the update's earlier blocks.
-    function _topUp(uint256 proverFees, uint256 promised) internal view returns (uint256) {
-        return proverFees < _minPot ? Math.min(_minPot - proverFees, _settlementFund - promised) : 0;
+    function _refundOf(uint256 blocks, uint64 elapsed) private view returns (uint256) {
+        // A rollup that is slow, or has paused, has no full update.
+        bool isDue = _updateInterval != 0 && elapsed >= _updateInterval;
+        // No factor has more than 64 bits.
+        unchecked {
+            uint256 gas = isDue ? _refundUpdateGas : _refundUpdateGas * Math.min(blocks, _updateBlocks) / _updateBlocks;
+            return (gas + _refundBlockGas * blocks) * Math.min(block.basefee, _refundMaxBaseFee);
+        }
     }
 
     function _release(uint256 amount, uint64 firstNumber, uint64 lastNumber) internal {

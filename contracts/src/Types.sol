@@ -53,7 +53,10 @@ struct Leaf {
 
 /// @notice The key of a checkpoint in the registry. It is a part of the digest that validators sign (CP-2).
 /// @param checkpoint The checkpoint's preimage.
-/// @return Hash over its six fields.
-function checkpointId(Checkpoint memory checkpoint) pure returns (bytes32) {
-    return keccak256(abi.encode(checkpoint));
+/// @return id Hash over its six fields.
+function checkpointId(Checkpoint memory checkpoint) pure returns (bytes32 id) {
+    // The struct's six words in memory are its ABI encoding.
+    assembly ("memory-safe") {
+        id := keccak256(checkpoint, 192)
+    }
 }

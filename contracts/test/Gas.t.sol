@@ -22,14 +22,14 @@ contract GasTest is World {
         submit(updateOf(0, 1, checkpoint(1)));
         _wait(60);
         submit(updateOf(1, 9, checkpoint(9)));
-        assertGasBelow("StateUpdate", "8 blocks, END checkpointed", 791_000);
+        assertGasBelow("StateUpdate", "8 blocks, END checkpointed", 785_000);
         Checkpoint memory last = checkpoint(20);
         _wait(60);
         submit(updateOf(9, 17, last));
-        assertGasBelow("StateUpdate", "8 blocks, one ancestry proof", 896_000);
+        assertGasBelow("StateUpdate", "8 blocks, one ancestry proof", 890_000);
         _wait(60);
         submit(updateOf(17, 18, last));
-        assertGasBelow("StateUpdate", "1 block, one ancestry proof", 505_000);
+        assertGasBelow("StateUpdate", "1 block, one ancestry proof", 500_000);
     }
 
     /// @dev RW-4: other provers are registered, so that the update says what a redundant proof would earn.
@@ -53,12 +53,12 @@ contract GasTest is World {
     /// @dev Nobody was credited before, so that every credit is a new word in storage.
     function test_gas_firstUpdateOfEightBlocks() public {
         submit(updateOf(0, 8, checkpoint(8)));
-        assertGasBelow("StateUpdate", "8 blocks, END checkpointed, new accounts", 821_000);
+        assertGasBelow("StateUpdate", "8 blocks, END checkpointed, new accounts", 815_000);
     }
 
     function test_gas_firstUpdateOfEightBlocksWithAncestry() public {
         submit(updateOf(0, 8, checkpoint(20)));
-        assertGasBelow("StateUpdate", "8 blocks, one ancestry proof, new accounts", 936_000);
+        assertGasBelow("StateUpdate", "8 blocks, one ancestry proof, new accounts", 930_000);
     }
 
     /// @dev The loser of a race pays for its bytes (EIP-7623: 40 gas for each that is not zero, 10 for each that is) and for

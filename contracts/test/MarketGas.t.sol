@@ -47,12 +47,12 @@ contract MarketGasTest is World {
     }
 
     /// @dev The fund fills every pot, and the shares of the first update expire and roll over into this one.
-    function test_gas_updateThatUsesEveryRule() public {
+    function test_gas_updateWithFilledPotsAndARollover() public {
         MarketRules memory rules = Defaults.market();
         rules.minPot = uint80(2 * FEES);
         _deploy(rules);
         enroll(address(0xB0), 3);
-        _record("8 blocks, refunded, redundancy turn, filled pots, rollover", _gasOfEightAfter(2 hours), 845_000);
+        _record("8 blocks, refunded, redundancy turn, filled pots, rollover", _gasOfEightAfter(2 hours), BAR_WITH_TURN);
     }
 
     /// @dev Each of the two provers proves its own blocks.
@@ -61,8 +61,18 @@ contract MarketGasTest is World {
         rules.assignedBlocks = true;
         _deploy(rules);
         enroll(prover(0), 2);
-        _record("8 blocks, refunded, redundancy turn, assigned", _gasOfEightAfter(60), 850_000);
+        _record("8 blocks, refunded, redundancy turn, assigned", _gasOfEightAfter(60), BAR_WITH_TURN);
         vm.assertEq(vault.creditOf(prover(0)), 3 * uint256(FEES));
+    }
+
+    /// @dev The only case above the bar: all of the above in one update.
+    function test_gas_updateThatUsesEveryRule() public {
+        MarketRules memory rules = Defaults.market();
+        rules.minPot = uint80(2 * FEES);
+        rules.assignedBlocks = true;
+        _deploy(rules);
+        enroll(prover(0), 2);
+        _record("8 blocks, every rule at once", _gasOfEightAfter(2 hours), 840_000);
     }
 
     function _deploy(MarketRules memory rules) private {

@@ -225,6 +225,20 @@ contract ProverRegistryTest is Base {
         }
     }
 
+    function testFuzz_RW13_listsWhatProverAtSays(uint64 first, uint8 among, uint8 registered) public {
+        (among, registered) = (among % 7, registered % 5);
+        for (uint160 i; i < registered; ++i) {
+            _register(address(0xA0 + i));
+        }
+        (address[] memory provers, uint64 all) = registry.proversFrom(first, 9, among);
+        vm.assertEq(all, registered);
+        vm.assertEq(provers.length, among == 0 || registered == 0 ? 0 : 9);
+        for (uint256 i; i < provers.length; ++i) {
+            (address expected,) = registry.proverAt(first + i, among);
+            vm.assertEq(provers[i], expected);
+        }
+    }
+
     function test_gas_registration() public {
         _register(address(0xA0));
         _register(address(0xA1));

@@ -40,7 +40,8 @@ const marketUpdates = () => ({
   "8 blocks, refunded by the settlement fund": market("8 blocks, refunded"),
   "the same, opening a redundancy turn": market("8 blocks, refunded, redundancy turn"),
   "with that turn, filled pots and a rollover": market("8 blocks, refunded, redundancy turn, filled pots, rollover"),
-  "with that turn and assigned blocks": market("8 blocks, refunded, redundancy turn, assigned")
+  "with that turn and assigned blocks": market("8 blocks, refunded, redundancy turn, assigned"),
+  "with all of these at once": market("8 blocks, every rule at once")
 })
 
 const furtherBlocks = () => ({

@@ -61,6 +61,17 @@ interface IProverRegistry {
     /// @return since L1 time in seconds since which this answer has been the same; zero without a prover.
     function proverAt(uint256 position, uint256 among) external view returns (address prover, uint40 since);
 
+    /// @notice The provers at consecutive positions, each as `proverAt` gives it.
+    /// @param first The first position.
+    /// @param length The number of positions.
+    /// @param among As for `proverAt`.
+    /// @return provers Empty if `among` is zero or no prover is registered.
+    /// @return all The number of registered provers.
+    function proversFrom(uint64 first, uint256 length, uint256 among)
+        external
+        view
+        returns (address[] memory provers, uint64 all);
+
     /// @notice Whether a prover takes part in turns.
     /// @param prover Its address.
     /// @return True from registration until it leaves.

@@ -112,6 +112,7 @@ export const proverRegistryAbi = parseAbi([
   "function isRegistered(address prover) view returns (bool)",
   "function leaveDelay() view returns (uint256)",
   "function proverAt(uint256 position, uint256 among) view returns (address prover, uint40 since)",
+  "function proversFrom(uint64 first, uint256 length, uint256 among) view returns (address[] provers, uint64 all)",
   "function register() payable",
   "function unlocksAt(address prover) view returns (uint64)",
   "function withdraw(address prover)"

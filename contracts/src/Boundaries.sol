@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+pragma solidity 0.8.37;
+
+import {Checkpoint, Leaf} from "./Types.sol";
+import {Verifiers} from "./Verifiers.sol";
+import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
+
+/// @title The proven blocks that L1 remembers (ST-1, ST-9)
+/// @notice An update may start at one of them, and a bridge may open those that are checkpointed.
+abstract contract Boundaries is Verifiers {
+    /// @dev What L1 knows of a block. A checkpointed one has both a proof and a certificate, so bridges may open it (ST-9).
+    enum Standing {
+        Unknown,
+        Accepted,
+        Checkpointed
+    }
+
+    /// @dev One word for an update's last block, and one for the newest checkpoint that it passes. `number` shows,
+    /// without verifying anything, that a proof is entirely before the tip. `claim` commits to the transition that a
+    /// redundant proof must match (RW-4), and is zero if none is accepted. Forging it needs a collision after 2^92
+    /// hashes, and gains at most the redundancy reserve.
+    struct Boundary {
+        Standing standing;
+        uint64 number;
+        uint184 claim;
+    }
+
+    mapping(bytes32 blockHash => Boundary) internal _boundaries;
+
+    /// @inheritdoc IStateUpdate
+    function boundary(bytes32 blockHash) external view returns (bool proven, uint64 number, uint184 claim) {
+        Boundary memory known = _boundaries[blockHash];
+        return (known.standing == Standing.Checkpointed, known.number, known.claim);
+    }
+
+    /// @dev ST-9: a state update without a revision calls every update's end proven, so its word is not taken.
+    function _standingIn(IStateUpdate predecessor, bytes32 blockHash) internal view returns (Standing) {
+        try predecessor.revision() {
+            (bool checkpointed,,) = predecessor.boundary(blockHash);
+            return checkpointed ? Standing.Checkpointed : Standing.Accepted;
+        } catch {
+            return Standing.Accepted;
+        }
+    }
+
+    /// @dev ST-2, ST-9: the newest checkpoint among the new blocks must be of the block that was proven at its number.
+    /// Bridges may open that block from now on. No revert takes the checkpoint back, because it is not beyond the tip.
+    function _markCheckpointed(Checkpoint[] calldata passed, Leaf[] calldata leaves, uint64 fromNumber) internal {
+        uint256 count = passed.length;
+        if (passed[count - 1].number > fromNumber + leaves.length) --count;
+        if (count == 0 || passed[count - 1].number <= fromNumber) return;
+        Checkpoint calldata newest = passed[count - 1];
+        bytes32 given = leaves[newest.number - fromNumber - 1].blockHash;
+        if (given != newest.blockHash) revert ST2_NotThroughCheckpoint(given, newest.blockHash);
+        Boundary storage known = _boundaries[given];
+        (known.standing, known.number) = (Standing.Checkpointed, newest.number);
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+pragma solidity 0.8.37;
+
+import {Boundaries} from "./Boundaries.sol";
+import {Parameters} from "./Parameters.sol";
+import {Leaf} from "./Types.sol";
+import {IProofVerifier} from "./interfaces/IProofVerifier.sol";
+import {IRewardVault} from "./interfaces/IRewardVault.sol";
+import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
+
+/// @title Redundancy turns (RW-4)
+/// @notice After an update, one prover may earn the redundancy shares with a second proof of the same blocks.
+abstract contract RedundancyTurns is Boundaries {
+    /// @inheritdoc IStateUpdate
+    uint64 public immutable redundancyWindow;
+    /// @inheritdoc IStateUpdate
+    bool public immutable crossSystemRedundancy;
+
+    constructor(IRewardVault vault_, uint256 systems, Parameters memory parameters) {
+        if (parameters.crossSystemRedundancy && systems < 2) revert RW4_NoOtherSystem();
+        // Read from the vault, which reserves shares for the same time.
+        redundancyWindow = vault_.redundancyWindow();
+        crossSystemRedundancy = parameters.crossSystemRedundancy;
+    }
+
+    /// @inheritdoc IStateUpdate
+    function submitRedundant(Redundancy calldata redundancy) external {
+        Transition calldata transition = redundancy.transition;
+        uint256 count = transition.leaves.length;
+        bytes32 toHash = count == 0 ? bytes32(0) : transition.leaves[count - 1].blockHash;
+        if (count == 0 || _boundaries[toHash].claim != _claimOf(keccak256(abi.encode(transition)))) {
+            revert RW4_TransitionUnknown(toHash);
+        }
+        address holder = transition.holder;
+        if (msg.sender != holder) revert RW4_NotYourTurn(holder);
+        uint256 closesAt = transition.settledAt + redundancyWindow;
+        if (block.timestamp > closesAt) revert RW4_WindowClosed(closesAt);
+        if (crossSystemRedundancy && redundancy.system == transition.system) revert RW4_SameSystem(redundancy.system);
+        if (redundancy.provers.length != count) revert RW4_LeafCount(redundancy.provers.length, count);
+
+        Leaf[] memory leaves = transition.leaves;
+        uint256[] memory earned = new uint256[](count);
+        bool any;
+        for (uint256 i; i < count; ++i) {
+            address prover = redundancy.provers[i];
+            if (prover == holder && leaves[i].prover != holder && transition.shares[i] != 0) {
+                earned[i] = transition.shares[i];
+                any = true;
+            }
+            leaves[i].prover = prover;
+        }
+        if (!any) revert RW4_NothingEarned();
+        _requireProvenAgain(redundancy, leaves);
+        _boundaries[toHash].claim = 0;
+        uint256 sum = vault.rewardRedundancy(holder, transition.fromNumber + 1, earned, transition.settledAt);
+        emit RedundancyProven(toHash, holder, redundancy.system, sum);
+    }
+
+    /// @dev RW-4: the checkpoint's depth selects the holder. If that is the account that was paid for the submission, the next
+    /// prover in the order replaces it.
+    function _redundancyHolder(address payee, uint256 depth, uint256 among) internal view returns (address holder) {
+        (holder,) = provers.proverAt(depth, among);
+        if (holder == payee) (holder,) = provers.proverAt(depth + 1, among);
+        if (holder == payee) holder = address(0);
+    }
+
+    /// @dev Returns the commitment to the `Transition` with these fields, which a redundant proof must match.
+    function _openTurn(
+        bytes32 from,
+        uint64 fromNumber,
+        uint8 system,
+        Leaf[] calldata leaves,
+        uint256[] memory shares,
+        address holder
+    ) internal returns (uint184) {
+        address[] memory paid = new address[](leaves.length);
+        for (uint256 i; i < leaves.length; ++i) {
+            paid[i] = leaves[i].prover;
+        }
+        uint64 settledAt = uint64(block.timestamp);
+        emit RedundancyOpened(leaves[leaves.length - 1].blockHash, holder, settledAt + redundancyWindow, paid, shares);
+        bytes memory fields = abi.encode(from, fromNumber, system, leaves, shares, holder, settledAt);
+        // The struct's encoding is an offset, and then its fields. Building the struct would copy the leaves twice.
+        return _claimOf(keccak256(abi.encodePacked(uint256(32), fields)));
+    }
+
+    function _claimOf(bytes32 transitionHash) private pure returns (uint184) {
+        // The lower 184 bits, because the rest of the word holds the other fields of the boundary.
+        // forge-lint: disable-next-line(unsafe-typecast)
+        return uint184(uint256(transitionHash));
+    }
+
+    /// @dev ST-3, RW-4. The proof is made for the holder, as that of an update is for its submitter (ST-8).
+    function _requireProvenAgain(Redundancy calldata redundancy, Leaf[] memory leaves) private view {
+        IProofVerifier verifier = _verifier(redundancy.system);
+        address holder = redundancy.transition.holder;
+        bytes32 from = redundancy.transition.from;
+        if (!verifier.verify(holder, from, leaves, redundancy.mergers, new bytes32[](0), redundancy.proof)) {
+            revert ST3_ProofInvalid();
+        }
+    }
+}
