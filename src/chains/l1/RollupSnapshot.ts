@@ -47,7 +47,8 @@ const continuationOf = ({ continuedBy, to }: StateUpdated, known: ReadonlyMap<Ch
 }
 
 /** The updates among some events whose checkpoints are known. */
-const updatesIn = (events: ReadonlyArray<L1Event>, { behind, beyond }: LiveChain): ReadonlyArray<SeenUpdate> => {
+const updatesIn = (events: ReadonlyArray<L1Event>, chain: LiveChain, me: Address): ReadonlyArray<SeenUpdate> => {
+  const { behind, beyond } = chain
   const registered = [...events.filter((event) => event._tag === "CheckpointRegistered"), ...beyond]
   const checkpoints = [behind, ...registered.map(({ checkpoint }) => checkpoint)]
   const known = new Map(checkpoints.map((checkpoint) => [checkpoint.id, checkpoint]))
@@ -56,8 +57,10 @@ const updatesIn = (events: ReadonlyArray<L1Event>, { behind, beyond }: LiveChain
   const paid = Map.groupBy(proofs, ({ at }) => at.transaction)
   return events.filter((event) => event._tag === "StateUpdated").flatMap((event) => {
     const continuedBy = continuationOf(event, known)
-    const provers = Array.dedupe(paid.get(event.at.transaction)?.map(({ account }) => account) ?? [])
-    return continuedBy === undefined ? [] : [{ event, continuedBy, provers }]
+    const credited = paid.get(event.at.transaction) ?? []
+    const provers = Array.dedupe(credited.map(({ account }) => account))
+    const ownLeaves = credited.filter(({ account, kind }) => account === me && kind === "leaf").length
+    return continuedBy === undefined ? [] : [{ event, continuedBy, provers, ...(ownLeaves > 0 ? { ownLeaves } : {}) }]
   })
 }
 
@@ -132,7 +135,7 @@ export const readSnapshot = Effect.fnUntraced(function*(
   const logged = events.filter((event) => event._tag === "CheckpointRegistered")
   const chain = yield* findLiveChain({ ledger, logged, records: (ids) => l1.recordsAt(block, ids) }, contracts)
   const { generation, head, inOfficeSince, validators } = contracts
-  const updates = updatesIn(events, chain)
+  const updates = updatesIn(events, chain, l1.account)
   const { dead } = before.counts
   return {
     snapshotAt: block.number,
