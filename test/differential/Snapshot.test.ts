@@ -136,8 +136,11 @@ describe("a view that starts from the contracts' state", () => {
 
           const continued = fold(snapshot, after, account)
           assert.deepStrictEqual(used(continued, parameters, end.timestamp), used(last, parameters, end.timestamp), where)
-          // A vault that assigns no blocks does not count the assignees.
-          const audited = (deed: Deed) => parameters.market?.assignedBlocks ? deed : { ...deed, update: { ...deed.update, assignment: null } }
+          // A vault that assigns no blocks does not count the assignees. For the first update's time, see `used`.
+          const audited = ({ update, ...deed }: Deed) => {
+            const assignment = parameters.market?.assignedBlocks ? update?.assignment : null
+            return { ...deed, update: { ...update, assignment, updatedAt: update?.first === 1 ? null : update?.updatedAt } }
+          }
           assert.deepStrictEqual(continued.own.deeds.map(audited), last.own.deeds.filter(({ at }) => at.block > number).map(audited), where)
           assert.deepStrictEqual(compareBooks(continued.books, continued.own.credited - continued.own.claimed, balances), [], where)
 

@@ -1,4 +1,5 @@
 import { assert, it } from "@effect/vitest"
+import { rulesOf } from "../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters as parameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { raceTerms, updateCredits } from "../../src/domain/contracts/UpdateRewards.ts"
 import { auditDeed } from "../../src/prover/roles/DeedAudit.ts"
@@ -26,4 +27,18 @@ it("RW-3: after an overlap, the auditor takes the merge credits of either revisi
   assert.isEmpty(audit(3, mergers))
   assert.isNotEmpty(audit(3, [early, late]))
   assert.isNotEmpty(audit(1, [late, account]))
+})
+
+it("RW-11: only the rollup's first update may get a smaller refund than the node's clock suggests", () => {
+  const market = { ...rulesOf(parameters), refundMaxBaseFee: 10n, refundUpdateGas: 800, updateBlocks: 8, updateInterval: 60 }
+  const rules = { account, parameters: { ...parameters, market } }
+  const found = { checkpoints: [], baseFee: 1n, unallocated: 10n ** 19n, protocolReserve: 0n, settlementFund: 10n ** 9n }
+  const audited = (first, updatedAt) => {
+    const facts = { ...found, submitter: account, terms: raceTerms, blocks: blocks.slice(first - 1), settledAt: 60n }
+    const credits = updateCredits(rules.parameters, { ...facts, mergers: [], updatedAt })
+    const deed = { at: { timestamp: 60n }, update: { ...found, first, holder: null, bounty: 0n, updatedAt: 0n }, credits }
+    return auditDeed(rules, deed, expected.filter(({ kind }) => kind === "leaf"))
+  }
+  assert.isEmpty([...audited(1, 0n), ...audited(1, 24n), ...audited(2, 0n)])
+  assert.deepStrictEqual(audited(2, 24n).map(({ kind }) => kind), ["refund"])
 })

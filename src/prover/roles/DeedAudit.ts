@@ -62,12 +62,21 @@ const lineOf = ({ account, block, kind }: Omit<CreditLine, "amount">): string =>
 const sums = (lines: ReadonlyArray<CreditLine>): ReadonlyMap<string, CreditLine & { readonly sum: bigint }> =>
   lines.reduce((all, line) => all.set(lineOf(line), { ...line, sum: (all.get(lineOf(line))?.sum ?? 0n) + line.amount }), new Map())
 
-/** All credits of a transaction that differ from the rules. */
-export const auditDeed = (rules: DeedRules, deed: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlyArray<Difference> => {
+const differencesOf = (rules: DeedRules, deed: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlyArray<Difference> => {
   const due = sums(dueOf(rules, deed, expected))
   const credited = sums(deed.credits)
   return [...new Map([...due, ...credited])].flatMap(([line, { account, block, kind }]) => {
     const [is, must] = [credited.get(line)?.sum ?? 0n, due.get(line)?.sum ?? 0n]
     return is === must ? [] : [{ _tag: "Reward" as const, transaction: deed.at.transaction, block, account, kind, credited: is, due: must }]
   })
+}
+
+/** All credits of a transaction that differ from the rules. */
+export const auditDeed = (rules: DeedRules, deed: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlyArray<Difference> => {
+  const differences = differencesOf(rules, deed, expected)
+  if (differences.length === 0 || deed.update?.first !== 1) return differences
+  // The first interval begins when the state update is deployed. No event tells that, and the node knows only an
+  // earlier time. So the interval may still have been running (RW-11).
+  const earlier = { ...deed, update: { ...deed.update, updatedAt: deed.at.timestamp } }
+  return differencesOf(rules, earlier, expected).length === 0 ? [] : differences
 }
