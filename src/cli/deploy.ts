@@ -3,7 +3,7 @@
  */
 import { Console, Duration, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
-import { explainLiveness } from "../domain/fees/Liveness.ts"
+import { explainLiveness, explainProviders } from "../domain/fees/Liveness.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { defaultConfirmations, JoinFile } from "../chains/JoinFile.ts"
 import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
@@ -21,9 +21,10 @@ const tellLiveness = Effect.fnUntraced(function*(config: string) {
   const [rollup, gas] = [rollupConfigOf(terms, system.id), callGasFor(terms, system.id)]
   const blockTime = Duration.toMillis(rollup.blockTime)
   const nodes = { confirmations: defaultConfirmations, confirmsEarnings: true, settling: usualSettling(terms, system.id) }
-  const liveness = explainLiveness({ ...rollup, ...nodes, blockTime, gas })
+  const assumed = { ...rollup, ...nodes, blockTime, gas }
   yield* Console.error(
-    `with default nodes, each with two L1 providers, ${liveness}. ${shellCommand("lignum", "simulate", "--config", config)} says what to change`
+    `with default nodes, each with two L1 providers, ${explainLiveness(assumed)}. ${explainProviders(assumed)}. ` +
+      `${shellCommand("lignum", "simulate", "--config", config)} says what to change`
   )
 })
 

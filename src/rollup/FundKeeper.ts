@@ -19,7 +19,7 @@ import {
 import { depositDue } from "../domain/fees/FundDeposit.ts"
 import { advanceFor } from "../domain/fees/MarketSizing.ts"
 import { L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.ts"
-import { offerNext, readerOf } from "../chains/l1/account/Inclusion.ts"
+import { offerNext, type Payer, readerOf } from "../chains/l1/account/Inclusion.ts"
 import { type PaidContracts, payerOf } from "../chains/l1/account/Registration.ts"
 import { rewardVaultAbi } from "../chains/l1/contracts/abi.ts"
 import { readFundRules } from "./PostingState.ts"
@@ -75,6 +75,19 @@ const readRules = Effect.fnUntraced(function*(
   return yield* new L1StepFailed({ step, reason })
 })
 
+/** Returns a payer that calls `signed` after each signature, before the transaction is sent. */
+const afterSigning = (payer: Payer, signed: () => void): Payer => ({
+  ...payer,
+  account: {
+    ...payer.account,
+    signTransaction: async (transaction, options) => {
+      const raw = await payer.account.signTransaction(transaction, options)
+      signed()
+      return raw
+    }
+  }
+})
+
 export const makeFundKeeper = (contracts: PaidContracts & FundOptions): FundKeeper => {
   const payer = payerOf(contracts)
   const client = readerOf(payer)
@@ -124,12 +137,11 @@ export const makeFundKeeper = (contracts: PaidContracts & FundOptions): FundKeep
 
   const pay = Effect.fnUntraced(function*({ checkpoint, nonce }: Occasion, value: bigint) {
     if (fund === undefined || fund === "none") return false
-    const before = fund.allowance
-    fund.allowance = withDeposit(before, nonce, value)
+    const open = fund
+    // Only a signed deposit can reach L1, and it may do so even if offering it fails.
+    const counting = afterSigning(payer, () => void (open.allowance = withDeposit(open.allowance, nonce, value)))
     const data = encodeFunctionData({ ...vault, functionName: "fundSettlement" })
-    if (yield* offerNext(payer, step, { nonce, to: vault.address, value, data })) served = checkpoint.id
-    // An earlier process's transaction had the nonce, and nothing was signed.
-    else fund.allowance = before
+    if (yield* offerNext(counting, step, { nonce, to: vault.address, value, data })) served = checkpoint.id
     return true
   })
 

@@ -5,7 +5,9 @@ import { Duration, Effect } from "effect"
 import type { MarketRules } from "../domain/contracts/MarketRules.ts"
 import { exactAmount } from "../domain/Ether.ts"
 import { isMeasured } from "../domain/fees/CallGas.ts"
-import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
+import { blockGasIn } from "../domain/fees/MarketSizing.ts"
+import { ConfigurationUnusable, type Document } from "../platform/config/ConfigurationFile.ts"
+import { lineNote } from "../platform/config/Faults.ts"
 import { type MarketFields, type MarketSection, type PreferredSystem, withMarketRules } from "./MarketTerms.ts"
 
 type Checked<A> = Effect.Effect<A, ConfigurationUnusable>
@@ -35,14 +37,13 @@ export const applyMarket = <File extends MarketFields>(
 }
 
 /** @param stated the file's own `parameters.submissionGas`, or 0 */
-export const refuseDoubleRefund = (path: string, { market }: MarketFields, stated: number): Checked<void> =>
-  market === undefined || stated === 0 ? Effect.void : Effect.fail(
-    new ConfigurationUnusable({
-      path,
-      reason: "parameters.submissionGas pays an update's gas from the pots, and the section `market` refunds it " +
-        "from the settlement fund. Together they would pay it twice: remove `parameters.submissionGas`"
-    })
-  )
+export const refuseDoubleRefund = (document: Document, { market }: MarketFields, stated: number): Checked<void> => {
+  if (market === undefined || stated === 0) return Effect.void
+  const reason = "parameters.submissionGas pays an update's gas from the pots, and the section `market` refunds it " +
+    "from the settlement fund. Together they would pay it twice: remove `parameters.submissionGas`" +
+    lineNote(document.lines, ["parameters", "submissionGas"])
+  return Effect.fail(new ConfigurationUnusable({ path: document.name, reason }))
+}
 
 type Stated = bigint | boolean | number | undefined
 
@@ -54,6 +55,7 @@ const differences = (section: MarketSection, rules: MarketRules): ReadonlyArray<
   const compared: ReadonlyArray<readonly [field: string, stated: Stated, deployed: Stated]> = [
     ["highestBaseFee", highestBaseFee, rules.refundMaxBaseFee],
     ["gas.update", gas?.update, rules.refundUpdateGas],
+    ["gas.block", gas?.block, blockGasIn(rules)],
     ["minPot", minPot, rules.minPot],
     ["rollover", rollover, rules.rollover],
     ["assignedBlocks", assignedBlocks, rules.assignedBlocks],
@@ -74,7 +76,8 @@ const changeOf = (section: MarketSection | undefined, rules: MarketRules | undef
   }
   const changed = differences(section, rules)
   if (changed.length === 0) return undefined
-  return `${changed.join(" at the deployment; ")} at the deployment. Of this section, only \`advance\` can change later`
+  return `${changed.join(" at the deployment; ")} at the deployment. The deployed value counts, so put it back: ` +
+    "of this section, only `advance` can change later"
 }
 
 /** @param deployed the rules that the contracts have, or undefined if they have no fund */

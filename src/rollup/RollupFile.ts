@@ -230,7 +230,7 @@ export const statedIn = ({ folder, json }: Document): unknown => rewriteJson(Rol
 const decodeRollup = Effect.fnUntraced(function*(document: Document) {
   const file = yield* decodeDocument(RollupFile, document)
   const isStated = valueAt(statedIn(document), "parameters.submissionGas") !== undefined
-  yield* refuseDoubleRefund(document.name, file, isStated ? file.parameters.submissionGas : 0)
+  yield* refuseDoubleRefund(document, file, isStated ? file.parameters.submissionGas : 0)
   return file
 })
 

@@ -2,9 +2,12 @@ import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Fiber, Logger } from "effect"
 import { readerOf } from "../../src/chains/l1/account/Inclusion.ts"
 import { rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
+import { livenessCheck } from "../../src/prover/checks/LivenessCheck.ts"
+import { readNodeConfig } from "../../src/prover/node/NodeConfig.ts"
 import { deployRollup } from "../../src/rollup/deploy/DeployRollup.ts"
 import { readDeployedRollup } from "../../src/rollup/DeployedRollup.ts"
 import { readFundRules } from "../../src/rollup/PostingState.ts"
+import { lignumHere } from "../cli/lignum.ts"
 import { account, live, transactions } from "./deploying.ts"
 
 const market = { highestBaseFee: "200 gwei" }
@@ -71,6 +74,30 @@ describe("lignum deploy with a market", { tags: "heavy" }, () => {
         assert.include(yield* dryRun({ l1, developmentKeys: true, market }), "raise or remove `l1.maxFeePerGas`")
       })
   )
+
+  live("the dry run and `doctor` name each other's highest gas price, and why it differs", (its) =>
+    Effect.gen(function*() {
+      const { at, configuration, configure, deploy, url } = its
+      const l1 = { ...configuration.l1, chainId: 11_155_111, confirmations: 1 }
+      yield* Effect.promise(() => its.chain.request({ method: "anvil_setChainId", params: [l1.chainId] }))
+      configure({ l1, developmentKeys: true, market: { highestBaseFee: "10 gwei" } })
+      const lignum = (...words) => Effect.promise(() => lignumHere(words))
+      const { stderr } = yield* lignum("deploy", "--config", at("rollup.json"), "--dry-run")
+      const joinFile = yield* deploy
+      const files = ["--join", at("join.json"), "--config", at("prover.json"), "--key-file", at("l1.key")]
+      yield* lignum("init", ...files, "--l1", url)
+      const remark = yield* livenessCheck(yield* readNodeConfig(at("prover.json")), joinFile).remark
+
+      const pricesIn = (text, other) =>
+        new RegExp(`base fee of (\\S+) gwei.*only if two L1 providers confirm them: with ${other} .*? up to (\\S+) gwei`)
+          .exec(text).slice(1).map(Number)
+      const [two, one] = pricesIn(stderr, "one provider")
+      const [own, withTwo] = pricesIn(remark, "two providers")
+      assert.isAbove(two, 2 * one)
+      // `init` rounds the limits up.
+      assert.closeTo(own, one, one / 20)
+      assert.closeTo(withTwo, two, two / 20)
+    }))
 
   live("refuses a market that was added after the deployment", ({ at, configure, deploy, refusal, url }) =>
     Effect.gen(function*() {

@@ -1,8 +1,10 @@
 /** The section `market` of rollup.json, without a chain. */
 import { Duration } from "effect"
+import { readFileSync } from "node:fs"
 import { beforeEach, describe, expect, it } from "vitest"
 import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
 import { provePossession, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
+import { readTerms } from "../../src/laboratory/market/Study.ts"
 import { editionOf } from "../../src/rollup/Defaults.ts"
 import { summariseMarket } from "../../src/rollup/deploy/MarketSummary.ts"
 import { applyMarket, refuseChangedMarket } from "../../src/rollup/MarketChecks.ts"
@@ -100,6 +102,15 @@ describe("a section that cannot be used", () => {
     [{ "parameters.submissionGas": 1 }, /pay it twice/]
   ])("%j", async (changes, message) => expect(await refusal(readRollupFile(fileWith(changes)))).toMatch(message))
 
+  it.each([{ parameters: { bond: "1 ETH", submissionGas: 1 } }, { "parameters.submissionGas": 1 }])(
+    "%j is refused with its line",
+    async (changes) => {
+      const file = fileWith(changes)
+      const line = readFileSync(file, "utf8").split("\n").findIndex((text) => text.includes("submissionGas")) + 1
+      for (const read of [readRollupFile, readTerms]) expect(await refusal(read(file))).toContain(`(line ${line})`)
+    }
+  )
+
   it("a submissionGas of 0 pays nothing twice", async () => {
     expect((await stated({ parameters: { submissionGas: 0 } })).parameters.submissionGas).toBe(0)
   })
@@ -120,5 +131,15 @@ describe("a section that cannot be used", () => {
       .toMatch(/highestBaseFee is 200 gwei, and was 100 gwei.*signalIdle in seconds is 60/)
     expect(await refusal(refuseChangedMarket("r", undefined, rules))).toMatch(/deployed with a section `market`/)
     await run(refuseChangedMarket("r", { ...section, advance: 1n }, rules))
+  })
+
+  it("a block's gas that differs from the deployed one, even by 1", async () => {
+    for (let block = 8_000; block < 8_010; block++) {
+      const terms = await termsOf({ market: { ...market, gas: { update: 480_000 + 7 * block, block } } }, own)
+      const { market: section, parameters: { market: rules } } = terms
+      await run(refuseChangedMarket("r", section, rules))
+      expect(await refusal(refuseChangedMarket("r", { ...section, gas: { ...section.gas, block: block + 1 } }, rules)))
+        .toContain(`market.gas.block is ${block + 1}, and was ${block} at the deployment. The deployed value counts`)
+    }
   })
 })

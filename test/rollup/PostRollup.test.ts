@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, FileSystem, Layer, Logger, Schedule, Schema } from "effect"
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
-import { encodeAbiParameters, encodeEventTopics, type Log, pad, toFunctionSelector, toHex } from "viem"
+import { encodeAbiParameters, encodeEventTopics, type Log, pad, parseTransaction, toFunctionSelector, toHex } from "viem"
 import { Header } from "../../src/domain/Block.ts"
 import { blockCost, depositBatch } from "../../src/domain/fees/FundDeposit.ts"
 import { toHex32 } from "../../src/domain/Hash.ts"
@@ -252,6 +252,41 @@ describe("RW-11: lignum post with a settlement fund", { tags: "heavy" }, () => {
       assert.isTrue(held >= advance + 6n * 10n ** 15n && held < once + advance, `${held} wei after ${once}`)
     }),
     { market }
+  )
+
+  // A raised advance takes nearly the whole allowance, so that has room for only one such deposit.
+  const afterRefusal = (name, method, isRefused, expectFund) =>
+    behindLiar(
+      name,
+      (provider, { config }) =>
+        Effect.sync(() => {
+          writeFileSync(config, readFileSync(config, "utf8").replace(`"${market.advance}"`, `"10 ETH"`))
+          provider.lie(method, ([first], ask) => isRefused(first) ? Promise.reject(new RpcRefusal("not today")) : ask())
+        }),
+      Effect.fnUntraced(function*(its) {
+        yield* its.makeBlocks(2)
+        yield* its.registers(2n)
+        assert.strictEqual(yield* read(its, "settlementFund"), advance)
+        its.provider.lie(method, undefined)
+        yield* its.makeBlocks(2)
+        yield* its.registers(4n)
+        expectFund(Number(yield* read(its, "settlementFund")) / 1e18)
+      }),
+      { market }
+    )
+
+  afterRefusal(
+    "keeps its allowance if a deposit fails before it is signed",
+    "eth_estimateGas",
+    (call) => asks(call, "fundSettlement()"),
+    (ether) => assert.isAtLeast(ether, 10)
+  )
+
+  afterRefusal(
+    "counts a deposit that fails after it is signed",
+    "eth_sendRawTransaction",
+    (raw) => asks(parseTransaction(raw), "fundSettlement()"),
+    (ether) => assert.isBelow(ether, 5)
   )
 
   behindLiar(

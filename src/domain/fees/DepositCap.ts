@@ -42,7 +42,7 @@ export const withBlocksUpTo = (allowance: Allowance, terms: FundTerms, block: nu
 
 const countedFor = ({ last }: Allowance, nonce: number): bigint => last?.nonce === nonce ? last.amount : 0n
 
-/** Counts a deposit before it is signed. */
+/** Counts a signed deposit, before it is sent. */
 export const withDeposit = (allowance: Allowance, nonce: number, amount: bigint): Allowance => {
   const counted = countedFor(allowance, nonce)
   if (amount <= counted) return allowance

@@ -182,3 +182,12 @@ export const explainLiveness = (terms: LivenessTerms): string => {
     `and ${gwei(one.baseFee, 3)} with one (their limit is \`settling.${three.limitedBy}\`). ` +
     `Above ${gwei(paysUpTo(terms, 3, 0n), 3)}, gas costs three provers more than blocks earn at the floor`
 }
+
+/** What the limit for three provers would be with the other number of L1 providers: one in place of two, or two. */
+export const explainProviders = (terms: LivenessTerms): string => {
+  const hasTwo = terms.confirmsEarnings === true
+  const { baseFee } = liveUpTo({ ...terms, confirmsEarnings: !hasTwo }, 3)
+  const other = baseFee === liveUpTo(terms, 3).baseFee ? "the same base fee" : gwei(baseFee, 3)
+  return "Earnings offset a node's budget only if two L1 providers confirm them: " +
+    `with ${hasTwo ? "one provider" : "two providers"} each, three provers keep it live up to ${other}`
+}

@@ -76,6 +76,10 @@ export const rulesFor = (terms: SizingTerms, gas: Pick<CallGas, "block" | "updat
   signalIdle: Math.max(patienceFor(blocks, terms.blockTime) + 2 * minute, 10 * minute) / 1_000
 })
 
+/** The gas of a block from which {@link rulesFor} has made the rules. */
+export const blockGasIn = ({ refundBlockGas, refundUpdateGas, updateBlocks }: MarketRules): number =>
+  Math.ceil((8 * refundBlockGas - Math.floor(refundUpdateGas / updateBlocks)) / 9)
+
 /** What the fund pays for a full update of empty blocks at a base fee. */
 export const fullUpdateCost = (rules: MarketRules, baseFee: bigint): bigint =>
   refundDue(rules, rules.updateBlocks, baseFee) + rules.minPot * BigInt(rules.updateBlocks)

@@ -49,7 +49,7 @@ export const readTerms = Effect.fnUntraced(function*(path: string) {
   const document = yield* readDocument(path)
   const draft = yield* decodeDocument(Draft, document)
   const terms: RollupTerms = withDefaults(yield* defaultsBeside(path), draft, statedIn(document))
-  yield* refuseDoubleRefund(path, terms, terms.parameters.submissionGas)
+  yield* refuseDoubleRefund(document, terms, terms.parameters.submissionGas)
   const keys = draft.proofSystems?.[0].keys
   const system: Option.Option<SystemTraits> = keys === undefined
     ? Option.none()

@@ -96,6 +96,12 @@ const groupMissing = (faults: ReadonlyArray<Fault>): ReadonlyArray<Fault> =>
 const lineOf = (lines: ParsedJson["lines"], path: Path): number | undefined =>
   path.length === 0 ? undefined : lines.get(placeOf(path)) ?? lineOf(lines, path.slice(0, -1))
 
+/** The end of a message that names a value's line. It is empty if the value is not from a file. */
+export const lineNote = (lines: ParsedJson["lines"], path: Path): string => {
+  const line = lineOf(lines, path)
+  return line === undefined ? "" : ` (line ${line})`
+}
+
 /** Describes faults, one on each line, and only the first one of each value. */
 export const describeFaults = (
   root: SchemaAST.AST,
@@ -108,10 +114,9 @@ export const describeFaults = (
     ...firsts.filter(({ message }) => message !== isMissing)
   ]
   const shown = all.slice(0, maxShown).map(({ message, path }) => {
-    const line = lineOf(lines, path)
     const place = path.length === 0 ? "" : `${placeOf(path).replace(/\p{Cc}/gu, " ")}: `
     const hint = message === isUnknown ? hintForUnknown(root, path) : ""
-    return place + message + hint + (line === undefined ? "" : ` (line ${line})`)
+    return place + message + hint + lineNote(lines, path)
   })
   const more = all.length > maxShown ? [`and ${all.length - maxShown} more`] : []
   return shown.length === 1 ? shown[0]! : ["", ...shown, ...more].join("\n  ")

@@ -3,7 +3,7 @@
  */
 import { Duration, Effect } from "effect"
 import { callGasOf } from "../../domain/fees/CallGas.ts"
-import { explainLiveness } from "../../domain/fees/Liveness.ts"
+import { explainLiveness, explainProviders } from "../../domain/fees/Liveness.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { confirmsEarnings } from "../../chains/l1/Witnesses.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
@@ -21,7 +21,8 @@ export const livenessCheck = (
     const gas = { ...callGasOf(preferred), block, update }
     const blockTime = Duration.toMillis(rollup.blockTime)
     const terms = { ...rollup, blockTime, gas, confirmations, settling, confirmsEarnings: confirmsEarnings(url) }
-    const alone = terms.confirmsEarnings ? "" : ". Earnings offset no gas, because l1.url has only one provider"
-    return `with this node's settings, ${explainLiveness(terms)}${alone}`
+    if (terms.confirmsEarnings) return `with this node's settings, ${explainLiveness(terms)}`
+    return `with this node's settings, which name one L1 provider, ${explainLiveness(terms)}. ` +
+      `${explainProviders(terms)}. \`lignum deploy --dry-run\` and \`simulate\` assume two, and default settings`
   })
 })
