@@ -1,22 +1,30 @@
-/** Every command in a guide is run by a test, or is listed here with the reason why it is not. */
+/** Every command in a page's shell blocks is run by a test, or is listed here with the reason why it is not. */
 import { describe, expect, it } from "vitest"
 import manifest from "../../package.json" with { type: "json" }
 import { blocksIn, commandsOf, pages, textOf } from "./pages.ts"
 
 /** These tests read a guide's `sh` blocks, and fail if they leave out a command. */
 const followed = {
+  "docs/api.md": "test/guides/Operator.test.ts",
+  "docs/ceremony.md": "test/guides/Ceremony.test.ts",
+  "docs/deployment.md": "test/guides/Team.test.ts",
   "docs/devnet.md": "test/examples/Guides.test.ts",
+  "docs/history.md": "test/guides/Operator.test.ts",
+  "docs/hosts.md": "test/guides/Operator.test.ts",
   "docs/operating.md": "test/examples/Guides.test.ts",
+  "docs/postgres.md": "test/guides/Operator.test.ts",
+  "docs/providers.md": "test/guides/Operator.test.ts",
+  "docs/sequencer.md": "test/guides/Team.test.ts",
   "docs/simulate.md": "test/examples/Guides.test.ts",
   "docs/your-own-rollup.md": "test/e2e/package.test.ts",
   "examples/bridge/README.md": "test/examples/Bridge.test.ts",
   "examples/evm/README.md": "test/examples/Evm.test.ts",
   "examples/python/README.md": "test/examples/PythonRollup.test.ts",
-  "examples/zkvm/README.md": "test/zkvm/nodes.ts"
+  "examples/zkvm/README.md": "test/zkvm/nodes.ts",
+  "ops/README.md": "test/guides/Service.test.ts"
 }
 
 const tarball = `./lignum-${manifest.version}.tgz`
-const ptau = "--ptau powersOfTau28_hez_final_20.ptau"
 
 /** The commands of the other guides, by what runs them. */
 const listed = {
@@ -36,60 +44,50 @@ const listed = {
       "lignum --version"
     ]
   },
-  "docs/ceremony.md": {
-    "NOT RUN at this size, which takes hours; test/ceremony runs the same steps for small circuits": [
-      "lignum keys start --slots 16 --depth 10 --chain-id 7001 --max-headers 64 " +
-      `--contributor Ada --contributor Ben --contributor Cleo --beacon "Ethereum block 24000000" ${ptau} --output start.tar`,
-      `lignum keys contribute start.tar --name Ada ${ptau} --output ada.tar`,
-      `lignum keys contribute ada.tar --name Ben ${ptau} --output ben.tar`,
-      `lignum keys beacon cleo.tar --value VALUE ${ptau} --output beacon.tar`,
-      `lignum keys finish beacon.tar ${ptau} --directory keys`,
-      `lignum keys verify --directory keys ${ptau} --contribution HASH`
+  "docs/node.md": {
+    "NOT RUN: they download and build another project": [
+      "sudo apt install git build-essential cmake nasm m4 xz-utils wget",
+      "git clone --recurse-submodules https://github.com/iden3/rapidsnark",
+      "cd rapidsnark",
+      "./build_gmp.sh host",
+      "make host"
     ]
   },
-  "examples/counter/README.md": {},
-  "ops/README.md": {
-    "run as commands of docs/operating.md, where prover.json is the default": [
-      "lignum check deployment join.json --l1 https://l1.example --as-prover",
-      "lignum init --join join.json --l1 https://l1.example",
-      "lignum balance --config prover.json",
-      "lignum register --config prover.json",
-      "lignum doctor --config prover.json"
+  "docs/proof-systems.md": {
+    "run by test/e2e/package.test.ts": ["lignum keys build --circuit counter.circom --directory keys"],
+    "run by test/guides/Operator.test.ts": ["lignum check prover keys --ledger http://127.0.0.1:4600"],
+    "run by test/proofs/OwnRulesMerged.test.ts, with a setup for development": [
+      "lignum keys build --circuit rules.nr --crs crs --directory keys"
     ],
-    "NOT RUN, because they need root and systemd": [
-      "sudo useradd --system --home-dir /var/lib/lignum --create-home lignum",
-      "sudo cp -rL join.json keys /var/lib/lignum/",
-      "sudo chown -R lignum: /var/lib/lignum",
-      "sudo -u lignum -H bash",
-      "cd",
-      "exit",
-      "sudo mkdir -p /etc/credstore.encrypted",
-      "systemd-ask-password -n | sudo systemd-creds encrypt --name=l1-password - /etc/credstore.encrypted/l1-password",
-      "cd \"$(npm root --global)/lignum/ops\"",
-      "sudo install -D -m 644 lignum.env /etc/lignum/lignum.env",
-      "sudo install -m 644 lignum.service /etc/systemd/system/",
-      "sudo systemctl enable --now lignum",
-      "journalctl --follow --unit lignum"
+    "NOT RUN: it needs the internet. test/proofs/SetupFetch.test.ts downloads from a server of its own": [
+      "lignum crs fetch --directory crs"
     ]
   }
 }
 
-const isData = ({ language }) => ["json", "text"].includes(language)
+/** Their commands start the tests themselves. `Commands.test.ts` checks that the scripts exist. */
+const aboutTests = ["CONTRIBUTING.md", "docs/universe.md"]
+
+const shellBlocksOf = (page) => blocksIn(textOf(page)).filter(({ language }) => ["", "bash", "console", "sh", "shell"].includes(language))
+const commandsIn = (page) => shellBlocksOf(page).flatMap(({ text }) => commandsOf(text))
 
 describe("the guides", () => {
   it.each(Object.entries(followed))("%s has its commands where %s finds them", (guide, test) => {
     const name = guide.startsWith("examples/") ? `folder: "${guide.split("/")[1]}"` : guide
     expect(textOf(test)).toContain(name)
-    const languages = blocksIn(textOf(guide)).filter((block) => !isData(block)).map(({ language }) => language)
-    expect(new Set(languages)).toEqual(new Set(["sh"]))
+    expect(new Set(shellBlocksOf(guide).map(({ language }) => language))).toEqual(new Set(["sh"]))
   })
 
   it.each(Object.entries(listed))("%s has only the listed commands", (guide, groups) => {
-    const commands = blocksIn(textOf(guide)).filter((block) => !isData(block)).flatMap(({ text }) => commandsOf(text))
-    expect(new Set(commands)).toEqual(new Set(Object.values(groups).flat()))
+    expect(new Set(commandsIn(guide))).toEqual(new Set(Object.values(groups).flat()))
   })
 
-  it("include every example", () => {
-    expect(pages.filter((page) => page.startsWith("examples/") && !(page in followed || page in listed))).toEqual([])
+  it.each(aboutTests)("%s has only commands of npm", (page) => {
+    expect(commandsIn(page).filter((command) => !/^npm (ci|run|start|test)\b/.test(command))).toEqual([])
+  })
+
+  it("include every page that has commands", () => {
+    const known = new Set([...Object.keys(followed), ...Object.keys(listed), ...aboutTests])
+    expect(pages.filter((page) => !known.has(page) && commandsIn(page).length > 0)).toEqual([])
   })
 })

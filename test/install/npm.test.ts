@@ -4,13 +4,13 @@
  */
 // @module-tag heavy
 import { assert, beforeAll, describe, it } from "@effect/vitest"
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"
+import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { onTestFinished } from "vitest"
 import { isRecentNode } from "../../src/platform/process/BundledNode.ts"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
-import { cloneInto, expectSettlement, shellIn, versionOf } from "./user.ts"
+import { expectSettlement, packClone, shellIn, versionOf } from "./user.ts"
 
 const releases = [
   { node: "24.21.0", npm: "11.19.1" },
@@ -29,12 +29,9 @@ describe("an install", () => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), "lignum-install-"))
     clone = join(folder, "clone")
-    commit = await cloneInto(clone)
-    // `npm ci` would install the same packages, and the build would compile the same contracts.
-    symlinkSync(join(packageRoot, "node_modules"), join(clone, "node_modules"))
-    const contracts = join("build", "contracts")
-    if (existsSync(join(packageRoot, contracts))) cpSync(join(packageRoot, contracts), join(clone, contracts), { recursive: true })
-    tarball = await shellIn(clone).run("npm pack --silent")
+    const packed = await packClone(clone)
+    commit = packed.commit
+    tarball = packed.tarball
     return () => rmSync(folder, { recursive: true })
   })
 

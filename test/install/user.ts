@@ -3,7 +3,7 @@ import { assert } from "@effect/vitest"
 import { Schema } from "effect"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
-import { existsSync, mkdirSync, cpSync } from "node:fs"
+import { existsSync, mkdirSync, cpSync, symlinkSync } from "node:fs"
 import { delimiter, join } from "node:path"
 import manifest from "../../package.json" with { type: "json" }
 import { DevnetReport, isSound } from "../../src/devnet/Report.ts"
@@ -55,6 +55,16 @@ export const cloneInto = async (folder) => {
   return shell.run(`git init --quiet && git add --force .
 git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit --quiet --message test
 git rev-parse HEAD`)
+}
+
+/** Makes such a repository, and the package's tarball in it. Returns the commit, and the tarball's name. */
+export const packClone = async (clone) => {
+  const commit = await cloneInto(clone)
+  // `npm ci` would install the same packages, and the build would compile the same contracts.
+  symlinkSync(join(packageRoot, "node_modules"), join(clone, "node_modules"))
+  const contracts = join("build", "contracts")
+  if (existsSync(join(packageRoot, contracts))) cpSync(join(packageRoot, contracts), join(clone, contracts), { recursive: true })
+  return { commit, tarball: await shellIn(clone).run("npm pack --silent") }
 }
 
 /** What `lignum --version` prints for a commit. */

@@ -1,17 +1,21 @@
 /**
- * `npm run -s zkvm`: builds the prover of `examples/zkvm`, and tests it alone and behind two nodes.
+ * `npm run -s zkvm`: installs the prover of `examples/zkvm` by its README, and tests it alone and behind two nodes.
  * The first build takes minutes, so neither `npm test` nor CI runs this.
  */
 import { spawnSync } from "node:child_process"
 import { delimiter, join, resolve } from "node:path"
 import { buildFolder, packageRoot } from "../../src/platform/process/Folders.ts"
+import { blocksIn, textOf } from "../documents/pages.ts"
 
+const [install] = blocksIn(textOf("examples/zkvm/README.md")).filter(({ language }) => language === "sh")
 const target = resolve(process.env["CARGO_TARGET_DIR"] ?? join(buildFolder, "zkvm"))
-const cwd = join(packageRoot, "examples/zkvm/prover")
-const build = spawnSync("cargo", ["build", "--release", "--locked", "--target-dir", target], { cwd, stdio: "inherit" })
-if (build.error !== undefined) console.error(`cannot run cargo (${build.error.message}): install Rust 1.95 or newer`)
-if (build.status !== 0) process.exit(1)
+// The program goes beside its build, and not into the user's home.
+process.env["PATH"] = [join(target, "bin"), process.env["PATH"]].join(delimiter)
+const env = { ...process.env, CARGO_TARGET_DIR: target, CARGO_INSTALL_ROOT: target }
 
-process.env["PATH"] = [join(target, "release"), process.env["PATH"]].join(delimiter)
+const { status } = spawnSync("sh", ["-ec", install!.text], { cwd: join(packageRoot, "examples/zkvm"), env, stdio: "inherit" })
+if (status === 127) console.error("cannot run cargo: install Rust 1.95 or newer")
+if (status !== 0) process.exit(1)
+
 await import("./proofs.ts")
 await import("./nodes.ts")

@@ -13,7 +13,7 @@ const copied = copyExample({
   files: ["README.md", "keys", "node.json", "payments.ts", "rollup.json", "rollup.ts"],
   ports: [8545, 8080, 4600, 9000],
   changes: {},
-  // `npm run zkvm` builds the prover without installing it.
+  // `main.ts` has run it, in the example's own folder.
   notRun: ["cargo install --locked --path prover"]
 })
 
