@@ -61,6 +61,8 @@ export interface Readiness {
   readonly at: number
   /** Whether the price of gas has held the update back since then. */
   readonly isHeld?: boolean
+  /** How often the head starts have begun anew for this tip. */
+  readonly restarts?: number
 }
 
 /** Whether a hold ends when gas becomes cheaper, and so for many nodes at the same moment. */
@@ -68,8 +70,13 @@ export const endsWithCheaperGas = ({ _tag }: Hold): boolean => {
   return _tag === "GasTooDear" || _tag === "BudgetSpent" || _tag === "AccountEmpty"
 }
 
+/** Without a limit, a node would miss every fall of the price that is shorter than its wait. */
+const mostRestarts = 3
+
 /** Notes that the price of gas holds the update back. */
-export const heldBack = (ready: Readiness): Readiness => ({ ...ready, isHeld: true })
+export const heldBack = (ready: Readiness): Readiness => (ready.restarts ?? 0) < mostRestarts ? { ...ready, isHeld: true } : ready
 
 /** Notes that the update can be sent. After a hold, the head starts begin anew: otherwise all would send at once. */
-export const released = (ready: Readiness, now: number): Readiness => ready.isHeld ? { of: ready.of, at: now } : ready
+export const released = (ready: Readiness, now: number): Readiness => {
+  return ready.isHeld ? { of: ready.of, at: now, restarts: (ready.restarts ?? 0) + 1 } : ready
+}
