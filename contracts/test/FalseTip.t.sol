@@ -100,6 +100,16 @@ contract FalseTipTest is Settlement {
         registry.installSuccessor();
     }
 
+    function test_ST11_aSuccessorMayResumeAtTheTipsNumber() public {
+        Checkpoint memory real = extend(2);
+        extend(4);
+        settle(0, 2, SUBMITTER);
+        I next = nameSuccessor(real);
+        registry.installSuccessor();
+        state = next;
+        assertTip(2);
+    }
+
     function test_ST11_aSuccessorDoesNotResumeAtARevertedCheckpoint() public {
         Checkpoint memory real = extend(4);
         forge(1);
