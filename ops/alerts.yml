@@ -159,7 +159,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "L1 does not answer, refuses some kind of request, or shows no new block for ten minutes. The node proves the blocks that it knows, and settles nothing."
+          summary: "L1 does not answer, refuses some kind of request, or shows no new block for 90 seconds (ten minutes on a development chain without steady blocks). The node proves the blocks that it knows, and settles nothing."
           description: "Check the L1 provider and its limits, or configure another one. The node keeps asking."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumL1Unreadable

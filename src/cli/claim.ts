@@ -25,7 +25,7 @@ export const claim = Command.make(
   { ...proverAccount, json },
   Effect.fn(function*({ json, ...given }) {
     const { contracts, earnings, prover } = yield* paying(given)
-    const { payee, updates } = yield* readFunds(contracts, prover)
+    const { payee } = yield* readFunds(contracts, prover)
     if (payee === prover && earnings !== prover) {
       const flags = [...flagsOf(given), ...Option.toArray(given.keyFile).flatMap((file) => ["--key-file", file])]
       return yield* new EarningsNotNamed({ prover, earnings, register: shellCommand("lignum", "register", ...flags) })
@@ -36,8 +36,9 @@ export const claim = Command.make(
       const to = receiver === prover ? "" : `, paid to ${receiver}`
       return yield* print(json, { prover, claimed, receiver }, [`prover ${prover} has claimed ${ether(claimed)}${to}`])
     }
-    const why = updates === 0n ? "no update on L1 has included its proofs yet" : "it has claimed all that it earned"
-    yield* print(json, { prover, claimed: 0n, receiver: null }, [`prover ${prover} has nothing to claim: ${why}`])
+    yield* print(json, { prover, claimed: 0n, receiver: null }, [
+      `prover ${prover} has nothing to claim: its credit on L1 is 0 ETH`
+    ])
   }, withPlainLog)
 ).pipe(
   Command.withDescription("Pay out the credit that a prover has earned"),

@@ -19,6 +19,7 @@ import { fetchOnce, witnessFilesFrom } from "../prover/witnesses/LedgerFiles.ts"
 import { ProofSystem } from "../proofs/ProofSystem.ts"
 import type { RollupContracts } from "../chains/l1/account/Registration.ts"
 import { configuration, fileOf, readConfiguration } from "./configuration.ts"
+import { explainEmptyBlocks } from "./emptyBlocks.ts"
 import { keyProgress } from "./keys/progress.ts"
 import { json, print, table } from "./output.ts"
 import { saveCost } from "./saveCost.ts"
@@ -115,7 +116,7 @@ export const price = Command.make(
       const headers = yield* Stream.runCollect(Stream.take(ledger.blocks(BlockNumber.make(first)), last - first + 1))
       const proofTime = yield* measure(system, headers.map(({ number }) => number), { runs, workers: proving.workers }, json)
 
-      const outlook = outlookOf({
+      const facts = {
         headers,
         blockGas: rollup.blockGas,
         blockTime: Duration.toMillis(rollup.blockTime),
@@ -127,7 +128,8 @@ export const price = Command.make(
           bonus: rollup.parameters,
           minPot: rollup.parameters.market?.minPot
         }
-      })
+      }
+      const outlook = outlookOf(facts)
       const { breakEvenPrice, costPerProof, earnedPerHour, earnedPerProof, price, proofsPerHour, proverGas, reservationPrice } = outlook
       if (saveTo !== undefined) yield* saveCost(saveTo, reservationPrice)
       yield* print(json, { ...outlook, costPerHour }, [
@@ -140,10 +142,11 @@ export const price = Command.make(
               shortAmount(earnedPerHour)
             } an hour before L1 gas, if no other prover is faster`
           ],
-          ["your price", `${shortAmount(reservationPrice)} per prover gas, as blocks have ${proverGas} prover gas`],
+          ["your price", `${shortAmount(reservationPrice)} per prover gas, for blocks of ${proverGas} prover gas`],
           ["break-even", `${shortAmount(breakEvenPrice)} per prover gas, if you also pay for the machine while it waits for blocks`]
         ]),
         "",
+        ...explainEmptyBlocks(facts, outlook),
         saveTo === undefined
           ? "next: run this command with --save, and the node flags on L1 when the price does not cover your cost."
           : `${saveTo} has your price as flagging.provingCost: after a restart, the node flags on L1 when blocks pay less.`,

@@ -2,6 +2,7 @@
  * Shows the state of a node, so that one look says whether all is well.
  */
 import sliceAnsi from "slice-ansi"
+import { explainPeers } from "../prover/api/explainPeers.ts"
 import type { NodeState } from "../prover/api/NodeState.ts"
 import { bold, chainLine, childMark, dim, green, label, provingLine, red, yellow } from "../prover/api/TerminalParts.ts"
 import { ether, shortAmount } from "../domain/Ether.ts"
@@ -65,7 +66,10 @@ const settlingLines = ({ settling }: NodeState): ReadonlyArray<string> =>
     "settling",
     settling === null ? starting : [
       settling.waits ? dim(settling.activity) : settling.activity,
-      ...settling.redundancy === null ? [] : [dim(settling.redundancy.activity)]
+      // One fault of L1 can stop both updates and redundant proofs.
+      ...settling.redundancy === null || settling.redundancy.activity === settling.activity
+        ? []
+        : [dim(settling.redundancy.activity)]
     ]
   )
 
@@ -99,7 +103,7 @@ export const statusLines = (state: NodeState, now: number, columns: number): Rea
     ...provingLines(state, now),
     ...settlingLines(state),
     ...moneyLines(state),
-    ...section("peers", peers === null ? starting : [`${peers.connected.length} connected, ${peers.registered.length} provers registered`]),
+    ...section("peers", peers === null ? starting : [explainPeers(peers)]),
     ...section("roles", [roles.map(childMark).join("  ")])
   ]
   // Alarms are not cut, because they end with the command to run.

@@ -41,7 +41,7 @@ describe("a prover's account", () => {
       assert.deepInclude(lastLine(yield* run("balance", "--json")), { bond: { state: "none", amount: "0", unlocksAt: null } })
       payTo(undefined)
       yield* run("register")
-      assert.match((yield* run("claim")).stdout, /nothing to claim: no update on L1 has included its proofs yet/)
+      assert.match((yield* run("claim")).stdout, /nothing to claim: its credit on L1 is 0 ETH$/m)
 
       // The state update pays for a block that the prover has proven and submitted.
       const payment = yield* Effect.promise(async () => {
@@ -86,7 +86,7 @@ describe("a prover's account", () => {
       assert.include(yield* refusal, `L1 pays them out to ${cold}, and only that address can change it`)
 
       assert.deepStrictEqual(lastLine(yield* run("claim", "--json")), { prover, claimed: `${credit}`, receiver: cold })
-      assert.match((yield* run("claim")).stdout, /nothing to claim: it has claimed all that it earned/)
+      assert.match((yield* run("claim")).stdout, /nothing to claim: its credit on L1 is 0 ETH$/m)
       assert.strictEqual(yield* Effect.promise(() => chain.getBalance({ address: cold })), credit)
 
       yield* run("leave")

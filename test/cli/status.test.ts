@@ -40,6 +40,18 @@ describe("lignum status", () => {
     assert.match(textOf({ ...state, earnings }, 100_000, 120), /, 1 ETH earned in all.*\n +gas refunds of 4 ETH /)
   })
 
+  it("counts registered provers only if the node lists them", () => {
+    assert.match(textOf(state, 100_000, 120), /^peers +1 connected, 2 provers registered$/m)
+    const peers = { ...state.peers, connected: [], registered: [] }
+    assert.match(textOf({ ...state, peers }, 100_000, 120), /^peers +0 connected$/m)
+  })
+
+  it("names a fault once that stops both updates and redundant proofs", () => {
+    const activity = "L1 did not answer"
+    const settling = { ...state.settling, activity, redundancy: { activity, endsAt: null } }
+    assert.lengthOf(textOf({ ...state, settling }, 100_000, 120).match(/L1 did not answer/g), 1)
+  })
+
   it("shows the settlement fund only if the rollup has one", () => {
     const earnings = { ...state.earnings, settlementFund: 0n }
     assert.match(textOf({ ...state, earnings }, 100_000, 120), /^ +the rollup's settlement fund holds 0 ETH$/m)

@@ -175,6 +175,8 @@ describe("what is ambiguous or dangerous gets its file, line and cause", () => {
     [clean.replace(`"prover"`, "“prover”"), /straight double quotes.*\(line 3 /],
     [clean.replace(`"prover"`, `"D:\\prover"`), /write \/ in paths.*\(line 3 /],
     [clean.replace(`"prover"`, "hidden"), /need double quotes.*\(line 3 /],
+    [`{\n"seed":1;\n"duration":"1h"}`, /a comma in place of the semicolon.*\(line 2 /],
+    [`{"seed" = 1}`, /a colon in place of the equals sign/],
     [`# mine\n${clean}`, /comments begin with \/\/ \(line 1 /],
     [`\`\`\`json\n${clean}\n\`\`\``, /remove the lines with ```/],
     [clean + clean, /more follows after the end/],

@@ -78,6 +78,7 @@ describe("base fees", () => {
     ["time,base_fee_gwei\n2024-03-13,12,5", /line 2 has 3 fields, and the header has 2/],
     [`time,base_fee_gwei\n2024-03-13,"12`, /line 2: expected CSV with closed quotes/],
     ["2024-03-13,5", /expected a header that names the columns time, base_fee_wei/],
+    ["time,base_fe\n2024-03-13,5", /line 1: the header lacks the column base_fee_wei: .* name of "base_fe"$/],
     ["time,base_fee_wei\n", /it has no fees/],
     ["", /the file is empty/],
     ["PK\u0003\u0004\0\0", /it is not text/]

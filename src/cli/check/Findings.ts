@@ -3,6 +3,7 @@
  */
 import { Console, Effect, Schema } from "effect"
 import { type Condition, cureOf, explainCondition, Severity, severityOf } from "../../domain/Condition.ts"
+import type { Caution } from "../../prover/checks/Check.ts"
 
 /** What helps to correct a finding. */
 const Advice = Schema.Struct({
@@ -40,6 +41,8 @@ export interface Check<R = never> {
   readonly look: Effect.Effect<void, Finding | Unchecked, R>
   /** What the user should know although the check passes. */
   readonly remark?: Effect.Effect<string | undefined> | undefined
+  /** What the user should change although the check passes. */
+  readonly caution?: Effect.Effect<Caution | undefined> | undefined
 }
 
 const Result = Schema.Struct({
@@ -72,18 +75,28 @@ export class ChecksFailed extends Schema.TaggedError<ChecksFailed>()("ChecksFail
 
 const marks = { ok: "✓", missing: "✗", unchecked: "–" }
 
-const lineOf = ({ cure, reason, result, rule, subject }: Result): string => {
+const lineOf = ({ cure, reason, result, rule, severity, subject }: Result): string => {
+  const mark = result === "ok" && severity === "warning" ? "▲" : marks[result]
   const advice = rule === undefined ? cure : `“${rule}”`
-  return `${marks[result]} ${subject}${reason === undefined ? "" : `: ${result === "unchecked" ? "not checked, because " : ""}${reason}`}${
+  return `${mark} ${subject}${reason === undefined ? "" : `: ${result === "unchecked" ? "not checked, because " : ""}${reason}`}${
     advice === undefined ? "" : `\n    ${advice}`
   }`
 }
 
-const examine = <R>({ look, needs, remark = Effect.undefined, subject }: Check<R>, passed: ReadonlySet<string>): Effect.Effect<Result, never, R> =>
+const passing = (subject: string, remark: string | undefined, caution: Caution | undefined): Result => {
+  if (caution === undefined) return { subject, result: "ok", ...(remark === undefined ? {} : { reason: remark }) }
+  const reason = remark === undefined ? caution.problem : `${caution.problem}: ${remark}`
+  return { subject, result: "ok", reason, severity: "warning", cure: caution.cure }
+}
+
+const examine = <R>(
+  { caution = Effect.undefined, look, needs, remark = Effect.undefined, subject }: Check<R>,
+  passed: ReadonlySet<string>
+): Effect.Effect<Result, never, R> =>
   needs !== undefined && !passed.has(needs)
     ? Effect.succeed({ subject, result: "unchecked", reason: `it needs a correct answer for: ${needs}` })
-    : Effect.match(Effect.andThen(look, remark), {
-      onSuccess: (reason) => ({ subject, result: "ok", ...(reason === undefined ? {} : { reason }) }),
+    : Effect.match(Effect.andThen(look, Effect.all([remark, caution])), {
+      onSuccess: (found) => passing(subject, ...found),
       onFailure: (error) =>
         error._tag === "Finding"
           ? { subject, result: "missing", reason: error.problem, ...error.advice }

@@ -11,8 +11,9 @@ import { kind } from "./Kind.ts"
 export const chainConditions = {
   L1Unavailable: kind({
     severity: "blocking",
-    meaning:
-      "L1 does not answer, refuses some kind of request, or shows no new block for ten minutes. The node proves the blocks that it knows, and settles nothing.",
+    meaning: "L1 does not answer, refuses some kind of request, or shows no new block for 90 seconds " +
+      "(ten minutes on a development chain without steady blocks). " +
+      "The node proves the blocks that it knows, and settles nothing.",
     facts: { reason: Schema.String },
     message: ({ reason }) => reason,
     cure: () => "Check the L1 provider and its limits, or configure another one. The node keeps asking."

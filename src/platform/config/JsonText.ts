@@ -44,6 +44,8 @@ const syntaxCauses: Readonly<Record<string, string>> = {
 /** Explains a word that JSON does not have. The message does not repeat it, because it may be a secret. */
 const causeOfWord = (word: string): string => {
   if (/^['‘’“”„«]/.test(word)) return `texts need straight double quotes, as in "text"`
+  if (word.startsWith(";")) return "write a comma in place of the semicolon, or nothing at the end"
+  if (word.startsWith("=")) return "write a colon in place of the equals sign"
   if (word.startsWith("#")) return "comments begin with //"
   if (word.startsWith("```")) return "remove the lines with ``` around it"
   if (/^(true|false|null)$/i.test(word)) return "write true, false and null in lower case"

@@ -4,7 +4,7 @@
  */
 import { CsvError, type Options, parse } from "csv-parse"
 import { parse as parseAll } from "csv-parse/sync"
-import { Effect, Result, Schema } from "effect"
+import { Effect, Iterable, Option, Result, Schema } from "effect"
 import { createReadStream } from "node:fs"
 import { pipeline, Readable } from "node:stream"
 import { encodingOf } from "../config/SmallFile.ts"
@@ -128,27 +128,46 @@ const placeOf = (headings: ReadonlyArray<string>, { alsoNamed = [], name }: Colu
   ]
     .find((place) => place >= 0) ?? -1
 
-/** Finds the first line that names all needed columns. */
-const findHeader = <Key extends string>(head: string, columns: Columns<Key>): Header<Key> | undefined => {
+/** Reads each of the first lines as a header, with each delimiter. */
+function* candidatesIn<Key extends string>(head: string, columns: Columns<Key>): Generator<Header<Key>, undefined> {
   const wanted = Object.entries<Column>(columns)
   for (const [index, text] of head.split(/\r\n|\r|\n/, 100).entries()) {
     for (const delimiter of [",", ";", "\t", "|"]) {
       const cells = Result.getOrElse(Result.try(() => parseAll(text, dialect(delimiter))[0] ?? []), () => [])
         .map(cleaned)
       const places = wanted.map(([key, column]) => [key, placeOf(cells.map(wordsOf), column)] as const)
-      if (!places.every(([key, place]) => place >= 0 || columns[key as Key].isOptional)) continue
       // With a single column, nothing shows the delimiter, and a comma may be a decimal mark.
       const header = { line: index + 1, delimiter: cells.length === 1 ? ";" : delimiter, cells }
-      return { ...header, places: Object.fromEntries(places) as Record<Key, number> }
+      yield { ...header, places: Object.fromEntries(places) as Record<Key, number> }
     }
   }
-  return undefined
+}
+
+/** The names of the needed columns that a header lacks. */
+const missingIn = ({ places }: Header<string>, columns: Columns<string>): ReadonlyArray<string> =>
+  Object.entries(columns).flatMap(([key, { isOptional, name }]) => isOptional || places[key]! >= 0 ? [] : [name])
+
+/** Finds the first line that names all needed columns. */
+const findHeader = <Key extends string>(head: string, columns: Columns<Key>): Header<Key> | undefined =>
+  Option.getOrUndefined(
+    Iterable.findFirst(candidatesIn(head, columns), (header) => missingIn(header, columns).length === 0)
+  )
+
+const incomplete = (header: Header<string>, columns: Columns<string>): string => {
+  const known = Object.values(header.places)
+  const others = header.cells.filter((cell, place) => cell !== "" && !known.includes(place))
+  const lack = `line ${header.line}: the header lacks the column ${missingIn(header, columns).join(" and ")}`
+  if (others.length === 0) return `${lack}: add it`
+  const shown = others.slice(0, 8).map((cell) => JSON.stringify(cell.slice(0, 60)))
+  return `${lack}: add it, or correct the name of ${shown.join(" or ")}`
 }
 
 const noHeader = (head: string, columns: Columns<string>): string => {
   if (head.trim() === "") return "the file is empty"
   if (head.includes("\0")) return "it is not text: unpack it, or save the sheet as CSV"
   const names = Object.values(columns).flatMap(({ isOptional, name }) => isOptional ? [] : [name])
+  const partial = [...candidatesIn(head, columns)].find((header) => missingIn(header, columns).length < names.length)
+  if (partial !== undefined) return incomplete(partial, columns)
   return `line 1: expected a header that names the columns ${names.join(", ")}, and no line does: add it`
 }
 

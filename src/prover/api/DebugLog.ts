@@ -3,6 +3,7 @@
  */
 import { Effect, Stream } from "effect"
 import { afterChange } from "./afterChange.ts"
+import { explainPeers } from "./explainPeers.ts"
 import type { NodeState, StateChange } from "./NodeState.ts"
 
 /** One sentence for each topic that the state knows. */
@@ -15,7 +16,7 @@ const sentencesOf = ({ chain, peers, settling, work }: NodeState): ReadonlyArray
     : [`proving: ${work.running.length} running${work.idle === null ? "" : `; idle: ${work.idle}`}`],
   ...settling === null ? [] : [`settling: ${settling.activity}`],
   ...settling?.redundancy ? [`redundancy: ${settling.redundancy.activity}`] : [],
-  ...peers === null ? [] : [`peers: ${peers.connected.length} connected, ${peers.registered.length} provers registered`]
+  ...peers === null ? [] : [`peers: ${explainPeers(peers)}`]
 ]
 
 /** Passes a node's changes on, and logs each sentence about it that has changed. */

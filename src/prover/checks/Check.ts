@@ -4,6 +4,12 @@
 import { Duration, Effect } from "effect"
 import type { Condition } from "../../domain/Condition.ts"
 
+/** A risk that does not fail a check. */
+export interface Caution {
+  readonly problem: string
+  readonly cure: string
+}
+
 export interface Check<R = never> {
   /** What is checked, in a few words. */
   readonly subject: string
@@ -13,6 +19,8 @@ export interface Check<R = never> {
   readonly look: Effect.Effect<Condition | undefined, never, R>
   /** What `lignum doctor` adds if all is well. */
   readonly remark?: Effect.Effect<string | undefined>
+  /** What `lignum doctor` warns of, without failing. */
+  readonly caution?: Effect.Effect<Caution | undefined>
 }
 
 /** Time limit for an answer over the network. */

@@ -1,28 +1,67 @@
 /**
- * Tells up to which base fee nodes with this configuration keep the rollup live.
+ * Tells up to which base fee nodes with this configuration keep the rollup live, and warns if L1's is higher.
  */
 import { Duration, Effect } from "effect"
+import { hasFund } from "../../domain/contracts/MarketRules.ts"
+import { gwei, shortAmount } from "../../domain/Ether.ts"
 import { callGasOf } from "../../domain/fees/CallGas.ts"
-import { explainLiveness, explainProviders } from "../../domain/fees/Liveness.ts"
+import { budgetsNeeded, explainLiveness, explainProviders, type LiveLimit, type LivenessTerms, liveUpTo } from "../../domain/fees/Liveness.ts"
+import { marketOf, readerOf } from "../../chains/l1/account/Inclusion.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { confirmsEarnings } from "../../chains/l1/Witnesses.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
-import type { Check } from "./Check.ts"
+import { answerWithin, type Caution, type Check } from "./Check.ts"
 
-export const livenessCheck = (
-  { l1: { confirmations, url }, rollup, settling }: Pick<NodeConfig, "l1" | "rollup" | "settling">,
-  { proofSystems }: Pick<Deployment, "proofSystems">
-): Check => ({
+type Settings = Pick<NodeConfig, "l1" | "rollup" | "settling">
+type Contracts = Pick<Deployment, "chainId" | "proofSystems">
+
+const termsOf = ({ l1, rollup, settling }: Settings, { proofSystems }: Contracts): LivenessTerms => {
+  const preferred = Object.keys(proofSystems).find((name) => proofSystems[name]!.id === 1) ?? "groth16"
+  const { block, update } = rollup.settlementGas
+  return {
+    ...rollup,
+    blockTime: Duration.toMillis(rollup.blockTime),
+    gas: { ...callGasOf(preferred), block, update },
+    confirmations: l1.confirmations,
+    settling,
+    confirmsEarnings: confirmsEarnings(l1.url)
+  }
+}
+
+const remarkOf = (terms: LivenessTerms): string => {
+  if (terms.confirmsEarnings) return `with this node's settings, ${explainLiveness(terms)}`
+  return `with this node's settings, which name one L1 provider, ${explainLiveness(terms)}. ` +
+    `${explainProviders(terms)}. \`lignum deploy --dry-run\` and \`simulate\` assume two, and default settings`
+}
+
+const raising = (terms: LivenessTerms, limit: LiveLimit["limitedBy"], baseFee: bigint): string => {
+  if (limit === "maxBlocks" || limit === "maxFeePerGas") return `Raise settling.${limit}.`
+  if (limit === "maxLoss") return "Raise settling.maxLoss, if you accept that loss by each update."
+  const needed = budgetsNeeded(terms, 3, baseFee)[limit]
+  return `Raise settling.${limit}: at this base fee, each of three provers needs about ${shortAmount(needed)}.`
+}
+
+/** The limits that `init` derives are enough only if a fund refunds gas and two providers confirm that. */
+const deriving = "For a rollup with a settlement fund and a node with two L1 providers, `lignum init` derives the " +
+  "limits: let it write another file with --config, and copy the section `settling`."
+
+const cautionOf = (terms: LivenessTerms, baseFee: bigint): Caution | undefined => {
+  const limit = liveUpTo(terms, 3)
+  if (baseFee <= limit.baseFee) return undefined
+  return {
+    problem: `the node cannot keep up at L1's present base fee of ${gwei(baseFee, 3)}`,
+    cure: raising(terms, limit.limitedBy, baseFee) + (hasFund(terms.parameters) ? ` ${deriving}` : "")
+  }
+}
+
+export const livenessCheck = (settings: Settings, contracts: Contracts): Check => ({
   subject: "the highest gas price",
+  needs: "L1",
   look: Effect.undefined,
-  remark: Effect.sync(() => {
-    const preferred = Object.keys(proofSystems).find((name) => proofSystems[name]!.id === 1) ?? "groth16"
-    const { block, update } = rollup.settlementGas
-    const gas = { ...callGasOf(preferred), block, update }
-    const blockTime = Duration.toMillis(rollup.blockTime)
-    const terms = { ...rollup, blockTime, gas, confirmations, settling, confirmsEarnings: confirmsEarnings(url) }
-    if (terms.confirmsEarnings) return `with this node's settings, ${explainLiveness(terms)}`
-    return `with this node's settings, which name one L1 provider, ${explainLiveness(terms)}. ` +
-      `${explainProviders(terms)}. \`lignum deploy --dry-run\` and \`simulate\` assume two, and default settings`
-  })
+  remark: Effect.sync(() => remarkOf(termsOf(settings, contracts))),
+  caution: Effect.tryPromise(() => marketOf(readerOf({ url: settings.l1.url, chainId: contracts.chainId }))).pipe(
+    Effect.timeout(answerWithin),
+    Effect.map(({ baseFee }) => cautionOf(termsOf(settings, contracts), baseFee)),
+    Effect.orElseSucceed(() => ({ problem: "L1 did not tell its base fee", cure: "Run `lignum doctor` again." }))
+  )
 })
