@@ -13,6 +13,8 @@ export interface CallGas {
   readonly block: bigint
   /** What an update adds if it ends between two checkpoints (ST-2). */
   readonly ancestry: bigint
+  /** Whether these figures are those of another proof system. */
+  readonly isGuess?: boolean
 }
 
 /** Whether the estimates were measured for a proof system. Other systems count like Groth16. */
@@ -25,6 +27,9 @@ export const callGasOf = (system: ProofSystemId): CallGas => {
     ? { update, block, redundant: 860_000n, ancestry: 0n }
     : { update, block, redundant: 211_000n, ancestry: 100_000n }
 }
+
+/** The gas of calls, for a node that can ask L1 where the figures are only a guess. */
+export const guessedGasOf = (system: ProofSystemId): CallGas => ({ ...callGasOf(system), isGuess: !isMeasured(system) })
 
 export const updateGas = (gas: CallGas, blocks: number, endsAtCheckpoint: boolean): bigint =>
   gas.update + gas.block * BigInt(blocks) + (endsAtCheckpoint ? 0n : gas.ancestry)

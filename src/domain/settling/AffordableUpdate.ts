@@ -27,7 +27,9 @@ export const estimateFrom = (known: WeighedUpdate, plan: UpdatePlan, gas: CallGa
   // A rollup's own verifier may need less for a block than `gas` says.
   const least = known.weight.gas * (blocks < before ? blocks : before) / before
   const worth = known.weight.worth * blocks / before
-  return { plan, weight: { kind: "update", gas: estimate > least ? estimate : least, worth } }
+  // It may also need far more. Then only L1's estimate of the smaller update tells whether that is affordable.
+  const mayBeLeast = gas.isGuess === true && blocks < before
+  return { plan, weight: { kind: "update", gas: mayBeLeast || estimate < least ? least : estimate, worth } }
 }
 
 /**

@@ -5,7 +5,7 @@
 import { Clock, Effect, Stream } from "effect"
 import { BlockNumber, Wei } from "../../domain/Amount.ts"
 import { available } from "../../domain/contracts/Audit.ts"
-import { callGasOf } from "../../domain/fees/CallGas.ts"
+import { guessedGasOf } from "../../domain/fees/CallGas.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import type { Activity } from "../../domain/settling/Activity.ts"
 import type { Assembly, OpenCheckpoint, SettlingStep } from "../../domain/settling/Settling.ts"
@@ -99,7 +99,7 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
   )
 
   const { blocksPerUpdate } = options
-  const choice = new UpdateChoice(outbox, { blocksPerUpdate, maxHeaders: proofs.maxHeaders }, callGasOf(proofs.id))
+  const choice = new UpdateChoice(outbox, { blocksPerUpdate, maxHeaders: proofs.maxHeaders }, guessedGasOf(proofs.id))
 
   const occasionOf = ({ open, terms }: Submit, atAnyPrice: boolean): Effect.Effect<Occasion> =>
     Effect.map(rollup.present, ({ block }) => ({

@@ -1,5 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
+import { guessedGasOf } from "../../../src/domain/fees/CallGas.ts"
+import { smallerUpdates } from "../../../src/domain/settling/AffordableUpdate.ts"
 import { blocksAllowed, blocksIn, cutPlan, halve } from "../../../src/domain/settling/SmallerUpdate.ts"
 import { planUpdate } from "../../../src/domain/settling/UpdatePlan.ts"
 import { checkpoint, range, ref } from "../builders.ts"
@@ -27,4 +29,11 @@ describe("a smaller update", () => {
     assert.deepStrictEqual(sizes, [8, 4, 2, 1])
     assert.deepStrictEqual([0, 9, 10, 20].map((minutes) => blocksAllowed({ blocks: 4, since: 0 }, minutes * 60_000)), [4, 4, 8, 16])
   })
+})
+
+it("the half of an update may take half of its gas, if the rollup has its own verifier", () => {
+  const largest = { plan: planOf([8, 16]), weight: { kind: "update", gas: 14_000_000n, worth: 0n } }
+  const halfOf = (system) => smallerUpdates(largest, { blocksPerUpdate: 8 }, guessedGasOf(system))[0].weight
+  assert.containSubset(halfOf("hashes"), { gas: 7_000_000n, mustPay: false })
+  assert.isTrue(halfOf("groth16").gas > 13_000_000n)
 })
