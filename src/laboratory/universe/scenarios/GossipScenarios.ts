@@ -34,7 +34,7 @@ const withBytes = ({ statement, system }: Proof, word: bigint): Proof => {
 }
 
 /** A node's hints name its work, and it shows a peer's work until the hint expires. */
-const honestHints: Scenario = Effect.fnUntraced(function*(stage) {
+const exchangeHints: Scenario = Effect.fnUntraced(function*(stage) {
   const peer = yield* joinAs("peer")
   yield* stage.node.start
   yield* stage.makeBlocks(1)
@@ -52,6 +52,14 @@ const honestHints: Scenario = Effect.fnUntraced(function*(stage) {
   stage.same("the provers", provers.map(({ prover }) => prover).sort(), [accountOf(0), accountOf(1)].sort())
   yield* stage.during(25, "it shows the peer's work", shows(1))
   yield* stage.within(8, "it forgets an expired hint", shows(0))
+})
+
+/** It also tells its operator when its only peer comes and goes. */
+const honestHints: Scenario = Effect.fnUntraced(function*(stage) {
+  const told = () => [stage.lines(/other provers are connected/), stage.lines(/no other prover is connected/)]
+  yield* Effect.scoped(Effect.tap(exchangeHints(stage), () => Effect.sync(() => stage.allow())))
+  yield* wait(5)
+  stage.same("the lines about found and lost peers", told(), [1, 1])
 })
 
 /** Gossip has lost proofs. A node asks when a peer connects and when it hears of later blocks, and it answers. */

@@ -45,6 +45,19 @@ const stuckUpdate: Scenario = Effect.fnUntraced(function*(stage) {
   stage.quirks = () => ({})
   yield* stage.settles(2)
   yield* stage.ends("GasTooDear", 150)
+  yield* earningsOffsetTheBudget(stage)
+})
+
+/** The budget is spent, but the node has earned. It goes on only if two providers confirm that. */
+const earningsOffsetTheBudget: Scenario = Effect.fnUntraced(function*(stage) {
+  const now = Math.floor(yield* Clock.currentTimeMillis)
+  yield* book(stage, -1, "flag", "done", stage.node.settings.dailyBudget, now)
+  stage.allow("BudgetSpent")
+  yield* stage.makeBlocks(2)
+  if (stage.run.plan.provers[0].providers > 1) return yield* stage.settles(4, 25 * 60)
+  const signed = stage.signed("update").length
+  yield* stage.during(25 * 60, "it signs no update", () => stage.signed("update").length === signed)
+  stage.same("its hold", (yield* holdOf(stage))?._tag, "BudgetSpent")
 })
 
 /** An update would cost more than it earns. The node waits, and does not build it again and again. */
@@ -59,6 +72,15 @@ const dearGas: Scenario = Effect.fnUntraced(function*(stage) {
   stage.between("the questions for the price", stage.asked("gasMarket"), 6, 9)
   yield* Ref.set(stage.chain.gasPrice, usualGasPrice)
   yield* stage.settles(2, 40)
+
+  // After its patience it accepts a loss, but not one above `maxLoss`.
+  yield* Ref.set(stage.chain.gasPrice, 80n * gwei)
+  stage.allow("GasTooDear")
+  yield* stage.makeBlocks(2)
+  yield* stage.during(5 * 60, "it signs no further update", () => stage.signed("update").length === 1)
+  stage.says("its status", yield* wordsOf(stage), /maxLoss/)
+  yield* Ref.set(stage.chain.gasPrice, gwei)
+  yield* stage.settles(4)
 })
 
 /** Gas becomes too expensive for a pending claim. The node cancels it, so that updates need not wait. */
