@@ -28,9 +28,16 @@ interface Deployed {
   readonly immutables: ReadonlyArray<number>
 }
 
-/** The registries have the same code on L1 as today's. */
 // dprint-ignore
 const deployed: Partial<Record<ContractName, Deployed>> = {
+  CheckpointRegistry: {
+    sha256: "0x079995c4b31ebf8e89d07fd94c933294ea384068c01c1154e9e02a5da0025577",
+    immutables: [908, 1396, 4020, 4544, 6304, 7692]
+  },
+  ProverRegistry: {
+    sha256: "0x2bd007756e50fd790e817fc599b3bf51256803ac0419ff58da19584711a233a5",
+    immutables: [505, 1029, 1212, 1602, 1650]
+  },
   RewardVault: {
     sha256: "0x95d5048e975328c1df1cb425cc0482ae5bcf77090f47f6bc664480a82465c502",
     immutables: [
