@@ -20,6 +20,7 @@ import { fillReserve, registerProver, type RollupContracts } from "../chains/l1/
 import { l1Accounts, operatorAccount, putContracts, startL1 } from "./Chain.ts"
 import { prepareProofs } from "./DevnetProofs.ts"
 import { openDataFolder, requireHosts } from "./DataFolder.ts"
+import { withDeployedTimes } from "./DeployedTimes.ts"
 import type { DevnetConfig } from "./DevnetConfig.ts"
 import { openDatabase } from "./Hosts.ts"
 import { commonSettings, joinFile } from "./Joining.ts"
@@ -42,27 +43,28 @@ const processSupervision: SupervisorOptions = {
 }
 
 /** Starts a devnet, which runs until the scope closes. */
-export const startDevnet = Effect.fnUntraced(function*(config: DevnetConfig) {
-  const folder = yield* openDataFolder(config.data)
-  yield* requireHosts(folder, tracesOf(folder), config.hosts)
+export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
+  const folder = yield* openDataFolder(asked.data)
+  yield* requireHosts(folder, tracesOf(folder), asked.hosts)
   const domain = yield* Deferred.make<CertificateDomain>()
   // Check first what the processes need, so that errors appear early.
-  const proofs = yield* prepareProofs(config)
-  if (config.proverCommand !== undefined) yield* ExternalProver.find(config.proverCommand)
-  const database = isSpread(config, 0) ? yield* openDatabase(config, folder) : undefined
-  const operators = yield* Effect.forEach(config.operators, (_, index) => connectOperator(config, folder, index, index === 0 ? database?.url : undefined))
-  const door = config.rpcPort === undefined ? undefined : yield* Effect.provideContext(openRpcDoor(config.rpcPort), operators[0]!.node)
-  const signals = makePriceSignals(config.parameters)
+  const proofs = yield* prepareProofs(asked)
+  if (asked.proverCommand !== undefined) yield* ExternalProver.find(asked.proverCommand)
+  const database = isSpread(asked, 0) ? yield* openDatabase(asked, folder) : undefined
+  const operators = yield* Effect.forEach(asked.operators, (_, index) => connectOperator(asked, folder, index, index === 0 ? database?.url : undefined))
+  const door = asked.rpcPort === undefined ? undefined : yield* Effect.provideContext(openRpcDoor(asked.rpcPort), operators[0]!.node)
+  const signals = makePriceSignals(asked.parameters)
 
-  const consensus = yield* Layer.build(DevnetLedger.layer(config.ledger, {
+  const consensus = yield* Layer.build(DevnetLedger.layer(asked.ledger, {
     filename: join(folder, "ledger.db"),
     domain: Deferred.await(domain),
     signals,
     isProvable: proofs.isProvable,
-    ...(config.tamper === undefined ? {} : { tamper: config.tamper })
+    ...(asked.tamper === undefined ? {} : { tamper: asked.tamper })
   }))
-  const ports = yield* readPorts(folder, config)
+  const ports = yield* readPorts(folder, asked)
   const l1 = yield* startL1(ports.l1, folder)
+  const config = yield* withDeployedTimes(asked, l1)
   const ledger = { url: yield* Effect.provideContext(serveLedger({ at: { host: "127.0.0.1", port: ports.ledger } }), consensus) }
   yield* keepPorts(folder, ports)
   const surroundings = { l1, ledger, gossip: ports.gossip, api: ports.api, proofs }

@@ -81,7 +81,8 @@ describe("the devnet", () => {
       assert.isAtLeast(report.blocksProven, report.updates.at(-1)!.to)
       assert.isAbove(report.credits.length, 0)
 
-      const again = await askedAndStopped([...devnet, "--rpc-port", "0", "--proving-cost", "0"], data)
+      const slower = devnet.map((word) => word === "8 seconds" ? "10 seconds" : word)
+      const again = await askedAndStopped([...slower, "--rpc-port", "0", "--proving-cost", "0"], data)
       assert.deepStrictEqual(again.updates.slice(0, report.updates.length), report.updates, "everything is as it was")
     } finally {
       rmSync(data, { recursive: true, force: true })
