@@ -144,7 +144,7 @@ export const init = Command.make(
     const node = yield* readNodeConfig(config)
     const keysFault = yield* faultOfKeys(node, rollup)
     const isEncrypted = isKeystore(Redacted.value(yield* readPrivateFile(keyFile)))
-    const limits = highestBaseFee === undefined ? [] : explainLimits(node, highestBaseFee)
+    const limits = highestBaseFee === undefined ? [] : explainLimits(node, rollup, highestBaseFee)
     const oneProvider = isTest ? undefined : explainOneProvider(node)
     yield* Console.log(
       `${config} is ready. The prover's account is ${address}.\n` +

@@ -11,6 +11,7 @@ import { limitsFor } from "../domain/fees/MarketSizing.ts"
 import { lossLimitOf } from "../domain/outbox/GasPolicy.ts"
 import { grossBudgetOf } from "../domain/outbox/NetBudget.ts"
 import { usualClaim } from "../domain/settling/Claiming.ts"
+import { liveLimitOf } from "../prover/checks/LivenessCheck.ts"
 import type { NodeConfig } from "../prover/node/NodeConfig.ts"
 
 /** Test ether costs nothing, and devnets are settled every few seconds. */
@@ -48,7 +49,9 @@ export const explainBudgets = ({ settling }: NodeConfig): string =>
   `and ${exactEther(grossBudgetOf(settling))} in all`
 
 /** The lines about limits that were derived from a base fee. */
-export const explainLimits = ({ rollup, settling }: NodeConfig, highestBaseFee: bigint): ReadonlyArray<string> => {
+export const explainLimits = (node: NodeConfig, join: JoinFile, highestBaseFee: bigint): ReadonlyArray<string> => {
+  const { rollup, settling } = node
+  const live = liveLimitOf(node, join)
   const { claimAtLeast = usualClaim, dailyBudget, maxFeePerGas } = settling
   const refunded = rulesOf(rollup.parameters).refundMaxBaseFee
   const maxLoss = lossLimitOf(settling)
@@ -62,7 +65,10 @@ export const explainLimits = ({ rollup, settling }: NodeConfig, highestBaseFee: 
     `To settle at that price, keep ${ether(dailyBudget + claimAtLeast)} in the account. Claims refill it, unless l1.earnings is set.`,
     ...highestBaseFee <= refunded || maxLoss === undefined
       ? []
-      : [`The rollup ${refund}, and the node sends no update that loses more than ${ether(maxLoss)} (settling.maxLoss).`]
+      : [`The rollup ${refund}, and the node sends no update that loses more than ${ether(maxLoss)} (settling.maxLoss).`],
+    ...live.baseFee >= highestBaseFee
+      ? []
+      : [`Three provers with these settings keep up only to ${gwei(live.baseFee, 3)}. Raise settling.${live.limitedBy} to go further.`]
   ]
 }
 

@@ -53,6 +53,7 @@ it("takes the operator's price, also without a fund, and warns of a single provi
   const unfunded = await initWith(leastJoin, two, "--highest-base-fee", "10 gwei")
   expect(unfunded.written()).toEqual(lower.written())
   expect(unfunded.stdout).toMatch(/refunds no gas.*0\.01 ETH \(settling\.maxLoss\)/)
+  expect(unfunded.stdout).toMatch(/keep up only to [\d.]+ gwei\. Raise settling\.dailyBudget/)
 })
 
 it.each(["100", "0 gwei", "1 ETH"])("refuses the highest base fee %s", async (fee) => {

@@ -28,6 +28,9 @@ const termsOf = ({ l1, rollup, settling }: Settings, { proofSystems }: Contracts
   }
 }
 
+/** The base fee up to which three provers with these settings keep up. */
+export const liveLimitOf = (settings: Settings, contracts: Contracts): LiveLimit => liveUpTo(termsOf(settings, contracts), 3)
+
 const remarkOf = (terms: LivenessTerms): string => {
   if (terms.confirmsEarnings) return `with this node's settings, ${explainLiveness(terms)}`
   return `with this node's settings, which name one L1 provider, ${explainLiveness(terms)}. ` +
