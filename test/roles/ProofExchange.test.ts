@@ -161,6 +161,14 @@ describe("OC-1: nodes that exchange proofs", () => {
       assert.strictEqual((yield* viewOf(prover)).gossip.cutOff.length + (yield* viewOf(stranger)).gossip.cutOff.length, 0)
     }).pipe(Effect.provide(world())))
 
+  virtual("a node without gossip lists the registered provers", () =>
+    Effect.gen(function*() {
+      const operator = yield* makeOperator({ name: "alone", account: accounts[0]!, l1Poll: "1 second" })
+      yield* operator.start
+      yield* pass(5)
+      assert.deepStrictEqual((yield* viewOf(operator)).registered, accounts.slice(0, 2))
+    }).pipe(Effect.provide(world())))
+
   virtual("OC-3: two that hear each other's hints share the work, and prove hardly anything twice", () =>
     Effect.gen(function*() {
       const both = [yield* start(1, Duration.seconds(15), "rendezvous"), yield* start(2, Duration.seconds(15), "rendezvous")]

@@ -96,7 +96,7 @@ const families: Readonly<Record<string, Family>> = {
     "Connected provers, by who opened the connection.",
     ({ peers }) => peers === null ? undefined : countBy(peers.connected, "direction", ["inbound", "outbound"], ({ direction }) => direction)
   ),
-  lignum_registered_provers: gauge("Provers that are registered on L1; 0 on a node without gossip.", ({ peers }) => peers?.registered.length),
+  lignum_registered_provers: gauge("Provers that are registered on L1.", ({ peers }) => peers?.registered.length),
   lignum_fetched_proofs_total: counter("Proofs that this node fetched from its peers.", ({ peers }) => peers?.fetched),
   lignum_given_proofs_total: counter("Proofs that this node gave to its peers on request.", ({ peers }) => peers?.given),
 

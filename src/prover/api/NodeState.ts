@@ -143,7 +143,7 @@ export const EarningsSection = Schema.Struct({
 /** Other provers. */
 export const PeersSection = Schema.Struct({
   connected: Schema.Array(Schema.Struct({ id: Schema.String, direction: Schema.Literals(["inbound", "outbound"]), score: Schema.Finite })),
-  /** The provers that are registered on L1. Empty on a node without gossip. */
+  /** The provers that are registered on L1. */
   registered: Schema.Array(Address),
   /** Proofs that this node fetched from its peers, and gave to them. */
   fetched: Schema.Int,

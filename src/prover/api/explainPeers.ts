@@ -3,6 +3,6 @@
  */
 import type { NodeState } from "./NodeState.ts"
 
-/** A node without gossip does not list the registered provers, so an empty list does not mean that there are none. */
+/** A node of version 0.1.0 lists the registered provers only if it has gossip. So an empty list does not mean that there are none. */
 export const explainPeers = ({ connected, registered }: NonNullable<NodeState["peers"]>): string =>
   `${connected.length} connected${registered.length === 0 ? "" : `, ${registered.length} provers registered`}`

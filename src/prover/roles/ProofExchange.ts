@@ -230,13 +230,11 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
       yield* fibers.fork(tellPeers)
       yield* fibers.fork(clock.follow)
       yield* fibers.fork(Effect.forever(fetchMissing))
-      if (signer !== undefined) {
-        yield* fibers.fork(publishHints(signer))
-        yield* fibers.fork(Stream.runForEach(
-          Stream.changesWith(rollup.changes, (left, right) => left.provers === right.provers),
-          ({ provers }) => SubscriptionRef.set(registered, new Set(provers))
-        ))
-      }
+      if (signer !== undefined) yield* fibers.fork(publishHints(signer))
+      yield* fibers.fork(Stream.runForEach(
+        Stream.changesWith(rollup.changes, (left, right) => left.provers === right.provers),
+        ({ provers }) => SubscriptionRef.set(registered, new Set(provers))
+      ))
 
       return ProofExchange.of({
         changes: () =>
