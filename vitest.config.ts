@@ -9,7 +9,11 @@ import { opensslProgram, pgbouncerProgram } from "./test/store/programs.ts"
 /** Folders whose tests take longest, mostly because they wait for processes and chains. They start first, so that no core is idle at the end. */
 const longest = [
   "mutants",
+  "geth",
+  "shapes",
+  "install",
   "examples",
+  "guides",
   "chaos",
   "gossip/adversaries",
   "attacks",

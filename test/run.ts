@@ -144,7 +144,7 @@ const quickStages: ReadonlyArray<Stage> = [typeScriptChecks, {
 }]
 
 const heavyStages = (paths: ReadonlyArray<string>): ReadonlyArray<Stage> => [
-  { heavy: () => vitest("heavy", ["--hideSkippedTests", "--maxWorkers=2", ...paths], { tags: "heavy" }) }
+  { heavy: () => vitest("heavy", ["--hideSkippedTests", ...paths], { tags: "heavy" }) }
 ]
 
 const usualStages: ReadonlyArray<Stage> = [
