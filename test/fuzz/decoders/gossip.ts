@@ -3,6 +3,8 @@
  */
 import { Cause, Clock, Deferred, Duration, Effect } from "effect"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
+import { Proof } from "../../../src/domain/Proof.ts"
+import { describeFile } from "../../../src/proofs/ProofFiles.ts"
 import { boundedAnswer, fetchFrom } from "../../../src/prover/gossip/Fetching.ts"
 import { framed, unframed } from "../../../src/prover/gossip/libp2p/FetchProtocol.ts"
 import { fetchAfter, fetchBeyond, type Hint, type HintMessage, messageCodec, proofMessage, requestCodec } from "../../../src/prover/gossip/Messages.ts"
@@ -85,8 +87,9 @@ export const gossipMessage: Decoder = {
   source: "any peer: messages on the rollup's topic, up to the verdict of the node's roles",
   open: Effect.gen(function*() {
     const { hear, proofs } = yield* startListener
+    const announced = proofs.map((proof, i) => i % 8 === 1 ? new Proof({ ...proof, files: [describeFile(Uint8Array.of(i))] }) : proof)
     return {
-      samples: [jsonOf(hintOf(yield* Clock.currentTimeMillis)), ...proofs.map((proof) => jsonOf(proofMessage(proof)))],
+      samples: [jsonOf(hintOf(yield* Clock.currentTimeMillis)), ...announced.map((proof) => jsonOf(proofMessage(proof)))],
       words: [accountOf(1), accountOf(2), blocks],
       longest: 160 * 1_024,
       use: hear
