@@ -1,3 +1,4 @@
+// @module-tag heavy
 import { assert, describe, it } from "@effect/vitest"
 import { Duration } from "effect"
 import { soak } from "../../bench/soak.ts"

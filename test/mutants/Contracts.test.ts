@@ -1,3 +1,4 @@
+// @module-tag heavy
 import { assert, describe, it } from "@effect/vitest"
 import { contracts } from "./contracts.ts"
 import { shareOf, survivorsOf } from "./Run.ts"
