@@ -1,6 +1,6 @@
 /**
  * The commands of `docs/install.md`, in empty folders and with the npm registry. `npm run installs` runs them on every
- * version of Node below, and `npm run heavy` on the newest.
+ * version of Node below. `npm run heavy` runs those for git and for a tarball, on the newest.
  */
 // @module-tag heavy
 import { assert, beforeAll, describe, it } from "@effect/vitest"
@@ -12,11 +12,13 @@ import { isRecentNode } from "../../src/platform/process/BundledNode.ts"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { expectSettlement, packClone, shellIn, versionOf } from "./user.ts"
 
+const isLongForm = process.env.LIGNUM_TEST_NODES === "all"
+
 const releases = [
   { node: "24.21.0", npm: "11.19.1" },
   { node: "22.19.0", npm: "10.9.3" },
   { node: "20.20.2", npm: "10.8.2" }
-].slice(0, process.env.LIGNUM_TEST_NODES === "all" ? undefined : 1)
+].slice(0, isLongForm ? undefined : 1)
 
 const page = readFileSync(join(packageRoot, "docs", "install.md"), "utf8")
 
@@ -68,13 +70,13 @@ describe("an install", () => {
       await expectSettlement(shell, "node_modules/.bin/lignum")
     })
 
-    it("for the whole machine settles an update", async () => {
+    it.runIf(isLongForm)("for the whole machine settles an update", async () => {
       const shell = newShell()
       assert.strictEqual(await shell.run(commandsOf("For the whole machine")), versionOf(commit))
       await expectSettlement(shell, "lignum")
     })
 
-    it("without optional packages does all that needs none, and names what is missing", async () => {
+    it.runIf(isLongForm)("without optional packages does all that needs none, and names what is missing", async () => {
       const shell = newShell()
       const expectRefusal = async (command, reason) => {
         const { code, stderr } = await shell.attempt(command)
