@@ -49,6 +49,17 @@ it("a cycle fails the linter, and so does a module of Node in the domain", () =>
   assert.deepStrictEqual(reported(files), ["src/domain/file.ts", "src/proofs/a.ts", "src/proofs/b.ts"])
 })
 
+it("no other spelling of an import gets through a wall", () => {
+  const files = {
+    "src/domain/a.ts": importing("fs"),
+    "src/domain/b.ts": importing("@effect/platform-node/NodeServices"),
+    "src/domain/c.ts": importing("../../src/platform/x.ts"),
+    "src/domain/d.ts": importing("../main.ts"),
+    "src/prover/e.ts": importing("lignum/rollup")
+  }
+  assert.deepStrictEqual(reported(files), Object.keys(files))
+})
+
 it("only the retry helper may retry", () => {
   const using = (call: string) => `import { Effect, Stream } from "effect"\nexport const y = () => [Effect, Stream, ${call}]\n`
   const files = { "src/chains/a.ts": using("Effect.retry"), "src/prover/b.ts": using("Stream.retry"), "src/rollup/c.ts": using("Effect.eventually") }
