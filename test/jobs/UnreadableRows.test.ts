@@ -1,4 +1,3 @@
-// @module-tag postgres
 /**
  * Rows of jobs and hosts that a damaged disk, another version or a stranger wrote: they stop neither the hosts nor whoever waits for a
  * job, and the job can be submitted again (ND-4).
@@ -11,7 +10,7 @@ import { databases } from "../store/databases.ts"
 import { bytesOf, can, ids, openJobs, spec } from "./conformance.ts"
 
 for (const database of databases()) {
-  describe(`ND-4: jobs that cannot be read (${database.name})`, () => {
+  describe(`ND-4: jobs that cannot be read (${database.name})`, { tags: database.tags }, () => {
     const opened = Effect.gen(function*() {
       const [host] = yield* database.hosts(1)
       const { sql, unreadable } = Context.get(host!, Database)

@@ -1,4 +1,3 @@
-// @module-tag postgres
 /**
  * What is done on a real chain from a store that several hosts share, or that a node has for itself.
  */
@@ -85,7 +84,7 @@ const updatesOf = (world: World) => Effect.map(allEvents(world), (events) => eve
 const isFencedOff = (exit: Exit.Exit<unknown, unknown>) => Exit.isFailure(exit) && Cause.squash(exit.cause) instanceof FencedOff
 
 for (const database of databases()) {
-  describe(`a settler on a store in ${database.name}`, () => {
+  describe(`a settler on a store in ${database.name}`, { tags: database.tags }, () => {
     it.live("ND-3: that lives twice sends one transaction, and the one that lost its role ends nothing and begins nothing", () =>
       Effect.gen(function*() {
         const world = yield* settlerWorld()
@@ -163,7 +162,7 @@ for (const database of databases()) {
       }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
   })
 
-  describe(`an auditor on a store in ${database.name}`, () => {
+  describe(`an auditor on a store in ${database.name}`, { tags: database.tags }, () => {
     it.live("F12: says what is expected of a transaction on its way, then credited, claimable and claimed, to the wei", () =>
       Effect.gen(function*() {
         // What an update earns does not depend on the block that includes it.

@@ -1,4 +1,3 @@
-// @module-tag postgres
 /** Databases that do not work for a while: what was begun waits, and is done once they do. */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Option } from "effect"
@@ -51,5 +50,5 @@ describe("ND-1: a database that does not work for a while", () => {
       yield* server.startAgain
       assert.deepStrictEqual(yield* Fiber.join(asked), ["done", [{ one: 1 }], "made"])
       assert.isUndefined(yield* trouble)
-    }).pipe(Effect.provide(Layer.fresh(Postgres.layer))))
+    }).pipe(Effect.provide(Layer.fresh(Postgres.layer))), { tags: "postgres" })
 })

@@ -1,4 +1,3 @@
-// @module-tag postgres
 /** The files of large proofs in both databases. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option } from "effect"
@@ -18,7 +17,7 @@ const open = (name: string) => Layer.provideMerge(Layer.merge(SqlStore.layer, Pr
 const has = ({ id }) => Effect.flatMap(ProofFiles, (files) => Effect.map(files.get(id), Option.isSome))
 
 for (const database of databases()) {
-  describe(`proof files in ${database.name}`, () => {
+  describe(`proof files in ${database.name}`, { tags: database.tags }, () => {
     it.live("last across a restart, beside the proofs of a database that had no such table", () =>
       Effect.gen(function*() {
         const [name, bytes] = [yield* database.fresh, randomBytes(8 * 2 ** 20)]

@@ -1,4 +1,3 @@
-// @module-tag postgres
 /** What is deleted from the store once it is settled, and what stays. */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Option } from "effect"
@@ -59,8 +58,8 @@ const counts = ({ sql }: Opened) =>
     Object.fromEntries
   )
 
-for (const { fresh, name } of databases()) {
-  describe(`what is settled is pruned (${name})`, () => {
+for (const { fresh, name, tags } of databases()) {
+  describe(`what is settled is pruned (${name})`, { tags }, () => {
     it.live("proofs behind a block, transactions that ended long ago, and at last unaudited ones; one row stays for each update", () =>
       Effect.gen(function*() {
         const opened = yield* openStore(yield* fresh)

@@ -1,4 +1,3 @@
-// @module-tag postgres
 /**
  * Two hosts that both take themselves for the one that has a role: whatever the moment of the takeover, the earlier one writes nothing more.
  */
@@ -40,7 +39,7 @@ const stoppedWithin = Effect.fnUntraced(function*({ check }: RoleLease["fence"])
 
 const [sqlite, postgres] = databases()
 
-describe("ND-3: a host that is stopped in the middle of a write", () => {
+describe("ND-3: a host that is stopped in the middle of a write", { tags: postgres.tags }, () => {
   it.live("delays the next holder of its role only briefly, and none of its write is kept", () =>
     Effect.gen(function*() {
       const [a, b] = yield* hostsOf(postgres, 2)
@@ -57,7 +56,7 @@ describe("ND-3: a host that is stopped in the middle of a write", () => {
 })
 
 for (const database of [sqlite, postgres]) {
-  describe(`ND-3: a role that another host has taken (${database.name})`, () => {
+  describe(`ND-3: a role that another host has taken (${database.name})`, { tags: database.tags }, () => {
     it.live("writes nothing more: not a transaction, not a replacement, not an end", () =>
       Effect.gen(function*() {
         const [a, b] = yield* hostsOf(database, 2)

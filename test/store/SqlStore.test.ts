@@ -1,4 +1,3 @@
-// @module-tag postgres
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option } from "effect"
 import { BlockNumber, Wei } from "../../src/domain/Amount.ts"
@@ -26,7 +25,7 @@ const acrossRestart = <A, B, E, F>({ fresh }: TestDatabase, before: Effect.Effec
   })
 
 for (const database of databases()) {
-  describe(`ND-1: what the store has taken survives (${database.name})`, () => {
+  describe(`ND-1: what the store has taken survives (${database.name})`, { tags: database.tags }, () => {
     it.live("that an update must pay for itself", () =>
       acrossRestart(
         database,
@@ -132,7 +131,7 @@ for (const database of databases()) {
       ))
   })
 
-  describe(`RW-7: what a transaction earned is kept when its audit is over (${database.name})`, () => {
+  describe(`RW-7: what a transaction earned is kept when its audit is over (${database.name})`, { tags: database.tags }, () => {
     const found = { earned: Wei.make(90n), includedAt: 1_700_000_000_000 }
 
     it.live("in one row, with where the time went; nothing else of it is left", () =>
@@ -184,7 +183,7 @@ for (const database of databases()) {
       ))
   })
 
-  describe(`ND-3: one transaction in flight (${database.name})`, () => {
+  describe(`ND-3: one transaction in flight (${database.name})`, { tags: database.tags }, () => {
     it.live("its variants survive in their order, and what it should bring is expected of each that does something", () =>
       acrossRestart(
         database,

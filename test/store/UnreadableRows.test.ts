@@ -1,4 +1,3 @@
-// @module-tag postgres
 /**
  * Rows that a damaged disk, another version or a stranger wrote: none of them is a defect, which would end a role again and again (ND-1).
  */
@@ -25,7 +24,7 @@ const start = BlockNumber.make(0)
 const leftOut = Effect.flatMap(Database, ({ unreadable }) => Effect.map(unreadable.leftOut, (rows) => rows.map(({ key, table }) => [table, key])))
 
 for (const database of databases()) {
-  describe(`ND-1: rows that cannot be read (${database.name})`, () => {
+  describe(`ND-1: rows that cannot be read (${database.name})`, { tags: database.tags }, () => {
     it.live("proofs are left out, with their table and key for the operator, and make room for the same proof", () =>
       onNew(
         database,

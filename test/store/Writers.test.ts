@@ -1,4 +1,3 @@
-// @module-tag postgres
 /**
  * Several writers of one store at once, and one that dies: there is one transaction on its way, and one for each deed (ND-3).
  */
@@ -46,7 +45,7 @@ const putAndDie = (database: string) =>
   })
 
 for (const database of databases()) {
-  describe(`ND-3: several writers (${database.name})`, () => {
+  describe(`ND-3: several writers (${database.name})`, { tags: database.tags }, () => {
     it.live("of different deeds at once, one is taken", () =>
       Effect.gen(function*() {
         const stores = yield* storesOf(database, 4)
@@ -89,7 +88,7 @@ for (const database of databases()) {
       }).pipe(Effect.scoped))
   })
 
-  describe(`ND-1, ND-3: kill -9 between storing and sending (${database.name})`, () => {
+  describe(`ND-1, ND-3: kill -9 between storing and sending (${database.name})`, { tags: database.tags }, () => {
     it.live("what was stored is what is on its way, with its credits, and nothing else can be", () =>
       Effect.gen(function*() {
         const name = yield* database.fresh

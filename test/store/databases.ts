@@ -5,13 +5,15 @@ import { type Context, Effect, Exit, Layer, Redacted, Scope } from "effect"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { afterAll, beforeAll } from "vitest"
+import { afterAll } from "vitest"
 import type { Database } from "../../src/prover/store/Database.ts"
 import { freshDatabase, Postgres } from "../postgres.ts"
 import { connectionsTo } from "./connections.ts"
 
 export interface TestDatabase {
   readonly name: "SQLite" | "Postgres"
+  /** For the tests that use it, so that only those on Postgres are skipped without it. */
+  readonly tags: Array<"postgres">
   /** The name of a new, empty database, for `connectionsTo`. */
   readonly fresh: Effect.Effect<string, never, Scope.Scope>
   /** A new database as so many hosts see it at once. Only one process can have a file open: there, they are roles of that one. */
@@ -25,6 +27,7 @@ const freshFile: TestDatabase["fresh"] = Effect.acquireRelease(
 
 export const sqlite: TestDatabase = {
   name: "SQLite",
+  tags: [],
   fresh: freshFile,
   hosts: (count) => Effect.map(Effect.flatMap(freshFile, (name) => Layer.build(connectionsTo(name))), (host) => Array.from({ length: count }, () => host))
 }
@@ -32,18 +35,17 @@ export const sqlite: TestDatabase = {
 /** A server for the tests of one file: call it where they are described. */
 const postgres = (): TestDatabase => {
   const scope = Scope.makeUnsafe()
-  let server: Context.Context<Postgres>
-  beforeAll(async () => {
-    server = await Effect.runPromise(Layer.buildWithScope(Postgres.layer, scope))
-  })
+  let started: Promise<Context.Context<Postgres>> | undefined
+  const server = Effect.promise(() => started ??= Effect.runPromise(Layer.buildWithScope(Postgres.layer, scope)))
   afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
-  const fresh = Effect.suspend(() => Effect.map(Effect.provideContext(freshDatabase, server), Redacted.value))
+  const fresh = Effect.flatMap(server, (context) => Effect.map(Effect.provideContext(freshDatabase, context), Redacted.value))
   return {
     name: "Postgres",
+    tags: ["postgres"],
     fresh,
     hosts: (count) => Effect.flatMap(fresh, (name) => Effect.all(Array.from({ length: count }, () => Layer.build(connectionsTo(name)))))
   }
 }
 
-/** Both; Postgres is started for it: call it where the tests are described. */
+/** Both. Postgres starts with its first test. Call it where the tests are described. */
 export const databases = () => [sqlite, postgres()] as const
