@@ -1,5 +1,5 @@
 /**
- * Which tests cite which rule of `docs/protocol.md`. Fails when a rule has no test, or no section in `docs/protocol/`.
+ * Fails when a rule of `docs/protocol.md` has no test, or no section in `docs/protocol/`. With `--list`, it prints each rule's tests.
  */
 import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
@@ -40,7 +40,7 @@ for (const id of rules) {
     return count === 0 ? [] : [`${file} (${count})`]
   })
   if (citing.length === 0) uncited++
-  console.log(`${id}  ${citing.length > 0 ? citing.join(", ") : "NO TEST CITES IT"}`)
+  if (citing.length === 0 || process.argv.includes("--list")) console.log(`${id}  ${citing.length > 0 ? citing.join(", ") : "NO TEST CITES IT"}`)
 }
 if (rules.length === 0) throw new Error("docs/protocol.md lists no rules")
 if (uncited > 0) console.log(`${uncited} rules are cited by no test`)

@@ -19,6 +19,9 @@ interface Count {
 
 const root = fileURLToPath(new URL("..", import.meta.url))
 const scratch = mkdtempSync(join(tmpdir(), "lignum-test-"))
+process.once("exit", () => rmSync(scratch, { recursive: true, force: true }))
+const words = process.argv.slice(2)
+const size = words[0] === "--quick" || words[0] === "--heavy" ? words.shift() : undefined
 const binary = (name: string) => join(root, "node_modules", ".bin", name)
 
 /** Runs a command to its end. Its output is in view at once, or all of it at the end, so that two commands at once stay apart. */
@@ -43,6 +46,9 @@ const hasFailed = ({ status }: { readonly status: string }) => status === "faile
 /** The tests that failed first and passed at their second try. */
 const retried: Array<string> = []
 
+/** The files with tests that this machine cannot run, and their number. */
+const skipped: Array<string> = []
+
 /** The steps and tests that failed, with the beginning of each error. */
 const failures: Array<string> = []
 
@@ -63,6 +69,13 @@ const failuresIn = ({ testResults }: JsonTestResults): ReadonlyArray<Failure> =>
     return tests.map(({ failureMessages, fullName }) => ({ file, name: `${file}: ${fullName}`, error: failureMessages?.[0] ?? "" }))
   })
 
+const skipsIn = ({ testResults }: JsonTestResults): ReadonlyArray<string> =>
+  testResults.flatMap(({ assertionResults, name }) => {
+    const isWanted = (tags: ReadonlyArray<string>) => tags.includes("heavy") === (size === "--heavy") && !(size === "--quick" && tags.includes("postgres"))
+    const { length } = assertionResults.filter(({ status, tags }) => status === "skipped" && isWanted(tags))
+    return length === 0 ? [] : [`${relative(root, name)}: ${length}`]
+  })
+
 const explain = ({ error, name }: Failure) => `${name}\n${beginningOf(error)}`
 
 /** Runs vitest once. Errors outside any test count as one failure, which gets no second try. */
@@ -76,7 +89,7 @@ const tryOnce = async (name: string, args: ReadonlyArray<string>, atEnd: boolean
   const failed = report === undefined ? [] : failuresIn(report)
   const brokeOff = !succeeded && (failed.length === 0 || unhandled !== undefined)
   if (brokeOff) failures.push(`${name}: vitest failed outside any test\n${beginningOf(unhandled ?? "see its output above")}`)
-  return { passed: report?.numPassedTests ?? 0, failed, brokeOff }
+  return { passed: report?.numPassedTests ?? 0, failed, brokeOff, skips: report === undefined ? [] : skipsIn(report) }
 }
 
 interface VitestOptions {
@@ -90,6 +103,7 @@ const vitest = async (name: string, args: ReadonlyArray<string>, options: Vitest
   const { atEnd = false, retries = true, tags = "!heavy" } = options
   const first = await tryOnce(name, [`--tagsFilter=${tags}`, ...args], atEnd)
   let { failed } = first
+  skipped.push(...first.skips)
   if (retries && failed.length > 0) {
     const files = [...new Set(failed.map(({ file }) => file))]
     const second = await tryOnce(`${name}, second try`, [`--tagsFilter=${tags}`, "--maxWorkers=1", ...files], atEnd)
@@ -132,7 +146,7 @@ const typeScriptChecks: Stage = {
   rules: check(process.execPath, "test/rules.ts")
 }
 
-/** Folders whose tests need no chain, no compiler and no real proof. */
+/** Folders whose tests need no compiler and no real proof. */
 const quickFolders = ["domain", "payments", "roles", "store", "ledger", "jobs", "rpc", "api", "process", "documents", "checks"]
 
 const quickStages: ReadonlyArray<Stage> = [typeScriptChecks, {
@@ -165,8 +179,6 @@ const usualStages: ReadonlyArray<Stage> = [
   }
 ]
 
-const words = process.argv.slice(2)
-const size = words[0] === "--quick" || words[0] === "--heavy" ? words.shift() : undefined
 const stages = size === "--quick" ? quickStages : size === "--heavy" ? heavyStages(words.splice(0)) : usualStages
 const wanted = words
 const names = stages.flatMap((stage) => Object.keys(stage))
@@ -189,11 +201,16 @@ for (const stage of stages) {
     if (count.failed > 0) failures.push(`== ${name}: ${count.failed} failed`)
   }))
 }
-rmSync(scratch, { recursive: true, force: true })
+if (passed + failed === 0) {
+  console.error("\nNo test ran. `npm run units` runs the tests of a path that are not heavy, and `npm run heavy` the others.")
+  failed = 1
+}
+if (size === "--quick") console.log("\nOnly the quick tests ran, without those on Postgres. `npm test` runs more.")
 if (size === undefined) console.log("\nThe heavy tests were skipped. `npm run heavy` runs them.")
-if (size !== "--quick" && postgresPrograms() === undefined) console.log(`\nThe tests of several hosts were skipped. ${new PostgresMissing().message}`)
+if (size !== "--quick" && postgresPrograms() === undefined) console.log(`\nThe tests on Postgres were skipped. ${new PostgresMissing().message}`)
 if (size !== "--quick" && pgbouncerProgram() === undefined) console.log("\nThe tests of a pooler were skipped. They need PgBouncer.")
 if (size !== "--quick" && chromiumProgram() === undefined) console.log(`\nThe tests of the node's page were skipped. ${chromiumMissing}`)
+if (skipped.length > 0) console.log(`\nThese tests were skipped. docs/testing.md says what they need:\n${skipped.join("\n")}`)
 if (retried.length > 0) console.log(`\nThese tests passed only at their second try:\n${retried.join("\n")}`)
 if (failures.length > 0) console.log(`\nThese tests failed:\n${failures.join("\n")}`)
 console.log(`\n${passed} passed, ${failed} failed`)

@@ -70,13 +70,15 @@ describe("an install", () => {
       await expectSettlement(shell, "node_modules/.bin/lignum")
     })
 
-    it.runIf(isLongForm)("for the whole machine settles an update", async () => {
+    if (!isLongForm) return
+
+    it("for the whole machine settles an update", async () => {
       const shell = newShell()
       assert.strictEqual(await shell.run(commandsOf("For the whole machine")), versionOf(commit))
       await expectSettlement(shell, "lignum")
     })
 
-    it.runIf(isLongForm)("without optional packages does all that needs none, and names what is missing", async () => {
+    it("without optional packages does all that needs none, and names what is missing", async () => {
       const shell = newShell()
       const expectRefusal = async (command, reason) => {
         const { code, stderr } = await shell.attempt(command)
