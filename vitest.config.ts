@@ -14,6 +14,7 @@ const longest = [
   "install",
   "examples",
   "guides",
+  "e2e",
   "chaos",
   "gossip/adversaries",
   "attacks",
