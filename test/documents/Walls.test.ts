@@ -28,8 +28,8 @@ const reported = (files: Record<string, string>) => {
 
 const importing = (from: string, name = "x") => `import { ${name} } from "${from}"\nexport const y = () => ${name}\n`
 
-it("src has nine parts and the program's two entry files", () => {
-  assert.sameMembers(readdirSync(join(packageRoot, "src")), [...parts, "main.ts", "restarted.ts"])
+it("src has nine parts and main.ts", () => {
+  assert.sameMembers(readdirSync(join(packageRoot, "src")), [...parts, "main.ts"])
 })
 
 it("an import against the order fails the linter, and no other", () => {

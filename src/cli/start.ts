@@ -1,0 +1,11 @@
+/**
+ * Starts the commands. Node keeps its compiled code in the build folder, which halves the time of the next start. The
+ * commands are imported dynamically, because static imports would run before the cache is on.
+ */
+import module from "node:module"
+import { join } from "node:path"
+import { buildFolder } from "../platform/process/Folders.ts"
+
+// Worker threads use the cache only if this variable names it.
+module.enableCompileCache(process.env["NODE_COMPILE_CACHE"] ||= join(buildFolder, "node"))
+await import("./run.ts")
