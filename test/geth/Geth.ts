@@ -12,8 +12,11 @@ import { buildFolder, packageRoot } from "../../src/platform/process/Folders.ts"
 
 const folder = join(buildFolder, "geth")
 
+let built
+
+/** Tests that run at the same time share one build. */
 const build = Effect.promise(() =>
-  promisify(execFile)("go", ["build", "-o", `${folder}/`, "github.com/ethereum/go-ethereum/cmd/geth"], {
+  built ??= promisify(execFile)("go", ["build", "-o", `${folder}/`, "github.com/ethereum/go-ethereum/cmd/geth"], {
     cwd: join(packageRoot, "examples/evm")
   })
 )
