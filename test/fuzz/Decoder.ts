@@ -33,10 +33,22 @@ export interface Target {
   readonly use: (bytes: Uint8Array) => Effect.Effect<unknown, unknown>
 }
 
+const awaited: Array<Promise<void>> = []
+
+const outside = async (): Promise<void> => {
+  while (awaited.length > 0) await awaited.shift()
+}
+
+/** Waits for work of the real event loop. Virtual time stands still meanwhile. */
+export const inRealTime = <A>(work: () => Promise<A>): Effect.Effect<A> =>
+  Effect.callback((resume) => {
+    awaited.push(work().then((value) => resume(Effect.succeed(value)), (error) => resume(Effect.die(error))))
+  })
+
 /** Opens a decoder for a program. What it logs is not what is looked at. */
 export const withTarget = async <A>({ name, open, real = false }: Decoder, program: (target: Target) => Effect.Effect<A>): Promise<A> => {
   const whole = Effect.scoped(Effect.flatMap(open, program)).pipe(Effect.provide(Logger.layer([])))
-  const exit = await (real ? Effect.runPromiseExit(whole) : runVirtual(whole, { seed: name }))
+  const exit = await (real ? Effect.runPromiseExit(whole) : runVirtual(whole, { seed: name, outside }))
   if (Exit.isSuccess(exit)) return exit.value
   throw Cause.squash(exit.cause)
 }

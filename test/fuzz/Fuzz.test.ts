@@ -1,5 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { setFlagsFromString } from "node:v8"
+import { runInNewContext } from "node:vm"
+import { onTestFinished, vi } from "vitest"
 import { seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 import { casesOf } from "./Cases.ts"
 import { decoders } from "./decoders.ts"
@@ -52,6 +55,21 @@ describe("fuzzing", () => {
     assert.isAbove(accepted, 300)
     assert.isAbove(refused, 300)
     assert.isAbove(dearest.ratio, 10)
+  })
+
+  it("counts what a decoder keeps as growth, but not what it only refers to weakly", async () => {
+    setFlagsFromString("--expose-gc")
+    vi.stubGlobal("gc", runInNewContext("gc"))
+    onTestFinished(() => vi.unstubAllGlobals())
+    const growthWith = async (hold) => {
+      const kept = []
+      const use = () => Effect.sync(() => kept.push(hold(Array.from({ length: 1 << 18 }).fill(0))))
+      const holder = { name: "holder", source: "this test", open: Effect.succeed({ samples: [0], use }) }
+      const { growth } = await fuzz(holder, { cases: 100, seed: 1, measures: false })
+      return growth
+    }
+    assert.isBelow(await growthWith((bulk) => new WeakRef(bulk)), 1.05)
+    assert.isAbove(await growthWith((bulk) => bulk), 1.05)
   })
 
   it("a case depends only on its number and the seed", async () => {

@@ -3,10 +3,11 @@
  * whether anything is left of it in memory.
  */
 import { Cause, Duration, Effect, Exit } from "effect"
+import { setTimeout } from "node:timers/promises"
 import { getHeapStatistics } from "node:v8"
 import { shrink } from "../differential/Shrink.ts"
 import { type Cases, casesOf } from "./Cases.ts"
-import { type Decoder, type Target, withTarget } from "./Decoder.ts"
+import { type Decoder, inRealTime, type Target, withTarget } from "./Decoder.ts"
 
 export interface Defect {
   /** The first case that had it. */
@@ -83,11 +84,14 @@ export const attempt = ({ use }: Target, bytes: Uint8Array, real: boolean): Effe
     })
   )
 
-const heap = (): number => {
-  globalThis.gc?.()
-  globalThis.gc?.()
+/** Node keeps the targets of weak references until the event loop turns, which it seldom does in virtual time. */
+const heap = inRealTime(async () => {
+  for (let round = 0; round < 3; round++) {
+    await setTimeout(1)
+    globalThis.gc?.()
+  }
   return getHeapStatistics().used_heap_size
-}
+})
 
 interface Timed {
   readonly number: number
@@ -202,7 +206,7 @@ const runCases = (decoder: Decoder, { cases: count, onCase, seed }: FuzzOptions,
       const cases = casesOf(decoder.name, seed, target)
       while (progress.next < count) {
         const number = progress.next++
-        if (number === Math.floor(count / 5)) progress.warm = heap()
+        if (number === Math.floor(count / 5)) progress.warm = yield* heap
         onCase?.(number)
         const bytes = cases.bytesOf(number)
         const { ending, milliseconds } = yield* timedAttempt(target, bytes, decoder.real === true)
@@ -217,7 +221,7 @@ const runCases = (decoder: Decoder, { cases: count, onCase, seed }: FuzzOptions,
           return 0
         }
       }
-      return heap()
+      return yield* heap
     })
   )
 

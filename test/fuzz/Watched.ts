@@ -37,7 +37,7 @@ export const fuzzWatched = (decoder: string, { cases, seed }: FuzzOptions): Prom
     writeFileSync(file, "0")
     const current = () => Number(readFileSync(file, "utf8"))
     const child = fork(fileURLToPath(new URL("./child.ts", import.meta.url)), [decoder, String(cases), String(seed), file], {
-      execArgv: ["--expose-gc", "--no-warnings", `--max-old-space-size=${megabytes}`]
+      execArgv: ["--expose-gc", "--no-warnings", "--max-semi-space-size=64", `--max-old-space-size=${megabytes}`]
     })
     let last = { number: -1, at: 0 }
     let hangs = false
