@@ -61,9 +61,10 @@ describe("fuzzing", () => {
     setFlagsFromString("--expose-gc")
     vi.stubGlobal("gc", runInNewContext("gc"))
     onTestFinished(() => vi.unstubAllGlobals())
+    const zeros = Array.from({ length: 1 << 18 }).fill(0)
     const growthWith = async (hold) => {
       const kept = []
-      const use = () => Effect.sync(() => kept.push(hold(Array.from({ length: 1 << 18 }).fill(0))))
+      const use = () => Effect.sync(() => kept.push(hold(zeros.slice())))
       const holder = { name: "holder", source: "this test", open: Effect.succeed({ samples: [0], use }) }
       const { growth } = await fuzz(holder, { cases: 100, seed: 1, measures: false })
       return growth
