@@ -85,6 +85,8 @@ export const attempt = ({ use }: Target, bytes: Uint8Array, real: boolean): Effe
   )
 
 /** Node keeps the targets of weak references until the event loop turns, which it seldom does in virtual time. */
+const casesPerTurn = 200
+
 const heap = inRealTime(async () => {
   for (let round = 0; round < 3; round++) {
     await setTimeout(1)
@@ -207,6 +209,7 @@ const runCases = (decoder: Decoder, { cases: count, onCase, seed }: FuzzOptions,
       while (progress.next < count) {
         const number = progress.next++
         if (number === Math.floor(count / 5)) progress.warm = yield* heap
+        if (number % casesPerTurn === 0) yield* inRealTime(() => setTimeout(0))
         onCase?.(number)
         const bytes = cases.bytesOf(number)
         const { ending, milliseconds } = yield* timedAttempt(target, bytes, decoder.real === true)
