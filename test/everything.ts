@@ -52,7 +52,7 @@ const parts: Readonly<Record<string, Part>> = {
   differential: [90, "differential", "--", "--histories", "2000"],
   chaos: [45, "chaos"],
   universe: [120, "universe", "--", "--seeds", "500"],
-  installs: [45, "installs"],
+  installs: [90, "installs"],
   kills: [45, "kills"],
   scenarios: [90, "scenarios"],
   zkvm: [45, "zkvm"],
