@@ -1,9 +1,10 @@
 /** The follower behind a load balancer whose clients are some blocks apart, and the times at which it asks. */
-import { assert, describe } from "@effect/vitest"
+import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Logger, Option, Random } from "effect"
 import { followL1, L1PollInterval } from "../../src/chains/l1/Follower.ts"
 import { L1, L1Unavailable } from "../../src/chains/l1/L1.ts"
 import { toHex32 } from "../../src/domain/Hash.ts"
+import { runVirtual } from "../../src/laboratory/VirtualTime.ts"
 import { pass, virtual } from "../simulation/virtual.ts"
 
 const hashOf = (number: number) => toHex32(BigInt(number + 1))
@@ -16,13 +17,21 @@ interface Behaviour {
   readonly widest?: number
   /** Seconds from one block's timestamp to the next. */
   readonly spacing?: number
+  readonly onEvent?: () => void
 }
 
 const everySlot = Effect.map(Clock.currentTimeMillis, (now) => Math.floor(now / 12_000))
 
 /** Follows a chain with one event in each block. */
-const follow = Effect.fnUntraced(function*({ head = everySlot, logsUpTo = (to) => to, spacing = 12, widest = Infinity }: Behaviour) {
-  const seen = { events: [] as ReadonlyArray<number>, blocks: [] as Array<{ number: number; at: number }>, polls: 0, requests: 0, log: [] as Array<string> }
+const follow = Effect.fnUntraced(function*({ head = everySlot, logsUpTo = (to) => to, onEvent, spacing = 12, widest = Infinity }: Behaviour) {
+  const seen = {
+    events: [] as ReadonlyArray<number>,
+    blocks: [] as Array<{ number: number; at: number }>,
+    polls: 0,
+    requests: 0,
+    log: [] as Array<string>,
+    folded: 0
+  }
   const blockOf = (number: number) => ({ number, hash: hashOf(number), parentHash: hashOf(number - 1), timestamp: BigInt(spacing * number) })
   const counted = <A, E>(answer: Effect.Effect<A, E>) => Effect.suspend(() => (seen.requests++, answer))
   const l1 = {
@@ -38,7 +47,7 @@ const follow = Effect.fnUntraced(function*({ head = everySlot, logsUpTo = (to) =
   }
   yield* followL1<ReadonlyArray<number>>({
     initial: [],
-    step: (all, { at }) => [...all, at.block],
+    step: (all, { at }) => (onEvent?.(), [...all, at.block]),
     publish: (events, { number }) => Effect.map(Clock.currentTimeMillis, (at) => void (seen.events = events, seen.blocks.push({ number, at })))
   }).pipe(
     Effect.provideService(L1, l1 as never),
@@ -78,6 +87,19 @@ describe("logs that an answer lacks", () => {
       yield* pass(12 * 200)
       assert.deepStrictEqual(seen.events, upTo(20))
     }))
+})
+
+it("other fibers run while the follower folds a long history", async () => {
+  let [folded, most] = [0, 0]
+  const step = (work: () => void) => {
+    folded = 0
+    work()
+    most = Math.max(most, folded)
+  }
+  const reading = Effect.tap(follow({ head: Effect.succeed(5_000), onEvent: () => folded++ }), () => pass(1))
+  const seen = await Effect.runPromise(await runVirtual(Effect.scoped(reading), { seed: "history", start: 0, step }))
+  assert.deepStrictEqual(seen.events, upTo(5_000))
+  assert.isAtMost(most, 256)
 })
 
 virtual("a lower head is no reorganisation", () =>

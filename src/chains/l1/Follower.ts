@@ -1,7 +1,7 @@
 /**
  * Reads the contracts' events continuously, and rolls back to the fork when L1 reorganises.
  */
-import { Clock, Context, type Duration, Effect, Option } from "effect"
+import { Array, Clock, Context, type Duration, Effect, Option } from "effect"
 import { type LastingFailure, trackFailure } from "../../platform/telemetry/LastingFailure.ts"
 import { type EventReader, l1Alarm, makeEventReader, untilAnswered } from "./EventReader.ts"
 import type { L1Event } from "./Events.ts"
@@ -25,6 +25,9 @@ const overlap = { most: 32, fewest: 4, retryAfter: 256 }
 
 /** If no new block comes, the newest ones are read again so many times, after so many milliseconds each. */
 const rereading = { times: 2, after: 20_000 }
+
+/** Number of final blocks to fold without yielding, which takes some milliseconds. One answer may cover 2,000. */
+const foldedAtOnce = 128
 
 /** The state after an L1 block. */
 export interface Mark<S> {
@@ -183,12 +186,26 @@ class Follower<S> {
       if (this.#upTo >= final && this.#base.upTo + remember > final) return
       while (this.#base.upTo < final) {
         const { blocks, upTo } = yield* this.#readFinal(final)
-        const last = fold(this.#base.state, step, blocks).at(-1)
+        const state = yield* this.#foldFinal(blocks)
+        const last = blocks.at(-1)
         const anchor = last === undefined ? this.#base.anchor : { number: last.number, hash: last.hash }
-        this.#base = { upTo, anchor, state: last === undefined ? this.#base.state : last.state }
+        this.#base = { upTo, anchor, state }
         this.#tail = fold(this.#base.state, step, this.#tail.filter(({ number }) => number > upTo))
         yield* finalized(this.#base)
+        if (blocks.length >= foldedAtOnce) yield* Effect.yieldNow
       }
+    })
+  }
+
+  /** Returns the state after the blocks that follow the base. Other fibers run meanwhile, so that a long history holds up no role. */
+  #foldFinal(blocks: ReadonlyArray<EventBlock>): Effect.Effect<S> {
+    return Effect.gen({ self: this }, function*() {
+      let { state } = this.#base
+      for (const some of Array.chunksOf(blocks, foldedAtOnce)) {
+        state = fold(state, this.#options.step, some).at(-1)!.state
+        if (some.length === foldedAtOnce) yield* Effect.yieldNow
+      }
+      return state
     })
   }
 
