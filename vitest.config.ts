@@ -2,7 +2,7 @@ import { join } from "node:path"
 import { defineConfig } from "vitest/config"
 import { BaseSequencer, type TestSpecification } from "vitest/node"
 import { postgresPrograms } from "./src/devnet/PostgresServer.ts"
-import { buildFolder } from "./src/platform/process/Folders.ts"
+import { buildFolder, packageRoot } from "./src/platform/process/Folders.ts"
 import { chromiumProgram } from "./test/page/Chromium.ts"
 import { opensslProgram, pgbouncerProgram } from "./test/store/programs.ts"
 
@@ -52,7 +52,8 @@ export default defineConfig({
       { name: "openssl", description: "needs the program openssl", skip: opensslProgram() === undefined },
       { name: "pgbouncer", description: "needs PgBouncer", skip: pgbouncerProgram() === undefined },
       { name: "browser", description: "needs Chromium", skip: chromiumProgram() === undefined },
-      { name: "heavy", description: "runs only by `npm run heavy`", timeout: 1_800_000 }
+      { name: "heavy", description: "runs only by `npm run heavy`", timeout: 1_800_000 },
+      { name: "long", description: "is too heavy for CI, and runs only by `npm run long`" }
     ],
     // Proofs, compilers and chains run in these tests, and other programs may need the machine: only a test that hangs should ever reach this.
     testTimeout: 900_000,
@@ -60,6 +61,8 @@ export default defineConfig({
     // The processes and threads that tests start share Node's compiled code.
     env: { NODE_COMPILE_CACHE: join(buildFolder, "node") },
     pool: "forks",
+    // Node loads the sources itself, as it does for users. Through Vite, simulations take a tenth more time.
+    server: { deps: { external: ["src/", "bench/"].map((folder) => new RegExp(`^${RegExp.escape(join(packageRoot, folder))}`)) } },
     // Each process imports everything once, not once for every file: a fifth of the time.
     isolate: false,
     // More than there are cores: most tests wait for chains, databases and processes half of the time. Still more would slow the

@@ -44,6 +44,7 @@ const benchPart = (name: string): readonly [string, Part] => {
 const parts: Readonly<Record<string, Part>> = {
   test: [75, "test"],
   heavy: [240, "heavy"],
+  long: [45, "long"],
   contracts: [20, "contracts"],
   fuzz: [180, "fuzz", "--", "--cases", "100000"],
   attacks: [30, "attacks"],

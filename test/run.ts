@@ -71,7 +71,8 @@ const failuresIn = ({ testResults }: JsonTestResults): ReadonlyArray<Failure> =>
 
 const skipsIn = ({ testResults }: JsonTestResults): ReadonlyArray<string> =>
   testResults.flatMap(({ assertionResults, name }) => {
-    const isWanted = (tags: ReadonlyArray<string>) => tags.includes("heavy") === (size === "--heavy") && !(size === "--quick" && tags.includes("postgres"))
+    const isWanted = (tags: ReadonlyArray<string>) =>
+      tags.includes("heavy") === (size === "--heavy") && !tags.includes("long") && !(size === "--quick" && tags.includes("postgres"))
     const { length } = assertionResults.filter(({ status, tags }) => status === "skipped" && isWanted(tags))
     return length === 0 ? [] : [`${relative(root, name)}: ${length}`]
   })
@@ -158,7 +159,7 @@ const quickStages: ReadonlyArray<Stage> = [typeScriptChecks, {
 }]
 
 const heavyStages = (paths: ReadonlyArray<string>): ReadonlyArray<Stage> => [
-  { heavy: () => vitest("heavy", ["--hideSkippedTests", ...paths], { tags: "heavy" }) }
+  { heavy: () => vitest("heavy", ["--hideSkippedTests", ...paths], { tags: "heavy && !long" }) }
 ]
 
 const usualStages: ReadonlyArray<Stage> = [
@@ -202,11 +203,12 @@ for (const stage of stages) {
   }))
 }
 if (passed + failed === 0) {
-  console.error("\nNo test ran. `npm run units` runs the tests of a path that are not heavy, and `npm run heavy` the others.")
+  console.error("\nNo test ran. `npm run units` runs the tests of a path that are not heavy, and `npm run heavy` or `npm run long` the others.")
   failed = 1
 }
 if (size === "--quick") console.log("\nOnly the quick tests ran, without those on Postgres. `npm test` runs more.")
 if (size === undefined) console.log("\nThe heavy tests were skipped. `npm run heavy` runs them.")
+if (size === "--heavy") console.log("\nThe long tests were skipped. `npm run long` runs them.")
 if (size !== "--quick" && postgresPrograms() === undefined) console.log(`\nThe tests on Postgres were skipped. ${new PostgresMissing().message}`)
 if (size !== "--quick" && pgbouncerProgram() === undefined) console.log("\nThe tests of a pooler were skipped. They need PgBouncer.")
 if (size !== "--quick" && chromiumProgram() === undefined) console.log(`\nThe tests of the node's page were skipped. ${chromiumMissing}`)

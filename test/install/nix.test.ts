@@ -1,5 +1,6 @@
 /** The package of `flake.nix`, built by its steps but without Nix. It needs the npm registry. */
 // @module-tag heavy
+// @module-tag long
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"

@@ -1,6 +1,6 @@
 /**
  * The commands of `docs/install.md`, in empty folders and with the npm registry. `npm run installs` runs them on every
- * version of Node below. `npm run heavy` runs those for git and for a tarball, on the newest.
+ * version of Node below. `npm run heavy` runs those for a tarball, on the newest.
  */
 // @module-tag heavy
 import { assert, beforeAll, describe, it } from "@effect/vitest"
@@ -56,13 +56,6 @@ describe("an install", () => {
       return shellIn(home, { programs: [join(prefix, "bin"), programs], env: { npm_config_prefix: prefix } })
     }
 
-    it("from git settles an update", async () => {
-      const shell = newShell()
-      assert.strictEqual(await shell.run(commandsOf("From git").replace("REPOSITORY", `file://${clone}`)), versionOf(commit))
-      await shell.run("npx anvil --version && npx node --version | grep ^v24")
-      await expectSettlement(shell, "npx lignum")
-    })
-
     it("from a tarball settles an update", async () => {
       const shell = newShell()
       assert.strictEqual(await shell.run(commandsOf("From a tarball")), versionOf(commit))
@@ -71,6 +64,13 @@ describe("an install", () => {
     })
 
     if (!isLongForm) return
+
+    it("from git settles an update", async () => {
+      const shell = newShell()
+      assert.strictEqual(await shell.run(commandsOf("From git").replace("REPOSITORY", `file://${clone}`)), versionOf(commit))
+      await shell.run("npx anvil --version && npx node --version | grep ^v24")
+      await expectSettlement(shell, "npx lignum")
+    })
 
     it("for the whole machine settles an update", async () => {
       const shell = newShell()

@@ -1,4 +1,5 @@
 // @module-tag heavy
+// @module-tag long
 /** Merges by command with real recursion: UltraHonk behind protocol 2, and the contracts on a real chain. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
