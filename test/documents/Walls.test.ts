@@ -1,7 +1,7 @@
 /** The linter keeps the parts of `src` in their order. */
 import { assert, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
+import { copyFileSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
@@ -55,9 +55,19 @@ it("no other spelling of an import gets through a wall", () => {
     "src/domain/b.ts": importing("@effect/platform-node/NodeServices"),
     "src/domain/c.ts": importing("../../src/platform/x.ts"),
     "src/domain/d.ts": importing("../main.ts"),
-    "src/prover/e.ts": importing("lignum/rollup")
+    "src/prover/e.ts": importing("lignum/rollup"),
+    "src/prover/f.ts": `import type { X } from "../rollup/x.ts"\nexport type Y = X\n`,
+    "src/prover/g.ts": `export const y = () => import("../rollup/x.ts")\n`
   }
   assert.deepStrictEqual(reported(files), Object.keys(files))
+})
+
+it("no type in src imports a file by itself, which the linter would not see", () => {
+  const inType = /typeof import\("\.|import\("\.[^"]+"\)\.[A-Z]/
+  for (const type of [`import("../x.ts").X`, `typeof import("./x.ts")`]) assert.match(type, inType)
+  const files = globSync(join(packageRoot, "src/**/*.{ts,tsx}"))
+  assert.isNotEmpty(files)
+  assert.deepStrictEqual(files.filter((file) => inType.test(readFileSync(file, "utf8"))), [])
 })
 
 it("only the retry helper may retry", () => {
