@@ -4,8 +4,8 @@
 import { Clock, Effect, Option } from "effect"
 import { Wei } from "../../src/domain/Amount.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
-import { decodeInTurns } from "../../src/chains/l1/EventDecoder.ts"
 import type { L1 } from "../../src/chains/l1/L1.ts"
+import { answerOf, eventsIn } from "./Answer.ts"
 import { deployedAt, type HistoryOptions, historyOf, l1Block } from "./History.ts"
 
 type Port = typeof L1.Service
@@ -57,7 +57,7 @@ export const longL1 = (options: HistoryOptions) => {
         Effect.suspend(() => {
           blocksRead += Math.max(0, to - Math.max(from - 1, readUpTo))
           readUpTo = Math.max(readUpTo, to)
-          return Effect.orDie(decodeInTurns(history.logs(from, to)))
+          return Effect.flatMap(answerOf(history, from, to), eventsIn)
         })
       ),
     balances: () => counted("balances", Effect.succeed(history.balances)),

@@ -1,5 +1,5 @@
 /** The rules for several providers, on a model of a chain in virtual time. */
-import { assert, describe } from "@effect/vitest"
+import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Result } from "effect"
 import { toHex } from "viem"
 import { connect } from "../../src/chains/l1/providers/Connection.ts"
@@ -8,6 +8,7 @@ import { ProvidersWatch } from "../../src/chains/l1/providers/ProvidersWatch.ts"
 import { blocksOf, paramsOf } from "../../src/chains/l1/providers/Replies.ts"
 import { withSlotCache } from "../../src/chains/l1/providers/SlotCache.ts"
 import { toAddress, toHex32 } from "../../src/domain/Hash.ts"
+import { runVirtual } from "../../src/laboratory/VirtualTime.ts"
 import { pass, virtual } from "../simulation/virtual.ts"
 import { type Ask, asOf, faults, positions } from "./providerFaults.ts"
 
@@ -324,5 +325,38 @@ describe("money", () => {
       assert.isNotNull(yield* forgets.all(receipt(100)))
       const invents = yield* scene(but("eth_getTransactionReceipt", () => Effect.succeed(receiptOf(100, 100))), chain)
       assert.strictEqual((yield* Effect.flip(invents.all(receipt(1_000_000))))._tag, "ProvidersDisagree")
+    }))
+})
+
+describe("an answer with ten thousand logs", () => {
+  const request = logs(0, 100)
+  const logOf = (data: () => string) => ({
+    ...placeOf(1),
+    address: contract,
+    topics: [],
+    get data() {
+      return data()
+    }
+  })
+
+  it("is checked while other fibers run", async () => {
+    let [checked, most] = [new Set<number>(), 0]
+    const step = (work: () => void) => {
+      checked = new Set()
+      work()
+      most = Math.max(most, checked.size)
+    }
+    const answer = Array.from({ length: 10_000 }, (_, i) => logOf(() => (checked.add(i), "0x")))
+    const reading = Effect.flatMap(scene(but("eth_getLogs", () => Effect.succeed(answer))), ({ any }) => any(request))
+    const found = await Effect.runPromise(await runVirtual(Effect.scoped(reading), { seed: "logs", start: 0, step }))
+    assert.strictEqual(found, answer)
+    assert.isAtMost(most, 1_024)
+  })
+
+  virtual("is refused if its last log is invalid", () =>
+    Effect.gen(function*() {
+      const answer = Array.from({ length: 10_000 }, (_, i) => logOf(() => i < 9_999 ? "0x" : "0x1"))
+      const { any } = yield* scene(but("eth_getLogs", () => Effect.succeed(answer)))
+      assert.include((yield* Effect.flip(any(request))).message, "its answer to eth_getLogs is invalid")
     }))
 })

@@ -268,7 +268,7 @@ export const decodeEvents = (logs: ReadonlyArray<TimedLog>): ReadonlyArray<L1Eve
   })
 
 /** Number of logs to decode without yielding, which takes some milliseconds. */
-const atOnce = 256
+const atOnce = 128
 
 /** Like {@link decodeEvents}, but yields to other fibers regularly. Providers return up to ten thousand logs at once. */
 export const decodeInTurns = (logs: ReadonlyArray<TimedLog>): Effect.Effect<ReadonlyArray<L1Event>, unknown> =>

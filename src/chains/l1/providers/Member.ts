@@ -6,7 +6,7 @@ import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import { Health } from "./Health.ts"
 import type { Provider, RpcRequest } from "./Provider.ts"
 import { ProvidersWatch } from "./ProvidersWatch.ts"
-import { blocksOf, type Failure, failure, isEmpty, paramsOf, recentBlocks, type Reply, replyToError, replyToResult, type RpcBlock } from "./Replies.ts"
+import { blocksOf, checkResult, type Failure, failure, isEmpty, paramsOf, recentBlocks, type Reply, replyToError, type RpcBlock } from "./Replies.ts"
 
 /** Milliseconds of monotonic time. The machine's clock may be set. */
 export const uptime: Effect.Effect<number> = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1e6)
@@ -129,11 +129,11 @@ export class Member {
     return this.#provider.request(request).pipe(
       Effect.result,
       Effect.timeoutOption(executes ? callTimeout : timeout),
-      Effect.map(Option.match({
-        onNone: () => timedOut,
+      Effect.flatMap(Option.match({
+        onNone: () => Effect.succeed<Reply>(timedOut),
         onSome: Result.match({
-          onFailure: (error) => replyToError(request, error, this.#height),
-          onSuccess: (value) => replyToResult(request, value)
+          onFailure: (error) => Effect.succeed(replyToError(request, error, this.#height)),
+          onSuccess: (value) => checkResult(request, value)
         })
       })),
       Effect.tap((reply) => Effect.sync(() => this.#noteHeight(request, reply)))

@@ -4,7 +4,7 @@
  * Only a result of the right form, a revert and a refused transaction are answers. Providers share
  * no error codes, so everything else is a failure, and the next provider is asked.
  */
-import { Schema } from "effect"
+import { Array as Arrays, Effect, Schema } from "effect"
 import { L1Refuses, type ProviderError, type RpcRequest } from "./Provider.ts"
 
 /**
@@ -123,10 +123,25 @@ const fitsRequest = (request: RpcRequest, value: unknown): boolean => {
   }
 }
 
-export const replyToResult = (request: RpcRequest, value: unknown): Reply =>
+const replyToResult = (request: RpcRequest, value: unknown): Reply =>
   (forms[request.method]?.(value) ?? true) && fitsRequest(request, value)
     ? { _tag: "Result", value }
     : failure(`its answer to ${request.method} is ${value === null || value === undefined ? "empty" : "invalid"}`)
+
+/** Number of logs to check without yielding, which takes some milliseconds. */
+const checkedAtOnce = 512
+
+/** Checks a result. Other fibers run meanwhile, because providers return up to ten thousand logs at once. */
+export const checkResult = Effect.fnUntraced(function*(request: RpcRequest, value: unknown): Effect.fn.Return<Reply> {
+  const isLong = request.method === "eth_getLogs" && Array.isArray(value) && value.length > checkedAtOnce
+  if (!isLong) return replyToResult(request, value)
+  for (const logs of Arrays.chunksOf(value, checkedAtOnce)) {
+    yield* Effect.yieldNow
+    const reply = replyToResult(request, logs)
+    if (reply._tag === "Failure") return reply
+  }
+  return { _tag: "Result", value }
+})
 
 /** Whether a result may only mean that the provider lacks something. */
 export const isEmpty = (reply: Reply): boolean => {
