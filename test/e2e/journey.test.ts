@@ -1,3 +1,4 @@
+// @module-tag heavy
 /** A prover that the devnet does not know joins it, with the files and commands that any stranger would use. */
 import { assert, it } from "@effect/vitest"
 import { Redacted } from "effect"
@@ -18,8 +19,7 @@ const temporaryFolder = () => {
 
 const operator = l1Account(7)
 
-/** Starts a devnet, and lets a stranger join it and claim its first reward. */
-const joinAndEarn = async () => {
+it("a stranger joins a devnet by a few commands, is paid, earns on after the devnet's restart, and gets its bond back", async () => {
   const folder = temporaryFolder()
   const start = () => {
     const devnet = startDevnet(folder)
@@ -38,26 +38,17 @@ const joinAndEarn = async () => {
   onTestFinished(() => void node.child.stdin.destroy())
   await journey.claim()
   await assertHidden({ "the key": Redacted.value(operator.privateKey) }, node, reports)
-  return { devnet, joinFile, journey, start }
-}
 
-it("a stranger joins a devnet of one operator by a few commands, is paid, and gets its bond back", async () => {
-  const { devnet, joinFile, journey } = await joinAndEarn()
-  await whileRunning(devnet, journey.leave())
+  const before = readFileSync(joinFile, "utf8")
   devnet.interrupt()
   const ended = await devnet.ended
   assert.strictEqual(ended.code, 0, ended.stderr)
   assert.match(ended.stderr, /^mnemonic +test test .* junk$/m)
   assert.include(ended.stderr, joinFile)
   assert.include(ended.stdout, `${operator.account.address} was credited`)
-})
 
-it("a stranger's node goes on earning when the devnet restarts", { tags: "heavy" }, async () => {
-  const { devnet, joinFile, journey, start } = await joinAndEarn()
-  const before = readFileSync(joinFile, "utf8")
-  devnet.interrupt()
-  await devnet.ended
-  await whileRunning(start(), journey.earnMore())
+  const restarted = start()
+  await whileRunning(restarted, journey.earnMore())
   assert.strictEqual(readFileSync(joinFile, "utf8"), before, "ports and addresses stay the same")
-  await journey.leave()
+  await whileRunning(restarted, journey.leave())
 })

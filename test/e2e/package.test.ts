@@ -1,3 +1,4 @@
+// @module-tag heavy
 /** The npm package, unpacked into another project. `test/install` installs it with npm. */
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Result } from "effect"
@@ -92,7 +93,7 @@ console.log(header, typeof entry1.runNode, typeof entry2.serveLedger)
     assert.strictEqual(execFileSync(process.execPath, [join(project, "main.mjs")], { encoding: "utf8" }), "1 function function\n")
   })
 
-  it("proves a block with UltraHonk, from the compressed points that it has", { tags: "heavy" }, async () => {
+  it("proves a block with UltraHonk, from the compressed points that it has", async () => {
     const { makeBlockProver } = await import(join(installed, "dist", "proofs", "honk", "HonkProver.js"))
     const { header, parent } = counterBlocks(3n)[0]
     const input = Result.getOrThrow(blockInput(new BlockWitness({ parent, header, data: { counter: 0, increments: 3 } }), alice))

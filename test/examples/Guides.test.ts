@@ -14,7 +14,7 @@ import { blocksIn, textOf } from "../documents/pages.ts"
 import { guideShell, temporaryFolder } from "./guideShell.ts"
 
 /** One prover that keeps up with the blocks, on a slow machine too. */
-const pace = `--operators 1 --workers 1 --block-time "10 seconds" --blocks-per-update 2`
+const pace = `--operators 1 --workers 1 --block-time "20 seconds" --blocks-per-update 1 --checkpoint-interval 1`
 
 const until = (value, holds) => Effect.retry(Effect.filterOrFail(value, holds, () => "not yet"), Schedule.spaced("500 millis"))
 

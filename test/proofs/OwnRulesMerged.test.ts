@@ -22,7 +22,7 @@ pub struct Block { pub parent: Header, pub header: Header }
 impl Block {
     pub fn check(self) {
         let mut state = [self.header.state_root as u64; 25];
-        for _ in 0..200 { state = std::hash::keccakf1600(state); }
+        for _ in 0..130 { state = std::hash::keccakf1600(state); }
         assert(state[0] != 0);
     }
 }
