@@ -11,7 +11,7 @@ import { BlockRef, Header, noInbox, signalOne } from "../domain/Block.ts"
 import { BlockWitness } from "../domain/BlockWitness.ts"
 import { addBlocks, type CertifiedCheckpoint, noTotals, type ProverTotals } from "../domain/Checkpoint.ts"
 import { BlockHash, fieldOrder, StateRoot, toHex32, TransactionsRoot } from "../domain/Hash.ts"
-import { nextExcess, type PriceRule, proverFee, snapshotPrice } from "../domain/fees/ProverPrice.ts"
+import { excessKept, nextExcess, type PriceRule, proverFee, snapshotPrice } from "../domain/fees/ProverPrice.ts"
 import { devnetPriceRule } from "../devnet/ledger/DevnetLedgerConfig.ts"
 import { LedgerSource, LedgerUnavailable } from "../chains/ledger/LedgerSource.ts"
 import { seededRandom } from "../devnet/ledger/SeededRandom.ts"
@@ -147,7 +147,7 @@ export const extendRollup = (options: ModelLedgerOptions, { blocks, rebuilds }: 
   })
   const made = {
     header,
-    excess: nextExcess(price, excess, proverGasUsed, ProverGas.make(overdue)),
+    excess: nextExcess(price, excessKept(price, excess, header), proverGasUsed, ProverGas.make(overdue)),
     totals: addBlocks(totals, [header])
   }
   return { blocks: [...blocks, made], rebuilds }

@@ -42,7 +42,11 @@ export class PriceRule extends Schema.Class<PriceRule>("lignum/PriceRule")({
    * Excess, in prover gas, up to which the backlog can lift it; demand alone may lift it further. It bounds how long a backlog is
    * felt: once it is gone, an excess that it made falls to 0 within ceiling / target blocks without demand.
    */
-  backlogCeiling: ProverGas
+  backlogCeiling: ProverGas,
+  /** False if demand does not move the price. Users who never see the price do not answer it, so it would rise without end. */
+  demand: Schema.optionalKey(Schema.Boolean),
+  /** The highest price of a header, with the provers' multiplier. */
+  ceiling: Schema.optionalKey(ProverPrice)
 }) {}
 
 /**
@@ -115,9 +119,14 @@ export const priceAt = (rule: PriceRule, excess: bigint): ProverPrice => {
   return capped(integerExponential(rule.floor, excess < bound ? excess : bound, rule.fraction))
 }
 
-/** The price that a header snapshots: the rule's, times the L1 signal's multiplier in millionths (FM-3, FM-4). */
-export const snapshotPrice = (rule: PriceRule, excess: bigint, signalMultiplier: bigint): ProverPrice =>
+const signalledPrice = (rule: PriceRule, excess: bigint, signalMultiplier: bigint): ProverPrice =>
   capped((priceAt(rule, excess) * signalMultiplier) / signalOne)
+
+/** The price that a header snapshots: the rule's, times the L1 signal's multiplier in millionths (FM-3, FM-4). */
+export const snapshotPrice = (rule: PriceRule, excess: bigint, signalMultiplier: bigint): ProverPrice => {
+  const price = signalledPrice(rule, excess, signalMultiplier)
+  return rule.ceiling !== undefined && price > rule.ceiling ? rule.ceiling : price
+}
 
 /** The excess that led to a header's price: the largest one that leads to no higher price. Headers do not carry the excess itself. */
 export const excessBehind = (rule: PriceRule, { proverPrice, signalMultiplier }: Pick<Header, "proverPrice" | "signalMultiplier">): bigint => {
@@ -125,11 +134,15 @@ export const excessBehind = (rule: PriceRule, { proverPrice, signalMultiplier }:
   let high = largestExcess(rule)
   while (low < high) {
     const middle = (low + high + 1n) / 2n
-    if (snapshotPrice(rule, middle, signalMultiplier) <= proverPrice) low = middle
+    if (signalledPrice(rule, middle, signalMultiplier) <= proverPrice) low = middle
     else high = middle - 1n
   }
   return low
 }
+
+/** For a model that carries the excess from block to block: a header at the ceiling forgets the excess beyond it. */
+export const excessKept = (rule: PriceRule, excess: bigint, header: Pick<Header, "proverPrice" | "signalMultiplier">): bigint =>
+  header.proverPrice === rule.ceiling ? excessBehind(rule, header) : excess
 
 /**
  * The excess after a block that used `used` prover gas while `overdue` waited beyond the target lag:
@@ -139,9 +152,12 @@ export const excessBehind = (rule: PriceRule, { proverPrice, signalMultiplier }:
  *     excess' = max(0, demand, min(demand + backlog, backlogCeiling))
  *
  * Monotone in all three arguments. The backlog adds at most `backlogStep`, and nothing from `backlogCeiling` on.
+ * Where demand does not count, a block is taken to use the target while there is a backlog, and nothing otherwise.
  */
 export const nextExcess = (rule: PriceRule, excess: bigint, used: ProverGas, overdue: ProverGas): bigint => {
-  const demand = excess + used - rule.target
+  if (rule.demand === false && rule.backlogStep === 0n) return 0n
+  const counted = rule.demand !== false ? used : overdue > 0n ? rule.target : 0n
+  const demand = excess + counted - rule.target
   const weighted = (overdue * rule.backlogWeight.numerator) / rule.backlogWeight.denominator
   const lifted = demand + (weighted < rule.backlogStep ? weighted : rule.backlogStep)
   const limited = lifted < rule.backlogCeiling ? lifted : rule.backlogCeiling

@@ -6,7 +6,7 @@ import { signalOne } from "../../../domain/Block.ts"
 import { noTotals, type ProverTotals } from "../../../domain/Checkpoint.ts"
 import { overdueUpTo } from "../../../domain/fees/Backlog.ts"
 import { epochOf, multiplierIn } from "../../../domain/fees/FeeSignal.ts"
-import { nextExcess, proverFee, snapshotPrice } from "../../../domain/fees/ProverPrice.ts"
+import { excessKept, nextExcess, proverFee, snapshotPrice } from "../../../domain/fees/ProverPrice.ts"
 import type { BlockHash } from "../../../domain/Hash.ts"
 import { baselinePrice } from "../Baselines.ts"
 import type { Books } from "../Books.ts"
@@ -93,7 +93,8 @@ export class Ledger {
     const proverGas = demand(number, proverPrice)
     this.#baselinePrice = this.#baselineAfter(second, proverPrice, proverGas)
     const proverFees = proverFee(proverGas, proverPrice)
-    this.#excess = nextExcess(price, this.#excess, proverGas, this.#overdueAt(timestamp))
+    const excess = excessKept(price, this.#excess, { proverPrice, signalMultiplier: this.#multiplier })
+    this.#excess = nextExcess(price, excess, proverGas, this.#overdueAt(timestamp))
     this.#totals = { fees: this.#totals.fees + proverFees, gas: this.#totals.gas + proverGas }
     const block = {
       number,
