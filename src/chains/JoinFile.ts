@@ -1,15 +1,19 @@
 /**
  * `join.json`: a rollup's team writes it, and its provers read it.
  */
-import { Effect, Schema } from "effect"
+import { Effect, Schema, SchemaGetter } from "effect"
 import { ProverGas } from "../domain/Amount.ts"
 import { ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { defaulting } from "../domain/Defaulting.ts"
 import { PriceRule } from "../domain/fees/ProverPrice.ts"
 import { FiniteDuration, PositiveDuration } from "../domain/FiniteDuration.ts"
+import { Address } from "../domain/Hash.ts"
+import { ValidatorKey } from "../domain/QuorumCertificate.ts"
+import { DeployedSource } from "../domain/source/SourceChain.ts"
 import { field } from "../platform/config/ConfigurationFields.ts"
 import { decodeDocument, readDocument, writeJson } from "../platform/config/ConfigurationFile.ts"
 import { Deployment } from "./l1/contracts/Deployment.ts"
+import { urlsOf } from "./l1/Providers.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 const amount = Schema.BigIntFromString.check(Schema.isGreaterThanOrEqualToBigInt(0n))
@@ -35,6 +39,17 @@ export const HttpUrl = Schema.String.annotate({ expected: "an address like http:
   Schema.makeFilter((text: string) => (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || "an address like http://127.0.0.1:8545")
 )
 
+/** One URL or a list. Programs get a list as one text, with commas between the URLs. */
+export const HttpUrls = Schema.Union([HttpUrl, Schema.NonEmptyArray(HttpUrl)]).pipe(
+  Schema.decodeTo(Schema.String, {
+    decode: SchemaGetter.transform((urls) => [urls].flat().join(",")),
+    encode: SchemaGetter.transform((text) => {
+      const [first = text, ...others] = urlsOf(text)
+      return others.length === 0 ? first : [first, ...others] as const
+    })
+  })
+)
+
 /** The largest witness file, in MiB, unless the configuration names another limit. */
 export const defaultMaxWitnessFile = 4_096
 
@@ -52,6 +67,11 @@ export const defaultConfirmations = 3
 export class JoinFile extends Schema.Class<JoinFile>("lignum/JoinFile")({
   ...Deployment.fields,
   rollup: RollupConfig,
+  /** The existing chain that the rollup settles, and where its validators answer. Absent if a sequencer makes the blocks. */
+  source: Schema.optionalKey(DeployedSource),
+  validators: Schema.optionalKey(Schema.Array(Schema.Struct({ publicKey: ValidatorKey, url: HttpUrl }))),
+  /** The account that pays for a source's blocks: the one that ran `lignum deploy` last. Other accounts only register. */
+  payer: Schema.optionalKey(Address),
   /** Absent if each prover has a ledger of its own. */
   ledger: Schema.optionalKey(LedgerConfig),
   /** Multiaddresses of provers to connect to first. */

@@ -32,11 +32,13 @@ export const deploy = Command.make(
   "deploy",
   {
     config: Flag.String("config").pipe(Flag.withDescription("Description of the rollup, a JSON file; see docs/deployment.md")),
+    source: Flag.String("source").pipe(Flag.withDescription("URL or command of a node of the chain, if the file has a `source`"), Flag.optional),
     dryRun: Flag.Boolean("dry-run").pipe(Flag.withDescription("Check everything and print the cost, but send nothing"), Flag.withDefault(false)),
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print the content of join.json as the last line"), Flag.withDefault(false))
   },
-  Effect.fn(function*({ config, dryRun, json }) {
-    const joinFile = yield* withLog("Info", ({ level, message }) => toStderr(level === "INFO" ? message : `${level} ${message}`))(deployRollup(config, dryRun))
+  Effect.fn(function*({ config, dryRun, json, source }) {
+    const deploying = deployRollup(config, dryRun, Option.getOrUndefined(source))
+    const joinFile = yield* withLog("Info", ({ level, message }) => toStderr(level === "INFO" ? message : `${level} ${message}`))(deploying)
     if (dryRun) toStderr("this was a dry run: nothing was sent, and no file was written. Run the command without --dry-run to deploy")
     if (dryRun) yield* tellLiveness(config)
     if (json && joinFile !== undefined) yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(JoinFile))(joinFile))

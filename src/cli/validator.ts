@@ -1,19 +1,24 @@
 /**
  * `lignum validator`: makes a validator's key, and signs checkpoints with it.
  */
-import { Console, Effect, Stdio, Stream } from "effect"
+import { Console, Effect, Option, Stdio, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
+import { HttpUrl } from "../chains/JoinFile.ts"
 import { provePossession } from "../domain/QuorumCertificate.ts"
 import { checkpointSigner } from "../rollup/CheckpointSigner.ts"
 import { provideValidatorKey } from "../rollup/ValidatorKeyFile.ts"
 import { withPlainLog } from "./log.ts"
+import { typedFlag } from "./typedFlag.ts"
 
 const create = Command.make(
   "create",
-  { keyFile: Flag.String("key-file").pipe(Flag.withDescription("File for the secret key; if it exists, its key is used")) },
-  Effect.fn(function*({ keyFile }) {
+  {
+    keyFile: Flag.String("key-file").pipe(Flag.withDescription("File for the secret key; if it exists, its key is used")),
+    url: typedFlag("url", HttpUrl).pipe(Flag.withDescription("Where others reach this validator's `lignum validator run`"), Flag.optional)
+  },
+  Effect.fn(function*({ keyFile, url }) {
     const pair = yield* provideValidatorKey(keyFile)
-    yield* Console.log(JSON.stringify({ publicKey: pair.publicKey, possession: provePossession(pair) }))
+    yield* Console.log(JSON.stringify({ publicKey: pair.publicKey, possession: provePossession(pair), url: Option.getOrUndefined(url) }))
   })
 ).pipe(
   Command.withDescription("Make a validator's key, and print its entry for rollup.json"),

@@ -5,14 +5,25 @@
 import { Record, Schema } from "effect"
 import { chainConditions } from "./conditions/Chain.ts"
 import { Flags, type Kind, type Severity } from "./conditions/Kind.ts"
+import { postingConditions } from "./conditions/Posting.ts"
 import { sendingConditions } from "./conditions/Sending.ts"
 import { setupConditions } from "./conditions/Setup.ts"
+import { validatingConditions } from "./conditions/Validating.ts"
+import { watchingConditions } from "./conditions/Watching.ts"
 import { workConditions } from "./conditions/Work.ts"
 
 export { Severity } from "./conditions/Kind.ts"
 
 /** The conditions by their codes. A code stays the same while the wording may change. */
-export const conditions = { ...setupConditions, ...workConditions, ...chainConditions, ...sendingConditions } as const
+export const conditions = {
+  ...setupConditions,
+  ...workConditions,
+  ...chainConditions,
+  ...sendingConditions,
+  ...postingConditions,
+  ...validatingConditions,
+  ...watchingConditions
+} as const
 
 export type ConditionCode = keyof typeof conditions
 

@@ -34,11 +34,13 @@ export const defaultsBeside = Effect.fnUntraced(function*(
 })
 
 interface Defaulted extends MarketFields {
-  readonly price: { readonly floor: bigint; readonly backlog: boolean }
+  readonly price: { readonly floor: bigint; readonly backlog: boolean; readonly demand?: boolean }
 }
 
 /** Puts an edition's defaults into the fields that a file's JSON does not name. */
 export const withDefaults = <File extends Defaulted>(edition: Edition, file: File, json: unknown): File => {
+  // The users of an existing chain never see lignum's price.
+  if (valueAt(json, "source") !== undefined) return withMarketDefaults({ ...file, price: { demand: false, ...file.price } }, json)
   if (edition === 2) return withMarketDefaults(file, json)
   const { parameters, price } = file
   const { signalEpoch } = valueAt(json, "parameters.signalEpoch") === undefined ? defaultParameters : parameters

@@ -1,7 +1,7 @@
 /**
  * The file behind `lignum deploy --config FILE`: what a rollup's team decides about its rollup.
  */
-import { Duration, Effect, Schema, SchemaGetter, SchemaTransformation } from "effect"
+import { Duration, Effect, Schema, SchemaTransformation } from "effect"
 import { resolve } from "node:path"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../domain/Amount.ts"
 import { Header, noInbox, rootsFitHashing, signalOne } from "../domain/Block.ts"
@@ -12,16 +12,17 @@ import { Address, BlockHash, HexBytes, toHex32, TransactionsRoot } from "../doma
 import { maxValidators, ValidatorKey } from "../domain/QuorumCertificate.ts"
 import { defaultParameters, ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { RewardShares } from "../domain/contracts/Rewards.ts"
-import { HttpUrl, LedgerConfig } from "../chains/JoinFile.ts"
-import { urlsOf } from "../chains/l1/Providers.ts"
+import { HttpUrl, HttpUrls, LedgerConfig } from "../chains/JoinFile.ts"
+import { genesisBatch } from "../domain/source/Batch.ts"
 import { WithBootstrap } from "../chains/Multiaddress.ts"
 import { valueAt } from "../platform/config/ConfigurationFields.ts"
-import { decodeDocument, type Document, readConfigurationFile, readDocument } from "../platform/config/ConfigurationFile.ts"
+import { ConfigurationUnusable, decodeDocument, type Document, readConfigurationFile, readDocument } from "../platform/config/ConfigurationFile.ts"
 import { isObject, rewriteJson } from "../platform/config/TypedJson.ts"
 import { expandPath } from "../platform/config/TypedPath.ts"
 import { defaultsBeside, type Edition, newParameters, withDefaults } from "./Defaults.ts"
 import { refuseDoubleRefund } from "./MarketChecks.ts"
 import { MarketSection } from "./MarketTerms.ts"
+import { findStart, SourceSection } from "./sources/SourceSection.ts"
 
 const { fields } = ProtocolParameters
 
@@ -129,29 +130,20 @@ const Genesis = Schema.Struct({
   )
 )
 
-const Validator = Schema.Struct({
+export const Validator = Schema.Struct({
   /** BLS12-381 key in G2, in the encoding of EIP-2537. */
   publicKey: ValidatorKey,
   /** The proof that the validator holds the key (CP-2). */
-  possession: HexBytes
+  possession: HexBytes,
+  /** Where its `lignum validator run` answers. */
+  url: Schema.optionalKey(HttpUrl)
 })
-
-/** One URL or a list. Programs get a list as one text, with commas between the URLs. */
-const Providers = Schema.Union([HttpUrl, Schema.NonEmptyArray(HttpUrl)]).pipe(
-  Schema.decodeTo(Schema.String, {
-    decode: SchemaGetter.transform((urls) => [urls].flat().join(",")),
-    encode: SchemaGetter.transform((text) => {
-      const [first = text, ...others] = urlsOf(text)
-      return others.length === 0 ? first : [first, ...others] as const
-    })
-  })
-)
 
 /** The configuration of a deployment. Durations and amounts are texts with units. */
 export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
   l1: Schema.Struct({
     /** JSON-RPC over HTTP: one provider, or several in order of preference. */
-    url: Providers,
+    url: HttpUrls,
     /** The deployment stops if the URL is of another chain. */
     chainId: natural,
     /** File with the key of the account that pays for the deployment, plain or encrypted. It has no rights afterwards. */
@@ -172,6 +164,9 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
     /** How long a transaction may stay pending before it is replaced at a higher fee. Default: a minute. */
     replaceAfter: Schema.optionalKey(PositiveDuration)
   }),
+  /** The existing chain that the rollup settles. Without it, a sequencer makes the blocks. */
+  source: Schema.optionalKey(SourceSection),
+  /** A file with a `source` leaves it out. */
   genesis: Genesis,
   /** The first validators, in the order of the signer bitmap. In the file, each one may be the name of a file with these fields. */
   validators: Schema.NonEmptyArray(Validator).check(
@@ -192,8 +187,14 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
       /** The lowest price of a unit of prover gas. */
       floor: defaulting(money(ProverPrice), usualFloor),
       /** Whether overdue blocks raise the price (FM-2). */
-      backlog: defaulting(Schema.Boolean, false)
-    }),
+      backlog: defaulting(Schema.Boolean, false),
+      /** Whether blocks that are more than half full raise the price. Default: only without a `source`. */
+      demand: Schema.optionalKey(Schema.Boolean),
+      /** The highest price of a unit of prover gas. Default: no limit. */
+      ceiling: Schema.optionalKey(money(ProverPrice)),
+      /** The prover fees of 24 hours above which the poster raises an alarm. It changes no header. */
+      dailyLimit: Schema.optionalKey(AmountWithUnit)
+    }).check(Schema.makeFilter(({ ceiling, floor }) => (ceiling ?? floor) >= floor || "a `ceiling` that is not below the `floor`")),
     { floor: usualFloor, backlog: false }
   ),
   /** The settlement fund and the other rules for expensive gas. Without this section, they are off. */
@@ -227,8 +228,34 @@ const readRollupDocument = Effect.fnUntraced(function*(path: string) {
 /** The fields that a configuration states, in their strict form. People may write "parameters.bond" as one name. */
 export const statedIn = ({ folder, json }: Document): unknown => rewriteJson(RollupFile.ast, json, folder).json
 
-const decodeRollup = Effect.fnUntraced(function*(document: Document) {
-  const file = yield* decodeDocument(RollupFile, document)
+const WithSource = Schema.Struct({ ...RollupFile.fields, source: SourceSection, genesis: Schema.optionalKey(Schema.Unknown) })
+
+/** What a file states that does not go with a source. */
+const conflictWithSource = ({ genesis, price, validators }: typeof WithSource.Type): string | undefined => {
+  if (genesis !== undefined) return "remove `genesis`, because it follows from the `source`. `source.height` chooses the block"
+  if (price.backlog) return "remove `price.backlog`: it depends on L1's newest block, on which a source's validators do not agree"
+  const nameless = validators.findIndex(({ url }) => url === undefined)
+  if (nameless < 0) return undefined
+  return `\`validators[${nameless}]\` has no \`url\`, at which \`lignum post\` could ask for its signatures. ` +
+    "Write its entry again with `lignum validator create --key-file FILE --url URL`, which keeps the key"
+}
+
+/** Decodes a file with a source, and adds the block at which the rollup starts. */
+const decodeWithSource = Effect.fnUntraced(function*(document: Document, node: string | undefined) {
+  const file = yield* decodeDocument(WithSource, document)
+  const reason = conflictWithSource(file)
+  if (reason !== undefined) return yield* new ConfigurationUnusable({ path: document.name, reason })
+  const start = yield* findStart(document, file.source, node)
+  return new RollupFile({ ...file, source: { ...file.source, start }, genesis: genesisBatch(start, file.price.floor).header })
+})
+
+const decodeRollup = Effect.fnUntraced(function*(document: Document, node?: string) {
+  const hasSource = valueAt(statedIn(document), "source") !== undefined
+  if (!hasSource && node !== undefined) {
+    const reason = `--source needs the kind of the chain in this file, as in "source": { "kind": "evm" }`
+    return yield* new ConfigurationUnusable({ path: document.name, reason })
+  }
+  const file = yield* hasSource ? decodeWithSource(document, node) : decodeDocument(RollupFile, document)
   const isStated = valueAt(statedIn(document), "parameters.submissionGas") !== undefined
   yield* refuseDoubleRefund(document, file, isStated ? file.parameters.submissionGas : 0)
   return file
@@ -252,9 +279,9 @@ const ForProvers = Schema.Struct({
 })
 
 /** Reads a rollup's configuration, and also checks what `join.json` will pass on to provers. */
-export const readRollupFileToPublish = Effect.fnUntraced(function*(path: string, edition: Edition) {
+export const readRollupFileToPublish = Effect.fnUntraced(function*(path: string, edition: Edition, node?: string) {
   const document = yield* readRollupDocument(path)
-  const file = yield* decodeRollup(document)
+  const file = yield* decodeRollup(document, node)
   yield* decodeDocument(ForProvers, document, "ignore")
   return withDefaults(edition, file, statedIn(document))
 })

@@ -5,7 +5,7 @@ import { Duration, Schema, Struct } from "effect"
 import { ProverGas, type Wei } from "../domain/Amount.ts"
 import { rulesOf } from "../domain/contracts/MarketRules.ts"
 import { advanceFor } from "../domain/fees/MarketSizing.ts"
-import { usualRule } from "../domain/fees/ProverPrice.ts"
+import { PriceRule, usualRule } from "../domain/fees/ProverPrice.ts"
 import { settlementGasOf } from "../domain/fees/Quote.ts"
 import type { ProofSystemId } from "../domain/Proof.ts"
 import type { RollupConfig } from "../chains/JoinFile.ts"
@@ -43,7 +43,12 @@ export const rollupConfigOf = (terms: RollupTerms, system: ProofSystemId): Rollu
   }
   return {
     parameters,
-    price: usualRule(price.floor, blockGas, pace, price.backlog),
+    // Older nodes refuse a field that they do not know, so the rule has these two only where they matter.
+    price: new PriceRule({
+      ...usualRule(price.floor, blockGas, pace, price.backlog),
+      ...price.demand === false ? { demand: false } : {},
+      ...Struct.pick(price, ["ceiling"])
+    }),
     blockGas,
     blockTime,
     checkpointInterval,

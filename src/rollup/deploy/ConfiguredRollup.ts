@@ -21,10 +21,11 @@ export const compiledContracts = buildContracts({ onCompile: Effect.logInfo("com
  * Reads a configuration and the verifiers and contracts that it needs, but not the deployer's key.
  *
  * @param given the edition of its defaults, if the deployment's files are not those beside it
+ * @param node a node of the source, if the rollup has one and is not deployed yet
  */
-export const readRollup = Effect.fn("readRollup")(function*(path: string, given?: Edition) {
+export const readRollup = Effect.fn("readRollup")(function*(path: string, given?: Edition, node?: string) {
   const edition = given ?? (yield* defaultsBeside(path))
-  const stated = yield* readRollupFileToPublish(path, edition)
+  const stated = yield* readRollupFileToPublish(path, edition, node)
   /** Where a file is that the configuration names. */
   const at = (name: string) => resolve(dirname(resolve(path)), name)
   const [first, ...others] = yield* Effect.forEach(stated.proofSystems, ({ keys }) => readVerifierCode(at(keys)))

@@ -25,6 +25,8 @@ import { markOf } from "../Defaults.ts"
 import { refuseChangedMarket } from "../MarketChecks.ts"
 import { readFundRules } from "../PostingState.ts"
 import { advanceOf, reserveOf, rollupConfigOf } from "../RollupTerms.ts"
+import { KnownStart } from "../sources/SourceSection.ts"
+import { refuseOtherLedger, sourceFieldsOf } from "./SourceTerms.ts"
 import { configuredDeployment, readRollup } from "./ConfiguredRollup.ts"
 import { summariseMarket, withoutMarket } from "./MarketSummary.ts"
 import { fillReserve, fillSettlementFund } from "../../chains/l1/account/Registration.ts"
@@ -36,7 +38,8 @@ const Started = Schema.Struct({
   block: Schema.Int,
   /** keccak256 over the data of all transactions. */
   contracts: Bytes32,
-  defaults: Deployment.fields.defaults
+  defaults: Deployment.fields.defaults,
+  ...KnownStart.fields
 })
 
 /** A deployment has begun that cannot be completed as the configuration says now. Nothing was sent. */
@@ -55,8 +58,8 @@ export class DeploymentDiffers extends Schema.TaggedError<DeploymentDiffers>()("
 }
 
 /** Reads a configuration and the deployer's key. */
-const readDeployable = Effect.fnUntraced(function*(path: string) {
-  const rollup = yield* readRollup(path)
+const readDeployable = Effect.fnUntraced(function*(path: string, node: string | undefined) {
+  const rollup = yield* readRollup(path, undefined, node)
   const { chainId, confirmations = isDevelopmentChain(chainId) ? 1 : defaultConfirmations, url } = rollup.file.l1
   const options = {
     ...rollup.contracts,
@@ -79,6 +82,8 @@ const joinFileOf = ({ file, options }: Deployable, deployed: Deployment): JoinFi
     ...deployment,
     rollup: rollupConfigOf(file, options.verifiers[0].system),
     ...(ledger === undefined ? {} : { ledger }),
+    ...sourceFieldsOf(file),
+    ...(file.source === undefined ? {} : { payer: toAddress(options.account.address) }),
     bootstrap,
     l1: { confirmations: options.confirmations },
     proving: { keys: file.proofSystems.map(({ keys }) => keys) },
@@ -121,7 +126,7 @@ const checkReach = Effect.fnUntraced(function*({ at, file: { checkpointInterval,
 })
 
 /** Plans the deployment, or returns the plan of a deployment that an earlier run has started. */
-const planOrResume = Effect.fnUntraced(function*({ options }: Deployable, path: string) {
+const planOrResume = Effect.fnUntraced(function*({ file, options }: Deployable, path: string) {
   const fs = yield* FileSystem.FileSystem
   const start = yield* startDeployment(options)
   const started = (yield* fs.exists(path)) ? yield* readConfigurationFile(Started, path) : undefined
@@ -137,7 +142,8 @@ const planOrResume = Effect.fnUntraced(function*({ options }: Deployable, path: 
   if (started !== undefined && (started.nonce > start.nonce || started.block > start.block)) {
     return yield* new DeploymentStuck({ path, reason: "a deployment has begun on another chain, or L1 has lost its newest blocks" })
   }
-  return { plan, started: started ?? { ...start, account, contracts, ...markOf(options.defaults ?? 1) } }
+  const source = file.source?.start === undefined ? {} : { source: { start: file.source.start } }
+  return { plan, started: started ?? { ...start, account, contracts, ...source, ...markOf(options.defaults ?? 1) } }
 })
 
 /** Says what the market's rules are and cost, or that the rollup could have them. */
@@ -162,6 +168,7 @@ const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addres
   const { options } = rollup
   if (yield* fs.exists(addresses)) {
     const deployment = yield* readDeployment(addresses)
+    yield* refuseOtherLedger(rollup.path, rollup.at("join.json"), joinFileOf(rollup, deployment))
     yield* checkDeployed(rollup, deployment, addresses)
     yield* Effect.logInfo(`the contracts in ${addresses} are deployed already`)
     return dryRun ? undefined : deployment
@@ -181,10 +188,12 @@ const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addres
         (advance === 0n ? "" : `, and ${ether(advance)} into the settlement fund`)
     )
   }
+  const first = rollup.file.source?.start
+  if (first !== undefined) yield* Effect.logInfo(`the rollup starts at the chain's block ${first.height}, ${first.hash}`)
   yield* tellMarket(rollup, baseFee)
   if (dryRun) return undefined
   // From here on, L1 may include transactions of this deployment.
-  yield* writeJson(path, started)
+  yield* writeJson(path, Schema.encodeSync(Started)(started))
   yield* carryOut({ ...options, maxFeePerGas }, plan, ({ address, name }) => Effect.logInfo(`${name} is at ${address}`)).pipe(
     Effect.mapError(({ isFinal, reason, step }) =>
       isFinal
@@ -201,10 +210,11 @@ const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addres
  * settlement fund. If the contracts exist, they stay, and the rest is done again.
  *
  * @param dryRun whether to stop before anything is spent or written
+ * @param node the URL or the command of a node of the source, which tells the block at which the rollup starts
  */
-export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dryRun = false) {
+export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dryRun = false, node?: string) {
   const fs = yield* FileSystem.FileSystem
-  const rollup = yield* readDeployable(path)
+  const rollup = yield* readDeployable(path, node)
   const folder = dirname(resolve(path))
   const files: Files = { addresses: join(folder, "addresses.json"), join: join(folder, "join.json"), started: join(folder, "deployment.json") }
   return yield* Effect.gen(function*() {

@@ -1,0 +1,17 @@
+/**
+ * Conditions of the program that posts a rollup's checkpoints and pays for its blocks.
+ */
+import { Schema } from "effect"
+import { ether } from "../Ether.ts"
+import { kind } from "./Kind.ts"
+
+export const postingConditions = {
+  ProverFeesHigh: kind({
+    severity: "warning",
+    meaning: "The prover fees of the last 24 hours exceed the rollup's `price.dailyLimit`. They are still paid.",
+    /** In wei. */
+    facts: { fees: Schema.BigIntFromString, limit: Schema.BigIntFromString },
+    message: ({ fees, limit }) => `the prover fees of the last 24 hours are ${ether(fees)}, above the limit of ${ether(limit)}`,
+    cure: () => "Look at the load and the price with `lignum watch`. If both are as intended, raise `price.dailyLimit`."
+  })
+} as const

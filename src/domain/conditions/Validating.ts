@@ -1,0 +1,69 @@
+/**
+ * Conditions of a rollup's validators, and of the chain that they follow.
+ */
+import { Schema } from "effect"
+import { kind } from "./Kind.ts"
+
+const facts = { reason: Schema.String }
+
+export const validatingConditions = {
+  SourceDown: kind({
+    severity: "blocking",
+    meaning: "A validator's node of the chain does not answer, or its answers cannot be read. The validator makes no batch.",
+    facts,
+    message: ({ reason }) => `the chain's node is down: ${reason}`,
+    cure: () => "Start the node, and check that `--source` names it. The validator goes on by itself."
+  }),
+  SourceBehind: kind({
+    severity: "blocking",
+    meaning: "A validator's node lacks blocks that the validator or L1 already has.",
+    facts,
+    message: ({ reason }) => `the chain's node is behind: ${reason}`,
+    cure: () => "Check the node's peers, and let it catch up. The validator goes on by itself."
+  }),
+  SourceIdle: kind({
+    severity: "warning",
+    meaning: "A validator's node has had no new final block for 15 minutes.",
+    facts: { height: Schema.Int },
+    message: ({ height }) => `the chain's node has had no final block after ${height} for 15 minutes`,
+    cure: () => "Check the chain's consensus and the node's peers. A chain without empty blocks may just have no users."
+  }),
+  SourcePruned: kind({
+    severity: "blocking",
+    meaning: "A validator's node has deleted blocks that the validator needs, and no other validator supplies their batches.",
+    facts,
+    message: ({ reason }) => `the chain's node is pruned: ${reason}`,
+    cure: () => "Wait until L1 has a checkpoint beyond those blocks, or name a node that has them in `--source`."
+  }),
+  SourceForked: kind({
+    severity: "blocking",
+    meaning: "A validator's node contradicts a checkpoint on L1, or a batch that the validator has signed.",
+    facts,
+    message: ({ reason }) => `the chain's node is forked: ${reason}`,
+    cure: () =>
+      "Compare the node's blocks, and join.json, with those of another validator. " +
+      "Bring the node back to the chain, and keep the validator's data. The validator then goes on by itself."
+  }),
+  WitnessMissing: kind({
+    severity: "warning",
+    meaning: "A validator's node gives no witness for an unproven batch. Provers must get it from another ledger.",
+    facts,
+    message: ({ reason }) => `the chain's node gives no witness of ${reason}`,
+    cure: () => "Let the node keep the states of unproven blocks. An EVM node must also offer its `debug` methods."
+  }),
+  ValidatorFailing: kind({
+    severity: "warning",
+    meaning: "`lignum post` leaves a validator out: it does not answer, is behind, has other batches, or signs wrongly.",
+    facts: { validator: Schema.String, reason: Schema.String },
+    about: "validator",
+    message: ({ reason, validator }) => `the validator ${validator} is left out: ${reason}`,
+    cure: () => "Tell its operator. If it does not come back, replace it with `lignum propose hand-over`."
+  }),
+  QuorumMissing: kind({
+    severity: "blocking",
+    meaning: "Too few validators sign, so `lignum post` registers no checkpoint.",
+    facts: { needed: Schema.Int, failing: Schema.Array(Schema.String) },
+    message: ({ failing, needed }) => `a checkpoint needs ${needed} signatures, and these validators give none: ${failing.join(", ")}`,
+    cure: () => "Tell their operators: `ValidatorFailing` has the reason for each. L1 catches up by itself when they are back."
+  })
+} as const

@@ -1,0 +1,94 @@
+/**
+ * Cuts a source's blocks into batches, which are the blocks of lignum's ledger.
+ *
+ * Independent validators must sign the same header without talking to each other. A header that
+ * depends on a clock, or on the moment at which a node was asked, differs between them. So every
+ * input here is a final block of the source, or a final event of L1.
+ */
+import { Duration, Schema } from "effect"
+import { BlockNumber, cappedGas, cappedWei, ChainTotal, ProverGas, type ProverPrice, Wei } from "../Amount.ts"
+import { Header, noInbox, signalOne } from "../Block.ts"
+import { addBlocks, noTotals } from "../Checkpoint.ts"
+import { nextHeader } from "../fees/NextHeader.ts"
+import type { PriceRule } from "../fees/ProverPrice.ts"
+import { BlockHash, StateRoot, toHex32, TransactionsRoot } from "../Hash.ts"
+import { Height, type SourceBlock } from "./SourceChain.ts"
+
+export const Batch = Schema.Struct({
+  header: Header,
+  /** The height of the batch's last block in the source. */
+  height: Height,
+  /** Prover fees and prover gas since genesis, as a checkpoint states them. */
+  totals: Schema.Struct({ fees: ChainTotal, gas: ChainTotal })
+})
+export type Batch = typeof Batch.Type
+
+export interface BatchRules {
+  readonly price: PriceRule
+  readonly blockGas: bigint
+  readonly blockTime: Duration.Duration
+}
+
+/** The blocks that a batch has so far. */
+export interface OpenBatch {
+  readonly last: SourceBlock
+  readonly gas: bigint
+}
+
+/** The hash of the last block commits to all transactions up to there. */
+const rootsOf = ({ hash, stateRoot }: SourceBlock): Pick<Header, "stateRoot" | "transactionsRoot" | "inbox"> => ({
+  stateRoot: StateRoot.make(stateRoot),
+  transactionsRoot: TransactionsRoot.make(hash),
+  inbox: noInbox
+})
+
+export const genesisBatch = (start: SourceBlock, floor: ProverPrice): Batch => ({
+  header: new Header({
+    ...rootsOf(start),
+    parentHash: BlockHash.make(toHex32(0n)),
+    number: BlockNumber.make(0),
+    proverGasUsed: ProverGas.make(0n),
+    proverPrice: floor,
+    proverFees: Wei.make(0n),
+    signalMultiplier: signalOne,
+    timestamp: start.timestamp,
+    hashing: "keccak256"
+  }),
+  height: start.height,
+  totals: noTotals
+})
+
+const periodOf = ({ blockTime }: BatchRules, timestamp: bigint): bigint => {
+  return 1_000n * timestamp / BigInt(Math.ceil(Duration.toMillis(blockTime)))
+}
+
+/**
+ * Offers the next block to a batch. The batch ends with the first block of a later period of
+ * `blockTime` than its parent's. If it ended before that block, the first transaction after a pause
+ * would wait for a second one. It ends earlier when it is full, but always has one block.
+ */
+export const offerBlock = (
+  rules: BatchRules,
+  parent: Header,
+  open: OpenBatch | undefined,
+  block: SourceBlock
+): OpenBatch & { readonly isComplete: boolean } => {
+  const gas = (open?.gas ?? 0n) + block.gas
+  if (open !== undefined && gas > rules.blockGas) return { ...open, isComplete: true }
+  const isDue = periodOf(rules, block.timestamp) > periodOf(rules, parent.timestamp)
+  return { last: block, gas, isComplete: isDue || gas >= rules.blockGas }
+}
+
+/** @param multiplier the provers' multiplier for the time of the last block: `FinalSignal.ts` */
+export const closeBatch = ({ price }: BatchRules, parent: Batch, { gas, last }: OpenBatch, multiplier: bigint): Batch => {
+  // Which blocks are overdue depends on L1's newest block, so the backlog does not count.
+  const signals = { overdue: () => ProverGas.make(0n), multiplier: () => multiplier }
+  const next = nextHeader({ price, checkpointInterval: 1 }, parent.header, signals, last.timestamp)
+  const header = new Header({
+    ...next,
+    ...rootsOf(last),
+    proverGasUsed: cappedGas(gas),
+    proverFees: cappedWei(gas * next.proverPrice)
+  })
+  return { header, height: last.height, totals: addBlocks(parent.totals, [header]) }
+}

@@ -1,0 +1,42 @@
+/**
+ * What lignum knows of an existing chain, its source: the final blocks, and how to read them.
+ */
+import { Duration, Schema } from "effect"
+import { Uint64 } from "../Amount.ts"
+import { defaulting } from "../Defaulting.ts"
+import { FiniteDuration } from "../FiniteDuration.ts"
+import { Bytes32 } from "../Hash.ts"
+
+export const Height = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
+
+/** A final block of the source. */
+export const SourceBlock = Schema.Struct({
+  height: Height,
+  hash: Bytes32,
+  parentHash: Bytes32,
+  /** The state after the block. */
+  stateRoot: Bytes32,
+  gas: Uint64,
+  /** Seconds since 1970. */
+  timestamp: Uint64
+})
+export type SourceBlock = typeof SourceBlock.Type
+
+/** Ethereum finalises a block within three epochs, which is 19.2 minutes. */
+const usualSignalDelay = Duration.minutes(20)
+
+/** The rules by which all validators read the source. */
+export const SourceRules = Schema.Struct({
+  kind: Schema.Literals(["evm", "cometbft", "command"]),
+  /** For `evm`: the tag of the newest final block, or its depth below the newest block. Default: "finalized". */
+  finality: Schema.optionalKey(Schema.Union([Schema.Literals(["finalized", "safe", "latest"]), Height])),
+  /** For `cometbft`: the gas that each transaction counts beyond what the application reports. Default: 0. */
+  transactionGas: Schema.optionalKey(Height),
+  /** A batch has the provers' multiplier of so long before, because only final L1 is the same for all validators. */
+  signalDelay: defaulting(FiniteDuration, usualSignalDelay)
+})
+export type SourceRules = typeof SourceRules.Type
+
+/** The source of a deployed rollup. L1 takes the state of the block `start` without a proof. */
+export const DeployedSource = Schema.Struct({ ...SourceRules.fields, start: SourceBlock })
+export type DeployedSource = typeof DeployedSource.Type

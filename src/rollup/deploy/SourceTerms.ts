@@ -1,0 +1,46 @@
+/**
+ * What `join.json` says of a rollup's source. Validators compute every header from it, so it is final.
+ */
+import { Duration, Effect, type FileSystem, Option } from "effect"
+import { type JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
+import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import type { RollupFile } from "../RollupFile.ts"
+
+/** Provers read the ledger from the validators, unless the rollup names other servers. */
+export const sourceFieldsOf = (
+  file: Pick<RollupFile, "ledger" | "source" | "validators">
+): Pick<JoinFile, "ledger" | "source" | "validators"> => {
+  if (file.source?.start === undefined) return {}
+  const { height: _, ...rules } = file.source
+  const validators = file.validators.flatMap(({ publicKey, url }) => url === undefined ? [] : [{ publicKey, url }])
+  const ledger = file.ledger ?? { url: validators.map(({ url }) => url).join(",") }
+  return { source: { ...rules, start: file.source.start }, validators, ledger }
+}
+
+/** The values that headers depend on, by their names in `rollup.json`. */
+export const ledgerTermsOf = ({ rollup: { blockGas, blockTime, price }, source }: JoinFile): Record<string, string> => ({
+  "source.kind": source?.kind ?? "none",
+  "source.transactionGas": String(source?.transactionGas ?? 0),
+  "source.signalDelay": `${Duration.toSeconds(source?.signalDelay ?? Duration.zero)} seconds`,
+  "price.floor": `${price.floor} wei`,
+  "price.ceiling": price.ceiling === undefined ? "none" : `${price.ceiling} wei`,
+  "price.demand": String(price.demand ?? true),
+  blockGas: String(blockGas),
+  blockTime: `${Duration.toSeconds(blockTime)} seconds`
+})
+
+export const changedTerms = (before: Record<string, string>, now: Record<string, string>): ReadonlyArray<string> =>
+  Object.entries(before).flatMap(([name, value]) => now[name] === value ? [] : [`\`${name}\` was ${value}, and is ${now[name]}`])
+
+/** Refuses a configuration that would give a deployed rollup's source other headers. */
+export const refuseOtherLedger = Effect.fnUntraced(function*(
+  path: string,
+  joinPath: string,
+  next: JoinFile
+): Effect.fn.Return<void, ConfigurationUnusable, FileSystem.FileSystem> {
+  const present = Option.getOrUndefined(yield* Effect.option(readJoinFile(joinPath)))
+  const changes = present?.source === undefined ? [] : changedTerms(ledgerTermsOf(present), ledgerTermsOf(next))
+  if (changes.length === 0) return
+  const reason = `${changes.join("; ")}. Validators would compute other headers than L1 has, so undo the change`
+  return yield* new ConfigurationUnusable({ path, reason })
+})

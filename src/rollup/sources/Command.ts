@@ -1,0 +1,80 @@
+/**
+ * Any other chain as the source, behind a program in any language. The program stays running, and
+ * answers each line of JSON with one line (`docs/sources.md`).
+ */
+import { Duration, Effect, FileSystem, Queue, RcRef, Schema, type Scope, Semaphore, Stream } from "effect"
+import { join } from "node:path"
+import { Height, SourceBlock } from "../../domain/source/SourceChain.ts"
+import { decodeDocument, documentOf } from "../../platform/config/ConfigurationFile.ts"
+import { excerpt } from "../../platform/errors/Excerpt.ts"
+import { scratchFolder, temporaryDisk } from "../../platform/files/ScratchFolder.ts"
+import { startProgram } from "../../platform/process/ResidentProgram.ts"
+import { down, pruned, type Source, SourceFault } from "./Source.ts"
+
+type Request = { readonly request: string } & Schema.JsonObject
+type Ask = <A, I>(answer: Schema.Codec<A, I>, request: Request) => Effect.Effect<A, SourceFault>
+
+const isRefusal = Schema.is(Schema.Struct({ error: Schema.String, pruned: Schema.optionalKey(Schema.Boolean) }))
+const parseLine = Schema.decodeEffect(Schema.fromJsonString(Schema.Unknown))
+
+const start = Effect.fnUntraced(function*(command: string) {
+  const lines = yield* Queue.dropping<string>(1)
+  const program = yield* startProgram(["sh", "-c", command], {
+    onOutput: (line) => void Queue.offerUnsafe(lines, line),
+    onLine: (line) => Effect.logInfo(`the source's command says: ${excerpt(line)}`)
+  })
+  return { ...program, nextLine: Effect.raceFirst(Queue.take(lines), program.failure) }
+})
+
+/** The program starts with the first request, and again after a failure: a late answer would pass for the next one. */
+const converse = Effect.fnUntraced(function*(
+  command: string,
+  within: Duration.Duration
+): Effect.fn.Return<Ask, never, Scope.Scope> {
+  const running = yield* RcRef.make({ acquire: start(command), idleTimeToLive: Duration.infinity })
+  const oneAtATime = yield* Semaphore.make(1)
+  const silence = Effect.fail({ reason: `no answer in ${Duration.format(within)}` })
+  return (answer, request) =>
+    Effect.gen(function*() {
+      const { nextLine, send } = yield* RcRef.get(running)
+      send(JSON.stringify(request))
+      const line = yield* Effect.timeoutOrElse(nextLine, { duration: within, orElse: () => silence })
+      const json = yield* Effect.mapError(parseLine(line), () => ({ reason: `its answer is no JSON: ${line}` }))
+      if (isRefusal(json)) return (json.pruned ? pruned : down)(`the command says: ${excerpt(json.error)}`)
+      return yield* decodeDocument(answer, documentOf("its answer", json), "ignore")
+    }).pipe(
+      Effect.scoped,
+      Effect.onError(() => RcRef.invalidate(running)),
+      Effect.mapError(({ reason }) => down(`the command failed at "${request.request}": ${excerpt(reason)}`)),
+      Effect.flatMap((decoded) => decoded instanceof SourceFault ? Effect.fail(decoded) : Effect.succeed(decoded)),
+      oneAtATime.withPermit
+    )
+})
+
+const Final = Schema.Struct({ height: Height })
+const Written = Schema.Struct({ file: Schema.Boolean })
+
+/** @param command a line for the shell */
+export const commandSource = Effect.fnUntraced(function*(
+  command: string
+): Effect.fn.Return<Source, never, FileSystem.FileSystem | Scope.Scope> {
+  const fs = yield* FileSystem.FileSystem
+  const ask = yield* converse(command, Duration.seconds(30))
+  // A second process, so that a slow witness holds up no checkpoint.
+  const askForWitness = yield* converse(command, Duration.hours(1))
+  const unreadable = ({ message }: Error): SourceFault => down(`the command's witness cannot be read: ${message}`)
+  return {
+    finalHeight: Effect.map(ask(Final, { request: "final" }), ({ height }) => height),
+    block: (height) => {
+      const wanted = Schema.Struct({ ...SourceBlock.fields, height: Schema.Literal(height) })
+      return ask(wanted, { request: "block", height })
+    },
+    witness: (blocks) =>
+      Stream.unwrap(Effect.gen(function*() {
+        const output = join(yield* Effect.mapError(scratchFolder(temporaryDisk()), unreadable), "witness")
+        const range = { from: blocks[0]!.height, to: blocks.at(-1)!.height }
+        const { file } = yield* askForWitness(Written, { request: "witness", ...range, output })
+        return file ? Stream.mapError(fs.stream(output), unreadable) : Stream.empty
+      }))
+  }
+})

@@ -1,0 +1,29 @@
+/**
+ * One node of an existing chain, as a validator reads it.
+ */
+import { type Effect, Schema, type Stream } from "effect"
+import type { SourceBlock } from "../../domain/source/SourceChain.ts"
+
+/** The node does not give the next final block. `code` is the alarm that says so. */
+export class SourceFault extends Schema.TaggedError<SourceFault>()("SourceFault", {
+  code: Schema.Literals(["SourceDown", "SourceBehind", "SourcePruned", "SourceForked"]),
+  reason: Schema.String
+}) {
+  override get message(): string {
+    return this.reason
+  }
+}
+
+export const down = (reason: string): SourceFault => new SourceFault({ code: "SourceDown", reason })
+export const behind = (reason: string): SourceFault => new SourceFault({ code: "SourceBehind", reason })
+export const pruned = (reason: string): SourceFault => new SourceFault({ code: "SourcePruned", reason })
+export const forked = (reason: string): SourceFault => new SourceFault({ code: "SourceForked", reason })
+
+export interface Source {
+  /** The height of the newest final block. */
+  readonly finalHeight: Effect.Effect<number, SourceFault>
+  /** A block that is not above the final height. */
+  readonly block: (height: number) => Effect.Effect<SourceBlock, SourceFault>
+  /** What a prover needs to execute these consecutive blocks. Without it, provers get only the heights. */
+  readonly witness?: (blocks: ReadonlyArray<SourceBlock>) => Stream.Stream<Uint8Array, SourceFault>
+}

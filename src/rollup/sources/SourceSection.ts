@@ -1,0 +1,70 @@
+/**
+ * The section `source` of `rollup.json`, and the block of the source at which a rollup starts.
+ */
+import { Effect, FileSystem, Schema } from "effect"
+import { resolve } from "node:path"
+import { Height, SourceBlock, SourceRules } from "../../domain/source/SourceChain.ts"
+import { ConfigurationUnusable, decodeDocument, type Document, readDocument } from "../../platform/config/ConfigurationFile.ts"
+import { openSource } from "./openSource.ts"
+import { behind } from "./Source.ts"
+
+export const SourceSection = Schema.Struct({
+  ...SourceRules.fields,
+  /** The height at which the rollup starts. Default: that of the newest final block at the deployment. */
+  height: Schema.optionalKey(Height),
+  /** The block at that height. Default: as the chain's node tells it. */
+  start: Schema.optionalKey(SourceBlock)
+}).check(
+  Schema.makeFilter(({ finality, kind }) => kind === "evm" || finality === undefined || "`finality` only for the kind evm"),
+  Schema.makeFilter(({ kind, transactionGas }) => {
+    return kind === "cometbft" || transactionGas === undefined || "`transactionGas` only for the kind cometbft"
+  })
+)
+export type SourceSection = typeof SourceSection.Type
+
+/** The part of `deployment.json` and `join.json` that fixes the start, because the chain's final block moves on. */
+export const KnownStart = Schema.Struct({ source: Schema.optionalKey(Schema.Struct({ start: SourceBlock })) })
+
+type Reading<A> = Effect.fn.Return<A, ConfigurationUnusable, FileSystem.FileSystem>
+
+/** The start of a deployment that has begun or ended in a folder. */
+const knownStart = Effect.fnUntraced(function*(folder: string, isDeploying: boolean): Reading<SourceBlock | undefined> {
+  const fs = yield* FileSystem.FileSystem
+  const has = (name: string) => Effect.orElseSucceed(fs.exists(resolve(folder, name)), () => false)
+  // A team moves addresses.json away to deploy another rollup. Then join.json is that of the old one.
+  const isAnother = isDeploying && !(yield* has("addresses.json"))
+  const [name] = yield* Effect.filter(isAnother ? ["deployment.json"] : ["deployment.json", "join.json"], has)
+  if (name === undefined) return undefined
+  return (yield* decodeDocument(KnownStart, yield* readDocument(resolve(folder, name)), "ignore")).source?.start
+})
+
+const askForStart = (section: SourceSection, node: string) =>
+  Effect.gen(function*() {
+    const source = yield* openSource(section, node)
+    const final = yield* source.finalHeight
+    const { height = final } = section
+    if (height > final) return yield* behind(`\`source.height\` is ${height}, and the newest final block is ${final}`)
+    return yield* source.block(height)
+  }).pipe(
+    Effect.scoped,
+    Effect.catchTag("SourceFault", ({ reason }) => {
+      const cure = `Check that it names a running node of the chain, whose \`source.kind\` is "${section.kind}"`
+      return new ConfigurationUnusable({ path: "--source", reason: `${reason}. ${cure}` })
+    })
+  )
+
+/** @param node a node of the chain, which a new deployment asks */
+export const findStart = Effect.fnUntraced(function*(
+  { folder, name: path }: Document,
+  section: SourceSection,
+  node: string | undefined
+): Reading<SourceBlock> {
+  const known = section.start ?? (yield* knownStart(folder, node !== undefined))
+  if (known === undefined && node !== undefined) return yield* askForStart(section, node)
+  if (known !== undefined && known.height === (section.height ?? known.height)) return known
+  const reason = known === undefined
+    ? "it has a `source`, and no join.json beside it says at which block the rollup starts. To deploy it, name a node " +
+      `of the chain: \`lignum deploy --config ${path} --source ${section.kind === "command" ? "COMMAND" : "URL"}\``
+    : `the rollup starts at height ${known.height}, which is final: correct or remove \`source.height\``
+  return yield* new ConfigurationUnusable({ path, reason })
+})

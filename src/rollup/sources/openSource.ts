@@ -1,0 +1,25 @@
+/**
+ * Opens the node that an operator names with `--source`.
+ */
+import { Effect, type FileSystem, Layer, type Scope } from "effect"
+import { HttpUrl } from "../../chains/JoinFile.ts"
+import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
+import type { SourceRules } from "../../domain/source/SourceChain.ts"
+import { type ConfigurationUnusable, decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
+import { cometBftSource } from "./CometBft.ts"
+import { commandSource } from "./Command.ts"
+import { evmSource } from "./Evm.ts"
+import { jsonRpc } from "./JsonRpc.ts"
+import type { Source } from "./Source.ts"
+
+/** @param node a URL or a command. No shared file names it, so a rollup's team cannot make an operator run a program. */
+export const openSource = Effect.fnUntraced(function*(
+  rules: SourceRules,
+  node: string
+): Effect.fn.Return<Source, ConfigurationUnusable, FileSystem.FileSystem | Scope.Scope> {
+  if (rules.kind === "command") return yield* commandSource(node)
+  // CometBFT's own configuration writes its RPC address with tcp://.
+  const url = yield* decodeConfiguration(HttpUrl, "--source")(node.replace(/^tcp:/, "http:"))
+  const call = yield* Effect.provideContext(jsonRpc(url), yield* Layer.build(layerHttp))
+  return rules.kind === "evm" ? evmSource(call, rules) : cometBftSource(call, rules)
+})
