@@ -42,7 +42,8 @@ const benchPart = (name: string): readonly [string, Part] => {
 }
 
 const parts: Readonly<Record<string, Part>> = {
-  test: [75, "test"],
+  test: [25, "test"],
+  slow: [60, "slow"],
   heavy: [240, "heavy"],
   long: [45, "long"],
   contracts: [20, "contracts"],

@@ -1,6 +1,6 @@
 /**
- * `npm test`: all checks, and all tests but the heavy ones, from cheap to expensive. The last line counts: `N passed, N failed`.
- * With `--quick`, it is `npm run check`. With `--heavy PATH…`, it runs the heavy tests of those paths.
+ * Runs checks and tests, from cheap to expensive. The last line counts: `N passed, N failed`.
+ * Without a flag it is `npm test`. `--quick` is `npm run check`, `--slow` and `--heavy PATH…` run the rest, and `--all` runs all of it.
  */
 import { spawn } from "node:child_process"
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
@@ -21,7 +21,7 @@ const root = fileURLToPath(new URL("..", import.meta.url))
 const scratch = mkdtempSync(join(tmpdir(), "lignum-test-"))
 process.once("exit", () => rmSync(scratch, { recursive: true, force: true }))
 const words = process.argv.slice(2)
-const size = words[0] === "--quick" || words[0] === "--heavy" ? words.shift() : undefined
+const size = ["--quick", "--slow", "--heavy", "--all"].includes(words[0]) ? words.shift() : undefined
 const binary = (name: string) => join(root, "node_modules", ".bin", name)
 
 /** Runs a command to its end. Its output is in view at once, or all of it at the end, so that two commands at once stay apart. */
@@ -49,6 +49,9 @@ const retried: Array<string> = []
 /** The files with tests that this machine cannot run, and their number. */
 const skipped: Array<string> = []
 
+/** The files that `npm test` has run, although they took long enough for test/slow.txt. */
+const overdue: Array<string> = []
+
 /** The steps and tests that failed, with the beginning of each error. */
 const failures: Array<string> = []
 
@@ -69,12 +72,19 @@ const failuresIn = ({ testResults }: JsonTestResults): ReadonlyArray<Failure> =>
     return tests.map(({ failureMessages, fullName }) => ({ file, name: `${file}: ${fullName}`, error: failureMessages?.[0] ?? "" }))
   })
 
-const skipsIn = ({ testResults }: JsonTestResults): ReadonlyArray<string> =>
+const skipsIn = ({ testResults }: JsonTestResults, isHeavy: boolean): ReadonlyArray<string> =>
   testResults.flatMap(({ assertionResults, name }) => {
     const isWanted = (tags: ReadonlyArray<string>) =>
-      tags.includes("heavy") === (size === "--heavy") && !tags.includes("long") && !(size === "--quick" && tags.includes("postgres"))
+      tags.includes("heavy") === isHeavy && !tags.includes("long") && !(size === "--quick" && tags.includes("postgres"))
     const { length } = assertionResults.filter(({ status, tags }) => status === "skipped" && isWanted(tags))
     return length === 0 ? [] : [`${relative(root, name)}: ${length}`]
+  })
+
+/** The limit is three times that of test/slow.txt, because machines differ. */
+const overdueIn = ({ testResults }: JsonTestResults): ReadonlyArray<string> =>
+  testResults.flatMap(({ endTime, name, startTime }) => {
+    const seconds = Math.round((endTime - startTime) / 1_000)
+    return seconds > 12 ? [`${relative(root, name)}: ${seconds} s`] : []
   })
 
 const explain = ({ error, name }: Failure) => `${name}\n${beginningOf(error)}`
@@ -89,8 +99,9 @@ const tryOnce = async (name: string, args: ReadonlyArray<string>, atEnd: boolean
   const report = existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) as JsonTestResults : undefined
   const failed = report === undefined ? [] : failuresIn(report)
   const brokeOff = !succeeded && (failed.length === 0 || unhandled !== undefined)
+  if (name === "units" && report !== undefined) overdue.push(...overdueIn(report))
   if (brokeOff) failures.push(`${name}: vitest failed outside any test\n${beginningOf(unhandled ?? "see its output above")}`)
-  return { passed: report?.numPassedTests ?? 0, failed, brokeOff, skips: report === undefined ? [] : skipsIn(report) }
+  return { passed: report?.numPassedTests ?? 0, failed, brokeOff, skips: report === undefined ? [] : skipsIn(report, name === "heavy") }
 }
 
 interface VitestOptions {
@@ -134,7 +145,12 @@ const forge = async (): Promise<Count> => {
 }
 
 /** They compile contracts and circuits, and all later tests find them on the disk. */
-const builds = { "contract build": "test/l1/ContractBuild.test.ts", "circuit build": "test/circuits/CircuitBuild.test.ts" }
+const [contractBuild, circuitBuild] = ["test/l1/ContractBuild.test.ts", "test/circuits/CircuitBuild.test.ts"]
+const devnet = "test/e2e/devnet.test.ts"
+
+const slowFiles = readFileSync(join(root, "test/slow.txt"), "utf8").split("\n").filter((line) => line.startsWith("test/"))
+
+const without = (...files: ReadonlyArray<string>) => files.flatMap((file) => ["--exclude", file])
 
 /** Steps that run at the same time. */
 type Stage = Readonly<Record<string, () => Promise<Count>>>
@@ -154,7 +170,7 @@ const quickStages: ReadonlyArray<Stage> = [typeScriptChecks, {
   quick: () => {
     const limits = ["--testTimeout=60000", "--hookTimeout=60000", "--maxWorkers=2"]
     const folders = quickFolders.map((folder) => `test/${folder}/`)
-    return vitest("quick", [...limits, ...folders], { tags: "!heavy && !postgres", retries: false })
+    return vitest("quick", [...limits, ...without(...slowFiles), ...folders], { tags: "!heavy && !postgres", retries: false })
   }
 }]
 
@@ -169,19 +185,23 @@ const usualStages: ReadonlyArray<Stage> = [
     "Solidity format": check(binary("forge"), "fmt", "--check"),
     flake: check(process.execPath, "test/flake/check.ts")
   },
+  { contracts: forge, "contract build": () => vitest("contract build", [contractBuild], { atEnd: true }) },
   {
-    contracts: forge,
-    ...Object.fromEntries(Object.entries(builds).map(([name, file]) => [name, () => vitest(name, [file], { atEnd: true })]))
-  },
-  {
-    units: () => vitest("units", ["--exclude", "test/e2e/**", ...Object.values(builds).flatMap((file) => ["--exclude", file])]),
+    units: () => vitest("units", ["--maxWorkers=2", ...without(contractBuild, circuitBuild, devnet, ...slowFiles)]),
     // A devnet waits for its blocks most of the time.
-    "end to end": () => vitest("end to end", ["--maxWorkers", "2", "test/e2e"], { atEnd: true })
+    "end to end": () => vitest("end to end", [devnet], { atEnd: true })
   }
 ]
 
-const stages = size === "--quick" ? quickStages : size === "--heavy" ? heavyStages(words.splice(0)) : usualStages
-const wanted = words
+const slowStages: ReadonlyArray<Stage> = [
+  { "circuit build": () => vitest("circuit build", [circuitBuild]) },
+  { slow: () => vitest("slow", slowFiles) }
+]
+
+const allStages = [...usualStages, ...slowStages, ...heavyStages([])]
+const bySize = { "--quick": quickStages, "--slow": slowStages, "--heavy": heavyStages(words), "--all": allStages }
+const wanted = size === "--heavy" ? [] : words
+const stages: ReadonlyArray<Stage> = bySize[size] ?? (wanted.length > 0 ? allStages : usualStages)
 const names = stages.flatMap((stage) => Object.keys(stage))
 const unknown = wanted.filter((name) => !names.includes(name))
 if (unknown.length > 0) {
@@ -207,13 +227,16 @@ if (passed + failed === 0) {
   failed = 1
 }
 if (size === "--quick") console.log("\nOnly the quick tests ran, without those on Postgres. `npm test` runs more.")
-if (size === undefined) console.log("\nThe heavy tests were skipped. `npm run heavy` runs them.")
-if (size === "--heavy") console.log("\nThe long tests were skipped. `npm run long` runs them.")
+if (overdue.length > 0) console.log(`\nAdd these files to test/slow.txt, unless the machine was busy:\n${overdue.join("\n")}`)
+if (size === "--heavy" || size === "--all") console.log("\nThe long tests were skipped. `npm run long` runs them.")
 if (size !== "--quick" && postgresPrograms() === undefined) console.log(`\nThe tests on Postgres were skipped. ${new PostgresMissing().message}`)
 if (size !== "--quick" && pgbouncerProgram() === undefined) console.log("\nThe tests of a pooler were skipped. They need PgBouncer.")
 if (size !== "--quick" && chromiumProgram() === undefined) console.log(`\nThe tests of the node's page were skipped. ${chromiumMissing}`)
 if (skipped.length > 0) console.log(`\nThese tests were skipped. docs/testing.md says what they need:\n${skipped.join("\n")}`)
 if (retried.length > 0) console.log(`\nThese tests passed only at their second try:\n${retried.join("\n")}`)
 if (failures.length > 0) console.log(`\nThese tests failed:\n${failures.join("\n")}`)
+if (stages === usualStages) {
+  console.log(`\nLeft to \`npm run test:all\`: the circuits' build, the ${slowFiles.length} files of test/slow.txt, and the heavy tests.`)
+}
 console.log(`\n${passed} passed, ${failed} failed`)
 process.exitCode = failed > 0 ? 1 : 0

@@ -51,7 +51,8 @@ describe("a prover's account", () => {
         const contract = { address: vault, abi: rewardVaultAbi } as const
         await wallet.writeContract({ ...contract, functionName: "fund", value: parseEther("1") })
         const leaf = { blockHash: toHex32(1n), prover, proverFees: parseEther("1"), proverGas: 22_000n }
-        return await wallet.writeContract({ ...contract, functionName: "reward", args: [[leaf], [], [], 1n, prover, 0n, 0n] })
+        const hash = await wallet.writeContract({ ...contract, functionName: "reward", args: [[leaf], [], [], 1n, prover, 0n, 0n] })
+        return (await chain.waitForTransactionReceipt({ hash })).transactionHash
       })
       const credit = yield* Effect.promise(() => chain.readContract({ address: vault, abi: rewardVaultAbi, functionName: "creditOf", args: [prover] }))
       assert.isAbove(Number(credit), 0)
