@@ -17,9 +17,22 @@ import { RollupView } from "../chains/l1/RollupView.ts"
 import { compareVault, readAsOf } from "../chains/l1/VaultAudit.ts"
 import { type PaidContracts, payerOf } from "../chains/l1/account/Registration.ts"
 import { ether } from "../domain/Ether.ts"
+import { CheckpointId } from "../domain/Hash.ts"
 import { exceedsCap, feesDue, type Payments, withPayment } from "../domain/outbox/PaymentCap.ts"
 import { type FundOptions, makeFundKeeper } from "./FundKeeper.ts"
 import { readHeadAndFees } from "./PostingState.ts"
+
+export interface PosterOptions extends PaidContracts, FundOptions {
+  /**
+   * Waits until a certified checkpoint continues L1's head, and returns a chain from that head. It is interrupted when
+   * the head or the validators change. Default: the ledger's checkpoints.
+   */
+  readonly waiting?: ((head: CheckpointId) => Effect.Effect<ReadonlyArray<CertifiedCheckpoint>>) | undefined
+  /** Whether another account pays the prover fees and the settlement fund. */
+  readonly registersOnly?: boolean | undefined
+  /** The prover fees of 24 hours above which `ProverFeesHigh` is raised, in wei. */
+  readonly dailyLimit?: bigint | undefined
+}
 
 const withinCap = (step: string, payments: Payments): Effect.Effect<Payments, L1StepFailed> => {
   if (!exceedsCap(payments)) return Effect.succeed(payments)
@@ -44,7 +57,7 @@ const withinCap = (step: string, payments: Payments): Effect.Effect<Payments, L1
  * place of a transaction that an earlier process has sent since, and a restart pays nothing twice.
  */
 export const postCheckpoints = Effect.fnUntraced(
-  function*(contracts: PaidContracts & FundOptions): Effect.fn.Return<never, never, L1 | LedgerSource | RollupView> {
+  function*(contracts: PosterOptions): Effect.fn.Return<never, never, L1 | LedgerSource | RollupView> {
     const l1 = yield* L1
     const ledger = yield* LedgerSource
     const view = yield* RollupView
@@ -88,7 +101,7 @@ export const postCheckpoints = Effect.fnUntraced(
       yield* Effect.gen(function*() {
         const { head, l1Block, nonce, paid, tip } = yield* readL1
         if (head === id) return true
-        if (due > paid) {
+        if (due > paid && !contracts.registersOnly) {
           yield* rehearse
           const payment = { to: deployment.vault, value: due - paid, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "fund" }) }
           const paying = `paying the prover fees up to block ${number}`
@@ -98,7 +111,7 @@ export const postCheckpoints = Effect.fnUntraced(
           return false
         }
         const occasion = { checkpoint, l1Block, tip, nonce, fees: lastFees }
-        const deposit = yield* fund.plan(occasion)
+        const deposit = contracts.registersOnly ? 0n : yield* fund.plan(occasion)
         const isNonceUsed = deposit > 0n && (yield* Effect.andThen(rehearse, fund.pay(occasion, deposit)))
         if (!isNonceUsed) yield* offerNext(payer, registering, { nonce, ...registration })
         return false
@@ -109,11 +122,17 @@ export const postCheckpoints = Effect.fnUntraced(
       const { head } = yield* readL1
       const { number } = yield* onL1Step("reading the registry's head", () => client.readContract({ ...registry, functionName: "record", args: [head] }))
       fund.startAfter(Number(number))
-      return ledger.checkpoints(BlockNumber.make(Number(number)))
+      if (contracts.waiting === undefined) return ledger.checkpoints(BlockNumber.make(Number(number)))
+      const { validators } = yield* view.present
+      const moved = Stream.filter(
+        view.changes,
+        (now) => (now.beyond.at(-1)?.checkpoint ?? now.behind).id !== head || now.validators.at(-1)?.epoch !== validators.at(-1)?.epoch
+      )
+      return Stream.fromIterable(yield* Effect.raceFirst(contracts.waiting(CheckpointId.make(head)), Effect.as(Stream.runHead(moved), [])))
     })
 
     const pause = { first: "250 millis", longest: "5 seconds" } as const
-    const posted = retryStream(Stream.mapEffect(Stream.unwrap(missing), postOne), { what: "post the next checkpoint", pause, reportAfter: 0 })
+    const posted = retryStream(Stream.mapEffect(Stream.forever(Stream.unwrap(missing)), postOne), { what: "post the next checkpoint", pause, reportAfter: 0 })
     // Neither the retries nor the ledger's streams end.
     return yield* Effect.andThen(Effect.orDie(Stream.runDrain(posted)), Effect.never)
   }

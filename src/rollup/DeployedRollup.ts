@@ -4,6 +4,7 @@
 import { Duration, Effect } from "effect"
 import { dirname, resolve } from "node:path"
 import { limitsFor } from "../domain/fees/MarketSizing.ts"
+import { toAddress } from "../domain/Hash.ts"
 import { usualMaxFeePerGas } from "../domain/outbox/GasPolicy.ts"
 import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
 import { defaultConfirmations, type JoinFile, readJoinFile } from "../chains/JoinFile.ts"
@@ -27,15 +28,21 @@ export const readDeployedRollup = Effect.fn("readDeployedRollup")(function*(path
   const joinFile = yield* readJoinFile(at("join.json"))
   const { l1, rollup } = joinFile
   yield* refuseChangedMarket(path, file.market, rollup.parameters.market)
+  const payer = yield* openRollupAccount(file, at)
   return {
     ...rollup,
+    join: joinFile,
     genesis: file.genesis,
     keys: at(file.proofSystems[0].keys),
     ledger: file.ledger,
     url: file.l1.url,
     deployment: yield* readDeployment(at("join.json")),
     // The account that paid for the deployment also pays for the rollup's transactions.
-    ...yield* openRollupAccount(file, at),
+    ...payer,
+    /** Whether join.json names another account as the one that pays for blocks. */
+    registersOnly: joinFile.payer !== undefined && toAddress(joinFile.payer) !== toAddress(payer.account.address),
+    /** The prover fees of 24 hours above which the poster raises an alarm. */
+    dailyLimit: file.price.dailyLimit,
     maxFeePerGas: file.l1.maxFeePerGas ?? raisedFeeLimit(joinFile),
     /** What the settlement fund holds beyond the cost of the blocks that wait; 0 without a fund. */
     advance: advanceOf({ ...file, parameters: rollup.parameters }),
