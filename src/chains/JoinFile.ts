@@ -54,7 +54,7 @@ export const HttpUrls = Schema.Union([HttpUrl, Schema.NonEmptyArray(HttpUrl)]).p
 export const defaultMaxWitnessFile = 4_096
 
 export const LedgerConfig = Schema.Struct({
-  url: field("Read the rollup's ledger from this HTTP address", HttpUrl),
+  url: field("Read the rollup's ledger from these servers: one HTTP address or a list", HttpUrls),
   maxWitnessFile: field(`Download witness files of at most this many MiB (default: ${defaultMaxWitnessFile})`, Schema.optionalKey(natural))
 })
 

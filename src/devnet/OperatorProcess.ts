@@ -6,7 +6,7 @@ import { type ChildProcess, spawn } from "node:child_process"
 import { createInterface } from "node:readline"
 import type { Readable } from "node:stream"
 import { fileURLToPath } from "node:url"
-import type { Child } from "../prover/node/Supervisor.ts"
+import type { Child } from "../platform/process/Supervisor.ts"
 
 /** The node's own configuration says all. Variables for another node must not change it. */
 const environment = () => Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("LIGNUM_")))

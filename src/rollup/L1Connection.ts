@@ -2,13 +2,17 @@
  * Everything that consensus does on L1 for its ledger: posts checkpoints and pays their prover fees, follows reverts, and reads what L1 says
  * about the price of proving.
  */
-import { Context, Effect, Layer, Schema } from "effect"
+import { Context, Effect, Layer, Option, Schema } from "effect"
 import type { LocalAccount } from "viem"
+import { toAccount } from "viem/accounts"
+import type { Header } from "../domain/Block.ts"
 import { genesisCheckpoint } from "../domain/Checkpoint.ts"
-import { CheckpointId } from "../domain/Hash.ts"
+import { CheckpointId, zeroAddress } from "../domain/Hash.ts"
 import type { L1 } from "../chains/l1/L1.ts"
 import { watchedL1 } from "../chains/l1/L1Watch.ts"
 import * as ViemL1 from "../chains/l1/ViemL1.ts"
+import { findAny } from "../chains/ledger/Failover.ts"
+import { superviseLoops } from "../platform/process/Loops.ts"
 import { askingLedger } from "../chains/ledger/Follower.ts"
 import { retryForever } from "../platform/telemetry/Retry.ts"
 import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
@@ -28,14 +32,22 @@ export interface L1ConnectionOptions extends PaidContracts, FundOptions, RevertF
   readonly signals: PriceSignalReader
 }
 
-/** The rollup's state on L1, as an account sees it. */
+const refuseToSign = (): Promise<never> => Promise.reject(new Error("this program only reads L1, and has no key"))
+
+const nobody = toAccount({ address: zeroAddress, signMessage: refuseToSign, signTransaction: refuseToSign, signTypedData: refuseToSign })
+
+const givenOrOwnAlarms: Layer.Layer<Alarms> = Layer.unwrap(
+  Effect.map(Effect.serviceOption(Alarms), (given) => Option.isSome(given) ? Layer.succeed(Alarms, given.value) : Alarms.layer)
+)
+
+/** The rollup's state on L1, as an account sees it, or a program without a key. Uses the context's `Alarms`, if any. */
 export const layerView = (
   { deployment: { block, ...contracts }, url }: RollupContracts,
-  account: LocalAccount
+  account: LocalAccount = nobody
 ): Layer.Layer<RollupView | L1> => {
   const options = Layer.succeed(ViemL1.ViemL1Options, { ...contracts, url, signer: account, deployedAt: block })
   const l1 = watchedL1.pipe(Layer.provide(ViemL1.layer), Layer.provide(options))
-  return Layer.provide(Layer.provideMerge(RollupView.layer, l1), Alarms.layer)
+  return Layer.provide(Layer.provideMerge(RollupView.layer, l1), givenOrOwnAlarms)
 }
 
 /** The contracts belong to another rollup. Use the genesis header and the addresses file of the same deployment. */
@@ -46,10 +58,12 @@ export class GenesisDiffers extends Schema.TaggedError<GenesisDiffers>()("Genesi
   }
 }
 
+const genesisIdOf = ({ ref, stateRoot }: Header): CheckpointId => genesisCheckpoint(ref, stateRoot).id
+
 /** Connects the `LedgerSource` to L1 until the scope closes. Waits for the ledger. Returns the rollup's state on L1. */
 export const connectToL1 = Effect.fnUntraced(function*(options: L1ConnectionOptions) {
-  const genesis = yield* retryForever((yield* LedgerSource).genesis, { ...askingLedger(), reportAfter: 0 })
-  const { id } = genesisCheckpoint(genesis.ref, genesis.stateRoot)
+  const asked = findAny(yield* LedgerSource, ({ genesis }) => Effect.map(genesis, genesisIdOf), (id) => id === options.deployment.genesis)
+  const id = yield* retryForever(asked, { ...askingLedger(), reportAfter: 0 })
   if (id !== options.deployment.genesis) return yield* new GenesisDiffers({ ledger: id, contracts: options.deployment.genesis })
   const view = yield* Layer.build(layerView(options, options.account))
   const client = readerOf({ chainId: options.deployment.chainId, url: options.url })
@@ -58,7 +72,10 @@ export const connectToL1 = Effect.fnUntraced(function*(options: L1ConnectionOpti
     newestRevert: (block) => readNewestRevert(client, options.deployment, BigInt(block)),
     rebuild: options.rebuild
   })
-  const tasks = [postCheckpoints(options), options.signals.follow, followReverts({ ...options, rebuild })]
-  yield* Effect.forEach(tasks, (task) => Effect.forkScoped(Effect.provideContext(task, view)), { discard: true })
+  yield* superviseLoops({
+    "checkpoint-poster": postCheckpoints(options),
+    "price-reader": options.signals.follow,
+    "revert-follower": followReverts({ ...options, rebuild })
+  }).pipe(Effect.provideContext(view))
   return view
 })

@@ -15,7 +15,9 @@ import { LedgerSource, type LedgerUnavailable } from "../chains/ledger/LedgerSou
 import { headerTime, inEverySlot } from "./ledger/Slots.ts"
 import { layerLedgerFile, openLedger } from "./ledger/StoredLedger.ts"
 import type { WitnessBytes } from "./ledger/WitnessFolder.ts"
-import { makeBlockCheck } from "../proofs/BlockCheck.ts"
+import { type BlockCheck, makeBlockCheck } from "../proofs/BlockCheck.ts"
+import { superviseLoops } from "../platform/process/Loops.ts"
+import { urlsOf } from "../chains/l1/Providers.ts"
 import { RollupMemory, RollupView } from "../chains/l1/RollupView.ts"
 import type { Address } from "../platform/net/SecureSocket.ts"
 import { readValidators } from "./Certification.ts"
@@ -65,6 +67,11 @@ export interface SequencerOptions<State, Input, E, R> extends StoredTypes<State,
    * the checkpoints go on.
    */
   readonly validators: ReadonlyArray<ValidatorKeyPair>
+  /**
+   * Whether a block can be proven. After a revert on L1 (CP-4), the first block that cannot is replaced, with all later ones.
+   * Default: what the block circuit says. With a proof system that has no circuit, all blocks stay.
+   */
+  readonly isProvable?: BlockCheck
   /** Where to serve the ledger to provers. Default: on loopback, at the port of the ledger's URL in the configuration. */
   readonly listen?: Address
   /** Number of proven blocks whose witness files are kept, for L1's reorganisations and for redundant proofs (RW-4). Default: 1,000. */
@@ -123,9 +130,9 @@ const makeCertifier = (rollup: RollupContracts, pairs: ReadonlyArray<ValidatorKe
 /** Unlike the constructor, it fails with a message that says which field is wrong and why. */
 const makeHeader = (fields: Parameters<typeof Header.makeEffect>[0]) => Effect.mapError(Header.makeEffect(fields), (issue) => new Schema.SchemaError(issue))
 
-/** The port of a URL, on loopback. */
+/** The port of the first URL, on loopback. */
 const loopbackOf = (url: string): Address => {
-  const { port, protocol } = new URL(url)
+  const { port, protocol } = new URL(urlsOf(url)[0]!)
   return { host: "127.0.0.1", port: Number(port) || (protocol === "https:" ? 443 : 80) }
 }
 
@@ -178,7 +185,7 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
     checkpointInterval: rollup.checkpointInterval,
     domain,
     certify,
-    isProvable: yield* makeBlockCheck(rollup.keys)
+    isProvable: options.isProvable ?? (yield* makeBlockCheck(rollup.keys))
   }).pipe(Effect.provideContext(database))
   const ledger = Context.make(LedgerSource, source)
 
@@ -190,14 +197,13 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
     Effect.provideService(RollupMemory, yield* viewFile(rollup.at("l1-view.json"))),
     Effect.map(Context.get(RollupView))
   )
-  yield* view.changes.pipe(
+  const prune = view.changes.pipe(
     Stream.runForEach(({ tip }) =>
       Effect.catch(
         stored.forgetBefore(tip.number - kept),
         ({ message }) => Effect.logWarning(`cannot delete old states, the next L1 block tries again: ${message}`)
       ).pipe(Effect.andThen(forgetFilesBefore(tip.number + 1 - (options.keptFiles ?? kept))))
-    ),
-    Effect.forkScoped
+    )
   )
 
   const cost = yield* makeCostReader(rollup)
@@ -218,7 +224,10 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
     })
     return { header, data, file: made.file, state, store: stored.putBlock(header.number, state, waiting.slice(0, made.used)) }
   }))
-  yield* Effect.forkScoped(inEverySlot(blockTime, Effect.catchIf(produce, (error) => error === noBlock, () => Effect.void)))
+  yield* superviseLoops({
+    "block-producer": inEverySlot(blockTime, Effect.catchIf(produce, (error) => error === noBlock, () => Effect.void)),
+    "state-pruner": prune
+  })
 
   const sequencer: Sequencer<State, Input> = {
     submit: (input) => update((state) => Effect.succeed({ state, store: stored.putInput(input) })),

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Exit, Fiber, Ref, type Scope, Stream } from "effect"
 import { TestClock } from "effect/testing"
-import { type Child, RestartLimitReached, supervise, type SupervisorOptions } from "../../src/prover/node/Supervisor.ts"
+import { type Child, RestartLimitReached, supervise, type SupervisorOptions } from "../../src/platform/process/Supervisor.ts"
 
 const options: SupervisorOptions = {
   backoff: "1 second",

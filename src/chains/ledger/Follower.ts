@@ -5,7 +5,7 @@ import { Effect, Stream } from "effect"
 import type { BlockNumber } from "../../domain/Amount.ts"
 import { hashingChange, type Header } from "../../domain/Block.ts"
 import type { BlockHash } from "../../domain/Hash.ts"
-import { type LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"
+import { type Ledger, type LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"
 import { retryForever, type RetryForeverOptions, retryStream } from "../../platform/telemetry/Retry.ts"
 
 /**
@@ -32,13 +32,15 @@ export interface FollowOptions {
   readonly from: () => BlockNumber
   /** Is called with the reason when the ledger fails, and with `null` for every new block. */
   readonly onTrouble?: (reason: string | null) => Effect.Effect<void>
+  /** Is called with the server of each new stream. */
+  readonly onConnect?: (server: Ledger) => void
 }
 
 /**
  * Returns the ledger's blocks in order, replacements included (CP-4). Each stream of the ledger begins at a block that may have been replaced
  * since the last one broke. Blocks before it, and blocks that were returned before, are left out.
  */
-export const followBlocks = (ledger: LedgerSource["Service"], { from, onTrouble = () => Effect.void }: FollowOptions): Stream.Stream<Header> =>
+export const followBlocks = (ledger: LedgerSource["Service"], { from, onConnect, onTrouble = () => Effect.void }: FollowOptions): Stream.Stream<Header> =>
   Stream.suspend(() => {
     /** Blocks that were returned and may still be replaced. */
     const known = new Map<number, BlockHash>()
@@ -68,8 +70,16 @@ export const followBlocks = (ledger: LedgerSource["Service"], { from, onTrouble 
       return Effect.succeed(true)
     }
 
-    return Stream.suspend(() => ledger.blocks(from())).pipe(
-      Stream.filterEffect(isNew),
+    const connect = (): Stream.Stream<Header, LedgerUnavailable> => {
+      const server = ledger.servers?.inOrder()[0] ?? ledger
+      onConnect?.(server)
+      // The hashing of one wrong server must not lock out the others.
+      if (server !== ledger) newest = undefined
+      const blocks = Stream.filterEffect(server.blocks(from()), isNew)
+      return Stream.tapError(blocks, () => Effect.sync(() => ledger.servers?.putLast(server)))
+    }
+
+    return Stream.suspend(connect).pipe(
       // Known blocks do not show that the trouble is over: the ledger may fail again at the same place.
       Stream.tap(() => onTrouble(null)),
       Stream.tapError(({ reason }) => onTrouble(reason)),

@@ -49,7 +49,21 @@ export class LedgerSource extends Context.Service<LedgerSource, {
    * checkpoint before it. The parent of the first replacement is the newest checkpoint that stayed: all later ones are replaced.
    */
   readonly checkpoints: (after: BlockNumber) => Stream.Stream<CertifiedCheckpoint, LedgerUnavailable>
+  /** The server's host, for messages. */
+  readonly name?: string
+  /** Only a ledger at several servers has them (`Failover.ts`). */
+  readonly servers?: LedgerServers
 }>()("lignum/LedgerSource") {}
+
+export type Ledger = LedgerSource["Service"]
+
+export interface LedgerServers {
+  /** The servers in the order in which to ask them now. */
+  inOrder(): ReadonlyArray<Ledger>
+  putLast(server: Ledger): void
+  /** Puts a server last, and breaks its streams of blocks, so that every reader moves on. */
+  leave(server: Ledger, reason: string): void
+}
 
 /** How long to wait for the header of a block that should exist. */
 const headerWithin = Duration.seconds(10)

@@ -16,7 +16,9 @@ import { BlockWitness } from "../../domain/BlockWitness.ts"
 import { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
-import { LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"
+import { urlsOf } from "../l1/Providers.ts"
+import { failover } from "./Failover.ts"
+import { type Ledger, LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"
 
 /** The longest answer, in bytes. Witnesses of full blocks are the longest. Their files do not count. */
 const maxAnswer = 16 * 1024 * 1024
@@ -29,6 +31,9 @@ const answerWithin = Duration.minutes(1)
 
 /** A connection without a byte for this long counts as broken. Servers send an empty line at least every ten seconds. */
 const silentFor = Duration.seconds(30)
+
+/** The same for a stream of lines, if another server can take over. */
+const silentAmongSeveral = Duration.seconds(20)
 
 /** Why the ledger has no answer. */
 class NoAnswer extends Schema.TaggedError<NoAnswer>()("NoAnswer", Struct.omit(LedgerUnavailable.fields, ["number"])) {}
@@ -111,8 +116,22 @@ export const request = (client: HttpClient.HttpClient, question: string): Stream
 export const notSilent = (duration: Duration.Duration) => <A>(stream: Stream.Stream<A, NoAnswer>): Stream.Stream<A, NoAnswer> =>
   Stream.timeoutOrElse(stream, { duration, orElse: () => Stream.fail(new NoAnswer({ reason: `it sent nothing for ${Duration.format(duration)}` })) })
 
-/** Makes the ledger behind a URL. Each question has a request of its own. */
-export const make = Effect.fnUntraced(function*(url: string) {
+const answerTo = (client: HttpClient.HttpClient, question: string): Effect.Effect<string, NoAnswer> =>
+  Effect.timeoutOrElse(collect(request(client, question)), {
+    duration: answerWithin,
+    orElse: () => Effect.fail(new NoAnswer({ reason: `it did not answer within ${Duration.format(answerWithin)}` }))
+  })
+
+/** Asks one server for JSON, within the limits of a ledger's answer. If the server refuses, the reason is its own. */
+export const askJson = <A, I>(
+  url: string,
+  question: string,
+  schema: Schema.Codec<A, I>
+): Effect.Effect<A, { readonly reason: string }, HttpClient.HttpClient> =>
+  clientOf(url).pipe(Effect.flatMap((client) => answerTo(client, question)), Effect.flatMap(decoderOf(schema)))
+
+/** Makes the ledger of one server. Each question has a request of its own. */
+const makeServer = Effect.fnUntraced(function*(url: string, silence: Duration.Duration) {
   const client = yield* clientOf(url)
   // The rest of the URL may contain a key and must not be logged.
   const { host } = new URL(url)
@@ -121,22 +140,17 @@ export const make = Effect.fnUntraced(function*(url: string) {
     new LedgerUnavailable({ ...Struct.pick(failure, ["exceededLimit", "invalid"]), number, reason: `${host}: ${failure.reason}` })
 
   const ask = <A>(question: string, about: BlockNumber, decode: (text: string) => Effect.Effect<A, NoAnswer>) =>
-    Effect.flatMap(collect(request(client, question)), decode).pipe(
-      Effect.timeoutOrElse({
-        duration: answerWithin,
-        orElse: () => Effect.fail(new NoAnswer({ reason: `it did not answer within ${Duration.format(answerWithin)}` }))
-      }),
-      Effect.mapError(unavailable(about))
-    )
+    Effect.mapError(Effect.flatMap(answerTo(client, question), decode), unavailable(about))
 
   const listen = <A>(question: string, from: BlockNumber, decode: (line: string) => Effect.Effect<A, NoAnswer>) =>
-    linesOf(notSilent(silentFor)(request(client, question))).pipe(
+    linesOf(notSilent(silence)(request(client, question))).pipe(
       Stream.mapEffect(decode),
       Stream.concat(Stream.fail(new NoAnswer({ reason: "it closed the connection" }))),
       Stream.mapError(unavailable(from))
     )
 
   return LedgerSource.of({
+    name: host,
     genesis: ask("genesis", BlockNumber.make(0), decodeHeader),
     blocks: (from) => listen(`blocks?from=${from}`, from, decodeHeader),
     witness: (number) => ask(`witness?block=${number}`, number, decodeWitness),
@@ -145,11 +159,18 @@ export const make = Effect.fnUntraced(function*(url: string) {
   })
 })
 
+/** Makes the ledger behind one URL, or behind several with commas between them. */
+export const make = (url: string): Effect.Effect<Ledger, never, HttpClient.HttpClient> => {
+  const urls = [...new Set(urlsOf(url))]
+  const silence = urls.length === 1 ? silentFor : silentAmongSeveral
+  return Effect.map(Effect.forEach(urls, (each) => makeServer(each, silence)), failover)
+}
+
 /**
  * Follows no redirects. Otherwise a ledger could make the node send requests to services in the operator's own network.
  * It avoids `fetch`, which ends the process by an assertion if a server closes the connection while the reader is busy.
  */
 export const layerHttp: Layer.Layer<HttpClient.HttpClient> = NodeHttpClient.layerNodeHttp
 
-/** The ledger behind a URL, over the network. */
+/** The ledger behind one URL or several, over the network. */
 export const layer = (url: string): Layer.Layer<LedgerSource> => Layer.provide(Layer.effect(LedgerSource, make(url)), layerHttp)

@@ -62,7 +62,7 @@ const make = Effect.fnUntraced(function*(config: DevnetLedgerConfig, { domain, i
     checkpointInterval: config.checkpointInterval,
     domain,
     certify: (digest) => Effect.sync(() => certifyAsQuorum(config, keys, digest)),
-    isProvable
+    isProvable: isProvable ?? (() => Effect.succeed(false))
   })
 
   const produce = Effect.gen(function*() {

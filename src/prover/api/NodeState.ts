@@ -10,7 +10,7 @@ import { BlockRef } from "../../domain/Block.ts"
 import { Severity } from "../../domain/Condition.ts"
 import { Address, BlockHash, ProofId, TransactionHash } from "../../domain/Hash.ts"
 import { ProofSystemId } from "../../domain/Proof.ts"
-import { ChildStatus } from "../node/Supervisor.ts"
+import { ChildStatus } from "../../platform/process/Supervisor.ts"
 import { SettledRange } from "../roles/CheckpointWatcher.ts"
 
 const Time = Schema.Finite

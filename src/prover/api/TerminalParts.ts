@@ -2,7 +2,7 @@
  * The parts of which the terminal views of a node and of the devnet are made.
  */
 import { styleText } from "node:util"
-import type { ChildStatus } from "../node/Supervisor.ts"
+import type { ChildStatus } from "../../platform/process/Supervisor.ts"
 import type { NodeState } from "./NodeState.ts"
 
 export const bold = (text: string) => styleText("bold", text)

@@ -6,20 +6,19 @@ import { Effect, Schedule } from "effect"
 import { connect } from "node:net"
 import { networkInterfaces } from "node:os"
 import { genesisCheckpoint } from "../../domain/Checkpoint.ts"
-import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
+import { type Condition, explainCondition, NodeUnfit } from "../../domain/Condition.ts"
 import { needsPoseidon2 } from "../../domain/Proof.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { LedgerSource, type LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
+import { urlsOf } from "../../chains/l1/Providers.ts"
 import { tryPort } from "../../platform/net/FreePorts.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"
 import { answerWithin, type Check } from "./Check.ts"
 
-/** Checks whether the ledger answers, begins with the same block as the contracts, and has headers that can be proven. */
-export const ledgerCheck = (url: string, deployment: Deployment): Check => ({
-  subject: "the ledger",
-  look: Effect.gen(function*(): Effect.fn.Return<Condition | undefined, LedgerUnavailable, LedgerSource> {
+const lookAtLedger = (url: string, deployment: Deployment): Effect.Effect<Condition | undefined> =>
+  Effect.gen(function*(): Effect.fn.Return<Condition | undefined, LedgerUnavailable, LedgerSource> {
     const { hashing, ref, stateRoot } = yield* (yield* LedgerSource).genesis
     if (genesisCheckpoint(ref, stateRoot).id !== deployment.genesis) return { _tag: "LedgerForeign", ledger: new URL(url).host }
     const systems = Object.keys(deployment.proofSystems)
@@ -32,7 +31,26 @@ export const ledgerCheck = (url: string, deployment: Deployment): Check => ({
     }),
     Effect.provide(RemoteLedger.layer(url))
   )
-})
+
+/**
+ * Checks whether the ledger answers, begins with the same block as the contracts, and has headers that can be proven.
+ * One sound server is enough. A foreign server is fatal only if no other may come back, or any validator could stop a node.
+ */
+export const ledgerCheck = (url: string, deployment: Deployment): Check => {
+  const urls = urlsOf(url)
+  const looks = Effect.forEach(urls, (each) => lookAtLedger(each, deployment), { concurrency: "unbounded" })
+  const faults = Effect.map(looks, (found) => found.filter((condition) => condition !== undefined))
+  const cure = "The node uses the other servers. Correct `ledger.url`, or tell the server's operator."
+  return {
+    subject: "the ledger",
+    look: Effect.map(faults, (found) => {
+      return found.length < urls.length ? undefined : found.find(({ _tag }) => _tag === "LedgerUnavailable") ?? found[0]
+    }),
+    caution: urls.length === 1 ? Effect.undefined : Effect.map(faults, (found) => {
+      return found.length === 0 ? undefined : { problem: found.map(explainCondition).join("; "), cure }
+    })
+  }
+}
 
 /** The host and the port in a multiaddress of TCP. Returns undefined for other ones. */
 const tcpAddressOf = (address: string): Address | undefined => {

@@ -7,8 +7,9 @@
  */
 import { Context, Duration, Effect, FiberHandle, Layer, Stream } from "effect"
 import { EntityId, Sharding } from "effect/cluster"
-import { alarmed, heedRestarts } from "../node/ProverNode.ts"
-import { type Child, supervise, type SupervisorOptions } from "../node/Supervisor.ts"
+import { alarmed } from "../../platform/process/Loops.ts"
+import { heedRestarts } from "../node/ProverNode.ts"
+import { type Child, supervise, type SupervisorOptions } from "../../platform/process/Supervisor.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import type { ServiceName } from "../rpc/RoleTransport.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"

@@ -2,7 +2,7 @@
  * Shows the state of an operator's control roles on all hosts. Each host publishes the state of its own roles.
  */
 import { Context, Effect, Layer, Option, Schema, Stream } from "effect"
-import { ChildStatus } from "../node/Supervisor.ts"
+import { ChildStatus } from "../../platform/process/Supervisor.ts"
 import { Database } from "../store/Database.ts"
 import { createTable } from "./createTable.ts"
 

@@ -9,7 +9,6 @@ import * as SqlJobs from "../jobs/SqlJobs.ts"
 import type { L1 } from "../../chains/l1/L1.ts"
 import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import {
-  alarmed,
   connectRoles,
   heedRestarts,
   type NodePorts,
@@ -19,7 +18,8 @@ import {
   type RoleSurroundings,
   roleSurroundings
 } from "../node/ProverNode.ts"
-import { type Child, supervise } from "../node/Supervisor.ts"
+import { alarmed } from "../../platform/process/Loops.ts"
+import { type Child, supervise } from "../../platform/process/Supervisor.ts"
 import { allSystems, type ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { watchRows } from "../roles/Outages.ts"

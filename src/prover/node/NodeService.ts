@@ -14,7 +14,7 @@ import { connectRole, type RoleShape } from "../rpc/RoleService.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
 import { Database } from "../store/Database.ts"
 import { Earning, Store } from "../store/Store.ts"
-import { ChildStatus, type Supervisor } from "./Supervisor.ts"
+import { ChildStatus, type Supervisor } from "../../platform/process/Supervisor.ts"
 
 export class NodeView extends Schema.Class<NodeView>("lignum/NodeView")({
   /** The L1 account that is registered and paid. */

@@ -8,6 +8,7 @@ import { Jobs, OutputCheck } from "../jobs/Jobs.ts"
 import { ProvingWorker } from "../jobs/ProvingWorker.ts"
 import { L1 } from "../../chains/l1/L1.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { alarmed, supervision } from "../../platform/process/Loops.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
@@ -30,7 +31,7 @@ import { type RoleName, RoleTransport } from "../rpc/RoleTransport.ts"
 import { Database } from "../store/Database.ts"
 import { Store } from "../store/Store.ts"
 import { NodeRpcs, NodeService } from "./NodeService.ts"
-import { type Child, supervise, type Supervisor, type SupervisorOptions } from "./Supervisor.ts"
+import { type Child, supervise, type Supervisor, type SupervisorOptions } from "../../platform/process/Supervisor.ts"
 
 /** The services that the roles need. */
 export type NodePorts = L1 | LedgerSource | ProofSystem | Database | Store | Jobs | OutputCheck | SettlerOptions | FeeOptions
@@ -117,19 +118,10 @@ const outbox: Layer.Layer<Outbox, never, L1 | RollupView | Store | SettlerOption
   Layer.provide(Layer.effect(OutboxOptions, SettlerOptions))
 )
 
-/** Restarts a failed role alone, after 250 ms at first and without a limit. Other roles keep running. */
-export const supervision: SupervisorOptions = { backoff: "250 millis", maxBackoff: "15 seconds", window: "5 minutes" }
-
 /** Restarts children when the operator asks for it, on any host. */
 export const heedRestarts = Effect.fnUntraced(function*({ restart }: Pick<Supervisor, "restart">) {
   const heard = yield* (yield* Database).news("restarts")
   yield* Effect.forkScoped(Stream.runForEach(heard, (name) => name === undefined ? Effect.void : restart(name)))
-})
-
-/** Raises an alarm for as long as a child is unhealthy. */
-export const alarmed = (alarms: Alarms["Service"], options: SupervisorOptions = supervision): SupervisorOptions => ({
-  ...options,
-  onUnhealthy: (role, failure) => failure === null ? alarms.end("RoleFailing", role) : alarms.raise({ _tag: "RoleFailing", role, failure })
 })
 
 /** The services that the children need beside the ports. */

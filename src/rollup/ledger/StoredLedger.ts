@@ -4,7 +4,7 @@
  *
  * The rollup makes the blocks and keeps its state. What it stores of its state is written in the same transactions as the blocks.
  */
-import { Cause, Effect, type Layer, Semaphore, Stream, SubscriptionRef } from "effect"
+import { Effect, type Layer, Semaphore, Stream, SubscriptionRef } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
 import type { BlockNumber } from "../../domain/Amount.ts"
 import { type BlockRef, hashingChange, type Header } from "../../domain/Block.ts"
@@ -26,7 +26,7 @@ import { type ChainOptions, news, type Reached, streamChain } from "./ChainStrea
 import { LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import { damaged, type LedgerDamaged, openLedgerTables, type RebuildRefused, type Reverted, type StoredBlock } from "./LedgerTables.ts"
 import { type WitnessBytes, witnessFolder } from "./WitnessFolder.ts"
-import { retry } from "../../platform/telemetry/Retry.ts"
+import { superviseLoops } from "../../platform/process/Loops.ts"
 
 /** How a rollup keeps the state that its next block is made from, in the ledger's database. */
 export interface StateTables<State> {
@@ -50,7 +50,7 @@ export interface StoredLedgerOptions<State> {
   readonly certify: (digest: Bytes32, domain: CertificateDomain) => Effect.Effect<QuorumCertificate>
   /**
    * Whether a block can be proven. After a revert on L1 (CP-4), the ledger keeps the blocks beyond the tip up to the first one that cannot.
-   * Without it, the ledger keeps none.
+   * Without it, the ledger keeps all.
    */
   readonly isProvable?: BlockCheck | undefined
   /** The folder for the blocks' witness files. Only a ledger whose blocks have files needs one. */
@@ -184,10 +184,7 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
         if ((yield* current).kept.length === rebuilds) yield* tables.putCheckpoint(domain, certified)
       }))
     }
-  }).pipe(
-    Effect.tapCause((cause) => Cause.hasInterruptsOnly(cause) ? Effect.void : Effect.logWarning("certifying starts again", cause)),
-    retry({ what: "certify checkpoints", pause: "1 second" })
-  )
+  })
 
   /** Reads checkpoints from a number on. A hand-over of the validators voids their older certificates (CP-3), so they get new ones. */
   const checkpointsFrom = Effect.fnUntraced(function*(from: number) {
@@ -214,10 +211,10 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
         return number
       }
     }
-    return tip.number + 1
+    return undefined
   })
 
-  yield* Effect.forkScoped(certifier)
+  yield* superviseLoops({ certifier })
 
   const stream = <A>(start: number, chain: Pick<ChainOptions<A, SqlError.SqlError | LedgerDamaged>, "numberOf" | "page" | "reached">) =>
     Stream.mapError(streamChain(start, { ...chain, replacements: tables.rebuildCount }), (error) => unavailable()(error))

@@ -12,7 +12,7 @@ import { type HintDomain, HintSigner, makeHintSigner } from "../../../src/prover
 import { lonely, ProofGossip } from "../../../src/prover/gossip/ProofGossip.ts"
 import { ProvingHost } from "../../../src/prover/jobs/ProvingWorker.ts"
 import { startRoles } from "../../../src/prover/node/ProverNode.ts"
-import { restartAsked, type Supervisor } from "../../../src/prover/node/Supervisor.ts"
+import { restartAsked, type Supervisor } from "../../../src/platform/process/Supervisor.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { CertificateCheck } from "../../../src/chains/l1/RollupView.ts"
 import { checkCertificate } from "../../../src/laboratory/Certificates.ts"

@@ -4,7 +4,7 @@
  * The supervisor handles names, limits and backoff. It does not know what its children do.
  */
 import { Clock, Context, Deferred, Duration, Effect, Exit, Fiber, Queue, Runtime, Schema, Scope, type Stream, SubscriptionRef } from "effect"
-import { oneLine } from "../../platform/errors/Failure.ts"
+import { oneLine } from "../errors/Failure.ts"
 
 /** A child that is started, restarted and stopped as one. */
 export interface Child<R = never> {
