@@ -39,9 +39,14 @@ export const HttpUrl = Schema.String.annotate({ expected: "an address like http:
   Schema.makeFilter((text: string) => (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || "an address like http://127.0.0.1:8545")
 )
 
+/** A text with commas may pass for one URL, although a later one in it is none. */
+export const UrlsText = Schema.String.check(
+  Schema.makeFilter((text: string) => urlsOf(text).every(Schema.is(HttpUrl)) || "an address like http://127.0.0.1:8545")
+)
+
 /** One URL or a list. Programs get a list as one text, with commas between the URLs. */
 export const HttpUrls = Schema.Union([HttpUrl, Schema.NonEmptyArray(HttpUrl)]).pipe(
-  Schema.decodeTo(Schema.String, {
+  Schema.decodeTo(UrlsText, {
     decode: SchemaGetter.transform((urls) => [urls].flat().join(",")),
     encode: SchemaGetter.transform((text) => {
       const [first = text, ...others] = urlsOf(text)

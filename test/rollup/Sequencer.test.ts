@@ -1,6 +1,6 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Deferred, Effect, Logger, Schema } from "effect"
+import { Deferred, Effect, Logger, Schedule, Schema, Stream } from "effect"
 import { rmSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { BlockNumber } from "../../src/domain/Amount.ts"
@@ -10,6 +10,9 @@ import { rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { L1PollInterval } from "../../src/chains/l1/Follower.ts"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../src/chains/ledger/RemoteLedger.ts"
+import { readDeployedRollup } from "../../src/rollup/DeployedRollup.ts"
+import { connectToL1 } from "../../src/rollup/L1Connection.ts"
+import { makePriceSignals } from "../../src/rollup/PriceSignals.ts"
 import { type SequencerOptions, startSequencer } from "../../src/rollup/Sequencer.ts"
 import { deployCounter, genesis, price, stateRoot, validators } from "./counter.ts"
 
@@ -63,6 +66,40 @@ describe("a rollup with a single sequencer", () => {
       assert.notStrictEqual(replacement.blockHash, all[1]!.blockHash)
       assert.strictEqual((yield* present).state, 20n)
       assert.strictEqual(yield* paid, 20n * price)
+    }).pipe(Effect.scoped))
+
+  live("goes on after a defect in any loop, and a revert keeps the blocks that the rollup calls provable", () =>
+    Effect.gen(function*() {
+      const { config, registers, revert } = yield* deployCounter("http://ledger.example")
+      const calls = { poster: 0, prices: 0, producer: 0, pruner: 0, reverts: 0 }
+      const failOnce = (loop, value) => ++calls[loop] === 1 ? assert.fail(`a defect in the ${loop}`) : value
+      const recover = (...loops) => Effect.repeat(Effect.void, { until: () => loops.every((loop) => calls[loop] > 1), schedule: Schedule.spaced(50) })
+
+      const rollup = yield* readDeployedRollup(config)
+      yield* connectToL1({ ...rollup, signals: makePriceSignals(rollup.parameters), rebuild: () => Effect.never }).pipe(
+        Effect.provideService(LedgerSource, {
+          genesis: Effect.succeed(genesis),
+          blocks: () => failOnce("prices", Stream.never),
+          checkpoints: () => failOnce("poster", Stream.never)
+        }),
+        Effect.andThen(recover("poster", "prices")),
+        Effect.scoped
+      )
+
+      const { submit } = yield* startSequencer(config, {
+        ...counter,
+        execute: (state, inputs) => failOnce("producer", inputs.length === 0 ? Effect.undefined : counter.execute(state, inputs)),
+        isProvable: () => failOnce("reverts", Effect.succeed(true)),
+        get keptFiles() {
+          return failOnce("pruner", 1)
+        }
+      })
+      yield* Effect.forEach([3n, 4n], submit)
+      const before = yield* registers(7n)
+      yield* revert
+      const after = yield* registers(7n, { after: before.length })
+      assert.strictEqual(after.at(-1).blockHash, before.at(-1).blockHash)
+      yield* recover("producer", "pruner", "reverts")
     }).pipe(Effect.scoped))
 
   live("RW-11: tells the rollup what a block costs it, and pays that into the fund", () =>

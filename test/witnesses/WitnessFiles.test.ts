@@ -7,6 +7,7 @@ import { createHash } from "node:crypto"
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
+import { failover } from "../../src/chains/ledger/Failover.ts"
 import { headersUpTo, LedgerSource, LedgerUnavailable } from "../../src/chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../src/chains/ledger/RemoteLedger.ts"
 import { faultOfFile } from "../../src/cli/check/WitnessFileCheck.ts"
@@ -134,6 +135,19 @@ describe("a host that proves", () => {
     const replaced = yield* host({ witnessFile: () => Stream.make(changed), witness: () => Effect.succeed(counterBlocks(9n)[0]) })
     assert.include((yield* Effect.flip(replaced.read())).message, "has replaced the block")
     assert.isEmpty(yield* codes)
+  })
+
+  test("passes over servers that break, send wrong bytes or are forked, and takes a server's own file", function*() {
+    const witnessFile = () => Stream.make(changed)
+    const servers = [
+      { witnessFile: () => Stream.concat(Stream.make(bytes.subarray(0, 9)), Stream.fail(down)) },
+      { witnessFile },
+      { witnessFile, witness: () => Effect.succeed(counterBlocks(9n)[0]) },
+      { witnessFile, witness: () => Effect.succeed(new BlockWitness({ ...first, file: refOf(changed) })) }
+    ]
+    const { folder, read } = yield* host(failover(servers.map(ledgerWith)))
+    assert.isTrue(changed.equals(yield* read()))
+    assert.deepStrictEqual([yield* codes, readdirSync(folder)], [[], []])
   })
 
   test("waits out an outage with an alarm, and keeps no broken download", function*() {

@@ -10,6 +10,7 @@ import type { LedgerSource, LedgerUnavailable } from "../ledger/LedgerSource.ts"
 import type { ContractState } from "./ContractState.ts"
 import { CheckpointsReverted, type L1Event, L1Position, type StateUpdated } from "./Events.ts"
 import type { L1, L1Block, L1Unavailable } from "./L1.ts"
+import { askAny } from "../ledger/Failover.ts"
 import { type CheckpointUnknown, endsWithRevert, findLiveChain, type LiveChain } from "./LiveChain.ts"
 import { kept, type RedundancyTurn, type RollupState, type SeenRevert, type SeenUpdate } from "./RollupState.ts"
 
@@ -133,7 +134,9 @@ export const readSnapshot = Effect.fnUntraced(function*(
   const contracts = yield* l1.stateAt(block)
   const events = yield* recentEvents(l1, block, contracts)
   const logged = events.filter((event) => event._tag === "CheckpointRegistered")
-  const chain = yield* findLiveChain({ ledger, logged, records: (ids) => l1.recordsAt(block, ids) }, contracts)
+  const chain = yield* askAny(ledger, (server) => {
+    return findLiveChain({ ledger: server, logged, records: (ids) => l1.recordsAt(block, ids) }, contracts)
+  })
   const { generation, head, inOfficeSince, validators } = contracts
   const updates = updatesIn(events, chain, l1.account)
   const { dead } = before.counts

@@ -4,15 +4,22 @@
 import { Effect, Option, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
-import { HttpUrl } from "../../chains/JoinFile.ts"
+import { urlsOf } from "../../chains/l1/Providers.ts"
 import { readCertification } from "../../rollup/Certification.ts"
-import { report } from "./Findings.ts"
+import { ProviderList } from "../providerList.ts"
+import { type Check, report } from "./Findings.ts"
 import { ledgerChecks } from "./LedgerChecks.ts"
+
+/** Names the server in a check's subject. */
+const checkAt = <R>(url: string, check: Check<R>): Check<R> => {
+  const named = (subject: string): string => `${new URL(url).host}: ${subject}`
+  return { ...check, subject: named(check.subject), ...(check.needs !== undefined && { needs: named(check.needs) }) }
+}
 
 export const checkLedger = Command.make(
   "ledger",
   {
-    url: Argument.String("url").pipe(Argument.withSchema(HttpUrl), Argument.withDescription("URL of the ledger, as in a node's configuration")),
+    url: Argument.String("url").pipe(Argument.withSchema(ProviderList), Argument.withDescription("URL of the ledger, or several with commas between them")),
     blocks: Flag.Int("blocks").pipe(
       Flag.withSchema(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 10_000 }))),
       Flag.withDescription("Number of blocks to check, from block 1 on (default 10)"),
@@ -27,7 +34,10 @@ export const checkLedger = Command.make(
   Effect.fn(
     function*({ blocks, config, json, url }) {
       const deployed = yield* Option.match(config, { onNone: () => Effect.undefined, onSome: readCertification })
-      yield* report("docs/ledger.md", yield* ledgerChecks(url, { blocks, deployed }), json)
+      const urls = urlsOf(url)
+      const all = yield* Effect.forEach(urls, (each) => ledgerChecks(each, { blocks, deployed }))
+      const checks = urls.length === 1 ? all.flat() : urls.flatMap((each, i) => all[i]!.map((check) => checkAt(each, check)))
+      yield* report("docs/ledger.md", checks, json)
     },
     Effect.scoped,
     Effect.provide(RemoteLedger.layerHttp)

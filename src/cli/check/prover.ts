@@ -9,7 +9,7 @@ import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { BlockWitness } from "../../domain/BlockWitness.ts"
 import { openCommand } from "../../proofs/command/CommandProofs.ts"
-import { HttpUrl } from "../../chains/JoinFile.ts"
+import { ProviderList } from "../providerList.ts"
 import { witnessFile, WitnessFiles } from "../../proofs/WitnessFile.ts"
 import { fetchOnce, witnessFilesFrom } from "../../prover/witnesses/LedgerFiles.ts"
 import { json } from "../output.ts"
@@ -76,7 +76,7 @@ export const checkProver = Command.make(
   {
     keys: Argument.String("folder").pipe(Argument.withDescription("The key folder, whose manifest names the command")),
     ledger: Flag.String("ledger").pipe(
-      Flag.withSchema(HttpUrl),
+      Flag.withSchema(ProviderList),
       Flag.withDescription("URL of a ledger, whose first blocks are proven"),
       Flag.optional
     ),

@@ -5,6 +5,7 @@ import { Effect, Option, Schema } from "effect"
 import { Argument, Command } from "effect/cli"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { stepsOf, type TimedStep } from "../../domain/settling/UpdateSteps.ts"
+import { askAny } from "../../chains/ledger/Failover.ts"
 import { headerAt, LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { findUpdate } from "../../chains/l1/account/History.ts"
@@ -38,7 +39,9 @@ export const updatesExplain = Command.make(
   Effect.fn(function*({ block: number, json, ...given }) {
     const node = yield* readConfiguration(given)
     const block = BlockNumber.make(number)
-    const header = yield* Effect.flatMap(LedgerSource, (ledger) => headerAt(ledger, block)).pipe(Effect.provide(RemoteLedger.layer(node.ledger.url)))
+    const header = yield* Effect.flatMap(LedgerSource, (ledger) => askAny(ledger, (server) => headerAt(server, block))).pipe(
+      Effect.provide(RemoteLedger.layer(node.ledger.url))
+    )
     const found = yield* findUpdate(yield* contractsIn(node), number, header.timestamp)
     if (found === undefined) return yield* new BlockUnproven({ block: number })
     const { checkpoint, turn, update } = found

@@ -36,7 +36,7 @@ export interface DevnetLedgerInputs {
    * and state root must stay.
    */
   readonly tamper?: (header: Header) => Header
-  /** Whether a block can be proven, as `StoredLedgerOptions` says. */
+  /** Whether a block can be proven, as `StoredLedgerOptions` says. Default: none can, so a revert replaces all. */
   readonly isProvable?: BlockCheck | undefined
 }
 

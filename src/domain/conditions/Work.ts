@@ -91,6 +91,14 @@ export const workConditions = {
     usualCure:
       "Check that the rollup's sequencer runs, and that `ledger.url` is its address. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
   }),
+  LedgerContradicted: kind({
+    severity: "blocking",
+    meaning: "A ledger has another block than a live checkpoint on L1. The node proves none of that ledger's blocks after the checkpoint before it.",
+    facts: { ledger: Schema.String, block: Schema.Int },
+    message: ({ block, ledger }) => `L1 has a checkpoint of block ${block}, and the ledger at ${ledger} has another block with that number`,
+    cure: () =>
+      "Tell the ledger's operator, or add another server to `ledger.url`. After a revert, check that the L1 provider is up to date. The node goes on by itself once a server agrees with L1."
+  }),
   WitnessTooLarge: kind({
     severity: "blocking",
     meaning: "The ledger's answer with a block's witness has more than 16 MiB. The node cannot prove that block, and asks again every five minutes.",

@@ -188,13 +188,7 @@ export class LedgerPlanner {
    * does not count as a failure.
    */
   grow({ proverFees, proverGasUsed, ref }: PlannedBlock, now: number): void {
-    const kept = Math.max(ref.number - 1, this.#tip.number)
-    for (let replaced = kept + 1; this.#blocks.delete(replaced); replaced++);
-    // Consensus may deliver the same blocks again.
-    for (const proof of [...this.#planner.truncate(kept).map((piece) => piece.proof), ...this.#sharing.truncate(kept)]) {
-      const { hash } = proof.statement.to
-      this.#stored.set(hash, [...this.#stored.get(hash) ?? [], proof])
-    }
+    this.dropAfter(ref.number - 1)
     this.#head = ref
     if (ref.number <= this.#tip.number) return
     this.#planner.append(proverGasUsed)
@@ -202,6 +196,18 @@ export class LedgerPlanner {
     this.#blocks.set(ref.number, { ref, priced: { number: ref.number, proverFees, proverGas: proverGasUsed } })
     for (const proof of this.#stored.get(ref.hash) ?? []) this.add(proof, now)
     this.#stored.delete(ref.hash)
+  }
+
+  /** Drops the blocks after a number. The next decision stops the work on them. */
+  dropAfter(number: number): void {
+    const kept = Math.max(number, this.#tip.number)
+    for (let replaced = kept + 1; this.#blocks.delete(replaced); replaced++);
+    // Consensus may deliver the same blocks again.
+    for (const proof of [...this.#planner.truncate(kept).map((piece) => piece.proof), ...this.#sharing.truncate(kept)]) {
+      const { hash } = proof.statement.to
+      this.#stored.set(hash, [...this.#stored.get(hash) ?? [], proof])
+    }
+    this.#head = this.#blocks.get(kept)?.ref ?? this.#tip
   }
 
   /** Hears whom L1's newest updates paid, oldest first. Call it before {@link settle}. */

@@ -77,6 +77,11 @@ const hasCause = ({ now, plan, prover, stalledUntil, stallsSince }: Moment, { ca
   if (cause._tag === "LedgerUnavailable" && cause.reason.includes("the newest block is")) {
     return recently({ by: ["UnprovableBlock"], lingers: Infinity })
   }
+  // A node without L1's news still believes in the checkpoints that a revert has ended.
+  const missesCheckpoint = cause._tag === "LedgerContradicted" ||
+    (cause._tag === "LedgerUnavailable" && cause.reason.startsWith("L1 has a checkpoint"))
+  const mayMissRevert = () => recently({ by: ["UnprovableBlock"], lingers: Infinity }) && recently({ by: ["Provider"], lingers: 6 * minute })
+  if (missesCheckpoint && mayMissRevert()) return true
   if (cause._tag === "ProviderFailing" && cause.provider !== "provider-0" && recently(spareRefusal)) return true
   const explanation = explanations[cause._tag]
   return explanation !== undefined && recently(explanation)

@@ -8,6 +8,7 @@ import { BlockRef } from "../../domain/Block.ts"
 import { Checkpoint } from "../../domain/Checkpoint.ts"
 import { Assignment } from "../../domain/contracts/Assignment.ts"
 import { Address, TransactionHash } from "../../domain/Hash.ts"
+import type { CertifiedBlock } from "../../domain/planning/CheckedChain.ts"
 import { ifAssigned, type SeenUpdate } from "../../chains/l1/RollupState.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { connectRole, type RoleShape } from "../rpc/RoleService.ts"
@@ -59,6 +60,8 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   l1Block: Schema.Int,
   /** The last proven block. */
   tip: BlockRef,
+  /** The block of the newest checkpoint that is not beyond the tip. */
+  behind: Schema.optionalKey(BlockRef),
   /**
    * The oldest live checkpoints beyond the tip with valid certificates, oldest first, and when L1 registered each, in seconds since 1970
    * (RW-6).
@@ -91,6 +94,12 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   /** The assignees of the blocks beyond the tip, if the rollup assigns blocks (RW-13). */
   assignment: Schema.optionalKey(Assignment)
 }) {}
+
+/** The blocks that validators have certified, oldest first. The tip is not among them, because it may be false (ST-11). */
+export const certifiedBlocks = ({ behind, checkpoints }: L1View): ReadonlyArray<CertifiedBlock> => [
+  ...(behind === undefined ? [] : [behind]),
+  ...checkpoints.map(({ checkpoint }) => ({ number: checkpoint.number, hash: checkpoint.blockHash }))
+]
 
 export const CheckpointWatcherRpcs = RpcGroup.make(
   /** The current view, then every change. */
@@ -131,10 +140,11 @@ export class CheckpointWatcher extends Context.Service<CheckpointWatcher, RoleSh
       yield* fibers.fork(Stream.runForEach(Stream.zipWithPrevious(changes), tellNews))
       return CheckpointWatcher.of({
         changes: () =>
-          Stream.map(changes, ({ beyond, block, books, checkpoints, counts, disbelieved, generation, tip, updates, ...rest }) =>
+          Stream.map(changes, ({ behind, beyond, block, books, checkpoints, counts, disbelieved, generation, tip, updates, ...rest }) =>
             new L1View({
               l1Block: block.number,
               tip,
+              behind: behind.block,
               checkpoints: checkpoints.map(({ checkpoint, registeredAt }) => ({ checkpoint, registeredAt })),
               waiting: beyond.length,
               registered: counts.checkpoints,

@@ -10,12 +10,11 @@ import type { MarketRules } from "../../domain/contracts/MarketRules.ts"
 import type { PriceRule } from "../../domain/fees/ProverPrice.ts"
 import { Flagging, type LowMargin, nextLowMargin } from "../../domain/fees/FlagPolicy.ts"
 import { highestSignalWithin, Quote, quote, type SettlementGas, type SignalCourse } from "../../domain/fees/Quote.ts"
-import { followBlocks } from "../../chains/ledger/Follower.ts"
-import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { CheckedReader } from "../../chains/ledger/CheckedReader.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { connectRole, type RoleShape } from "../rpc/RoleService.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
-import { CheckpointWatcher } from "./CheckpointWatcher.ts"
+import { certifiedBlocks, CheckpointWatcher } from "./CheckpointWatcher.ts"
 import { type FlagOptions, makeFlagger } from "./Flagger.ts"
 import { makeGasMeter } from "./GasMeter.ts"
 
@@ -92,7 +91,6 @@ export class FeeController extends Context.Service<FeeController, RoleShape<type
     FeeController,
     Effect.gen(function*() {
       const options = yield* FeeOptions
-      const ledger = yield* LedgerSource
       const watcher = yield* CheckpointWatcher
       const fibers = yield* RoleFibers
       let newest: Header | undefined
@@ -116,23 +114,36 @@ export class FeeController extends Context.Service<FeeController, RoleShape<type
         )
       )
 
+      const dropAfter = (kept: number) => {
+        for (const number of unproven.keys()) if (number > kept) unproven.delete(number)
+      }
+      const grow = (header: Header) => {
+        newest = header
+        // The genesis block has no market price.
+        if (options.flagging !== undefined && !isGenesis(header)) low = nextLowMargin(low, header, options.flagging)
+        // A new block replaces blocks with the same or a higher number (CP-4).
+        dropAfter(header.number - 1)
+        if (header.number > tip) unproven.set(header.number, header.proverGasUsed)
+      }
+      const reader = yield* CheckedReader.make({
+        from: () => tip,
+        onChange: (change) => {
+          if (change.dropAfter !== undefined) dropAfter(change.dropAfter)
+          for (const header of change.blocks) grow(header)
+          return publish
+        }
+      })
+
       yield* fibers.fork(Effect.gen(function*() {
         const first = yield* Stream.runHead(watcher.changes()).pipe(Effect.flatMap(Effect.fromOption), Effect.orDie)
         tip = first.tip.number
+        yield* reader.start(certifiedBlocks(first))
         yield* fibers.fork(Stream.runForEach(watcher.changes(), (seen) => {
           tip = seen.tip.number
           for (const number of unproven.keys()) if (number <= tip) unproven.delete(number)
-          return publish
+          return Effect.andThen(reader.hear(certifiedBlocks(seen)), publish)
         }))
-        yield* Stream.runForEach(followBlocks(ledger, { from: () => tip }), (header) => {
-          newest = header
-          // The genesis block has no market price.
-          if (options.flagging !== undefined && !isGenesis(header)) low = nextLowMargin(low, header, options.flagging)
-          // A new block replaces blocks with the same or a higher number (CP-4).
-          for (const number of unproven.keys()) if (number >= header.number) unproven.delete(number)
-          if (header.number > tip) unproven.set(header.number, header.proverGasUsed)
-          return publish
-        })
+        yield* reader.watch()
       }))
 
       if (options.flagging !== undefined) {

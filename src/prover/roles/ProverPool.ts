@@ -30,6 +30,7 @@ import {
   submissionJob
 } from "../jobs/ProofJobs.ts"
 import { L1 } from "../../chains/l1/L1.ts"
+import { findAny } from "../../chains/ledger/Failover.ts"
 import { headersUpTo, LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { allSystems, type ProofInvalid, type ProofSystem, ProvingFailed } from "../../proofs/ProofSystem.ts"
@@ -201,7 +202,7 @@ export class ProverPool extends Context.Service<ProverPool, RoleShape<typeof Pro
 
       /** Asks the ledger for a block's witness until it answers. If the ledger has replaced the block (CP-4), cancels the job and fails. */
       const witnessOf = Effect.fnUntraced(function*(block: BlockRef, job: JobId) {
-        const witness = yield* readWitness(block.number)
+        const witness = yield* readWitness(block.number, block.hash)
         return witness.header.hash === block.hash ? witness : yield* replaced(block, job)
       })
 
@@ -229,7 +230,8 @@ export class ProverPool extends Context.Service<ProverPool, RoleShape<typeof Pro
       ) {
         const made = yield* store.ancestry(end.hash, checkpoint.hash)
         if (Option.isSome(made) && made.value.system === system.id) return made.value
-        const headers = yield* Effect.mapError(headersUpTo(ledger, end.number, checkpoint), unavailable(`the ancestry of block ${end.number}`))
+        const found = findAny(ledger, (server) => headersUpTo(server, end.number, checkpoint), Option.isSome)
+        const headers = yield* Effect.mapError(found, unavailable(`the ancestry of block ${end.number}`))
         const [first, ...rest] = Option.getOrElse(headers, (): ReadonlyArray<Header> => [])
         if (first?.hash !== end.hash) return yield* replaced(checkpoint, ancestryJobId(end, checkpoint))
         // Where ancestry is limited, the proof for L1 covers it, and there is nothing to prove yet.

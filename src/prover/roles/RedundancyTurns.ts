@@ -12,7 +12,8 @@ import { isOver, mostOf, piecesOf, redundantSubject, type TurnActivity, type Tur
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { L1, systemIdOf, systemNameOf } from "../../chains/l1/L1.ts"
 import type { RedundancyTurn } from "../../chains/l1/RollupState.ts"
-import { LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
+import { findAny } from "../../chains/ledger/Failover.ts"
+import { type Ledger, LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import { allSystems, type ProofSystem } from "../../proofs/ProofSystem.ts"
 import { Store } from "../store/Store.ts"
 import { FeeOptions } from "./FeeController.ts"
@@ -60,13 +61,18 @@ export const makeRedundancy = Effect.fnUntraced(function*(
 
   /** Rebuilds the update's transition from its events and this node's ledger. */
   const transitionOf = Effect.fnUntraced(function*({ from, opened, system, to }: RedundancyTurn) {
-    const headers = yield* ledger.blocks(BlockNumber.make(from.number + 1)).pipe(
-      Stream.take(to.number - from.number),
-      Stream.runCollect,
-      Effect.timeoutOption(ledgerTimeout),
-      Effect.flatMap(Effect.fromOption),
-      Effect.catchTag("NoSuchElementError", () => Effect.fail(new LedgerUnavailable({ number: to.number, reason: "the ledger does not have this block yet" })))
-    )
+    const headersAt = (server: Ledger) =>
+      server.blocks(BlockNumber.make(from.number + 1)).pipe(
+        Stream.take(to.number - from.number),
+        Stream.runCollect,
+        Effect.timeoutOption(ledgerTimeout),
+        Effect.flatMap(Effect.fromOption),
+        Effect.catchTag(
+          "NoSuchElementError",
+          () => Effect.fail(new LedgerUnavailable({ number: to.number, reason: "the ledger does not have this block yet" }))
+        )
+      )
+    const headers = yield* findAny(ledger, headersAt, (found) => found.at(-1)?.hash === to.hash)
     const [first, ...rest] = headers.map((header, i) =>
       new Leaf({ blockHash: header.hash, prover: opened.provers[i]!, proverFees: header.proverFees, proverGas: header.proverGasUsed })
     )

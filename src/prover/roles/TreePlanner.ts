@@ -123,12 +123,12 @@ const firstOf = <A, E>(changes: Stream.Stream<A, E>): Effect.Effect<A> => Effect
 const follow = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) {
   const { asked, pool } = planning.parts
   const [watcher, fibers] = [yield* CheckpointWatcher, yield* RoleFibers]
-  const { tip } = yield* firstOf(watcher.changes())
+  const first = yield* firstOf(watcher.changes())
   yield* planning.hearPool(yield* firstOf(pool.changes()))
   yield* asked.inherit()
-  yield* pool.settled({ upTo: tip.number })
-  yield* feed.startAt(tip)
-  yield* fibers.fork(feed.join())
+  yield* pool.settled({ upTo: first.tip.number })
+  yield* feed.startAt(first)
+  yield* fibers.fork(feed.watch())
   yield* fibers.fork(Stream.runForEach(watcher.changes(), (view) => feed.hearL1(view)))
   yield* fibers.fork(Stream.runForEach(pool.changes(), (status) => planning.hearPool(status)))
   yield* fibers.fork(planning.watchTime())

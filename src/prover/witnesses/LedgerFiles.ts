@@ -2,6 +2,7 @@
  * Gives a process's proof systems their witness files, from the rollup's ledger.
  */
 import { Context, Duration, Effect, Equal, Exit, FiberMap, Layer, Scope } from "effect"
+import { askAny } from "../../chains/ledger/Failover.ts"
 import { askingLedger } from "../../chains/ledger/Follower.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
@@ -32,7 +33,7 @@ const attempt = Effect.fnUntraced(function*(options: DownloadOptions, header: He
   )
 })
 
-/** A job names the file that the ledger had when the job was made. The ledger may have corrected that name since. */
+/** A job names the file that the ledger had when the job was made. The ledger may have corrected that name since, or this server has other bytes. */
 const fetchCurrent = (options: DownloadOptions, header: Header, file: WitnessFileRef) =>
   Effect.catchTag(
     attempt(options, header, file),
@@ -48,6 +49,12 @@ const fetchCurrent = (options: DownloadOptions, header: Header, file: WitnessFil
     })
   )
 
+/** A download takes long, so no second server is asked meanwhile. */
+const fetchFromAny = Effect.fnUntraced(function*(options: DownloadOptions, header: Header, file: WitnessFileRef) {
+  const fetch = fetchCurrent(options, header, file)
+  return yield* askAny(yield* LedgerSource, (server) => Effect.provideService(fetch, LedgerSource, server), Duration.infinity)
+})
+
 /** Another attempt or host may succeed, unless the file is above the limit. */
 const asFailure = ({ number }: Header) => (error: DownloadError | ProvingFailed): ProvingFailed =>
   error._tag === "ProvingFailed" ? error : new ProvingFailed({
@@ -61,7 +68,7 @@ const asFailure = ({ number }: Header) => (error: DownloadError | ProvingFailed)
 export const fetchOnce = Effect.fnUntraced(function*(options: DownloadOptions) {
   const ledger = yield* LedgerSource
   const fetch: FetchWitnessFile = (header, file) =>
-    fetchCurrent(options, header, file).pipe(
+    fetchFromAny(options, header, file).pipe(
       Effect.mapError(asFailure(header)),
       Effect.provideService(LedgerSource, ledger)
     )
@@ -84,7 +91,7 @@ export const fetchPatiently = Effect.fnUntraced(function*(options: DownloadOptio
     const { number } = header
     const finder = `the file of block ${number}`
     const asking = askingLedger(`witness file of block ${number}`)
-    return yield* fetchCurrent(options, header, file).pipe(
+    return yield* fetchFromAny(options, header, file).pipe(
       retry({
         ...asking,
         pause: downloadAgain,

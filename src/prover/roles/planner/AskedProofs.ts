@@ -87,6 +87,13 @@ export class AskedProofs {
     this.#leftOver = this.#leftOver.filter(({ hash }) => hash !== block.hash)
   }
 
+  /** Cancels earlier requests for blocks that a checkpoint contradicts. `takeOver` would wait for these blocks for ever. */
+  cancelRefuted(isRefuted: (block: BlockRef) => boolean): Effect.Effect<void> {
+    const blocks = this.#leftOver.filter(isRefuted)
+    for (const block of blocks) this.leave(block)
+    return blocks.length === 0 ? Effect.void : this.#pool.cancel({ blocks, merges: [], reason: uselessBy.superseded })
+  }
+
   /** Resumes earlier requests if the ledger still has the block and it is unproven. Cancels the others (OC-4). */
   readonly takeOver = Effect.fnUntraced(function*(this: AskedProofs, { adopt, hashAt, prove, tip }: RequestContext) {
     const now = yield* Clock.currentTimeMillis

@@ -1,0 +1,167 @@
+/**
+ * Reads the blocks that agree with L1's checkpoints, and leaves a server whose blocks do not.
+ *
+ * A server that is forked or stuck breaks no connection, so `Follower.ts` alone would stay with that server for ever.
+ */
+import { Effect, FiberHandle, Latch, type Scope, Semaphore, Stream } from "effect"
+import type { BlockNumber } from "../../domain/Amount.ts"
+import type { Header } from "../../domain/Block.ts"
+import { type CertifiedBlock, type ChainChange, CheckedChain, type Mismatch } from "../../domain/planning/CheckedChain.ts"
+import { trackFailure } from "../../platform/telemetry/LastingFailure.ts"
+import { followBlocks } from "./Follower.ts"
+import { type Ledger, LedgerSource } from "./LedgerSource.ts"
+
+/** For how many seconds a server may come no closer to a checkpoint. If no server does, they may all be slow. */
+const patience = { atFirst: 10, afterAll: 25 }
+
+export interface CheckedReaderOptions {
+  /** The first block that the caller still needs. */
+  readonly from: () => BlockNumber
+  /** Calls do not overlap. */
+  readonly onChange: (change: ChainChange, chain: Pick<CheckedChain, "doubts">) => Effect.Effect<void>
+}
+
+interface Connection {
+  readonly server: Ledger
+  /** The number of the last block that it gave. */
+  reached: number
+  /** A server that replaces blocks in place may have seen a revert (CP-4) a moment before this node. */
+  hasReplaced: boolean
+}
+
+const nameOf = ({ name = "the configured address" }: Ledger): string => name
+
+export class CheckedReader {
+  readonly #ledger: Ledger
+  readonly #options: CheckedReaderOptions
+  readonly #reading: FiberHandle.FiberHandle<void>
+  readonly #turn = Semaphore.makeUnsafe(1)
+  #chain = new CheckedChain(0)
+  #checkpoints: ReadonlyArray<CertifiedBlock> = []
+  #mismatch: Mismatch | undefined
+  #connection: Connection | undefined
+  #lastServer: Ledger | undefined
+  /** Open from a mismatch until blocks agree. A mismatch also ends when other provers settle the checkpoint, which shows nothing. */
+  readonly #suspicion = Latch.makeUnsafe()
+  #idleSeconds = 0
+  /** The servers that were left for being idle since blocks last agreed. */
+  #idleServers = 0
+  readonly #contradiction = trackFailure<{ readonly ledger: string; readonly block: number }>({
+    what: "find L1's checkpoint in the ledger",
+    reportAfter: 0,
+    alarm: (facts) => ({ _tag: "LedgerContradicted", ...facts })
+  })
+  readonly #lag = trackFailure<string>({
+    what: "find L1's checkpoint in the ledger",
+    reportAfter: "20 seconds",
+    alarm: (reason) => ({ _tag: "LedgerUnavailable", reason })
+  })
+
+  constructor(ledger: Ledger, options: CheckedReaderOptions, reading: FiberHandle.FiberHandle<void>) {
+    this.#ledger = ledger
+    this.#options = options
+    this.#reading = reading
+  }
+
+  static readonly make = Effect.fnUntraced(function*(
+    options: CheckedReaderOptions
+  ): Effect.fn.Return<CheckedReader, never, LedgerSource | Scope.Scope> {
+    return new CheckedReader(yield* LedgerSource, options, yield* FiberHandle.make<void>())
+  })
+
+  /** Reads from the first block on. `reset` runs after the last change of an earlier start. */
+  start(checkpoints: ReadonlyArray<CertifiedBlock>, reset: Effect.Effect<void> = Effect.void): Effect.Effect<void> {
+    return this.#turn.withPermit(Effect.gen({ self: this }, function*() {
+      yield* FiberHandle.clear(this.#reading)
+      yield* reset
+      this.#checkpoints = checkpoints
+      this.#chain = new CheckedChain(this.#options.from())
+      yield* this.#check()
+      yield* this.#read()
+    }))
+  }
+
+  /** Takes the blocks of the live checkpoints, oldest first. */
+  hear(checkpoints: ReadonlyArray<CertifiedBlock>): Effect.Effect<void> {
+    return this.#turn.withPermit(Effect.suspend(() => {
+      this.#checkpoints = checkpoints
+      return this.#check()
+    }))
+  }
+
+  /** Watches the server. Fails when reading does. */
+  watch(): Effect.Effect<void, unknown> {
+    const tick = this.#turn.withPermit(Effect.suspend(() => this.#tick()))
+    const watching = Effect.forever(this.#suspicion.whenOpen(Effect.delay(tick, "1 second")))
+    return Effect.raceFirst(FiberHandle.join(this.#reading), watching)
+  }
+
+  #read(): Effect.Effect<unknown> {
+    const blocks = followBlocks(this.#ledger, {
+      from: this.#options.from,
+      onConnect: (server) => this.#connection = { server, reached: -1, hasReplaced: false },
+      // The follower has its own alarm for a failure, and moves on by itself.
+      onTrouble: (reason) =>
+        Effect.sync(() => {
+          if (reason === null) return
+          this.#connection = undefined
+          this.#idleSeconds = 0
+        })
+    })
+    const take = (header: Header): Effect.Effect<void> => this.#turn.withPermit(Effect.suspend(() => this.#take(header)))
+    return FiberHandle.run(this.#reading, Stream.runForEach(blocks, take))
+  }
+
+  #take(header: Header): Effect.Effect<void> {
+    const connection = this.#connection!
+    const hasMoved = (this.#lastServer ??= connection.server) !== connection.server
+    this.#lastServer = connection.server
+    connection.hasReplaced ||= header.number <= connection.reached
+    connection.reached = header.number
+    if (!connection.hasReplaced && header.number <= (this.#mismatch?.checkpoint ?? -1)) this.#idleSeconds = 0
+    this.#chain.offer(header)
+    // Between servers that are all wrong, the reader moves every second.
+    if (!hasMoved || this.#contradiction.isOn()) return this.#check()
+    return Effect.andThen(Effect.logInfo(`the ledger's blocks now come from ${nameOf(connection.server)}`), this.#check())
+  }
+
+  readonly #check = Effect.fnUntraced(function*(this: CheckedReader) {
+    this.#chain.forgetBefore(this.#options.from())
+    const change = this.#chain.check(this.#checkpoints)
+    const { blocks, dropAfter, mismatch } = change
+    this.#mismatch = mismatch
+    if (blocks.length > 0 || dropAfter !== undefined || mismatch?.wrong) yield* this.#options.onChange(change, this.#chain)
+    if (mismatch === undefined) return yield* this.#chain.isEmpty ? Effect.void : this.#trust()
+    yield* this.#suspicion.open
+    const forked = this.#forkedServer()
+    if (forked !== undefined) yield* this.#contradiction.record({ ledger: nameOf(forked), block: mismatch.checkpoint })
+  })
+
+  /** The present server, if it has itself given the block that a checkpoint contradicts. */
+  #forkedServer(): Ledger | undefined {
+    const [connection, wrong] = [this.#connection, this.#mismatch?.wrong]
+    return connection && wrong && !connection.hasReplaced && connection.reached >= wrong.number ? connection.server : undefined
+  }
+
+  #trust(): Effect.Effect<void> {
+    this.#idleSeconds = this.#idleServers = 0
+    return this.#suspicion.closeUnsafe() ? Effect.andThen(this.#contradiction.clear, this.#lag.clear) : Effect.void
+  }
+
+  readonly #tick = Effect.fnUntraced(function*(this: CheckedReader) {
+    const [server, mismatch, { servers }] = [this.#connection?.server, this.#mismatch, this.#ledger]
+    const isForked = this.#forkedServer() !== undefined
+    const limit = this.#idleServers < (servers?.inOrder().length ?? 1) ? patience.atFirst : patience.afterAll
+    if (server === undefined || (++this.#idleSeconds < limit && !(isForked && servers !== undefined))) return
+    const block = mismatch?.checkpoint ?? this.#options.from() - 1
+    const difference = isForked ? "has another block with that number" : "does not have that block"
+    const reason = `L1 has a checkpoint of block ${block}, and the ledger at ${nameOf(server)} ${difference}`
+    if (!isForked) this.#idleServers++
+    if (mismatch === undefined) yield* this.#trust()
+    else if (!isForked) yield* this.#lag.record(reason)
+    yield* FiberHandle.clear(this.#reading)
+    servers?.leave(server, reason)
+    this.#idleSeconds = 0
+    yield* this.#read()
+  })
+}
