@@ -1,6 +1,6 @@
 /**
  * Builds what an installed package runs: `dist` has the sources as JavaScript, because Node runs no TypeScript below `node_modules`, and the
- * compiled contracts and the page. npm runs this by itself: `prepare.js`.
+ * compiled contracts and the pages. npm runs this by itself: `prepare.js`.
  */
 import { Effect } from "effect"
 import { execFileSync } from "node:child_process"
@@ -8,7 +8,9 @@ import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { brotliCompressSync } from "node:zlib"
 import { buildContracts, defaultBuildDirectory } from "../src/chains/l1/contracts/ContractBuild.ts"
-import { bundlePage } from "../src/prover/api/page/PageBuild.ts"
+import { bundlePage } from "../src/platform/monitor/PageBuild.ts"
+import { nodePage } from "../src/prover/api/page/NodePage.ts"
+import { watchPage } from "../src/rollup/watch/WatchRoutes.ts"
 import { findCommit } from "../src/platform/process/Commit.ts"
 import { packageRoot } from "../src/platform/process/Folders.ts"
 import { setupFiles, trustedSetup } from "../src/proofs/honk/Setup.ts"
@@ -47,4 +49,5 @@ writeFileSync(join(dist, "platform", "process", "commit.txt"), `${findCommit() ?
 const { hash } = await Effect.runPromise(buildContracts())
 writeFileSync(join(dist, "chains", "l1", "contracts", "contracts.json.br"), brotliCompressSync(readFileSync(join(defaultBuildDirectory, `${hash}.json`))))
 writeFileSync(join(trustedSetup, setupFiles.compressedG1), compressPoints(readFileSync(join(trustedSetup, setupFiles.g1))))
-await bundlePage(join(dist, "prover", "api", "page", "built"))
+await bundlePage(watchPage, join(dist, "rollup", "watch", "built"))
+await bundlePage(nodePage, join(dist, "prover", "api", "page", "built"))

@@ -5,7 +5,7 @@ import { Clock, Console, Effect, Runtime, Schedule, Schema, Stream } from "effec
 import { Command, Flag } from "effect/cli"
 import logUpdate from "log-update"
 import { NodeState } from "../prover/api/NodeState.ts"
-import { isBlocking } from "../prover/api/Verdict.ts"
+import { isBlocking } from "../platform/monitor/Health.ts"
 import { json } from "./output.ts"
 import { askNode, runningNode } from "./runningNode.ts"
 import { statusLines } from "./statusLines.ts"

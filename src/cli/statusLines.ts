@@ -4,13 +4,11 @@
 import sliceAnsi from "slice-ansi"
 import { explainPeers } from "../prover/api/explainPeers.ts"
 import type { NodeState } from "../prover/api/NodeState.ts"
-import { bold, chainLine, childMark, dim, green, label, provingLine, red, yellow } from "../prover/api/TerminalParts.ts"
+import { alarmLines, bold, dim, marked, section, yellow } from "../platform/monitor/Terminal.ts"
+import { chainLine, childMark, provingLine } from "../prover/api/TerminalParts.ts"
 import { ether, shortAmount } from "../domain/Ether.ts"
-import { gravestFirst, idleReason, isBlocking, type Verdict, verdictOf } from "../prover/api/Verdict.ts"
+import { idleReason, verdictOf } from "../prover/api/Verdict.ts"
 import { countWorkers } from "../prover/api/Workers.ts"
-
-/** Labels the first of some lines. */
-const section = (name: string, lines: ReadonlyArray<string>): ReadonlyArray<string> => lines.map((line, i) => `${label(i === 0 ? name : "")} ${line}`)
 
 const starting = [dim("starting")]
 
@@ -19,24 +17,10 @@ const duration = (milliseconds: number): string => {
   return minutes < 60 ? `${minutes} min` : minutes < 48 * 60 ? `${Math.floor(minutes / 60)} h` : `${Math.floor(minutes / 1_440)} days`
 }
 
-const marked: Readonly<Record<Verdict["level"], (text: string) => string>> = {
-  well: (text) => green(`● ${text}`),
-  starting: (text) => yellow(`○ ${text}`),
-  warning: (text) => yellow(`▲ ${text}`),
-  blocked: (text) => red(`✗ ${text}`)
-}
-
 const verdictLine = ({ chain, node }: NodeState, now: number): string => {
   const { level, text } = verdictOf(node, chain !== null)
   return `${marked[level](text)}  ${bold(`prover ${node.account}`)}  ${dim(`up for ${duration(now - node.startedAt)}`)}`
 }
-
-const alarmLines = ({ node }: NodeState): ReadonlyArray<string> =>
-  gravestFirst(node.alarms).flatMap((alarm) =>
-    isBlocking(alarm)
-      ? section("blocked", [red(alarm.message), alarm.cure])
-      : section("warning", [yellow(alarm.message), alarm.cure])
-  )
 
 const chainLines = ({ chain, forest }: NodeState, columns: number): ReadonlyArray<string> => {
   if (chain === null) return section("chain", starting)
@@ -107,5 +91,5 @@ export const statusLines = (state: NodeState, now: number, columns: number): Rea
     ...section("roles", [roles.map(childMark).join("  ")])
   ]
   // Alarms are not cut, because they end with the command to run.
-  return [fit(verdictLine(state, now)), ...alarmLines(state), "", ...details.map(fit)]
+  return [fit(verdictLine(state, now)), ...alarmLines(state.node.alarms), "", ...details.map(fit)]
 }

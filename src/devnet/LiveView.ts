@@ -2,7 +2,8 @@
  * The devnet's live view for a terminal, which is redrawn in place.
  */
 import sliceAnsi from "slice-ansi"
-import { bold, chainLine, childMark, clock, dim, green, label, provingLine, red, yellow } from "../prover/api/TerminalParts.ts"
+import { bold, dim, green, label, red, yellow } from "../platform/monitor/Terminal.ts"
+import { chainLine, childMark, clock, provingLine } from "../prover/api/TerminalParts.ts"
 import { ether, shortAmount } from "../domain/Ether.ts"
 import { furthestChain, leavesOf, nameOf, type OperatorPicture, type Picture, withNames } from "./Feed.ts"
 import { grouped } from "./PlainView.ts"

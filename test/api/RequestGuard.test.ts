@@ -1,5 +1,5 @@
 import { assert, describe, it } from "vitest"
-import { refusalOf } from "../../src/prover/api/RequestGuard.ts"
+import { refusalOf } from "../../src/platform/monitor/RequestGuard.ts"
 
 describe("a node that listens on all interfaces", () => {
   const hostNames = ["0.0.0.0", "Prover.example"]

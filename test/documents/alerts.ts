@@ -34,6 +34,28 @@ const others: ReadonlyArray<Rule> = [
     description: "See whether the node runs: `systemctl status lignum`. If it ended with code 2, the last line of its log says what to do."
   },
   {
+    alert: "RollupProgramDown",
+    expr: "up{job=~\"lignum-(watch|post|validator)\"} == 0",
+    for: "5m",
+    severity: "blocking",
+    summary: "Prometheus cannot read the metrics of {{ $labels.job }}.",
+    description: "See whether the program runs: `systemctl status {{ $labels.job }}`."
+  },
+  {
+    alert: "RollupUnwatched",
+    expr: "time() - lignum_rollup_read_time_seconds > 600",
+    severity: "warning",
+    summary: "The program has not read the rollup's state for ten minutes, so alarms may be missing.",
+    description: "Check its L1 provider. The log says what fails."
+  },
+  {
+    alert: "RollupReverted",
+    expr: "delta(lignum_rollup_reverts_total[1h]) > 0",
+    severity: "warning",
+    summary: "L1 has reverted the rollup's unsettled checkpoints within the last hour.",
+    description: "The clock starts again with the next checkpoint. Find out why no prover settled."
+  },
+  {
     alert: "ProvingLate",
     expr: "prover_proven_lag_seconds > 1800",
     for: "10m",
@@ -71,7 +93,7 @@ const others: ReadonlyArray<Rule> = [
 /** The rules as YAML, in which JSON's strings are valid. */
 export const alertRules = (): string =>
   [
-    "# Alert rules for lignum. Capitals stand for what the node's page names.",
+    "# Alert rules for lignum. Capitals stand for what the program's page names.",
     "groups:",
     "  - name: lignum",
     "    rules:",

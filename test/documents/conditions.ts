@@ -2,21 +2,32 @@
  * Makes `docs/conditions.md` from the table of conditions.
  */
 import { conditionCodes, conditions, type Severity, usualCureOf } from "../../src/domain/Condition.ts"
+import { postingConditions } from "../../src/domain/conditions/Posting.ts"
+import { validatingConditions } from "../../src/domain/conditions/Validating.ts"
+import { watchingConditions } from "../../src/domain/conditions/Watching.ts"
+
+const ofRollup = { ...postingConditions, ...validatingConditions, ...watchingConditions }
+
+const rollupTable = (kinds) => `| code | severity | means | do |
+| --- | --- | --- | --- |
+${Object.entries(kinds).map(([code, { meaning, severity }]) => `| \`${code}\` | ${severity} | ${meaning} | ${usualCureOf(code)} |\n`).join("")}`
 
 const table = (severity: Severity): string => `| code | means | do |
 | --- | --- | --- |
 ${
-  conditionCodes.filter((code) => conditions[code].severity === severity)
+  conditionCodes.filter((code) => !(code in ofRollup) && conditions[code].severity === severity)
     .map((code) => `| \`${code}\` | ${conditions[code].meaning} | ${usualCureOf(code)} |\n`)
     .join("")
 }`
 
 export const conditionsPage = (): string => `# Conditions
 
-A node names each condition that needs you by a code, which stays the same while the wording may change. Capitals stand for what the message names.
+lignum names each condition that needs you by a code, which stays the same while the wording may change. Capitals stand for what the message names.
 
 - \`lignum doctor --config FILE\` finds the conditions of a node that runs or not, and says how to fix them.
 - A running node raises an alarm for each condition. The log has a line when it begins, a line when it ends, and a reminder every hour in between.
+
+The first three tables are for a prover's node. [A rollup's conditions](#a-rollups-conditions) follow them.
 
 ## Fatal
 
@@ -32,4 +43,20 @@ ${table("blocking")}
 
 The node works, but you should act.
 
-${table("warning")}`
+${table("warning")}
+## A rollup's conditions
+
+\`lignum watch\`, \`lignum post\` and the validators log their alarms as a node does, and [serve them](watch.md#routes). For L1, its providers and
+failing steps, they use a node's codes.
+
+### The rollup as a whole
+
+All three programs raise these.
+
+${rollupTable(watchingConditions)}
+### Posting
+
+${rollupTable(postingConditions)}
+### Validators and their chain
+
+${rollupTable(validatingConditions)}`

@@ -26,7 +26,7 @@ mount --bind /mnt/node_modules "$package/node_modules"
 chmod +x "$package/dist/main.js"
 ln -sf "$package/dist/main.js" "$(npm prefix --global)/bin/lignum"`
 
-it.live.skipIf(missing !== undefined)("by ops/README.md, systemd runs a node whose key is encrypted", () =>
+it.live.skipIf(missing !== undefined)("by ops/README.md, systemd runs a node whose key is encrypted, and a watcher", () =>
   Effect.gen(function*() {
     const folder = yield* temporaryFolder
     const files = join(folder, "files")
@@ -36,11 +36,13 @@ it.live.skipIf(missing !== undefined)("by ops/README.md, systemd runs a node who
     rollup.sendFiles(sent)
     cpSync(sent, join(files, "sent"), { recursive: true, dereference: true })
     const { run, start } = yield* startMachine([files, join(packageRoot, "node_modules")])
-    const [port] = yield* freePorts(1)
-    yield* run(`${install(tarball)}\necho LIGNUM_API_PORT=${port} >> "$package/ops/lignum.env"`)
+    const [port, watchPort] = yield* freePorts(2)
+    yield* run(
+      `${install(tarball)}\necho LIGNUM_API_PORT=${port} >> "$package/ops/lignum.env"\nsed -i s/=4700/=${watchPort}/ "$package/ops/lignum-watch.service"`
+    )
 
     const guide = textOf("ops/README.md").replaceAll("https://l1.example", rollup.l1)
-    const [giveFiles, makeKey, register, givePassword, startNode, ...more] = blocksIn(guide).map(({ text }) => text)
+    const [giveFiles, makeKey, register, givePassword, startNode, startWatcher, ...more] = blocksIn(guide).map(({ text }) => text)
     assert.isEmpty(more)
     yield* run(`cd /mnt/files/sent\n${giveFiles}`)
 
@@ -63,6 +65,12 @@ it.live.skipIf(missing !== undefined)("by ops/README.md, systemd runs a node who
     yield* journal.prints(/prover 0x\w{40} is running/)
     const metrics = Effect.promise(async () => (await fetch(`http://127.0.0.1:${port}/metrics`)).text())
     yield* until(metrics, (text) => /^prover_proving_seconds_total\{.*outcome="made".*\} [\d.]*[1-9]/m.test(text))
+
+    yield* run(`cd /mnt/files/sent\n${startWatcher}`)
+    const watched = (path) => Effect.promise(async () => (await fetch(`http://127.0.0.1:${watchPort}/${path}`)).text())
+    yield* until(watched("status"), (text) => JSON.parse(text).rollup?.registeredProvers > 0)
+    const [script] = /assets\/[\w-]+\.js/.exec(yield* watched(""))
+    assert.include(yield* watched(script), "Waiting blocks")
 
     const state = run("systemctl show lignum --property ActiveState,NRestarts,Result")
     assert.sameMembers((yield* state).trim().split("\n"), ["ActiveState=active", "NRestarts=0", "Result=success"])

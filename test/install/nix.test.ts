@@ -48,8 +48,9 @@ describe("the package of the Nix flake", () => {
 
   it("has the node's page", async () => {
     const page = await evaluate(`import { Effect } from "effect"
-import { pageFolder } from "./lignum/dist/prover/api/page/PageBuild.js"
-console.log(await Effect.runPromise(pageFolder))`)
+import { pageFolder } from "./lignum/dist/platform/monitor/PageBuild.js"
+import { nodePage } from "./lignum/dist/prover/api/page/NodePage.js"
+console.log(await Effect.runPromise(pageFolder(nodePage)))`)
     assert.include(readFileSync(join(page, "index.html"), "utf8"), "<script")
   })
 

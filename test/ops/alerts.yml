@@ -68,3 +68,26 @@ tests:
         exp_samples:
           - labels: '{instance="alone"}'
             value: 1
+
+  - name: a rollup's programs report a near revert, a past one, their blindness and their absence
+    interval: 5m
+    input_series:
+      - series: lignum_condition{code="RevertNear",severity="blocking",job="lignum-watch"}
+        values: 0 0 1 1 1
+      - series: lignum_rollup_reverts_total{job="lignum-watch"}
+        values: 2 2 2 3 3
+      - series: lignum_rollup_read_time_seconds{job="lignum-post"}
+        values: 0 300 300 300 300
+      - series: up{job="lignum-validator"}
+        values: 1 1 0 0 0
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="LignumRevertNear"}', value: 1 }
+          - { labels: '{alertname="RollupReverted"}', value: 1 }
+          - { labels: '{alertname="RollupUnwatched"}', value: 1 }
+          - { labels: '{alertname="RollupProgramDown"}', value: 1 }

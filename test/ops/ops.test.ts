@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
-import { metrics } from "../../src/prover/api/Metrics.ts"
+import { metrics } from "../api/allMetrics.ts"
 import { hasPromtool, promtool } from "../prometheus.ts"
 
 const at = (file: string) => fileURLToPath(new URL(`../../ops/${file}`, import.meta.url))
@@ -20,14 +20,14 @@ const queriesOf = (part: unknown): ReadonlyArray<string> =>
 
 const queries = queriesOf(JSON.parse(readFileSync(at("dashboard.json"), "utf8")))
 
-/** The names in a query that no metric of a node has. */
+/** The names in a query that no metric of a program has. */
 const unknownIn = (query: string) =>
   [...query.matchAll(/\b(?:lignum|prover|process)_\w+/g)].map(([name]) => name).filter((name) =>
     !metrics.has(name) && !metrics.has(name.replace(/_bucket$/, ""))
   )
 
 describe("ops/", () => {
-  it("asks only for metrics that a node has", () => {
+  it("asks only for metrics that a program has", () => {
     assert.isAbove(queries.length, 20)
     assert.deepStrictEqual([...queries, readFileSync(at("alerts.yml"), "utf8")].flatMap(unknownIn), [])
   })
@@ -46,8 +46,9 @@ describe("ops/", () => {
     }
   })
 
-  it.skipIf(!hasSystemd)("has a unit that systemd takes", () => {
-    const { status, stderr } = spawnSync("systemd-analyze", ["verify", at("lignum.service")], { encoding: "utf8" })
+  it.skipIf(!hasSystemd)("has units that systemd takes", () => {
+    const units = ["lignum", "lignum-watch", "lignum-post", "lignum-validator"].map((name) => at(`${name}.service`))
+    const { status, stderr } = spawnSync("systemd-analyze", ["verify", ...units], { encoding: "utf8" })
     assert.deepStrictEqual([status, stderr], [0, ""])
   })
 })

@@ -3,7 +3,8 @@
  */
 import { Effect, Exit, Layer, PubSub, Scope, Stream } from "effect"
 import { HttpRouter, HttpServerResponse, HttpStaticServer } from "effect/http"
-import { pageFolder } from "../../src/prover/api/page/PageBuild.ts"
+import { pageFolder } from "../../src/platform/monitor/PageBuild.ts"
+import { nodePage } from "../../src/prover/api/page/NodePage.ts"
 import { listenHttp } from "../../src/platform/net/HttpListener.ts"
 import type { Change, State } from "./ModelRollup.ts"
 
@@ -30,7 +31,7 @@ export const serveModel = async (stateNow: () => State, port = 0): Promise<Model
       { contentType: "text/event-stream" }
     )
   )
-  const page = Layer.orDie(HttpStaticServer.layer({ root: await Effect.runPromise(pageFolder) }))
+  const page = Layer.orDie(HttpStaticServer.layer({ root: await Effect.runPromise(pageFolder(nodePage)) }))
   const routes = Layer.merge(page, HttpRouter.add("GET", "/api/v1/events", events))
   const url = await Effect.runPromise(Scope.provide(listenHttp(routes, { host: "127.0.0.1", port }, { connections: 64 }), scope))
   return {

@@ -1,4 +1,76 @@
 /**
- * Conditions of a rollup as a whole, which anyone can find on L1.
+ * Conditions of a rollup as a whole, which anyone can find on L1. Times are in milliseconds, and amounts in wei.
  */
-export const watchingConditions = {} as const
+import { Schema } from "effect"
+import { ether } from "../Ether.ts"
+import { Address } from "../Hash.ts"
+import { spanText } from "../SpanText.ts"
+import { kind } from "./Kind.ts"
+
+const when = (left: number): string => left > 0 ? `in ${spanText(left)}` : "now"
+
+export const watchingConditions = {
+  TurnsNear: kind({
+    severity: "warning",
+    meaning: "Blocks have waited for an update for half of `idleFallback`. The alarm stays on during the turns.",
+    facts: { idle: Schema.Finite, left: Schema.Finite },
+    message: ({ idle, left }) => {
+      const turns = left > 0 ? `begin ${when(left)}` : "have begun"
+      return `no prover has settled the waiting blocks for ${spanText(idle)}: turns ${turns}`
+    },
+    cure: () => "Check that the ledger answers and that the price covers the provers' cost. Ask them what `lignum status` says."
+  }),
+  RevertNear: kind({
+    severity: "blocking",
+    meaning: "Half of the time from the first turn to `proofDeadline` has passed without an update, or a revert is announced.",
+    facts: { tip: Schema.Int, left: Schema.Finite, isAnnounced: Schema.Boolean },
+    message: ({ isAnnounced, left, tip }) =>
+      (isAnnounced ? "a revert is announced: " : "") +
+      `anyone can revert the checkpoints after block ${tip} ${when(left)}, unless an update comes first`,
+    cure: () => "Get a prover to settle, or start one with `lignum init` and `lignum node`. Any update restarts the clock."
+  }),
+  VerifiersOff: kind({
+    severity: "blocking",
+    meaning: "The validators have switched off all verifiers. L1 settles nothing and reverts nothing.",
+    facts: {},
+    message: () => "all verifiers are switched off, so no block can be settled",
+    cure: () => "The validators must install a successor with a working verifier: see docs/decisions.md."
+  }),
+  SuccessorPending: kind({
+    severity: "warning",
+    meaning: "The validators have named a contract that replaces the state update, and it is not installed yet.",
+    facts: { contract: Address, left: Schema.Finite },
+    message: ({ contract, left }) => `the validators named ${contract} as the next state update: anyone can install it ${when(left)}`,
+    cure: () => "If that is planned, give the provers the new `join.json`. If not, the validators must withdraw it: see docs/decisions.md."
+  }),
+  CheckpointsStalled: kind({
+    severity: "warning",
+    meaning: "L1 has registered no checkpoint for five planned intervals, and for at least half of `targetLag`.",
+    facts: { age: Schema.Finite },
+    message: ({ age }) => `L1 has registered no checkpoint for ${spanText(age)}`,
+    cure: () => "Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer."
+  }),
+  FundRunningOut: kind({
+    severity: "warning",
+    meaning: "The settlement fund holds less than a full update takes at the present base fee.",
+    facts: { holds: Schema.BigIntFromString, needed: Schema.BigIntFromString },
+    message: ({ holds, needed }) => `the settlement fund holds ${ether(holds)}, and a full update takes ${ether(needed)}`,
+    cure: () => "Check that the paying account has ether: it refills the fund. Any account can call `fundSettlement()` on the vault."
+  }),
+  PayerRunningOut: kind({
+    severity: "warning",
+    meaning: "The account that pays for the rollup lasts for less than three days, or cannot pay the gas of ten checkpoints.",
+    facts: { account: Address, holds: Schema.BigIntFromString, left: Schema.NullOr(Schema.Finite) },
+    message: ({ holds, left }) =>
+      `the paying account holds ${ether(holds)}, ` +
+      (left === null ? "less than the gas of ten checkpoints" : `which lasts about ${spanText(left)}`),
+    cure: ({ account }) => `Send ether to ${account}. Without it, checkpoints stop.`
+  }),
+  FeesUnpaid: kind({
+    severity: "warning",
+    meaning: "The vault owes prover fees for settled blocks.",
+    facts: { owed: Schema.BigIntFromString },
+    message: ({ owed }) => `the vault owes ${ether(owed)} to provers for settled blocks`,
+    cure: () => "Run `lignum post` or the sequencer with the paying account. Any account can call `fund()` on the vault."
+  })
+} as const

@@ -8,20 +8,16 @@ import type { Alarm } from "../../domain/Alarm.ts"
 import { DoorNotOpened } from "../rpc/HttpDoor.ts"
 import { listenHttp, type RouteServices } from "../../platform/net/HttpListener.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"
-import { probes, starting } from "./Probes.ts"
-import { refusalOf } from "./RequestGuard.ts"
-import { activeAlarm } from "./sections.ts"
+import { probes } from "../../platform/monitor/Probes.ts"
+import { refusalOf, securityHeaders } from "../../platform/monitor/RequestGuard.ts"
+import { activeAlarm } from "../../platform/monitor/Health.ts"
+import { NotReady } from "./Api.ts"
 
 /** A client that stops reading is disconnected after a minute. It can resume. */
 const limits = { connections: 256, silence: 60_000 }
 
-/** Headers that tell browsers to load nothing from elsewhere. */
-const securityHeaders = {
-  "content-security-policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; " +
-    "form-action 'none'; frame-ancestors 'none'",
-  "x-content-type-options": "nosniff",
-  "referrer-policy": "no-referrer"
-}
+/** The answer to a request that comes before the node's roles run. */
+export const starting = new NotReady({ message: "the node is starting", cure: "Ask again in a few seconds. `/readyz` says what the node waits for." })
 
 const refuse = (status: number, { _tag, cure, message }: Record<"_tag" | "message" | "cure", string>) =>
   HttpServerResponse.jsonUnsafe({ _tag, message, cure }, { status })
@@ -84,7 +80,7 @@ export const openApiPort = Effect.fnUntraced(function*(
   { host, hostNames, port }: ApiAddress,
   alarms: Effect.Effect<ReadonlyArray<Alarm>> = Effect.succeed([])
 ): Effect.fn.Return<ApiPort, DoorNotOpened, Scope.Scope> {
-  const onlyProbes = yield* handlerOf(probes(Effect.map(alarms, (all) => ({ isStarting: true, alarms: all.map(activeAlarm) }))))
+  const onlyProbes = yield* handlerOf(probes(Effect.map(alarms, (all) => ({ starting: starting.message, alarms: all.map(activeAlarm) }))))
   let handler: typeof onlyProbes = Effect.orElseSucceed(onlyProbes, () => refuse(503, starting))
   const routes = Layer.merge(HttpRouter.add("*", "/*", Effect.orDie(Effect.suspend(() => handler))), guard([host, ...hostNames]))
   const listening = yield* Scope.fork(yield* Effect.scope)

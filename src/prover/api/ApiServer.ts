@@ -1,8 +1,8 @@
 /**
  * Serves a node over HTTP: the API, the page, the probes of service managers, and the metrics.
  */
-import { Effect, type FileSystem, Layer, Option, type Path, Redacted, type Scope, Stream } from "effect"
-import { type HttpPlatform, HttpRouter, HttpServerResponse, HttpStaticServer } from "effect/http"
+import { Effect, Layer, Option, Redacted, type Scope, Stream } from "effect"
+import { HttpRouter, HttpServerResponse } from "effect/http"
 import { HttpApiBuilder, HttpApiMiddleware } from "effect/http-api"
 import { timingSafeEqual } from "node:crypto"
 import { JobsDesk } from "../jobs/JobsDesk.ts"
@@ -10,16 +10,18 @@ import { Jobs, JobState, type JobUnknown } from "../jobs/Jobs.ts"
 import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { NodeService } from "../node/NodeService.ts"
 import type { Roles } from "../node/ProverNode.ts"
-import { pageFolder } from "./page/PageBuild.ts"
+import { nodePage } from "./page/NodePage.ts"
 import { RewardAuditor } from "../roles/RewardAuditor.ts"
 import type { Secret } from "../../platform/net/SecureSocket.ts"
 import { Api, Authorised, Explained, RequestInvalid, TokenMissing, Unknown } from "./Api.ts"
-import type { ApiPort } from "./ApiPort.ts"
+import { type ApiPort, starting } from "./ApiPort.ts"
 import { type EventLog, makeEventLog } from "./EventLog.ts"
-import { metricsOf, metricsType } from "./Metrics.ts"
+import { metricsOf } from "./Metrics.ts"
 import { withDebugLog } from "./DebugLog.ts"
 import { nodeChanges } from "./nodeChanges.ts"
-import { type Health, probes, starting } from "./Probes.ts"
+import { metricsType } from "../../platform/monitor/Metrics.ts"
+import { pageRoutes } from "../../platform/monitor/PageRoutes.ts"
+import { type Health, probes } from "../../platform/monitor/Probes.ts"
 
 /** Time between the comments that keep an event stream's connection alive. */
 const heartbeat = "15 seconds"
@@ -118,7 +120,10 @@ const authorised = (token: Secret) => {
 }
 
 const healthOf = (log: EventLog) =>
-  Effect.map(log.state, (state): Health => ({ isStarting: Option.isNone(state), alarms: Option.isNone(state) ? [] : state.value.node.alarms }))
+  Effect.map(
+    log.state,
+    (state): Health => Option.isNone(state) ? { starting: starting.message, alarms: [] } : { starting: undefined, alarms: state.value.node.alarms }
+  )
 
 const metrics = (log: EventLog) =>
   Effect.flatMap(
@@ -128,23 +133,6 @@ const metrics = (log: EventLog) =>
       onSome: (state) => Effect.map(metricsOf(state), (text) => HttpServerResponse.text(text, { contentType: metricsType }))
     })
   )
-
-/** The node's page. Its files are built at first need, unless they are installed. */
-const page = HttpRouter.use(Effect.fnUntraced(function*(router) {
-  const services = yield* Effect.context<FileSystem.FileSystem | Path.Path | HttpPlatform.HttpPlatform>()
-  const files = yield* Effect.cached(
-    Effect.provideContext(Effect.flatMap(pageFolder, (root) => HttpStaticServer.make({ root, cacheControl: "no-cache" })), services)
-  )
-  yield* router.add(
-    "GET",
-    "/*",
-    Effect.flatten(files).pipe(
-      Effect.catch((error) =>
-        Effect.succeed(error._tag === "HttpServerError" ? HttpServerResponse.empty({ status: 404 }) : HttpServerResponse.text(error.message, { status: 500 }))
-      )
-    )
-  )
-}))
 
 /**
  * Serves the API at an open port until the scope closes.
@@ -162,5 +150,5 @@ export const serveApi = Effect.fnUntraced(function*(
     Layer.provide([explained, authorised(token), JobsDesk.layer]),
     Layer.provide(Layer.succeedContext(services))
   )
-  yield* port.serve(Layer.mergeAll(api, probes(healthOf(log)), HttpRouter.add("GET", "/metrics", metrics(log)), page))
+  yield* port.serve(Layer.mergeAll(api, probes(healthOf(log)), HttpRouter.add("GET", "/metrics", metrics(log)), pageRoutes(nodePage, ["/*"])))
 })

@@ -3,24 +3,10 @@
  *
  * Names that begin with `prover_` mean the same for every prover of every project: docs/metrics.md defines them.
  */
-import { Clock, Context, Effect, Metric } from "effect"
-import { PrometheusMetrics } from "effect/observability"
-import { conditions } from "../../domain/Condition.ts"
+import { Effect } from "effect"
+import { conditionFamily, counter, type Families, formatMetrics, gauge, type Labels, processFamilies } from "../../platform/monitor/Metrics.ts"
 import { countFromZero, measures } from "../../platform/telemetry/Measures.ts"
 import type { NodeState } from "./NodeState.ts"
-
-type Value = number | bigint
-type Labels = Readonly<Record<string, string>>
-
-interface Family {
-  readonly type: "gauge" | "counter"
-  readonly help: string
-  /** Returns a value, or one for each set of labels. Returns `undefined` while the state does not tell it. `now` is in milliseconds. */
-  readonly read: (state: NodeState, now: number) => Value | ReadonlyArray<readonly [Labels, Value]> | undefined
-}
-
-const gauge = (help: string, read: Family["read"]): Family => ({ type: "gauge", help, read })
-const counter = (help: string, read: Family["read"]): Family => ({ type: "counter", help, read })
 
 /** Age in seconds of the oldest block after a number, or 0 if there is none. */
 const ageAfter = (number: number | undefined, { forest: { blocks } }: NodeState, now: number): number | undefined => {
@@ -33,7 +19,7 @@ const countBy = <A>(items: ReadonlyArray<A>, label: string, values: ReadonlyArra
   values.map((value) => [{ [label]: value }, items.filter((item) => of(item) === value).length])
 
 /** What the state tells, by name. */
-const families: Readonly<Record<string, Family>> = {
+const families: Families<NodeState> = {
   prover_info: gauge("The prover's software. The value is always 1.", ({ node: { version } }) => [[{ software: "lignum", version }, 1]]),
   prover_head_block: gauge("Number of the newest block to prove.", ({ chain }) => chain?.head.number),
   prover_proven_block: gauge("Last block up to which this prover has proofs of all blocks, its own or others'.", ({ chain }) => chain?.provenTo.number),
@@ -49,11 +35,7 @@ const families: Readonly<Record<string, Family>> = {
   prover_earned_wei_total: counter("Wei that the settlement layer has credited to this prover.", ({ earnings }) => earnings?.credited),
   prover_claimable_wei: gauge("Credited wei that this prover has not claimed.", ({ earnings }) => earnings?.claimable),
 
-  lignum_condition: gauge(
-    "Whether a condition that needs the operator is on, by code and severity.",
-    ({ node: { alarms } }) =>
-      Object.entries(conditions).map(([code, { severity }]) => [{ code, severity }, Number(alarms.some((alarm) => alarm.code === code))])
-  ),
+  lignum_condition: conditionFamily(({ node }) => node.alarms),
   lignum_role_running: gauge(
     "Whether a role or worker runs.",
     ({ node: { roles } }) => roles.map(({ name, state }) => [{ role: name }, Number(state === "running")])
@@ -100,12 +82,7 @@ const families: Readonly<Record<string, Family>> = {
   lignum_fetched_proofs_total: counter("Proofs that this node fetched from its peers.", ({ peers }) => peers?.fetched),
   lignum_given_proofs_total: counter("Proofs that this node gave to its peers on request.", ({ peers }) => peers?.given),
 
-  process_start_time_seconds: gauge("Start of this process, in seconds since 1970.", () => performance.timeOrigin / 1_000),
-  process_cpu_seconds_total: counter("CPU time of this process.", () => {
-    const { system, user } = process.cpuUsage()
-    return (system + user) / 1e6
-  }),
-  process_resident_memory_bytes: gauge("Memory of this process.", () => process.memoryUsage.rss())
+  ...processFamilies
 }
 
 /** The type and the meaning of each metric, by name. */
@@ -114,22 +91,5 @@ export const metrics: ReadonlyMap<string, { readonly type: string; readonly help
   ...Object.values(measures).map(({ description, id, type }) => [id, { type: type.toLowerCase(), help: description }] as const)
 ])
 
-/** The node's metrics as text, for the content type {@link metricsType}. */
-export const metricsOf = (state: NodeState): Effect.Effect<string> =>
-  Effect.gen(function*() {
-    yield* countFromZero
-    const measured = yield* Metric.MetricRegistry
-    const now = yield* Clock.currentTimeMillis
-    // Values of the state get a registry of their own, so that no series outlives its subject.
-    const registry: Metric.MetricRegistry = new Map([...measured].filter(([, { id }]) => metrics.has(id)))
-    const page = Context.make(Metric.MetricRegistry, registry)
-    for (const [name, { help, read, type }] of Object.entries(families)) {
-      const found = read(state, now) ?? []
-      for (const [attributes, value] of typeof found === "object" ? found : [[{}, found] as const]) {
-        Metric[type](name, { description: help, attributes }).updateUnsafe(Number(value), page)
-      }
-    }
-    return PrometheusMetrics.formatUnsafe(page)
-  })
-
-export const metricsType = "text/plain; version=0.0.4; charset=utf-8"
+/** The node's metrics as text. */
+export const metricsOf = (state: NodeState): Effect.Effect<string> => Effect.andThen(countFromZero, formatMetrics(families, state))

@@ -1,17 +1,9 @@
 /**
  * The parts of which the terminal views of a node and of the devnet are made.
  */
-import { styleText } from "node:util"
+import { dim, green, label, yellow } from "../../platform/monitor/Terminal.ts"
 import type { ChildStatus } from "../../platform/process/Supervisor.ts"
 import type { NodeState } from "./NodeState.ts"
-
-export const bold = (text: string) => styleText("bold", text)
-export const dim = (text: string) => styleText("dim", text)
-export const green = (text: string) => styleText("green", text)
-export const yellow = (text: string) => styleText("yellow", text)
-export const red = (text: string) => styleText("red", text)
-
-export const label = (text: string) => dim(text.padEnd(9))
 
 export const clock = (milliseconds: number): string => {
   const seconds = Math.floor(milliseconds / 1000)

@@ -1,24 +1,10 @@
 /**
  * Says in a few words how a node is. `lignum status` and the page begin with it.
  */
+import { counted, isBlocking, type Verdict } from "../../platform/monitor/Health.ts"
 import type { NodeState } from "./NodeState.ts"
 
 type Node = NodeState["node"]
-type Alarm = Node["alarms"][number]
-
-export interface Verdict {
-  /** `blocked`: the node cannot prove or cannot settle. `warning`: it works, but the operator should act. */
-  readonly level: "well" | "starting" | "warning" | "blocked"
-  readonly text: string
-}
-
-export const isBlocking = ({ severity }: Pick<Alarm, "severity">): boolean => severity !== "warning"
-
-/** The alarms that block the node, and then the warnings. */
-export const gravestFirst = (alarms: ReadonlyArray<Alarm>): ReadonlyArray<Alarm> =>
-  alarms.toSorted((left, right) => Number(isBlocking(right)) - Number(isBlocking(left)))
-
-const counted = (count: number, noun: string): string => count === 1 ? `one ${noun}` : `${count} ${noun}s`
 
 /** @param knowsChain whether the node has read L1 and has begun to plan */
 export const verdictOf = ({ alarms, roles }: Pick<Node, "alarms" | "roles">, knowsChain: boolean): Verdict => {

@@ -1,7 +1,7 @@
 /**
  * Makes the sections of a node's state from the newest views of its roles.
  */
-import type { Alarm } from "../../domain/Alarm.ts"
+import { activeAlarm } from "../../platform/monitor/Health.ts"
 import { explainDifference } from "../../domain/contracts/Audit.ts"
 import { explainFlagging } from "../../domain/fees/FlagPolicy.ts"
 import { explainIdle } from "../../domain/planning/Idle.ts"
@@ -29,9 +29,6 @@ export interface Views {
   readonly settler?: SettlerStatus
   readonly audit?: AuditReport
 }
-
-/** Converts an alarm to its form in the API. */
-export const activeAlarm = ({ cause, cure, message, severity, since }: Alarm) => ({ code: cause._tag, severity, message, cure, since })
 
 /** The number of checkpoints in the state. */
 const shownCheckpoints = 32

@@ -1,48 +1,71 @@
 /**
- * Watches a rollup as a whole, from its `join.json` and L1.
+ * Watches a rollup as a whole, from its `join.json` and L1: alone, or beside a poster's or a validator's own work.
  */
-import type { NodeServices } from "@effect/platform-node/NodeServices"
-import { Effect, Layer, Option, type Scope, Stream } from "effect"
-import { HttpRouter, HttpServerResponse } from "effect/http"
-import type { JoinFile } from "../../chains/JoinFile.ts"
-import type { L1 } from "../../chains/l1/L1.ts"
+import { Effect, type Layer, Option, Schedule, type Scope } from "effect"
+import { ProvidersWatch } from "../../chains/l1/providers/ProvidersWatch.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
-import type { Address } from "../../domain/Hash.ts"
+import type { Condition } from "../../domain/Condition.ts"
+import { watchingConditions } from "../../domain/conditions/Watching.ts"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import type { Health } from "../../platform/monitor/Probes.ts"
 import type { RouteServices } from "../../platform/net/HttpListener.ts"
-import { Alarms } from "../../platform/telemetry/Alarms.ts"
-
-export interface WatchOptions {
-  readonly program: "watch" | "post" | "validator"
-  readonly join: JoinFile
-  /** L1's providers, with commas between them. */
-  readonly url: string
-  /** The account that pays for the rollup. */
-  readonly account?: Address | undefined
-}
+import type { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { describeError } from "../../platform/telemetry/LastingFailure.ts"
+import { retryForever } from "../../platform/telemetry/Retry.ts"
+import { millis } from "./Standing.ts"
+import type { Status } from "./Status.ts"
+import { makeWatcher, type WatchOptions } from "./Watcher.ts"
+import { watchRoutes } from "./WatchRoutes.ts"
 
 export interface Watch {
+  /** The page, `/status`, `/metrics`, `/livez` and `/readyz`. No request reaches L1. */
   readonly routes: Layer.Layer<never, never, RouteServices>
+  readonly status: Effect.Effect<Status>
 }
 
-/** Watches until the scope closes. Does not wait for L1. */
+/** Milliseconds between two readings. */
+const pauses = {
+  public: { watch: 12_000, post: 60_000, validator: 60_000 },
+  development: { watch: 2_000, post: 2_000, validator: 10_000 }
+}
+
+/** A rollup whose race takes seconds is read more often, so that the alarm still comes before the turns. */
+const pauseOf = ({ join, program }: WatchOptions): number => {
+  const usual = pauses[isDevelopmentChain(join.chainId) ? "development" : "public"][program]
+  return Math.min(usual, Math.max(millis(join.rollup.parameters.idleFallback) / 8, 500))
+}
+
+/** A load balancer takes an unready validator's ledger away, which provers need to end the rollup's alarms. */
+const healthOf = ({ alarms, program }: Status, hasReadL1: boolean): Health => ({
+  starting: hasReadL1 ? undefined : "L1 has not been read yet",
+  alarms: program === "validator" ? alarms.filter(({ code }) => !(code in watchingConditions)) : alarms
+})
+
+const ignore = (): Effect.Effect<void> => Effect.void
+const silent: ProvidersWatch = { fails: ignore, answers: ignore, disagree: ignore, agree: ignore }
+
+const unavailable = (error: unknown): Condition => ({ _tag: "L1Unavailable", reason: describeError(error) })
+
+/**
+ * Watches until the scope closes. Does not wait for L1.
+ *
+ * A program with a `RollupView` in its context works by that view. So the view says whether L1 is read and whether
+ * providers fail, and a failure of the watcher alone is only a warning.
+ */
 export const startWatch = Effect.fnUntraced(function*(
-  { program }: WatchOptions
-): Effect.fn.Return<Watch, never, RollupView | L1 | Alarms | Scope.Scope | NodeServices> {
-  const reading = yield* Effect.forkScoped((yield* RollupView).present)
-  const alarms = Effect.map(
-    Stream.runHead((yield* Alarms).changes),
-    (on) => Option.getOrThrow(on).map(({ cause, cure, message, severity, since }) => ({ code: cause._tag, severity, message, cure, since }))
+  options: WatchOptions
+): Effect.fn.Return<Watch, never, Alarms | Scope.Scope> {
+  const view = Option.getOrUndefined(yield* Effect.serviceOption(RollupView))
+  const making = makeWatcher(options)
+  const { refresh, status } = yield* view === undefined ? making : Effect.provideService(making, ProvidersWatch, silent)
+  const pause = pauseOf(options)
+  const report = view === undefined ? { alarm: unavailable, reportAfter: 2 * pause } : {}
+  yield* Effect.sandbox(refresh).pipe(
+    retryForever({ what: "read the rollup's state on L1", pause: { first: 500, longest: pause }, ...report }),
+    Effect.repeat(Schedule.spaced(pause)),
+    Effect.forkScoped
   )
-  const ready = Effect.map(alarms, (on) => {
-    const reasons = on.filter(({ severity }) => severity !== "warning").map(({ message }) => message)
-    if (reading.pollUnsafe() === undefined) reasons.push("L1 has not been read yet")
-    return HttpServerResponse.text(`${reasons.join("\n") || "ready"}\n`, { status: reasons.length === 0 ? 200 : 503 })
-  })
-  return {
-    routes: Layer.mergeAll(
-      HttpRouter.add("GET", "/status", Effect.map(alarms, (on) => HttpServerResponse.jsonUnsafe({ program, alarms: on }))),
-      HttpRouter.add("GET", "/livez", HttpServerResponse.text("alive\n")),
-      HttpRouter.add("GET", "/readyz", ready)
-    )
-  }
+  const viewing = view && (yield* Effect.forkScoped(view.present))
+  const hasReadL1 = ({ rollup }: Status): boolean => viewing ? viewing.pollUnsafe() !== undefined : rollup !== null
+  return { status, routes: watchRoutes(options, status, Effect.map(status, (now) => healthOf(now, hasReadL1(now)))) }
 })

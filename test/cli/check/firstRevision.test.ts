@@ -55,6 +55,9 @@ live(
       yield* writeDeployment(at("addresses.json"), deployment)
       assert.strictEqual((yield* deploy)?.stateUpdate, deployment.stateUpdate)
 
+      const watched = yield* Effect.promise(() => lignumHere(["watch", "--join", at("join.json"), "--l1", url, "--once"]))
+      assert.match(watched.stdout, /^● all is well[^]*settlement fund +none/, watched.stderr)
+
       const command = ["check", "deployment", at("join.json"), "--l1", url, "--config", at("rollup.json")]
       const { code, stdout } = yield* Effect.promise(() => lignumHere(command))
       assert.strictEqual(code, 0, stdout)

@@ -2,10 +2,11 @@
  * The top of the page: how the node is, how far the rollup has come, and the alarms.
  */
 import { computed } from "@preact/signals"
-import { gravestFirst, isBlocking, lacksL1, lacksLedger, type Verdict, verdictOf } from "../../Verdict.ts"
+import type { Verdict } from "../../../../platform/monitor/Health.ts"
+import { lacksL1, lacksLedger, verdictOf } from "../../Verdict.ts"
 import { chain, goneSince, node, type State } from "./Connection.ts"
-import { clockTime, sentence } from "./Format.ts"
-import { Prose } from "./Prose.tsx"
+import { clockTime } from "../../../../platform/monitor/browser/Format.ts"
+import { AlarmList, Headline } from "../../../../platform/monitor/browser/Parts.tsx"
 
 export const verdict = computed((): Verdict => {
   if (goneSince.value !== null)
@@ -13,14 +14,6 @@ export const verdict = computed((): Verdict => {
   if (node.value === undefined) return { level: "starting", text: "connecting" }
   return verdictOf(node.value, chain.value !== null)
 })
-
-/** The levels differ in their signs, too, for readers who do not see colours. */
-const signs: Readonly<Record<Verdict["level"], string>> = {
-  well: "M5 12.5l4.5 4.5L19 7.5",
-  starting: "M5 12h.1M12 12h.1M19 12h.1",
-  warning: "M12 4v10M12 19v.5",
-  blocked: "M6 6l12 12M18 6L6 18"
-}
 
 /** How far the rollup has come. It claims only what the node can know. */
 const progressOf = (now: State["node"], { head, provenTo, tip }: NonNullable<State["chain"]>): string => {
@@ -38,34 +31,10 @@ const progressOf = (now: State["node"], { head, provenTo, tip }: NonNullable<Sta
   ].join(" ")
 }
 
-const Alarm = (alarm: State["node"]["alarms"][number]) => (
-  <li class={isBlocking(alarm) ? "blocked" : "warning"}>
-    <p class="note">
-      <b>{isBlocking(alarm) ? "Blocks the node" : "Warning"}</b> since {clockTime(alarm.since)} · {alarm.code}
-    </p>
-    <strong>
-      <Prose text={sentence(alarm.message)} />
-    </strong>
-    <p>
-      <Prose text={alarm.cure} />
-    </p>
-  </li>
+export const Health = () => (
+  <>
+    <Headline {...verdict.value} />
+    {node.value && chain.value && <p class="summary">{progressOf(node.value, chain.value)}</p>}
+    <AlarmList alarms={node.value?.alarms ?? []} blocking="Blocks the node" />
+  </>
 )
-
-export const Health = () => {
-  const { level, text } = verdict.value
-  return (
-    <>
-      <div class={`verdict ${level}`} role="status">
-        <svg viewBox="0 0 24 24" aria-hidden="true">
-          <path d={signs[level]} />
-        </svg>
-        <p>{sentence(text)}</p>
-      </div>
-      {node.value && chain.value && <p class="summary">{progressOf(node.value, chain.value)}</p>}
-      <ul class="alarms">
-        {gravestFirst(node.value?.alarms ?? []).map((alarm) => <Alarm key={`${alarm.code} ${alarm.message}`} {...alarm} />)}
-      </ul>
-    </>
-  )
-}

@@ -1,24 +1,17 @@
 /**
  * What the node does, and what it earns: a panel for each section of its state.
  */
-import type { ComponentChildren } from "preact"
 import { ether, exactEther, shortAmount } from "../../../../domain/AmountText.ts"
 import { idleReason } from "../../Verdict.ts"
 import { useRemaining } from "./Clock.ts"
 import { earnings, node, peers, price, scene, settling, type State, work } from "./Connection.ts"
-import { clockTime, count, countdown, sentence, short } from "./Format.ts"
-import { Hex } from "./Hex.tsx"
-import { Prose } from "./Prose.tsx"
+import { clockTime, count, countdown, sentence, short } from "../../../../platform/monitor/browser/Format.ts"
+import { Hex } from "../../../../platform/monitor/browser/Hex.tsx"
+import { Panel } from "../../../../platform/monitor/browser/Parts.tsx"
+import { Prose } from "../../../../platform/monitor/browser/Prose.tsx"
 import { shares } from "./Scene.ts"
 import { Prover } from "./Species.tsx"
 import { countWorkers } from "../../Workers.ts"
-
-const Panel = ({ children, title }: { readonly title: string; readonly children: ComponentChildren }) => (
-  <section class="panel">
-    <h2>{title}</h2>
-    {children}
-  </section>
-)
 
 const Waiting = () => <p class="note">Not known yet.</p>
 

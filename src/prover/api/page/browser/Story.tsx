@@ -3,8 +3,8 @@
  */
 import { ether } from "../../../../domain/AmountText.ts"
 import type { State } from "./Connection.ts"
-import { blockRange, clockTime, whole } from "./Format.ts"
-import { Hex } from "./Hex.tsx"
+import { blockRange, clockTime, whole } from "../../../../platform/monitor/browser/Format.ts"
+import { Hex } from "../../../../platform/monitor/browser/Hex.tsx"
 import { type Block, blockOf, type Scene, type Tree, treesOver, updateOf } from "./Scene.ts"
 import { nameOf, Prover } from "./Species.tsx"
 

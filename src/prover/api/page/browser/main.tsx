@@ -5,11 +5,11 @@ import { computed, effect } from "@preact/signals"
 import { render } from "preact"
 import { connect, goneSince, node, peers, scene } from "./Connection.ts"
 import { ForestFigure } from "./ForestFigure.tsx"
-import { sentence } from "./Format.ts"
+import { titleOf } from "../../../../platform/monitor/browser/Parts.tsx"
 import { Health, verdict } from "./Health.tsx"
-import { Hex } from "./Hex.tsx"
+import { chainId, Hex } from "../../../../platform/monitor/browser/Hex.tsx"
 import { EarningsPanel, PeersPanel, PricePanel, RolesPanel, SettlingPanel, WorkPanel } from "./Panels.tsx"
-import { Crown, speciesOf } from "./Species.tsx"
+import { Crown, speciesOf } from "../../../../platform/monitor/browser/Crown.tsx"
 
 const hasBlocks = computed(() => (scene.value?.blocks.length ?? 0) > 0)
 
@@ -46,8 +46,8 @@ effect(() => {
   for (const prover of [node.value?.account, ...peers.value?.registered ?? []]) if (prover !== undefined) speciesOf(prover)
 })
 effect(() => {
-  const { level, text } = verdict.value
-  document.title = `${level === "blocked" || level === "warning" ? "(!) " : ""}lignum: ${sentence(text)}`
+  document.title = titleOf(verdict.value)
+  chainId.value = node.value?.chainId ?? 0
 })
 connect("/api/v1/events")
 render(<Page />, document.getElementById("page")!)

@@ -3,6 +3,14 @@
  */
 import { isIP } from "node:net"
 
+/** Headers that tell browsers to load nothing from elsewhere. */
+export const securityHeaders = {
+  "content-security-policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; " +
+    "form-action 'none'; frame-ancestors 'none'",
+  "x-content-type-options": "nosniff",
+  "referrer-policy": "no-referrer"
+}
+
 export interface Refusal {
   readonly reason: string
   readonly cure: string
@@ -14,21 +22,26 @@ const isAddress = (hostname: string): boolean => isIP(hostname.replace(/^\[|\]$/
 
 const fromPageOf = (site: string): Refusal => ({
   reason: `it comes from a page of ${site}`,
-  cure: "Open the node's page by the address that its log shows. A proxy must pass on the browser's `Host` header."
+  cure: "Open the page by the address that its log shows. A proxy must pass on the browser's `Host` header."
 })
 
 /**
  * Says why a request is refused. Undefined if it is not.
  *
- * @param hostNames the names of the node beside `localhost`
+ * @param hostNames the names of the program beside `localhost`
+ * @param nameCure how to allow another name
  */
-export const refusalOf = (headers: Readonly<Record<string, string | undefined>>, hostNames: ReadonlyArray<string>): Refusal | undefined => {
+export const refusalOf = (
+  headers: Readonly<Record<string, string | undefined>>,
+  hostNames: ReadonlyArray<string>,
+  nameCure: string = "If this is the name of your node or of its proxy, add it to `api.hostNames`."
+): Refusal | undefined => {
   const { host, origin, "sec-fetch-mode": mode, "sec-fetch-site": site } = headers
   // Browsers always send `Host`. The health checks of some load balancers do not.
   const name = hostnameOf(host ?? "localhost")
   // A site can make its own name resolve to this machine (DNS rebinding), but it cannot do that with an address.
   if (!isAddress(name) && !["localhost", ...hostNames].some((own) => own.toLowerCase() === name))
-    return { reason: `it is for the host ${JSON.stringify(name)}`, cure: "If this is the name of your node or of its proxy, add it to `api.hostNames`." }
+    return { reason: `it is for the host ${JSON.stringify(name)}`, cure: nameCure }
   if (origin !== undefined && origin !== `http://${host}` && origin !== `https://${host}`) return fromPageOf(origin)
   return (site === "cross-site" || site === "same-site") && mode !== "navigate" ? fromPageOf("another site") : undefined
 }

@@ -1,9 +1,11 @@
 /**
  * An address or a transaction on L1, in short. It links to the chain's block explorer, or else opens on a click.
  */
-import { useSignal } from "@preact/signals"
-import { node } from "./Connection.ts"
+import { signal, useSignal } from "@preact/signals"
 import { shortAddress } from "./Format.ts"
+
+/** The page sets L1's chain id once it is known. */
+export const chainId = signal(0)
 
 /** By chain id: Ethereum, Sepolia and Hoodi. */
 const explorers: Readonly<Record<number, string>> = {
@@ -14,7 +16,7 @@ const explorers: Readonly<Record<number, string>> = {
 
 export const Hex = ({ kind, value }: { readonly kind: "address" | "tx"; readonly value: string }) => {
   const isOpen = useSignal(false)
-  const explorer = explorers[node.value?.chainId ?? 0]
+  const explorer = explorers[chainId.value]
   if (explorer !== undefined) {
     const href = `${explorer}/${kind}/${value}`
     return <a class="hex" href={href} target="_blank" rel="noreferrer" title={value}>{shortAddress(value)}</a>

@@ -3,23 +3,20 @@
  */
 import { Effect, Layer } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
-import type { Severity } from "../../domain/Condition.ts"
-import { NotReady } from "./Api.ts"
-
-/** The answer to a request that comes before the node's roles run. */
-export const starting = new NotReady({ message: "the node is starting", cure: "Ask again in a few seconds. `/readyz` says what the node waits for." })
+import type { ShownAlarm } from "./Health.ts"
 
 /** What `/readyz` depends on. */
 export interface Health {
-  readonly isStarting: boolean
-  readonly alarms: ReadonlyArray<{ readonly code: string; readonly severity: Severity; readonly message: string; readonly cure: string }>
+  /** What the program still waits for. Undefined once it has started. */
+  readonly starting: string | undefined
+  readonly alarms: ReadonlyArray<ShownAlarm>
 }
 
-/** A node is ready once it has started, unless a condition keeps it from proving or settling. */
-const ready = Effect.fnUntraced(function*({ alarms, isStarting }: Health) {
+/** A program is ready once it has started, unless a blocking alarm is on. */
+const ready = Effect.fnUntraced(function*({ alarms, starting }: Health) {
   const { accept = "" } = (yield* HttpServerRequest.HttpServerRequest).headers
   const reasons = [
-    ...(isStarting ? [{ code: starting._tag, message: starting.message, cure: "Ask again in a few seconds." }] : []),
+    ...(starting !== undefined ? [{ code: "NotReady", message: starting, cure: "Ask again in a few seconds." }] : []),
     ...alarms.flatMap(({ code, cure, message, severity }) => severity === "warning" ? [] : [{ code, message, cure }])
   ]
   const status = reasons.length === 0 ? 200 : 503

@@ -1,0 +1,115 @@
+/**
+ * `lignum watch`: shows a rollup as a whole, from its `join.json` and L1, without any key.
+ */
+import { Console, Effect, Option, Schedule, Schema, type Scope, Stream } from "effect"
+import { Command, Flag } from "effect/cli"
+import logUpdate from "log-update"
+import { JoinFile, readJoinFile } from "../chains/JoinFile.ts"
+import { Address } from "../domain/Hash.ts"
+import { listenHttp } from "../platform/net/HttpListener.ts"
+import { streamLimits } from "../platform/net/JsonAnswers.ts"
+import { tellServiceManager } from "../platform/process/ServiceManager.ts"
+import { Alarms } from "../platform/telemetry/Alarms.ts"
+import { type Status, statusJson } from "../rollup/watch/Status.ts"
+import { startWatch } from "../rollup/watch/Watch.ts"
+import { makeWatcher, type WatchOptions } from "../rollup/watch/Watcher.ts"
+import { plainLine, toStderr, withLog } from "./log.ts"
+import { ProviderList } from "./providerList.ts"
+import { typedFlag } from "./typedFlag.ts"
+import { fitted, watchLines } from "./watchLines.ts"
+
+class CannotWatch extends Schema.TaggedError<CannotWatch>()("CannotWatch", { message: Schema.String }) {}
+
+const Port = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 65_535 }))
+
+const flags = {
+  join: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json")),
+  l1: Flag.String("l1").pipe(
+    Flag.withSchema(ProviderList),
+    Flag.withDescription("JSON-RPC URL of L1. Repeat it for further providers"),
+    Flag.atLeast(0)
+  ),
+  account: typedFlag("account", Address).pipe(
+    Flag.withDescription("The paying account; by default that of join.json, or found on L1"),
+    Flag.optional
+  ),
+  port: Flag.Int("port").pipe(
+    Flag.withSchema(Port),
+    Flag.withDescription("Serve the page, metrics and probes on this port; 0 picks a free one"),
+    Flag.optional
+  ),
+  host: Flag.String("host").pipe(Flag.withDescription("Listen on this address (default: 127.0.0.1)"), Flag.optional),
+  hostNames: Flag.String("host-name").pipe(
+    Flag.withDescription("Also answer to this name, such as a proxy's. Repeat it for more"),
+    Flag.atLeast(0)
+  ),
+  json: Flag.Boolean("json").pipe(Flag.withDescription("Print a line of JSON for each reading"), Flag.withDefault(false)),
+  once: Flag.Boolean("once").pipe(Flag.withDescription("Print one reading, and exit"), Flag.withDefault(false))
+}
+
+const linesOf = (status: Status): ReadonlyArray<string> => watchLines(status, process.stdout.columns || Infinity)
+
+const textOf = (status: Status): string => linesOf(status).join("\n")
+
+const readOnce = Effect.fnUntraced(function*(options: WatchOptions): Effect.fn.Return<Status, CannotWatch, Alarms> {
+  const { refresh, status } = yield* makeWatcher(options)
+  yield* Effect.mapError(refresh, ({ reason }) => {
+    return new CannotWatch({ message: `cannot read the rollup on L1: ${reason}. Check --l1 and --join.` })
+  })
+  return yield* status
+})
+
+const showLive = (statuses: Stream.Stream<Status>, page: string | undefined): Effect.Effect<void, never, Scope.Scope> => {
+  const footer = `${page === undefined ? "Add --port for a page." : `The page is at ${page} -`} Ctrl-C stops watching.`
+  const draw = (status: Status): void => {
+    logUpdate([...fitted(linesOf(status), (process.stdout.rows || Infinity) - 3), "", footer].join("\n"))
+  }
+  return Effect.andThen(
+    Effect.addFinalizer(() => Effect.sync(() => logUpdate.done())),
+    Stream.runForEach(statuses, (status) => Effect.sync(() => draw(status)))
+  )
+}
+
+/** Text is printed once, because the log says what changes. */
+const showLines = (statuses: Stream.Stream<Status>, json: boolean): Effect.Effect<never> => {
+  const lines = json
+    ? statuses.pipe(Stream.filter(({ verdict }) => verdict.level !== "starting"), Stream.map(statusJson), Stream.changes)
+    : statuses.pipe(Stream.filter(({ rollup }) => rollup !== null), Stream.map(textOf), Stream.take(1))
+  return Effect.andThen(Stream.runForEach(lines, (line) => Console.log(line)), Effect.never)
+}
+
+export const watch = Command.make(
+  "watch",
+  flags,
+  Effect.fn(function*({ account, hostNames, json, l1, once, port, ...given }) {
+    if (once && Option.isSome(port)) return yield* new CannotWatch({ message: "--once serves nothing: leave out --once or --port." })
+    if (Option.isNone(port) && (Option.isSome(given.host) || hostNames.length > 0)) {
+      return yield* new CannotWatch({ message: "--host and --host-name are for the page: add --port." })
+    }
+    const file = yield* readJoinFile(given.join)
+    const join = Option.isSome(account) ? new JoinFile({ ...file, payer: account.value }) : file
+    const url = l1.join(",") || join.l1.url
+    if (url === undefined) return yield* new CannotWatch({ message: `${given.join} names no L1 provider: add --l1 URL.` })
+    const host = Option.getOrElse(given.host, () => "127.0.0.1")
+    const options: WatchOptions = { program: "watch", join, url, hostNames: [host, ...hostNames] }
+    const isLive = !json && process.stdout.isTTY
+    const run = Effect.gen(function*() {
+      if (once) return yield* Console.log((json ? statusJson : textOf)(yield* readOnce(options)))
+      const { routes, status } = yield* startWatch(options)
+      const page = Option.isSome(port) ? yield* listenHttp(routes, { host, port: port.value }, streamLimits) : undefined
+      if (page !== undefined) yield* Effect.logInfo(`serves the rollup's page at ${page}`)
+      yield* tellServiceManager
+      const statuses = Stream.fromEffectSchedule(status, Schedule.spaced("500 millis"))
+      yield* isLive ? showLive(statuses, page) : showLines(statuses, json)
+    })
+    // The log would repeat the alarms of a single reading, and tear the live view.
+    const logged = withLog(once || isLive ? "None" : "Info", (line) => toStderr(plainLine(line)))
+    yield* run.pipe(Effect.scoped, Effect.provide(Alarms.layer), logged)
+  })
+).pipe(
+  Command.withDescription("Show a rollup's lag, deadlines, provers and money, without any key"),
+  Command.withExamples([
+    { command: "lignum watch --join join.json --l1 https://l1.example --once", description: "See how a rollup is" },
+    { command: "lignum watch --join join.json --l1 https://l1.example --port 4700", description: "Also serve a page and metrics" }
+  ])
+)

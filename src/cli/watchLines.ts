@@ -1,0 +1,50 @@
+/**
+ * Shows a rollup in a terminal: the verdict, the alarms, and then the figures.
+ */
+import { stripVTControlCharacters } from "node:util"
+import sliceAnsi from "slice-ansi"
+import { alarmLines, bold, dim, marked } from "../platform/monitor/Terminal.ts"
+import { moneyFigures, progressText, proverCells, proverColumns, proversText, settlingFigures } from "../rollup/watch/Figures.ts"
+import type { Status, Summary } from "../rollup/watch/Status.ts"
+import { moment, table } from "./output.ts"
+
+const figureLines = (summary: Summary): ReadonlyArray<string> =>
+  table([...settlingFigures(summary), ...moneyFigures(summary)].flatMap(({ address, name, note, value }) => [
+    [dim(name), bold(value), note],
+    ...address === undefined ? [] : [[dim(" "), bold(" "), address]]
+  ]))
+
+const proverLines = (summary: Summary, columns: number): ReadonlyArray<string> => {
+  const rows = summary.provers.map((prover) => {
+    const name = columns < 120 ? prover.address.slice(0, 8) : prover.address
+    return [name, ...proverCells(summary, prover), prover.isRegistered === false ? "unregistered" : ""]
+  })
+  const [head = "", ...body] = table([["prover", ...proverColumns, ""], ...rows])
+  return [`Provers: ${proversText(summary)}.`, ...rows.length === 0 ? [] : [dim(head), ...body]]
+}
+
+const allLines = (status: Status, columns: number): ReadonlyArray<string> => {
+  const { alarms, chainId, isStale, readAt, registry, rollup, verdict } = status
+  const top = [`${marked[verdict.level](verdict.text)}  ${dim(`rollup ${registry} on chain ${chainId}`)}`, ...alarmLines(alarms)]
+  if (rollup === null || readAt === null) return top
+  const progress = isStale ? `The rollup's state is unknown. The figures are from ${moment(readAt)} UTC.` : progressText(rollup)
+  return [...top, "", progress, "", ...figureLines(rollup), "", ...proverLines(rollup, columns)]
+}
+
+/** Breaks a line between words, and goes on below its last column. */
+const wrap = (line: string, columns: number): ReadonlyArray<string> => {
+  const plain = stripVTControlCharacters(line)
+  const indent = /^.* {2}/.exec(plain.slice(0, columns / 2))?.[0].length ?? 0
+  const end = plain.lastIndexOf(" ", columns)
+  if (plain.length <= columns || end <= indent) return [line]
+  return [sliceAnsi(line, 0, end), ...wrap(" ".repeat(indent) + sliceAnsi(line, end + 1), columns)]
+}
+
+export const watchLines = (status: Status, columns: number): ReadonlyArray<string> => {
+  return allLines(status, columns).flatMap((line) => wrap(line, columns))
+}
+
+/** A terminal that is too low would scroll the verdict away, so the view loses its end instead. */
+export const fitted = (lines: ReadonlyArray<string>, rows: number): ReadonlyArray<string> => {
+  return lines.length <= rows ? lines : [...lines.slice(0, rows - 1), dim("… enlarge the terminal, or use --once")]
+}

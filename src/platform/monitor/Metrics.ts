@@ -1,0 +1,60 @@
+/**
+ * Writes a program's state, and what the process has measured, in Prometheus' text format.
+ */
+import { Clock, Context, Effect, Metric } from "effect"
+import { PrometheusMetrics } from "effect/observability"
+import { conditions } from "../../domain/Condition.ts"
+import { measures } from "../telemetry/Measures.ts"
+import type { ShownAlarm } from "./Health.ts"
+
+type Value = number | bigint
+export type Labels = Readonly<Record<string, string>>
+
+export interface Family<State> {
+  readonly type: "gauge" | "counter"
+  readonly help: string
+  /** Returns a value, or one for each set of labels. Returns nothing while the state does not tell it. `now` is in milliseconds. */
+  readonly read: (state: State, now: number) => Value | ReadonlyArray<readonly [Labels, Value]> | null | undefined
+}
+
+export const gauge = <State>(help: string, read: Family<State>["read"]): Family<State> => ({ type: "gauge", help, read })
+export const counter = <State>(help: string, read: Family<State>["read"]): Family<State> => ({ type: "counter", help, read })
+
+/** By the metric's name. */
+export type Families<State> = Readonly<Record<string, Family<State>>>
+
+export const conditionFamily = <State>(alarmsOf: (state: State) => ReadonlyArray<ShownAlarm>): Family<State> =>
+  gauge("Whether a condition that needs the operator is on, by code and severity.", (state) => {
+    const on = new Set(alarmsOf(state).map(({ code }) => code))
+    return Object.entries(conditions).map(([code, { severity }]) => [{ code, severity }, Number(on.has(code))])
+  })
+
+export const processFamilies: Families<unknown> = {
+  process_start_time_seconds: gauge("Start of this process, in seconds since 1970.", () => performance.timeOrigin / 1_000),
+  process_cpu_seconds_total: counter("CPU time of this process.", () => {
+    const { system, user } = process.cpuUsage()
+    return (system + user) / 1e6
+  }),
+  process_resident_memory_bytes: gauge("Memory of this process.", () => process.memoryUsage.rss())
+}
+
+const measuredNames = new Set(Object.values(measures).map(({ id }) => id))
+
+/** The metrics as text, for the content type {@link metricsType}. */
+export const formatMetrics = <State>(families: Families<State>, state: State): Effect.Effect<string> =>
+  Effect.gen(function*() {
+    const measured = yield* Metric.MetricRegistry
+    const now = yield* Clock.currentTimeMillis
+    // Values of the state get a registry of their own, so that no series outlives its subject.
+    const registry: Metric.MetricRegistry = new Map([...measured].filter(([, { id }]) => measuredNames.has(id)))
+    const page = Context.make(Metric.MetricRegistry, registry)
+    for (const [name, { help, read, type }] of Object.entries(families)) {
+      const found = read(state, now) ?? []
+      for (const [attributes, value] of typeof found === "object" ? found : [[{}, found] as const]) {
+        Metric[type](name, { description: help, attributes }).updateUnsafe(Number(value), page)
+      }
+    }
+    return PrometheusMetrics.formatUnsafe(page)
+  })
+
+export const metricsType = "text/plain; version=0.0.4; charset=utf-8"

@@ -1,0 +1,109 @@
+/**
+ * Puts a summary into words, the same for the terminal and the page.
+ */
+import { ether, gwei, shortAmount } from "../../domain/AmountText.ts"
+import { day, spanText } from "../../domain/SpanText.ts"
+import type { ProverRecord, Runway, Summary } from "./Status.ts"
+
+export interface Figure {
+  readonly name: string
+  readonly value: string
+  readonly note: string
+  /** The code of the alarm that is about this figure. */
+  readonly alarm?: string
+  readonly address?: string | undefined
+}
+
+const unknown = "unknown"
+
+const ago = ({ l1 }: Summary, at: number): string => `${spanText(l1.time - at)} ago`
+
+/** Completes "in" or "over". Undefined without a window. */
+export const windowText = (summary: Summary): string | undefined => {
+  if (summary.window === null) return undefined
+  const { from, to } = summary.window
+  return to === summary.l1.time ? `the last ${spanText(to - from)}` : `${spanText(to - from)} until ${ago(summary, to)}`
+}
+
+export const progressText = (summary: Summary): string => {
+  const { checkpointedBlock, lastCheckpointAt, lastUpdateAt, settledBlock } = summary.settling
+  const settled = settledBlock === 0
+    ? "Nothing is settled on L1 yet"
+    : `L1 has settled up to block ${settledBlock}${lastUpdateAt === null ? "" : ` (${ago(summary, lastUpdateAt)})`}`
+  return `${settled}. Checkpoints reach block ${checkpointedBlock}, and the last came ${ago(summary, lastCheckpointAt)}.`
+}
+
+const lagFigure = ({ settling: { checkpointedBlock, isLagExact, lag, settledBlock } }: Summary): Figure => {
+  const blocks = checkpointedBlock - settledBlock
+  if (blocks <= 0) return { name: "lag", value: "none", note: "all checkpoints are settled" }
+  const note = `${blocks === 1 ? "1 block waits" : `${blocks} blocks wait`} for an update`
+  return { name: "lag", value: `${isLagExact ? "" : "at least "}${spanText(lag)}`, note }
+}
+
+const deadlineFigures = ({ l1: { time }, settling: { deadlines, holder, phase, reverts } }: Summary): Array<Figure> => {
+  const past = reverts === 0 ? "" : `; ${reverts} ${reverts === 1 ? "revert" : "reverts"} so far`
+  if (deadlines === null) {
+    const note = phase === "off" ? "all verifiers are off" : "the clock runs only while blocks wait"
+    return [{ name: "turns", value: "not due", note }, { name: "earliest revert", value: "not due", note: note + past }]
+  }
+  const { deadlineAt, isAnnounced, revertAt, turnsAt } = deadlines
+  const when = (at: number): string => at > time ? `in ${spanText(at - time)}` : "now"
+  const turns = phase === "race"
+    ? { value: when(turnsAt), note: "until then, any prover may settle" }
+    : { value: "now", note: holder === null ? "the race is over" : "a prover holds the turn", address: holder ?? undefined }
+  const announcement = isAnnounced ? "announced; an update cancels it" : `only if no update comes; it can be announced ${when(deadlineAt)}`
+  return [
+    { name: "turns", ...turns, alarm: "TurnsNear" },
+    { name: "earliest revert", value: when(revertAt), note: announcement + past, alarm: "RevertNear" }
+  ]
+}
+
+export const settlingFigures = (summary: Summary): ReadonlyArray<Figure> => [lagFigure(summary), ...deadlineFigures(summary)]
+
+const runwayText = (summary: Summary, { balanceWei, days, perDayWei }: Runway): Pick<Figure, "note" | "value"> => {
+  const [holds, window] = [`holds ${ether(balanceWei)}`, windowText(summary)]
+  const or = (value: string): string => balanceWei === 0n ? "empty" : value
+  if (perDayWei === null) return { value: or(unknown), note: `${holds}; too few events to say how long it lasts` }
+  if (days === null) return { value: or("not shrinking"), note: `${holds}; no net spending in ${window}` }
+  return {
+    value: or(days >= 730 ? "lasts for years" : `lasts ${spanText(days * day)}`),
+    note: `${holds}; costs ${shortAmount(perDayWei)} a day; measured over ${window}`
+  }
+}
+
+export const moneyFigures = (summary: Summary): ReadonlyArray<Figure> => {
+  const { account, fund, price: { floorWei, multiplier, paidWei }, reserve } = summary
+  const payer = account === null
+    ? { value: unknown, note: "L1 shows no recent payment; `lignum watch --account` names the account" }
+    : { ...runwayText(summary, account), address: account.address }
+  const funded = fund === null ? { value: "none", note: "this rollup refunds no gas" } : runwayText(summary, fund)
+  const refill = fund === null ? "" : "; the paying account refills it"
+  return [
+    { name: "paying account", ...payer, alarm: "PayerRunningOut" },
+    { name: "settlement fund", value: funded.value, note: funded.note + refill, alarm: "FundRunningOut" },
+    { name: "protocol reserve", ...runwayText(summary, reserve) },
+    {
+      name: "price of prover gas",
+      value: paidWei === null ? unknown : gwei(paidWei),
+      note: `the floor is ${gwei(floorWei)}; the provers' multiplier is ${Number(multiplier.toFixed(2))}`
+    }
+  ]
+}
+
+export const proversText = (summary: Summary): string => {
+  const window = windowText(summary)
+  const active = summary.provers.filter(({ earnedWei, updates }) => earnedWei > 0n || updates > 0).length
+  const work = window === undefined ? "their work is unknown, because L1 shows no recent events" : `${active} active in ${window}`
+  return `${summary.registeredProvers} registered; ${work}`
+}
+
+export const proverColumns = ["share", "blocks", "earned", "updates", "last update"] as const
+
+export const proverCells = (summary: Summary, prover: ProverRecord): ReadonlyArray<string> =>
+  summary.window === null ? proverColumns.map(() => unknown) : [
+    prover.share === null ? "none" : `${Math.round(100 * prover.share)} %`,
+    `${prover.blocks}`,
+    ether(prover.earnedWei),
+    `${prover.updates}`,
+    prover.lastUpdateAt === null ? "none" : ago(summary, prover.lastUpdateAt)
+  ]

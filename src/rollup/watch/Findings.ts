@@ -1,0 +1,82 @@
+/**
+ * Finds a rollup's conditions in its summary, and the verdict in the alarms. Pure.
+ */
+import { Duration } from "effect"
+import type { RollupConfig } from "../../chains/JoinFile.ts"
+import type { Condition, ConditionCode } from "../../domain/Condition.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { blockCost } from "../../domain/fees/FundDeposit.ts"
+import { day, spanText } from "../../domain/SpanText.ts"
+import { counted, gravestFirst, isBlocking, type Verdict } from "../../platform/monitor/Health.ts"
+import { millis } from "./Standing.ts"
+import type { Status, Summary } from "./Status.ts"
+
+/** The days of an account at which its alarm begins and ends. With one limit, an estimate would cross it many times. */
+const lowDays = { begin: 3, end: 4 }
+
+function* progressConditions({ l1: { time }, settling, successor }: Summary, rollup: RollupConfig): Generator<Condition> {
+  if (settling.phase === "off") yield { _tag: "VerifiersOff" }
+  if (settling.deadlines !== null) {
+    const { deadlineAt, idleSince, isAnnounced, revertAt, turnsAt } = settling.deadlines
+    if (time >= (idleSince + turnsAt) / 2) yield { _tag: "TurnsNear", idle: time - idleSince, left: turnsAt - time }
+    if (time >= (turnsAt + deadlineAt) / 2) {
+      yield { _tag: "RevertNear", tip: settling.settledBlock, left: revertAt - time, isAnnounced }
+    }
+  }
+  const age = time - settling.lastCheckpointAt
+  const interval = Duration.toMillis(rollup.blockTime) * rollup.checkpointInterval
+  const patience = Math.max(5 * interval, millis(rollup.parameters.targetLag) / 2, 30_000)
+  if (age > patience) yield { _tag: "CheckpointsStalled", age }
+  if (successor !== null) yield { _tag: "SuccessorPending", contract: successor.contract, left: successor.dueAt - time }
+}
+
+function* moneyConditions(summary: Summary, rollup: RollupConfig, leastDays: number): Generator<Condition> {
+  const { account, fund, l1: { baseFeeWei }, owedWei } = summary
+  // The poster keeps only a few updates' worth in the fund, so a limit in days would always be missed.
+  const rules = rulesOf(rollup.parameters)
+  const needed = BigInt(rules.updateBlocks) * blockCost(rules, baseFeeWei)
+  if (fund !== null && fund.balanceWei < needed) yield { _tag: "FundRunningOut", holds: fund.balanceWei, needed }
+  if (owedWei > 0n) yield { _tag: "FeesUnpaid", owed: owedWei }
+  if (account === null) return
+  const low = { _tag: "PayerRunningOut", account: account.address, holds: account.balanceWei } as const
+  // An empty account spends nothing, so its days are soon unknown.
+  if (account.balanceWei <= 10n * rollup.settlementGas.checkpoint * baseFeeWei) yield { ...low, left: null }
+  else if (account.days !== null && account.days < leastDays) yield { ...low, left: account.days * day }
+}
+
+/** @param before the conditions of the last summary */
+export const conditionsOf = (
+  summary: Summary,
+  rollup: RollupConfig,
+  before: ReadonlyArray<ConditionCode> = []
+): ReadonlyArray<Condition> => [
+  ...progressConditions(summary, rollup),
+  ...moneyConditions(summary, rollup, before.includes("PayerRunningOut") ? lowDays.end : lowDays.begin)
+]
+
+const headlinesOf = ({ l1: { time }, settling: { deadlines } }: Summary): Readonly<Record<string, string>> => ({
+  VerifiersOff: "settling is switched off",
+  SuccessorPending: "a successor is named",
+  CheckpointsStalled: "no new checkpoints",
+  FundRunningOut: "the fund is running out",
+  PayerRunningOut: "the paying account is running out",
+  FeesUnpaid: "provers are not paid in full",
+  ...deadlines && {
+    TurnsNear: `nothing settled for ${spanText(time - deadlines.idleSince)}`,
+    RevertNear: `a revert is possible ${deadlines.revertAt > time ? `in ${spanText(deadlines.revertAt - time)}` : "now"}`
+  }
+})
+
+/** Names the gravest alarm. Never says that all is well without a fresh reading. */
+export const verdictOf = ({ alarms, isStale, rollup }: Pick<Status, "alarms" | "isStale" | "rollup">): Verdict => {
+  const [gravest] = gravestFirst(alarms)
+  const level = gravest !== undefined && isBlocking(gravest) ? "blocked" : "warning"
+  if (isStale) return { level, text: "L1 cannot be read" }
+  if (gravest === undefined) {
+    return rollup === null ? { level: "starting", text: "reading L1" } : { level: "well", text: "all is well" }
+  }
+  const count = level === "blocked"
+    ? `blocked by ${counted(alarms.filter(isBlocking).length, "problem")}`
+    : `running, with ${counted(alarms.length, "warning")}`
+  return { level, text: (rollup && headlinesOf(rollup)[gravest.code]) ?? count }
+}

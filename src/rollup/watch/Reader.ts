@@ -1,0 +1,128 @@
+/**
+ * Gathers from L1 what a summary needs: five requests for a new block, and one more for a new checkpoint.
+ */
+import { Clock, Effect, Option, Schema } from "effect"
+import type { PublicClient } from "viem"
+import type { JoinFile } from "../../chains/JoinFile.ts"
+import { L1Unavailable } from "../../chains/l1/L1.ts"
+import type { LogSource } from "../../chains/l1/LogDepth.ts"
+import { makeOffice } from "../../chains/l1/Office.ts"
+import { Amount, ask } from "../../chains/l1/viem/Clients.ts"
+import { makeReading } from "../../chains/l1/viem/Reading.ts"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { type Address, Bytes32, toAddress } from "../../domain/Hash.ts"
+import { spanText } from "../../domain/SpanText.ts"
+import { type LastingFailure, trackFailure } from "../../platform/telemetry/LastingFailure.ts"
+import { only, payerIn } from "./Activity.ts"
+import { advanceWindow, emptyWindow, type EventWindow } from "./EventWindow.ts"
+import { millis, readStanding, type Standing } from "./Standing.ts"
+import type { GasSample, Reading } from "./Summary.ts"
+
+const Head = Schema.Struct({ number: Amount, hash: Bytes32, timestamp: Amount, baseFeePerGas: Schema.NullOr(Amount) })
+type Head = typeof Head.Type
+
+const decodeHead = Schema.decodeUnknownSync(Head)
+const decodeTime = Schema.decodeUnknownSync(Schema.Struct({ timestamp: Amount }))
+const decodeGas = Schema.decodeUnknownSync(Schema.Struct({ gasUsed: Amount, effectiveGasPrice: Amount }))
+
+/** A frozen provider would show a healthy rollup for ever. The limit leaves room for a wrong clock. */
+const oldestHead = 15 * 60_000
+
+const mostSamples = 1_000
+
+interface Registration extends GasSample {
+  readonly hash: string
+  readonly sender: Address
+}
+
+export class Reader {
+  readonly #client: PublicClient
+  readonly #join: JoinFile
+  readonly #logs: LogSource
+  readonly #namedPayer: Address | undefined
+  readonly #logFailure: LastingFailure<L1Unavailable> = trackFailure({ what: "read the events for the estimates" })
+  #window: EventWindow = emptyWindow
+  #registrations: ReadonlyArray<Registration> = []
+  #last: Reading & { readonly hash: Bytes32 } | undefined
+
+  constructor(client: PublicClient, join: JoinFile, payer: Address | undefined) {
+    const emitters = [join.registry, join.vault]
+    this.#client = client
+    this.#join = join
+    this.#logs = { ...makeReading(client, makeOffice(client, join, ask), emitters), deployedAt: join.block }
+    this.#namedPayer = payer
+  }
+
+  readonly read: Effect.Effect<Reading, L1Unavailable> = Effect.gen({ self: this }, function*() {
+    const head = yield* ask("eth_getBlockByNumber", async () => decodeHead(await this.#client.getBlock()))
+    const l1 = { block: Number(head.number), time: yield* this.#timeAt(head), baseFeeWei: head.baseFeePerGas ?? 0n }
+    const last = this.#last
+    const isKnown = last?.hash === head.hash
+    const standing = isKnown ? last.standing : yield* this.#standingAt(head)
+    if (!isKnown || this.#logFailure.isOn()) yield* this.#readEvents(l1.block)
+    yield* Effect.ignore(this.#sampleGas)
+    return this.#last = {
+      hash: head.hash,
+      l1,
+      standing,
+      events: this.#window.events,
+      eventsUntil: this.#logFailure.isOn() ? last?.eventsUntil ?? 0 : l1.time,
+      account: yield* ask("eth_getBalance", () => this.#readAccount()),
+      samples: this.#registrations
+    }
+  })
+
+  /** A development chain may make blocks only for transactions. Its clock runs on, as the pending block shows. */
+  #timeAt(head: Head): Effect.Effect<number, L1Unavailable> {
+    const madeAt = millis(head.timestamp)
+    const operation = "eth_getBlockByNumber"
+    if (isDevelopmentChain(this.#join.chainId)) {
+      return ask(operation, async () => decodeTime(await this.#client.getBlock({ blockTag: "pending" }))).pipe(
+        Effect.match({ onFailure: () => madeAt, onSuccess: ({ timestamp }) => Math.max(madeAt, millis(timestamp)) })
+      )
+    }
+    return Effect.flatMap(Clock.currentTimeMillis, (now) => {
+      if (now - madeAt <= oldestHead) return Effect.succeed(madeAt)
+      const reason = `its newest block is ${spanText(now - madeAt)} old: the provider is behind, or this clock is wrong`
+      return Effect.fail(new L1Unavailable({ operation, reason }))
+    })
+  }
+
+  #standingAt({ number }: Head): Effect.Effect<Standing, L1Unavailable> {
+    const address = this.#join.registry
+    const reason = `it has no contract at ${address}: join.json is of another deployment, or the provider is syncing`
+    const code = Effect.option(ask("eth_getCode", () => this.#client.getCode({ address })))
+    const explain = (error: L1Unavailable): Effect.Effect<never, L1Unavailable> =>
+      Effect.flatMap(code, (found) => {
+        const isMissing = Option.isSome(found) && found.value === undefined
+        return Effect.fail(isMissing ? new L1Unavailable({ operation: error.operation, reason }) : error)
+      })
+    return Effect.catch(ask("eth_call", () => readStanding(this.#client, this.#join, number)), explain)
+  }
+
+  /** The deadlines need no events, so a provider that refuses logs does not fail the reading. */
+  #readEvents(latest: number): Effect.Effect<void> {
+    return Effect.matchEffect(advanceWindow(this.#logs, this.#window, latest), {
+      onFailure: this.#logFailure.record,
+      onSuccess: (window) => {
+        this.#window = window
+        return this.#logFailure.clear
+      }
+    })
+  }
+
+  readonly #sampleGas: Effect.Effect<void, L1Unavailable> = ask("eth_getTransactionReceipt", async () => {
+    const newest = only(this.#window.events, "CheckpointRegistered").at(-1)
+    if (newest === undefined || newest.checkpoint.id === this.#join.genesis) return
+    const hash = newest.at.transaction
+    if (hash === this.#registrations.at(-1)?.hash) return
+    const receipt = await this.#client.getTransactionReceipt({ hash })
+    const registration = { ...decodeGas(receipt), hash, sender: toAddress(receipt.from) }
+    this.#registrations = [...this.#registrations.slice(1 - mostSamples), registration]
+  })
+
+  async #readAccount(): Promise<Reading["account"]> {
+    const address = this.#namedPayer ?? payerIn(this.#window.events) ?? this.#registrations.at(-1)?.sender
+    return address === undefined ? null : { address, balance: Amount.make(await this.#client.getBalance({ address })) }
+  }
+}

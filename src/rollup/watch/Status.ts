@@ -1,0 +1,97 @@
+/**
+ * What `lignum watch --json` prints, and `/status` answers. Times and durations are in milliseconds, and `null` means
+ * unknown or none. The names of all amounts end in `Wei`: JSON has them as decimal strings, and the page finds them so.
+ */
+import type { Address } from "../../domain/Hash.ts"
+import type { ShownAlarm, Verdict } from "../../platform/monitor/Health.ts"
+
+export type Program = "watch" | "post" | "validator"
+
+/** The contracts' idle clock (ST-4), which runs while blocks wait, and starts again with each update. */
+export interface Deadlines {
+  readonly idleSince: number
+  readonly turnsAt: number
+  /** After this time, anyone can announce a revert (CP-4). */
+  readonly deadlineAt: number
+  /** The earliest time of a revert. It is at least one turn away until the revert is announced. */
+  readonly revertAt: number
+  readonly isAnnounced: boolean
+}
+
+export interface Settling {
+  /** `idle`: no block waits. `off`: all verifiers are switched off. */
+  readonly phase: "idle" | "race" | "turn" | "off"
+  readonly holder: Address | null
+  readonly settledBlock: number
+  readonly checkpointedBlock: number
+  readonly lastCheckpointAt: number
+  readonly lastUpdateAt: number | null
+  /** The age of the oldest checkpoint that waits. A lower bound if the window does not reach back to it. */
+  readonly lag: number
+  readonly isLagExact: boolean
+  readonly deadlines: Deadlines | null
+  readonly reverts: number
+}
+
+/** A prover's work in the window. */
+export interface ProverRecord {
+  readonly address: Address
+  readonly isRegistered: boolean | null
+  readonly blocks: number
+  /** Its part of the blocks for which any prover was paid, from 0 to 1. */
+  readonly share: number | null
+  readonly updates: number
+  readonly lastUpdateAt: number | null
+  /** Without refunds of gas. */
+  readonly earnedWei: bigint
+}
+
+/** A balance, and for how long it lasts at the window's rate if nobody pays in. */
+export interface Runway {
+  readonly balanceWei: bigint
+  readonly perDayWei: bigint | null
+  /** Also `null` if the balance does not shrink. */
+  readonly days: number | null
+}
+
+export interface Summary {
+  /** All times of the summary are by L1's clock, which shows `time`. */
+  readonly l1: { readonly block: number; readonly time: number; readonly baseFeeWei: bigint }
+  /** The time whose events all shares and estimates are from. */
+  readonly window: { readonly from: number; readonly to: number } | null
+  readonly settling: Settling
+  /** The most blocks that waited, in equal parts of the window. */
+  readonly backlog: ReadonlyArray<number>
+  readonly registeredProvers: number
+  readonly provers: ReadonlyArray<ProverRecord>
+  /** For one unit of prover gas. `paidWei` is the mean of the newest checkpoint that added prover gas. */
+  readonly price: { readonly paidWei: bigint | null; readonly floorWei: bigint; readonly multiplier: number }
+  /** `null` if the rollup has none. */
+  readonly fund: Runway | null
+  readonly reserve: Runway
+  readonly account: Runway & { readonly address: Address } | null
+  readonly owedWei: bigint
+  readonly successor: { readonly contract: Address; readonly dueAt: number } | null
+}
+
+export interface Status {
+  readonly program: Program
+  readonly chainId: number
+  readonly registry: Address
+  readonly verdict: Verdict
+  readonly alarms: ReadonlyArray<ShownAlarm>
+  /** When `rollup` was read, by this machine's clock. */
+  readonly readAt: number | null
+  /** Whether the newest attempt to read L1 has failed. */
+  readonly isStale: boolean
+  readonly rollup: Summary | null
+}
+
+export const statusJson = (status: Status): string => {
+  return JSON.stringify(status, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value)
+}
+
+/** For the page, which gets the text from the program that served it. */
+export const parseStatus = (json: string): Status => {
+  return JSON.parse(json, (name, value) => name.endsWith("Wei") && value !== null ? BigInt(value) : value)
+}

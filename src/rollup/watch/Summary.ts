@@ -1,0 +1,143 @@
+/**
+ * Sums up a rollup from what was read on L1. Pure.
+ */
+import type { RollupConfig } from "../../chains/JoinFile.ts"
+import type { CheckpointRegistered } from "../../chains/l1/Events.ts"
+import { signalOne } from "../../domain/Block.ts"
+import { hasFund } from "../../domain/contracts/MarketRules.ts"
+import { depositGas } from "../../domain/fees/FundDeposit.ts"
+import type { Address } from "../../domain/Hash.ts"
+import { day } from "../../domain/SpanText.ts"
+import { backlogIn, type Events, lastTimeOf, only, proversIn, timeOf, total } from "./Activity.ts"
+import type { Standing } from "./Standing.ts"
+import type { Deadlines, Runway, Settling, Summary } from "./Status.ts"
+
+/** What a registration of a checkpoint has cost. */
+export interface GasSample {
+  readonly gasUsed: bigint
+  readonly effectiveGasPrice: bigint
+}
+
+export interface Reading {
+  readonly l1: Summary["l1"]
+  readonly standing: Standing
+  /** The window's events, which are complete up to the L1 time `eventsUntil`. */
+  readonly events: Events
+  readonly eventsUntil: number
+  readonly account: { readonly address: Address; readonly balance: bigint } | null
+  readonly samples: ReadonlyArray<GasSample>
+}
+
+/** The live checkpoints among the events, newest first. Following the parents leaves out the reverted ones. */
+const liveChain = ({ events, standing }: Reading): ReadonlyArray<CheckpointRegistered> => {
+  const known = new Map(only(events, "CheckpointRegistered").map((event) => [event.checkpoint.id, event]))
+  const chain: Array<CheckpointRegistered> = []
+  for (let at = known.get(standing.headId); at !== undefined; at = known.get(at.checkpoint.parent)) chain.push(at)
+  return chain
+}
+
+/** The rules of `Turns.sol`. */
+const deadlinesOf = (standing: Standing, now: number): Deadlines | null => {
+  const { idleFallback, idleSince, proofDeadline, revertDueAt, turn, turnLength } = standing
+  if (idleSince === 0) return null
+  const [raceEnd, deadlineAt] = [idleSince + idleFallback, idleSince + proofDeadline]
+  // No update ends a turn, and new turns wait for the end of the one in which the last update came.
+  const isOldTurn = turn.isOn && turn.endsAt - turnLength <= idleSince
+  return {
+    idleSince,
+    turnsAt: isOldTurn ? Math.max(raceEnd, turn.endsAt) : raceEnd,
+    deadlineAt,
+    revertAt: revertDueAt === 0 ? Math.max(deadlineAt, now) + turnLength : revertDueAt,
+    isAnnounced: revertDueAt !== 0
+  }
+}
+
+const settlingOf = ({ events, l1, standing }: Reading, chain: ReadonlyArray<CheckpointRegistered>): Settling => {
+  const { hasVerifier, head, idleSince, reverts, tip, turn } = standing
+  const deadlines = deadlinesOf(standing, l1.time)
+  const oldest = chain.findLast(({ checkpoint }) => checkpoint.number > tip)
+  const waitsSince = Math.min(oldest === undefined ? head.registeredAt : timeOf(oldest), idleSince || Infinity)
+  const inTurn = turn.isOn && l1.time < turn.endsAt
+  return {
+    phase: !hasVerifier ? "off" : deadlines === null ? "idle" : inTurn || l1.time >= deadlines.turnsAt ? "turn" : "race",
+    holder: inTurn ? turn.holder : null,
+    settledBlock: tip,
+    checkpointedBlock: head.number,
+    lastCheckpointAt: Math.max(head.registeredAt, lastTimeOf(only(events, "CheckpointRegistered")) ?? 0),
+    lastUpdateAt: lastTimeOf(only(events, "StateUpdated")),
+    lag: head.number > tip ? l1.time - waitsSince : 0,
+    isLagExact: head.number <= tip || oldest !== chain.at(-1),
+    deadlines,
+    reverts
+  }
+}
+
+/** Headers are not on L1, but each checkpoint has the totals of fees and gas. */
+const pricePaid = (chain: ReadonlyArray<CheckpointRegistered>): bigint | null => {
+  const newest = chain[0]?.checkpoint.totals
+  const before = chain.find(({ checkpoint }) => checkpoint.totalProverGas !== newest?.gas)?.checkpoint.totals
+  return newest === undefined || before === undefined ? null : (newest.fees - before.fees) / (newest.gas - before.gas)
+}
+
+const runway = (balanceWei: bigint, spent: bigint | null, window: Summary["window"]): Runway => {
+  if (window === null || spent === null) return { balanceWei, perDayWei: null, days: null }
+  const perDayWei = spent > 0n ? spent * BigInt(day) / BigInt(window.to - window.from) : 0n
+  return { balanceWei, perDayWei, days: perDayWei === 0n ? null : Number(balanceWei) / Number(perDayWei) }
+}
+
+/** What updates took from a reserve, less what their pots added. Unknown without an update. */
+const drawnFrom = (name: "settlement" | "protocol", events: Events): bigint | null => {
+  if (only(events, "StateUpdated").length === 0) return null
+  const taken = only(events, "Released").filter(({ reserve }) => reserve === name)
+  const added = only(events, "Reserved").filter(({ lastBlock, reserve }) => reserve === name && lastBlock !== 0)
+  return total(taken) - total(added) - (name === "protocol" ? total(only(events, "Lapsed")) : 0n)
+}
+
+/** Counts the blocks that wait, too. By its payments alone, the fund would seem to last longer while no prover settles. */
+const fundCostOf = (events: Events): bigint | null => {
+  const drawn = drawnFrom("settlement", events)
+  const numbers = only(events, "CheckpointRegistered").map(({ checkpoint }) => checkpoint.number)
+  const settled = only(events, "StateUpdated").reduce((sum, { from, to }) => sum + to.number - from.number, 0)
+  const made = (numbers.at(-1) ?? 0) - (numbers[0] ?? 0)
+  return drawn === null || made <= settled ? drawn : drawn * BigInt(made) / BigInt(settled)
+}
+
+/**
+ * What the window has cost the paying account: prover fees, the fund's cost, and gas. The fall of the balance
+ * would need old state, and a top-up would hide it. The account's payments would count an advance as a daily cost.
+ */
+const costOf = ({ account, events, samples }: Reading): bigint | null => {
+  const totals = only(events, "CheckpointRegistered").map(({ checkpoint }) => checkpoint.totalProverFees)
+  if (totals.length < 2 || samples.length === 0) return null
+  const fees = totals.reduce((most, each) => each > most ? each : most) - totals[0]!
+  const checkpoints = BigInt(totals.length - 1)
+  const paymentGas = depositGas * BigInt(only(events, "Funded").filter(({ by }) => by === account?.address).length)
+  const gas = samples.reduce((sum, each) => sum + (checkpoints * each.gasUsed + paymentGas) * each.effectiveGasPrice, 0n)
+  return fees + (fundCostOf(events) ?? 0n) + gas / BigInt(samples.length)
+}
+
+/** A provider may answer for deleted logs with an empty list. So the window begins with the oldest event it shows. */
+const windowOf = ({ events: [oldest], eventsUntil: to }: Reading): Summary["window"] => {
+  return oldest === undefined || timeOf(oldest) >= to ? null : { from: timeOf(oldest), to }
+}
+
+export const summarize = (reading: Reading, { parameters, price }: RollupConfig): Summary => {
+  const { account, events, l1, standing } = reading
+  const { fund, multiplier, reserve, successor } = standing
+  const [window, chain] = [windowOf(reading), liveChain(reading)]
+  const isPending = successor !== null && l1.time <= successor.expiresAt
+  return {
+    l1,
+    window,
+    settling: settlingOf(reading, chain),
+    backlog: backlogIn(events, standing, window),
+    registeredProvers: standing.proverCount,
+    provers: proversIn(events, standing),
+    price: { paidWei: pricePaid(chain), floorWei: price.floor, multiplier: Number(multiplier) / Number(signalOne) },
+    fund: hasFund(parameters) ? runway(fund, fundCostOf(events), window) : null,
+    reserve: runway(reserve, drawnFrom("protocol", events), window),
+    account: account && { address: account.address, ...runway(account.balance, costOf(reading), window) },
+    owedWei: standing.owed,
+    successor: isPending ? { contract: successor.contract, dueAt: successor.dueAt } : null
+  }
+}

@@ -1,0 +1,64 @@
+/**
+ * The metrics of a rollup as a whole. A value that is unknown has no series.
+ */
+import { conditionFamily, type Families, type Family, gauge, processFamilies } from "../../platform/monitor/Metrics.ts"
+import type { ProverRecord, Runway, Status, Summary } from "./Status.ts"
+
+type Value = number | bigint | null
+
+const ofRollup = (help: string, read: Family<Summary>["read"]): Family<Status> => {
+  return gauge(help, ({ rollup }, now) => rollup && read(rollup, now))
+}
+
+const seconds = (milliseconds: number | null): Value => milliseconds === null ? null : milliseconds / 1_000
+
+const until = (help: string, name: "turnsAt" | "revertAt"): Family<Status> =>
+  ofRollup(help, ({ l1, settling: { deadlines } }) => deadlines && seconds(Math.max(0, deadlines[name] - l1.time)))
+
+const byProver = (help: string, read: (prover: ProverRecord) => Value): Family<Status> =>
+  ofRollup(help, ({ provers }) =>
+    provers.flatMap((prover) => {
+      const value = read(prover)
+      return value === null ? [] : [[{ prover: prover.address }, value] as const]
+    }))
+
+const byHolder = (help: string, read: (runway: Runway) => Value): Family<Status> =>
+  ofRollup(help, (rollup) =>
+    (["account", "fund", "reserve"] as const).flatMap((holder) => {
+      const value = rollup[holder] && read(rollup[holder])
+      return value === null ? [] : [[{ holder }, value] as const]
+    }))
+
+export const watchFamilies: Families<Status> = {
+  lignum_rollup_info: gauge(
+    "The program and its rollup. The value is always 1.",
+    ({ program, registry }) => [[{ program, registry }, 1]]
+  ),
+  lignum_condition: conditionFamily(({ alarms }) => alarms),
+  lignum_l1_block: ofRollup("Newest L1 block that the program has read.", ({ l1 }) => l1.block),
+  lignum_rollup_read_time_seconds: gauge("When L1 was last read, since 1970.", ({ readAt }) => seconds(readAt)),
+  lignum_rollup_settled_block: ofRollup("Last settled block.", ({ settling }) => settling.settledBlock),
+  lignum_rollup_checkpointed_block: ofRollup("Newest checkpoint's block.", ({ settling }) => settling.checkpointedBlock),
+  lignum_rollup_lag_seconds: ofRollup("Age of the oldest checkpoint that waits.", ({ settling }) => seconds(settling.lag)),
+  lignum_rollup_until_turns_seconds: until("Time until turns begin, while blocks wait.", "turnsAt"),
+  lignum_rollup_until_revert_seconds: until("Time until a revert is possible, while blocks wait.", "revertAt"),
+  lignum_rollup_reverts_total: {
+    ...ofRollup("Reverts since the deployment.", ({ settling }) => settling.reverts),
+    type: "counter"
+  },
+  lignum_rollup_window_seconds: ofRollup(
+    "Length of the window that shares and estimates are from.",
+    ({ window }) => window && seconds(window.to - window.from)
+  ),
+  lignum_registered_provers: ofRollup("Provers that are registered on L1.", (rollup) => rollup.registeredProvers),
+  lignum_rollup_prover_share_ratio: byProver("A prover's part of the paid blocks in the window.", ({ share }) => share),
+  lignum_rollup_prover_update_time_seconds: byProver(
+    "A prover's last update in the window, since 1970.",
+    ({ lastUpdateAt }) => seconds(lastUpdateAt)
+  ),
+  lignum_rollup_price_wei: ofRollup("Price of one unit of prover gas, as last paid.", ({ price }) => price.paidWei),
+  lignum_price_signal_ratio: ofRollup("Factor by which the provers' signal raises the price.", ({ price }) => price.multiplier),
+  lignum_rollup_balance_wei: byHolder("Balance of the paying account, the fund and the reserve.", (each) => each.balanceWei),
+  lignum_rollup_runway_seconds: byHolder("How long a balance lasts at the window's rate.", ({ days }) => days && days * 86_400),
+  ...processFamilies
+}

@@ -1,0 +1,51 @@
+/**
+ * Serves a rollup's status over HTTP. The routes share a listener with others, so they claim only their own paths.
+ */
+import { Effect, Layer } from "effect"
+import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { formatMetrics, metricsType } from "../../platform/monitor/Metrics.ts"
+import type { Page } from "../../platform/monitor/PageBuild.ts"
+import { pageRoutes } from "../../platform/monitor/PageRoutes.ts"
+import { type Health, probes } from "../../platform/monitor/Probes.ts"
+import { refusalOf, securityHeaders } from "../../platform/monitor/RequestGuard.ts"
+import type { RouteServices } from "../../platform/net/HttpListener.ts"
+import { refuse } from "../../platform/net/JsonAnswers.ts"
+import { type Status, statusJson } from "./Status.ts"
+import type { WatchOptions } from "./Watcher.ts"
+import { watchFamilies } from "./WatchMetrics.ts"
+
+export const watchPage: Page = {
+  folder: new URL(".", import.meta.url),
+  shared: ["rollup/watch/Status.ts", "rollup/watch/Figures.ts", "domain/SpanText.ts"]
+}
+
+const nameCures = {
+  watch: "If this is the name of your machine or of its proxy, pass it with `--host-name`.",
+  post: "Ask by the address that the log shows, and let a proxy do the same."
+}
+
+const answer = (contentType: string) => (text: string): HttpServerResponse.HttpServerResponse => {
+  return HttpServerResponse.text(text, { contentType, headers: { "cache-control": "no-store" } })
+}
+
+export const watchRoutes = (
+  { hostNames = [], program }: Pick<WatchOptions, "hostNames" | "program">,
+  status: Effect.Effect<Status>,
+  health: Effect.Effect<Health>
+): Layer.Layer<never, never, RouteServices> => {
+  const guard = HttpRouter.middleware((respond) =>
+    Effect.flatMap(HttpServerRequest.HttpServerRequest, ({ headers }) => {
+      const refusal = program === "validator" ? undefined : refusalOf(headers, hostNames, nameCures[program])
+      return refusal === undefined
+        ? Effect.map(respond, HttpServerResponse.setHeaders(securityHeaders))
+        : Effect.succeed(refuse(403, `the request is refused, because ${refusal.reason}. ${refusal.cure}`))
+    })
+  )
+  const metrics = Effect.flatMap(status, (now) => formatMetrics(watchFamilies, now))
+  return Layer.mergeAll(
+    HttpRouter.add("GET", "/status", Effect.map(Effect.map(status, statusJson), answer("application/json"))),
+    HttpRouter.add("GET", "/metrics", Effect.map(metrics, answer(metricsType))),
+    probes(health),
+    pageRoutes(watchPage, ["/", "/assets/:name"])
+  ).pipe(Layer.provide(guard.layer))
+}

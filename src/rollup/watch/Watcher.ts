@@ -1,0 +1,82 @@
+/**
+ * Keeps a rollup's newest summary, and the alarms in step with it.
+ */
+import { Clock, Effect, Option, Stream } from "effect"
+import type { JoinFile } from "../../chains/JoinFile.ts"
+import type { L1Unavailable } from "../../chains/l1/L1.ts"
+import { makeProviders, urlsOf } from "../../chains/l1/Providers.ts"
+import { makeClients } from "../../chains/l1/viem/Clients.ts"
+import type { Alarm } from "../../domain/Alarm.ts"
+import type { ConditionCode } from "../../domain/Condition.ts"
+import type { Address } from "../../domain/Hash.ts"
+import { maskUrl, withoutKeysOf } from "../../platform/errors/MaskedUrl.ts"
+import { activeAlarm, type ShownAlarm } from "../../platform/monitor/Health.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { conditionsOf, verdictOf } from "./Findings.ts"
+import { Reader } from "./Reader.ts"
+import type { Program, Status } from "./Status.ts"
+import { summarize } from "./Summary.ts"
+
+export interface WatchOptions {
+  readonly program: Program
+  readonly join: JoinFile
+  /** L1's providers, with commas between them. */
+  readonly url: string
+  /** The account that pays for the rollup, if `join.json` names none. Default: the one that L1 shows to pay. */
+  readonly account?: Address | undefined
+  /** Names beside `localhost` under which browsers reach the program. A validator is public, and answers to all. */
+  readonly hostNames?: ReadonlyArray<string> | undefined
+}
+
+/** Strangers read a validator's alarms, and any failure may quote a URL with a password or an API key. */
+const withoutSecrets = (alarm: Alarm, providers: string): ShownAlarm => {
+  const clean = (text: string): string => {
+    const masked = text.replace(/\b[a-z]+:\/\/\S*[^\s.,:;)"`]/gi, maskUrl)
+    return urlsOf(providers).reduce((rest, url) => withoutKeysOf(url, rest), masked)
+  }
+  return { ...activeAlarm(alarm), message: clean(alarm.message), cure: clean(alarm.cure) }
+}
+
+export class Watcher {
+  readonly #options: WatchOptions
+  readonly #reader: Reader
+  readonly #alarms: Alarms["Service"]
+  #known: Pick<Status, "isStale" | "readAt" | "rollup"> = { readAt: null, isStale: false, rollup: null }
+  #raised: ReadonlyArray<ConditionCode> = []
+
+  constructor(options: WatchOptions, reader: Reader, alarms: Alarms["Service"]) {
+    this.#options = options
+    this.#reader = reader
+    this.#alarms = alarms
+  }
+
+  /** Reads L1 once. After a failure, the last summary and its alarms stay. */
+  readonly refresh: Effect.Effect<void, L1Unavailable> = Effect.gen({ self: this }, function*() {
+    const { join, program } = this.#options
+    const rollup = summarize(yield* this.#reader.read, join.rollup)
+    const found = conditionsOf(rollup, join.rollup, this.#raised)
+    const codes = found.map(({ _tag }) => _tag)
+    for (const condition of found) yield* this.#alarms.raise(condition)
+    for (const code of this.#raised) if (!codes.includes(code)) yield* this.#alarms.end(code)
+    const [before, tip] = [this.#known.rollup?.settling.settledBlock, rollup.settling.settledBlock]
+    this.#raised = codes
+    this.#known = { readAt: yield* Clock.currentTimeMillis, isStale: false, rollup }
+    if (program !== "validator" && tip > (before ?? tip)) yield* Effect.logInfo(`L1 has settled up to block ${tip}`)
+  }).pipe(Effect.tapCause(() => Effect.sync(() => (this.#known = { ...this.#known, isStale: true }))))
+
+  /** Answers from memory, with all alarms of the program. */
+  readonly status: Effect.Effect<Status> = Effect.gen({ self: this }, function*() {
+    const { join: { chainId, registry }, program, url } = this.#options
+    const on = Option.getOrElse(yield* Stream.runHead(this.#alarms.changes), () => [])
+    const state = { alarms: on.map((alarm) => withoutSecrets(alarm, url)), ...this.#known }
+    return { verdict: verdictOf(state), program, chainId, registry, ...state }
+  })
+}
+
+/** The watcher has a connection of its own, so that a refused request for a day's logs holds up no other work. */
+export const makeWatcher = Effect.fnUntraced(function*(options: WatchOptions): Effect.fn.Return<Watcher, never, Alarms> {
+  const { account, join, url } = options
+  const transports = yield* makeProviders(url, { chainId: join.chainId, contract: join.registry })
+  const reader = new Reader(makeClients(join.chainId, transports).follower, join, join.payer ?? account)
+  return new Watcher(options, reader, yield* Alarms)
+})

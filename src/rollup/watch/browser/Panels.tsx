@@ -1,0 +1,68 @@
+/**
+ * The rollup's figures, and the table of its provers.
+ */
+import type { VNode } from "preact"
+import { Crown, speciesOf } from "../../../platform/monitor/browser/Crown.tsx"
+import { sentence } from "../../../platform/monitor/browser/Format.ts"
+import { Hex } from "../../../platform/monitor/browser/Hex.tsx"
+import { Panel } from "../../../platform/monitor/browser/Parts.tsx"
+import { Prose } from "../../../platform/monitor/browser/Prose.tsx"
+import { isBlocking, type ShownAlarm } from "../../../platform/monitor/Health.ts"
+import { type Figure, proverCells, proverColumns, proversText } from "../Figures.ts"
+import type { Summary } from "../Status.ts"
+
+interface FigurePanelsProps {
+  readonly figures: ReadonlyArray<Figure>
+  readonly alarms: ReadonlyArray<ShownAlarm>
+}
+
+const levelOf = (alarm: ShownAlarm | undefined): string => !alarm ? "" : isBlocking(alarm) ? "blocked" : "warning"
+
+export const FigurePanels = ({ alarms, figures }: FigurePanelsProps): VNode => (
+  <div class="panels figures">
+    {figures.map(({ address, alarm, name, note, value }) => (
+      <Panel key={name} title={sentence(name)}>
+        <p class={`figure ${levelOf(alarms.find(({ code }) => code === alarm))}`}>{sentence(value)}</p>
+        {note.split("; ").map((part) => (
+          <p key={part} class="note">
+            <Prose text={sentence(part)} />
+          </p>
+        ))}
+        {address && (
+          <p class="note">
+            <Hex kind="address" value={address} />
+          </p>
+        )}
+      </Panel>
+    ))}
+  </div>
+)
+
+export const Provers = (summary: Summary): VNode => (
+  <Panel title="Provers">
+    <p class="note">{proversText(summary)}</p>
+    <div class="shares" aria-hidden="true">
+      {summary.provers.filter(({ blocks }) => blocks > 0).map(({ address, blocks }) => (
+        <i key={address} style={{ flexGrow: blocks, background: `var(--prover-${speciesOf(address).colour})` }} />
+      ))}
+    </div>
+    {summary.provers.length > 0 && (
+      <table>
+        <thead>
+          <tr>{["prover", ...proverColumns].map((name) => <th key={name} scope="col">{sentence(name)}</th>)}</tr>
+        </thead>
+        <tbody>
+          {summary.provers.map((prover) => (
+            <tr key={prover.address}>
+              <th scope="row">
+                <Crown prover={prover.address} /> <Hex kind="address" value={prover.address} />
+                {prover.isRegistered === false && <p class="note">not registered</p>}
+              </th>
+              {proverCells(summary, prover).map((cell, column) => <td key={column}>{cell}</td>)}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    )}
+  </Panel>
+)

@@ -1,0 +1,86 @@
+/**
+ * The page of a rollup as a whole. It polls: an event stream would let each visitor hold a validator's connection.
+ */
+import { computed, effect, signal } from "@preact/signals"
+import { render, type VNode } from "preact"
+import { clockTime } from "../../../platform/monitor/browser/Format.ts"
+import { chainId, Hex } from "../../../platform/monitor/browser/Hex.tsx"
+import { AlarmList, Headline, titleOf } from "../../../platform/monitor/browser/Parts.tsx"
+import type { Verdict } from "../../../platform/monitor/Health.ts"
+import { moneyFigures, progressText, settlingFigures } from "../Figures.ts"
+import { parseStatus, type Status } from "../Status.ts"
+import { Backlog, IdleClock } from "./Charts.tsx"
+import { FigurePanels, Provers } from "./Panels.tsx"
+
+const status = signal<Status | undefined>(undefined)
+
+/** Since when the program does not answer, or `null` while it does. */
+const goneSince = signal<number | null>(null)
+
+const poll = async (): Promise<void> => {
+  try {
+    const response = await fetch("status", { signal: AbortSignal.timeout(10_000) })
+    if (!response.ok) throw new Error(response.statusText)
+    status.value = parseStatus(await response.text())
+    goneSince.value = null
+  } catch {
+    goneSince.value ??= Date.now()
+  }
+  setTimeout(poll, document.hidden ? 10_000 : 2_000)
+}
+
+const verdict = computed((): Verdict =>
+  goneSince.value === null
+    ? status.value?.verdict ?? { level: "starting", text: "connecting" }
+    : { level: "blocked", text: `lignum has not answered since ${clockTime(goneSince.value)}` }
+)
+
+const Rollup = ({ alarms, isStale, readAt, rollup }: Status): VNode => {
+  const alarmList = <AlarmList alarms={alarms} blocking="Urgent" />
+  if (rollup === null || readAt === null) return alarmList
+  const isOld = isStale || goneSince.value !== null
+  return (
+    <>
+      <p class="summary">
+        {isOld ? `The rollup's state is unknown. The figures below are from ${clockTime(readAt)}.` : progressText(rollup)}
+      </p>
+      {alarmList}
+      <div class={isOld ? "gone" : ""}>
+        <FigurePanels figures={settlingFigures(rollup)} alarms={alarms} />
+        <IdleClock {...rollup} />
+        <FigurePanels figures={moneyFigures(rollup)} alarms={alarms} />
+        <div class="panels wide">
+          <Provers {...rollup} />
+          <Backlog {...rollup} />
+        </div>
+        <p class="note">
+          Read at {clockTime(readAt)} from L1 block {rollup.l1.block}. For programs: <a href="status">JSON</a>, <a href="metrics">metrics</a>.
+        </p>
+      </div>
+    </>
+  )
+}
+
+const Page = (): VNode => (
+  <>
+    <header>
+      <h1>lignum {status.value?.program}</h1>
+      {status.value && (
+        <p>
+          rollup <Hex kind="address" value={status.value.registry} /> on chain {status.value.chainId}
+        </p>
+      )}
+    </header>
+    <main>
+      <Headline {...verdict.value} />
+      {status.value && <Rollup {...status.value} />}
+    </main>
+  </>
+)
+
+effect(() => {
+  document.title = titleOf(verdict.value)
+  chainId.value = status.value?.chainId ?? 0
+})
+void poll()
+render(<Page />, document.getElementById("page")!)
