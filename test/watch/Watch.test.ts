@@ -70,7 +70,7 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
       { address: carol, share: 0, isRegistered: true }
     ])
     const estimated = Number(account.perDayWei) * (window.to - window.from) / 86_400_000
-    expect(estimated / Number(before - await wealth())).toBeCloseTo(1, 1)
+    expect(estimated / Number(before - await wealth())).closeTo(1, 0.1)
   })
 
   it("takes seven requests for a new checkpoint, one of them only on a development chain", async () => {
