@@ -32,6 +32,7 @@ it.for([[1_280, "light"], [340, "dark"]])("is accessible and fits, %i px wide an
   await page.getByRole("row").getByRole("button").first().click()
   const edges = await page.locator("main *").evaluateAll((all) => all.map((each) => each.getBoundingClientRect().right))
   expect(Math.max(...edges)).toBeLessThanOrEqual(width)
+  expect((await page.locator(".clock ol").boundingBox()).height).toBeLessThan(50)
   expect(complaints).toEqual([])
   expect(await violationsOn(page)).toEqual([])
 })
