@@ -3,9 +3,12 @@
  */
 import { Console, Duration, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
+import { paceWarning } from "../domain/CheckpointPace.ts"
 import { explainLiveness, explainProviders } from "../domain/fees/Liveness.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { defaultConfirmations, JoinFile } from "../chains/JoinFile.ts"
+import { valueAt } from "../platform/config/ConfigurationFields.ts"
+import { readJson } from "../platform/config/ConfigurationFile.ts"
 import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
 import { callGasFor, withMarketRules } from "../rollup/MarketTerms.ts"
 import { rollupConfigOf } from "../rollup/RollupTerms.ts"
@@ -28,6 +31,20 @@ const tellLiveness = Effect.fnUntraced(function*(config: string) {
   )
 })
 
+/** Warns of settings that work on a development chain, and fail on Ethereum or under load. */
+const tellRisks = Effect.fnUntraced(function*(config: string) {
+  const read = yield* readTerms(config)
+  const terms = Option.isSome(read.system) ? withMarketRules(read.terms, read.system.value) : read.terms
+  const hasSource = valueAt(yield* readJson(config), "source") !== undefined
+  const pace = paceWarning({ ...terms, skipsUpTo: hasSource ? terms.settling.maxBlocks : undefined })
+  if (pace !== undefined) yield* Console.error(`WARN ${pace.problem}. ${pace.cure}`)
+  if (terms.price.demand === false || terms.price.ceiling !== undefined) return
+  yield* Console.error(
+    "blocks that are over half full raise the prover price without limit, and the rollup's account pays it: " +
+      "set `price.ceiling`, or set `price.demand` to false if users do not pay that price"
+  )
+})
+
 export const deploy = Command.make(
   "deploy",
   {
@@ -39,6 +56,8 @@ export const deploy = Command.make(
   Effect.fn(function*({ config, dryRun, json, source }) {
     const deploying = deployRollup(config, dryRun, Option.getOrUndefined(source))
     const joinFile = yield* withLog("Info", ({ level, message }) => toStderr(level === "INFO" ? message : `${level} ${message}`))(deploying)
+    // Advice must not fail a deployment that has succeeded.
+    yield* Effect.ignore(tellRisks(config))
     if (dryRun) toStderr("this was a dry run: nothing was sent, and no file was written. Run the command without --dry-run to deploy")
     if (dryRun) yield* tellLiveness(config)
     if (json && joinFile !== undefined) yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(JoinFile))(joinFile))

@@ -80,9 +80,10 @@ describe("lignum deploy with a market", { tags: "heavy" }, () => {
       const { at, configuration, configure, deploy, url } = its
       const l1 = { ...configuration.l1, chainId: 11_155_111, confirmations: 1 }
       yield* Effect.promise(() => its.chain.request({ method: "anvil_setChainId", params: [l1.chainId] }))
-      configure({ l1, developmentKeys: true, market: { highestBaseFee: "10 gwei" } })
+      configure({ l1, developmentKeys: true, blockTime: "2 seconds", checkpointInterval: 4, market: { highestBaseFee: "10 gwei" } })
       const lignum = (...words) => Effect.promise(() => lignumHere(words))
       const { stderr } = yield* lignum("deploy", "--config", at("rollup.json"), "--dry-run")
+      assert.match(stderr, /WARN a checkpoint every .* faster than .*\n.*`price.ceiling`/)
       const joinFile = yield* deploy
       const files = ["--join", at("join.json"), "--config", at("prover.json"), "--key-file", at("l1.key")]
       yield* lignum("init", ...files, "--l1", url)

@@ -22,6 +22,7 @@ import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, regi
 import { expectFree, expectFreePorts, ledgerCheck, peersCheck } from "./NetworkChecks.ts"
 import { providersCheck } from "./ProvidersCheck.ts"
 import { livenessCheck } from "./LivenessCheck.ts"
+import { paceChecks } from "./PaceCheck.ts"
 import { reachCheck } from "./ReachCheck.ts"
 import { signerChecks } from "./SignerChecks.ts"
 import { awaitSound, keepWatching } from "./Watch.ts"
@@ -110,6 +111,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     verifiersCheck(l1.url, contracts, proving),
     historyCheck({ deployment: contracts, url: [l1.url].flat().join(",") }),
     reachCheck(config),
+    ...yield* paceChecks(config, contracts.chainId),
     livenessCheck(config, contracts),
     costCheck(config),
     ...(Result.isSuccess(sender) ? [gasCheck(config, contracts, sender.success)] : []),
