@@ -43,6 +43,7 @@ export const readDeployedRollup = Effect.fn("readDeployedRollup")(function*(path
     registersOnly: joinFile.payer !== undefined && toAddress(joinFile.payer) !== toAddress(payer.account.address),
     /** The prover fees of 24 hours above which the poster raises an alarm. */
     dailyLimit: file.price.dailyLimit,
+    feesFile: at("prover-fees.json"),
     maxFeePerGas: file.l1.maxFeePerGas ?? raisedFeeLimit(joinFile),
     /** What the settlement fund holds beyond the cost of the blocks that wait; 0 without a fund. */
     advance: advanceOf({ ...file, parameters: rollup.parameters }),

@@ -1,9 +1,10 @@
 /**
  * Pays for every block into the settlement fund (RW-11), before the block's checkpoint is registered. Nothing here
- * fails: a deposit that cannot be made is a warning, and the next checkpoint makes up for it.
+ * fails: a deposit that cannot be made is a warning, and a later one makes up for it.
  */
 import { Effect, Equal } from "effect"
 import { encodeFunctionData, type PublicClient } from "viem"
+import type { Checkpoint } from "../domain/Checkpoint.ts"
 import { hasFund, type MarketRules, type WithMarket } from "../domain/contracts/MarketRules.ts"
 import { ether } from "../domain/Ether.ts"
 import {
@@ -19,9 +20,11 @@ import {
 import { depositDue } from "../domain/fees/FundDeposit.ts"
 import { advanceFor } from "../domain/fees/MarketSizing.ts"
 import { L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.ts"
-import { offerNext, type Payer, readerOf } from "../chains/l1/account/Inclusion.ts"
+import { offerBurst } from "../chains/l1/account/Burst.ts"
+import { readerOf } from "../chains/l1/account/Inclusion.ts"
 import { type PaidContracts, payerOf } from "../chains/l1/account/Registration.ts"
 import { rewardVaultAbi } from "../chains/l1/contracts/abi.ts"
+import { headIn, type Standing } from "./posting/Standing.ts"
 import { readFundRules } from "./PostingState.ts"
 
 export interface FundOptions {
@@ -31,27 +34,8 @@ export interface FundOptions {
   readonly advance?: bigint | undefined
 }
 
-/** A checkpoint that is about to be registered, and L1 as of one block. */
-export interface Occasion {
-  readonly checkpoint: { readonly id: string; readonly number: number }
-  readonly l1Block: number
-  readonly tip: number
-  readonly nonce: number
-  /** The newest payment of prover fees. */
-  readonly fees: bigint
-}
-
-export interface FundKeeper {
-  /** Tells the registry's head, after which the checkpoints begin. Only the first call counts. */
-  readonly startAfter: (head: number) => void
-  /** What to deposit before the checkpoint; 0 if nothing is due, or nothing can be paid. */
-  readonly plan: (occasion: Occasion) => Effect.Effect<bigint>
-  /** Deposits a planned amount. Returns false if it failed, so that the nonce is free for the checkpoint. */
-  readonly pay: (occasion: Occasion, amount: bigint) => Effect.Effect<boolean>
-}
-
 /** What the account must have for a checkpoint and its payment, in gas at the base fee. An offer allows for twice it. */
-const checkpointGas = 600_000n
+export const checkpointGas = 600_000n
 
 const step = "paying into the settlement fund"
 
@@ -75,79 +59,92 @@ const readRules = Effect.fnUntraced(function*(
   return yield* new L1StepFailed({ step, reason })
 })
 
-/** Returns a payer that calls `signed` after each signature, before the transaction is sent. */
-const afterSigning = (payer: Payer, signed: () => void): Payer => ({
-  ...payer,
-  account: {
-    ...payer.account,
-    signTransaction: async (transaction, options) => {
-      const raw = await payer.account.signTransaction(transaction, options)
-      signed()
-      return raw
-    }
-  }
-})
+/** The block up to which the fees are paid. Another account may have registered later ones, without a deposit. */
+const lastPaidBlock = ({ paid, seen }: Standing): number => {
+  const live = [seen.behind, ...seen.beyond.map(({ checkpoint }) => checkpoint)]
+  return (live.find(({ totalProverFees }) => totalProverFees >= paid) ?? headIn(seen)).number
+}
 
-export const makeFundKeeper = (contracts: PaidContracts & FundOptions): FundKeeper => {
-  const payer = payerOf(contracts)
-  const client = readerOf(payer)
-  const { account: { address }, deployment } = contracts
-  const vault = { address: deployment.vault, abi: rewardVaultAbi } as const
+interface Fund {
+  readonly terms: FundTerms
+  allowance: Allowance
+}
 
-  let head: number | undefined
+export class FundKeeper {
+  readonly #contracts: PaidContracts & FundOptions
+  readonly #client: PublicClient
+  readonly #firstBlock: number
   /** Undefined until L1 has told its rules, which never change. */
-  let fund: { readonly terms: FundTerms; allowance: Allowance } | "none" | undefined
-  /** The last checkpoint that has got its deposit, and the last one that was warned of. */
-  let served: string | undefined
-  let warned: string | undefined
+  #fund: Fund | "none" | undefined
+  /** About the prover fees of one checkpoint. */
+  #fees = 0n
+  /** The last occasion that has got its deposit. A fund that always seems empty must not hold up the checkpoints. */
+  #served: string | undefined
+  /** The checkpoint that was warned of, while the fund lacks something. */
+  #warned: string | undefined
 
-  const warn = ({ checkpoint: { id } }: Occasion, message: string): Effect.Effect<void> => {
-    if (warned === id) return Effect.void
-    warned = id
-    return Effect.logWarning(`${message}. Checkpoints go on, but provers may get less than their gas back`)
+  constructor(contracts: PaidContracts & FundOptions, start: Standing) {
+    this.#contracts = contracts
+    this.#client = readerOf(payerOf(contracts))
+    this.#firstBlock = lastPaidBlock(start)
   }
 
-  const openFund = Effect.fnUntraced(function*({ checkpoint }: Occasion) {
-    const rules = yield* readRules(client, contracts)
-    if (rules === undefined) return "none" as const
-    const terms = { rules, advance: contracts.advance ?? advanceFor(rules) }
-    return { terms, allowance: firstAllowance(terms, head ?? checkpoint.number) }
-  })
+  /**
+   * Deposits what the fund lacks for the blocks up to a checkpoint. Returns false if the standing's nonce is still free.
+   *
+   * @param fees the unpaid prover fees for each checkpoint, for which the account keeps ether
+   */
+  deposit(checkpoint: Checkpoint, standing: Standing, fees: bigint): Effect.Effect<boolean> {
+    return Effect.gen({ self: this }, function*() {
+      if (fees > 0n) this.#fees = fees
+      const fund = this.#fund ??= yield* this.#open()
+      const occasion = [checkpoint.id, standing.head, standing.seen.reorganisations].join()
+      if (fund === "none" || this.#served === occasion) return false
+      const value = yield* this.#plan(fund, checkpoint, standing)
+      if (value === 0n) return false
+      const data = encodeFunctionData({ abi: rewardVaultAbi, functionName: "fundSettlement" })
+      const onSigned = (): void => void (fund.allowance = withDeposit(fund.allowance, standing.nonce, value))
+      const call = { step, transaction: { to: this.#contracts.deployment.vault, value, data }, onSigned }
+      if ((yield* offerBurst(payerOf(this.#contracts), standing.nonce, [call])) !== "unsent") this.#served = occasion
+      return true
+    }).pipe(Effect.catch(({ message }) => Effect.as(this.#warn(checkpoint, message), false)))
+  }
 
-  const readFacts = (blockNumber: bigint) =>
-    onL1Step(step, () =>
-      Promise.all([
-        client.readContract({ ...vault, functionName: "settlementFund", blockNumber }),
-        client.getBlock({ blockNumber }).then(({ baseFeePerGas }) => baseFeePerGas ?? 0n),
-        client.getBalance({ address, blockNumber })
-      ]))
+  /** Waits until a deposit that fell short is to be tried again, because no further checkpoint may come. */
+  untilRetry(): Effect.Effect<void> {
+    if (this.#warned === undefined) return Effect.never
+    return Effect.delay(Effect.sync(() => void (this.#served = undefined)), "1 minute")
+  }
 
-  const plan = Effect.fnUntraced(function*(occasion: Occasion) {
-    const { checkpoint, fees, l1Block, nonce, tip } = occasion
-    fund ??= yield* openFund(occasion)
-    if (fund === "none" || served === checkpoint.id) return 0n
-    const { advance, rules } = fund.terms
-    fund.allowance = withBlocksUpTo(fund.allowance, fund.terms, checkpoint.number)
-    const [held, baseFee, balance] = yield* readFacts(BigInt(l1Block))
-    const due = depositDue(rules, { fund: held, advance, waitingBlocks: checkpoint.number - tip, baseFee })
-    const deposit = limitDeposit(due, fund.allowance, { nonce, balance, checkpointCost: checkpointGas * baseFee + fees })
-    if (deposit.limitedBy !== undefined) yield* warn(occasion, explainLimit(deposit, due, address))
-    return deposit.amount
-  })
+  #open(): Effect.Effect<Fund | "none", L1StepFailed> {
+    return Effect.map(readRules(this.#client, this.#contracts), (rules) => {
+      this.#warned = undefined
+      if (rules === undefined) return "none"
+      const terms = { rules, advance: this.#contracts.advance ?? advanceFor(rules) }
+      return { terms, allowance: firstAllowance(terms, this.#firstBlock) }
+    })
+  }
 
-  const pay = Effect.fnUntraced(function*({ checkpoint, nonce }: Occasion, value: bigint) {
-    if (fund === undefined || fund === "none") return false
-    const open = fund
-    // Only a signed deposit can reach L1, and it may do so even if offering it fails.
-    const counting = afterSigning(payer, () => void (open.allowance = withDeposit(open.allowance, nonce, value)))
-    const data = encodeFunctionData({ ...vault, functionName: "fundSettlement" })
-    if (yield* offerNext(counting, step, { nonce, to: vault.address, value, data })) served = checkpoint.id
-    return true
-  })
+  #plan(fund: Fund, checkpoint: Checkpoint, standing: Standing): Effect.Effect<bigint, L1StepFailed> {
+    return Effect.gen({ self: this }, function*() {
+      const { account, deployment } = this.#contracts
+      const { baseFee, seen: { block, tip } } = standing
+      const { advance, rules } = fund.terms
+      fund.allowance = withBlocksUpTo(fund.allowance, fund.terms, checkpoint.number)
+      const vault = { address: deployment.vault, abi: rewardVaultAbi, blockNumber: BigInt(block.number) } as const
+      const held = yield* onL1Step(step, () => this.#client.readContract({ ...vault, functionName: "settlementFund" }))
+      const due = depositDue(rules, { fund: held, advance, waitingBlocks: checkpoint.number - tip.number, baseFee })
+      const checkpointCost = checkpointGas * baseFee + this.#fees
+      const deposit = limitDeposit(due, fund.allowance, { ...standing, checkpointCost })
+      if (due === 0n) this.#warned = undefined
+      if (deposit.limitedBy !== undefined) yield* this.#warn(checkpoint, explainLimit(deposit, due, account.address))
+      return deposit.amount
+    })
+  }
 
-  return {
-    startAfter: (number) => void (head ??= number),
-    plan: (occasion) => Effect.catch(plan(occasion), ({ message }) => Effect.as(warn(occasion, message), 0n)),
-    pay: (occasion, amount) => Effect.catch(pay(occasion, amount), ({ message }) => Effect.as(warn(occasion, message), false))
+  #warn({ id }: Checkpoint, message: string): Effect.Effect<void> {
+    if (this.#warned === id) return Effect.void
+    this.#warned = id
+    return Effect.logWarning(`${message}. Checkpoints go on, but provers may get less than their gas back`)
   }
 }

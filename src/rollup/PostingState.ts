@@ -14,20 +14,21 @@ import { rulesIn } from "../chains/l1/contracts/MarketCheck.ts"
 /** The request includes the code that makes its calls, so the chain needs no multicall contract. */
 const oneRequest = { deployless: true, allowFailure: false } as const
 
-/** The registry's head, and the prover fees that any account has paid to the vault, as of one block. */
+/** The registry's head and epoch, and the prover fees that any account has paid to the vault, as of one block. */
 export const readHeadAndFees = async (
   client: PublicClient,
   deployment: Deployment,
   blockNumber: bigint
-): Promise<{ readonly head: `0x${string}`; readonly paid: bigint }> => {
+): Promise<{ readonly head: `0x${string}`; readonly epoch: bigint; readonly paid: bigint }> => {
   const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
   const vault = { address: deployment.vault, abi: rewardVaultAbi } as const
   const inOffice = await client.readContract({ ...registry, functionName: "stateUpdate", blockNumber })
-  const [head, unallocated, debts, [settledFees]] = await client.multicall({
+  const [head, [epoch], unallocated, debts, [settledFees]] = await client.multicall({
     ...oneRequest,
     blockNumber,
     contracts: [
       { ...registry, functionName: "headId" },
+      { ...registry, functionName: "validatorSet" },
       { ...vault, functionName: "unallocated" },
       { ...vault, functionName: "owed" },
       { address: inOffice, abi: stateUpdateAbi, functionName: "claimed" }
@@ -35,7 +36,7 @@ export const readHeadAndFees = async (
   })
   // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block. The fees of blocks
   // that a recovery skipped (ST-11) count as both. No prover gets them, so they pay for later blocks.
-  return { head, paid: unallocated + settledFees - debts }
+  return { head, epoch, paid: unallocated + settledFees - debts }
 }
 
 /** The market's rules, or undefined if the vault has no settlement fund. */

@@ -37,6 +37,7 @@ const openSequencer = Effect.fnUntraced(function*(first: ReadonlyArray<Validator
   const { append, rebuild, source } = yield* openLedger<bigint>({
     genesis,
     checkpointInterval: 2,
+    isProvable: () => Effect.succeed(false),
     tables: {
       load: ({ number }) => Effect.sync(() => states.get(number)!),
       drop: (blocks) => Effect.sync(() => blocks.forEach(({ header }) => states.delete(header.number)))
@@ -207,8 +208,7 @@ describe("RW-11: lignum post with a settlement fund", { tags: "heavy" }, () => {
     (provider) => Effect.sync(() => provider.lie("eth_call", ([call], ask) => asks(call, "settlementFund()") ? pad("0x00") : ask())),
     Effect.fnUntraced(function*(its) {
       const rules = yield* read(its, "market")
-      yield* its.makeBlocks(12)
-      yield* its.registers(12n)
+      for (let block = 2n; block <= 12n; block += 2n) yield* Effect.andThen(its.makeBlocks(2), its.registers(block))
       yield* its.heard("this program's blocks can cost no more")
       const allowed = advance + 2n * depositBatch(rules, 10n * gwei) + 2n * 12n * blockCost(rules, 10n * gwei)
       assert.isTrue((yield* read(its, "settlementFund")) <= advance + allowed)

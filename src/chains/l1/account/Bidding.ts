@@ -3,7 +3,7 @@
  * terms, as it does for a node.
  */
 import { Clock, Effect, Result } from "effect"
-import { type Hex, keccak256, type LocalAccount, type PublicClient } from "viem"
+import { type Hex, keccak256, type LocalAccount, type PublicClient, type TransactionReceipt } from "viem"
 import { ether, gwei } from "../../../domain/Ether.ts"
 import { type Address, toAddress } from "../../../domain/Hash.ts"
 import { type Bid, bidFor, type NoBid, savesLastRaises, type SenderLimits, worstCostOf } from "../../../domain/outbox/Bid.ts"
@@ -46,6 +46,10 @@ export interface Bidding {
   /** Names the transaction in errors. */
   readonly step: string
   readonly transaction: NumberedTransaction
+  /** Its gas, if L1 cannot estimate that before the transactions ahead of it are in. */
+  readonly estimate?: Effect.Effect<bigint, L1StepFailed>
+  /** Runs after each signature. A signed transaction may reach L1 even if sending it fails. */
+  readonly onSigned?: () => void
   /** What was offered so far, oldest first. */
   readonly offers: Array<{ readonly raw: Hex; readonly fees: Fees; readonly taken: boolean }>
 }
@@ -94,12 +98,12 @@ const nextBid = Effect.fnUntraced(function*(bidding: Bidding): Effect.fn.Return<
   const { value = 0n } = transaction
   const [limits, last] = [limitsOf(by), offers.at(-1)]
   const [market, balance] = yield* onL1Step(step, () => Promise.all([marketOf(client), client.getBalance({ address })]))
-  const saved = last?.taken === true ? savesLastRaises(limits, market, last.fees) : undefined
+  const saved = last !== undefined && offers.some(({ taken }) => taken) ? savesLastRaises(limits, market, last.fees) : undefined
   if (saved !== undefined) return Result.fail(saved)
   // L1 does not estimate a transfer of more than the account has.
   const gas = balance < value
     ? emptyGas
-    : yield* onL1Step(step, () => client.estimateGas({ ...transaction, account: address, blockTag: "latest" }))
+    : yield* bidding.estimate ?? onL1Step(step, () => client.estimateGas({ ...transaction, account: address, blockTag: "latest" }))
   const spendings = yield* spendingsBeside(by.budget, slotOf(bidding))
   return bidFor(limits, { now: yield* Clock.currentTimeMillis, market, balance, spendings }, { gas, value }, last?.fees)
 })
@@ -111,6 +115,7 @@ const sign = Effect.fnUntraced(function*(bidding: Bidding, bid: Bid) {
     signed(() => account.signTransaction({ type: "eip1559", chainId, ...transaction, gas: bid.gas, ...bid.fees })),
     ({ message }) => new L1StepFailed({ step, reason: message })
   )
+  bidding.onSigned?.()
   if (budget !== undefined) yield* countSigned(budget, slotOf(bidding), worstCostOf(bid))
   return raw
 })
@@ -122,6 +127,8 @@ const broadcast = ({ client }: Bidding, raw: Hex) =>
 const send = Effect.fnUntraced(function*(bidding: Bidding, raw: Hex) {
   const sent = yield* broadcast(bidding, raw)
   if (Result.isSuccess(sent)) return true
+  // A provider's pending count may leave out a transaction that its mempool has.
+  if (/replacement transaction underpriced/i.test(answerIn(sent.failure) ?? "")) return false
   if (yield* hasNonce(bidding, "pending")) return answerIn(sent.failure) === undefined
   return yield* new L1StepFailed({ step: bidding.step, reason: reasonOf(sent.failure) })
 })
@@ -154,15 +161,19 @@ export const bid = Effect.fnUntraced(function*(bidding: Bidding): Effect.fn.Retu
   return taken ? "wait" : "outbid"
 })
 
-/** Counts the offer that L1 has included by its receipt. Without a receipt, the worst cost stays. */
-export const countIncluded = Effect.fnUntraced(function*(bidding: Bidding) {
-  const { by: { budget }, client, offers } = bidding
-  if (budget === undefined) return
+/** The receipt of the offer that L1 has included, if L1 shows one. */
+export const findReceipt = Effect.fnUntraced(function*({ client, offers }: Bidding): Effect.fn.Return<TransactionReceipt | undefined> {
   for (const { raw } of offers.toReversed()) {
     const receipt = yield* Effect.result(Effect.tryPromise(() => client.getTransactionReceipt({ hash: keccak256(raw) })))
     if (Result.isFailure(receipt)) continue
     const { effectiveGasPrice, gasUsed } = receipt.success
-    if (typeof gasUsed !== "bigint" || typeof effectiveGasPrice !== "bigint") continue
-    return yield* countPaid(budget, slotOf(bidding), gasUsed * effectiveGasPrice)
+    if (typeof gasUsed === "bigint" && typeof effectiveGasPrice === "bigint") return receipt.success
   }
+  return undefined
 })
+
+/** Counts a transaction by its receipt. Without a receipt, the worst cost stays. */
+export const countReceipt = (bidding: Bidding, receipt: TransactionReceipt | undefined): Effect.Effect<void, L1StepFailed> =>
+  bidding.by.budget === undefined || receipt === undefined
+    ? Effect.void
+    : countPaid(bidding.by.budget, slotOf(bidding), receipt.gasUsed * receipt.effectiveGasPrice)

@@ -9,7 +9,7 @@ import { createPublicClient, defineChain, type PublicClient } from "viem"
 import { withMachineLock } from "../../../platform/process/MachineLock.ts"
 import { firstHost, type ProviderUrls, sharedTransport } from "../Providers.ts"
 import { onL1Step } from "./AccountSteps.ts"
-import { bid, type Bidder, type Bidding, countIncluded, hasNonce, type NumberedTransaction } from "./Bidding.ts"
+import { bid, type Bidder, type Bidding, countReceipt, findReceipt, hasNonce, type NumberedTransaction } from "./Bidding.ts"
 
 export { marketOf, type NumberedTransaction } from "./Bidding.ts"
 
@@ -41,6 +41,10 @@ export const withAccount =
 /** How long a transaction may stay pending before it is replaced at a higher fee. */
 export const ReplaceAfter = Context.Reference<Duration.Input>("lignum/ReplaceAfter", { defaultValue: () => "1 minute" })
 
+/** The milliseconds for which a payer's transaction may stay pending. */
+export const patienceOf = ({ replaceAfter }: Pick<Payer, "replaceAfter">): Effect.Effect<number> =>
+  ReplaceAfter.useSync((usual) => Duration.toMillis(Duration.fromInputUnsafe(replaceAfter ?? usual)))
+
 /** Makes a client that reads L1. */
 export const readerOf = ({ chainId, url }: { readonly chainId: number; readonly url: ProviderUrls }): PublicClient => {
   const chain = defineChain({
@@ -53,7 +57,7 @@ export const readerOf = ({ chainId, url }: { readonly chainId: number; readonly 
 }
 
 /** Time between looks at L1, in milliseconds. It grows while nothing happens. */
-const [shortestPause, longestPause] = [50, 4_000]
+export const [shortestPause, longestPause] = [50, 4_000]
 
 /**
  * Offers a transaction to L1, and replaces it at a higher fee if it gets stuck, until a condition holds. Fails if L1 would refuse it, or if the
@@ -65,7 +69,7 @@ const [shortestPause, longestPause] = [50, 4_000]
  */
 export const offerUntil = Effect.fnUntraced(function*<E>(by: Payer, step: string, transaction: NumberedTransaction, done: Effect.Effect<boolean, E>) {
   const bidding: Bidding = { by, client: readerOf(by), step, transaction, offers: [] }
-  const patience = Duration.toMillis(Duration.fromInputUnsafe(by.replaceAfter ?? (yield* ReplaceAfter)))
+  const patience = yield* patienceOf(by)
   // An earlier process may have sent it.
   const wasSent = by.shared !== true && (yield* hasNonce(bidding, "pending"))
   let dueAt = (yield* Clock.currentTimeMillis) + (wasSent ? patience : 0)
@@ -74,7 +78,7 @@ export const offerUntil = Effect.fnUntraced(function*<E>(by: Payer, step: string
     if (now >= dueAt && !(yield* hasNonce(bidding, "latest")) && (yield* bid(bidding)) === "wait") dueAt = now + patience
     yield* Effect.sleep(pause)
   }
-  yield* countIncluded(bidding)
+  if (by.budget !== undefined) yield* countReceipt(bidding, yield* findReceipt(bidding))
   return bidding.offers.length > 0
 })
 

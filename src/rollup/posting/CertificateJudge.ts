@@ -1,0 +1,81 @@
+/**
+ * Decides which checkpoints a poster may pay for. The vault returns no payment, so neither the supplier of checkpoints
+ * nor one L1 provider is believed alone.
+ */
+import { Effect, Result } from "effect"
+import type { CertifiedCheckpoint, Checkpoint } from "../../domain/Checkpoint.ts"
+import { mostSpan } from "../../domain/contracts/Registry.ts"
+import type { CheckpointId } from "../../domain/Hash.ts"
+import { type ValidatorSet, verifyCertificate } from "../../domain/QuorumCertificate.ts"
+import { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
+import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
+import { certificateDomainOf } from "../../chains/l1/contracts/Deployment.ts"
+import { urlsOf } from "../../chains/l1/Providers.ts"
+import { readValidators } from "../Certification.ts"
+import { headIn, type Standing } from "./Standing.ts"
+
+/** Checkpoints of which each should be the parent of the next. */
+export type Chain = readonly [CertifiedCheckpoint, ...Array<CertifiedCheckpoint>]
+
+const continues = (parent: Checkpoint, child: Checkpoint): boolean =>
+  child.parent === parent.id && child.number > parent.number && child.number - parent.number <= mostSpan
+
+export class CertificateJudge {
+  readonly #contracts: RollupContracts
+  /** The set in office at the start, or the last one for which L1 and the supplier agreed. */
+  #validators: ValidatorSet
+  /** The head at the start, or the chain that was verified last. */
+  #believed: ReadonlyArray<CheckpointId>
+
+  constructor(contracts: RollupContracts, validators: ValidatorSet, head: CheckpointId) {
+    this.#contracts = contracts
+    this.#validators = validators
+    this.#believed = [head]
+  }
+
+  /**
+   * The beginning of a chain that L1 would register, given that L1 takes the first checkpoint. No later one can have a
+   * reverted id, because the registry would then know the first one, too.
+   */
+  validPart([first, ...later]: Chain, epoch: bigint): Effect.Effect<Chain, L1StepFailed> {
+    return Effect.gen({ self: this }, function*() {
+      if (this.#validators.epoch !== epoch || !this.#isCertified(first)) yield* this.#followHandOver(first)
+      const valid: [...Chain] = [first]
+      for (const next of later) {
+        // A check takes tens of milliseconds, and the process also serves a ledger.
+        yield* Effect.yieldNow
+        if (!continues(valid.at(-1)!.checkpoint, next.checkpoint) || !this.#isCertified(next)) break
+        valid.push(next)
+      }
+      this.#believed = valid.map(({ checkpoint }) => checkpoint.id)
+      return valid
+    })
+  }
+
+  /**
+   * The registry's head, unless it is in doubt. Its fees come from a log, and the id in the registry's state commits
+   * to them. A sole provider could invent both, and a hand-over, so its word also needs a certificate of known keys.
+   */
+  confirmedHead({ head, seen }: Standing): Checkpoint | undefined {
+    const [checkpoint, live] = [headIn(seen), seen.beyond.at(-1)]
+    if (checkpoint.id !== head) return undefined
+    if (this.#believed.includes(head) || urlsOf(this.#contracts.url).length > 1) return checkpoint
+    if (live === undefined || !this.#isCertified(live)) return undefined
+    this.#believed = [head]
+    return checkpoint
+  }
+
+  #followHandOver(certified: CertifiedCheckpoint): Effect.Effect<void, L1StepFailed> {
+    return Effect.flatMap(readValidators(this.#contracts), ({ validators }) => {
+      if (this.#isCertified(certified, validators)) return Effect.sync(() => void (this.#validators = validators))
+      const step = `verifying the checkpoint of block ${certified.checkpoint.number}`
+      const reason = "the validators in office have not certified it. Check the ledger and the L1 provider"
+      return Effect.fail(new L1StepFailed({ step, reason }))
+    })
+  }
+
+  #isCertified({ certificate, checkpoint }: CertifiedCheckpoint, set: ValidatorSet = this.#validators): boolean {
+    const domain = { ...certificateDomainOf(this.#contracts.deployment), epoch: set.epoch }
+    return Result.isSuccess(verifyCertificate(set, domain, checkpoint, certificate))
+  }
+}

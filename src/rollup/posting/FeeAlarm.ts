@@ -1,0 +1,79 @@
+/**
+ * Raises `ProverFeesHigh` while the vault has got more prover fees in 24 hours than the rollup's limit.
+ *
+ * Only an archive node knows the vault's state of a day ago, so the poster keeps readings of its own.
+ */
+import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
+import { Clock, Context, Effect, FileSystem, Layer, Option, Queue, Schema, type Scope } from "effect"
+import { Address } from "../../domain/Hash.ts"
+import { day } from "../../domain/outbox/Budget.ts"
+import { readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
+
+export interface FeeAlarmOptions {
+  /** The prover fees of 24 hours above which `ProverFeesHigh` is raised, in wei. */
+  readonly dailyLimit?: bigint | undefined
+  /** The file that keeps the last day's fees across a restart. Default: they are counted from the start. */
+  readonly feesFile?: string | undefined
+}
+
+/** All fees that were paid up to a time, in milliseconds since 1970. */
+const Reading = Schema.Struct({ at: Schema.Int, paid: Schema.BigIntFromString })
+type Readings = ReadonlyArray<typeof Reading.Type>
+
+const FeesFile = Schema.Struct({ vault: Address, readings: Schema.Array(Reading) })
+
+/** One reading is kept for every ten minutes. */
+const periodOf = (at: number): number => Math.floor(at / 600_000)
+
+/** The readings of the last day, after the one that the day began with. */
+const lastDay = (readings: Readings, now: number): Readings => {
+  const before = readings.findLastIndex(({ at }) => at <= now - day)
+  return readings.slice(Math.max(before, 0))
+}
+
+const withReading = (readings: Readings, at: number, paid: bigint): Readings => [
+  ...lastDay(readings, at).filter((reading, index) => index === 0 || periodOf(reading.at) < periodOf(at)),
+  { at, paid }
+]
+
+const warn = ({ message }: Error): Effect.Effect<void> => Effect.logWarning(`\`price.dailyLimit\` misses the fees from before a restart: ${message}`)
+
+const load = (file: string, vault: Address): Effect.Effect<Readings, never, FileSystem.FileSystem> =>
+  Effect.gen(function*() {
+    if (!(yield* (yield* FileSystem.FileSystem).exists(file))) return []
+    const [stored, now] = [yield* readConfigurationFile(FeesFile, file), yield* Clock.currentTimeMillis]
+    // After a longer stop, all that another poster has paid meanwhile would count for one day.
+    return stored.vault === vault && stored.readings.some(({ at }) => at > now - day) ? stored.readings : []
+  }).pipe(Effect.catch((error) => Effect.as(warn(error), [])))
+
+const store = (file: string, content: typeof FeesFile.Type): Effect.Effect<void, never, FileSystem.FileSystem> =>
+  Effect.catch(writeJson(file, Schema.encodeSync(FeesFile)(content)), warn)
+
+/** The program's alarms, or else some that only the log shows. */
+const openAlarms: Effect.Effect<Alarms["Service"], never, Scope.Scope> = Effect.flatMap(
+  Effect.serviceOption(Alarms),
+  Option.match({ onSome: Effect.succeed, onNone: () => Effect.map(Layer.build(Alarms.layer), Context.get(Alarms)) })
+)
+
+/** @param totals gets all prover fees that the vault has ever got, whenever they are read */
+export const watchFees = (
+  { dailyLimit: limit, feesFile }: FeeAlarmOptions,
+  vault: Address,
+  totals: Queue.Dequeue<bigint>
+): Effect.Effect<never> =>
+  Effect.gen(function*() {
+    if (limit === undefined) return yield* Effect.never
+    const alarms = yield* openAlarms
+    let readings = feesFile === undefined ? [] : yield* load(feesFile, vault)
+    while (true) {
+      const paid = Option.getOrUndefined(yield* Effect.timeoutOption(Queue.take(totals), "1 minute"))
+      const now = yield* Clock.currentTimeMillis
+      if (paid !== undefined && paid !== readings.at(-1)?.paid) {
+        readings = withReading(readings, now, paid)
+        if (feesFile !== undefined) yield* store(feesFile, { vault, readings })
+      }
+      const fees = (readings.at(-1)?.paid ?? 0n) - (lastDay(readings, now)[0]?.paid ?? 0n)
+      yield* fees > limit ? alarms.raise({ _tag: "ProverFeesHigh", fees, limit }) : alarms.end("ProverFeesHigh")
+    }
+  }).pipe(Effect.scoped, Effect.provide(NodeFileSystem.layer))
