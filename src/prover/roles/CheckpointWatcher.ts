@@ -60,8 +60,8 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   l1Block: Schema.Int,
   /** The last proven block. */
   tip: BlockRef,
-  /** The block of the newest checkpoint that is not beyond the tip. */
-  behind: Schema.optionalKey(BlockRef),
+  /** Whether the tip is the block of a checkpoint. Otherwise the tip may be false (ST-11). */
+  isTipCertified: Schema.optionalKey(Schema.Boolean),
   /**
    * The oldest live checkpoints beyond the tip with valid certificates, oldest first, and when L1 registered each, in seconds since 1970
    * (RW-6).
@@ -95,9 +95,9 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   assignment: Schema.optionalKey(Assignment)
 }) {}
 
-/** The blocks that validators have certified, oldest first. The tip is not among them, because it may be false (ST-11). */
-export const certifiedBlocks = ({ behind, checkpoints }: L1View): ReadonlyArray<CertifiedBlock> => [
-  ...(behind === undefined ? [] : [behind]),
+/** The blocks that validators have certified, from the tip on, oldest first. */
+export const certifiedBlocks = ({ checkpoints, isTipCertified, tip }: L1View): ReadonlyArray<CertifiedBlock> => [
+  ...(isTipCertified ? [tip] : []),
   ...checkpoints.map(({ checkpoint }) => ({ number: checkpoint.number, hash: checkpoint.blockHash }))
 ]
 
@@ -144,7 +144,7 @@ export class CheckpointWatcher extends Context.Service<CheckpointWatcher, RoleSh
             new L1View({
               l1Block: block.number,
               tip,
-              behind: behind.block,
+              isTipCertified: behind.blockHash === tip.hash,
               checkpoints: checkpoints.map(({ checkpoint, registeredAt }) => ({ checkpoint, registeredAt })),
               waiting: beyond.length,
               registered: counts.checkpoints,
