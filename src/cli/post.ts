@@ -1,31 +1,37 @@
 /**
- * `lignum post`: does on L1 what a rollup needs whose sequencer is written in another language.
+ * `lignum post`: registers a rollup's checkpoints on L1, and pays for their blocks.
  */
 import { Effect, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import { postRollup } from "../rollup/PostRollup.ts"
-import { withPlainLog } from "./log.ts"
+import { headOf } from "../rollup/validator/Head.ts"
+import { hostNamesFlag, serverFlags, withServerLog } from "./serverFlags.ts"
 
 export const post = Command.make(
   "post",
   {
-    config: Flag.String("config").pipe(Flag.withDescription("The deployed rollup.json; see docs/sequencer.md")),
-    port: Flag.Int("port").pipe(Flag.withDescription("Loopback port that answers the sequencer; 0 picks a free one"), Flag.withDefault(0))
+    config: Flag.String("config").pipe(Flag.withDescription("The deployed rollup.json, with join.json in its folder")),
+    registersOnly: Flag.Boolean("register-only").pipe(
+      Flag.withDescription("Pay for no blocks, as a standby under another account must"),
+      Flag.withDefault(false)
+    ),
+    ...serverFlags(0),
+    hostNames: hostNamesFlag
   },
-  Effect.fn(function*({ config, port }) {
+  Effect.fn(function*({ config, host, json, port, ...options }) {
     yield* Effect.gen(function*() {
-      const { url, view } = yield* postRollup(config, { host: "127.0.0.1", port })
-      yield* Effect.logInfo(`answers the sequencer at ${url}`)
+      const { hasSource, url, view } = yield* postRollup(config, { host, port }, options)
+      yield* Effect.logInfo(`${hasSource ? "shows the rollup" : "answers the sequencer"} at ${url}`)
       yield* view.changes.pipe(
-        Stream.map(({ behind, beyond }) => (beyond.at(-1)?.checkpoint ?? behind).number),
+        Stream.map((rollup) => `the newest checkpoint on L1 is of block ${headOf(rollup).number}, and block ${rollup.tip.number} is settled`),
         Stream.changes,
-        Stream.runForEach((number) => Effect.logInfo(`the newest checkpoint on L1 is of block ${number}`))
+        Stream.runForEach((line) => Effect.logInfo(line))
       )
-    }).pipe(Effect.scoped, withPlainLog)
+    }).pipe(Effect.scoped, withServerLog(json))
   })
 ).pipe(
-  Command.withDescription("Post the checkpoints of a ledger to L1, for sequencers in any language"),
+  Command.withDescription("Post a rollup's checkpoints to L1, and pay for their blocks"),
   Command.withExamples([
-    { command: "lignum post --config rollup.json --port 8081", description: "Run beside the sequencer; a restart posts nothing twice" }
+    { command: "lignum post --config rollup.json --port 8081", description: "Run beside the validators or the sequencer; a restart posts nothing twice" }
   ])
 )

@@ -6,8 +6,11 @@ import { Command, Flag } from "effect/cli"
 import { HttpUrl } from "../chains/JoinFile.ts"
 import { provePossession } from "../domain/QuorumCertificate.ts"
 import { checkpointSigner } from "../rollup/CheckpointSigner.ts"
+import { openSigningRecord } from "../rollup/validator/SigningRecord.ts"
 import { provideValidatorKey } from "../rollup/ValidatorKeyFile.ts"
 import { withPlainLog } from "./log.ts"
+import { ProviderList } from "./providerList.ts"
+import { serverFlags, withServerLog } from "./serverFlags.ts"
 import { typedFlag } from "./typedFlag.ts"
 
 const create = Command.make(
@@ -28,22 +31,55 @@ const create = Command.make(
   }])
 )
 
+const run = Command.make(
+  "run",
+  {
+    join: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json")),
+    source: Flag.String("source").pipe(Flag.withDescription("URL or command of your own node of the chain; see docs/sources.md")),
+    l1: typedFlag("l1", ProviderList).pipe(Flag.withDescription("JSON-RPC URL of L1. Repeat it for further providers"), Flag.atLeast(1)),
+    keyFile: Flag.String("key-file").pipe(Flag.withDescription("File with the validator's key; without it, only serve the ledger"), Flag.optional),
+    data: Flag.String("data").pipe(
+      Flag.withDescription("Folder for batches and the record of signatures (default: validator-data)"),
+      Flag.withDefault("validator-data")
+    ),
+    ...serverFlags(4_600)
+  },
+  ({ host, json, keyFile, l1, port, ...options }) =>
+    Effect.gen(function*() {
+      const { startValidator } = yield* Effect.promise(() => import("../rollup/validator/Validator.ts"))
+      const url = yield* startValidator({ ...options, l1: l1.join(), keyFile: Option.getOrUndefined(keyFile), listen: { host, port } })
+      yield* Effect.logInfo(`serves the ledger at ${url}, and signs ${Option.isSome(keyFile) ? "its checkpoints" : "nothing"}`)
+      return yield* Effect.never
+    }).pipe(Effect.scoped, withServerLog(json))
+).pipe(
+  Command.withDescription("Follow an existing chain, serve its ledger, and sign its checkpoints"),
+  Command.withExamples([{
+    command: "lignum validator run --join join.json --key-file validator.key --source http://127.0.0.1:26657 --l1 http://127.0.0.1:8545",
+    description: "Run beside your node of the chain; see docs/validators.md"
+  }])
+)
+
 const certify = Command.make(
   "certify",
   {
     keyFile: Flag.String("key-file").pipe(Flag.withDescription("File with the validator's secret key")),
-    config: Flag.String("config").pipe(Flag.withDescription("The deployed rollup.json, with addresses.json in its folder"))
+    config: Flag.String("config").pipe(Flag.withDescription("The deployed rollup.json, with addresses.json in its folder")),
+    record: Flag.String("record").pipe(Flag.withDescription("Remember what was signed in this file, to refuse conflicts across runs"), Flag.optional)
   },
-  Effect.fn(function*({ config, keyFile }) {
-    const sign = yield* checkpointSigner(keyFile, config)
-    const { stdin } = yield* Stdio.Stdio
-    yield* stdin.pipe(
-      Stream.decodeText,
-      Stream.splitLines,
-      Stream.filter((line) => line.trim() !== ""),
-      Stream.runForEach((line) => Effect.flatMap(sign(line), Console.log))
-    )
-  }, withPlainLog)
+  Effect.fn(
+    function*({ config, keyFile, record }) {
+      const sign = yield* checkpointSigner(keyFile, config, Option.isSome(record) ? yield* openSigningRecord(record.value) : undefined)
+      const { stdin } = yield* Stdio.Stdio
+      yield* stdin.pipe(
+        Stream.decodeText,
+        Stream.splitLines,
+        Stream.filter((line) => line.trim() !== ""),
+        Stream.runForEach((line) => Effect.flatMap(sign(line), Console.log))
+      )
+    },
+    Effect.scoped,
+    withPlainLog
+  )
 ).pipe(
   Command.withDescription("Sign each checkpoint on standard input, one JSON object a line"),
   Command.withExamples([{
@@ -54,5 +90,5 @@ const certify = Command.make(
 
 export const validator = Command.make("validator").pipe(
   Command.withDescription("Make a validator's key, and sign checkpoints with it"),
-  Command.withSubcommands([create, certify])
+  Command.withSubcommands([create, run, certify])
 )

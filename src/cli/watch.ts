@@ -15,12 +15,11 @@ import { startWatch } from "../rollup/watch/Watch.ts"
 import { makeWatcher, type WatchOptions } from "../rollup/watch/Watcher.ts"
 import { plainLine, toStderr, withLog } from "./log.ts"
 import { ProviderList } from "./providerList.ts"
+import { hostFlag, hostNamesFlag, portFlag } from "./serverFlags.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { fitted, watchLines } from "./watchLines.ts"
 
 class CannotWatch extends Schema.TaggedError<CannotWatch>()("CannotWatch", { message: Schema.String }) {}
-
-const Port = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 65_535 }))
 
 const flags = {
   join: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json")),
@@ -33,16 +32,9 @@ const flags = {
     Flag.withDescription("The paying account; by default that of join.json, or found on L1"),
     Flag.optional
   ),
-  port: Flag.Int("port").pipe(
-    Flag.withSchema(Port),
-    Flag.withDescription("Serve the page, metrics and probes on this port; 0 picks a free one"),
-    Flag.optional
-  ),
-  host: Flag.String("host").pipe(Flag.withDescription("Listen on this address (default: 127.0.0.1)"), Flag.optional),
-  hostNames: Flag.String("host-name").pipe(
-    Flag.withDescription("Also answer to this name, such as a proxy's. Repeat it for more"),
-    Flag.atLeast(0)
-  ),
+  port: portFlag.pipe(Flag.withDescription("Serve the page, metrics and probes on this port; 0 picks a free one"), Flag.optional),
+  host: Flag.optional(hostFlag),
+  hostNames: hostNamesFlag,
   json: Flag.Boolean("json").pipe(Flag.withDescription("Print a line of JSON for each reading"), Flag.withDefault(false)),
   once: Flag.Boolean("once").pipe(Flag.withDescription("Print one reading, and exit"), Flag.withDefault(false))
 }

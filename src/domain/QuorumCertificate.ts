@@ -229,6 +229,10 @@ const verifySigners = (
     return yield* pairs(signature, digest, checkpointDst, key)
   })
 
+/** Whether validator `index` of a set signed a digest. */
+export const verifySignature = (set: ValidatorSet, index: number, digest: Bytes32, signature: HexBytes): boolean =>
+  Result.isSuccess(verifySigners(set, digest, new QuorumCertificate({ signature, signers: 1n << BigInt(index) }), 1))
+
 /** Checks that more than two thirds of a set signed a digest (CP-2, CP-3). */
 export const verifyQuorum = (set: ValidatorSet, digest: Bytes32, certificate: QuorumCertificate) =>
   verifySigners(set, digest, certificate, quorumOf(set.publicKeys.length))

@@ -11,18 +11,19 @@ import { readerOf } from "../chains/l1/account/Inclusion.ts"
 import type { RollupContracts } from "../chains/l1/account/Registration.ts"
 import { readRollupFile } from "./RollupFile.ts"
 
-/** Reads the validators that are in office on L1 (CP-3), and where their certificates are valid. */
+/** Reads the validators that are in office on L1 (CP-3), where their certificates are valid, and the number of reverts. */
 export const readValidators = Effect.fn("readValidators")(function*({ deployment, url }: RollupContracts) {
   const client = readerOf({ ...deployment, url })
-  const validators = yield* onL1Step("reading the validators", async () => {
+  const { generation, validators } = yield* onL1Step("reading the validators", async () => {
     const at = { address: deployment.registry, abi: checkpointRegistryAbi, blockNumber: await client.getBlockNumber() } as const
-    const [[epoch], keys] = await Promise.all([
+    const [[epoch], keys, generation] = await Promise.all([
       client.readContract({ ...at, functionName: "validatorSet" }),
-      client.readContract({ ...at, functionName: "validatorKeys" })
+      client.readContract({ ...at, functionName: "validatorKeys" }),
+      client.readContract({ ...at, functionName: "generation" })
     ])
-    return decodeValidators({ epoch, keys })
+    return { generation, validators: decodeValidators({ epoch, keys }) }
   })
-  return { validators, domain: { ...certificateDomainOf(deployment), epoch: validators.epoch } }
+  return { validators, generation, domain: { ...certificateDomainOf(deployment), epoch: validators.epoch } }
 })
 
 /**

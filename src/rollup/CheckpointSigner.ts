@@ -7,6 +7,7 @@ import { CheckpointId } from "../domain/Hash.ts"
 import { addSignature, certifyDigest } from "../domain/QuorumCertificate.ts"
 import { readCertification } from "./Certification.ts"
 import { readValidatorKey } from "./ValidatorKeyFile.ts"
+import { recordInMemory, type SigningRecord } from "./validator/SigningRecord.ts"
 import { retry } from "../platform/telemetry/Retry.ts"
 
 /** The validator cannot sign this checkpoint, for example because its key is not in the current validator set. */
@@ -25,24 +26,30 @@ const Answer = Schema.fromJsonString(Schema.Struct({ id: CheckpointId, ...Certif
 /**
  * Returns a function that adds a validator's signature to a checkpoint, from JSON to JSON.
  *
+ * It signs one block for each number, until L1 reverts: a sequencer may then replace blocks (CP-4).
+ *
  * @param config the deployed rollup's configuration
+ * @param record remembers what the key has signed. Default: only the returned function remembers it.
  */
-export const checkpointSigner = Effect.fn("checkpointSigner")(function*(keyFile: string, config: string) {
-  const { publicKey, secretKey } = yield* readValidatorKey(keyFile)
+export const checkpointSigner = Effect.fn("checkpointSigner")(
+  function*(keyFile: string, config: string, record: Pick<SigningRecord, "note"> = recordInMemory()) {
+    const { publicKey, secretKey } = yield* readValidatorKey(keyFile)
 
-  return (line: string) =>
-    Effect.gen(function*() {
-      // Read each time, because others may take office at any time (CP-3).
-      const { domain, validators } = yield* readCertification(config).pipe(
-        retry({ what: "read the validators", pause: "5 seconds", reportAfter: 0, while: ({ _tag }) => _tag === "L1StepFailed" })
-      )
-      const index = validators.publicKeys.indexOf(publicKey)
-      if (index < 0) return yield* Effect.fail(new Error(`the key in ${keyFile} is not in L1's current validator set`))
-      const { certificate, checkpoint } = yield* Schema.decodeEffect(Request)(line)
-      const digest = checkpointDigest(domain, checkpoint.id)
-      const signed = certificate === undefined
-        ? certifyDigest(digest, new Map([[index, secretKey]]))
-        : yield* Effect.fromResult(addSignature(validators, digest, certificate, index, secretKey))
-      return yield* Schema.encodeEffect(Answer)({ id: checkpoint.id, checkpoint, certificate: signed })
-    }).pipe(Effect.mapError(({ message }) => new CheckpointUnsigned({ reason: message })))
-})
+    return (line: string) =>
+      Effect.gen(function*() {
+        // Read each time, because others may take office at any time (CP-3).
+        const { domain, generation, validators } = yield* readCertification(config).pipe(
+          retry({ what: "read the validators", pause: "5 seconds", reportAfter: 0, while: ({ _tag }) => _tag === "L1StepFailed" })
+        )
+        const index = validators.publicKeys.indexOf(publicKey)
+        if (index < 0) return yield* Effect.fail(new Error(`the key in ${keyFile} is not in L1's current validator set`))
+        const { certificate, checkpoint } = yield* Schema.decodeEffect(Request)(line)
+        const digest = checkpointDigest(domain, checkpoint.id)
+        const signed = certificate === undefined
+          ? certifyDigest(digest, new Map([[index, secretKey]]))
+          : yield* Effect.fromResult(addSignature(validators, digest, certificate, index, secretKey))
+        yield* record.note({ ...domain, publicKey, generation }, checkpoint)
+        return yield* Schema.encodeEffect(Answer)({ id: checkpoint.id, checkpoint, certificate: signed })
+      }).pipe(Effect.mapError(({ message }) => new CheckpointUnsigned({ reason: message })))
+  }
+)

@@ -2,7 +2,7 @@
  * Everything that consensus does on L1 for its ledger: posts checkpoints and pays their prover fees, follows reverts, and reads what L1 says
  * about the price of proving.
  */
-import { Context, Effect, Layer, Option, Schema } from "effect"
+import { Effect, Layer, Option, Schema } from "effect"
 import type { LocalAccount } from "viem"
 import { toAccount } from "viem/accounts"
 import type { Header } from "../domain/Block.ts"
@@ -60,15 +60,14 @@ export class GenesisDiffers extends Schema.TaggedError<GenesisDiffers>()("Genesi
 
 const genesisIdOf = ({ ref, stateRoot }: Header): CheckpointId => genesisCheckpoint(ref, stateRoot).id
 
-/** Connects the `LedgerSource` to L1 until the scope closes. Waits for the ledger. Returns the rollup's state on L1. */
-export const connectToL1 = Effect.fnUntraced(function*(options: L1ConnectionOptions) {
+/** Like {@link connectToL1}, for a program that has the view already. */
+export const serveL1 = Effect.fnUntraced(function*(options: L1ConnectionOptions) {
   const asked = findAny(yield* LedgerSource, ({ genesis }) => Effect.map(genesis, genesisIdOf), (id) => id === options.deployment.genesis)
   const id = yield* retryForever(asked, { ...askingLedger(), reportAfter: 0 })
   if (id !== options.deployment.genesis) return yield* new GenesisDiffers({ ledger: id, contracts: options.deployment.genesis })
-  const view = yield* Layer.build(layerView(options, options.account))
   const client = readerOf({ chainId: options.deployment.chainId, url: options.url })
   const rebuild = confirmedRebuild({
-    present: Context.get(view, RollupView).present,
+    present: (yield* RollupView).present,
     newestRevert: (block) => readNewestRevert(client, options.deployment, BigInt(block)),
     rebuild: options.rebuild
   })
@@ -76,6 +75,12 @@ export const connectToL1 = Effect.fnUntraced(function*(options: L1ConnectionOpti
     "checkpoint-poster": postCheckpoints(options),
     "price-reader": options.signals.follow,
     "revert-follower": followReverts({ ...options, rebuild })
-  }).pipe(Effect.provideContext(view))
+  })
+})
+
+/** Connects the `LedgerSource` to L1 until the scope closes. Waits for the ledger. Returns the rollup's state on L1. */
+export const connectToL1 = Effect.fnUntraced(function*(options: L1ConnectionOptions) {
+  const view = yield* Layer.build(layerView(options, options.account))
+  yield* Effect.provideContext(serveL1(options), view)
   return view
 })

@@ -1,39 +1,89 @@
 /**
- * Does on L1 what a rollup needs whose sequencer is a program in another language. It reads the sequencer's ledger over HTTP.
+ * `lignum post`: registers a rollup's checkpoints on L1, and pays for their blocks. The certificates come from the
+ * validators of a source, or from the ledger of a sequencer that is a program in another language.
  */
-import { Context, Effect, Layer, SubscriptionRef } from "effect"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { Context, Effect, type FileSystem, Layer, SubscriptionRef } from "effect"
 import type { Reverted } from "./ledger/LedgerTables.ts"
+import type { L1 } from "../chains/l1/L1.ts"
+import type { LedgerSource } from "../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../chains/ledger/RemoteLedger.ts"
 import { RollupMemory, RollupView } from "../chains/l1/RollupView.ts"
+import { toAddress } from "../domain/Hash.ts"
 import { listenHttp } from "../platform/net/HttpListener.ts"
 import { streamLimits } from "../platform/net/JsonAnswers.ts"
 import type { Address } from "../platform/net/SecureSocket.ts"
+import { superviseLoops } from "../platform/process/Loops.ts"
+import { Alarms } from "../platform/telemetry/Alarms.ts"
+import { postCheckpoints } from "./CheckpointPoster.ts"
 import { makeCostReader } from "./CostReader.ts"
-import { ledgerUrlOf, readDeployedRollup } from "./DeployedRollup.ts"
-import { connectToL1 } from "./L1Connection.ts"
+import { type DeployedRollup, ledgerUrlOf, readDeployedRollup } from "./DeployedRollup.ts"
+import { layerView, serveL1 } from "./L1Connection.ts"
 import { makePriceSignals } from "./PriceSignals.ts"
 import { sequencerRoutes } from "./SequencerServer.ts"
+import { Gatherer } from "./validator/Gatherer.ts"
 import { viewFile } from "./ViewFile.ts"
+import { startWatch } from "./watch/Watch.ts"
 
-/**
- * Posts the checkpoints of a rollup's ledger to L1 and pays for their blocks, until the scope closes. Returns the URL at which it answers the
- * sequencer, and the rollup's state on L1.
- *
- * @param path of the configuration that the rollup was deployed with
- */
-export const postRollup = Effect.fn("postRollup")(function*(path: string, listen: Address) {
-  const rollup = yield* readDeployedRollup(path)
-  const ledger = yield* Layer.build(RemoteLedger.layer(yield* ledgerUrlOf(rollup, path)))
+export interface PostOptions {
+  /** Whether another account pays. A rollup with a source knows that by itself. */
+  readonly registersOnly?: boolean
+  /** Further names under which the page and the metrics answer. */
+  readonly hostNames?: ReadonlyArray<string>
+}
+
+type Posted = DeployedRollup & Required<PostOptions>
+
+const watchRoutes = ({ account, hostNames, join, registersOnly, url }: Posted) => {
+  const payer = registersOnly ? {} : { account: toAddress(account.address) }
+  return Effect.map(startWatch({ program: "post", join, url, hostNames, ...payer }), ({ routes }) => routes)
+}
+
+const postForValidators = Effect.fnUntraced(function*(rollup: Posted, listen: Address) {
+  const url = yield* listenHttp(yield* watchRoutes(rollup), listen, streamLimits)
+  const gatherer = new Gatherer({ path: rollup.at("join.json"), join: rollup.join, view: yield* RollupView, alarms: yield* Alarms })
+  yield* superviseLoops<FileSystem.FileSystem | L1 | LedgerSource | RollupView>({
+    "signature-gatherer": Effect.provide(gatherer.run(), RemoteLedger.layerHttp),
+    "checkpoint-poster": postCheckpoints({ ...rollup, waiting: gatherer.waiting })
+  })
+  return url
+})
+
+const postForSequencer = Effect.fnUntraced(function*(rollup: Posted, listen: Address) {
   const signals = makePriceSignals(rollup.parameters)
   const reverts = yield* SubscriptionRef.make<ReadonlyArray<Reverted>>([])
   const cost = yield* makeCostReader(rollup)
-  const url = yield* listenHttp(sequencerRoutes({ ...rollup, signals, reverts, cost }), listen, streamLimits)
+  const routes = Layer.merge(sequencerRoutes({ ...rollup, signals, reverts, cost }), yield* watchRoutes(rollup))
+  const url = yield* listenHttp(routes, listen, streamLimits)
   const isSame = (one: Reverted, other: Reverted) => one.generation === other.generation && one.tip.hash === other.tip.hash && one.head === other.head
-  const view = yield* connectToL1({
+  yield* serveL1({
     ...rollup,
     signals,
     rebuild: (revert) =>
       SubscriptionRef.modify(reverts, (before) => before.some((known) => isSame(known, revert)) ? [false, before] : [true, [...before, revert]])
-  }).pipe(Effect.provideContext(ledger), Effect.provideService(RollupMemory, yield* viewFile(rollup.at("l1-view.json"))))
-  return { url, view: Context.get(view, RollupView) }
+  })
+  return url
+})
+
+/**
+ * Posts a rollup's checkpoints to L1 and pays for their blocks, until the scope closes. Returns the URL at which it answers, and the
+ * rollup's state on L1.
+ *
+ * @param path of the configuration that the rollup was deployed with
+ */
+export const postRollup = Effect.fn("postRollup")(function*(path: string, listen: Address, options: PostOptions = {}) {
+  const deployed = yield* readDeployedRollup(path)
+  const hostNames = [listen.host, ...options.hostNames ?? []]
+  const rollup = { ...deployed, hostNames, registersOnly: options.registersOnly === true || deployed.registersOnly }
+  const { ledger, source } = rollup.join
+  const hasSource = source !== undefined
+  const ledgerUrl = hasSource && ledger !== undefined ? ledger.url : yield* ledgerUrlOf(rollup, path)
+  const services = yield* layerView(rollup, rollup.account).pipe(
+    Layer.provideMerge([Alarms.layer, RemoteLedger.layer(ledgerUrl), NodeServices.layer]),
+    Layer.build,
+    Effect.provideService(RollupMemory, yield* viewFile(rollup.at("l1-view.json")))
+  )
+  if (rollup.registersOnly) yield* Effect.logInfo(`only registers checkpoints: ${rollup.join.payer ?? "another account"} pays for their blocks`)
+  const url = yield* Effect.provideContext(hasSource ? postForValidators(rollup, listen) : postForSequencer(rollup, listen), services)
+  return { url, hasSource, view: Context.get(services, RollupView) }
 })

@@ -10,6 +10,7 @@ import { Checkpoint, encodeCheckpoint } from "../../src/domain/Checkpoint.ts"
 import { BlockHash, StateRoot, toHex32 } from "../../src/domain/Hash.ts"
 import { checkpointRegistryAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { checkpointSigner } from "../../src/rollup/CheckpointSigner.ts"
+import { openSigningRecord } from "../../src/rollup/validator/SigningRecord.ts"
 import { readValidatorKey } from "../../src/rollup/ValidatorKeyFile.ts"
 import { lignumHere } from "../cli/lignum.ts"
 import { live } from "./deploying.ts"
@@ -76,6 +77,20 @@ describe("lignum validator", () => {
         })
       )
       assert.strictEqual(yield* Effect.promise(() => chain.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "headId" })), child.id)
+
+      // One block for each number: within one input, and across runs with a record.
+      const requestFor = (changes) => JSON.stringify({ checkpoint: Schema.encodeSync(Checkpoint)(new Checkpoint({ ...child, ...changes })) })
+      const withRecord = (line) =>
+        Effect.scoped(Effect.gen(function*() {
+          return yield* (yield* checkpointSigner(keyFiles[2], at("rollup.json"), yield* openSigningRecord(at("record.db"))))(line)
+        }))
+      for (const sign of [yield* checkpointSigner(keyFiles[2], at("rollup.json")), withRecord]) {
+        yield* sign(requestFor({}))
+        yield* sign(requestFor({ parent: genesis }))
+        for (const other of [{ blockHash: toHex32(9n) }, { totalProverFees: 10n ** 21n }]) {
+          assert.include((yield* Effect.flip(sign(requestFor(other)))).message, "has signed another block 8")
+        }
+      }
 
       const refusal = (keyFile: string, line: string) => Effect.map(Effect.flip(certify(keyFile, line)), ({ message }) => message)
       assert.match(

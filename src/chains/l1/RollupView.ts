@@ -7,6 +7,7 @@
 import { Clock, Context, Duration, Effect, Layer, Option, Queue, Result, Stream, SubscriptionRef } from "effect"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { verifyCertificate } from "../../domain/QuorumCertificate.ts"
+import type { L1Event } from "./Events.ts"
 import { followL1 } from "./Follower.ts"
 import { L1, type L1Block } from "./L1.ts"
 import { afterEvent, beforeDeployment, type LiveCheckpoint, type RollupState } from "./RollupState.ts"
@@ -34,6 +35,9 @@ export interface Rollup extends RollupState {
 
 /** Verifies a certificate. Simulations with many nodes in one process replace it, to verify each certificate only once. */
 export const CertificateCheck = Context.Reference<typeof verifyCertificate>("lignum/CertificateCheck", { defaultValue: () => verifyCertificate })
+
+/** Hears each event that the view reads, also one that a reorganisation takes back later. It may hear an event twice. */
+export const EventListener = Context.Reference<(event: L1Event) => void>("lignum/EventListener", { defaultValue: () => () => {} })
 
 /** Number of checkpoints beyond the tip whose certificates are checked. */
 const checkedAhead = 256
@@ -65,6 +69,7 @@ export class RollupView extends Context.Service<RollupView, {
       const { account, chainId, deployedAt, registry } = yield* L1
       const alarms = yield* Alarms
       const check = yield* CertificateCheck
+      const listener = yield* EventListener
       const base = yield* makeViewBase
       const view = yield* SubscriptionRef.make<Rollup | undefined>(undefined)
 
@@ -115,7 +120,10 @@ export class RollupView extends Context.Service<RollupView, {
       yield* Effect.suspend(() =>
         followL1<RollupState>({
           initial: beforeDeployment,
-          step: (state, event) => afterEvent(state, event, account),
+          step: (state, event) => {
+            listener(event)
+            return afterEvent(state, event, account)
+          },
           publish,
           onLateEvents: () => corrections++,
           onReorganisation: () => reorganisations++,

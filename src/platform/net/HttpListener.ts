@@ -6,6 +6,7 @@ import { ByteSize, Context, Duration, Effect, type FileSystem, Layer, type Path,
 import { type Etag, HttpIncomingMessage, type HttpPlatform, HttpRouter, HttpServer } from "effect/http"
 import { createServer } from "node:http"
 import { innermostReason } from "../errors/InnermostReason.ts"
+import { admitFairly } from "./FairAdmission.ts"
 import { type Address, ListenFailed } from "./SecureSocket.ts"
 
 /** The largest request. Valid requests are short. */
@@ -14,6 +15,8 @@ const maxRequest = ByteSize.kibibytes(64)
 export interface ListenerLimits {
   /** The most connections. Further ones are refused. */
   readonly connections: number
+  /** Whether a further connection takes the place of another one instead. */
+  readonly evicts?: boolean
   /** How long a connection may transfer nothing, in milliseconds. This drops clients that have stopped reading. Default: no limit. */
   readonly silence?: number
 }
@@ -22,12 +25,12 @@ export interface ListenerLimits {
  * A request must arrive completely within ten seconds. Each connection serves one request: HTTP/1.1 lets a client send any number of them
  * without waiting for an answer, and each would start a stream. Nor may a client upgrade its connection, because that would end all limits.
  */
-const limitedServer = ({ connections, silence = 0 }: ListenerLimits) =>
+const limitedServer = ({ connections, evicts = false, silence = 0 }: ListenerLimits) =>
   Object.assign(createServer({ headersTimeout: 5_000, requestTimeout: 10_000, connectionsCheckingInterval: 1_000, shouldUpgradeCallback: () => false }), {
-    maxConnections: connections,
+    maxConnections: evicts ? Infinity : connections,
     maxRequestsPerSocket: 1,
     timeout: silence
-  }).on("dropRequest", (_, socket) => socket.destroy())
+  }).on("dropRequest", (_, socket) => socket.destroy()).on("connection", admitFairly(evicts ? connections : Infinity))
 
 /** What routes may use. */
 export type RouteServices = HttpRouter.HttpRouter | HttpPlatform.HttpPlatform | Etag.Generator | FileSystem.FileSystem | Path.Path

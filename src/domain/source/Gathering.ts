@@ -1,0 +1,100 @@
+/**
+ * Gathers the certificates that continue one head of L1. Validators are named by their seats.
+ *
+ * A signature binds a validator for ever. If the poster asked each one to sign its newest batch,
+ * two validators on a short fork would leave no quorum for that number. So validators first say what
+ * they would sign, and are asked only for checkpoints that a quorum has offered.
+ */
+import { Result } from "effect"
+import { type CertificateDomain, CertifiedCheckpoint, type Checkpoint, checkpointDigest, QuorumCertificate } from "../Checkpoint.ts"
+import type { CheckpointId, HexBytes } from "../Hash.ts"
+import { aggregateSignatures, quorumOf, type ValidatorKey, type ValidatorSet, verifySignature } from "../QuorumCertificate.ts"
+
+export class Gathering {
+  readonly head: CheckpointId
+  readonly #validators: ValidatorSet
+  readonly #domain: CertificateDomain
+  readonly #quorum: number
+  /** Each seat's checkpoints, by their numbers. */
+  readonly #offers = new Map<number, ReadonlyMap<number, Checkpoint>>()
+  /** Each checkpoint's valid signatures, by their seats. */
+  readonly #signatures = new Map<CheckpointId, Map<number, HexBytes>>()
+  /** The chain that is being signed. It stays while it can succeed, or a fast source would outrun the signatures. */
+  #goal: ReadonlyArray<Checkpoint> = []
+
+  constructor(head: CheckpointId, validators: ValidatorSet, domain: CertificateDomain) {
+    this.head = head
+    this.#validators = validators
+    this.#domain = domain
+    this.#quorum = quorumOf(validators.publicKeys.length)
+  }
+
+  /** False for a seat of the validators before a hand-over. */
+  isSeatOf(seat: number, key: ValidatorKey): boolean {
+    return this.#validators.publicKeys[seat] === key
+  }
+
+  /** Notes what a validator would sign. One that fails offers nothing. Returns whether there is a new chain to sign. */
+  hear(seat: number, checkpoints: ReadonlyArray<Checkpoint>): boolean {
+    this.#offers.set(seat, new Map(checkpoints.map((each) => [each.number, each])))
+    if (this.#goal.length > 0 && this.#goal.every((each) => this.#isAgreed(each))) return false
+    this.#goal = this.#furthestChain()
+    return this.#goal.length > 0
+  }
+
+  /** The first number for which a validator has another batch than so many others that it can be in no quorum. */
+  dissent(seat: number): number | undefined {
+    const offers = [...this.#offers.values()]
+    const isOutvoted = ({ blockHash, number }: Checkpoint): boolean => {
+      const others = offers.filter((offer) => (offer.get(number)?.blockHash ?? blockHash) !== blockHash)
+      return this.#validators.publicKeys.length - others.length < this.#quorum
+    }
+    return [...this.#offers.get(seat)?.values() ?? []].find(isOutvoted)?.number
+  }
+
+  /** The checkpoints that a validator has yet to sign, oldest first. */
+  unsigned(seat: number): ReadonlyArray<Checkpoint> {
+    return this.#goal.filter((each) => !this.#signaturesOf(each).has(seat))
+  }
+
+  isOffered(seat: number, { id, number }: Checkpoint): boolean {
+    return this.#offers.get(seat)?.get(number)?.id === id
+  }
+
+  /** Keeps a signature if it is valid. One wrong signature would spoil the sum. */
+  add(seat: number, checkpoint: Checkpoint, signature: HexBytes): boolean {
+    const isValid = verifySignature(this.#validators, seat, checkpointDigest(this.#domain, checkpoint.id), signature)
+    if (isValid) this.#signatures.set(checkpoint.id, this.#signaturesOf(checkpoint).set(seat, signature))
+    return isValid
+  }
+
+  /** The whole chain once a quorum has signed it, so that the poster pays once. Until then, nothing. */
+  certified(): ReadonlyArray<CertifiedCheckpoint> {
+    if (this.#goal.some((each) => this.#signaturesOf(each).size < this.#quorum)) return []
+    return this.#goal.map((checkpoint) => {
+      const signatures = this.#signaturesOf(checkpoint)
+      const signature = Result.getOrThrow(aggregateSignatures([...signatures.values()]))
+      const signers = [...signatures.keys()].reduce((bits, seat) => bits | 1n << BigInt(seat), 0n)
+      return new CertifiedCheckpoint({ checkpoint, certificate: new QuorumCertificate({ signature, signers }) })
+    })
+  }
+
+  #signaturesOf({ id }: Checkpoint): Map<number, HexBytes> {
+    return this.#signatures.get(id) ?? new Map()
+  }
+
+  #isAgreed(checkpoint: Checkpoint): boolean {
+    const agrees = (seat: number): boolean => this.isOffered(seat, checkpoint) || this.#signaturesOf(checkpoint).has(seat)
+    return [...this.#offers.keys()].filter(agrees).length >= this.#quorum
+  }
+
+  #furthestChain(): ReadonlyArray<Checkpoint> {
+    const offered = [...this.#offers.values()].flatMap((offer) => [...offer.values()])
+    const chains = new Map<CheckpointId, ReadonlyArray<Checkpoint>>([[this.head, []]])
+    for (const each of offered.toSorted((one, other) => one.number - other.number)) {
+      const before = chains.get(each.parent)
+      if (before !== undefined && !chains.has(each.id) && this.#isAgreed(each)) chains.set(each.id, [...before, each])
+    }
+    return [...chains.values()].at(-1)!
+  }
+}

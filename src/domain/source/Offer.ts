@@ -1,0 +1,64 @@
+/**
+ * The checkpoints that a validator signs after L1's head.
+ *
+ * Anyone may ask for a signature, and anyone may register a certificate. If the caller chose parent
+ * and number, a stranger could register a checkpoint that no update reaches, or ask for signatures
+ * without end. So the head decides: each number has one parent, and the numbers are few.
+ *
+ * With an interval of 2 and updates of 6 batches, the head 10 is the parent of 12, 14 and 16, and
+ * 16 is that of 18, 20 and 22. To catch up to 20, a poster registers 16 and 20.
+ */
+import { Schema } from "effect"
+import { Checkpoint, nextCheckpoint } from "../Checkpoint.ts"
+import { CheckpointId, HexBytes } from "../Hash.ts"
+import { ValidatorKey } from "../QuorumCertificate.ts"
+import type { Batch } from "./Batch.ts"
+
+/** The most checkpoints in a row, and the most intervals that one of them covers. */
+const most = { steps: 8, intervals: 32 }
+
+export const Offer = Schema.Struct({
+  publicKey: ValidatorKey,
+  /** L1's newest checkpoint, as the validator sees it. */
+  head: CheckpointId,
+  checkpoints: Schema.Array(Checkpoint).check(Schema.isMaxLength(most.steps * most.intervals + 1)),
+  /** Why the validator makes no further batches. */
+  trouble: Schema.optionalKey(Schema.String)
+})
+export type Offer = typeof Offer.Type
+
+export const Signed = Schema.Struct({ checkpoint: Checkpoint, signature: HexBytes })
+export type Signed = typeof Signed.Type
+
+export interface Pace {
+  readonly checkpointInterval: number
+  /** The most batches in an update. */
+  readonly maxBlocks: number
+}
+
+/**
+ * How far a checkpoint may be from its parent. An update that cannot end at a checkpoint must also
+ * prove the headers up to the next one (ST-2), and the settlement fund does not refund that gas.
+ */
+const spanOf = ({ checkpointInterval: interval, maxBlocks }: Pace): number => {
+  const registryLimit = 2_048
+  return interval * Math.max(1, Math.min(Math.floor(Math.min(maxBlocks, registryLimit) / interval), most.intervals))
+}
+
+/** The numbers of the batches that may get a checkpoint after the head's. */
+export const offeredNumbers = (pace: Pace, head: number): ReadonlyArray<number> => {
+  const { checkpointInterval: interval } = pace
+  const length = most.steps * spanOf(pace) / interval
+  return Array.from({ length }, (_, i) => interval * (Math.floor(head / interval) + 1 + i))
+}
+
+/** @param batches those of {@link offeredNumbers}, as far as they exist */
+export const offeredCheckpoints = (pace: Pace, head: Checkpoint, batches: ReadonlyArray<Batch>): ReadonlyArray<Checkpoint> => {
+  const offered: Array<Checkpoint> = []
+  let parent = head
+  for (const { header, totals } of batches) {
+    if (header.number - parent.number > spanOf(pace)) parent = offered.at(-1)!
+    offered.push(nextCheckpoint(parent.id, header, totals))
+  }
+  return offered
+}

@@ -1,0 +1,74 @@
+/**
+ * A validator's batches as the ledger that provers read. Its checkpoints are those that L1 has.
+ */
+import { Effect, Stream, SubscriptionRef } from "effect"
+import { LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
+import { BlockNumber } from "../../domain/Amount.ts"
+import type { Header } from "../../domain/Block.ts"
+import { BlockWitness } from "../../domain/BlockWitness.ts"
+import { type ChainOptions, streamChain } from "../ledger/ChainStream.ts"
+import type { WitnessFolder } from "../ledger/WitnessFolder.ts"
+import type { BatchStore } from "./BatchStore.ts"
+
+type Refusal = { readonly message: string }
+
+export interface LedgerParts {
+  readonly genesis: Header
+  readonly kind: string
+  readonly store: BatchStore
+  /** Undefined if the source has no witness files. */
+  readonly folder: WitnessFolder | undefined
+}
+
+const refuse = (message: string): Effect.Effect<never, Refusal> => Effect.fail({ message })
+
+const unavailable = (number: number) => ({ message }: Refusal): LedgerUnavailable =>
+  new LedgerUnavailable({ number: BlockNumber.make(number), reason: message })
+
+/** A refusal sends a prover to another ledger. Silence, or the batches of a fork, would keep it here. */
+const checkServed = (store: BatchStore, number: number): Effect.Effect<void, Refusal> =>
+  Effect.suspend(() => {
+    const { contradicted, oldest } = store.standing
+    if (contradicted !== undefined) return refuse(`L1 has a checkpoint of another batch ${contradicted} than this ledger`)
+    return number < oldest ? refuse(`this ledger begins at batch ${oldest}`) : Effect.void
+  })
+
+const streamOf = <A>(from: number, chain: Omit<ChainOptions<A, Refusal>, "replacements">): Stream.Stream<A, LedgerUnavailable> => {
+  const replacements = Effect.map(SubscriptionRef.get(chain.reached), ({ kept }) => kept.length)
+  return Stream.mapError(streamChain(from, { ...chain, replacements }), unavailable(from))
+}
+
+const witnessOf = Effect.fnUntraced(function*(
+  { folder, kind, store }: LedgerParts,
+  number: number
+): Effect.fn.Return<BlockWitness, Refusal> {
+  if (number === 0) return yield* refuse("the genesis block is not proven")
+  yield* checkServed(store, number - 1)
+  const [parent, batch] = yield* store.at(number - 1, number)
+  if (parent === undefined || batch === undefined) return yield* refuse(`the newest batch is ${store.standing.newest.header.number}`)
+  const file = yield* store.fileOf(batch)
+  if (file === undefined && folder !== undefined) return yield* refuse("the chain's node has not given its witness")
+  const data = { source: kind, from: parent.height + 1, to: batch.height }
+  return new BlockWitness({ parent: parent.header, header: batch.header, data, ...file?.size ? { file } : {} })
+})
+
+export const batchLedger = (parts: LedgerParts): LedgerSource["Service"] => {
+  const { folder, genesis, store } = parts
+  return LedgerSource.of({
+    genesis: Effect.succeed(genesis),
+    blocks: (from) =>
+      streamOf(from, {
+        reached: store.made,
+        page: (next) => Effect.andThen(checkServed(store, next), store.batchesFrom(next)),
+        numberOf: ({ header }) => header.number
+      }).pipe(Stream.map(({ header }) => header)),
+    witness: (number) => Effect.mapError(witnessOf(parts, number), unavailable(number)),
+    ...folder && { witnessFile: folder.read },
+    checkpoints: (after) =>
+      streamOf(after + 1, {
+        reached: store.registered,
+        page: (next) => store.liveFrom(next),
+        numberOf: ({ checkpoint }) => checkpoint.number
+      })
+  })
+}

@@ -1,0 +1,182 @@
+/**
+ * A validator's database: its batches, the checkpoints that L1 has registered, and how the two compare.
+ */
+import { Effect, Schema, Semaphore, SubscriptionRef } from "effect"
+import { SqlClient, type SqlError } from "effect/sql"
+import { WitnessFileRef } from "../../domain/BlockWitness.ts"
+import { CertifiedCheckpoint, type Checkpoint } from "../../domain/Checkpoint.ts"
+import { Batch } from "../../domain/source/Batch.ts"
+import { changedTerms } from "../deploy/SourceTerms.ts"
+import type { Reached } from "../ledger/ChainStream.ts"
+import { damaged, type LedgerDamaged, LedgerMismatch } from "../ledger/LedgerTables.ts"
+
+export type StoreFault = SqlError.SqlError | LedgerDamaged
+type Stored<A> = Effect.Effect<A, StoreFault>
+type Certified = Pick<CertifiedCheckpoint, "certificate" | "checkpoint">
+type Rows = Effect.Effect<ReadonlyArray<{ readonly json: string }>, SqlError.SqlError>
+
+export interface Standing {
+  readonly oldest: number
+  readonly newest: Batch
+  /** The newest batch that L1 has had a checkpoint of. Not even a revert changes it, or a batch before it. */
+  readonly confirmed: Batch
+  /** The first number for which a live checkpoint has another batch. */
+  readonly contradicted: number | undefined
+}
+
+const column = <A, I>(schema: Schema.Codec<A, I>) => {
+  const codec = Schema.fromJsonString(schema)
+  const decode = Schema.decodeEffect(Schema.Array(codec))
+  return {
+    encode: Schema.encodeSync(codec),
+    read: (rows: Rows): Stored<ReadonlyArray<A>> => {
+      return Effect.flatMap(rows, (all) => Effect.mapError(decode(all.map(({ json }) => json)), damaged))
+    }
+  }
+}
+const batches = column(Batch)
+const checkpoints = column(CertifiedCheckpoint)
+const files = column(WitnessFileRef)
+const terms = column(Schema.Record(Schema.String, Schema.String))
+
+const tables = [
+  "TABLE IF NOT EXISTS terms (json TEXT NOT NULL)",
+  "TABLE IF NOT EXISTS batch (number INTEGER PRIMARY KEY, hash TEXT NOT NULL, json TEXT NOT NULL, file TEXT)",
+  "TABLE IF NOT EXISTS checkpoint (id TEXT PRIMARY KEY, number INTEGER, hash TEXT, json TEXT, live INTEGER)",
+  "INDEX IF NOT EXISTS checkpoint_number ON checkpoint (number)"
+]
+
+const pageSize = 64
+
+/** Tells the readers of a stream that its chain goes on after `kept`, and reaches `number`. */
+const advance = (ref: SubscriptionRef.SubscriptionRef<Reached>, kept: number, number: number): Effect.Effect<void> =>
+  SubscriptionRef.update(ref, (before) => ({ number, kept: kept < before.number ? [...before.kept, kept] : before.kept }))
+
+export class BatchStore {
+  /** How far the batches and the live checkpoints are. */
+  readonly made = Effect.runSync(SubscriptionRef.make<Reached>({ number: 0, kept: [] }))
+  readonly registered = Effect.runSync(SubscriptionRef.make<Reached>({ number: 0, kept: [] }))
+  /** Another object after each change. */
+  standing: Standing
+  readonly #sql: SqlClient.SqlClient
+  readonly #writer = Semaphore.makeUnsafe(1)
+
+  private constructor(sql: SqlClient.SqlClient, genesis: Batch) {
+    this.#sql = sql
+    this.standing = { oldest: 0, newest: genesis, confirmed: genesis, contradicted: undefined }
+  }
+
+  /** @param given all that the headers depend on. A database of other terms is refused. */
+  static readonly open = Effect.fnUntraced(function*(
+    genesis: Batch,
+    given: Record<string, string>
+  ): Effect.fn.Return<BatchStore, StoreFault | LedgerMismatch, SqlClient.SqlClient> {
+    const sql = yield* SqlClient.SqlClient
+    const store = new BatchStore(sql, genesis)
+    yield* Effect.forEach(tables, (table) => sql.unsafe(`CREATE ${table}`))
+    const [known] = yield* terms.read(sql`SELECT json FROM terms`)
+    const differences = changedTerms(known ?? given, given)
+    if (differences.length > 0) return yield* new LedgerMismatch({ differences })
+    if (known === undefined) yield* Effect.andThen(store.put([genesis]), sql`INSERT INTO terms VALUES (${terms.encode(given)})`)
+    yield* store.#change(Effect.void)
+    yield* advance(store.made, 0, store.standing.newest.header.number)
+    const [head] = yield* sql<{ number: number }>`SELECT number FROM checkpoint WHERE live ORDER BY number DESC LIMIT 1`
+    yield* advance(store.registered, 0, head?.number ?? 0)
+    return store
+  })
+
+  /** Those of the batches that exist. */
+  at(...numbers: ReadonlyArray<number>): Stored<ReadonlyArray<Batch>> {
+    return batches.read(this.#sql`SELECT json FROM batch WHERE ${this.#sql.in("number", numbers)} ORDER BY number`)
+  }
+
+  batchesFrom(number: number): Stored<ReadonlyArray<Batch>> {
+    return batches.read(this.#sql`SELECT json FROM batch WHERE number >= ${number} ORDER BY number LIMIT ${pageSize}`)
+  }
+
+  /** Stores consecutive batches in the place of all from their first number on. Batches before a gap go, too. */
+  put(chain: readonly [Batch, ...ReadonlyArray<Batch>]): Stored<void> {
+    const sql = this.#sql
+    const first = chain[0].header.number
+    const write = Effect.gen({ self: this }, function*() {
+      const [parent] = yield* this.at(first - 1)
+      yield* sql`DELETE FROM batch WHERE number >= ${parent?.header.hash === chain[0].header.parentHash ? first : 0}`
+      for (const batch of chain) {
+        const { hash, number } = batch.header
+        yield* sql`INSERT INTO batch ${sql.insert({ number, hash, json: batches.encode(batch) })}`
+      }
+    })
+    return Effect.andThen(this.#change(write), advance(this.made, Math.max(first - 1, 0), first + chain.length - 1))
+  }
+
+  fileOf({ header: { hash, number } }: Batch): Stored<WitnessFileRef | undefined> {
+    const rows: Rows = this.#sql`SELECT file AS json FROM batch WHERE number = ${number} AND hash = ${hash} AND file NOTNULL`
+    return Effect.map(files.read(rows), ([file]) => file)
+  }
+
+  /** Does nothing if the batch was replaced meanwhile. */
+  putFile({ header: { hash, number } }: Batch, file: WitnessFileRef): Stored<unknown> {
+    return this.#sql`UPDATE batch SET file = ${files.encode(file)} WHERE number = ${number} AND hash = ${hash}`
+  }
+
+  withoutFileAfter(after: number): Stored<ReadonlyArray<number>> {
+    const rows = this.#sql<{ number: number }>`SELECT number FROM batch WHERE number > ${after} AND file ISNULL ORDER BY number`
+    return Effect.map(rows, (all) => all.map(({ number }) => number))
+  }
+
+  liveFrom(number: number): Stored<ReadonlyArray<CertifiedCheckpoint>> {
+    const sql = this.#sql
+    return checkpoints.read(sql`SELECT json FROM checkpoint WHERE live AND number >= ${number} ORDER BY number LIMIT ${pageSize}`)
+  }
+
+  /**
+   * Makes L1's head and its ancestors the live checkpoints. That also follows reverts and reorganisations.
+   *
+   * @param seen checkpoints that L1 has registered. Of two with one id, the later one counts.
+   */
+  readonly followHead = Effect.fnUntraced(function*(
+    this: BatchStore,
+    head: Checkpoint,
+    seen: ReadonlyArray<Certified>
+  ): Effect.fn.Return<void, StoreFault> {
+    const sql = this.#sql
+    const byId = new Map(seen.map((each) => [each.checkpoint.id, each]))
+    const fresh: Array<Certified> = []
+    let kept = 0
+    for (let { id } = head;;) {
+      const [live] = yield* sql<{ number: number }>`SELECT number FROM checkpoint WHERE id = ${id} AND live`
+      const [known = byId.get(id)] = yield* checkpoints.read(sql`SELECT json FROM checkpoint WHERE id = ${id}`)
+      kept = live?.number ?? 0
+      if (live !== undefined || known === undefined) break
+      fresh.push(known)
+      id = known.checkpoint.parent
+    }
+    const insert = ({ certificate, checkpoint }: Certified): Stored<unknown> => {
+      const { blockHash: hash, id, number } = checkpoint
+      const json = checkpoints.encode(new CertifiedCheckpoint({ certificate, checkpoint }))
+      return sql`INSERT OR REPLACE INTO checkpoint ${sql.insert({ id, number, hash, json, live: 1 })}`
+    }
+    yield* this.#change(Effect.andThen(sql`UPDATE checkpoint SET live = 0 WHERE number > ${kept}`, Effect.forEach(fresh, insert)))
+    yield* advance(this.registered, kept, head.number)
+  })
+
+  #change(write: Stored<unknown>): Stored<void> {
+    return this.#sql.withTransaction(Effect.andThen(write, this.#compare())).pipe(
+      Effect.map((standing) => void (this.standing = standing)),
+      Effect.uninterruptible,
+      this.#writer.withPermit
+    )
+  }
+
+  readonly #compare = Effect.fnUntraced(function*(this: BatchStore): Effect.fn.Return<Standing, StoreFault> {
+    const sql = this.#sql
+    const [oldest] = yield* batches.read(sql`SELECT json FROM batch ORDER BY number LIMIT 1`)
+    const [newest] = yield* batches.read(sql`SELECT json FROM batch ORDER BY number DESC LIMIT 1`)
+    if (oldest === undefined || newest === undefined) return yield* damaged("it has no batch")
+    const both = sql`checkpoint c CROSS JOIN batch b ON b.number = c.number WHERE c.number <= ${newest.header.number}`
+    const [confirmed = oldest] = yield* batches.read(sql`SELECT b.json FROM ${both} AND b.hash = c.hash ORDER BY c.number DESC LIMIT 1`)
+    const [other] = yield* sql<{ number: number }>`
+      SELECT c.number FROM ${both} AND c.live AND c.number > ${confirmed.header.number} ORDER BY c.number LIMIT 1`
+    return { oldest: oldest.header.number, newest, confirmed, contradicted: other?.number }
+  })
+}

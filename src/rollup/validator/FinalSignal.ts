@@ -1,0 +1,150 @@
+/**
+ * The provers' multiplier for a batch (FM-3), the same for all validators.
+ *
+ * L1's present multiplier depends on when a validator asks, and a reorganisation can take it back.
+ * So a batch has the multiplier at the start of the epoch that was running `signalDelay` before the
+ * batch's time, and waits until L1 has finalised that moment. The parent's multiplier and the raises
+ * since then determine the value, so a validator needs neither an archive node nor old logs.
+ */
+import { Duration, Effect } from "effect"
+import type { PublicClient } from "viem"
+import type { JoinFile } from "../../chains/JoinFile.ts"
+import { feeSignalAbi } from "../../chains/l1/contracts/abi.ts"
+import { readEvents } from "../../chains/l1/EventReader.ts"
+import { L1Unavailable } from "../../chains/l1/L1.ts"
+import { ask } from "../../chains/l1/viem/Clients.ts"
+import { latestBlock } from "../../chains/l1/viem/Reading.ts"
+import type { Header } from "../../domain/Block.ts"
+import { epochOf, multiplierIn, quietSignal, type SignalRule } from "../../domain/fees/FeeSignal.ts"
+
+type Read<A> = Effect.Effect<A, L1Unavailable>
+
+/** A multiplier in millionths: at the start of an epoch, or as a raise in that epoch left it. */
+interface Signal {
+  readonly epoch: bigint
+  readonly multiplier: bigint
+}
+
+interface L1Time {
+  readonly number: number
+  readonly timestamp: bigint
+}
+
+/** What the signal needs of L1. */
+export interface SignalPort {
+  readonly deployedAt: number
+  readonly block: (number: number | "finalized") => Read<L1Time>
+  readonly raises: (from: number, to: number) => Read<ReadonlyArray<Signal>>
+  /** By the contract's state. Undefined before its deployment. */
+  readonly multiplier: (block: number) => Read<bigint | undefined>
+}
+
+export const signalPort = (client: PublicClient, { block, feeSignal }: JoinFile): SignalPort => {
+  const contract = { address: feeSignal, abi: feeSignalAbi } as const
+  const events = (from: number, to: number): Read<ReadonlyArray<Signal>> =>
+    ask("eth_getLogs", async () => {
+      const range = { fromBlock: BigInt(from), toBlock: BigInt(to) }
+      const logs = await client.getContractEvents({ ...contract, ...range, eventName: "MultiplierRaised", strict: true })
+      return logs.map(({ args }) => ({ epoch: BigInt(args.epoch), multiplier: args.multiplier }))
+    })
+  return {
+    deployedAt: block,
+    block: (at) =>
+      ask("eth_getBlockByNumber", async () => {
+        const found = await (at === "finalized" ? client.getBlock({ blockTag: at }) : client.getBlock({ blockNumber: BigInt(at) }))
+        return { number: Number(found.number), timestamp: found.timestamp }
+      }),
+    raises: (from, to) => readEvents({ events, latest: latestBlock(client) }, from, to),
+    multiplier: (at) =>
+      ask("eth_call", async () => {
+        const then = { ...contract, blockNumber: BigInt(at) }
+        if (at <= block || (await client.getCode(then)) === undefined) return undefined
+        return client.readContract({ ...then, functionName: "multiplier" })
+      })
+  }
+}
+
+/** All raises from the start of an epoch up to a final block. */
+interface History {
+  readonly since: bigint
+  readonly final: L1Time
+  readonly raises: ReadonlyArray<Signal>
+}
+
+const unknown = (reason: string): L1Unavailable => new L1Unavailable({ operation: "reading the final multiplier", reason })
+
+export class FinalSignal {
+  readonly #l1: SignalPort
+  readonly #rule: SignalRule
+  readonly #delay: bigint
+  #history: History | undefined
+
+  constructor(l1: SignalPort, rule: SignalRule, signalDelay: Duration.Duration) {
+    this.#l1 = l1
+    this.#rule = rule
+    this.#delay = BigInt(Math.ceil(Duration.toSeconds(signalDelay)))
+  }
+
+  /** The multiplier of the batch after `parent`. Asks L1 at most once for an epoch, and fails until that is final. */
+  readonly multiplier = Effect.fnUntraced(function*(
+    this: FinalSignal,
+    parent: Pick<Header, "signalMultiplier" | "timestamp">,
+    timestamp: bigint
+  ): Effect.fn.Return<bigint, L1Unavailable> {
+    const base = { epoch: epochOf(this.#rule, parent.timestamp - this.#delay), multiplier: parent.signalMultiplier }
+    const epoch = epochOf(this.#rule, timestamp - this.#delay)
+    if (epoch <= base.epoch) return base.multiplier
+    const { raises } = this.#history = yield* this.#readUpTo(base, epoch)
+    return this.#after(base, raises.filter((raise) => raise.epoch < epoch), epoch)
+  })
+
+  /** Makes the next batch read L1 again. */
+  forget(): void {
+    this.#history = undefined
+  }
+
+  #after(base: Signal, raises: ReadonlyArray<Signal>, epoch: bigint): bigint {
+    const raise = raises.findLast((each) => each.epoch >= base.epoch)
+    return multiplierIn(this.#rule, { ...quietSignal, ...raise ?? base, raised: raise !== undefined }, epoch)
+  }
+
+  #epochOf({ timestamp }: L1Time): bigint {
+    return epochOf(this.#rule, timestamp)
+  }
+
+  readonly #readUpTo = Effect.fnUntraced(function*(
+    this: FinalSignal,
+    base: Signal,
+    epoch: bigint
+  ): Effect.fn.Return<History, L1Unavailable> {
+    const known = this.#history !== undefined && this.#history.since <= base.epoch ? this.#history : undefined
+    if (known !== undefined && this.#epochOf(known.final) >= epoch) return known
+    const final = yield* this.#l1.block("finalized")
+    if (this.#epochOf(final) < epoch) {
+      const seconds = epoch * BigInt(this.#rule.signalEpoch) - final.timestamp
+      return yield* unknown(`L1's final block is ${seconds} s too old. L1 is slow to finalise, or the chain's clock is ahead`)
+    }
+    const from = known === undefined ? yield* this.#blockBefore(base.epoch, final) : known.final.number + 1
+    const raises = [...known?.raises ?? [], ...yield* this.#l1.raises(from, final.number)]
+    // A provider that lacks logs may answer with none. The contract's state shows that.
+    const stated = yield* this.#l1.multiplier(final.number)
+    if (stated !== undefined && stated !== this.#after(base, raises, this.#epochOf(final))) {
+      this.forget()
+      return yield* unknown(`the logs do not explain the multiplier in block ${final.number}. Check the L1 provider`)
+    }
+    return { since: base.epoch, final, raises: raises.filter((raise) => raise.epoch >= base.epoch) }
+  })
+
+  /** Some L1 block before an epoch. The search goes back from the final block, because old ones may be gone. */
+  readonly #blockBefore = Effect.fnUntraced(function*(
+    this: FinalSignal,
+    epoch: bigint,
+    final: L1Time
+  ): Effect.fn.Return<number, L1Unavailable> {
+    for (let depth = 32; final.number - depth > this.#l1.deployedAt; depth *= 2) {
+      const block = yield* this.#l1.block(final.number - depth)
+      if (this.#epochOf(block) < epoch) return block.number
+    }
+    return this.#l1.deployedAt
+  })
+}

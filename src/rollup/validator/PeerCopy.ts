@@ -1,0 +1,86 @@
+/**
+ * Lets a validator start at L1's newest checkpoint, when its node lacks the blocks before.
+ *
+ * Other validators have the batches, and need not be trusted. The checkpoint fixes the last header
+ * and the totals, and each header fixes its parent. No header states a height, so the validator's own
+ * node confirms the last one.
+ */
+import { Effect, Result, Schema } from "effect"
+import type { HttpClient } from "effect/http"
+import type { Rollup } from "../../chains/l1/RollupView.ts"
+import { askJson } from "../../chains/ledger/RemoteLedger.ts"
+import type { Checkpoint } from "../../domain/Checkpoint.ts"
+import { Batch } from "../../domain/source/Batch.ts"
+import type { Source } from "../sources/Source.ts"
+import type { BatchStore, StoreFault } from "./BatchStore.ts"
+import { headOf } from "./Head.ts"
+
+type Chain = readonly [Batch, ...ReadonlyArray<Batch>]
+type Refusal = { readonly reason: string }
+
+/** Provers still ask for so many proven batches: for redundant proofs, and after L1's reorganisations. */
+export const keptBatches = 1_000
+
+const Page = Schema.NonEmptyArray(Batch)
+
+/** A peer that has started late itself begins after `first`. */
+const download = Effect.fnUntraced(function*(
+  peer: string,
+  first: number,
+  last: number
+): Effect.fn.Return<ReadonlyArray<Batch>, Refusal, HttpClient.HttpClient> {
+  const all: Array<Batch> = []
+  for (let next = first; next <= last;) {
+    for (const batch of yield* askJson(peer, `batches?from=${next}`, Page)) {
+      if (batch.header.number < next) return yield* Effect.fail({ reason: "its batches are out of order" })
+      if (batch.header.number <= last) all.push(batch)
+      next = batch.header.number + 1
+    }
+  }
+  return all
+})
+
+const leadsTo = (batches: ReadonlyArray<Batch>, { blockHash, totals }: Checkpoint): batches is Chain => {
+  let due = { hash: blockHash, ...totals, below: Infinity }
+  for (const { header, height, totals: { fees, gas } } of batches.toReversed()) {
+    if (header.hash !== due.hash || fees !== due.fees || gas !== due.gas || height >= due.below) return false
+    due = { hash: header.parentHash, fees: fees - header.proverFees, gas: gas - header.proverGasUsed, below: height }
+  }
+  return batches.length > 0
+}
+
+const copyFrom = Effect.fnUntraced(function*(
+  peer: string,
+  source: Source,
+  first: number,
+  head: Checkpoint
+): Effect.fn.Return<Chain, Refusal, HttpClient.HttpClient> {
+  // The last batch comes first, because it shows cheaply whether the node can go on from there.
+  const last = yield* download(peer, head.number, head.number)
+  if (!leadsTo(last, head)) return yield* Effect.fail({ reason: "it has another batch than L1" })
+  const [{ header, height }] = last
+  const hasNext = height < (yield* source.finalHeight)
+  const hash = hasNext ? (yield* source.block(height + 1)).parentHash : (yield* source.block(height)).hash
+  if (hash !== header.transactionsRoot) return yield* Effect.fail({ reason: `the node has another block ${height}` })
+  const chain = [...yield* download(peer, first, head.number - 1), ...last]
+  return leadsTo(chain, head) ? chain : yield* Effect.fail({ reason: "its batches do not lead to L1's checkpoint" })
+}, Effect.timeoutOrElse({ duration: "2 minutes", orElse: () => Effect.fail({ reason: "it is too slow" }) }))
+
+/** Does nothing if the store has L1's head, or no peer helps. */
+export const copyFromPeers = Effect.fnUntraced(function*(
+  { peers, source, store }: { readonly peers: ReadonlyArray<string>; readonly source: Source; readonly store: BatchStore },
+  rollup: Pick<Rollup, "behind" | "beyond">
+): Effect.fn.Return<void, StoreFault, HttpClient.HttpClient> {
+  const head = headOf(rollup)
+  const first = Math.max(store.standing.confirmed.header.number + 1, rollup.behind.number - keptBatches)
+  if (first > head.number) return
+  for (const peer of peers) {
+    const { host } = new URL(peer)
+    const copy = yield* Effect.result(copyFrom(peer, source, first, head))
+    if (Result.isSuccess(copy)) {
+      yield* store.put(copy.success)
+      return yield* Effect.logInfo(`starts at L1's checkpoint of batch ${head.number}, with earlier batches from ${host}`)
+    }
+    yield* Effect.logDebug(`cannot copy batches from ${host}: ${copy.failure.reason}`)
+  }
+})

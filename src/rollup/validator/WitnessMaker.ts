@@ -1,0 +1,67 @@
+/**
+ * Stores the witness of each unproven batch as soon as the batch exists.
+ *
+ * A witness that was made only on request could come too late, because nodes soon delete the state
+ * that it needs. And strangers could keep the node executing old blocks.
+ */
+import { Array, Clock, Effect, Result } from "effect"
+import type { Batch } from "../../domain/source/Batch.ts"
+import { trackFailure } from "../../platform/telemetry/LastingFailure.ts"
+import type { WitnessFolder } from "../ledger/WitnessFolder.ts"
+import { forked, type Source } from "../sources/Source.ts"
+import type { BatchStore, StoreFault } from "./BatchStore.ts"
+import { keptBatches } from "./PeerCopy.ts"
+
+export interface WitnessParts {
+  readonly source: Source
+  readonly store: BatchStore
+  readonly folder: WitnessFolder
+  /** The number of the last proven batch. */
+  readonly tip: Effect.Effect<number>
+}
+
+/** The milliseconds until a witness that failed is tried again. */
+const retryAfter = 10_000
+
+const storeWitness = Effect.fnUntraced(function*(
+  { folder, source, store }: WitnessParts,
+  parent: Batch,
+  batch: Batch
+): Effect.fn.Return<void, StoreFault | { readonly reason: string }> {
+  const blocks = yield* Effect.forEach(Array.range(parent.height + 1, batch.height), source.block)
+  const hashes = [parent.header.transactionsRoot, ...blocks.map(({ hash }) => hash)]
+  const isOfBatch = blocks.every(({ parentHash }, i) => parentHash === hashes[i]) && hashes.at(-1) === batch.header.transactionsRoot
+  if (!isOfBatch) return yield* forked("it has other blocks")
+  yield* store.putFile(batch, yield* folder.put(batch.header.number, source.witness!(blocks)))
+})
+
+export const makeWitnesses = Effect.fnUntraced(function*(parts: WitnessParts): Effect.fn.Return<never, StoreFault> {
+  const { folder, store } = parts
+  const failure = trackFailure<string>({
+    what: "store a witness",
+    reportAfter: retryAfter,
+    alarm: (reason) => ({ _tag: "WitnessMissing", reason })
+  })
+  /** When each batch failed last, the longest ago first. New batches go before them. */
+  const failed = new Map<number, number>()
+  let tip = 0
+  while (true) {
+    const proven = yield* parts.tip
+    if (proven !== tip) yield* folder.forgetBefore((tip = proven) - keptBatches)
+    const missing = new Set(yield* store.withoutFileAfter(Math.max(tip, store.standing.oldest)))
+    for (const number of failed.keys()) if (!missing.delete(number)) failed.delete(number)
+    if (failed.size === 0) yield* failure.clear
+
+    const now = yield* Clock.currentTimeMillis
+    const [number = [...failed].find(([, at]) => now >= at + retryAfter)?.[0]] = missing
+    const [parent, batch] = number === undefined ? [] : yield* store.at(number - 1, number)
+    const made = parent && batch && (yield* Effect.result(storeWitness(parts, parent, batch)))
+    if (made !== undefined && Result.isSuccess(made)) continue
+    if (made !== undefined && number !== undefined) {
+      failed.delete(number)
+      failed.set(number, now)
+      yield* failure.record(`batch ${number}: ${made.failure.reason}`)
+    }
+    yield* Effect.sleep("200 millis")
+  }
+})
