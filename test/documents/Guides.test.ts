@@ -16,8 +16,10 @@ const followed = {
   "docs/providers.md": "test/guides/Operator.test.ts",
   "docs/sequencer.md": "test/guides/Team.test.ts",
   "docs/simulate.md": "test/examples/Guides.test.ts",
+  "docs/validators.md": "test/guides/Validators.test.ts",
   "docs/your-own-rollup.md": "test/e2e/package.test.ts",
   "examples/bridge/README.md": "test/examples/Bridge.test.ts",
+  "examples/cometbft/README.md": "test/examples/CometBft.test.ts",
   "examples/evm/README.md": "test/examples/Evm.test.ts",
   "examples/python/README.md": "test/examples/PythonRollup.test.ts",
   "examples/zkvm/README.md": "test/zkvm/nodes.ts",
@@ -43,6 +45,10 @@ const listed = {
       "npx lignum --version",
       "lignum --version"
     ]
+  },
+  "docs/watch.md": {
+    "run by test/watch/Watch.test.ts": ["lignum watch --join join.json --l1 https://l1.example --once"],
+    "run by test/guides/Service.test.ts": ["lignum watch --join join.json --l1 https://l1.example --port 4700"]
   },
   "docs/node.md": {
     "NOT RUN: they download and build another project": [

@@ -2,7 +2,7 @@
 /** The example with geth's chain as the rollup, as its README runs it. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
-import { Effect, Schedule } from "effect"
+import { Effect } from "effect"
 import { execFileSync } from "node:child_process"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -10,32 +10,27 @@ import { concat, createPublicClient, decodeFunctionData, encodePacked, fromRlp, 
 import { privateKeyToAddress } from "viem/accounts"
 import { rewardVaultAbi, stateUpdateAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { compileContract } from "../../src/chains/l1/contracts/ContractBuild.ts"
-import { readDeployment } from "../../src/chains/l1/contracts/Deployment.ts"
+import { readJoinFile } from "../../src/chains/JoinFile.ts"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
 import { creditKinds } from "../../src/domain/contracts/Rewards.ts"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
-import { readRollupFile } from "../../src/rollup/RollupFile.ts"
 import { copyExample } from "./copyExample.ts"
 import { hasGo } from "./go.ts"
+import { until } from "./until.ts"
 
 const copied = copyExample({
   folder: "evm",
-  files: ["README.md", "Raffle.sol", "adapter.ts", "go.mod", "go.sum", "keys", "node.json", "prover", "rollup.json", "traffic.ts"],
+  files: ["README.md", "Raffle.sol", "go.mod", "go.sum", "keys", "node.json", "prover", "rollup.json", "traffic.ts"],
   ports: [8545, 9545, 4600, 9001, 9002, 9003],
   changes: { "10 seconds": "2 seconds" }
 })
 
-const until = (holds) =>
-  Effect.tryPromise(async () => await holds() || Promise.reject(new Error(`not yet: ${holds}`))).pipe(
-    Effect.retry({ schedule: Schedule.spaced("500 millis"), times: 600 })
-  )
-
 const sum = (amounts) => amounts.reduce((a, b) => a + b, 0n)
 
 /** Compares each batch with geth's blocks, and returns the witnesses, with the gas that geth states. */
-const readBatches = async (ledger, geth, count) => {
+const readBatches = async (ledger, geth, start, count) => {
   const batches = []
-  for (let number = 1, next = 1n; number <= count; number++) {
+  for (let number = 1, next = BigInt(start) + 1n; number <= count; number++) {
     const witness = await (await fetch(`${ledger}/witness?block=${number}`)).json()
     const last = await geth.getBlock({ blockHash: witness.header.transactionsRoot })
     let gas = 0n
@@ -46,21 +41,26 @@ const readBatches = async (ledger, geth, count) => {
   return batches
 }
 
-/** What the updates on L1 must have earned each account, by RW-2 to RW-4 and RW-10. `credits` only say who has proven a batch again. */
-const earningsByTheRules = async (l1, address, { shares, submissionGas }, batches, credits) => {
+/** What the updates on L1 must have earned each account, by RW-2 to RW-4 and RW-11. `credits` only say who has proven a batch again. */
+const earningsByTheRules = async (l1, address, { market, shares }, batches, credits) => {
   const earned = []
+  let deployedIn = 0n
+  while (await l1.getCode({ address, blockNumber: deployedIn }) === undefined) deployedIn++
+  let updatedAt = (await l1.getBlock({ blockNumber: deployedIn })).timestamp
   for (const event of await l1.getContractEvents({ address, abi: stateUpdateAbi, eventName: "StateUpdated", fromBlock: 0n })) {
     const { from, input } = await l1.getTransaction({ hash: event.transactionHash })
-    const { baseFeePerGas } = await l1.getBlock({ blockNumber: event.blockNumber })
+    const { baseFeePerGas, timestamp } = await l1.getBlock({ blockNumber: event.blockNumber })
     const { leaves } = decodeFunctionData({ abi: stateUpdateAbi, data: input }).args.find((each) => each.leaves)
     const settled = batches.slice(Number(event.args.fromNumber), Number(event.args.toNumber))
+    const part = timestamp - updatedAt >= market.updateInterval ? 1 : Math.min(settled.length / market.updateBlocks, 1)
+    const gas = Math.floor(part * market.refundUpdateGas) + settled.length * market.refundBlockGas
+    earned.push({ account: from, kind: "refund", amount: BigInt(gas) * baseFeePerGas })
+    updatedAt = timestamp
     for (const [i, { prover }] of leaves.slice(-settled.length).entries()) {
       const { fees, header } = settled[i]
-      const cost = baseFeePerGas * BigInt(submissionGas)
-      const cover = cost < fees / 2n ? cost : fees / 2n
-      const share = (points) => (fees - cover) * BigInt(points) / 10_000n
+      const share = (points) => (fees > market.minPot ? fees : market.minPot) * BigInt(points) / 10_000n
       earned.push({ account: prover.toLowerCase(), kind: "leaf", amount: share(shares.leaf + shares.merge) })
-      earned.push({ account: from, kind: "submission", amount: cover + share(shares.submission) })
+      earned.push({ account: from, kind: "submission", amount: share(shares.submission) })
       const again = credits.find(({ args }) => creditKinds[args.kind] === "redundancy" && Number(args.number) === header.number)
       if (again) earned.push({ account: again.args.account.toLowerCase(), kind: "redundancy", amount: share(shares.redundancy) })
     }
@@ -82,12 +82,12 @@ const prove = (at, { header, parent }, blocks) => {
   const packed = encodePacked(["bytes32", "address", "uint96", "uint64"], [leaf.blockHash, leaf.prover, BigInt(leaf.proverFees), BigInt(leaf.proverGas)])
   const statement = { from: hashOf(parent), to: leaf.blockHash, work: pad(slice(sha256(packed), 0, 31)), leaves: [leaf] }
   writeFileSync(at("witness"), JSON.stringify(blocks))
-  const request = { id: 1, request: "prove", statement, witness: { parent, header, data: "geth", file: at("witness") }, output: at("proof") }
+  const request = { id: 1, request: "prove", statement, witness: { parent, header, data: { source: "evm" }, file: at("witness") }, output: at("proof") }
   return JSON.parse(execFileSync(at("bin/prover"), ["dev"], { input: JSON.stringify(request) }).toString())
 }
 
 const checkRefusals = (at, batch) => {
-  const file = readFileSync(at(`witnesses/${batch.header.number}`), "utf8")
+  const file = readFileSync(at(`validator-data/witnesses/${batch.header.number}`), "utf8")
   assert.deepStrictEqual(prove(at, batch, JSON.parse(file)), { id: 1, done: true })
   const other = toHex(1, { size: 32 })
   for (
@@ -112,32 +112,36 @@ it.live.skipIf(!hasGo)(
     Effect.gen(function*() {
       const { at, commands: [build, chains, deployment, programs, traffic], run, said, start, urls } = yield* copied
       const [l1, geth] = urls.map((url) => createPublicClient({ transport: http(url), cacheTime: 0 }))
-      const [adapter, ...nodes] = programs.split("\n")
+      const [validator, ...others] = programs.split("\n")
 
       yield* Effect.gen(function*() {
         yield* run(build)
         yield* Effect.forEach(chains.split("\n"), start)
         yield* until(() => Promise.all([l1.getChainId(), geth.getChainId()]))
         yield* run(deployment)
-        const { stateUpdate, vault } = yield* readDeployment(at("join.json"))
+        const { rollup: { parameters }, source, stateUpdate, vault } = yield* readJoinFile(at("join.json"))
+        assert.isAtLeast(source.start.height, 5)
         const tip = async () => Number((await l1.readContract({ address: stateUpdate, abi: stateUpdateAbi, functionName: "tip" }))[1])
 
         yield* Effect.scoped(Effect.gen(function*() {
-          yield* start(adapter)
-          yield* run(traffic.replace(/200$/, "5"))
-          yield* until(() => /EVM blocks \d+ to 5\b/.test(said()))
+          yield* start(validator)
+          yield* run(traffic.replace(/200$/, "15"))
+          yield* until(() => /batch 1 has the blocks/.test(said()))
         }))
-        // The adapter goes on after a restart.
-        yield* Effect.forEach([adapter, ...nodes], start)
+        // The validator goes on after a restart.
+        yield* Effect.forEach([validator, ...others], start)
         yield* until(() => said().split("PeersFound").length > 3)
         yield* run(traffic)
         const newest = yield* Effect.promise(() => geth.getBlock())
-        assert.isAtLeast(Number(newest.number), 205)
-        yield* until(async () => (await (await fetch(`${urls[2]}/witness?block=${await tip()}`)).json()).header.transactionsRoot === newest.hash)
+        assert.isAtLeast(Number(newest.number), 220)
+        // The last batch ends with the first block of the newest 12 seconds.
+        yield* until(async () => {
+          const { data, header } = await (await fetch(`${urls[2]}/witness?block=${await tip()}`)).json()
+          return BigInt(header.timestamp) / 12n === newest.timestamp / 12n && data.to >= source.start.height + 200
+        })
 
-        const { parameters } = yield* readRollupFile(at("rollup.json"))
         yield* Effect.promise(async () => {
-          const batches = await readBatches(urls[2], geth, await tip())
+          const batches = await readBatches(urls[2], geth, source.start.height, await tip())
           const credits = await l1.getContractEvents({ address: vault, abi: rewardVaultAbi, eventName: "Credited", fromBlock: 0n })
           const earned = await earningsByTheRules(l1, stateUpdate, parameters, batches, credits)
           for (const key of ["1.key", "2.key", "3.key"]) {

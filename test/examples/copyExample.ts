@@ -28,7 +28,7 @@ export const copyExample = Effect.fnUntraced(function*(options: ExampleOptions) 
   const changes: Readonly<Record<string, unknown>> = { ...options.changes, ...Object.fromEntries(options.ports.map((port, i) => [port, ports[i]])) }
   const changed = (name: string) =>
     readFileSync(join(folder, name), "utf8").replace(new RegExp(`\\b(${Object.keys(changes).join("|")})\\b`, "g"), (found) => String(changes[found]))
-  for (const name of ["rollup.json", "node.json"]) writeFileSync(join(folder, name), changed(name))
+  for (const name of options.files.filter((file) => /\.(json|sh)$/.test(file))) writeFileSync(join(folder, name), changed(name))
 
   return {
     ...(yield* guideShell(changed("README.md"), folder, options.notRun)),

@@ -22,14 +22,16 @@ type witness struct {
 }
 
 func (w witness) blocks() ([]*evmBlock, error) {
-	if w.File == "" || w.Data != "geth" && w.Data != "zisk" {
-		return nil, errors.New(`it needs a file, and "geth" or "zisk" as its data`)
+	batch, _ := w.Data.(map[string]any)
+	isGeth := batch["source"] == "evm" || w.Data == "geth"
+	if w.File == "" || !isGeth && w.Data != "zisk" {
+		return nil, errors.New(`it needs a file, from the source "evm" or with "zisk" as its data`)
 	}
 	file, err := os.ReadFile(w.File)
 	if err != nil {
 		return nil, err
 	}
-	if w.Data == "geth" {
+	if isGeth {
 		return readGeth(file)
 	}
 	block, err := readZisk(file)
@@ -49,7 +51,7 @@ func newBlock(encoded []byte, parts *stateless.ExtWitness) (*evmBlock, error) {
 	return b, b.witness.FromExtWitness(parts)
 }
 
-// readGeth reads what adapter.ts writes: geth's answers for each block, in JSON.
+// readGeth reads the witness file of the source "evm": geth's answers for each block, in JSON.
 func readGeth(file []byte) ([]*evmBlock, error) {
 	var answers []struct {
 		Block   hexutil.Bytes
