@@ -28,6 +28,7 @@ export const benches: Readonly<Record<string, Entry>> = {
     summary: "a replay: a recorded SP1 proof crosses the network and passes SP1's verifier, and changed ones cost their sender points",
     load: () => import("./sp1Replay.ts")
   },
+  chain: { summary: "four CometBFT validators settle their chain through kills, forks, a revert and an upgrade", load: () => import("./chain.ts") },
   gas: { summary: "gas of state updates and checkpoints on L1", load: () => import("./gas.ts") },
   ethereum: { summary: "three nodes settle recorded mainnet blocks from their witnesses, and refuse a changed one", load: () => import("./ethereum.ts") },
   forest: {

@@ -8,14 +8,13 @@ import { spawnSync } from "node:child_process"
 import { readFileSync, writeFileSync } from "node:fs"
 import { mkdir } from "node:fs/promises"
 import { basename, join } from "node:path"
-import { createPublicClient, http, parseAbi } from "viem"
 import { plainLine } from "../src/cli/log.ts"
-import type { Header } from "../src/domain/Block.ts"
 import { buildFolder, packageRoot } from "../src/platform/process/Folders.ts"
-import { compileContract, startSequencer } from "../src/rollup/index.ts"
+import { startSequencer } from "../src/rollup/index.ts"
+import { readRoot } from "./ethereum/readRoot.ts"
 import { readRecordedBlocks, type RecordedBlock } from "./ethereum/RecordedBlocks.ts"
 import { BadInput, type Bench, type BenchOptions, type Measurements } from "./Report.ts"
-import { type Rig, rigValidator, startRig } from "./rig/Rig.ts"
+import { rigValidator, startRig } from "./rig/Rig.ts"
 import type { RigNode } from "./rig/RigNode.ts"
 
 const example = join(packageRoot, "examples", "evm")
@@ -79,20 +78,6 @@ const byNode = /WitnessFileDiffers/
 /** The first warning of these nodes that matches. */
 const warningOf = (nodes: ReadonlyArray<RigNode>, pattern: RegExp): string | undefined =>
   nodes.flatMap(({ log }) => log).filter(({ level }) => level !== "INFO").map(plainLine).find((line) => pattern.test(line))
-
-const readerAbi = parseAbi([
-  "struct Header { bytes32 parentHash; uint64 number; bytes32 stateRoot; bytes32 transactionsRoot; bytes32 inbox; uint64 proverGasUsed; uint64 proverPrice; uint96 proverFees; uint64 signalMultiplier; uint64 timestamp; }",
-  "function read(Header header, address registry) view returns (bytes32 root, uint256 gas)"
-])
-
-/** Lets a contract read the state root of a settled block. */
-const readRoot = Effect.fnUntraced(function*({ deployment, url }: Rig, header: Header) {
-  const code = yield* compileContract(join(import.meta.dirname, "ethereum", "RootReader.sol"))
-  const args = [{ ...header, number: BigInt(header.number) }, deployment.registry] as const
-  const l1 = createPublicClient({ transport: http(url, { timeout: 60_000 }) })
-  const [root, gas] = yield* Effect.promise(() => l1.readContract({ code, abi: readerAbi, functionName: "read", args }))
-  return { root, gas: Number(gas) }
-})
 
 const settle = Effect.fnUntraced(function*(blocks: ReadonlyArray<RecordedBlock>) {
   const { last, rig } = yield* startRollup(blocks, recorded)

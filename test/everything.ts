@@ -19,6 +19,7 @@ const benchMinutes: Readonly<Record<string, number>> = {
   recursion: 20,
   "transfer-cost": 90,
   "large-proofs": 45,
+  chain: 60,
   gas: 15,
   forest: 10,
   race: 30,
