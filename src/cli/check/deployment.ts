@@ -7,7 +7,8 @@ import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts
 import { creationOf } from "../../rollup/deploy/CreationCheck.ts"
 import { readerOf } from "../../chains/l1/account/Inclusion.ts"
 import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
-import { deploymentRules, type Expected, fundsOf, lacksOf, type Requirement, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { decidedIn, deploymentRules, type Expected, fundsOf, lacksOf, type Requirement, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { describedBy } from "../../chains/l1/contracts/Successors.ts"
 import { WithBootstrap } from "../../chains/Multiaddress.ts"
 import { decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { editionOf } from "../../rollup/Defaults.ts"
@@ -72,11 +73,17 @@ export const checkDeployment = Command.make(
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object"), Flag.withDefault(false))
   },
   Effect.fn(function*({ asProver, config, file, json, l1 }) {
-    const { deployment, expected } = yield* withLog("Info", ({ message }) => toStderr(message))(readExpected(file, config))
+    const { deployment, expected: stated } = yield* withLog("Info", ({ message }) => toStderr(message))(readExpected(file, config))
     const client = readerOf({ url: l1, chainId: deployment.chainId })
+    // The checks below say why the contracts do not answer.
+    const office = yield* Effect.orElseSucceed(Effect.tryPromise(() => describedBy(client, deployment)), () => undefined)
+    const expected = { ...stated, office }
     const requirements = [...requirementsOf(client, deployment, expected), creationOf(client, deployment, expected)]
-    const remark = Effect.orElseSucceed(lacksOf(client, deployment), () => undefined)
-    const checks = requirements.map((each) => ({ ...checkOf(each), remark: each.name === "code" ? remark : undefined }))
+    const remarks: Partial<Record<Requirement["name"], Check["remark"]>> = {
+      code: Effect.orElseSucceed(lacksOf(client, deployment), () => undefined),
+      verifiers: Effect.orElseSucceed(decidedIn(client, deployment, expected), () => undefined)
+    }
+    const checks = requirements.map((each) => ({ ...checkOf(each), remark: remarks[each.name] }))
     const funds = fundsOf(client, deployment)
     const money = asProver ? yield* asRemark(funds) : checkOf(funds)
     yield* report("docs/deployment.md", [...checks, money, ...uncheckedIn(expected)], json)

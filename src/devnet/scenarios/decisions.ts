@@ -1,47 +1,34 @@
 /**
- * What the validators of a devnet decide on L1 with a quorum certificate (ST-10, ST-11).
+ * Lets all validators of a devnet approve a decision, and sends it as `lignum decide` does.
  */
-import type { Bytes32 } from "../../domain/Hash.ts"
-import { certifyDigest } from "../../domain/QuorumCertificate.ts"
-import { checkpointRegistryAbi } from "../../chains/l1/contracts/abi.ts"
-import { devnetValidatorKeys } from "../ledger/Validators.ts"
+import { Effect } from "effect"
+import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
+import type { Decision } from "../../rollup/decisions/Proposal.ts"
+import { approvalOf } from "../../rollup/decisions/Review.ts"
+import { sendDecision } from "../../rollup/decisions/Sending.ts"
+import { proposalOf, readRegistry } from "../../rollup/decisions/Standing.ts"
+import { certificateOf } from "../../rollup/decisions/Tally.ts"
 import { l1Accounts } from "../Chain.ts"
-import type { DevnetProofSystem } from "../DevnetConfig.ts"
-import { clientsOf, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
+import { devnetValidatorKeys } from "../ledger/Validators.ts"
 import type { Stage } from "./Scenario.ts"
 
-/** The calls, each signed by all validators. */
-export const decisionsOf = ({ config, deployment, url }: Stage["devnet"]) => {
-  const { client, mined, wallet } = clientsOf(url, l1Accounts.treasury)
-  const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
-  const signers = new Map(devnetValidatorKeys(config.ledger).map(({ secretKey }, index) => [index, secretKey]))
-  const certify = (digest: Bytes32) => certifyDigest(digest, signers)
-  const until = async () => (await client.getBlock()).timestamp + 3_600n
-  return {
-    switchOff: (name: DevnetProofSystem) => onL1Step("switching off the verifier", async () => {
-      const system = deployment.proofSystems[name]!.id
-      const validUntil = await until()
-      const { signature, signers } = certify(
-        await client.readContract({ ...registry, functionName: "switchOffDigest", args: [deployment.stateUpdate, system, validUntil] })
-      )
-      return mined(
-        await wallet.writeContract({
-          ...registry,
-          chain: null,
-          functionName: "switchOff",
-          args: [deployment.stateUpdate, system, validUntil, signers, signature]
-        })
-      )
-    }),
-    name: (successor: `0x${string}`) =>
-      onL1Step("naming the successor", async () => {
-        const validUntil = await until()
-        const { signature, signers } = certify(await client.readContract({ ...registry, functionName: "successorDigest", args: [successor, validUntil] }))
-        return mined(await wallet.writeContract({ ...registry, chain: null, functionName: "nameSuccessor", args: [successor, validUntil, signers, signature] }))
-      }),
-    install: onL1Step(
-      "activating the successor",
-      async () => mined(await wallet.writeContract({ ...registry, chain: null, functionName: "installSuccessor" }))
-    )
-  }
-}
+export const decideUnanimously = Effect.fnUntraced(function*(
+  { config, deployment, url }: Stage["devnet"],
+  decision: Decision
+): Effect.fn.Return<void, L1StepFailed> {
+  const sender = { account: l1Accounts.treasury, deployment, url }
+  const registry = yield* readRegistry(sender)
+  const proposal = proposalOf(registry, decision, 3_600)
+  const approvals = devnetValidatorKeys(config.ledger).map((pair) => approvalOf(proposal, pair))
+  yield* sendDecision(sender, proposal, certificateOf(approvals, registry.validators))
+})
+
+/** The step in which the validators switch off the verifier of Groth16, with its evidence. */
+export const switchOffGroth16 = Effect.fnUntraced(function*(
+  { devnet, onL1 }: Pick<Stage, "devnet" | "onL1">
+): Effect.fn.Return<readonly [undefined, { readonly transaction: string }], L1StepFailed> {
+  const { proofSystems, stateUpdate } = devnet.deployment
+  yield* decideUnanimously(devnet, { kind: "switch-off", stateUpdate, system: proofSystems["groth16"]!.id })
+  const { at } = yield* onL1((events) => events.find(({ _tag }) => _tag === "VerifierSwitchedOff"))
+  return [undefined, { transaction: at.transaction }]
+})

@@ -14,7 +14,8 @@ import { NodeService } from "../../prover/node/NodeService.ts"
 import { l1Accounts } from "../Chain.ts"
 import { defaultPolicy, type DevnetConfig, l1ChainId } from "../DevnetConfig.ts"
 import { clientsOf, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
-import { decisionsOf } from "./decisions.ts"
+import { installSuccessor } from "../../rollup/decisions/Sending.ts"
+import { decideUnanimously, switchOffGroth16 } from "./decisions.ts"
 import { eventually, isA, mustHold, paced, type Scenario, scenarioParameters } from "./Scenario.ts"
 
 const parameters = scenarioParameters({ successionDelay: 600 })
@@ -41,7 +42,6 @@ export const successor: Scenario = {
   configure,
   play: Effect.fnUntraced(function*({ devnet, nameOf, onL1, see }) {
     const { config, deployment, operators, url } = devnet
-    const decisions = decisionsOf(devnet)
     const alarmed = (code: ConditionCode) =>
       Effect.map(
         Effect.forEach(operators, ({ name, node }) =>
@@ -59,7 +59,7 @@ export const successor: Scenario = {
         ({ at, to }) => [undefined, { transaction: at.transaction, to: to.number }] as const
       )
     )
-    yield* see("the validators switch off the verifier", Effect.map(decisions.switchOff("groth16"), (transaction) => [undefined, { transaction }] as const))
+    yield* see("the validators switch off the verifier", switchOffGroth16({ devnet, onL1 }))
     yield* see("every operator is told", alarmed("ProofsNotTaken"))
     yield* passTime(url, parameters.proofDeadline + 1)
     yield* see(
@@ -91,7 +91,9 @@ export const successor: Scenario = {
           verifiers: [yield* Effect.orDie(readVerifierCode(config.keys))],
           parameters
         })
-        return [contract, { contract, transaction: yield* decisions.name(contract) }] as const
+        yield* decideUnanimously(devnet, { kind: "successor", contract, namings: 0, created: [] })
+        const { at } = yield* onL1((events) => events.find(isA("SuccessorNamed")))
+        return [contract, { contract, transaction: at.transaction }] as const
       })
     )
     yield* see("every operator is told when it becomes active", alarmed("SuccessorNamed"))
@@ -99,7 +101,7 @@ export const successor: Scenario = {
     const installed = yield* see(
       "it becomes active",
       Effect.andThen(
-        decisions.install,
+        installSuccessor({ account: l1Accounts.treasury, deployment, url }, contract),
         Effect.map(
           onL1((events) => events.find(isA("SuccessorInstalled"))),
           (event) => [event, { transaction: event.at.transaction, predecessor: event.predecessor, l1Block: event.at.block }] as const

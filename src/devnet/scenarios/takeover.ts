@@ -3,7 +3,7 @@
  */
 import { Duration, Effect } from "effect"
 import { defaultPolicy } from "../DevnetConfig.ts"
-import { decisionsOf } from "./decisions.ts"
+import { switchOffGroth16 } from "./decisions.ts"
 import { isA, mustHold, paced, type Scenario, scenarioParameters } from "./Scenario.ts"
 
 export const takeover: Scenario = {
@@ -27,13 +27,7 @@ export const takeover: Scenario = {
         ({ at, system, to }) => [undefined, { transaction: at.transaction, to: to.number, system }] as const
       )
     )
-    yield* see(
-      "the validators switch off its verifier",
-      Effect.map(
-        decisionsOf(devnet).switchOff("groth16"),
-        (transaction) => [undefined, { transaction }] as const
-      )
-    )
+    yield* see("the validators switch off its verifier", switchOffGroth16({ devnet, onL1 }))
     yield* see(
       "the provers go on from the same tip with the second system",
       Effect.gen(function*() {

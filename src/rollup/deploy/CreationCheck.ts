@@ -9,9 +9,11 @@ import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { type Expected, knownContracts, type Requirement } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { attempt } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import { firstRevisionCreation } from "../../chains/l1/contracts/FirstRevision.ts"
+import { checkpointRegistryAbi } from "../../chains/l1/contracts/abi.ts"
+import { verifiersIn } from "../../chains/l1/contracts/Successors.ts"
 
 /** The most blocks that are searched for a deployment's transactions. */
-const searched = 1_000
+export const searched = 1_000
 
 /** The first arguments of two constructors. The parameters, which come later, are shorter in the first revision. */
 const stateUpdateArguments = parseAbiParameters(
@@ -20,7 +22,7 @@ const stateUpdateArguments = parseAbiParameters(
 const registryArguments = parseAbiParameters("bytes32[6] genesis, bytes keys")
 
 /** Returns the data of the transactions that created contracts, by the contracts' addresses. */
-const findCreations = async (client: PublicClient, firstBlock: number, addresses: ReadonlySet<Address>): Promise<ReadonlyMap<Address, Hex>> => {
+export const findCreations = async (client: PublicClient, firstBlock: number, addresses: ReadonlySet<Address>): Promise<ReadonlyMap<Address, Hex>> => {
   const end = Math.min(firstBlock + searched, Number(await client.getBlockNumber()) + 1)
   const found = new Map<Address, Hex>()
   for (let number = firstBlock; number < end && found.size < addresses.size; number++) {
@@ -34,12 +36,18 @@ const findCreations = async (client: PublicClient, firstBlock: number, addresses
 }
 
 /** What was deployed. It needs an L1 provider that still has the deployment's blocks. */
-export const creationOf = (client: PublicClient, deployment: Deployment, { contracts: { contracts }, validators }: Expected): Requirement => ({
+export const creationOf = (
+  client: PublicClient,
+  deployment: Deployment,
+  { contracts: { contracts }, office = deployment.stateUpdate, validators }: Expected
+): Requirement => ({
   name: "creation",
   subject: "their creation",
   needs: "their code",
   problem: attempt("checking their creation", async () => {
-    const known = knownContracts(deployment)
+    // The files do not say in which blocks a successor and its verifiers were created.
+    const isFirst = office === deployment.stateUpdate
+    const known = knownContracts(isFirst ? deployment : { ...deployment, proofSystems: {} })
     const creations = await findCreations(client, deployment.block, new Set(known.map(([, address]) => address)))
     const given = new Map<ContractName, Hex>()
     for (const [name, address] of known) {
@@ -49,12 +57,13 @@ export const creationOf = (client: PublicClient, deployment: Deployment, { contr
       if (!data.startsWith(code)) return `${name} (${address}) was created by other code, which can have written anything into its storage`
       given.set(name, `0x${data.slice(code.length)}`)
     }
-    const [, , , , verifiers] = decodeAbiParameters(stateUpdateArguments, given.get("StateUpdate")!)
+    const verifiers = isFirst ? decodeAbiParameters(stateUpdateArguments, given.get("StateUpdate")!)[4] : await verifiersIn(client, office)
     const listed = new Set(Object.values(deployment.proofSystems).map(({ verifier }) => verifier))
     const hidden = verifiers.filter((verifier) => !listed.has(toAddress(verifier)))
     if (hidden.length > 0)
       return `the state update was created with the verifier ${hidden.join(", ")}, which the file does not have. Its maker may be able to prove false blocks`
     const [, keys] = decodeAbiParameters(registryArguments, given.get("CheckpointRegistry")!)
-    return validators === undefined || keys === validators ? undefined : "the registry was created with other validators"
+    const [epoch] = await client.readContract({ address: deployment.registry, abi: checkpointRegistryAbi, functionName: "validatorSet" })
+    return validators === undefined || epoch > 0n || keys === validators ? undefined : "the registry was created with other validators"
   })
 })

@@ -2,7 +2,7 @@
  * Deploys the contracts to L1 and checks them.
  */
 import { Effect, Result } from "effect"
-import { concat, encodeDeployData } from "viem"
+import { concat, encodeDeployData, type Hex } from "viem"
 import { BlockRef, type Header } from "../../domain/Block.ts"
 import { type Checkpoint, encodeCheckpoint, genesisCheckpoint } from "../../domain/Checkpoint.ts"
 import { type Address, type HexBytes, toAddress } from "../../domain/Hash.ts"
@@ -231,6 +231,38 @@ export interface SuccessorOptions extends Creator, Pick<DeployOptions, "contract
   readonly resumeAt?: Checkpoint
 }
 
+/** The creation of a state update that can replace the one in office (ST-10). Its constructor checks that the contracts belong together. */
+const successorData = (options: SuccessorOptions, verifiers: ReadonlyArray<Address>): Hex => {
+  const { contracts: { contracts }, deployment: { provers, registry, vault }, genesis, parameters } = options
+  const root = encodeCheckpoint(options.resumeAt ?? rootOf(genesis))
+  const args = [registry, vault, provers, root, verifiers, encodeParameters(parameters)] as const
+  return encodeDeployData({ abi: stateUpdateAbi, bytecode: contracts.StateUpdate.bytecode, args })
+}
+
+/** Creates a successor's verifiers and then the successor, each by `create`. Returns the successor's address. */
+export const createSuccessor = Effect.fnUntraced(function*<E, R>(
+  options: SuccessorOptions,
+  create: (name: string, data: Hex) => Effect.Effect<Address, E, R>
+): Effect.fn.Return<Address, E, R> {
+  const verifiers: Array<Address> = []
+  for (const { contracts } of options.verifiers) {
+    let address: Address | undefined
+    for (const { data, name } of contracts) address = yield* create(name, data(options.contracts, address))
+    verifiers.push(address!)
+  }
+  return yield* create("StateUpdate", successorData(options, verifiers))
+})
+
+/** Checks the keys, and lists the transactions of a successor from the account's next nonce on. */
+export const planSuccessor = Effect.fnUntraced(function*(options: SuccessorOptions): Effect.fn.Return<ReadonlyArray<Creation>, DeploymentFailed> {
+  const { address } = options.account
+  yield* checkKeys(options)
+  const nonce = yield* attempt("asking L1 for the account's nonce", () => readerOf(options).getTransactionCount({ address, blockTag: "pending" }))
+  const { add, creations } = listCreations(toAddress(address), nonce)
+  yield* createSuccessor(options, (name, data) => Effect.sync(() => add(name, data)))
+  return creations
+})
+
 /**
  * Deploys a state update that can replace the one in office, with verifiers of its own (ST-10). It does nothing until the validators name it
  * and the succession delay is over.
@@ -238,24 +270,7 @@ export interface SuccessorOptions extends Creator, Pick<DeployOptions, "contract
  * @returns its address
  */
 export const deploySuccessor = Effect.fn("deploySuccessor")(function*(options: SuccessorOptions): Effect.fn.Return<Address, DeploymentFailed> {
-  const { account, contracts: { contracts }, deployment: { provers, registry, vault }, genesis, parameters } = options
-  yield* checkKeys(options)
-  const nonce = yield* attempt(
-    "asking L1 for the account's nonce",
-    () => readerOf(options).getTransactionCount({ address: account.address, blockTag: "pending" })
-  )
-  const { add, creations } = listCreations(toAddress(account.address), nonce)
-  const verifiers = addVerifiers(options, add)
-  const root = encodeCheckpoint(options.resumeAt ?? rootOf(genesis))
-  // Its constructor checks that the contracts belong together.
-  const address = add(
-    "StateUpdate",
-    encodeDeployData({
-      abi: stateUpdateAbi,
-      bytecode: contracts.StateUpdate.bytecode,
-      args: [registry, vault, provers, root, verifiers, encodeParameters(parameters)]
-    })
-  )
+  const creations = yield* planSuccessor(options)
   yield* createContracts(options, creations)
-  return address
+  return creations.at(-1)!.address
 })

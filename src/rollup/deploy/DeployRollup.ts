@@ -10,13 +10,15 @@ import { beyondReach } from "../../domain/settling/Reach.ts"
 import { readReach } from "../../proofs/KeyFolder.ts"
 import { ether, roughEther } from "../../domain/Ether.ts"
 import { patienceFor } from "../../domain/fees/MarketSizing.ts"
-import { Address, Bytes32, toAddress } from "../../domain/Hash.ts"
+import { Address, Bytes32, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { rehearse } from "./Rehearsal.ts"
 import { carryOut, type DeployOptions, expectChain, planDeployment, startDeployment } from "./Deploy.ts"
 import { Deployment, readDeployment, writeDeployment } from "../../chains/l1/contracts/Deployment.ts"
-import { findProblem } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { type Expected, findProblem, otherValidators, type Requirement, successorParameters, woundDown } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { readLine, verifierIn } from "../../chains/l1/contracts/Successors.ts"
+import { readValidators } from "../Certification.ts"
 import { attempt, DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
-import { readerOf, withAccount } from "../../chains/l1/account/Inclusion.ts"
+import { type Payer, readerOf, withAccount } from "../../chains/l1/account/Inclusion.ts"
 import { defaultConfirmations, JoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
 import { ConfigurationUnusable, readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
@@ -50,15 +52,24 @@ export class DeploymentStuck extends Schema.TaggedError<DeploymentStuck>()("Depl
 }
 
 /** The addresses file is of other contracts than the configuration. Nothing was sent. */
-export class DeploymentDiffers extends Schema.TaggedError<DeploymentDiffers>()("DeploymentDiffers", { path: Schema.String, reason: Schema.String }) {
+export class DeploymentDiffers extends Schema.TaggedError<DeploymentDiffers>()("DeploymentDiffers", {
+  path: Schema.String,
+  reason: Schema.String,
+  /** The decision by which the validators can make this change. */
+  decision: Schema.optional(Schema.Literals(["hand-over", "upgrade"]))
+}) {
   override get message() {
-    return `the contracts in ${this.path} are not those of this configuration: ${this.reason}. Deployed contracts cannot be changed. ` +
-      "Correct the configuration, or move this file away to deploy another rollup."
+    const cure = this.decision === undefined
+      ? "Deployed contracts cannot be changed. Correct"
+      : `The validators decide on this change: \`lignum propose ${this.decision}\` begins it, and \`lignum decide\` ` +
+        "completes it (docs/decisions.md). Otherwise correct"
+    return `the contracts in ${this.path} are not those of this configuration: ${this.reason}. ` +
+      `${cure} the configuration, or move this file away to deploy another rollup.`
   }
 }
 
 /** Reads a configuration and the deployer's key. */
-const readDeployable = Effect.fnUntraced(function*(path: string, node: string | undefined) {
+export const readDeployable = Effect.fnUntraced(function*(path: string, node?: string, opened?: Payer) {
   const rollup = yield* readRollup(path, undefined, node)
   const { chainId, confirmations = isDevelopmentChain(chainId) ? 1 : defaultConfirmations, url } = rollup.file.l1
   const options = {
@@ -66,14 +77,14 @@ const readDeployable = Effect.fnUntraced(function*(path: string, node: string | 
     url,
     chainId,
     confirmations,
-    ...yield* openRollupAccount(rollup.file, rollup.at)
+    ...opened ?? (yield* openRollupAccount(rollup.file, rollup.at))
   } satisfies DeployOptions
   return { ...rollup, options, path }
 })
-type Deployable = Effect.Success<ReturnType<typeof readDeployable>>
+export type Deployable = Effect.Success<ReturnType<typeof readDeployable>>
 
 /** What all provers of the rollup have in common. */
-const joinFileOf = ({ file, options }: Deployable, deployed: Deployment): JoinFile => {
+export const joinFileOf = ({ file, options }: Deployable, deployed: Deployment): JoinFile => {
   // Older nodes refuse a field that they do not know. The file states all values, so it needs no mark of its defaults.
   const { defaults: _, ...deployment } = deployed
   const { blockTime, bootstrap, ledger, market, settling } = file
@@ -92,7 +103,7 @@ const joinFileOf = ({ file, options }: Deployable, deployed: Deployment): JoinFi
 }
 
 /** Checks that the vault has the rules that follow from the section `market`, or that neither exists. */
-const checkMarket = Effect.fnUntraced(function*({ file, options, path }: Deployable, deployed: Deployment) {
+export const checkMarket = Effect.fnUntraced(function*({ file, options, path }: Deployable, deployed: Deployment) {
   const client = readerOf(options)
   const step = "reading the market's rules"
   // The general check explains contracts that are missing.
@@ -106,17 +117,54 @@ const checkMarket = Effect.fnUntraced(function*({ file, options, path }: Deploya
   return yield* new ConfigurationUnusable({ path, reason })
 })
 
-/** Checks that deployed contracts are those of the configured rollup. */
-const checkDeployed = Effect.fnUntraced(function*(rollup: Deployable, deployed: Deployment, path: string) {
+/** The addresses file with the configured proof systems, and with their verifiers in a successor. */
+export const withVerifiersOf = (rollup: Deployable, deployed: Deployment, successor: Address): Effect.Effect<Deployment, DeploymentFailed> =>
+  attempt("reading the successor's verifiers", async () => {
+    const proofSystems = { ...configuredDeployment(rollup, deployed).deployment.proofSystems }
+    for (const [system, known] of Object.entries(proofSystems)) {
+      const verifier = await verifierIn(readerOf(rollup.options), successor, known.id)
+      if (verifier !== zeroAddress) proofSystems[system] = { ...known, verifier }
+    }
+    return new Deployment({ ...deployed, proofSystems, developmentKeys: rollup.file.developmentKeys })
+  })
+
+/** The differences among those of the parameters that no successor can remove. */
+export const fixedAmong = (differences: string): ReadonlyArray<string> =>
+  differences.split("; ").filter((each) => !successorParameters.some((name) => each.startsWith(`${name} `)))
+
+const decisionFor = (name: Requirement["name"], reason: string): DeploymentDiffers["decision"] => {
+  if (name === "validators") return "hand-over"
+  return name === "verifiers" || (name === "parameters" && fixedAmong(reason).length === 0) ? "upgrade" : undefined
+}
+
+/** Checks that deployed contracts are those of the configured rollup. Returns the addresses after all upgrades. */
+export const checkDeployed = Effect.fnUntraced(function*(rollup: Deployable, deployed: Deployment, path: string, instead: Partial<Expected> = {}) {
+  const client = readerOf(rollup.options)
+  yield* refuseOtherLedger(rollup.path, rollup.at("join.json"), joinFileOf(rollup, deployed))
   yield* expectChain(rollup.options)
   yield* checkMarket(rollup, deployed)
-  const { deployment, expected } = configuredDeployment(rollup, deployed)
-  const found = yield* findProblem(readerOf(rollup.options), deployment, expected)
-  if (found !== undefined) return yield* new DeploymentDiffers({ path, reason: found.reason })
+  // The general check explains contracts that are missing.
+  const office = yield* attempt(
+    "reading the active state update",
+    async () => await client.getCode({ address: deployed.registry }) === undefined ? deployed.stateUpdate : (await readLine(client, deployed)).served[0]
+  )
+  const present = office === deployed.stateUpdate ? deployed : yield* withVerifiersOf(rollup, deployed, office)
+  const { deployment, expected } = configuredDeployment(rollup, present)
+  const found = yield* findProblem(client, deployment, { ...expected, ...instead, office })
+  if (found !== undefined) return yield* new DeploymentDiffers({ path, reason: found.reason, decision: decisionFor(found.name, found.reason) })
+  return present
+})
+
+/** A source's `join.json` says whom `post` asks for signatures. So the first validators do not do after a hand-over. */
+const checkValidatorsOfSource = Effect.fnUntraced(function*({ file, options }: Deployable, deployment: Deployment, path: string) {
+  if (file.source === undefined) return
+  const { validators } = yield* readValidators({ deployment, url: options.url })
+  if (concat(validators.publicKeys) === concat(options.validators.publicKeys)) return
+  return yield* new DeploymentDiffers({ path, reason: otherValidators, decision: "hand-over" })
 })
 
 /** Refuses checkpoints that no update could reach (ST-2). */
-const checkReach = Effect.fnUntraced(function*({ at, file: { checkpointInterval, proofSystems, settling } }: Deployable) {
+export const checkReach = Effect.fnUntraced(function*({ at, file: { checkpointInterval, proofSystems, settling } }: Deployable) {
   for (const { keys } of proofSystems) {
     const tooFar = beyondReach(yield* readReach(at(keys), settling.maxBlocks), checkpointInterval)
     if (tooFar === undefined) continue
@@ -167,9 +215,10 @@ const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addres
   const fs = yield* FileSystem.FileSystem
   const { options } = rollup
   if (yield* fs.exists(addresses)) {
-    const deployment = yield* readDeployment(addresses)
-    yield* refuseOtherLedger(rollup.path, rollup.at("join.json"), joinFileOf(rollup, deployment))
-    yield* checkDeployed(rollup, deployment, addresses)
+    const before = yield* readDeployment(addresses)
+    const deployment = yield* checkDeployed(rollup, before, addresses)
+    yield* checkValidatorsOfSource(rollup, deployment, addresses)
+    if (!dryRun && deployment !== before) yield* writeDeployment(addresses, deployment)
     yield* Effect.logInfo(`the contracts in ${addresses} are deployed already`)
     return dryRun ? undefined : deployment
   }
@@ -223,6 +272,8 @@ export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dr
     const joinFile = joinFileOf(rollup, deployment)
     yield* writeJoinFile(files.join, joinFile)
     yield* fs.remove(files.started, { force: true })
+    const { isWoundDown } = yield* attempt("reading the active state update", () => readLine(readerOf(rollup.options), deployment))
+    if (isWoundDown) return yield* Effect.as(Effect.logWarning(`nothing is paid in: ${woundDown}`), joinFile)
     const paid = yield* fillReserve({ ...rollup.options, deployment }, reserveOf(rollup.file))
     if (paid > 0n) yield* Effect.logInfo(`the protocol reserve got ${ether(paid)}`)
     const advance = advanceOf(rollup.file)

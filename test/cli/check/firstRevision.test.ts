@@ -10,7 +10,8 @@ import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi,
 import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { DevnetLedgerConfig } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
-import { decisionsOf } from "../../../src/devnet/scenarios/decisions.ts"
+import { installSuccessor } from "../../../src/rollup/decisions/Sending.ts"
+import { decideUnanimously } from "../../../src/devnet/scenarios/decisions.ts"
 import { readRollup } from "../../../src/rollup/deploy/ConfiguredRollup.ts"
 import { carryOut, deploySuccessor, planDeployment, startDeployment } from "../../../src/rollup/deploy/Deploy.ts"
 import { account, live } from "../../rollup/deploying.ts"
@@ -82,10 +83,10 @@ live(
       const market = { ...noMarketRules, refundMaxBaseFee: 10n ** 10n, updateBlocks: 8 }
       const parameters = new ProtocolParameters({ ...options.parameters, market })
       const successor = yield* deploySuccessor({ ...options, contracts: yield* buildContracts(), deployment, parameters })
-      const decisions = decisionsOf({ config: { ledger: new DevnetLedgerConfig({}) }, deployment, url })
-      yield* decisions.name(successor)
+      const devnet = { config: { ledger: new DevnetLedgerConfig({}) }, deployment, url }
+      yield* decideUnanimously(devnet, { kind: "successor", contract: successor, namings: 0, created: [] })
       yield* Effect.promise(() => chain.increaseTime({ seconds: options.parameters.successionDelay + 1 }).then(() => chain.mine({ blocks: 1 })))
-      yield* decisions.install
+      yield* installSuccessor({ account, deployment, url }, successor)
 
       const read = (address, functionName, ...args) => Effect.promise(() => chain.readContract({ address, abi: stateUpdateAbi, functionName, args }))
       assert.isFalse(yield* read(successor, "refundsGas"))

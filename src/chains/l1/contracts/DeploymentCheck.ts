@@ -2,7 +2,7 @@
  * Compares deployed contracts with what they should be. The rollup may already run, and have new validators or a new state update.
  */
 import { Effect } from "effect"
-import type { Abi, Hex, PublicClient } from "viem"
+import { type Abi, getContractAddress, type Hex, type PublicClient, slice } from "viem"
 import type { BlockNumber } from "../../../domain/Amount.ts"
 import { ether } from "../../../domain/Ether.ts"
 import { type Address, type BlockHash, type StateRoot, toAddress, zeroAddress } from "../../../domain/Hash.ts"
@@ -14,6 +14,7 @@ import type { Deployment } from "./Deployment.ts"
 import { firstRevisionLacks, isFirstRevision } from "./FirstRevision.ts"
 import { attempt, DeploymentFailed } from "./DeploymentFailed.ts"
 import { compareMarket, shortFund } from "./MarketCheck.ts"
+import { isWindDown, readLine, verifierIn } from "./Successors.ts"
 
 /** The genesis block, which is the first proven tip. */
 export interface Genesis {
@@ -25,9 +26,14 @@ export interface Genesis {
 /** What the contracts should be, beside what their addresses file says. */
 export interface Expected {
   readonly contracts: ContractBuild
-  /** The first validators' keys, one after the other. */
+  /** The keys of the validators in office, or of the first ones, one after the other. */
   readonly validators?: Hex | undefined
   readonly parameters?: ProtocolParameters | undefined
+  /**
+   * The state update that must have the parameters, and the verifiers that are not switched off. Without it, the file's
+   * state update must have all verifiers, and any state update of the rollup the parameters.
+   */
+  readonly office?: Address | undefined
 }
 
 /** The sentences of `docs/deployment.md` that a deployment can break. */
@@ -38,8 +44,8 @@ export const deploymentRules = {
   creation: "The contracts were created with this code, and with no other verifiers and first validators than those in the files.",
   links: "The contracts know each other by the addresses in the file.",
   genesis: "The registry began with the hash and the state root of the rollup's first block.",
-  validators: "The first validators are those of `rollup.json`, in the same order.",
-  verifiers: "The state update accepts the verifiers in the file, and they have the provers' verifying keys.",
+  validators: "`rollup.json` has the active validators or the first ones, in the same order.",
+  verifiers: "The state update accepts the verifiers in the file unless they are switched off, and they have the provers' verifying keys.",
   parameters: "The contracts have the parameters in `join.json` and `rollup.json`.",
   funds: "The protocol reserve has at least one `fallbackBounty`, and the vault owes nothing to provers. " +
     "A settlement fund can pay for a full update."
@@ -96,6 +102,9 @@ const parameterSources = [
   ["feeSignal", feeSignalAbi, ["signalEpoch", "minUpdates", "signalQuorum", "signalCap", "signalStep", "signalMax", "signalDecay"]]
 ] as const satisfies ReadonlyArray<readonly [keyof Deployment, Abi, ReadonlyArray<keyof ProtocolParameters>]>
 
+/** The parameters that a successor can change. It reads the redundancy window from the vault. */
+export const successorParameters = parameterSources[0][2].filter((name) => name !== "redundancyWindow")
+
 /** A parameter as text, so that L1's types and those of the configuration can be compared. */
 const textOf = (value: unknown): string =>
   typeof value === "object" && value !== null ? Object.entries(value).map(([name, part]) => `${name} ${part}`).join(", ") : String(value)
@@ -122,6 +131,8 @@ const differences = (compared: ReadonlyArray<readonly [name: string, found: unkn
   const wrong = compared.flatMap(([name, found, expected]) => found === expected ? [] : [`${name} is ${found} instead of ${expected}`])
   return wrong.length === 0 ? undefined : wrong.join("; ")
 }
+
+export const otherValidators = "the registry has other validators, or the same in another order"
 
 /** Lists what must hold for a deployment, in the order in which to correct it. Only what is expected is compared. */
 export const requirementsOf = (client: PublicClient, deployment: Deployment, expected: Partial<Expected>): ReadonlyArray<Requirement> => {
@@ -205,16 +216,22 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
       client.readContract({ ...registry, functionName: "validatorSet" }),
       client.readContract({ ...registry, functionName: "validatorKeys" })
     ])
-    return epoch > 0n || expected.validators === undefined || keys === expected.validators
-      ? undefined
-      : "the registry has other validators, or the same in another order"
+    if (keys === expected.validators) return undefined
+    // The first contract that the registry created stores a zero byte, the sum of the first keys, and these keys.
+    const store = toAddress(getContractAddress({ from: deployment.registry, nonce: 1n }))
+    return epoch > 0n && slice(await codeOf(store), 257) === expected.validators ? undefined : otherValidators
   }
 
   const verifiers = async () => {
     for (const [system, { id, verifier, verifyingKeys }] of systems) {
-      const accepted = await client.readContract({ ...state, functionName: "verifierOf", args: [id] })
-      if (accepted === zeroAddress) return `the state update has no verifier for ${system}, or the validators have switched it off`
-      if (accepted !== verifier) return `the state update's verifier for ${system} is ${accepted} instead of ${verifier}`
+      const { office = deployment.stateUpdate } = expected
+      const accepted = await verifierIn(client, office, id)
+      const isSwitchedOff = accepted === zeroAddress && verifier !== zeroAddress && expected.office !== undefined
+      if (accepted === zeroAddress && !isSwitchedOff) return `the state update has no verifier for ${system}, or the validators have switched it off`
+      if (accepted !== verifier && !isSwitchedOff) {
+        const cure = office === deployment.stateUpdate ? "" : ". After an upgrade, `lignum deploy` writes the new join.json"
+        return `the state update's verifier for ${system} is ${accepted} instead of ${verifier}${cure}`
+      }
       if ((await codeOf(verifier)) === "0x") return `L1 has no contract at the address of the verifier for ${system} (${verifier})`
       // Every verifier has this function.
       const keys = await client.readContract({ address: verifier, abi: groth16BatchVerifierAbi, functionName: "verifyingKeysHash" })
@@ -223,14 +240,26 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
     return undefined
   }
 
-  const parameters = async (due: ProtocolParameters) => {
+  const parametersWith = async (stateUpdate: Address, due: ProtocolParameters) => {
+    const contracts = { ...deployment, stateUpdate }
     const found = await Promise.all(parameterSources.flatMap(([field, abi, names]) =>
       names.map(async (name) => {
-        const value: unknown = await client.readContract({ address: deployment[field], abi: abi as Abi, functionName: name })
+        const value: unknown = await client.readContract({ address: contracts[field], abi: abi as Abi, functionName: name })
         return [name, textOf(name === "designation" ? designations[Number(value)] : value), textOf(due[name])] as const
       })
     ))
-    return differences([...found, ...await compareMarket(client, deployment, rulesOf(due))])
+    return differences([...found, ...await compareMarket(client, contracts, rulesOf(due))])
+  }
+
+  /** A node may restart at any moment of an upgrade, with the old file or the new one. */
+  const parameters = async (due: ProtocolParameters) => {
+    const problem = await parametersWith(expected.office ?? deployment.stateUpdate, due)
+    if (problem === undefined || expected.office !== undefined) return problem
+    const { named, served } = await readLine(client, deployment)
+    for (const other of [...served.slice(0, -1), ...named === undefined ? [] : [named]]) {
+      if (await parametersWith(other, due) === undefined) return undefined
+    }
+    return problem
   }
 
   return [
@@ -246,11 +275,13 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
 }
 
 /** The vault's money. Only a rollup that runs needs it, and not a deployment that has just begun. */
-export const fundsOf = (client: PublicClient, { stateUpdate, vault }: Deployment): Requirement => ({
+export const fundsOf = (client: PublicClient, deployment: Deployment): Requirement => ({
   name: "funds",
   subject: "the vault's money",
   needs: "the contracts",
   problem: attempt("checking the vault's money", async () => {
+    const { vault } = deployment
+    const { isWoundDown, served: [stateUpdate] } = await readLine(client, deployment)
     const contract = { address: vault, abi: rewardVaultAbi } as const
     const [owed, reserve, bounty] = await Promise.all([
       client.readContract({ ...contract, functionName: "owed" }),
@@ -258,20 +289,42 @@ export const fundsOf = (client: PublicClient, { stateUpdate, vault }: Deployment
       client.readContract({ address: stateUpdate, abi: stateUpdateAbi, functionName: "fallbackBounty" })
     ])
     if (owed > 0n) return `the vault owes ${ether(owed)} to provers: pay the blocks' prover fees with its function \`fund\``
+    if (isWoundDown) return undefined
     return reserve >= bounty
       ? await shortFund(client, vault)
       : `the protocol reserve has ${ether(reserve)}, and a bounty is ${ether(bounty)}: run \`lignum deploy\` again, or pay with the vault's function \`endow\``
   })
 })
 
-/** What the state update in office lacks, because an earlier version of lignum deployed it. Undefined if it lacks nothing. */
+export const woundDown = "the validators have wound the rollup down, so L1 takes no proofs. " +
+  "Provers get their rewards with `lignum claim`, and their bonds with `lignum leave` and `lignum withdraw`"
+
+/** What the state update in office lacks, because it is of an earlier version or ends the rollup. Undefined if it lacks nothing. */
 export const lacksOf = (client: PublicClient, { registry }: Deployment): Effect.Effect<string | undefined, DeploymentFailed> =>
   attempt("checking the state update's revision", async () => {
     const address = await client.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" })
+    if (await isWindDown(client, toAddress(address))) return woundDown
     return isFirstRevision("StateUpdate", (await client.getCode({ address })) ?? "0x") ? firstRevisionLacks : undefined
   })
 
+/** What the validators have decided about the state update and its verifiers, or undefined. */
+export const decidedIn = (client: PublicClient, deployment: Deployment, { contracts, office }: Expected): Effect.Effect<string | undefined, DeploymentFailed> =>
+  attempt("reading the validators' decisions", async () => {
+    const address = office ?? deployment.stateUpdate
+    const notes: Array<string> = []
+    if (address !== deployment.stateUpdate) {
+      const code = (await client.getCode({ address })) ?? "0x"
+      const isKnown = isCreatedBy(contracts.contracts.StateUpdate.bytecode, code) || isFirstRevision("StateUpdate", code)
+      notes.push(`they are those of the successor ${address}, whose ${isKnown ? "creation is not checked here" : "code is not lignum's"}`)
+    }
+    for (const [system, { id }] of Object.entries(deployment.proofSystems)) {
+      if (await verifierIn(client, address, id) === zeroAddress) notes.push(`${system} is switched off`)
+    }
+    return notes.length === 0 ? undefined : notes.join("; ")
+  })
+
 interface Problem {
+  readonly name: Requirement["name"]
   readonly subject: string
   readonly reason: string
 }
@@ -279,9 +332,9 @@ interface Problem {
 /** Returns the first requirement that does not hold, and what is wrong. */
 export const findProblem = (client: PublicClient, deployment: Deployment, expected: Expected): Effect.Effect<Problem | undefined, DeploymentFailed> =>
   Effect.gen(function*() {
-    for (const { problem, subject } of requirementsOf(client, deployment, expected)) {
+    for (const { name, problem, subject } of requirementsOf(client, deployment, expected)) {
       const reason = yield* problem
-      if (reason !== undefined) return { subject, reason }
+      if (reason !== undefined) return { name, subject, reason }
     }
     return undefined
   })

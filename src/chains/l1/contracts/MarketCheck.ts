@@ -10,7 +10,7 @@ import { feeSignalAbi, rewardVaultAbi, stateUpdateAbi } from "./abi.ts"
 import type { Deployment } from "./Deployment.ts"
 
 /** Contracts of the first revision lack these views. The code shows that, while providers word a revert differently. */
-const hasView = async (client: PublicClient, address: Address, name: string): Promise<boolean> => {
+export const hasView = async (client: PublicClient, address: Address, name: string): Promise<boolean> => {
   const code = await client.getCode({ address })
   return code?.includes(toFunctionSelector(`${name}()`).slice(2)) ?? false
 }

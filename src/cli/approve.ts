@@ -1,0 +1,57 @@
+/**
+ * `lignum validator approve`: shows what a proposal does, and signs it.
+ */
+import { Console, Effect } from "effect"
+import { Argument, Command, Flag } from "effect/cli"
+import { createInterface } from "node:readline"
+import { readConfigurationFile } from "../platform/config/ConfigurationFile.ts"
+import { type DecisionRefused, Proposal, refuse } from "../rollup/decisions/Proposal.ts"
+import { approvalOf, reviewProposal } from "../rollup/decisions/Review.ts"
+import { type FileStep, openJoin } from "../rollup/decisions/RollupFiles.ts"
+import { readVerifierCode } from "../rollup/deploy/VerifierCode.ts"
+import { readValidatorKey } from "../rollup/ValidatorKeyFile.ts"
+import { join, l1, say, withSentences } from "./deciding.ts"
+
+/** Effect's prompts write to standard output, which is the approval's file here. */
+const askForConsent = Effect.callback<void, DecisionRefused>((resume) => {
+  const unsigned = (reason: string): void => resume(Effect.fail(refuse(`nothing was signed: ${reason}`)))
+  if (!process.stdin.isTTY || !process.stderr.isTTY)
+    return unsigned("there is no terminal to ask in. To sign the above, add --yes")
+  const terminal = createInterface({ input: process.stdin, output: process.stderr })
+  terminal.once("close", () => unsigned("the answer was not yes"))
+  terminal.question("\nSign this? Type yes: ", (answer) => {
+    if (answer.trim().toLowerCase() === "yes") resume(Effect.void)
+    terminal.close()
+  })
+  return Effect.sync(() => terminal.close())
+})
+
+export const approve = Command.make(
+  "approve",
+  {
+    file: Argument.String("file").pipe(Argument.withDescription("The file that `lignum propose` wrote")),
+    keyFile: Flag.String("key-file").pipe(Flag.withDescription("File with the validator's secret key")),
+    join,
+    l1: Flag.atLeast(l1, 1),
+    keys: Flag.String("keys").pipe(
+      Flag.withDescription("Refuse an upgrade to other keys than this folder's; repeatable"),
+      Flag.atLeast(0)
+    ),
+    yes: Flag.Boolean("yes").pipe(Flag.withDescription("Sign without asking"), Flag.withDefault(false))
+  },
+  Effect.fn(function*({ file, join, keyFile, keys, l1, yes }): FileStep<void> {
+    const proposal = yield* readConfigurationFile(Proposal, file, "lignum propose")
+    const pair = yield* readValidatorKey(keyFile)
+    const rollup = yield* openJoin(join, l1.join(","))
+    const built = yield* Effect.forEach(keys, (folder) => readVerifierCode(folder))
+    say((yield* reviewProposal({ ...rollup, built, validator: pair.publicKey }, proposal)).join("\n"))
+    if (!yes) yield* askForConsent
+    yield* Console.log(JSON.stringify(approvalOf(proposal, pair)))
+  }, withSentences)
+).pipe(
+  Command.withDescription("Show what a proposed decision does, and print this validator's approval"),
+  Command.withExamples([{
+    command: "lignum validator approve proposal.json --key-file validator.key --join join.json --l1 https://l1.example > approval.json",
+    description: "Use your own join.json and your own L1 provider, not the proposer's"
+  }])
+)

@@ -1,0 +1,59 @@
+/**
+ * `lignum decide`: sends the sum of the validators' approvals to L1.
+ */
+import { Effect } from "effect"
+import { Argument, Command, Flag } from "effect/cli"
+import { openSigner } from "../chains/l1/account/Signer.ts"
+import { AmountWithUnit } from "../domain/Ether.ts"
+import * as Decide from "../rollup/decisions/Decide.ts"
+import { refuse } from "../rollup/decisions/Proposal.ts"
+import { type FileStep, withTeamAccount } from "../rollup/decisions/RollupFiles.ts"
+import { openRollup, rollupFlags, withSentences } from "./deciding.ts"
+import { typedFlag } from "./typedFlag.ts"
+
+const optional = <A>(flag: Flag.Flag<A>, description: string): Flag.Flag<A | undefined> =>
+  flag.pipe(Flag.withDescription(description), Flag.withDefault(undefined))
+
+export const decide = Command.make(
+  "decide",
+  {
+    approvals: Argument.String("approval").pipe(
+      Argument.withDescription("Files from `lignum validator approve`"),
+      Argument.atLeast(1)
+    ),
+    ...rollupFlags,
+    keyFile: optional(Flag.String("key-file"), "Key of the L1 account that pays the gas (default: that of --config)"),
+    passwordFile: optional(Flag.String("l1-password-file"), "File with the password of --key-file"),
+    maxFeePerGas: optional(
+      typedFlag("max-fee-per-gas", AmountWithUnit),
+      "Highest fee per gas (default: that of --config, or 100 gwei)"
+    ),
+    replacePending: Flag.Boolean("replace-pending").pipe(
+      Flag.withDescription("Replace a stuck transaction of --key-file's account"),
+      Flag.withDefault(false)
+    )
+  },
+  Effect.fn(function*({ approvals, keyFile, maxFeePerGas, passwordFile, replacePending, ...flags }): FileStep<void> {
+    const files = yield* openRollup(flags)
+    if (keyFile !== undefined) {
+      const { account } = yield* openSigner({ keyFile, passwordFile })
+      return yield* Decide.decide({ ...files, account, maxFeePerGas, shared: !replacePending }, approvals)
+    }
+    if (files.config === undefined)
+      return yield* refuse("name the key of any L1 account that can pay the gas with --key-file")
+    const team = yield* withTeamAccount({ ...files, config: files.config })
+    yield* Decide.decide({ ...team, maxFeePerGas: maxFeePerGas ?? team.maxFeePerGas }, approvals)
+  }, withSentences)
+).pipe(
+  Command.withDescription("Send the validators' approvals to L1, and install a successor that is due"),
+  Command.withExamples([
+    {
+      command: "lignum decide alice.json bob.json carol.json --config rollup.json",
+      description: "A second run does nothing twice"
+    },
+    {
+      command: "lignum decide approvals/*.json --join join.json --l1 https://l1.example --key-file l1.key",
+      description: "Any account can send a decision"
+    }
+  ])
+)

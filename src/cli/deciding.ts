@@ -1,0 +1,40 @@
+/**
+ * What `propose`, `validator approve` and `decide` share.
+ */
+import { Effect, Option } from "effect"
+import { Flag } from "effect/cli"
+import { refuse } from "../rollup/decisions/Proposal.ts"
+import { type FileStep, openConfig, openJoin, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
+import { toStderr, withLog } from "./log.ts"
+import { ProviderList } from "./providerList.ts"
+
+export const config = Flag.String("config").pipe(
+  Flag.withDescription("The deployed rollup.json, with join.json in its folder")
+)
+export const join = Flag.String("join").pipe(Flag.withDescription("The rollup's join.json"))
+export const l1 = Flag.String("l1").pipe(
+  Flag.withSchema(ProviderList),
+  Flag.withDescription("JSON-RPC URL of L1. Repeat it for further providers")
+)
+
+export const rollupFlags = { config: Flag.optional(config), join: Flag.optional(join), l1: Flag.atLeast(l1, 0) }
+
+interface RollupFlags {
+  readonly config: Option.Option<string>
+  readonly join: Option.Option<string>
+  readonly l1: ReadonlyArray<string>
+}
+
+export const openRollup = Effect.fnUntraced(function*({ config, join, l1 }: RollupFlags): FileStep<RollupFiles> {
+  if (Option.isSome(config) && Option.isNone(join) && l1.length === 0) return yield* openConfig(config.value)
+  if (Option.isNone(config) && Option.isSome(join) && l1.length > 0) return yield* openJoin(join.value, l1.join(","))
+  return yield* refuse("name the rollup either with --config rollup.json, or with --join join.json and --l1 URL")
+})
+
+/** A message may quote another party's file, whose control characters could hide other lines. */
+export const say = (text: string): void => toStderr(text.replace(/[^\n\P{Cc}]/gu, " "))
+
+export const withSentences = withLog(
+  "Info",
+  ({ level, message }) => say(level === "INFO" ? message : `${level} ${message}`)
+)

@@ -1,0 +1,139 @@
+/**
+ * `lignum propose`: writes a decision into a file, for the validators to approve.
+ */
+import { Duration, Effect, FileSystem, Option, Schema } from "effect"
+import { Argument, Command, Flag } from "effect/cli"
+import { PositiveDuration } from "../domain/FiniteDuration.ts"
+import { Address, zeroAddress } from "../domain/Hash.ts"
+import { shellCommand } from "../domain/ShellCommand.ts"
+import { readConfigurationFile, writeJson } from "../platform/config/ConfigurationFile.ts"
+import { type Decision, Proposal, refuse } from "../rollup/decisions/Proposal.ts"
+import { draftHandOver, draftNaming, draftSwitchOff, draftUpgrade, draftWindDown } from "../rollup/decisions/Propose.ts"
+import { reviewProposal } from "../rollup/decisions/Review.ts"
+import { type FileStep, openConfig, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
+import { proposalOf, readRegistry, type Registry } from "../rollup/decisions/Standing.ts"
+import { config, openRollup, rollupFlags, say, withSentences } from "./deciding.ts"
+import { typedFlag } from "./typedFlag.ts"
+
+const output = {
+  out: Flag.String("out").pipe(Flag.withDescription("File for the proposal")),
+  validFor: typedFlag("valid-for", PositiveDuration).pipe(
+    Flag.withDescription("Time to approve and send the decision (default: 7 days)"),
+    Flag.withDefault(Duration.days(7))
+  )
+}
+
+const blockFlag = (name: string, description: string): Flag.Flag<number | undefined> =>
+  Flag.Int(name).pipe(
+    Flag.withSchema(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))),
+    Flag.withDescription(description),
+    Flag.withDefault(undefined)
+  )
+
+const write = Effect.fnUntraced(function*<Files extends RollupFiles>(
+  { out, validFor }: { readonly out: string; readonly validFor: Duration.Duration },
+  open: Effect.Effect<Files, Error, FileSystem.FileSystem>,
+  draft: (files: Files, registry: Registry) => Effect.Effect<Decision, Error, FileSystem.FileSystem>
+): FileStep<void> {
+  if (yield* (yield* FileSystem.FileSystem).exists(out)) {
+    yield* Effect.mapError(
+      readConfigurationFile(Proposal, out),
+      () => refuse(`${out} exists, and is no proposal. Choose another --out`)
+    )
+  }
+  const files = yield* open
+  const decision = yield* draft(files, yield* readRegistry(files))
+  const proposal = proposalOf(yield* readRegistry(files), decision, Duration.toSeconds(validFor))
+  say((yield* reviewProposal(files, proposal)).join("\n"))
+  yield* writeJson(out, proposal)
+  const approve = shellCommand("lignum", "validator", "approve", out)
+  say(
+    `\nSend ${out} to the validators. Each runs ${approve} with --key-file, --join and --l1. \`lignum decide\` takes what they print.`
+  )
+}, withSentences)
+
+const handOver = Command.make(
+  "hand-over",
+  { config, ...output },
+  (flags) => write(flags, openConfig(flags.config), draftHandOver)
+).pipe(
+  Command.withDescription("Propose the edited `validators` of rollup.json as the next set"),
+  Command.withExamples([{
+    command: "lignum propose hand-over --config rollup.json --out proposal.json",
+    description: "Needs no key, and sends nothing"
+  }])
+)
+
+const switchOff = Command.make(
+  "switch-off",
+  {
+    system: Argument.String("system").pipe(Argument.withDescription("Name of the proof system, as in join.json")),
+    ...rollupFlags,
+    ...output
+  },
+  (flags) => write(flags, openRollup(flags), (files, registry) => draftSwitchOff(files, registry, flags.system))
+).pipe(
+  Command.withDescription("Propose that L1 refuses the proofs of one system at once"),
+  Command.withExamples([{
+    command: "lignum propose switch-off groth16 --config rollup.json --out proposal.json",
+    description: "Needs no key; --join and --l1 can replace --config"
+  }])
+)
+
+const upgrade = Command.make(
+  "upgrade",
+  {
+    ...rollupFlags,
+    ...output,
+    resumeAt: blockFlag("resume-at", "Skip the proofs up to the first checkpoint from this block on"),
+    successor: typedFlag("successor", Address).pipe(
+      Flag.withDescription("Name this contract, and deploy nothing"),
+      Flag.withDefault(undefined)
+    ),
+    fromBlock: blockFlag("from-block", "L1 block in which the deployment of --successor began"),
+    withdraw: Flag.Boolean("withdraw").pipe(
+      Flag.withDescription("Withdraw the successor that is named"),
+      Flag.withDefault(false)
+    )
+  },
+  Effect.fnUntraced(function*({ fromBlock, resumeAt, successor, withdraw, ...flags }): FileStep<void> {
+    if ([resumeAt !== undefined, successor !== undefined, withdraw].filter(Boolean).length > 1) {
+      return yield* refuse("--resume-at, --successor and --withdraw exclude each other. Pass one of them")
+    }
+    if (fromBlock !== undefined && successor === undefined) return yield* refuse("--from-block needs --successor")
+    const named = withdraw ? zeroAddress : successor
+    yield* write(flags, openRollup(flags), (files, registry) => {
+      if (named !== undefined) return Effect.succeed(draftNaming(registry, named, fromBlock))
+      if (Option.isNone(flags.config))
+        return Effect.fail(refuse("a successor is deployed from rollup.json. Pass it with --config"))
+      return draftUpgrade({ ...files, config: flags.config.value }, registry, resumeAt)
+    })
+  })
+).pipe(
+  Command.withDescription("Deploy and propose a successor for the edited `proofSystems` or `parameters`"),
+  Command.withExamples([{
+    command: "lignum propose upgrade --config rollup.json --out proposal.json",
+    description: "Also writes join.next.json, which provers need once the successor is active"
+  }])
+)
+
+const windDown = Command.make(
+  "wind-down",
+  {
+    config,
+    to: typedFlag("to", Address).pipe(Flag.withDescription("Account that gets the fund and the reserve")),
+    ...output
+  },
+  (flags) => write(flags, openConfig(flags.config), (files, registry) => draftWindDown(files, registry, flags.to))
+).pipe(
+  Command.withDescription("Deploy and propose a successor that ends the rollup and returns its money"),
+  Command.withExamples([{
+    command: "lignum propose wind-down --to ADDRESS --config rollup.json --out proposal.json",
+    description: "Provers keep their credits and bonds"
+  }])
+)
+
+export const propose = Command.make("propose").pipe(
+  Command.withDescription("Propose a decision to the validators: hand-over, switch-off, upgrade, wind-down"),
+  Command.withSubcommands([handOver, switchOff, upgrade, windDown])
+)

@@ -1,0 +1,97 @@
+/**
+ * Carries a decision as far as L1 allows now. Each run continues where the last one, on any machine, has stopped.
+ */
+import { Effect, Result } from "effect"
+import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
+import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
+import { woundDown } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { describedBy, isWindDown } from "../../chains/l1/contracts/Successors.ts"
+import { type Address, zeroAddress } from "../../domain/Hash.ts"
+import { readConfigurationFile } from "../../platform/config/ConfigurationFile.ts"
+import { Approval, refuse, timeOf } from "./Proposal.ts"
+import { type FileStep, nextJoinOf, recordHandOver, recordUpgrade, type RollupFiles } from "./RollupFiles.ts"
+import { installSuccessor, sendDecision, type Sender } from "./Sending.ts"
+import { clientOf, readRegistry, readStanding, type Registry } from "./Standing.ts"
+import { type Ballot, type Ballots, certificateOf, tally } from "./Tally.ts"
+import { payOut } from "./WindDown.ts"
+
+const countApprovals = Effect.fnUntraced(
+  function*(rollup: RollupFiles, registry: Registry, files: ReadonlyArray<string>): FileStep<Ballots> {
+    const ballots: Array<Ballot> = []
+    for (const file of files) {
+      const read = yield* Effect.result(readConfigurationFile(Approval, file))
+      if (Result.isSuccess(read)) {
+        ballots.push({ ...read.success, file, standing: yield* readStanding(rollup, registry, read.success.proposal) })
+      } else {
+        yield* Effect.logWarning(
+          `left out ${file}: it is not what \`lignum validator approve\` prints: ${read.failure.reason}`
+        )
+      }
+    }
+    const { leftOut, outcome } = tally(ballots, registry.validators)
+    for (const line of leftOut) yield* Effect.logWarning(`left out ${line}`)
+    return yield* Effect.mapError(Effect.fromResult(outcome), (reason) => refuse(`nothing was sent: ${reason}`))
+  }
+)
+
+const announce = Effect.fnUntraced(
+  function*(rollup: RollupFiles, { delay, dueAt, named }: Registry, ends: boolean): FileStep<void> {
+    const [from, until] = [timeOf(dueAt), timeOf(dueAt + delay)]
+    yield* Effect.logInfo(
+      `the successor ${named} is named. To install it, run this command again between ${from} and ${until}`
+    )
+    if (ends) return yield* Effect.logInfo(`tell the provers and the users that no block may settle after ${from}`)
+    // The file may be left from another proposal.
+    const hasNext = yield* readDeployment(nextJoinOf(rollup)).pipe(
+      Effect.flatMap((next) => onL1Step("reading the successor", () => describedBy(clientOf(rollup), next))),
+      Effect.match({ onSuccess: (described) => described === named, onFailure: () => false })
+    )
+    yield* Effect.logInfo(
+      `tell the provers to fetch ${hasNext ? `${nextJoinOf(rollup)} and the keys that it names` : "the new keys"} before ${from}. ` +
+        "They keep their present files until the successor is active, and restart with the new ones then"
+    )
+  }
+)
+
+const completeSuccession = Effect.fnUntraced(
+  function*(rollup: RollupFiles & Sender, contract: Address): FileStep<void> {
+    const registry = yield* readRegistry(rollup)
+    const { delay, dueAt, inOffice, named, now } = registry
+    if (contract === zeroAddress) return yield* Effect.logInfo(`no successor is named, and ${inOffice} is active`)
+    const ends = yield* onL1Step("reading the successor", () => isWindDown(clientOf(rollup), contract))
+    if (inOffice !== contract) {
+      if (named !== contract) return yield* refuse(`L1 no longer names ${contract}. Run this again to see why`)
+      if (now < dueAt) return yield* announce(rollup, registry, ends)
+      if (now >= dueAt + delay)
+        return yield* refuse(`the time to install ${contract} ended at ${timeOf(dueAt + delay)}. Propose it again`)
+    }
+    yield* installSuccessor(rollup, contract)
+    yield* Effect.logInfo(`the successor ${contract} is active`)
+    if (ends) return yield* Effect.andThen(Effect.logInfo(woundDown), payOut(rollup, contract))
+    if (rollup.config !== undefined) return yield* recordUpgrade({ ...rollup, config: rollup.config })
+    yield* Effect.logInfo(
+      "provers need the new join.json now. The team writes it with this command and --config, or with `lignum deploy`"
+    )
+  }
+)
+
+/** @param files the validators' approvals */
+export const decide = Effect.fn("decide")(
+  function*(rollup: RollupFiles & Sender, files: ReadonlyArray<string>): FileStep<void> {
+    const registry = yield* readRegistry(rollup)
+    const ballots = yield* countApprovals(rollup, registry, files)
+    const [{ proposal, standing }] = ballots
+    if (standing.is === "open") yield* sendDecision(rollup, proposal, certificateOf(ballots, registry.validators))
+    yield* Effect.logInfo(standing.is === "open" ? "L1 has accepted the decision" : "L1 has this decision already")
+    const { decision } = proposal
+    switch (decision.kind) {
+      case "hand-over":
+        yield* Effect.logInfo(`the new set of ${decision.validators.length} validators is active`)
+        return yield* recordHandOver(rollup, decision, ballots.map(({ validator }) => validator))
+      case "switch-off":
+        return yield* Effect.logInfo(`the verifier of proof system ${decision.system} is switched off`)
+      case "successor":
+        return yield* completeSuccession(rollup, decision.contract)
+    }
+  }
+)

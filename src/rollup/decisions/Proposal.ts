@@ -1,0 +1,100 @@
+/**
+ * What validators decide on (CP-3, ST-10, ST-11), and the two files that carry a decision between machines.
+ */
+import { Schema } from "effect"
+import { concat, encodeFunctionData, type Hex } from "viem"
+import { checkpointRegistryAbi as abi } from "../../chains/l1/contracts/abi.ts"
+import type { QuorumCertificate } from "../../domain/Checkpoint.ts"
+import { Address, type Bytes32, HexBytes } from "../../domain/Hash.ts"
+import { handOverDigest, successorDigest, switchOffDigest, ValidatorKey } from "../../domain/QuorumCertificate.ts"
+import { RollupFile } from "../RollupFile.ts"
+
+/** A decision cannot be proposed, approved or carried out. The reason says what to do. */
+export class DecisionRefused extends Schema.TaggedError<DecisionRefused>()("DecisionRefused", { reason: Schema.String }) {
+  override get message(): string {
+    return this.reason
+  }
+}
+
+export const refuse = (reason: string): DecisionRefused => new DecisionRefused({ reason })
+
+const upTo = (maximum: number): Schema.Int => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum }))
+const Count = upTo(Number.MAX_SAFE_INTEGER)
+
+/** The last second of the year 9999. */
+export const latestTime = 253_402_300_799
+
+export const Created = Schema.Struct({ contract: Address, fromBlock: Count })
+export type Created = typeof Created.Type
+
+export const Decision = Schema.Union([
+  Schema.Struct({ kind: Schema.Literal("hand-over"), validators: RollupFile.fields.validators }),
+  Schema.Struct({ kind: Schema.Literal("switch-off"), stateUpdate: Address, system: upTo(255) }),
+  Schema.Struct({
+    kind: Schema.Literal("successor"),
+    /** The zero address withdraws the successor that is named. */
+    contract: Address,
+    /** How often the validators decided on a successor before. */
+    namings: Count,
+    /** Where to look for the transactions that created the contracts. A wrong block only makes their code unknown. */
+    created: Schema.Array(Created)
+  })
+])
+export type Decision = typeof Decision.Type
+export type DecisionOf<Kind extends Decision["kind"]> = Extract<Decision, { readonly kind: Kind }>
+
+/** It has no field for prose, which a validator might believe. */
+export const Proposal = Schema.Struct({
+  chainId: Count,
+  registry: Address,
+  /** Of the validators that decide. */
+  epoch: Count,
+  /** L1's time, in seconds since 1970. */
+  validUntil: upTo(latestTime),
+  decision: Decision
+})
+export type Proposal = typeof Proposal.Type
+
+export const Approval = Schema.Struct({ proposal: Proposal, validator: ValidatorKey, signature: HexBytes })
+export type Approval = typeof Approval.Type
+
+export const keysOf = (validators: ReadonlyArray<{ readonly publicKey: ValidatorKey }>): ReadonlyArray<ValidatorKey> =>
+  validators.map(({ publicKey }) => publicKey)
+
+/** The registry tells the digest, too. But a lying provider could answer with the digest of a false checkpoint. */
+export const digestOf = ({ chainId, decision, epoch, registry, validUntil }: Proposal): Bytes32 => {
+  const domain = { chainId: BigInt(chainId), registry, epoch: BigInt(epoch) }
+  switch (decision.kind) {
+    case "hand-over":
+      return handOverDigest(domain, keysOf(decision.validators), BigInt(validUntil))
+    case "switch-off":
+      return switchOffDigest(domain, decision.stateUpdate, decision.system, BigInt(validUntil))
+    case "successor":
+      return successorDigest(domain, decision.contract, BigInt(decision.namings), BigInt(validUntil))
+  }
+}
+
+/** The call of the registry that carries a decision out. */
+export const callOf = ({ decision, validUntil }: Proposal, { signature, signers }: QuorumCertificate): Hex => {
+  const signed = [BigInt(validUntil), signers, signature] as const
+  switch (decision.kind) {
+    case "hand-over": {
+      const keys = concat(keysOf(decision.validators))
+      const possessions = concat(decision.validators.map(({ possession }) => possession))
+      return encodeFunctionData({ abi, functionName: "handOver", args: [keys, possessions, ...signed] })
+    }
+    case "switch-off":
+      return encodeFunctionData({
+        abi,
+        functionName: "switchOff",
+        args: [decision.stateUpdate, decision.system, ...signed]
+      })
+    case "successor":
+      return encodeFunctionData({ abi, functionName: "nameSuccessor", args: [decision.contract, ...signed] })
+  }
+}
+
+export const timeOf = (seconds: number): string => `${new Date(1_000 * seconds).toISOString().slice(0, 19).replace("T", " ")} UTC`
+
+/** Every key begins with 16 zero bytes. The last 16 bytes are too many to find another key that has them. */
+export const shortKey = (key: ValidatorKey): string => `…${key.slice(-32)}`

@@ -1,0 +1,132 @@
+/**
+ * Drafts each kind of decision, and deploys the contracts that it names.
+ */
+import { Effect } from "effect"
+import { encodeDeployData, type Hex } from "viem"
+import { writeJoinFile } from "../../chains/JoinFile.ts"
+import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
+import { payerOf, type RollupContracts } from "../../chains/l1/account/Registration.ts"
+import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
+import { requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { verifierIn, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
+import { RollupView } from "../../chains/l1/RollupView.ts"
+import type { Checkpoint } from "../../domain/Checkpoint.ts"
+import { roughEther } from "../../domain/Ether.ts"
+import { type Address, zeroAddress } from "../../domain/Hash.ts"
+import { searched } from "../deploy/CreationCheck.ts"
+import { createSuccessor, planSuccessor } from "../deploy/Deploy.ts"
+import { checkMarket, checkReach, type Deployable, fixedAmong, joinFileOf, readDeployable, withVerifiersOf } from "../deploy/DeployRollup.ts"
+import { rehearse } from "../deploy/Rehearsal.ts"
+import { refuseOtherLedger } from "../deploy/SourceTerms.ts"
+import { layerView } from "../L1Connection.ts"
+import { readRollupFile } from "../RollupFile.ts"
+import { type Created, type Decision, type DecisionRefused, refuse } from "./Proposal.ts"
+import { beside, type FileStep, nextJoinOf, upgradedJoin, type WithConfig, withTeamAccount } from "./RollupFiles.ts"
+import { createOnce, type Sender } from "./Sending.ts"
+import { clientOf, type Registry } from "./Standing.ts"
+import { readPayee, windDownCode } from "./WindDown.ts"
+
+export const draftHandOver = Effect.fnUntraced(function*({ config }: WithConfig): FileStep<Decision> {
+  return { kind: "hand-over", validators: (yield* readRollupFile(config)).validators }
+})
+
+export const draftSwitchOff = Effect.fnUntraced(
+  function*(rollup: RollupContracts, registry: Registry, name: string): FileStep<Decision> {
+    const { proofSystems } = rollup.deployment
+    if (!Object.hasOwn(proofSystems, name)) {
+      return yield* refuse(
+        `the rollup has no proof system ${name}. Name one of these: ${Object.keys(proofSystems).join(", ")}`
+      )
+    }
+    const { id, verifier } = proofSystems[name]!
+    const found = yield* onL1Step("reading the verifier", () => verifierIn(clientOf(rollup), registry.inOffice, id))
+    if (found === zeroAddress) return yield* refuse(`${name} is switched off already`)
+    // A successor numbers its proof systems anew.
+    if (found !== verifier)
+      return yield* refuse("join.json is not that of the active state update. `lignum deploy` writes it again")
+    return { kind: "switch-off", stateUpdate: registry.inOffice, system: id }
+  }
+)
+
+/** Names a contract that exists. The zero address withdraws the one that is named. */
+export const draftNaming = ({ blockNumber, namings }: Registry, contract: Address, fromBlock?: number): Decision => {
+  const created = [{ contract, fromBlock: fromBlock ?? Math.max(Number(blockNumber) + 1 - searched, 0) }]
+  return { kind: "successor", contract, namings, created: contract === zeroAddress ? [] : created }
+}
+
+const create = (
+  team: WithConfig & Sender,
+  { inOffice }: Registry,
+  name: string,
+  data: Hex
+): ReturnType<typeof createOnce> => createOnce(team, { journal: beside(team.config, "successors.json"), predecessor: inOffice }, name, data)
+
+export const draftWindDown = Effect.fnUntraced(
+  function*(files: WithConfig, registry: Registry, to: Address): FileStep<Decision> {
+    const { proofSystems, vault } = files.deployment
+    yield* readPayee(files, to)
+    const team = yield* withTeamAccount(files)
+    const args = [vault, to, Object.keys(proofSystems).length] as const
+    const data = encodeDeployData({ abi: windDownAbi, bytecode: yield* windDownCode, args })
+    const { contract, fromBlock } = yield* create(team, registry, "WindDown", data)
+    return draftNaming(registry, contract, fromBlock)
+  }
+)
+
+/** The first live checkpoint that is neither before a block nor before the proven tip. */
+const checkpointFrom = Effect.fnUntraced(
+  function*(team: Sender, block: number): Effect.fn.Return<Checkpoint, DecisionRefused> {
+    const { behind, beyond, tip } = yield* Effect.provide(
+      RollupView.use(({ present }) => present),
+      layerView(team, team.account)
+    )
+    const least = Math.max(block, tip.number)
+    const found = [behind, ...beyond.map(({ checkpoint }) => checkpoint)].find(({ number }) => number >= least)
+    return found ??
+      (yield* refuse(`L1 has no checkpoint at or after block ${least}. Wait for one, or lower --resume-at`))
+  }
+)
+
+/** Refuses changes of `rollup.json` that the successor cannot bring about, before any gas is spent. */
+const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, rollup: Deployable): FileStep<void> {
+  const { deployment } = files
+  yield* refuseOtherLedger(files.config, files.join, joinFileOf(rollup, deployment))
+  yield* checkMarket(rollup, deployment)
+  yield* checkReach(rollup)
+  const requirements = requirementsOf(clientOf(files), deployment, { parameters: rollup.file.parameters })
+  const differences = yield* requirements.find(({ name }) => name === "parameters")!.problem
+  const fixed = differences === undefined ? [] : fixedAmong(differences)
+  if (fixed.length > 0)
+    return yield* refuse(`on L1, ${fixed.join("; ")}. No upgrade can change that, so undo it in ${files.config}`)
+})
+
+/** Deploys verifiers and a state update as `rollup.json` describes them now, and writes `join.next.json`. */
+export const draftUpgrade = Effect.fnUntraced(
+  function*(files: WithConfig, registry: Registry, resumeAt?: number): FileStep<Decision> {
+    const team = yield* withTeamAccount(files)
+    const rollup = yield* readDeployable(files.config, undefined, payerOf(team))
+    const deployment = yield* readDeployment(rollup.at("addresses.json"))
+    yield* checkUpgrade(files, rollup)
+    const start = resumeAt === undefined ? {} : { resumeAt: yield* checkpointFrom(team, resumeAt) }
+    const options = { ...rollup.options, deployment, ...start }
+    // A rehearsal takes a creation whose nonce is used for done, and `post` uses nonces meanwhile.
+    const creations = (yield* planSuccessor(options)).map((each) => ({ ...each, nonce: Number.POSITIVE_INFINITY }))
+    const { wei } = yield* rehearse(options, creations, 0n)
+    yield* Effect.logInfo(
+      `${creations.length} contracts cost some ${roughEther(wei)}, unless an earlier run has deployed them`
+    )
+    const created: Array<Created> = []
+    const contract = yield* createSuccessor(
+      options,
+      (name, data) =>
+        Effect.map(create(team, registry, name, data), (each) => {
+          created.push(each)
+          return each.contract
+        })
+    )
+    const next = upgradedJoin(files, rollup, yield* withVerifiersOf(rollup, deployment, contract))
+    yield* writeJoinFile(nextJoinOf(files), next)
+    yield* Effect.logInfo(`provers will need ${nextJoinOf(files)}, and the keys in ${next.proving.keys.join(", ")}`)
+    return { kind: "successor", contract, namings: registry.namings, created }
+  }
+)

@@ -1,0 +1,117 @@
+/**
+ * Says in plain words what a proposal does, from its signed fields, L1 and the reader's own `join.json`.
+ */
+import { Effect, Result } from "effect"
+import type { JoinFile } from "../../chains/JoinFile.ts"
+import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
+import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
+import { verifierIn, verifiersIn } from "../../chains/l1/contracts/Successors.ts"
+import { zeroAddress } from "../../domain/Hash.ts"
+import { quorumOf, signDigest, type ValidatorKey, type ValidatorKeyPair, verifyPossession } from "../../domain/QuorumCertificate.ts"
+import { type Approval, type Decision, type DecisionOf, digestOf, keysOf, type Proposal, refuse, shortKey, timeOf } from "./Proposal.ts"
+import { clientOf, readRegistry, readStanding } from "./Standing.ts"
+import { describeSuccessor, keysIn, type Lines, type Review, type ReviewFailed, spanOf } from "./SuccessorReview.ts"
+
+export interface Reviewer extends RollupContracts, Partial<Pick<Review, "built">> {
+  readonly deployment: RollupContracts["deployment"] & Pick<JoinFile, "validators">
+  /** The validator that is asked to sign. */
+  readonly validator?: ValidatorKey
+}
+
+const describeHandOver = Effect.fnUntraced(function*(
+  { deployment, registry, validator }: Reviewer & Review,
+  { validators }: DecisionOf<"hand-over">
+): Effect.fn.Return<Lines, ReviewFailed> {
+  const [before, after] = [registry.validators.publicKeys, keysOf(validators)]
+  if (before.join() === after.join()) {
+    return yield* refuse("these validators are active already. Edit `validators` in rollup.json, and propose again")
+  }
+  const unproven = validators.find(({ possession, publicKey }) => Result.isFailure(verifyPossession(publicKey, possession)))
+  if (unproven !== undefined) {
+    return yield* refuse(
+      `the \`possession\` of ${shortKey(unproven.publicKey)} is wrong. \`lignum validator create\` prints it again`
+    )
+  }
+  const line = (verb: string, key: ValidatorKey, proposed?: string): string => {
+    const known = deployment.validators?.find(({ publicKey }) => publicKey === key)?.url
+    // Parsing removes the control characters with which a proposer could overwrite other lines.
+    const claim = proposed !== undefined && proposed !== known &&
+      `(unchecked: to answer at ${new URL(proposed).origin})`
+    return [`  ${verb} ${shortKey(key)}`, known, claim, key === validator && "(your key)"].filter(Boolean).join(" ")
+  }
+  const newcomers = after.filter((key) => !before.includes(key)).length
+  return [
+    `HAND-OVER: ${after.length} validators become active at once, and any ${quorumOf(after.length)} of them decide everything.`,
+    ...before.filter((key) => !after.includes(key)).map((key) => line("leaves", key)),
+    ...validators.map(({ publicKey, url }) => line(before.includes(publicKey) ? "stays " : "joins ", publicKey, url)),
+    ...newcomers >= quorumOf(after.length) ? ["WARNING: the keys that join are a quorum by themselves."] : []
+  ]
+})
+
+const describeSwitchOff = async (review: Review, { stateUpdate, system }: DecisionOf<"switch-off">): Promise<Lines> => {
+  const verifier = await verifierIn(clientOf(review), stateUpdate, system)
+  const name = Object.entries(review.deployment.proofSystems).find(([, known]) => known.verifier === verifier)?.[0]
+  const others = (await verifiersIn(clientOf(review), stateUpdate)).length - 1
+  const { delay, named } = review.registry
+  return [
+    `SWITCH-OFF: from now on, L1 refuses the proofs of ${name ?? `system ${system}`}. Only an upgrade can undo that.`,
+    `Its verifier is ${verifier}, with the verifying keys ${await keysIn(review, verifier)}.`,
+    others > 0
+      ? `Verifiers that stay on: ${others}.`
+      : `WARNING: it is the last verifier. No block settles until an upgrade, which takes ${spanOf(delay)}.`,
+    ...named === zeroAddress
+      ? []
+      : [`The named successor ${named} keeps its verifiers. Withdraw it if they have the same flaw.`]
+  ]
+}
+
+const describe = Effect.fnUntraced(
+  function*(review: Reviewer & Review, decision: Decision): Effect.fn.Return<Lines, ReviewFailed> {
+    if (decision.kind === "hand-over") return yield* describeHandOver(review, decision)
+    if (decision.kind === "switch-off")
+      return yield* onL1Step("reading the verifiers", () => describeSwitchOff(review, decision))
+    const { delay, inOffice, named } = review.registry
+    if (decision.contract === zeroAddress) {
+      if (named === zeroAddress) return yield* refuse("no successor is named, so there is none to withdraw")
+      return [`WITHDRAWAL: the named successor ${named} does not become active, and ${inOffice} stays.`]
+    }
+    return [
+      ...yield* describeSuccessor({ ...review, ...decision }),
+      ...named === zeroAddress ? [] : [`This cancels the earlier naming of ${named}.`],
+      `It can become active ${spanOf(delay)} after the decision. Until it does, the validators can withdraw it.`
+    ]
+  }
+)
+
+/** Describes a proposal. Fails if L1 would refuse it, or the reviewer's signature. */
+export const reviewProposal = Effect.fnUntraced(
+  function*(reviewer: Reviewer, proposal: Proposal): Effect.fn.Return<Lines, ReviewFailed> {
+    const { built = [], validator } = reviewer
+    const registry = yield* readRegistry(reviewer)
+    const { publicKeys } = registry.validators
+    const standing = yield* readStanding(reviewer, registry, proposal)
+    if (standing.is === "void") return yield* refuse(standing.reason)
+    if (standing.is === "decided") return yield* refuse("L1 has this decision already, so there is nothing to approve")
+    if (validator !== undefined && !publicKeys.includes(validator)) {
+      return yield* refuse(
+        `your key ${shortKey(validator)} is not an active validator, and only those approve. Check --key-file`
+      )
+    }
+    const { decision, validUntil } = proposal
+    if (built.length > 0 && (decision.kind !== "successor" || decision.contract === zeroAddress)) {
+      return yield* refuse("this proposal is not an upgrade. Leave --keys out to see what it is")
+    }
+    return [
+      `For the rollup with the registry ${registry.address} on chain ${registry.chainId}:`,
+      ...yield* describe({ ...reviewer, built, registry }, decision),
+      `With the approvals of ${quorumOf(publicKeys.length)} of the ${publicKeys.length} validators, any account can send this ` +
+      `until ${timeOf(validUntil)}. An approval cannot be taken back.`
+    ]
+  }
+)
+
+export const approvalOf = (proposal: Proposal, { publicKey, secretKey }: ValidatorKeyPair): Approval => ({
+  proposal,
+  validator: publicKey,
+  signature: signDigest(secretKey, digestOf(proposal))
+})

@@ -1,0 +1,123 @@
+/**
+ * The files of a rollup that decisions read and rewrite. `join.json` always describes what is active, because a node
+ * may restart with it at any moment. While an upgrade waits, `join.next.json` describes the successor.
+ */
+import { Effect, FileSystem, Struct } from "effect"
+import { dirname, resolve } from "node:path"
+import { defaultConfirmations, JoinFile, readJoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
+import { payerOf } from "../../chains/l1/account/Registration.ts"
+import { type Deployment, readDeployment, writeDeployment } from "../../chains/l1/contracts/Deployment.ts"
+import { quorumOf, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
+import { readDeployedRollup } from "../DeployedRollup.ts"
+import { checkDeployed, type Deployable, joinFileOf, readDeployable } from "../deploy/DeployRollup.ts"
+import { readRollupFile } from "../RollupFile.ts"
+import { type DecisionOf, type DecisionRefused, keysOf, refuse } from "./Proposal.ts"
+import type { Sender } from "./Sending.ts"
+
+export interface RollupFiles {
+  readonly url: string
+  readonly deployment: JoinFile
+  readonly confirmations: number
+  /** The path of `join.json`, and that of `rollup.json` on the team's machine. */
+  readonly join: string
+  readonly config?: string
+}
+
+export type WithConfig = RollupFiles & { readonly config: string }
+
+/** A step that reads or writes files. Each failure has a message for the user. */
+export type FileStep<A> = Effect.fn.Return<A, Error, FileSystem.FileSystem>
+
+export const beside = (path: string, name: string): string => resolve(dirname(path), name)
+export const nextJoinOf = ({ join }: RollupFiles): string => beside(join, "join.next.json")
+
+export const openJoin = Effect.fnUntraced(function*(join: string, url: string): FileStep<RollupFiles> {
+  const deployment = yield* readJoinFile(join)
+  return { url, deployment, confirmations: deployment.l1.confirmations ?? defaultConfirmations, join }
+})
+
+/** Reads no key. */
+export const openConfig = Effect.fnUntraced(function*(config: string): FileStep<WithConfig> {
+  const { l1 } = yield* readRollupFile(config)
+  return { ...yield* openJoin(beside(config, "join.json"), l1.url), config }
+})
+
+export const withTeamAccount = Effect.fnUntraced(function*(files: WithConfig): FileStep<WithConfig & Sender> {
+  const fields = [
+    "account",
+    "budget",
+    "maxFeePerGas",
+    "maxPriorityFeePerGas",
+    "minPriorityFeePerGas",
+    "replaceAfter"
+  ] as const
+  return { ...files, ...Struct.pick(yield* readDeployedRollup(files.config), fields) }
+})
+
+/** Lets `ledger.url` follow, unless the team has named other servers there. */
+export const withValidators = (join: JoinFile, validators: NonNullable<JoinFile["validators"]>): JoinFile => {
+  const urlsOf = (list: typeof validators = []): string => list.map(({ url }) => url).join(",")
+  const ledger = join.ledger?.url === urlsOf(join.validators)
+    ? { ledger: { ...join.ledger, url: urlsOf(validators) } }
+    : {}
+  return new JoinFile({ ...join, validators, ...ledger })
+}
+
+/** L1 does not have the validators' URLs. So a file takes them only from a quorum of the validators that it lists. */
+export const recordHandOver = Effect.fnUntraced(function*(
+  files: RollupFiles,
+  { validators }: DecisionOf<"hand-over">,
+  approvers: ReadonlyArray<ValidatorKey>
+): FileStep<void> {
+  const fs = yield* FileSystem.FileSystem
+  const listed = validators.flatMap(({ publicKey, url }) => url === undefined ? [] : [{ publicKey, url }])
+  for (const path of yield* Effect.filter([files.join, nextJoinOf(files)], (each) => fs.exists(each))) {
+    const join = yield* readJoinFile(path)
+    const before = keysOf(join.validators ?? [])
+    if (before.length === 0 || before.join() === keysOf(validators).join()) continue
+    if (
+      listed.length < validators.length ||
+      before.filter((key) => approvers.includes(key)).length < quorumOf(before.length)
+    ) {
+      yield* Effect.logWarning(
+        `${path} still lists earlier validators. The team writes it again with \`lignum deploy\``
+      )
+      continue
+    }
+    yield* writeJoinFile(path, withValidators(join, listed))
+    yield* Effect.logInfo(
+      `${path} lists the new validators. Give it to the validators, the provers and every standby \`post\``
+    )
+  }
+})
+
+/** An upgrade changes neither who pays nor who validates, whatever `rollup.json` says by now. */
+export const upgradedJoin = (
+  { deployment: before }: RollupFiles,
+  rollup: Deployable,
+  deployment: Deployment
+): JoinFile => {
+  const join = new JoinFile({ ...joinFileOf(rollup, deployment), ...Struct.pick(before, ["payer"]) })
+  return before.validators === undefined ? join : withValidators(join, before.validators)
+}
+
+const notRecorded = ({ message }: Error): DecisionRefused =>
+  refuse(
+    `the successor is active, but join.json is still the old one. Run this again once rollup.json fits the successor: ${message}`
+  )
+
+/** Writes the files of the active successor. */
+export const recordUpgrade = Effect.fnUntraced(function*(files: WithConfig & Sender): FileStep<void> {
+  const rollup = yield* readDeployable(files.config, undefined, payerOf(files))
+  const addresses = rollup.at("addresses.json")
+  const deployment = yield* checkDeployed(rollup, yield* readDeployment(addresses), addresses, {
+    validators: undefined
+  })
+  const join = upgradedJoin(files, rollup, deployment)
+  yield* writeDeployment(addresses, deployment)
+  yield* writeJoinFile(files.join, join)
+  yield* (yield* FileSystem.FileSystem).remove(nextJoinOf(files), { force: true })
+  yield* Effect.logInfo(
+    `tell the provers to restart now with ${files.join}, and the keys in ${join.proving.keys.join(", ")}`
+  )
+}, Effect.mapError(notRecorded))

@@ -1,0 +1,204 @@
+/**
+ * Says what a successor does, from the transaction that created it. The code on L1 is not enough: other creation code
+ * can leave the same code with a hidden verifier or a proven block in its storage.
+ */
+import { Duration, Effect } from "effect"
+import { decodeDeployData, type Hex, keccak256 } from "viem"
+import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
+import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
+import { checkpointRegistryAbi, groth16BatchVerifierAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
+import type { ContractBuild, ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBuild.ts"
+import { successorParameters } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { isWindDown, verifierIn, verifiersIn, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
+import { revertOf } from "../../chains/l1/Calls.ts"
+import { designations } from "../../domain/contracts/ProtocolParameters.ts"
+import { ether, exactEther } from "../../domain/Ether.ts"
+import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
+import { compiledContracts } from "../deploy/ConfiguredRollup.ts"
+import { findCreations } from "../deploy/CreationCheck.ts"
+import type { VerifierCode } from "../deploy/VerifierCode.ts"
+import { type DecisionOf, type DecisionRefused, refuse } from "./Proposal.ts"
+import { clientOf, type Registry } from "./Standing.ts"
+import { readPayee, readUnearned, windDownCode } from "./WindDown.ts"
+
+export type Lines = ReadonlyArray<string>
+export type ReviewFailed = DecisionRefused | L1StepFailed | ContractsDoNotCompile
+
+export interface Review extends RollupContracts {
+  readonly registry: Registry
+  /** Verifiers that the reviewer has built, and that the successor must have. */
+  readonly built: ReadonlyArray<VerifierCode>
+}
+
+type Subject = Review & DecisionOf<"successor">
+
+const step = "examining the successor"
+
+export const spanOf = (seconds: number): string => Duration.format(Duration.seconds(seconds))
+
+/** For a contract with other code, which may lack a function. */
+const unlessReverted = <A>(answer: Promise<A>): Promise<A | undefined> =>
+  answer.catch((error: unknown) => revertOf(error) === undefined ? Promise.reject(error) : undefined)
+
+/** The data of the transaction that created a contract. Empty if it is not found. */
+const creationOf = async (subject: Subject, address: Address): Promise<Hex> => {
+  const hint = subject.created.find(({ contract }) => contract === address) ?? subject.created[0]
+  return (hint && (await findCreations(clientOf(subject), hint.fromBlock, new Set([address]))).get(address)) ?? "0x"
+}
+
+export const keysIn = (rollup: RollupContracts, address: Address): Promise<Hex | undefined> =>
+  unlessReverted(
+    clientOf(rollup).readContract({ address, abi: groth16BatchVerifierAbi, functionName: "verifyingKeysHash" })
+  )
+
+const originOf = async (
+  subject: Subject,
+  build: ContractBuild,
+  address: Address,
+  keys: Hex | undefined
+): Promise<string> => {
+  const data = await creationOf(subject, address)
+  // A verifier of two contracts gets the first one as its last argument, and its keys are the hash of that one's code.
+  const inner = toAddress(`0x${data.slice(2).slice(-40).padStart(40, "0")}`)
+  const built = subject.built.find((each) => each.verifyingKeys === keys && each.contracts.at(-1)!.data(build, inner) === data)
+  if (built?.developmentOnly)
+    return `WARNING: it is the verifier of your ${built.system} keys, which are for development only`
+  if (built !== undefined) return `it is the verifier of your ${built.system} keys`
+  if (subject.built.length > 0)
+    throw new Error(`its verifier ${address} was not created from any of your folders of keys`)
+  const own = (["Groth16BatchVerifier", "UltraHonkVerifier"] as const).find((name) => data.startsWith(build.contracts[name].bytecode))
+  return own === undefined
+    ? "WARNING: its code is not known to be lignum's, and may accept any proof. Compare it with your own build: --keys FOLDER"
+    : `it is lignum's ${own}. The keys decide what it accepts, so compare them with your own: --keys FOLDER`
+}
+
+const describeVerifier = async (
+  subject: Subject,
+  build: ContractBuild,
+  address: Address,
+  id: number
+): Promise<Lines> => {
+  const client = clientOf(subject)
+  if (await verifierIn(client, subject.contract, id) === zeroAddress) return [`Proof system ${id} is switched off.`]
+  const before = await unlessReverted(verifierIn(client, subject.registry.inOffice, id)) ?? zeroAddress
+  const [keys, keysBefore] = [
+    await keysIn(subject, address),
+    before === zeroAddress ? undefined : await keysIn(subject, before)
+  ]
+  return [
+    `Proof system ${id} has the verifier ${address}:`,
+    `  verifying keys ${keys ?? "unknown"}`,
+    keys === keysBefore ? "  the same keys as now" : `  in the place of ${keysBefore ?? "no verifier"}`,
+    `  ${await originOf(subject, build, address, keys)}`
+  ]
+}
+
+const parameterText = (
+  name: typeof successorParameters[number],
+  value: bigint | number | boolean | undefined
+): string => {
+  if (value === undefined) return "unknown"
+  if (name === "designation") return designations[Number(value)] ?? "unknown"
+  if (name === "fallbackBounty" || name === "bonusCap") return exactEther(BigInt(value))
+  return typeof value === "bigint" ? spanOf(Number(value)) : String(value)
+}
+
+const describeParameters = async (subject: Subject): Promise<Lines> => {
+  const changes: Array<string> = []
+  for (const functionName of successorParameters) {
+    const read = async (address: Address): Promise<string> =>
+      parameterText(
+        functionName,
+        await unlessReverted(clientOf(subject).readContract({ address, abi: stateUpdateAbi, functionName }))
+      )
+    const [before, after] = await Promise.all([read(subject.registry.inOffice), read(subject.contract)])
+    if (before !== after) changes.push(`The parameter ${functionName} changes from ${before} to ${after}.`)
+  }
+  return changes.length === 0 ? ["No parameter changes."] : changes
+}
+
+const describeStart = async (
+  subject: Subject,
+  start: { parentId: Hex; number: bigint; stateRoot: Hex }
+): Promise<Lines> => {
+  if (BigInt(start.parentId) === 0n) return ["It continues from the proven tip, and skips no proof."]
+  const [client, address] = [clientOf(subject), subject.registry.inOffice]
+  const [, tip] = await client.readContract({ address, abi: stateUpdateAbi, functionName: "tip" })
+  if (tip > start.number)
+    throw new Error(`it resumes at block ${start.number}, and the proven tip is at block ${tip} already`)
+  const atRisk = "A verifier is still on. If an update passes that block, or a revert drops it, the successor cannot become active."
+  return [
+    `WARNING: it SKIPS PROOFS. It leaves the proven tip, block ${tip}, and takes the checkpoint of block ${start.number} ` +
+    `with the state root ${start.stateRoot} as true.`,
+    ...(await verifiersIn(client, address)).length > 0 ? [atRisk] : []
+  ]
+}
+
+const describeUpgrade = async (subject: Subject, build: ContractBuild, data: Hex): Promise<Lines> => {
+  const { bytecode } = build.contracts.StateUpdate
+  const [, vault, , start, verifiers] = decodeDeployData({ abi: stateUpdateAbi, bytecode, data }).args
+  // The constructor has checked that both registries belong to this vault.
+  if (vault !== subject.deployment.vault) throw new Error(`it was deployed for another vault, ${vault}`)
+  const systems = await Promise.all(
+    verifiers.map((verifier, i) => describeVerifier(subject, build, toAddress(verifier), i + 1))
+  )
+  return [
+    `UPGRADE: ${subject.contract} replaces the state update ${subject.registry.inOffice}.`,
+    "It was created from lignum's own code, of this version. The money stays in the vault.",
+    ...await describeStart(subject, start),
+    verifiers.length === 0 ? "WARNING: it has no verifier, so nothing can be proven." : "It takes only these proofs.",
+    ...systems.flat(),
+    ...await describeParameters(subject)
+  ]
+}
+
+const describeWindDown = Effect.fnUntraced(
+  function*(subject: Subject, bytecode: Hex, data: Hex): Effect.fn.Return<Lines, ReviewFailed> {
+    const [vault, to] = decodeDeployData({ abi: windDownAbi, bytecode, data }).args
+    if (vault !== subject.deployment.vault)
+      return yield* refuse(`the successor was deployed for another vault, ${vault}`)
+    const payee = yield* readPayee(subject, toAddress(to))
+    const { debts, fees, fund, reserve, shares } = yield* readUnearned(subject)
+    return [
+      `WIND-DOWN: ${subject.contract} ends the rollup. No further block can be proven.`,
+      "It was created from lignum's own code, of this version.",
+      `${payee === to ? to : `${payee}, the payee of ${to},`} gets all money that no prover has earned. At present:`,
+      `  settlement fund ${ether(fund)}, protocol reserve ${ether(reserve)},`,
+      `  fees of unproven blocks ${ether(fees)}, redundancy shares ${ether(shares)}`,
+      "Provers keep their credits and bonds. Bridges can still open the blocks that are proven by then, and no others.",
+      ...debts > 0n ? [`WARNING: the vault owes ${ether(debts)} to provers, which the wind-down does not pay.`] : []
+    ]
+  }
+)
+
+export const describeSuccessor = Effect.fnUntraced(function*(subject: Subject): Effect.fn.Return<Lines, ReviewFailed> {
+  const { contract, deployment } = subject
+  const client = clientOf(subject)
+  const code = yield* onL1Step(step, () => client.getCode({ address: contract }))
+  if (code === undefined) return yield* refuse(`L1 has no contract at ${contract}. Check the successor's address`)
+  const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
+  const before = yield* onL1Step(
+    step,
+    () => client.readContract({ ...registry, functionName: "predecessorOf", args: [contract] })
+  )
+  if (before !== zeroAddress || contract === deployment.stateUpdate) {
+    return yield* refuse(`${contract} was active before, and cannot become active again. Deploy a new successor`)
+  }
+  const data = yield* onL1Step(step, () => creationOf(subject, contract))
+  const build = yield* compiledContracts
+  if (data.startsWith(build.contracts.StateUpdate.bytecode))
+    return yield* onL1Step(step, () => describeUpgrade(subject, build, data))
+  if (subject.built.length > 0)
+    return yield* refuse(`${contract} is not known to be lignum's state update, so --keys cannot be compared`)
+  if ((yield* onL1Step(step, () => isWindDown(client, contract))) && data.startsWith(yield* windDownCode)) {
+    return yield* describeWindDown(subject, yield* windDownCode, data)
+  }
+  return [
+    `UNKNOWN CODE: ${contract} replaces the state update ${subject.registry.inOffice}.`,
+    data === "0x"
+      ? "The transaction that created it is not in the blocks that the proposal names."
+      : "It was not created from the code of this version of lignum.",
+    "WARNING: it may skip proofs, declare any state proven, empty the bridges, and take the fund and the reserves.",
+    `Approve it only if you have audited its creation and its code, whose hash is ${keccak256(code)}.`
+  ]
+})

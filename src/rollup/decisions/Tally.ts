@@ -1,0 +1,77 @@
+/**
+ * Counts approvals. A bad file is left out and named, so that one validator cannot hold up the others.
+ */
+import { Array, Result } from "effect"
+import { QuorumCertificate } from "../../domain/Checkpoint.ts"
+import { aggregateSignatures, quorumOf, ValidatorSet, verifyQuorum } from "../../domain/QuorumCertificate.ts"
+import { type Approval, digestOf, type Proposal, shortKey } from "./Proposal.ts"
+import type { Standing } from "./Standing.ts"
+
+export interface Ballot extends Approval {
+  readonly file: string
+  readonly standing: Standing
+}
+
+export type Ballots = Array.NonEmptyReadonlyArray<Ballot>
+
+export interface Tally {
+  /** For each file that does not count, its name and the reason. */
+  readonly leftOut: ReadonlyArray<string>
+  /** The approvals of one proposal that has a quorum or is decided, or why there is none. */
+  readonly outcome: Result.Result<Ballots, string>
+}
+
+/** Signatures do not cover URLs and proofs of possession. So equal digests are not enough: one file could change these. */
+const textOf = (proposal: Proposal): string => JSON.stringify(proposal)
+
+const isSigned = ({ proposal, signature, validator }: Approval): boolean => {
+  const alone = new ValidatorSet({ epoch: 0n, publicKeys: [validator] })
+  return Result.isSuccess(verifyQuorum(alone, digestOf(proposal), new QuorumCertificate({ signature, signers: 1n })))
+}
+
+const faultOf = (ballot: Ballot, counted: ReadonlyArray<Ballot>, { publicKeys }: ValidatorSet): string | undefined => {
+  const { proposal, standing, validator } = ballot
+  if (standing.is === "void") return standing.reason
+  if (standing.is === "open" && !publicKeys.includes(validator))
+    return `${shortKey(validator)} is not an active validator`
+  if (!isSigned(ballot)) return `the signature is wrong: ${shortKey(validator)} has not signed this proposal`
+  const first = counted.find((each) => each.validator === validator && textOf(each.proposal) === textOf(proposal))
+  return first && `${first.file} has the same validator's approval`
+}
+
+const tooFew = (ballots: ReadonlyArray<Ballot>, { publicKeys }: ValidatorSet): string => {
+  const missing = publicKeys.filter((key) => !ballots.some(({ validator }) => validator === key))
+  return `${ballots.length} of ${publicKeys.length} validators have approved, and L1 needs ${quorumOf(publicKeys.length)}. ` +
+    `Add approvals of these keys: ${missing.map(shortKey).join(", ")}`
+}
+
+export const tally = (ballots: ReadonlyArray<Ballot>, validators: ValidatorSet): Tally => {
+  const counted: Array<Ballot> = []
+  const leftOut: Array<string> = []
+  for (const ballot of ballots) {
+    const fault = faultOf(ballot, counted, validators)
+    if (fault === undefined) counted.push(ballot)
+    else leftOut.push(`${ballot.file}: ${fault}`)
+  }
+  const groups = Object.values(Array.groupBy(counted, ({ proposal }) => textOf(proposal))).sort((a, b) => b.length - a.length)
+  const open = groups.filter(([{ standing }]) => standing.is === "open")
+  const [carried, rival] = open.filter(({ length }) => length >= quorumOf(validators.publicKeys.length))
+  if (carried !== undefined && rival !== undefined) {
+    const reason = `${carried[0].file} and ${rival[0].file} approve different proposals, and both have a quorum`
+    return { leftOut, outcome: Result.fail(`${reason}. Pass the approvals of one proposal at a time`) }
+  }
+  const chosen = carried ?? groups[0]
+  if (chosen === undefined) return { leftOut, outcome: Result.fail(tooFew([], validators)) }
+  for (const { file } of counted.filter((each) => !chosen.includes(each))) {
+    leftOut.push(`${file}: it approves another proposal than ${chosen[0].file}`)
+  }
+  const isEnough = chosen === carried || chosen[0].standing.is === "decided"
+  return { leftOut, outcome: isEnough ? Result.succeed(chosen) : Result.fail(tooFew(chosen, validators)) }
+}
+
+/** The sum of approvals that {@link tally} has counted. */
+export const certificateOf = (approvals: ReadonlyArray<Approval>, { publicKeys }: ValidatorSet): QuorumCertificate =>
+  new QuorumCertificate({
+    signature: Result.getOrThrow(aggregateSignatures(approvals.map(({ signature }) => signature))),
+    signers: approvals.reduce((bits, { validator }) => bits | 1n << BigInt(publicKeys.indexOf(validator)), 0n)
+  })

@@ -1,0 +1,99 @@
+/**
+ * The end of a rollup: `contracts/src/WindDown.sol` becomes active, and returns the money that no prover has earned.
+ */
+import { Effect } from "effect"
+import { encodeFunctionData } from "viem"
+import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
+import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
+import { rewardVaultAbi } from "../../chains/l1/contracts/abi.ts"
+import { compileContract, type ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBuild.ts"
+import { hasView } from "../../chains/l1/contracts/MarketCheck.ts"
+import { windDownAbi } from "../../chains/l1/contracts/Successors.ts"
+import { answerIn } from "../../chains/l1/Providers.ts"
+import { ether } from "../../domain/Ether.ts"
+import { type Address, type HexBytes, toAddress, zeroAddress } from "../../domain/Hash.ts"
+import { reach, type Sender } from "./Sending.ts"
+import { clientOf } from "./Standing.ts"
+
+export const windDownCode: Effect.Effect<HexBytes, ContractsDoNotCompile> = Effect.runSync(
+  Effect.cached(compileContract("lignum/contracts/src/WindDown.sol"))
+)
+
+/** The vault's money that no prover has earned, and the vault's debts to provers, in wei. */
+export type Unearned = Readonly<Record<"fund" | "reserve" | "fees" | "shares" | "debts", bigint>>
+
+export const readUnearned = (rollup: RollupContracts): Effect.Effect<Unearned, L1StepFailed> =>
+  onL1Step("reading the vault", async () => {
+    const client = clientOf(rollup)
+    const vault = {
+      address: rollup.deployment.vault,
+      abi: rewardVaultAbi,
+      blockNumber: await client.getBlockNumber()
+    } as const
+    const hasFund = await hasView(client, vault.address, "settlementFund")
+    const [fund, reserve, held, shares, owed] = await Promise.all([
+      hasFund ? client.readContract({ ...vault, functionName: "settlementFund" }) : 0n,
+      client.readContract({ ...vault, functionName: "protocolReserve" }),
+      client.readContract({ ...vault, functionName: "unallocated" }),
+      client.readContract({ ...vault, functionName: "redundancyReserve" }),
+      client.readContract({ ...vault, functionName: "owed" })
+    ])
+    return { fund, reserve, shares, fees: held > owed ? held - owed : 0n, debts: owed > held ? owed - held : 0n }
+  })
+
+/** The address to which the vault pays an account's credit (RW-5). Fails if the money would be lost there. */
+export const readPayee = (rollup: RollupContracts, account: Address): Effect.Effect<Address, L1StepFailed> =>
+  onL1Step("checking who gets the money", async () => {
+    const [client, address] = [clientOf(rollup), rollup.deployment.vault]
+    const named = toAddress(
+      await client.readContract({ address, abi: rewardVaultAbi, functionName: "payoutOf", args: [account] })
+    )
+    const to = named === zeroAddress ? account : named
+    const lost = new Error(`${to} takes no ether, so the money would be lost. Choose another address`)
+    if (to === zeroAddress) throw lost
+    const value = await client.getBalance({ address }) > 0n ? 1n : 0n
+    await client.call({ account: address, to, value }).catch((error: unknown) => {
+      throw answerIn(error) === undefined ? error : lost
+    })
+    return to
+  })
+
+/** Credits what has arrived or expired since the last sweep, and pays the credit out. */
+export const payOut = Effect.fnUntraced(
+  function*(sender: Sender, contract: Address): Effect.fn.Return<void, L1StepFailed> {
+    const step = "returning the vault's money"
+    const client = clientOf(sender)
+    const windDown = { address: contract, abi: windDownAbi } as const
+    const to = toAddress(yield* onL1Step(step, () => client.readContract({ ...windDown, functionName: "woundDownTo" })))
+    const credit = {
+      address: sender.deployment.vault,
+      abi: rewardVaultAbi,
+      functionName: "creditOf",
+      args: [to]
+    } as const
+    const sweep = { ...windDown, functionName: "sweep" } as const
+    // The vault does not tell which redundancy shares have expired, so the sweep is tried. Providers try it at a base fee
+    // of zero, at which the fund refunds nothing.
+    const isSwept = Effect.fnUntraced(function*(blockNumber: bigint): Effect.fn.Return<boolean, L1StepFailed> {
+      const trial = { contracts: [credit, sweep, credit], deployless: true, allowFailure: false, blockNumber } as const
+      const [before, , after] = yield* onL1Step(step, () => client.multicall(trial))
+      return before === after && (yield* readUnearned(sender)).fund === 0n
+    })
+    yield* reach(sender, { step, call: { to: contract, data: encodeFunctionData(sweep) }, isReached: isSwept })
+    const amount = yield* onL1Step(step, () => client.readContract(credit))
+    yield* reach(sender, {
+      step,
+      call: { to: credit.address, data: encodeFunctionData({ ...credit, functionName: "claim" }) },
+      isReached: (blockNumber) => onL1Step(step, async () => await client.readContract({ ...credit, blockNumber }) === 0n)
+    })
+    if (amount > 0n) yield* Effect.logInfo(`the vault has paid out ${ether(amount)} for ${to}`)
+    const { shares } = yield* readUnearned(sender)
+    if (shares < dust) return
+    yield* Effect.logInfo(
+      `${ether(shares)} of redundancy shares expire within twice \`redundancyWindow\`. Run this again then`
+    )
+  }
+)
+
+/** Rounding leaves less than this in the vault, in wei. */
+const dust = 10n ** 6n

@@ -1,0 +1,74 @@
+/** A rollup whose validators decide by command. Its verifiers are stand-ins that accept every proof. */
+import { assert } from "@effect/vitest"
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
+import { pad, toHex } from "viem"
+import { provePossession, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
+import { lignumHere } from "../cli/lignum.ts"
+
+export const pairs = [0, 1, 2, 3, 4].map((i) => validatorKeyPairFrom(`decides ${i}`))
+export const entries = pairs.map((pair, i) => ({
+  publicKey: pair.publicKey,
+  possession: provePossession(pair),
+  url: `http://127.0.0.1:${9_000 + i}`
+}))
+
+export const word = (n) => pad(toHex(n))
+
+/** The commands, for a `setting` of `deploying.ts`. */
+export const commandsIn = ({ at, chain, url }) => {
+  pairs.forEach(({ secretKey }, i) => writeFileSync(at(`${i}.key`), toHex(secretKey), { mode: 0o600 }))
+  const [config, joined] = [["--config", at("rollup.json")], ["--join", at("join.json"), "--l1", url]]
+  const endsWith = (expected) => async (args) => {
+    const { code, stderr, stdout } = await lignumHere(args)
+    assert.strictEqual(code, expected, stderr + stdout)
+    return stderr + stdout
+  }
+  const [ok, refused] = [endsWith(0), endsWith(2)]
+  const proposing = (...args) => ["propose", ...args, ...config, "--out", at("proposal.json")]
+  const approving = (i) => ["validator", "approve", at("proposal.json"), "--key-file", at(`${i}.key`), ...joined]
+  let approvals = 0
+  const approve = async (i, ...more) => {
+    const { code, stderr, stdout } = await lignumHere([...approving(i), "--yes", ...more])
+    assert.strictEqual(code, 0, stderr)
+    const file = at(`approval-${approvals++}.json`)
+    writeFileSync(file, stdout)
+    return { file, shown: stderr }
+  }
+  /** Passes a decision of a rollup with one validator. Returns what the validator saw, and the command that sent it. */
+  const pass = async (...args) => {
+    await ok(proposing(...args))
+    const { file, shown } = await approve(0)
+    const deciding = ["decide", file, ...config]
+    return { shown, deciding, said: await ok(deciding) }
+  }
+  /** A folder with the verifying keys `n`. The verifier answers `n` to calls without arguments, and 1 to others. */
+  const program = (n) => {
+    const manifest = { system: "stand-in", verifier: "code.hex", verifyingKeys: word(n), developmentOnly: false }
+    mkdirSync(at(`keys-${n}`), { recursive: true })
+    writeFileSync(at(`keys-${n}/manifest.json`), JSON.stringify(manifest))
+    writeFileSync(at(`keys-${n}/code.hex`), `6f36600414600${n - 1}026001015f5260205ff35f5260106010f3`)
+    return [{ keys: `keys-${n}` }]
+  }
+  const passDays = async (days) => {
+    await chain.increaseTime({ seconds: days * 86_400 + 1 })
+    await chain.mine({ blocks: 1 })
+  }
+  const checking = (file = "join.json") => ["check", "deployment", at(file), "--l1", url, ...config]
+  const json = (name) => JSON.parse(readFileSync(at(name), "utf8"))
+  const deploying = ["deploy", ...config]
+  return {
+    approve,
+    approving,
+    checking,
+    config,
+    deploying,
+    joined,
+    json,
+    ok,
+    pass,
+    passDays,
+    program,
+    proposing,
+    refused
+  }
+}
