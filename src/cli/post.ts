@@ -4,7 +4,7 @@
 import { Effect, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import { postRollup } from "../rollup/PostRollup.ts"
-import { headOf } from "../rollup/validator/Head.ts"
+import { headOf } from "../rollup/Head.ts"
 import { hostNamesFlag, serverFlags, withServerLog } from "./serverFlags.ts"
 
 export const post = Command.make(
@@ -23,7 +23,7 @@ export const post = Command.make(
       const { hasSource, url, view } = yield* postRollup(config, { host, port }, options)
       yield* Effect.logInfo(`${hasSource ? "shows the rollup" : "answers the sequencer"} at ${url}`)
       yield* view.changes.pipe(
-        Stream.map((rollup) => `the newest checkpoint on L1 is of block ${headOf(rollup).number}, and block ${rollup.tip.number} is settled`),
+        Stream.map((rollup) => `the newest checkpoint on L1 is of block ${headOf(rollup).number}`),
         Stream.changes,
         Stream.runForEach((line) => Effect.logInfo(line))
       )

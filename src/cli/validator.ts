@@ -8,6 +8,7 @@ import { provePossession } from "../domain/QuorumCertificate.ts"
 import { checkpointSigner } from "../rollup/CheckpointSigner.ts"
 import { openSigningRecord } from "../rollup/validator/SigningRecord.ts"
 import { provideValidatorKey } from "../rollup/ValidatorKeyFile.ts"
+import { approve } from "./approve.ts"
 import { withPlainLog } from "./log.ts"
 import { ProviderList } from "./providerList.ts"
 import { serverFlags, withServerLog } from "./serverFlags.ts"
@@ -90,5 +91,5 @@ const certify = Command.make(
 
 export const validator = Command.make("validator").pipe(
   Command.withDescription("Make a validator's key, and sign checkpoints with it"),
-  Command.withSubcommands([create, run, certify])
+  Command.withSubcommands([create, run, certify, approve])
 )

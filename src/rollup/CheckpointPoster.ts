@@ -43,6 +43,8 @@ export interface PosterOptions extends PaidContracts, FundOptions, FeeAlarmOptio
    * the head or the validators change. Default: the ledger's checkpoints.
    */
   readonly waiting?: ((head: CheckpointId) => Effect.Effect<ReadonlyArray<CertifiedCheckpoint>>) | undefined
+  /** The configured validators. With one L1 provider, only their certificate makes a foreign checkpoint payable at once. */
+  readonly validatorKeys?: ReadonlyArray<string> | undefined
   /** Whether another account pays the prover fees and the settlement fund. */
   readonly registersOnly?: boolean | undefined
 }
@@ -192,7 +194,7 @@ const keepPosting = Effect.fnUntraced(function*(
   read: Step<Standing>
 ): Effect.fn.Return<never, never, Services> {
   const [start, { validators }] = yield* retryForever(Effect.all([read, readValidators(options)]), retrying)
-  const judge = new CertificateJudge(options, validators, start.head)
+  const judge = new CertificateJudge(options, validators, options.validatorKeys)
   const poster = new Poster(options, read, judge, new FundKeeper(options, start))
   const rounds = retryStream(Stream.fromEffectRepeat(poster.round()), retrying)
   // Neither the retries nor the rounds end.

@@ -32,6 +32,7 @@ export const readDeployedRollup = Effect.fn("readDeployedRollup")(function*(path
   return {
     ...rollup,
     join: joinFile,
+    validatorKeys: file.validators.map(({ publicKey }) => publicKey),
     genesis: file.genesis,
     keys: at(file.proofSystems[0].keys),
     ledger: file.ledger,

@@ -24,7 +24,8 @@ import { offerBurst } from "../chains/l1/account/Burst.ts"
 import { readerOf } from "../chains/l1/account/Inclusion.ts"
 import { type PaidContracts, payerOf } from "../chains/l1/account/Registration.ts"
 import { rewardVaultAbi } from "../chains/l1/contracts/abi.ts"
-import { headIn, type Standing } from "./posting/Standing.ts"
+import { headOf } from "./Head.ts"
+import type { Standing } from "./posting/Standing.ts"
 import { readFundRules } from "./PostingState.ts"
 
 export interface FundOptions {
@@ -62,7 +63,7 @@ const readRules = Effect.fnUntraced(function*(
 /** The block up to which the fees are paid. Another account may have registered later ones, without a deposit. */
 const lastPaidBlock = ({ paid, seen }: Standing): number => {
   const live = [seen.behind, ...seen.beyond.map(({ checkpoint }) => checkpoint)]
-  return (live.find(({ totalProverFees }) => totalProverFees >= paid) ?? headIn(seen)).number
+  return (live.find(({ totalProverFees }) => totalProverFees >= paid) ?? headOf(seen)).number
 }
 
 interface Fund {

@@ -10,6 +10,8 @@ import { type L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.t
 import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../chains/l1/contracts/abi.ts"
 import type { Deployment } from "../chains/l1/contracts/Deployment.ts"
 import { rulesIn } from "../chains/l1/contracts/MarketCheck.ts"
+import { windDownAbi } from "../chains/l1/contracts/Successors.ts"
+import { resultOf } from "../chains/l1/viem/Clients.ts"
 
 /** The request includes the code that makes its calls, so the chain needs no multicall contract. */
 const oneRequest = { deployless: true, allowFailure: false } as const
@@ -23,20 +25,27 @@ export const readHeadAndFees = async (
   const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
   const vault = { address: deployment.vault, abi: rewardVaultAbi } as const
   const inOffice = await client.readContract({ ...registry, functionName: "stateUpdate", blockNumber })
-  const [head, [epoch], unallocated, debts, [settledFees]] = await client.multicall({
+  const [head, validators, unallocated, debts, claimed, ended] = await client.multicall({
     ...oneRequest,
+    allowFailure: true,
     blockNumber,
     contracts: [
       { ...registry, functionName: "headId" },
       { ...registry, functionName: "validatorSet" },
       { ...vault, functionName: "unallocated" },
       { ...vault, functionName: "owed" },
-      { address: inOffice, abi: stateUpdateAbi, functionName: "claimed" }
+      { address: inOffice, abi: stateUpdateAbi, functionName: "claimed" },
+      { address: inOffice, abi: windDownAbi, functionName: "woundDownTo" }
     ]
   })
+  // A wind-down empties the vault, so the fees and the fund would seem due again.
+  if (ended.status === "success") {
+    throw new Error("the validators have wound the rollup down, so nothing is posted or paid. Stop this program")
+  }
+  const [[epoch], [settledFees]] = [resultOf(validators), resultOf(claimed)]
   // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block. The fees of blocks
   // that a recovery skipped (ST-11) count as both. No prover gets them, so they pay for later blocks.
-  return { head, epoch, paid: unallocated + settledFees - debts }
+  return { head: resultOf(head), epoch, paid: resultOf(unallocated) + settledFees - resultOf(debts) }
 }
 
 /** The market's rules, or undefined if the vault has no settlement fund. */

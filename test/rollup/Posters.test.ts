@@ -252,10 +252,14 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
 
   test("none believes a head that only logs show, or that a sole provider has invented", function*({ certify, rollup }) {
     const start = rollup.deployment.genesis
-    const judge = new CertificateJudge(rollup, (yield* readValidators(rollup)).validators, start)
+    const judge = new CertificateJudge(rollup, (yield* readValidators(rollup)).validators, rollup.validatorKeys)
     const confirmed = (logged, head = logged.checkpoint.id) => judge.confirmedHead({ head, seen: { beyond: [logged] } })?.number
     assert.isUndefined(confirmed(certify(start, 1), start))
     assert.isUndefined(confirmed(certify(start, 1, strangers)))
     assert.strictEqual(confirmed(certify(start, 1)), 1)
+
+    const invented = certify(start, 1, strangers)
+    const misled = new CertificateJudge(rollup, { epoch: 0n, publicKeys: strangers.map(({ publicKey }) => publicKey) }, rollup.validatorKeys)
+    assert.isUndefined(misled.confirmedHead({ head: invented.checkpoint.id, seen: { beyond: [invented] } }))
   })
 })

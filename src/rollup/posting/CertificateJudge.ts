@@ -12,7 +12,8 @@ import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { certificateDomainOf } from "../../chains/l1/contracts/Deployment.ts"
 import { urlsOf } from "../../chains/l1/Providers.ts"
 import { readValidators } from "../Certification.ts"
-import { headIn, type Standing } from "./Standing.ts"
+import { headOf } from "../Head.ts"
+import type { Standing } from "./Standing.ts"
 
 /** Checkpoints of which each should be the parent of the next. */
 export type Chain = readonly [CertifiedCheckpoint, ...Array<CertifiedCheckpoint>]
@@ -24,13 +25,15 @@ export class CertificateJudge {
   readonly #contracts: RollupContracts
   /** The set in office at the start, or the last one for which L1 and the supplier agreed. */
   #validators: ValidatorSet
-  /** The head at the start, or the chain that was verified last. */
-  #believed: ReadonlyArray<CheckpointId>
+  /** Whether the configuration or the supplier confirms that set. */
+  #isKnown: boolean
+  /** The chain that was verified last. */
+  #believed: ReadonlyArray<CheckpointId> = []
 
-  constructor(contracts: RollupContracts, validators: ValidatorSet, head: CheckpointId) {
+  constructor(contracts: RollupContracts, validators: ValidatorSet, configured: ReadonlyArray<string> = []) {
     this.#contracts = contracts
     this.#validators = validators
-    this.#believed = [head]
+    this.#isKnown = validators.publicKeys.join() === configured.join()
   }
 
   /**
@@ -40,6 +43,7 @@ export class CertificateJudge {
   validPart([first, ...later]: Chain, epoch: bigint): Effect.Effect<Chain, L1StepFailed> {
     return Effect.gen({ self: this }, function*() {
       if (this.#validators.epoch !== epoch || !this.#isCertified(first)) yield* this.#followHandOver(first)
+      this.#isKnown = true
       const valid: [...Chain] = [first]
       for (const next of later) {
         // A check takes tens of milliseconds, and the process also serves a ledger.
@@ -57,10 +61,10 @@ export class CertificateJudge {
    * to them. A sole provider could invent both, and a hand-over, so its word also needs a certificate of known keys.
    */
   confirmedHead({ head, seen }: Standing): Checkpoint | undefined {
-    const [checkpoint, live] = [headIn(seen), seen.beyond.at(-1)]
+    const [checkpoint, live] = [headOf(seen), seen.beyond.at(-1)]
     if (checkpoint.id !== head) return undefined
     if (this.#believed.includes(head) || urlsOf(this.#contracts.url).length > 1) return checkpoint
-    if (live === undefined || !this.#isCertified(live)) return undefined
+    if (live === undefined || !this.#isKnown || !this.#isCertified(live)) return undefined
     this.#believed = [head]
     return checkpoint
   }

@@ -2,7 +2,6 @@
  * Everything that a poster's next transactions follow from, as of one L1 block.
  */
 import { Effect, Stream } from "effect"
-import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { explainDifference } from "../../domain/contracts/Audit.ts"
 import { CheckpointId } from "../../domain/Hash.ts"
 import { L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
@@ -12,6 +11,7 @@ import { L1, type L1Unavailable } from "../../chains/l1/L1.ts"
 import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { compareVault, readAsOf } from "../../chains/l1/VaultAudit.ts"
 import { readHeadAndFees } from "../PostingState.ts"
+import { roundOf } from "../Head.ts"
 
 export interface Standing {
   /** What the logs say. All other fields come from L1's state. */
@@ -27,8 +27,6 @@ export interface Standing {
   readonly baseFee: bigint
 }
 
-export const headIn = ({ behind, beyond }: Rollup): Checkpoint => beyond.at(-1)?.checkpoint ?? behind
-
 /** Waits for a view that meets a condition. */
 export const viewWhere = (holds: (seen: Rollup) => boolean): Effect.Effect<Rollup, never, RollupView> =>
   RollupView.use(({ changes }) => Stream.runHead(Stream.filter(changes, holds))).pipe(
@@ -36,7 +34,7 @@ export const viewWhere = (holds: (seen: Rollup) => boolean): Effect.Effect<Rollu
     Effect.flatMap((found) => Effect.orDie(Effect.fromOption(found)))
   )
 
-const versionOf = (seen: Rollup): string => [headIn(seen).id, seen.validators.at(-1)?.epoch, seen.generation, seen.reorganisations].join()
+const versionOf = (seen: Rollup): string => `${roundOf(seen)} ${seen.reorganisations}`
 
 /** Waits until other checkpoints or payments may be due than in a standing. */
 export const untilOutdated = ({ seen }: Standing): Effect.Effect<void, never, RollupView> =>

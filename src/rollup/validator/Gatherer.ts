@@ -15,7 +15,7 @@ import { Gathering } from "../../domain/source/Gathering.ts"
 import { Offer, Signed } from "../../domain/source/Offer.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
-import { headOf, roundOf } from "./Head.ts"
+import { headOf, roundOf } from "../Head.ts"
 
 /** Why a validator gives no signature, and for how many milliseconds that is normal. */
 interface Fault {

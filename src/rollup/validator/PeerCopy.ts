@@ -13,7 +13,7 @@ import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { Batch } from "../../domain/source/Batch.ts"
 import type { Source } from "../sources/Source.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
-import { headOf } from "./Head.ts"
+import { headOf } from "../Head.ts"
 
 type Chain = readonly [Batch, ...ReadonlyArray<Batch>]
 type Refusal = { readonly reason: string }

@@ -10,7 +10,7 @@ import type { CheckpointId, HexBytes } from "../../domain/Hash.ts"
 import { signDigest, type ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
 import { type Offer, offeredCheckpoints, offeredNumbers, type Pace, type Signed } from "../../domain/source/Offer.ts"
 import type { BatchStore, Standing, StoreFault } from "./BatchStore.ts"
-import { headOf, roundOf } from "./Head.ts"
+import { headOf, roundOf } from "../Head.ts"
 import type { Signatory, SigningRecord } from "./SigningRecord.ts"
 
 type Refusal = { readonly message: string }
