@@ -1,4 +1,4 @@
-# Alert rules for lignum. Capitals stand for what the node's page names.
+# Alert rules for lignum. Capitals stand for what the program's page names.
 groups:
   - name: lignum
     rules:
@@ -113,6 +113,14 @@ groups:
         annotations:
           summary: "The ledger does not answer, gives invalid answers, or lacks a block that L1 has a checkpoint of. The node proves and settles the blocks that it has."
           description: "Check that the rollup's sequencer runs, and that `ledger.url` is its address. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumLedgerContradicted
+        expr: "lignum_condition{code=\"LedgerContradicted\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A ledger has another block than a live checkpoint on L1. The node proves none of that ledger's blocks after the checkpoint before it."
+          description: "Tell the ledger's operator, or add another server to `ledger.url`. After a revert, check that the L1 provider is up to date. The node goes on by itself once a server agrees with L1."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessTooLarge
         expr: "lignum_condition{code=\"WitnessTooLarge\"} == 1"
@@ -338,6 +346,142 @@ groups:
           summary: "The database has a transaction that this node did not sign. The node does not send it."
           description: "Find out who can write to the node's database, and change its password. Restart the node to end this alarm."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumProverFeesHigh
+        expr: "lignum_condition{code=\"ProverFeesHigh\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The prover fees of the last 24 hours exceed the rollup's `price.dailyLimit`. They are still paid."
+          description: "Look at the load and the price with `lignum watch`. If both are as intended, raise `price.dailyLimit`."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSourceDown
+        expr: "lignum_condition{code=\"SourceDown\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A validator's node of the chain does not answer, or its answers cannot be read. The validator makes no batch."
+          description: "Start the node, and check that `--source` names it. The validator goes on by itself."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSourceBehind
+        expr: "lignum_condition{code=\"SourceBehind\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A validator's node lacks blocks that the validator or L1 already has."
+          description: "Check the node's peers, and let it catch up. The validator goes on by itself."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSourceIdle
+        expr: "lignum_condition{code=\"SourceIdle\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A validator's node has had no new final block for 15 minutes."
+          description: "Check the chain's consensus and the node's peers. A chain without empty blocks may just have no users."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSourcePruned
+        expr: "lignum_condition{code=\"SourcePruned\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A validator's node has deleted blocks that the validator needs, and no other validator supplies their batches."
+          description: "Wait until L1 has a checkpoint beyond those blocks, or name a node that has them in `--source`."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSourceForked
+        expr: "lignum_condition{code=\"SourceForked\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A validator's node contradicts a checkpoint on L1, or a batch that the validator has signed."
+          description: "Compare the node's blocks, and join.json, with those of another validator. Bring the node back to the chain, and keep the validator's data. The validator then goes on by itself."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumWitnessMissing
+        expr: "lignum_condition{code=\"WitnessMissing\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A validator's node gives no witness for an unproven batch. Provers must get it from another ledger."
+          description: "Let the node keep the states of unproven blocks. An EVM node must also offer its `debug` methods."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumValidatorFailing
+        expr: "lignum_condition{code=\"ValidatorFailing\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "`lignum post` leaves a validator out: it does not answer, is behind, has other batches, or signs wrongly."
+          description: "Tell its operator. If it does not come back, replace it with `lignum propose hand-over`."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumQuorumMissing
+        expr: "lignum_condition{code=\"QuorumMissing\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "Too few validators sign, so `lignum post` registers no checkpoint."
+          description: "Tell their operators: `ValidatorFailing` has the reason for each. L1 catches up by itself when they are back."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumTurnsNear
+        expr: "lignum_condition{code=\"TurnsNear\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "Blocks have waited for an update for half of `idleFallback`. The alarm stays on during the turns."
+          description: "Check that the ledger answers and that the price covers the provers' cost. Ask them what `lignum status` says."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumRevertNear
+        expr: "lignum_condition{code=\"RevertNear\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "Half of the time from the first turn to `proofDeadline` has passed without an update, or a revert is announced."
+          description: "Get a prover to settle, or start one with `lignum init` and `lignum node`. Any update restarts the clock."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumVerifiersOff
+        expr: "lignum_condition{code=\"VerifiersOff\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "The validators have switched off all verifiers. L1 settles nothing and reverts nothing."
+          description: "The validators must install a successor with a working verifier: see docs/decisions.md."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSuccessorPending
+        expr: "lignum_condition{code=\"SuccessorPending\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The validators have named a contract that replaces the state update, and it is not installed yet."
+          description: "If that is planned, give the provers the new `join.json`. If not, the validators must withdraw it: see docs/decisions.md."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumCheckpointsStalled
+        expr: "lignum_condition{code=\"CheckpointsStalled\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "L1 has registered no checkpoint for five planned intervals, and for at least half of `targetLag`."
+          description: "Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumFundRunningOut
+        expr: "lignum_condition{code=\"FundRunningOut\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The settlement fund holds less than a full update takes at the present base fee."
+          description: "Check that the paying account has ether: it refills the fund. Any account can call `fundSettlement()` on the vault."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumPayerRunningOut
+        expr: "lignum_condition{code=\"PayerRunningOut\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The account that pays for the rollup lasts for less than three days, or cannot pay the gas of ten checkpoints."
+          description: "Send ether to ACCOUNT. Without it, checkpoints stop."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumFeesUnpaid
+        expr: "lignum_condition{code=\"FeesUnpaid\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The vault owes prover fees for settled blocks."
+          description: "Run `lignum post` or the sequencer with the paying account. Any account can call `fund()` on the vault."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDown
         expr: "up{job=\"lignum\"} == 0"
         for: 5m
@@ -346,6 +490,31 @@ groups:
         annotations:
           summary: "Prometheus cannot read the node's metrics."
           description: "See whether the node runs: `systemctl status lignum`. If it ended with code 2, the last line of its log says what to do."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: RollupProgramDown
+        expr: "up{job=~\"lignum-(watch|post|validator)\"} == 0"
+        for: 5m
+        labels:
+          severity: blocking
+        annotations:
+          summary: "Prometheus cannot read the metrics of {{ $labels.job }}."
+          description: "See whether the program runs: `systemctl status {{ $labels.job }}`."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: RollupUnwatched
+        expr: "time() - lignum_rollup_read_time_seconds > 600"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The program has not read the rollup's state for ten minutes, so alarms may be missing."
+          description: "Check its L1 provider. The log says what fails."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: RollupReverted
+        expr: "delta(lignum_rollup_reverts_total[1h]) > 0"
+        labels:
+          severity: warning
+        annotations:
+          summary: "L1 has reverted the rollup's unsettled checkpoints within the last hour."
+          description: "The clock starts again with the next checkpoint. Find out why no prover settled."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: ProvingLate
         expr: "prover_proven_lag_seconds > 1800"

@@ -69,6 +69,11 @@ export class Contracts {
     return numbers.length - new Set(numbers).size
   }
 
+  async depositBlocksAfter(block: bigint): Promise<ReadonlyArray<bigint>> {
+    const deposits = { eventName: "Reserved", args: { reserve: settlementFund }, fromBlock: block + 1n } as const
+    return (await this.client.getContractEvents({ ...this.#vault, ...deposits })).map(({ blockNumber }) => blockNumber)
+  }
+
   /** Deposits into a settlement fund that already held the cost of the checkpoints that came with them. */
   async needlessDeposits(): Promise<number> {
     const rules = this.join.rollup.parameters.market!

@@ -45,8 +45,7 @@ const proverFile = (url: string): object => ({
   data: "prover",
   l1: { url, keyFile: "prover.key" },
   api: { port: 0 },
-  settling: { patience: "3 seconds", profitableOnly: false, redundancy: false, revertUnproven: false },
-  flagging: { provingCost: "16 gwei", flagAfter: "1 second" }
+  settling: { patience: "3 seconds", profitableOnly: false, redundancy: false, revertUnproven: false }
 })
 
 export class Network {
@@ -105,7 +104,8 @@ export class Network {
     for (const i of four) this.startValidator(i)
     for (const i of [0, 1]) this.startPost(i)
     await until("the first validator", () => this.ask("validator0", "genesis"))
-    this.startProver()
+    // The floor does not pay this cost, so the prover raises the multiplier.
+    this.startProver("--proving-keys keys --flagging-proving-cost 16gwei --flagging-flag-after 1s")
   }
 
   /** Validator 4 is the newcomer on machine 3. */

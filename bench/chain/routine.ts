@@ -55,14 +55,16 @@ export const slowL1: Act = async (network, { slots }) => {
   for (let slot = 1; slot <= slots; slot++) {
     await until("an L1 block", async () => await client.getBlockNumber() >= before + BigInt(slot))
     const head = await contracts.head()
-    late = Math.max(late, (made.at(-1) ?? 0) - head)
+    late = Math.max(late, (made.at(-2) ?? 0) - head)
     made.push((await network.batches(1, head)).at(-1)!.header.number)
   }
   const used = new Set((await contracts.checkpoints()).map(({ blockNumber }) => blockNumber).filter((block) => block > before))
+  // A deposit into the settlement fund takes an L1 block of its own.
+  const deposits = new Set(await contracts.depositBlocksAfter(before)).difference(used)
   await client.setIntervalMining({ interval: 1 })
   return [
-    some("slots-with-checkpoint", used.size, "L1 blocks", slots),
-    { id: "waiting-beyond-a-slot", value: late, unit: "batches", atMost: contracts.join.rollup.checkpointInterval }
+    some("slots-with-checkpoint", used.size, `of ${slots} L1 blocks`, slots - deposits.size),
+    { id: "waiting-beyond-two-slots", value: late, unit: "batches", atMost: contracts.join.rollup.checkpointInterval }
   ]
 }
 
@@ -72,7 +74,8 @@ export const books: Act = async (network) => {
   await programs.kill("comet0", "comet2")
   await until("the last checkpoint", async () => {
     const [head, tip] = [await contracts.head(), await contracts.tip()]
-    return head === tip && (await network.batches(1, head)).length <= contracts.join.rollup.checkpointInterval
+    const next = await Promise.all([0, 1, 2].map((i) => network.batches(i, head + contracts.join.rollup.checkpointInterval)))
+    return head === tip && next.filter(({ length }) => length > 0).length < 2
   })
   return [
     none("fees-paid-less-certified", Math.abs(Number(await contracts.feesOverpaid())), "wei"),

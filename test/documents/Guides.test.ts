@@ -46,6 +46,13 @@ const listed = {
       "lignum --version"
     ]
   },
+  "docs/decisions.md": {
+    "run by test/rollup/Decisions.test.ts and bench chain, with other file names": [
+      "lignum propose hand-over --config rollup.json --out proposal.json",
+      "lignum validator approve proposal.json --key-file validator.key --join join.json --l1 https://l1.example > alice.approval.json",
+      "lignum decide alice.approval.json bob.approval.json carol.approval.json --config rollup.json"
+    ]
+  },
   "docs/watch.md": {
     "run by test/watch/Watch.test.ts": ["lignum watch --join join.json --l1 https://l1.example --once"],
     "run by test/guides/Service.test.ts": ["lignum watch --join join.json --l1 https://l1.example --port 4700"]

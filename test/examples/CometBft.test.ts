@@ -3,7 +3,6 @@
 /** The example with four CometBFT validators, as its README runs it. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { readFileSync } from "node:fs"
 import { tryPort } from "../../src/platform/net/FreePorts.ts"
 import { copyExample } from "./copyExample.ts"
 import { hasGo } from "./go.ts"
@@ -18,17 +17,17 @@ const copied = copyExample({
 
 it.live.skipIf(!hasGo)("one command settles a CometBFT chain, also after two validators hung, and leaves nothing running", () =>
   Effect.gen(function*() {
-    const { at, commands: [all, pause, resume], run, said, start, urls } = yield* copied
-    const numbers = () => readFileSync(at("run/post.log"), "utf8").match(/\d+, and block \d+/g).at(-1).match(/\d+/g).map(Number)
+    const { commands: [all, pause, resume], run, said, start, urls } = yield* copied
+    const settling = async () => (await (await fetch(`${urls[1]}/status`)).json()).rollup.settling
     yield* Effect.gen(function*() {
       yield* start(all)
       yield* until(() => said().includes("starting L1"))
-      yield* until(() => numbers()[1] >= 4)
+      yield* until(async () => (await settling()).settledBlock >= 4)
       yield* run(pause)
       yield* until(async () => (await (await fetch(`${urls[0]}/status`)).text()).includes("QuorumMissing"))
-      const [head] = numbers()
+      const { checkpointedBlock } = yield* Effect.promise(settling)
       yield* run(resume)
-      yield* until(() => numbers()[1] > head + 4)
+      yield* until(async () => (await settling()).settledBlock > checkpointedBlock + 4)
       assert.strictEqual((yield* Effect.promise(() => fetch(`${urls[1]}/readyz`))).status, 200)
     }).pipe(Effect.scoped, Effect.onError(() => Effect.sync(() => console.error(said()))))
     yield* until(() => Promise.all(urls.map((url) => tryPort(Number(new URL(url).port)))))

@@ -27,6 +27,6 @@ it.live("docs/validators.md leads to a checkpoint of a chain's finalized blocks"
     yield* Effect.forEach([create, deploy], run)
     yield* Effect.forEach(servers, start)
     yield* Effect.promise(() => createTestClient({ mode: "anvil", transport: http(chain.url) }).mine({ blocks: 64 + 55, interval: 12 }))
-    yield* until(() => said().includes("the newest checkpoint on L1 is of block 10,") && said().includes("WitnessMissing"))
+    yield* until(() => said().includes("the newest checkpoint on L1 is of block 10\n") && said().includes("WitnessMissing"))
     assert.notInclude(said(), "batch 15 has")
   }).pipe(Effect.scoped))
