@@ -84,8 +84,9 @@ contract WindDown {
             if (rules.rollover) count = rules.updateBlocks < MAX_LEAVES ? rules.updateBlocks : MAX_LEAVES;
         } catch {} // solhint-disable-line no-empty-blocks
         (, uint64 tip) = _predecessor.tip();
-        uint256[] memory shares =
-            _vault.reward(_leaves(count), new address[](0), new uint256[](0), tip + 1, woundDownTo, type(uint80).max, 0);
+        uint256[] memory shares = _vault.reward(
+            _leaves(count), new address[](0), new uint256[](0), tip + 1, woundDownTo, type(uint80).max, 0
+        );
         _vault.rewardRedundancy(woundDownTo, tip + 1, shares, uint64(block.timestamp));
     }
 

@@ -14,6 +14,7 @@ import { installSuccessor } from "../../../src/rollup/decisions/Sending.ts"
 import { decideUnanimously } from "../../../src/devnet/scenarios/decisions.ts"
 import { readRollup } from "../../../src/rollup/deploy/ConfiguredRollup.ts"
 import { carryOut, deploySuccessor, planDeployment, startDeployment } from "../../../src/rollup/deploy/Deploy.ts"
+import { commandsIn, entries } from "../../rollup/deciding.ts"
 import { account, live } from "../../rollup/deploying.ts"
 import { lignumHere } from "../lignum.ts"
 
@@ -96,3 +97,26 @@ live(
       assert.isFalse((yield* read(successor, "boundary", hash))[0])
     })
 )
+
+live("the commands wind the first revision's contracts down, and upgrade them", (its) =>
+  Effect.gen(function*() {
+    const { at, chain, configure, url } = its
+    const { checking, ok, pass, passDays } = commandsIn(its)
+    configure({ validators: [entries[0]] })
+    const options = { ...(yield* readRollup(at("rollup.json"))).contracts, contracts, url, chainId: 31_337, account }
+    yield* writeDeployment(at("addresses.json"), yield* deployContracts(options))
+    yield* its.deploy
+    const carry = (...decision) =>
+      Effect.promise(async () => {
+        const { deciding, shown } = await pass(...decision)
+        await passDays(7)
+        await ok(deciding)
+        return shown
+      })
+    const address = `0x${"22".repeat(20)}`
+    yield* carry("wind-down", "--to", address)
+    assert.strictEqual(yield* Effect.promise(() => chain.getBalance({ address })), 10n ** 16n)
+    assert.match(yield* carry("upgrade"), /lignum's Groth16BatchVerifier[^]*No parameter changes/)
+    yield* its.deploy
+    assert.notInclude(yield* Effect.promise(() => ok(checking())), "first revision")
+  }))
