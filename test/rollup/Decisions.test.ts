@@ -10,6 +10,7 @@ import { Checkpoint, encodeCheckpoint } from "../../src/domain/Checkpoint.ts"
 import { certifyDigest } from "../../src/domain/QuorumCertificate.ts"
 import { contractsCheck } from "../../src/prover/checks/L1Checks.ts"
 import { layerView } from "../../src/rollup/L1Connection.ts"
+import { readHeadAndFees } from "../../src/rollup/PostingState.ts"
 import { commandsIn, entries, pairs, word } from "./deciding.ts"
 import { account, live } from "./deploying.ts"
 
@@ -218,6 +219,8 @@ deployed("a wind-down returns all that no prover has earned", { market }, async 
   for (const command of [deciding, deploying, checking()]) assert.include(await ok(command), "wound the rollup down")
   assert.strictEqual(await sent(), before)
   assert.deepStrictEqual(await freshNode(its.url, json("join.json")), { tip: 1, proves: false })
+  const posting = await readHeadAndFees(chain, json("join.json"), await chain.getBlockNumber({ cacheTime: 0 })).catch(String)
+  assert.match(posting, /nothing is posted or paid/)
   for (const functionName of ["fund", "fundSettlement"]) {
     const hash = await wallet.writeContract({ ...vault, functionName, value: fees })
     await chain.waitForTransactionReceipt({ hash, pollingInterval: 20 })
