@@ -10,8 +10,8 @@ import { FiniteDuration, PositiveDuration } from "../domain/FiniteDuration.ts"
 import { Address } from "../domain/Hash.ts"
 import { ValidatorKey } from "../domain/QuorumCertificate.ts"
 import { DeployedSource } from "../domain/source/SourceChain.ts"
-import { field } from "../platform/config/ConfigurationFields.ts"
-import { decodeDocument, readDocument, writeJson } from "../platform/config/ConfigurationFile.ts"
+import { field, valueAt } from "../platform/config/ConfigurationFields.ts"
+import { ConfigurationUnusable, decodeDocument, readDocument, writeJson } from "../platform/config/ConfigurationFile.ts"
 import { Deployment } from "./l1/contracts/Deployment.ts"
 import { urlsOf } from "./l1/Providers.ts"
 
@@ -105,7 +105,12 @@ export const writeJoinFile = Effect.fn("writeJoinFile")(function*(path: string, 
 })
 
 /** Reads a `join.json` without checking its fields. */
-export const readJoinDocument = (path: string) => readDocument(path, "lignum deploy --config rollup.json")
+export const readJoinDocument = (path: string) =>
+  Effect.filterOrFail(
+    readDocument(path, "lignum deploy --config rollup.json"),
+    ({ json }) => valueAt(json, "blockGas") === undefined || valueAt(json, "registry") !== undefined,
+    () => new ConfigurationUnusable({ path, reason: "it is a rollup's configuration. Name the join.json that `lignum deploy` wrote beside it" })
+  )
 
 /** Reads a `join.json`. */
 export const readJoinFile = (path: string) => Effect.flatMap(readJoinDocument(path), (document) => decodeDocument(JoinFile, document))

@@ -1,7 +1,7 @@
 /**
  * `lignum validator`: makes a validator's key, and signs checkpoints with it.
  */
-import { Console, Effect, Option, Stdio, Stream } from "effect"
+import { Console, Effect, FileSystem, Option, Stdio, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import { HttpUrl } from "../chains/JoinFile.ts"
 import { provePossession } from "../domain/QuorumCertificate.ts"
@@ -21,6 +21,9 @@ const create = Command.make(
     url: typedFlag("url", HttpUrl).pipe(Flag.withDescription("Where others reach this validator's `lignum validator run`"), Flag.optional)
   },
   Effect.fn(function*({ keyFile, url }) {
+    if (yield* (yield* FileSystem.FileSystem).exists(keyFile)) {
+      yield* Console.error(`${keyFile} exists, so the entry is for the key in it. For a new key, name a new file`)
+    }
     const pair = yield* provideValidatorKey(keyFile)
     yield* Console.log(JSON.stringify({ publicKey: pair.publicKey, possession: provePossession(pair), url: Option.getOrUndefined(url) }))
   })
@@ -49,7 +52,7 @@ const run = Command.make(
     Effect.gen(function*() {
       const { startValidator } = yield* Effect.promise(() => import("../rollup/validator/Validator.ts"))
       const url = yield* startValidator({ ...options, l1: l1.join(), keyFile: Option.getOrUndefined(keyFile), listen: { host, port } })
-      yield* Effect.logInfo(`serves the ledger at ${url}, and signs ${Option.isSome(keyFile) ? "its checkpoints" : "nothing"}`)
+      yield* Effect.logInfo(`serves the ledger at ${url}${Option.isSome(keyFile) ? "" : ", as a mirror without a key"}`)
       return yield* Effect.never
     }).pipe(Effect.scoped, withServerLog(json))
 ).pipe(

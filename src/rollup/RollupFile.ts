@@ -235,6 +235,9 @@ const conflictWithSource = ({ genesis, price, validators }: typeof WithSource.Ty
   if (genesis !== undefined) return "remove `genesis`, because it follows from the `source`. `source.height` chooses the block"
   if (price.backlog) return "remove `price.backlog`: it depends on L1's newest block, on which a source's validators do not agree"
   const nameless = validators.findIndex(({ url }) => url === undefined)
+  const urls = validators.map(({ url }) => url && new URL(url).href.replace(/\/+$/, ""))
+  const doubled = urls.findIndex((url, i) => url !== undefined && urls.indexOf(url) < i)
+  if (doubled >= 0) return `\`validators[${doubled}]\` has the \`url\` of another one. A server signs with one key, so give each its own`
   if (nameless < 0) return undefined
   return `\`validators[${nameless}]\` has no \`url\`, at which \`lignum post\` could ask for its signatures. ` +
     "Write its entry again with `lignum validator create --key-file FILE --url URL`, which keeps the key"

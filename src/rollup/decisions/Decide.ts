@@ -24,7 +24,7 @@ const countApprovals = Effect.fnUntraced(
         ballots.push({ ...read.success, file, standing: yield* readStanding(rollup, registry, read.success.proposal) })
       } else {
         yield* Effect.logWarning(
-          `left out ${file}: it is not what \`lignum validator approve\` prints: ${read.failure.reason}`
+          `left out ${file}: ${read.failure.reason}. An approval is what \`lignum validator approve\` prints`
         )
       }
     }
@@ -88,8 +88,10 @@ export const decide = Effect.fn("decide")(
       case "hand-over":
         yield* Effect.logInfo(`the new set of ${decision.validators.length} validators is active`)
         return yield* recordHandOver(rollup, decision, ballots.map(({ validator }) => validator))
-      case "switch-off":
-        return yield* Effect.logInfo(`the verifier of proof system ${decision.system} is switched off`)
+      case "switch-off": {
+        const name = Object.entries(rollup.deployment.proofSystems).find(([, { id }]) => id === decision.system)?.[0]
+        return yield* Effect.logInfo(`the verifier of proof system ${name ?? decision.system} is switched off`)
+      }
       case "successor":
         return yield* completeSuccession(rollup, decision.contract)
     }

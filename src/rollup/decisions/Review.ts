@@ -44,7 +44,10 @@ const describeHandOver = Effect.fnUntraced(function*(
     `HAND-OVER: ${after.length} validators become active at once, and any ${quorumOf(after.length)} of them decide everything.`,
     ...before.filter((key) => !after.includes(key)).map((key) => line("leaves", key)),
     ...validators.map(({ publicKey, url }) => line(before.includes(publicKey) ? "stays " : "joins ", publicKey, url)),
-    ...newcomers >= quorumOf(after.length) ? ["WARNING: the keys that join are a quorum by themselves."] : []
+    ...newcomers >= quorumOf(after.length) ? ["WARNING: the keys that join are a quorum by themselves."] : [],
+    ...after.length - newcomers < quorumOf(after.length)
+      ? ["WARNING: the keys that stay are no quorum. If the new ones cannot sign, the rollup stops for ever."]
+      : []
   ]
 })
 

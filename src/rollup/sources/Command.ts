@@ -39,7 +39,7 @@ const converse = Effect.fnUntraced(function*(
       const { nextLine, send } = yield* RcRef.get(running)
       send(JSON.stringify(request))
       const line = yield* Effect.timeoutOrElse(nextLine, { duration: within, orElse: () => silence })
-      const json = yield* Effect.mapError(parseLine(line), () => ({ reason: `its answer is no JSON: ${line}` }))
+      const json = yield* Effect.mapError(parseLine(line), () => ({ reason: `logs belong on standard error, and this answer is no JSON: ${line}` }))
       if (isRefusal(json)) return (json.pruned ? pruned : down)(`the command says: ${excerpt(json.error)}`)
       return yield* decodeDocument(answer, documentOf("its answer", json), "ignore")
     }).pipe(

@@ -1,7 +1,7 @@
 /**
  * The section `source` of `rollup.json`, and the block of the source at which a rollup starts.
  */
-import { Effect, FileSystem, Schema } from "effect"
+import { Clock, Effect, FileSystem, Schema } from "effect"
 import { resolve } from "node:path"
 import { Height, SourceBlock, SourceRules } from "../../domain/source/SourceChain.ts"
 import { ConfigurationUnusable, decodeDocument, type Document, readDocument } from "../../platform/config/ConfigurationFile.ts"
@@ -44,7 +44,12 @@ const askForStart = (section: SourceSection, node: string) =>
     const final = yield* source.finalHeight
     const { height = final } = section
     if (height > final) return yield* behind(`\`source.height\` is ${height}, and the newest final block is ${final}`)
-    return yield* source.block(height)
+    const start = yield* source.block(height)
+    const tomorrow = (yield* Clock.currentTimeMillis) / 1_000 + 86_400
+    if (start.timestamp <= tomorrow) return start
+    const reason = `block ${height} has the timestamp ${start.timestamp}, and batches would wait until L1 reaches that time. ` +
+      "Timestamps must be in seconds since 1970. For a chain that counts milliseconds, let a `command` source divide them"
+    return yield* new ConfigurationUnusable({ path: "--source", reason })
   }).pipe(
     Effect.scoped,
     Effect.catchTag("SourceFault", ({ reason }) => {

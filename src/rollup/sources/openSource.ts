@@ -5,7 +5,7 @@ import { Effect, type FileSystem, Layer, type Scope } from "effect"
 import { HttpUrl } from "../../chains/JoinFile.ts"
 import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
 import type { SourceRules } from "../../domain/source/SourceChain.ts"
-import { type ConfigurationUnusable, decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
+import { ConfigurationUnusable, decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
 import { cometBftSource } from "./CometBft.ts"
 import { commandSource } from "./Command.ts"
 import { evmSource } from "./Evm.ts"
@@ -17,6 +17,10 @@ export const openSource = Effect.fnUntraced(function*(
   rules: SourceRules,
   node: string
 ): Effect.fn.Return<Source, ConfigurationUnusable, FileSystem.FileSystem | Scope.Scope> {
+  if (rules.kind === "command" && /^\s*(\w+:\/\/|$)/.test(node)) {
+    const reason = `the source's kind is "command", so name a program, such as "python3 source.py"`
+    return yield* new ConfigurationUnusable({ path: "--source", reason })
+  }
   if (rules.kind === "command") return yield* commandSource(node)
   // CometBFT's own configuration writes its RPC address with tcp://.
   const url = yield* decodeConfiguration(HttpUrl, "--source")(node.replace(/^tcp:/, "http:"))

@@ -19,6 +19,7 @@ import type { ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
 import { type Batch, genesisBatch } from "../../domain/source/Batch.ts"
 import type { DeployedSource } from "../../domain/source/SourceChain.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import { systemFault } from "../../platform/errors/SystemFault.ts"
 import { listenHttp } from "../../platform/net/HttpListener.ts"
 import { streamLimits } from "../../platform/net/JsonAnswers.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"
@@ -89,7 +90,10 @@ const openParts = Effect.fnUntraced(function*(options: ValidatorOptions): Starti
   }
   const key = options.keyFile === undefined ? undefined : yield* readValidatorKey(options.keyFile)
   const source = yield* openSource(rules, options.source)
-  yield* (yield* FileSystem.FileSystem).makeDirectory(options.data, { recursive: true })
+  yield* Effect.mapError((yield* FileSystem.FileSystem).makeDirectory(options.data, { recursive: true }), (error) => {
+    const reason = systemFault(error)?.reason ?? "it is no folder. Name one with --data"
+    return new ConfigurationUnusable({ path: options.data, reason })
+  })
   const file = resolve(options.data, "batches.db")
   const store = yield* BatchStore.open(genesis, { ...ledgerTermsOf(join), registry: join.registry, genesis: join.genesis }).pipe(
     Effect.provideContext(yield* Layer.build(layerLedgerFile(file))),
@@ -117,7 +121,9 @@ const openSigner = Effect.fnUntraced(function*({ join, options, store }: Parts, 
   const record = yield* openSigningRecord(resolve(options.data, "signed.db"))
   const { present } = yield* RollupView
   if (!join.validators?.some(({ publicKey }) => publicKey === key.publicKey)) {
-    yield* Effect.logWarning(`${options.join} does not list this key. It signs once a hand-over has put it into L1's set`)
+    yield* Effect.logWarning(
+      `${options.join} does not list this key. Check --key-file, unless this validator is new: it signs once a hand-over has put it into L1's set`
+    )
   }
   return new Signer({ key, pace: { ...join.rollup, ...join.settling }, store, record, l1: yield* L1, present })
 })
@@ -155,6 +161,8 @@ const serve = Effect.fnUntraced(function*(parts: Parts) {
     "batch-maker": yield* batchLoop(parts, signer),
     ...folder && { "witness-maker": makeWitnesses({ source, store, folder, tip }) }
   })
+  const warning = `L1 has not shown the rollup yet. Check that --l1 is chain ${join.chainId}, and has the registry ${join.registry}`
+  yield* Effect.forkScoped(Effect.timeoutOrElse(view.present, { duration: "15 seconds", orElse: () => Effect.logWarning(warning) }))
   return url
 })
 
