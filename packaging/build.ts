@@ -15,7 +15,7 @@ import { findCommit } from "../src/platform/process/Commit.ts"
 import { packageRoot } from "../src/platform/process/Folders.ts"
 import { setupFiles, trustedSetup } from "../src/proofs/honk/Setup.ts"
 import { compressPoints } from "./compressPoints.ts"
-import { indentWithTabs } from "./indentWithTabs.ts"
+import { dropSpaces } from "./dropSpaces.ts"
 
 const dist = join(packageRoot, "dist")
 rmSync(dist, { recursive: true, force: true })
@@ -40,8 +40,8 @@ for (const file of named) writeFileSync(file, readFileSync(file, "utf8").replace
 
 // The compiler changes the names of imported files. Workers and child processes are named by their URLs.
 for (const file of globSync(join(dist, "**", "*.js"))) {
-  const code = indentWithTabs(readFileSync(file, "utf8"))
-  writeFileSync(file, code.replaceAll(/(new URL\("[^"]+)\.ts(", import\.meta\.url\))/g, "$1.js$2"))
+  const code = readFileSync(file, "utf8")
+  writeFileSync(file, dropSpaces(code.replaceAll(/(new URL\("[^"]+)\.ts(", import\.meta\.url\))/g, "$1.js$2")))
 }
 
 writeFileSync(join(dist, "platform", "process", "commit.txt"), `${findCommit() ?? "unknown"}\n`)

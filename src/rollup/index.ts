@@ -3,7 +3,6 @@
  */
 export { budgetInFile, type GasBudget } from "../chains/l1/account/GasBudget.ts"
 export { fillReserve, fillSettlementFund, leaveRegistry, type PaidContracts, registerProver, withdrawBond } from "../chains/l1/account/Registration.ts"
-export { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../chains/l1/contracts/abi.ts"
 export { buildContracts, compileContract } from "../chains/l1/contracts/ContractBuild.ts"
 export { Deployment, readDeployment, writeDeployment } from "../chains/l1/contracts/Deployment.ts"
 export { RollupView } from "../chains/l1/RollupView.ts"

@@ -4,6 +4,7 @@ import { Duration, Effect, Fiber, FileSystem, Schedule } from "effect"
 import { createPublicClient, createTestClient, http, pad, parseEventLogs, toHex } from "viem"
 import { l1Accounts, putContracts, startL1 } from "../../src/devnet/Chain.ts"
 import { prepareProofs } from "../../src/devnet/DevnetProofs.ts"
+import { checkpointsAtOnce } from "../../src/domain/CheckpointPace.ts"
 import { postCheckpoints } from "../../src/rollup/CheckpointPoster.ts"
 import { layerView } from "../../src/rollup/L1Connection.ts"
 import { defaultDevnet } from "../../src/devnet/DevnetConfig.ts"
@@ -82,9 +83,12 @@ describe("what the sequencers post and pay", () => {
         yield* until((all) => all.at(-1)!.number >= 14n)
         yield* Fiber.interrupt(second)
         const newest = Number((yield* until(() => true)).at(-1)!.number)
-        const [total, owed, most] = [yield* paid, yield* feesUpTo(newest), yield* feesUpTo(newest + 2)]
+        const [total, owed] = [yield* paid, yield* feesUpTo(newest)]
         assert.isTrue(total >= owed, "what is registered is paid for")
-        assert.isTrue(total <= (most > paidBefore ? most : paidBefore), `${total} wei paid, ${most} owed, at most ${paidBefore} paid before the revert`)
+        // The poster may have stopped within a burst. Then it has paid exactly up to that burst's last checkpoint.
+        let due = owed
+        for (let ahead = 1; due < total && ahead <= checkpointsAtOnce; ahead++) due = yield* feesUpTo(newest + 2 * ahead)
+        assert.isTrue(total === due || total <= paidBefore, `${total} wei paid, ${due} owed, at most ${paidBefore} paid before the revert`)
       }).pipe(
         Effect.provide(DevnetLedger.layer(config.ledger, { filename: ":memory:", domain: Effect.succeed(certificateDomainOf(deployment)), ...inputs })),
         Effect.provide(layerView(contracts, l1Accounts.sequencer)),
