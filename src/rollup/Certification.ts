@@ -11,19 +11,24 @@ import { readerOf } from "../chains/l1/account/Inclusion.ts"
 import type { RollupContracts } from "../chains/l1/account/Registration.ts"
 import { readRollupFile } from "./RollupFile.ts"
 
-/** Reads the validators that are in office on L1 (CP-3), where their certificates are valid, and the number of reverts. */
+/**
+ * Reads the validators that are in office on L1 (CP-3), where their certificates are valid, and the number of reverts.
+ * `revertedTo` is the head that the last revert left, until a checkpoint continues it.
+ */
 export const readValidators = Effect.fn("readValidators")(function*({ deployment, url }: RollupContracts) {
   const client = readerOf({ ...deployment, url })
-  const { generation, validators } = yield* onL1Step("reading the validators", async () => {
+  const { validators, ...reverts } = yield* onL1Step("reading the validators", async () => {
     const at = { address: deployment.registry, abi: checkpointRegistryAbi, blockNumber: await client.getBlockNumber() } as const
-    const [[epoch], keys, generation] = await Promise.all([
+    const [[epoch], keys, generation, head] = await Promise.all([
       client.readContract({ ...at, functionName: "validatorSet" }),
       client.readContract({ ...at, functionName: "validatorKeys" }),
-      client.readContract({ ...at, functionName: "generation" })
+      client.readContract({ ...at, functionName: "generation" }),
+      client.readContract({ ...at, functionName: "headId" })
     ])
-    return { generation, validators: decodeValidators({ epoch, keys }) }
+    const isReverted = generation > 0 && (await client.readContract({ ...at, functionName: "record", args: [head] })).generation < generation
+    return { generation, revertedTo: isReverted ? head : undefined, validators: decodeValidators({ epoch, keys }) }
   })
-  return { validators, generation, domain: { ...certificateDomainOf(deployment), epoch: validators.epoch } }
+  return { validators, ...reverts, domain: { ...certificateDomainOf(deployment), epoch: validators.epoch } }
 })
 
 /**

@@ -32,13 +32,13 @@ const Answer = Schema.fromJsonString(Schema.Struct({ id: CheckpointId, ...Certif
  * @param record remembers what the key has signed. Default: only the returned function remembers it.
  */
 export const checkpointSigner = Effect.fn("checkpointSigner")(
-  function*(keyFile: string, config: string, record: Pick<SigningRecord, "note"> = recordInMemory()) {
+  function*(keyFile: string, config: string, record: SigningRecord = recordInMemory()) {
     const { publicKey, secretKey } = yield* readValidatorKey(keyFile)
 
     return (line: string) =>
       Effect.gen(function*() {
         // Read each time, because others may take office at any time (CP-3).
-        const { domain, generation, validators } = yield* readCertification(config).pipe(
+        const { domain, generation, revertedTo, validators } = yield* readCertification(config).pipe(
           retry({ what: "read the validators", pause: "5 seconds", reportAfter: 0, while: ({ _tag }) => _tag === "L1StepFailed" })
         )
         const index = validators.publicKeys.indexOf(publicKey)
@@ -48,7 +48,10 @@ export const checkpointSigner = Effect.fn("checkpointSigner")(
         const signed = certificate === undefined
           ? certifyDigest(digest, new Map([[index, secretKey]]))
           : yield* Effect.fromResult(addSignature(validators, digest, certificate, index, secretKey))
-        yield* record.note({ ...domain, publicKey, generation }, checkpoint)
+        // A sequencer hears of a revert later than L1 shows it. Until then it extends the old blocks, which it may soon replace.
+        const signatory = { ...domain, publicKey, generation }
+        const hasFollowed = revertedTo === undefined || checkpoint.parent === revertedTo || (yield* record.highest(signatory)) > 0
+        yield* record.note(hasFollowed ? signatory : { ...signatory, generation: generation - 1 }, checkpoint)
         return yield* Schema.encodeEffect(Answer)({ id: checkpoint.id, checkpoint, certificate: signed })
       }).pipe(Effect.mapError(({ message }) => new CheckpointUnsigned({ reason: message })))
   }

@@ -28,7 +28,7 @@ describe("lignum validator", () => {
       assert.strictEqual(yield* create(keyFiles[0]!), entries[0], "an existing key stays")
       const validators = entries.map((entry) => JSON.parse(entry) as unknown)
       configure({ validators })
-      const { genesis, registry } = (yield* deploy)!
+      const { genesis, registry, stateUpdate } = (yield* deploy)!
 
       const checkpoint = new Checkpoint({
         parent: genesis,
@@ -90,6 +90,20 @@ describe("lignum validator", () => {
         for (const other of [{ blockHash: toHex32(9n) }, { totalProverFees: 10n ** 21n }]) {
           assert.include((yield* Effect.flip(sign(requestFor(other)))).message, "has signed another block 8")
         }
+      }
+
+      // A revert frees the numbers once, also those that a sequencer signed before it heard of the revert.
+      yield* Effect.promise(async () => {
+        await chain.setBalance({ address: stateUpdate, value: 10n ** 18n })
+        await chain.impersonateAccount({ address: stateUpdate })
+        const revert = { account: stateUpdate, address: registry, abi: checkpointRegistryAbi, functionName: "revertTo", args: [genesis, 0n] }
+        await chain.waitForTransactionReceipt({ hash: await wallet.writeContract(revert) })
+      })
+      for (const sign of [yield* checkpointSigner(keyFiles[2], at("rollup.json")), withRecord]) {
+        yield* sign(requestFor({ parent: child.id, number: 12 }))
+        const replacement = JSON.parse(yield* sign(requestFor({ parent: genesis, blockHash: toHex32(9n) })))
+        yield* sign(requestFor({ parent: replacement.id, number: 12, blockHash: toHex32(9n) }))
+        assert.include((yield* Effect.flip(sign(requestFor({ parent: genesis })))).message, "has signed another block 8")
       }
 
       const refusal = (keyFile: string, line: string) => Effect.map(Effect.flip(certify(keyFile, line)), ({ message }) => message)

@@ -62,13 +62,16 @@ export const openSigningRecord = Effect.fnUntraced(function*(
 })
 
 /** For `lignum validator certify` without a file. */
-export const recordInMemory = (): Pick<SigningRecord, "note"> => {
+export const recordInMemory = (): SigningRecord => {
   const signed = new Map<string, string>()
+  const highest = new Map<string, number>()
   return {
+    highest: (by) => Effect.sync(() => highest.get(nameOf(by)) ?? 0),
     note: (by, checkpoint) =>
       Effect.suspend(() => {
         const key = `${nameOf(by)} ${checkpoint.number}`
         if (!signed.has(key)) signed.set(key, blockOf(checkpoint))
+        highest.set(nameOf(by), Math.max(highest.get(nameOf(by)) ?? 0, checkpoint.number))
         return expectSame(signed.get(key)!, checkpoint)
       })
   }
