@@ -48,7 +48,7 @@ const measure = async ({ flags, progress, runs, seed }: BenchOptions): Promise<M
   const network = new Network(await Effect.runPromise(freePorts(portsNeeded)))
   progress(`the logs are in ${network.programs.folder}`)
   const traffic = seeded(`traffic ${seed}`)
-  const users = setInterval(() => void network.comet.send(Math.floor(3 * traffic())).catch(() => {}), 1_000)
+  const users = setInterval(() => void Promise.allSettled([network.comet.send(Math.floor(3 * traffic())), network.noteNewest()]), 1_000)
   const bars: Array<Bar> = []
   try {
     await network.start()

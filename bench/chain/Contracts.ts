@@ -74,8 +74,13 @@ export class Contracts {
     return (await this.client.getContractEvents({ ...this.#vault, ...deposits })).map(({ blockNumber }) => blockNumber)
   }
 
-  /** Deposits into a settlement fund that already held the cost of the checkpoints that came with them. */
-  async needlessDeposits(): Promise<number> {
+  /**
+   * Deposits into a settlement fund that already held the cost of all batches that waited. The checkpoints after a
+   * deposit do not tell which did: the other poster may register fewer, or a revert may come first.
+   *
+   * @param offeredBy the highest number that could have had a checkpoint by an L1 block
+   */
+  async needlessDeposits(offeredBy: (block: bigint) => number): Promise<number> {
     const rules = this.join.rollup.parameters.market!
     const checkpoints = await this.checkpoints()
     const events = await this.client.getContractEvents({ ...this.#vault, ...ever })
@@ -87,10 +92,8 @@ export class Contracts {
       if (event.eventName !== "Reserved" || event.args.reserve !== settlementFund) continue
       // The poster has planned with L1 as of the checkpoint before, or later.
       const { blockNumber } = checkpoints.findLast((each) => each.blockNumber < event.blockNumber)!
-      const next = checkpoints.find((each) => each.blockNumber >= event.blockNumber) ?? checkpoints.at(-1)!
-      const { number } = checkpoints.findLast((each) => each.blockNumber <= next.blockNumber + 1n)!
       const baseFee = (await this.client.getBlock({ blockNumber })).baseFeePerGas!
-      const waitingBlocks = Number(number - tipIn(blockNumber))
+      const waitingBlocks = offeredBy(event.blockNumber) - Number(tipIn(blockNumber))
       if (depositDue(rules, { fund, advance: advanceFor(rules), baseFee, waitingBlocks }) === 0n) needless++
       fund += event.args.amount
     }

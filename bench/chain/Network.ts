@@ -55,6 +55,8 @@ export class Network {
   readonly validatorProxy: Proxy
   contracts!: Contracts
   readonly #ports: ReadonlyArray<number>
+  /** The newest batch of validator 1, noted when L1 had each block. */
+  readonly #newest: Array<{ readonly block: bigint; readonly batch: number }> = []
   #rollup: Record<string, unknown>
 
   constructor(ports: ReadonlyArray<number>) {
@@ -166,6 +168,16 @@ export class Network {
       }
       return undefined
     })
+  }
+
+  async noteNewest(): Promise<void> {
+    const block = await this.contracts.client.getBlockNumber()
+    this.#newest.push({ block, batch: (await this.batches(1, this.#newest.at(-1)?.batch ?? 0)).at(-1)!.header.number })
+  }
+
+  offeredBy(block: bigint): number {
+    const { batch } = this.#newest.find((each) => each.block >= block) ?? this.#newest.at(-1)!
+    return batch - batch % this.contracts.join.rollup.checkpointInterval
   }
 
   /** Waits until a batch is settled that no validator has yet. Returns how many batches have settled meanwhile. */

@@ -79,7 +79,7 @@ export const books: Act = async (network) => {
   })
   return [
     none("fees-paid-less-certified", Math.abs(Number(await contracts.feesOverpaid())), "wei"),
-    none("needless-deposits", await contracts.needlessDeposits(), "deposits"),
+    none("needless-deposits", await contracts.needlessDeposits((block) => network.offeredBy(block)), "deposits"),
     none("paid-twice", await contracts.blocksPaidTwice(), "batches")
   ]
 }
