@@ -331,6 +331,18 @@ export const conformance = (name: string, place: Place) => {
   })
 
   describe(`${name}: what jobs promise`, () => {
+    test("a job that is wanted with other keys starts anew, whether it was done or cancelled", ({ process }) =>
+      Effect.gen(function*() {
+        const jobs = yield* process()
+        yield* jobs.submit([spec("done"), spec("cancelled")])
+        const host = yield* jobs.host({ name: "a", can })
+        yield* host.done(yield* takeOne(host), output)
+        yield* jobs.cancel(ids("cancelled"), "the keys are new")
+        yield* jobs.submit([spec("done"), spec("cancelled")].map((old) => ({ ...old, requires: { ...old.requires, proofSystem: "new" } })))
+        const ready = yield* jobs.list({ states: ["ready"], most: 9 })
+        assert.deepStrictEqual(ready.map(({ requires }) => requires.proofSystem), ["new", "new"])
+      }))
+
     test("the most urgent comes first, and among equals what was submitted first", ({ process }) =>
       Effect.gen(function*() {
         const jobs = yield* process()

@@ -15,9 +15,15 @@ const submissionLock = 0x6c69676e
 export const lockSubmissions = ({ dialect, sql }: Database["Service"]) =>
   dialect === "postgres" ? sql`SELECT pg_advisory_xact_lock(${submissionLock})` : Effect.void
 
-/** Deletes held jobs whose state is invalid, because they would never change again. */
-const forgetLost = Effect.fnUntraced(function*({ rows, sql }: Transaction) {
-  const lost = [...rows.values()].filter(({ state }) => !JobState.literals.includes(state)).map(({ id }) => id)
+/**
+ * Deletes held jobs whose state is invalid, because they would never change again. So it does with jobs that are now
+ * wanted with other keys: an id does not name the keys, and after an upgrade no host has the old ones.
+ */
+const forgetLost = Effect.fnUntraced(function*({ rows, sql }: Transaction, specs: ReadonlyArray<JobSpec>) {
+  const wanted = new Map<string, string>(specs.map(({ id, requires }) => [id, requires.proofSystem]))
+  const lost = [...rows.values()].filter(({ id, proof_system: system, state }) => {
+    return !JobState.literals.includes(state) || (state !== "running" && (wanted.get(id) ?? system) !== system)
+  }).map(({ id }) => id)
   if (lost.length === 0) return
   yield* forgetRows(
     sql,
@@ -30,7 +36,7 @@ const forgetLost = Effect.fnUntraced(function*({ rows, sql }: Transaction) {
 /** Stores jobs and returns the new ones. The transaction must hold the known ones. */
 export const submit = Effect.fnUntraced(function*(transaction: Transaction, database: Database["Service"], specs: ReadonlyArray<JobSpec>) {
   const { now, sql } = database
-  yield* forgetLost(transaction)
+  yield* forgetLost(transaction, specs)
   const wanted = new Map<string, JobSpec>()
   for (const spec of specs) {
     const known = wanted.get(spec.id)

@@ -17,6 +17,7 @@ export interface Standing {
   state: JobState
   reason: string
   readonly priority: number
+  readonly proof_system: string
   /** Number of the newest attempt, which may still be running. */
   readonly attempts: number
   /** Number of failed or lost attempts. If it is not zero, the transaction checks whether to quarantine the job. */
@@ -77,7 +78,8 @@ export class Transaction {
     const { database, sql } = this
     const wanted = [...new Set(ids)].map((id) => ({ id }))
     if (wanted.length === 0) return
-    const rows = yield* sql<Standing>`SELECT j.id, CAST(j.seq AS float8) AS seq, j.state, j.reason, j.priority, j.attempts, j.troubles, j.session, j.ended_by
+    const rows = yield* sql<Standing>`SELECT j.id, CAST(j.seq AS float8) AS seq, j.state, j.reason, j.priority, j.attempts, j.troubles, j.session, j.ended_by,
+      j.proof_system
       FROM ${jsonRows(sql, { id: "text" }, wanted)} JOIN jobs j ON j.id = given.id ORDER BY j.seq ${
         sql.literal(database.dialect === "postgres" ? "FOR UPDATE OF j" : "")
       }`
