@@ -186,13 +186,16 @@ export const modelSettling = {
   confirmations: 1
 } satisfies SettlerOptions
 
-const genesis = genesisCheckpoint(refOf(0), headerOf(firstRollup, 0).stateRoot)
+/** The ledger's first block has the time of its start, which is 0 only in virtual time. */
+const ledgerGenesis = ModelLedger.ModelLedger.use(({ rollup }) => {
+  return Effect.map(rollup, (made) => genesisCheckpoint(refIn(made, 0), headerOf(made, 0).stateRoot))
+})
 const validators = 4
 const funds = firstRollup.blocks.reduce((sum, { header }) => sum + header.proverFees, 0n)
 
 const l1 = ModelL1.layer(account).pipe(
   Layer.provideMerge(ModelConsensus.layer({ seed: "model", validators, lag: Duration.millis(500), upTo: Number.POSITIVE_INFINITY })),
-  Layer.provideMerge(ModelChain.layer({
+  Layer.provideMerge(Layer.unwrap(Effect.map(ledgerGenesis, (genesis) => ModelChain.layer({
     parameters,
     genesis,
     validators: ModelConsensus.modelValidators("model", validators),
@@ -202,7 +205,7 @@ const l1 = ModelL1.layer(account).pipe(
     baseFeeOf: (price) => price - price / 2n,
     visibleAfter: Duration.zero,
     first: [{ sender: ModelConsensus.consensusAccount, call: { kind: "fund", amount: Wei.make(funds) } }]
-  })),
+  })))),
   Layer.provideMerge(ModelLedger.layer(ledgerOptions))
 )
 
