@@ -61,7 +61,7 @@ describe("a rollup with keccak headers", () => {
       assert.deepStrictEqual(yield* ledgerCheck(ledger, circuits).look, { _tag: "HashingUnprovable", systems: ["groth16"] })
     }))
 
-    const { present, submit } = yield* startSequencer(config, counter)
+    const { present, submit } = yield* startSequencer(config, { ...counter, isProvable: () => Effect.succeed(false) })
     yield* submit(5n)
     const before = yield* registers(12n)
     yield* revert
