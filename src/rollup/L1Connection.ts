@@ -34,7 +34,7 @@ export interface L1ConnectionOptions extends PaidContracts, FundOptions, RevertF
 
 const refuseToSign = (): Promise<never> => Promise.reject(new Error("this program only reads L1, and has no key"))
 
-const nobody = toAccount({ address: zeroAddress, signMessage: refuseToSign, signTransaction: refuseToSign, signTypedData: refuseToSign })
+const keylessAccount = toAccount({ address: zeroAddress, signMessage: refuseToSign, signTransaction: refuseToSign, signTypedData: refuseToSign })
 
 const givenOrOwnAlarms: Layer.Layer<Alarms> = Layer.unwrap(
   Effect.map(Effect.serviceOption(Alarms), (given) => Option.isSome(given) ? Layer.succeed(Alarms, given.value) : Alarms.layer)
@@ -43,7 +43,7 @@ const givenOrOwnAlarms: Layer.Layer<Alarms> = Layer.unwrap(
 /** The rollup's state on L1, as an account sees it, or a program without a key. Uses the context's `Alarms`, if any. */
 export const layerView = (
   { deployment: { block, ...contracts }, url }: RollupContracts,
-  account: LocalAccount = nobody
+  account: LocalAccount = keylessAccount
 ): Layer.Layer<RollupView | L1> => {
   const options = Layer.succeed(ViemL1.ViemL1Options, { ...contracts, url, signer: account, deployedAt: block })
   const l1 = watchedL1.pipe(Layer.provide(ViemL1.layer), Layer.provide(options))

@@ -11,7 +11,7 @@ import { type Ledger, type LedgerServers, LedgerUnavailable } from "./LedgerSour
 /** A dead machine refuses no connection. After this time, the next server is asked as well. */
 const usualPatience = Duration.seconds(5)
 
-/** While one server has not answered, asking again may help, whatever the other servers have said. */
+/** While one server has not answered, asking again may help, even if the other servers have refused. */
 const summaryOf = <E extends Error>(failures: ReadonlyArray<E | LedgerUnavailable>): E | LedgerUnavailable => {
   const outages = failures.filter((failure) => failure instanceof LedgerUnavailable)
   const mildest = outages.find(({ exceededLimit }) => exceededLimit === undefined)

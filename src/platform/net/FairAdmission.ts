@@ -1,5 +1,5 @@
 /**
- * Keeps room for a new connection. A full server that refuses new ones belongs to whoever fills it
+ * Keeps room for a new connection. A full server that refuses new ones belongs to the client that fills it
  * first. This one closes the oldest connection of the address that has the most.
  */
 import type { Socket } from "node:net"

@@ -91,7 +91,7 @@ export const recordHandOver = Effect.fnUntraced(function*(
   }
 })
 
-/** An upgrade changes neither who pays nor who validates, whatever `rollup.json` says by now. */
+/** An upgrade changes neither who pays nor who validates, even if `rollup.json` names others. */
 export const upgradedJoin = (
   { deployment: before }: RollupFiles,
   rollup: Deployable,

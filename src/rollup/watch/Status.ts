@@ -46,7 +46,7 @@ export interface ProverRecord {
   readonly earnedWei: bigint
 }
 
-/** A balance, and for how long it lasts at the window's rate if nobody pays in. */
+/** A balance, and for how long it lasts at the window's rate without further deposits. */
 export interface Runway {
   readonly balanceWei: bigint
   readonly perDayWei: bigint | null

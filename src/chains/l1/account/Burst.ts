@@ -1,7 +1,7 @@
 /**
  * Offers transactions with consecutive nonces at once, so that one L1 block can include them all.
  *
- * Another machine may send from the same account. Two senders that each outbid whatever holds their nonce would reach
+ * Another machine may send from the same account. Two senders that each outbid the transaction at their nonce would reach
  * the fee limit within seconds. So a sender leaves a foreign transaction alone until that is overdue, outbids it once,
  * and from then on raises only its own last offer, at the pace of a sole sender.
  */
