@@ -22,6 +22,8 @@ interface Exports {
 const starkBytes = 1_272_546
 /** Where a STARK has the SHA-256 of its public values, with four bytes for each byte. */
 const digestAt = 244
+/** Where a STARK has the program's exit code. SP1 also proves a run that panicked, and Ethproofs' verifier accepts that. */
+const exitCodeAt = 796
 const version = Buffer.from("v6.1.0")
 
 const wasm = import.meta.resolve("@ethproofs/sp1-hypercube-wasm-verifier/pkg/sp1_hypercube_wasm_verifier_bg.wasm")
@@ -68,6 +70,7 @@ export const refusals = {
   length: "the proof has another length",
   digest: "its public values are not those whose digest the STARK has",
   claim: "it has other public values, or another version",
+  exitCode: "its program panicked",
   stark: "SP1's verifier refuses the STARK"
 } as const
 
@@ -79,5 +82,6 @@ export const refusalOf = (proof: Buffer, { program, publicValues }: Claim): stri
   const digest = words([...createHash("sha256").update(carried).digest()])
   if (!digest.equals(proof.subarray(digestAt, digestAt + digest.length))) return refusals.digest
   if (!tail.equals(proof.subarray(starkBytes))) return refusals.claim
+  if (proof.readUInt32LE(exitCodeAt) !== 0) return refusals.exitCode
   return verifyStark(proof, program) ? undefined : refusals.stark
 }
