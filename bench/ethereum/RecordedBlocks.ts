@@ -67,15 +67,27 @@ const headerOf = (fields: ReadonlyArray<Hex>): EvmHeader => ({
 })
 
 /** The first section begins with the length of a block in RLP, which is a long list. */
-const looksLikeBlock = (file: Buffer): boolean =>
+export const looksLikeBlock = (file: Buffer): boolean =>
   (file[8] === 251 || file[8] === 252) && file.length > 16 && file.readUInt32LE(4) === 0 &&
   [0xf9, 0xfa].includes(file[file[8] === 251 ? 11 : 13]!)
 
-const readBlock = (path: string, file: Buffer): RecordedBlock => {
+export interface RecordedParts {
+  readonly block: Buffer
+  readonly nodes: Array<Buffer>
+  readonly codes: Array<Buffer>
+  readonly ancestors: Array<Buffer>
+}
+
+export const partsOf = (file: Buffer): RecordedParts => {
   const reader = new Reader(file)
   const [first, second] = [reader.section(), reader.section()]
-  const header = headerOf(fromRlp(first.bytes())[0] as Array<Hex>)
-  const [nodes, , , ancestors] = [second.list(), second.list(), second.list(), second.list()]
+  const [nodes, codes, , ancestors] = [second.list(), second.list(), second.list(), second.list()]
+  return { block: first.bytes(), nodes, codes, ancestors }
+}
+
+export const readBlock = (path: string, file: Buffer): RecordedBlock => {
+  const { ancestors, block, nodes } = partsOf(file)
+  const header = headerOf(fromRlp(block)[0] as Array<Hex>)
   const parent = ancestors.find((each) => keccak256(each) === header.parentHash)
   if (parent === undefined) throw new Error("it lacks the header of the block's parent")
   const before = headerOf(fromRlp(parent) as Array<Hex>)

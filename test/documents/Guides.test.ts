@@ -79,7 +79,7 @@ const listed = {
 }
 
 /** Their commands start the tests themselves. `Commands.test.ts` checks that the scripts exist. */
-const aboutTests = ["CONTRIBUTING.md", "docs/universe.md"]
+const aboutTests = ["CONTRIBUTING.md", "docs/universe.md", "examples/sp1/README.md"]
 
 const shellBlocksOf = (page) => blocksIn(textOf(page)).filter(({ language }) => ["", "bash", "console", "sh", "shell"].includes(language))
 const commandsIn = (page) => shellBlocksOf(page).flatMap(({ text }) => commandsOf(text))

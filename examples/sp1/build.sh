@@ -1,0 +1,95 @@
+#!/usr/bin/env bash
+# Builds parts of this example from crates.io and Go's registry. README.md lists the tools.
+#
+#   prover    the command lignum-sp1
+#   programs  the programs that SP1 proves
+#   plain     the EVM program without SP1's precompiles, and a stand-in program for tests
+#   circuit   Groth16 keys for development chains
+#   cuda      the command with SP1's prover for GPUs
+set -euo pipefail
+cd "$(dirname "$0")"
+mkdir -p "${SP1_BUILD:=build}/bin"
+out="$(cd "$SP1_BUILD" && pwd)"
+tools="$out/tools"
+
+fail() {
+  echo "build.sh: $1" >&2
+  exit 1
+}
+
+install_tools() {
+  [[ -d $tools ]] && return
+  command -v micromamba > /dev/null ||
+    fail "it needs micromamba, to install protoc, libclang and Rust's sources from conda-forge."
+  micromamba create --yes --quiet --prefix "$tools" --channel conda-forge \
+    "rust-src=$(rustc --version | cut -d ' ' -f 2)" libprotobuf libclang >&2
+}
+
+prover() {
+  # SP1 runs programs in a second binary. Its build script would start a nested build for that one,
+  # unless this variable names a file. The command remembers the file's path.
+  export SP1_CORE_RUNNER_OVERRIDE_BINARY="$out/bin/sp1-runner"
+  touch -a "$SP1_CORE_RUNNER_OVERRIDE_BINARY"
+  PROTOC="$tools/bin/protoc" LIBCLANG_PATH="$tools/lib" \
+    BINDGEN_EXTRA_CLANG_ARGS="-I$(gcc -print-file-name=include)" RUSTFLAGS="-C target-cpu=native" \
+    cargo build --locked --profile host --target-dir "$out/host" \
+    --package lignum-sp1 --package sp1-core-executor-runner-binary "$@"
+  install "$out/host/host/sp1-core-executor-runner-binary" "$SP1_CORE_RUNNER_OVERRIDE_BINARY"
+  install "$out/host/host/lignum-sp1" "$out/bin"
+}
+
+# Stock rustc has no standard library for SP1's target, so cargo builds it from the sources.
+target=riscv64im-succinct-zkvm-elf
+elves="$out/guest/$target/guest"
+guest() {
+  local library="$tools/lib/rustlib/src/rust/library"
+  local flags=(
+    -Cpasses=lower-atomic -Clink-arg=--image-base=0x78000000 -Cpanic=abort
+    '--cfg=getrandom_backend="custom"'
+    "--remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=cargo" "--remap-path-prefix=$library=rust"
+  )
+  RUSTC_BOOTSTRAP=1 __CARGO_TESTS_ONLY_SRC_ROOT="$library" \
+    CARGO_ENCODED_RUSTFLAGS="$(IFS=$'\x1f' && echo "${flags[*]}")" \
+    cargo build --locked --profile guest --target-dir "$out/guest" --target "guest/$target.json" \
+    -Zjson-target-spec -Zbuild-std=std,panic_abort -Zbuild-std-features=compiler-builtins-mem "$@"
+}
+
+programs() {
+  for folder in programs/*/; do
+    guest --package "$(basename "$folder")"
+    cp "$elves/$(basename "$folder")" "$out/bin/$(basename "$folder").elf"
+  done
+}
+
+plain() {
+  guest --package evm --features plain
+  cp "$elves/evm" "$out/bin/evm-plain.elf"
+  guest --package guest --example echo
+  cp "$elves/examples/echo" "$out/bin/echo.elf"
+}
+
+circuit() {
+  local folder="$out/circuit" crates="${CARGO_HOME:-$HOME/.cargo}/registry/src"
+  [[ -f $folder/SP1VerifierGroth16.sol ]] && return
+  [[ -x $out/bin/lignum-sp1 ]] || prover
+  # SP1's circuit is a Go package inside one of its crates.
+  ln -sfn "$(ls -d "$crates"/*/sp1-recursion-gnark-ffi-6.10.0/go | head -n 1)" devkeys/sp1-gnark
+  go build -C devkeys -o "$out/bin/devkeys" .
+  "$out/bin/lignum-sp1" circuit constraints "$folder" "$(ls "$crates"/*/sp1-prover-6.10.0/wrapped_proof.bin | head -n 1)"
+  [[ -f $folder/groth16_circuit.bin ]] || "$out/bin/devkeys" compile "$folder"
+  [[ -f $folder/groth16_pk.bin ]] || "$out/bin/devkeys" setup "$folder"
+  "$out/bin/lignum-sp1" circuit contract "$folder"
+}
+
+cuda() {
+  prover --features cuda
+}
+
+(($# > 0)) || set -- prover programs
+for part in "$@"; do
+  [[ $part =~ ^(prover|programs|plain|circuit|cuda)$ ]] ||
+    fail "there is no part \"$part\". Name prover, programs, plain, circuit or cuda."
+done
+command -v cargo > /dev/null || fail "it needs Rust 1.95, and finds no cargo."
+install_tools
+for part in "$@"; do "$part"; done

@@ -1,0 +1,136 @@
+//! Brings an EVM chain's JSON into the forms that the program `evm` reads.
+//!
+//! Decoding megabytes of hexadecimal JSON inside the VM would cost more than the block. The program
+//! trusts nothing that this file makes: it finds each part by its hash.
+
+use crate::messages::unhex;
+use anyhow::{Context, Result, bail, ensure};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use statement::frames;
+
+#[derive(Deserialize)]
+struct Answers {
+    block: String,
+    witness: Parts,
+}
+
+#[derive(Deserialize)]
+struct Parts {
+    state: Vec<String>,
+    codes: Vec<String>,
+    headers: Vec<Value>,
+}
+
+/// Converts a witness file of the source `evm`.
+pub fn witness(file: &[u8]) -> Result<Vec<u8>> {
+    let blocks: Vec<Answers> = serde_json::from_slice(file)?;
+    Ok(frames(blocks.iter().map(block).collect::<Result<Vec<_>>>()?))
+}
+
+fn block(Answers { block, witness }: &Answers) -> Result<Vec<u8>> {
+    let list = |items: &[String]| items.iter().map(|it| unhex(it)).collect::<Result<Vec<_>>>();
+    let headers = witness.headers.iter().map(header).collect::<Result<Vec<_>>>()?;
+    let lists = [list(&witness.state)?, list(&witness.codes)?, headers].map(frames);
+    Ok([frames([unhex(block)?]), frames(lists)].concat())
+}
+
+/// A header's fields in the order of its RLP, and whether each is a number. Older forks end earlier.
+const HEADER: [(&str, bool); 21] = [
+    ("parentHash", false),
+    ("sha3Uncles", false),
+    ("miner", false),
+    ("stateRoot", false),
+    ("transactionsRoot", false),
+    ("receiptsRoot", false),
+    ("logsBloom", false),
+    ("difficulty", true),
+    ("number", true),
+    ("gasLimit", true),
+    ("gasUsed", true),
+    ("timestamp", true),
+    ("extraData", false),
+    ("mixHash", false),
+    ("nonce", false),
+    ("baseFeePerGas", true),
+    ("withdrawalsRoot", false),
+    ("blobGasUsed", true),
+    ("excessBlobGas", true),
+    ("parentBeaconBlockRoot", false),
+    ("requestsHash", false),
+];
+
+/// reth sends a header as RLP, and geth as an object.
+fn header(header: &Value) -> Result<Vec<u8>> {
+    if let Some(rlp) = header.as_str() {
+        return unhex(rlp);
+    }
+    let mut fields = Vec::new();
+    for (name, is_number) in HEADER {
+        let Some(text) = header[name].as_str() else { break };
+        let bytes = if is_number { quantity(text) } else { unhex(text) };
+        fields.extend(rlp(0x80, &bytes.with_context(|| format!("a header's {name}"))?));
+    }
+    Ok(rlp(0xc0, &fields))
+}
+
+/// A number's bytes, without leading zeros.
+fn quantity(text: &str) -> Result<Vec<u8>> {
+    let digits = text.trim_start_matches("0x").trim_start_matches('0');
+    unhex(&format!("0x{}{digits}", "0".repeat(digits.len() % 2)))
+}
+
+fn rlp(tag: u8, content: &[u8]) -> Vec<u8> {
+    let length = content.len().to_be_bytes();
+    let length = &length[content.len().leading_zeros() as usize / 8..];
+    match content {
+        [..0x80] if tag == 0x80 => content.to_vec(),
+        _ if content.len() < 56 => [&[tag + content.len() as u8], content].concat(),
+        _ => [&[tag + 55 + length.len() as u8], length, content].concat(),
+    }
+}
+
+/// The program's rules: those fields of a genesis file's `config` that decide how a block executes.
+///
+/// The rules are final at deployment. A chain that the program cannot follow is refused here, and
+/// not by the first proof.
+pub fn rules(genesis: &[u8]) -> Result<Vec<u8>> {
+    let text = genesis.strip_prefix("\u{feff}".as_bytes()).unwrap_or(genesis);
+    let genesis: Value = serde_json::from_slice(text).context("it is not JSON in UTF-8")?;
+    let config = genesis["config"].as_object().context("it has no section `config`")?;
+    for needed in ["chainId", "cancunTime"] {
+        ensure!(config.get(needed).is_some_and(Value::is_u64), "`config.{needed}` is no number");
+    }
+    let mut rules = json!({ "depositContractAddress": format!("0x{}", "00".repeat(20)) });
+    for (name, value) in config.iter().filter(|(_, value)| !value.is_null()) {
+        match name.as_str() {
+            "optimism" | "arbitrum" | "clique" | "parlia" | "bor" => {
+                bail!("`config.{name}` belongs to a chain whose rules are not Ethereum's")
+            }
+            "shanghaiTime" | "cancunTime" | "pragueTime" | "osakaTime" | "bpo1Time"
+            | "bpo2Time" | "bpo3Time" | "bpo4Time" | "bpo5Time" | "chainId" => {
+                ensure!(value.is_u64(), "`config.{name}` is no number")
+            }
+            _ if name.ends_with("Time") => {
+                bail!("the program knows the forks from Cancun to Osaka, and not `config.{name}`")
+            }
+            "depositContractAddress" => {
+                let address = unhex(value.as_str().unwrap_or_default());
+                ensure!(address.is_ok_and(|it| it.len() == 20), "`config.{name}` is no address");
+            }
+            "blobSchedule" => ensure!(is_schedule(value), "`config.{name}` lacks a number"),
+            // Forks by block number are older than Cancun. ethrex asks only whether they are past.
+            _ if name.ends_with("Block") && value.is_u64() => {}
+            _ => continue,
+        }
+        rules[name] = value.clone();
+    }
+    Ok(serde_json::to_vec(&rules)?)
+}
+
+fn is_schedule(schedule: &Value) -> bool {
+    let complete = |fork: &Value| {
+        ["target", "max", "baseFeeUpdateFraction"].iter().all(|field| fork[field].is_u64())
+    };
+    schedule.as_object().is_some_and(|forks| forks.values().all(complete))
+}

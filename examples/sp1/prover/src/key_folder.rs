@@ -1,0 +1,73 @@
+//! The files of a key folder that the command reads. `make_keys.rs` writes them.
+
+use crate::messages::Hex;
+use crate::{read, sp1};
+use anyhow::{Context, Result, ensure};
+use serde::{Deserialize, Serialize};
+use statement::{Hash, Program, sha256};
+use std::path::Path;
+
+/// The file `sp1.json`.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Settings {
+    /// SHA-256 of the Groth16 key that L1 verifies with. Absent in the quick mode.
+    pub circuit: Option<Hex<32>>,
+    /// SHA-256 of `program.elf`. SP1's own key of a program takes too long to compute at each start.
+    pub program: Hex<32>,
+    /// SHA-256 of `range.elf`, if the rollup has a range program.
+    pub range: Option<Hex<32>>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Manifest {
+    verifying_keys: Hex<32>,
+}
+
+pub struct KeyFolder {
+    pub program: Program,
+    pub elf: Vec<u8>,
+    pub verifying_key: Vec<u8>,
+    pub rules: Vec<u8>,
+    pub range: Option<Binary>,
+    pub circuit: Option<Hash>,
+}
+
+pub struct Binary {
+    pub elf: Vec<u8>,
+    pub verifying_key: Vec<u8>,
+}
+
+const REMEDY: &str = "Get the key folder from the rollup again";
+
+impl KeyFolder {
+    pub fn read(folder: &Path) -> Result<Self> {
+        let settings: Settings = json(&folder.join("sp1.json"))?;
+        let manifest: Manifest = json(&folder.join("manifest.json"))?;
+        let Binary { elf, verifying_key } = binary(folder, "program", settings.program)?;
+        let range = settings.range.map(|hash| binary(folder, "range", hash)).transpose()?;
+        let rules = read(&folder.join("rules.bin"))?;
+        let key = sp1::program_key(&verifying_key).context("program.vk is damaged")?;
+        let program = Program { key, rules: sha256(&rules) };
+        ensure!(
+            program.verifying_keys() == manifest.verifying_keys.0,
+            "program.vk and rules.bin are not those that manifest.json names. {REMEDY}"
+        );
+        let circuit = settings.circuit.map(|hash| hash.0);
+        Ok(Self { program, elf, verifying_key, rules, range, circuit })
+    }
+}
+
+fn binary(folder: &Path, name: &str, hash: Hex<32>) -> Result<Binary> {
+    let elf = read(&folder.join(format!("{name}.elf")))?;
+    ensure!(sha256(&elf) == hash.0, "{name}.elf is not the file that sp1.json names. {REMEDY}");
+    Ok(Binary { elf, verifying_key: read(&folder.join(format!("{name}.vk")))? })
+}
+
+/// Operators edit the manifest's times and memory, and some editors begin a file with a mark.
+fn json<T: serde::de::DeserializeOwned>(path: &Path) -> Result<T> {
+    let bytes = read(path).context("this is no key folder of `lignum-sp1 keys`")?;
+    serde_json::from_slice(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes))
+        .with_context(|| format!("{} must be plain JSON in UTF-8", path.display()))
+}

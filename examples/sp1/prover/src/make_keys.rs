@@ -1,0 +1,160 @@
+//! `lignum-sp1 keys`: writes a key folder.
+
+use crate::key_folder::Settings;
+use crate::messages::{Hex, unhex};
+use crate::{circuit, evm, read, sp1, write};
+use anyhow::{Context, Result, ensure};
+use clap::ArgGroup;
+use serde_json::{Value, json};
+use statement::{Hash, Program, keccak256, sha256};
+use std::path::{Path, PathBuf};
+
+#[derive(clap::Args)]
+#[command(group(ArgGroup::new("constants").required(true)))]
+#[command(group(ArgGroup::new("verifier").required(true)))]
+pub struct Options {
+    /// The folder to make
+    folder: PathBuf,
+    /// A program that build.sh has built
+    #[arg(long, value_name = "ELF")]
+    program: PathBuf,
+    /// For the program `evm`: the chain's genesis file, as geth reads it
+    #[arg(long, value_name = "FILE", group = "constants")]
+    genesis: Option<PathBuf>,
+    /// For other programs: the constants that the range function gets, in hexadecimal
+    #[arg(long, value_name = "0x…", group = "constants")]
+    rules: Option<String>,
+    /// A range program whose proof the leaf verifies. Its key is put before the rules
+    #[arg(long, value_name = "ELF", conflicts_with = "genesis")]
+    range: Option<PathBuf>,
+    /// The address of SP1's Groth16 verifier on L1, of version v6.1.0
+    #[arg(long, value_name = "ADDRESS", group = "verifier")]
+    sp1_verifier: Option<Hex<20>>,
+    /// The folder of that verifier's circuit, if it is not SP1's official one
+    #[arg(long, value_name = "FOLDER", conflicts_with = "quick")]
+    circuit: Option<PathBuf>,
+    /// Execute the program without proving, under a stand-in verifier for development chains
+    #[arg(long, group = "verifier")]
+    quick: bool,
+}
+
+pub fn make(options: &Options) -> Result<()> {
+    let folder = &options.folder;
+    ensure!(!folder.exists(), "{} exists. Name a new folder", folder.display());
+    let mut rules = match (&options.genesis, &options.rules) {
+        (Some(file), _) => evm::rules(&read(file)?)
+            .with_context(|| format!("{} is not a genesis that can be proven", file.display()))?,
+        (_, rules) => unhex(rules.as_deref().unwrap_or_default()).context("--rules")?,
+    };
+    let circuit = match &options.circuit {
+        Some(folder) => Some(circuit::hash_of(folder)?),
+        None => (!options.quick).then(circuit::official),
+    };
+
+    // The folder appears whole or not at all.
+    let beside = std::path::absolute(folder)?.with_file_name("");
+    std::fs::create_dir_all(&beside)?;
+    let temporary = tempfile::tempdir_in(beside)?;
+    let draft = &temporary.path().join("keys");
+    std::fs::create_dir(draft)?;
+    let (key, program) = add_program(draft, "program", &options.program)?;
+    let range = options.range.as_ref().map(|elf| add_program(draft, "range", elf)).transpose()?;
+    if let Some((key, _)) = range {
+        rules.splice(..0, key.0);
+    }
+    let settings = Settings { circuit: circuit.map(Hex), program, range: range.map(|it| it.1) };
+    let program = Program { key, rules: sha256(&rules) };
+    let development = circuit != Some(circuit::official());
+    let verifier = options.sp1_verifier.zip(circuit);
+    let files = [
+        ("sp1.json", serde_json::to_string_pretty(&settings)?),
+        ("manifest.json", format!("{:#}", manifest(&program, options.quick, development))),
+        ("RollupVerifier.sol", contract(&program, verifier, development)),
+        ("Sp1WorkVerifier.sol", include_str!("../../contracts/Sp1WorkVerifier.sol").into()),
+    ];
+    files.iter().try_for_each(|(name, text)| write(&draft.join(name), text))?;
+    if options.quick {
+        write(&draft.join("StandIn.sol"), include_str!("../../contracts/StandIn.sol"))?;
+    }
+    write(&draft.join("rules.bin"), rules)?;
+    std::fs::rename(draft, folder)?;
+
+    println!("Wrote {}. The program's key is {}.", folder.display(), Hex(key.0));
+    if development {
+        println!("Its proofs can be forged, so it deploys on development chains only.");
+    }
+    Ok(())
+}
+
+/// Returns SP1's key of the program, and the hash of its file.
+fn add_program(draft: &Path, name: &str, file: &Path) -> Result<(statement::ProgramKey, Hex<32>)> {
+    let elf = read(file)?;
+    let verifying_key = sp1::verifying_key(&elf)
+        .with_context(|| format!("{} is no program for SP1", file.display()))?;
+    write(&draft.join(format!("{name}.elf")), &elf)?;
+    write(&draft.join(format!("{name}.vk")), &verifying_key)?;
+    Ok((sp1::program_key(&verifying_key)?, Hex(sha256(&elf))))
+}
+
+/// The limits of time and memory are estimates for small blocks on two cores.
+fn manifest(program: &Program, quick: bool, development: bool) -> Value {
+    let mut manifest = json!({
+        "system": if quick { "sp1-stand-in" } else { "sp1" },
+        "command": ["lignum-sp1", "serve"],
+        "protocol": 2,
+        "merges": true,
+        "verifier": "RollupVerifier.sol",
+        "verifyingKeys": Hex(program.verifying_keys()),
+        "developmentOnly": development,
+        "maxBlocks": 64,
+        "maxHeaders": 256,
+        "timeouts": { "silence": "2 minutes", "encode": "3 hours" },
+    });
+    if !quick {
+        manifest["maxProofBytes"] = json!(1_500_000);
+        manifest["memory"] = json!({ "prove": 20_000, "merge": 20_000, "encode": 20_000 });
+    }
+    manifest
+}
+
+/// `lignum deploy` passes no arguments to a verifier, so this contract has them in its source.
+fn contract(program: &Program, verifier: Option<(Hex<20>, Hash)>, development: bool) -> String {
+    let mut imports =
+        vec![r#"import {ISP1Verifier, Sp1WorkVerifier} from "./Sp1WorkVerifier.sol";"#];
+    let (sp1, circuit) = match verifier {
+        Some((address, circuit)) => (format!("ISP1Verifier({})", checksummed(address)), circuit),
+        None => {
+            imports.push(r#"import {StandIn} from "./StandIn.sol";"#);
+            ("new StandIn()".into(), Hash::default())
+        }
+    };
+    if development {
+        imports
+            .push(r#"import {DevelopmentOnly} from "lignum/contracts/src/DevelopmentOnly.sol";"#);
+    }
+    let (imports, guard) = (imports.join("\n"), if development { "DevelopmentOnly, " } else { "" });
+    let (circuit, key, rules) = (Hex(circuit), Hex(program.key.0), Hex(program.rules));
+    format!(
+        "// SPDX-License-Identifier: MIT
+pragma solidity 0.8.37;
+
+{imports}
+
+contract RollupVerifier is {guard}Sp1WorkVerifier(
+    {sp1},
+    {circuit}, // the circuit
+    {key}, // the program
+    {rules} // the rules
+) {{}}
+"
+    )
+}
+
+/// Solidity takes an address only with the capitals of EIP-55.
+fn checksummed(address: Hex<20>) -> String {
+    let digits = hex::encode(address.0);
+    let hash = hex::encode(keccak256(digits.as_bytes()));
+    let cased =
+        |(digit, mark): (char, char)| if mark > '7' { digit.to_ascii_uppercase() } else { digit };
+    format!("0x{}", digits.chars().zip(hash.chars()).map(cased).collect::<String>())
+}

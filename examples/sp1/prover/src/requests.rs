@@ -1,0 +1,123 @@
+//! Turns each request of the node into a run of the program.
+
+use crate::key_folder::KeyFolder;
+use crate::messages::{JsonHeader, Part, Request, Witness, unhex};
+use crate::provers::{self, Prover};
+use crate::sp1::{Execution, Inner, Run};
+use crate::step::Step;
+use crate::task::{Task, invalid};
+use crate::{evm, read, write};
+use anyhow::{Context, Result};
+use statement::{Address, Claim, Frames, Header, Input, Mode, frames};
+
+/// Returns the word of the answer.
+pub fn answer(
+    keys: &KeyFolder,
+    prover: &dyn Prover,
+    request: &Request,
+    task: &Task,
+) -> Result<&'static str> {
+    let work = Work { keys, prover, task };
+    match request {
+        Request::Verify(part) => return work.inner(part).map(|_| "valid"),
+        Request::Prove { statement, witness, output } => {
+            let [leaf] = &statement.leaves[..] else { return Err(invalid("a leaf has one block")) };
+            let run = work.leaf(witness, leaf.prover.0)?;
+            write(output, work.compress(run, statement.claim())?)?;
+        }
+        Request::Merge { statement, left, right, merger, output } => {
+            let mode = Mode::Merge { left: left.statement.claim(), right: right.statement.claim() };
+            let run = work.run(merger.0, mode, vec![work.inner(left)?, work.inner(right)?]);
+            write(output, work.compress(run, statement.claim())?)?;
+        }
+        Request::Encode { submitter, parts, ancestry, output } => {
+            let [part] = &parts[..] else { return Err(invalid("an update has one merged proof")) };
+            let ancestry = ancestry.iter().map(header).collect::<Result<_>>()?;
+            let mode = Mode::Settle { claim: part.statement.claim(), ancestry };
+            let run = work.run(submitter.0, mode, vec![work.inner(part)?]);
+            let public_values = work.execute(&run)?.public_values;
+            write(output, prover.for_l1(run, &public_values, task)?)?;
+        }
+    }
+    Ok("done")
+}
+
+/// The cycles of a block's leaf.
+pub fn cycles(keys: &KeyFolder, witness: &Witness) -> Result<u64> {
+    let work = Work { keys, prover: &provers::Quick, task: &Task::unattended() };
+    Ok(work.execute(&work.leaf(witness, Address::default())?)?.cycles)
+}
+
+struct Work<'a> {
+    keys: &'a KeyFolder,
+    prover: &'a dyn Prover,
+    task: &'a Task,
+}
+
+impl Work<'_> {
+    fn run(&self, account: Address, mode: Mode, inner: Vec<Inner>) -> Run {
+        let input = Input { program: self.keys.program, account, mode }.encode();
+        Run { elf: self.keys.elf.clone(), input, inner }
+    }
+
+    fn inner(&self, part: &Part) -> Result<Inner> {
+        let (proof, program) = (read(&part.proof)?, &self.keys.program);
+        let public_values = part.statement.claim().public_values(program);
+        self.prover.verify(&proof, &program.key, &public_values).map_err(invalid)?;
+        Ok(Inner { proof, verifying_key: self.keys.verifying_key.clone() })
+    }
+
+    fn leaf(&self, witness: &Witness, prover: Address) -> Result<Run> {
+        let (parent, header) = (header(&witness.parent)?, header(&witness.header)?);
+        let (witness, inner) = self.prove_range(witness_bytes(witness)?)?;
+        let mode = Mode::Leaf { rules: &self.keys.rules, parent, header, witness: &witness };
+        Ok(self.run(prover, mode, inner))
+    }
+
+    /// If the rollup has a range program, the witness's first frame is that program's input. The
+    /// leaf gets the public values in its place. The range proof names no prover, so it never
+    /// leaves this host: a rival could put a leaf of its own around it, and be paid.
+    fn prove_range(&self, witness: Vec<u8>) -> Result<(Vec<u8>, Vec<Inner>)> {
+        let Some(range) = &self.keys.range else { return Ok((witness, vec![])) };
+        let mut rest = Frames(&witness);
+        let input = rest.bytes().map_err(invalid)?.to_vec();
+        let run = Run { elf: range.elf.clone(), input, inner: vec![] };
+        let outputs = self.execute(&run)?.public_values;
+        let proof = self.prover.compress(run, &outputs, self.task)?;
+        let inner = Inner { proof, verifying_key: range.verifying_key.clone() };
+        Ok(([&frames([outputs]), rest.0].concat(), vec![inner]))
+    }
+
+    /// SP1 would spend its half hour on a run that panics, too. An execution finds that in seconds.
+    fn execute(&self, run: &Run) -> Result<Execution> {
+        let bare = Run { elf: run.elf.clone(), input: run.input.clone(), inner: vec![] };
+        let outcome: Result<Execution, String> =
+            bincode::deserialize(&Step::Execute(bare).run(self.task)?)?;
+        outcome.map_err(invalid)
+    }
+
+    fn compress(&self, run: Run, claim: Claim) -> Result<Vec<u8>> {
+        let public_values = self.execute(&run)?.public_values;
+        if public_values != claim.public_values(&self.keys.program) {
+            return Err(invalid("the statement does not follow from the request's other fields"));
+        }
+        self.prover.compress(run, &public_values, self.task)
+    }
+}
+
+fn header(json: &JsonHeader) -> Result<Header> {
+    json.parse().map_err(invalid)
+}
+
+/// What the range function gets: the block's file, or else its `data`, which must be hexadecimal.
+fn witness_bytes(Witness { data, file, .. }: &Witness) -> Result<Vec<u8>> {
+    let converted = match file {
+        Some(file) if data["source"] == "evm" => {
+            evm::witness(&read(file)?).context("the file is no witness of the source evm")
+        }
+        Some(file) => Ok(read(file)?),
+        None => unhex(data.as_str().unwrap_or_default())
+            .context("the block has no witness file, and its `data` is no string of bytes"),
+    };
+    converted.map_err(invalid)
+}

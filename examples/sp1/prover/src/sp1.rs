@@ -1,0 +1,173 @@
+//! The calls to SP1, and the encodings of its proofs and keys.
+
+use crate::step::Step;
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use engine::{CpuProver, Wrapped};
+use serde::{Deserialize, Serialize};
+use slop_algebra::AbstractField;
+use sp1_core_executor::SP1Context;
+use sp1_core_machine::io::SP1Stdin;
+use sp1_hypercube::{HashableKey, SP1VerifyingKey};
+use sp1_primitives::SP1Field;
+use sp1_prover::build::build_constraints_and_witness;
+use sp1_recursion_gnark_ffi::{GnarkWitness, Groth16Bn254Prover};
+use sp1_verifier::compressed::SP1CompressedVerifier;
+use sp1_verifier::{Groth16Bn254Proof, SP1Proof};
+use statement::ProgramKey;
+use std::io::Read;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use tracing_subscriber::filter::{LevelFilter, filter_fn};
+use tracing_subscriber::{Layer, layer, prelude::*};
+
+/// A program with its input, and the proofs that it verifies, in the order of its calls.
+#[derive(Serialize, Deserialize)]
+pub struct Run {
+    pub elf: Vec<u8>,
+    pub input: Vec<u8>,
+    pub inner: Vec<Inner>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct Inner {
+    pub proof: Vec<u8>,
+    pub verifying_key: Vec<u8>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct Execution {
+    pub public_values: Vec<u8>,
+    pub cycles: u64,
+}
+
+pub fn verifying_key(elf: &[u8]) -> Result<Vec<u8>> {
+    Ok(bincode::serialize(&engine::setup(elf)?)?)
+}
+
+pub fn program_key(verifying_key: &[u8]) -> Result<ProgramKey> {
+    let key: SP1VerifyingKey = bincode::deserialize(verifying_key)?;
+    Ok(ProgramKey(crate::messages::unhex(&key.bytes32())?.try_into().expect("32 bytes")))
+}
+
+/// Verifies compressed proofs. It needs no proving keys, and starts within a second.
+pub struct Verifier(SP1CompressedVerifier);
+
+impl Verifier {
+    pub fn new() -> Self {
+        Self(SP1CompressedVerifier::new())
+    }
+
+    /// A stranger chooses the bytes, and SP1 panics on some.
+    pub fn verify(&self, bytes: &[u8], key: &ProgramKey, public_values: &[u8]) -> Result<()> {
+        catch_unwind(AssertUnwindSafe(|| self.check(bytes, key, public_values)))
+            .unwrap_or_else(|_| bail!("SP1's verifier panics on it"))
+    }
+
+    fn check(&self, bytes: &[u8], key: &ProgramKey, public_values: &[u8]) -> Result<()> {
+        let decoded: SP1Proof = bincode::deserialize(bytes).context("it is no proof of SP1")?;
+        // The decoder ignores appended bytes, and reads some values in several forms.
+        ensure!(bincode::serialize(&decoded)? == bytes, "it has appended or changed bytes");
+        let SP1Proof::Compressed(proof) = decoded else { bail!("it is not a compressed proof") };
+        let key = key.words().map_err(|reason| anyhow!(reason))?.map(SP1Field::from_canonical_u32);
+        // This also refuses a run that panicked, as long as SP1's feature `experimental` is off.
+        let verdict = self.0.verify_compressed_with_public_values(&proof, public_values, &key);
+        verdict.map_err(|reason| anyhow!("SP1's verifier refuses it: {reason}"))
+    }
+}
+
+/// The line by which a step's process says that it has come further.
+pub const PHASE_MARK: &str = "lignum-sp1: a phase has ended";
+
+/// Reads a step from standard input, and returns its result.
+pub fn do_step() -> Result<Vec<u8>> {
+    let mut request = Vec::new();
+    std::io::stdin().read_to_end(&mut request)?;
+    report_phases();
+    Ok(match bincode::deserialize(&request)? {
+        Step::Execute(run) => bincode::serialize(&execute(&run)?)?,
+        Step::Compress(run) => bincode::serialize(&start(4)?.compress(&run.elf, stdin(&run)?)?)?,
+        Step::Wrap(proof) => bincode::serialize(&start(1)?.wrap(&bincode::deserialize(&proof)?)?)?,
+        Step::Groth16 { wrapped, circuit, .. } => {
+            let wrapped: Wrapped = bincode::deserialize(&wrapped)?;
+            let (_, witness) = build_constraints_and_witness(&wrapped.vk, &wrapped.proof)?;
+            for_l1(&Groth16Bn254Prover::new().prove(witness, &circuit))?
+        }
+        #[cfg(feature = "cuda")]
+        Step::Cuda { run, device, for_l1 } => {
+            engine::runtime()?.block_on(cuda(&run, device, for_l1))?
+        }
+    })
+}
+
+/// `arity` is how many inner proofs SP1 joins at once. Each number up to it has a key in memory.
+fn start(arity: usize) -> Result<CpuProver> {
+    CpuProver::start(&|config| {
+        config.prover_config.recursion_prover_config.max_compose_arity = arity;
+        config.controller_config.max_reduce_arity = arity;
+    })
+}
+
+fn stdin(run: &Run) -> Result<SP1Stdin> {
+    let mut stdin = SP1Stdin::from(&run.input);
+    for Inner { proof, verifying_key } in &run.inner {
+        let SP1Proof::Compressed(proof) = bincode::deserialize(proof)? else {
+            bail!("an inner proof is not compressed")
+        };
+        stdin.write_proof(*proof, bincode::deserialize::<SP1VerifyingKey>(verifying_key)?.vk);
+    }
+    Ok(stdin)
+}
+
+/// The inner error is the message with which the program panicked.
+fn execute(run: &Run) -> Result<Result<Execution, String>> {
+    let (sender, stderr) = tokio::sync::watch::channel(String::new());
+    let context = SP1Context::builder().stderr_channel(sender).build();
+    let (public_values, report) = engine::execute(&run.elf, stdin(run)?, context)?;
+    if report.exit_code != 0 {
+        let stderr = stderr.borrow();
+        let is_message = |line: &&str| !line.contains("panicked at") && !line.starts_with("note:");
+        let message = stderr.lines().filter(is_message).collect::<Vec<_>>().join(" ");
+        return Ok(Err(format!("the program refuses it: {}", message.trim())));
+    }
+    Ok(Ok(Execution { public_values, cycles: report.total_instruction_count() }))
+}
+
+/// SP1's verifier on L1 wants four bytes of its own hash before the proof.
+fn for_l1(proof: &Groth16Bn254Proof) -> Result<Vec<u8>> {
+    Ok([&proof.groth16_vkey_hash[..4], &hex::decode(&proof.encoded_proof)?].concat())
+}
+
+#[cfg(feature = "cuda")]
+async fn cuda(run: &Run, device: u32, groth16: bool) -> Result<Vec<u8>> {
+    use sp1_prover_types::network_base_types::ProofMode;
+    let mode = if groth16 { ProofMode::Groth16 } else { ProofMode::Compressed };
+    let prover = sp1_cuda::CudaProver::new_with_id(device).await?;
+    let key = prover.setup(run.elf.as_slice().into()).await?;
+    match prover.prove_with_mode(&key, stdin(run)?, SP1Context::default(), mode).await?.proof {
+        SP1Proof::Groth16(proof) => for_l1(&proof),
+        compressed => Ok(bincode::serialize(&compressed)?),
+    }
+}
+
+/// The constraints of the Groth16 circuit and a witness of the right shape, both as gnark reads them.
+pub fn circuit_of_sample(sample: &[u8]) -> Result<(String, String)> {
+    let key = bincode::deserialize(sp1_prover::verify::WRAP_VK_BYTES)?;
+    let (constraints, witness) =
+        build_constraints_and_witness(&key, &bincode::deserialize(sample)?)?;
+    Ok((serde_json::to_string(&constraints)?, serde_json::to_string(&GnarkWitness::new(witness))?))
+}
+
+/// SP1 has no callback for progress, but it traces the four phases of each inner proof.
+fn report_phases() {
+    struct Phases;
+    impl<S: tracing::Subscriber> Layer<S> for Phases {
+        fn on_close(&self, _: tracing::span::Id, _: layer::Context<S>) {
+            println!("{PHASE_MARK}");
+        }
+    }
+    let phases = ["commit traces", "logup gkr proof", "zerocheck", "prove evaluation claims"];
+    let warnings = tracing_subscriber::fmt::layer().with_ansi(false).with_writer(std::io::stderr);
+    tracing_subscriber::registry()
+        .with(Phases.with_filter(filter_fn(move |span| phases.contains(&span.name()))))
+        .with(warnings.with_filter(LevelFilter::WARN))
+        .init();
+}

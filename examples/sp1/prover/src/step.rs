@@ -1,0 +1,177 @@
+//! Runs each step of a proof in a process of its own.
+//!
+//! SP1's prover cannot be cancelled, keeps its gigabytes until its process ends, and prints to
+//! standard output, where the node allows only messages. A child process solves all three. Its
+//! price is SP1's start, about a minute of CPU for each step.
+
+use crate::sp1::{PHASE_MARK, Run};
+use crate::task::{Stop, Task};
+use crate::{read, write};
+use anyhow::{Context, Result, bail};
+use serde::{Deserialize, Serialize};
+use std::io::{BufRead, BufReader, Write};
+use std::os::unix::process::ExitStatusExt;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::time::{Duration, Instant};
+
+#[derive(Serialize, Deserialize)]
+pub enum Step {
+    Execute(Run),
+    Compress(Run),
+    /// Turns a compressed proof into one over BN254.
+    Wrap(Vec<u8>),
+    /// `keys` is the hash of the circuit's keys. It keeps other keys from finding a cached proof.
+    Groth16 {
+        wrapped: Vec<u8>,
+        circuit: PathBuf,
+        keys: statement::Hash,
+    },
+    #[cfg(feature = "cuda")]
+    Cuda {
+        run: Run,
+        device: u32,
+        for_l1: bool,
+    },
+}
+
+/// SP1's own defaults suit 64 GiB or more. An operator's variable of the same name wins.
+const ENVIRONMENT: [(&str, &str); 11] = [
+    ("SP1_WORKER_NUM_SPLICING_WORKERS", "1"),
+    ("SP1_WORKER_NUM_CORE_WORKERS", "1"),
+    ("SP1_WORKER_NUM_DEFERRED_WORKERS", "1"),
+    ("SP1_WORKER_NUM_PREPARE_REDUCE_WORKERS", "1"),
+    ("SP1_WORKER_NUM_RECURSION_EXECUTOR_WORKERS", "1"),
+    ("SP1_WORKER_NUM_RECURSION_PROVER_WORKERS", "1"),
+    ("SP1_WORKER_RECURSION_PROVER_BUFFER_SIZE", "1"),
+    ("MINIMAL_TRACE_CHUNK_THRESHOLD", "1048576"),
+    ("GAS_TRACE_CHUNK_THRESHOLD", "4194304"),
+    ("GOMEMLIMIT", "15GiB"),
+    // The prover allocates and frees gigabytes all the time. Huge pages save most of the faults.
+    ("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1"),
+];
+
+/// What a step took.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Cost {
+    step: &'static str,
+    seconds: u64,
+    cpu_seconds: i64,
+    peak_mebibytes: i64,
+}
+
+impl Step {
+    fn name(&self) -> &'static str {
+        match self {
+            Self::Execute(_) => "executing",
+            Self::Compress(run) if run.inner.is_empty() => "proving",
+            Self::Compress(run) if run.inner.len() == 1 => "proving with an inner proof",
+            Self::Compress(_) => "merging",
+            Self::Wrap(_) => "wrapping",
+            Self::Groth16 { .. } => "proving with Groth16",
+            #[cfg(feature = "cuda")]
+            Self::Cuda { .. } => "proving on the GPU",
+        }
+    }
+
+    /// With `LIGNUM_SP1_CACHE`, a step that has finished once is not done again, also after a
+    /// restart. Its result and its cost stay in that folder.
+    pub fn run(&self, task: &Task) -> Result<Vec<u8>> {
+        task.enter(self.name());
+        let request = bincode::serialize(self)?;
+        let is_proof = !matches!(self, Self::Execute(_));
+        let cache = std::env::var_os("LIGNUM_SP1_CACHE").filter(|_| is_proof).map(PathBuf::from);
+        let cached = cache.as_ref().map(|it| it.join(hex::encode(statement::sha256(&request))));
+        if let Some(file) = cached.as_ref().filter(|file| file.exists()) {
+            return read(file);
+        }
+        let folder = cache.unwrap_or_else(std::env::temp_dir);
+        let output = std::fs::create_dir_all(&folder)
+            .and_then(|()| tempfile::NamedTempFile::new_in(&folder))
+            .with_context(|| format!("cannot write into {}", folder.display()))?;
+        let cost = serde_json::to_string(&self.in_child(&request, output.path(), task)?)?;
+        let result = read(output.path())?;
+        if is_proof {
+            eprintln!("{cost}");
+        }
+        if let Some(file) = cached {
+            write(&file.with_extension("json"), cost)?;
+            output.persist(file)?;
+        }
+        Ok(result)
+    }
+
+    fn in_child(&self, request: &[u8], output: &Path, task: &Task) -> Result<Cost> {
+        let started = Instant::now();
+        // This path still leads to the running binary after an update has replaced its file.
+        let mut child = Command::new("/proc/self/exe")
+            .arg("step")
+            .arg(output)
+            .envs(ENVIRONMENT.into_iter().filter(|(name, _)| std::env::var_os(name).is_none()))
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()?;
+        let (mut stdin, stdout) = (child.stdin.take().unwrap(), child.stdout.take().unwrap());
+        let (status, usage) = std::thread::scope(|threads| {
+            // A child that ends early breaks the pipe, and its exit status says why.
+            threads.spawn(move || stdin.write_all(request).ok());
+            threads.spawn(|| {
+                for line in BufReader::new(stdout).lines().map_while(Result::ok) {
+                    if line == PHASE_MARK { task.finish_phase() } else { eprintln!("{line}") }
+                }
+            });
+            wait(&mut child, task)
+        })?;
+        if status.signal() == Some(libc::SIGKILL) {
+            bail!("SP1 was killed while {}, most likely for lack of memory", self.name());
+        } else if !status.success() {
+            bail!("SP1 failed while {} ({status}). The log has its reason", self.name());
+        }
+        Ok(Cost {
+            step: self.name(),
+            seconds: started.elapsed().as_secs(),
+            cpu_seconds: usage.ru_utime.tv_sec + usage.ru_stime.tv_sec,
+            peak_mebibytes: usage.ru_maxrss >> 10,
+        })
+    }
+}
+
+fn wait(child: &mut Child, task: &Task) -> Result<(ExitStatus, libc::rusage)> {
+    while !task.is_cancelled() {
+        // SAFETY: `rusage` is plain numbers, and both pointers outlive the call.
+        let (mut status, mut usage) = (0, unsafe { std::mem::zeroed() });
+        match unsafe { libc::wait4(child.id() as i32, &mut status, libc::WNOHANG, &mut usage) } {
+            0 => std::thread::sleep(Duration::from_millis(20)),
+            -1 => return Err(std::io::Error::last_os_error().into()),
+            _ => return Ok((ExitStatus::from_raw(status), usage)),
+        }
+    }
+    abandon(child.id() as i32);
+    child.wait()?;
+    Err(Stop::Cancelled.into())
+}
+
+/// Kills a step. SP1 runs the program in a further process, and shares files in memory with it.
+/// Both would outlive the step.
+fn abandon(pid: i32) {
+    // SAFETY: `kill` takes no pointers. Nobody has waited for these processes, so the ids are theirs.
+    unsafe { libc::kill(pid, libc::SIGSTOP) };
+    let text = |path: PathBuf| std::fs::read_to_string(path).unwrap_or_default();
+    let maps = text(format!("/proc/{pid}/maps").into());
+    for thread in std::fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten() {
+        let children = text(thread.path().join("children"));
+        children.split_whitespace().filter_map(|id| id.parse().ok()).for_each(abandon);
+    }
+    unsafe { libc::kill(pid, libc::SIGKILL) };
+    // The names of one run's files and semaphores all contain the same 28 characters.
+    let runs: Vec<&str> = maps
+        .match_indices("/dev/shm/sp1_")
+        .filter_map(|(at, _)| maps.get(at + 9..at + 37))
+        .collect();
+    for file in std::fs::read_dir("/dev/shm").into_iter().flatten().flatten() {
+        if runs.iter().any(|run| file.file_name().to_string_lossy().contains(run)) {
+            std::fs::remove_file(file.path()).ok();
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! `test/sp1/Statement.test.ts` runs these tests, and passes vectors from lignum's own hashes.
+
+use serde_json::Value;
+use statement::*;
+
+const RULES: &[u8] = b"rules";
+
+fn vectors() -> Value {
+    let text = std::env::var("LIGNUM_TEST_VECTORS").expect("run test/sp1/Statement.test.ts");
+    serde_json::from_str(&text).unwrap()
+}
+
+fn hash(value: &Value) -> Hash {
+    hex::decode(&value.as_str().unwrap()[2..]).unwrap().try_into().unwrap()
+}
+
+fn header(number: usize) -> Header {
+    let json = &vectors()["headers"][number];
+    let amount = |name: &str| json[name].as_str().unwrap().parse::<u128>().unwrap();
+    Header {
+        parent_hash: hash(&json["parentHash"]),
+        number: json["number"].as_u64().unwrap(),
+        state_root: hash(&json["stateRoot"]),
+        transactions_root: hash(&json["transactionsRoot"]),
+        inbox: hash(&json["inbox"]),
+        prover_gas_used: amount("proverGasUsed") as u64,
+        prover_price: amount("proverPrice") as u64,
+        prover_fees: amount("proverFees"),
+        signal_multiplier: amount("signalMultiplier") as u64,
+        timestamp: amount("timestamp") as u64,
+    }
+}
+
+fn block_hash(number: usize) -> Hash {
+    hash(&vectors()["headers"][number]["hash"])
+}
+
+fn program() -> Program {
+    Program { key: ProgramKey(core::array::from_fn(|i| i as u8)), rules: sha256(RULES) }
+}
+
+/// What the TypeScript says that the leaf of this block states.
+fn claim(number: usize) -> Claim {
+    let work = hash(&vectors()["leafWork"][number - 1]);
+    Claim { from: block_hash(number - 1), to: block_hash(number), work }
+}
+
+/// A stand-in for the VM, which lists the inner proofs that a run would need.
+#[derive(Default)]
+struct Needs(Vec<([u32; 8], Vec<u8>)>);
+
+impl Vm for Needs {
+    fn verify(&mut self, key: &[u32; 8], public_values: &[u8]) {
+        self.0.push((*key, public_values.to_vec()));
+    }
+}
+
+/// A stand-in for a rollup's rules: the witness is the right header.
+fn range(block: &Block, _: &mut dyn Vm) -> Result<Outcome> {
+    let Header { state_root, transactions_root, inbox, prover_gas_used: gas, .. } =
+        Header::decode(block.witness)?;
+    Ok(Outcome { state_root, transactions_root, inbox, gas })
+}
+
+fn check(account: u8, mode: Mode) -> (Result<Vec<u8>>, Needs) {
+    let input = Input { program: program(), account: [account; 20], mode }.encode();
+    let mut needs = Needs::default();
+    (run(&input, range, &mut needs), needs)
+}
+
+fn leaf(number: usize, rules: &[u8], change: fn(&mut Header)) -> Result<Vec<u8>> {
+    let (parent, mut header) = (header(number - 1), header(number));
+    let witness = &header.encode();
+    change(&mut header);
+    check(number as u8, Mode::Leaf { rules, parent, header, witness }).0
+}
+
+#[test]
+fn a_leaf_states_the_hashes_and_the_work_of_the_typescript() {
+    for number in [1, 2] {
+        assert_eq!(leaf(number, RULES, |_| {}), Ok(claim(number).public_values(&program())));
+    }
+}
+
+#[test]
+fn a_leaf_refuses_each_false_field_and_other_rules() {
+    let changes: [(&str, fn(&mut Header)); 8] = [
+        ("parentHash", |it| it.parent_hash[31] ^= 1),
+        ("number", |it| it.number += 1),
+        ("stateRoot", |it| it.state_root[0] ^= 1),
+        ("transactionsRoot", |it| it.transactions_root[0] ^= 1),
+        ("inbox", |it| it.inbox[0] ^= 1),
+        ("proverGasUsed", |it| it.prover_gas_used += 1),
+        ("proverFees", |it| it.prover_fees += 1),
+        ("exceeds 12 bytes", |it| it.prover_fees += 1 << 96),
+    ];
+    for (reason, change) in changes {
+        assert!(leaf(1, RULES, change).unwrap_err().contains(reason), "{reason}");
+    }
+    assert!(leaf(1, b"others", |_| {}).unwrap_err().contains("rules"));
+}
+
+#[test]
+fn a_merge_needs_proofs_of_this_program_for_two_neighbours() {
+    let (values, needs) = check(3, Mode::Merge { left: claim(1), right: claim(2) });
+    let work = hash(&vectors()["mergeWork"]);
+    let merged = Claim { from: block_hash(0), to: block_hash(2), work };
+    assert_eq!(values, Ok(merged.public_values(&program())));
+    let key = program().key.words().unwrap();
+    assert_eq!(needs.0, [1, 2].map(|number| (key, claim(number).public_values(&program()))));
+    assert!(check(3, Mode::Merge { left: claim(2), right: claim(1) }).0.is_err());
+}
+
+#[test]
+fn settle_follows_the_headers_to_the_checkpoint() {
+    let settle = |numbers: &[usize]| {
+        let ancestry = numbers.iter().copied().map(header).collect();
+        check(4, Mode::Settle { claim: claim(1), ancestry })
+    };
+    for (numbers, checkpoint) in [(&[][..], 1), (&[2, 3], 3)] {
+        let (values, needs) = settle(numbers);
+        assert_eq!(values, Ok(claim(1).settled(&program(), block_hash(checkpoint), [4; 20])));
+        assert_eq!(needs.0[0].1, claim(1).public_values(&program()));
+    }
+    assert!(settle(&[3]).0.is_err());
+}
+
+#[test]
+fn a_key_unpacks_into_digits_of_31_bits() {
+    let key = |bytes: [u8; 5]| ProgramKey([&bytes[..], &[0; 27]].concat().try_into().unwrap());
+    assert_eq!(key([0, 0xf7, 0x7a, 0x20, 0x10]).words().unwrap()[0], 0x7bbd_1008);
+    assert!(key([1, 0, 0, 0, 0]).words().is_err());
+    assert!(key([0, 0xff, 0xff, 0xff, 0xff]).words().is_err());
+}
+
+#[test]
+fn a_short_or_longer_input_is_refused() {
+    let mode = Mode::Merge { left: claim(1), right: claim(2) };
+    let input = Input { program: program(), account: [3; 20], mode }.encode();
+    assert!((0..input.len()).all(|length| Input::decode(&input[..length]).is_err()));
+    assert!(Input::decode(&[input, frames([[0]])].concat()).is_err());
+}
+
+#[test]
+fn an_op_stack_leaf_ties_the_range_proof_to_both_chains() {
+    // A header with a parent, nine empty fields, and 21,000 gas.
+    let child = |parent: Hash| [&[0xed, 0xa0][..], &parent, &[0x80; 9], &[0x82, 0x52, 8]].concat();
+    let output = |state: Hash, block: Hash| [[0; 32], state, [9; 32], block].concat();
+    let parent = header(1);
+    let (first, l1) = (child(parent.transactions_root), child(parent.inbox));
+    let second = child(keccak256(&first));
+    let before = output(parent.state_root, parent.transactions_root);
+    let after = output([5; 32], keccak256(&second));
+    let roots = [keccak256(&l1), keccak256(&before), keccak256(&after), [0; 32], [7; 32]].concat();
+    let parts = [roots.clone(), before, after, frames([&first, &second]), frames([&l1])];
+    let rules = &[program().key.0, [7; 32]].concat();
+    let mut needs = Needs::default();
+    let mut outcome = |parts: &[Vec<u8>]| {
+        op_stack::range(&Block { rules, parent: &parent, witness: &frames(parts) }, &mut needs)
+    };
+    let (transactions_root, inbox) = (keccak256(&second), keccak256(&l1));
+    let expected = Outcome { state_root: [5; 32], transactions_root, inbox, gas: 42_000 };
+    assert_eq!(outcome(&parts), Ok(expected));
+    for part in 0..parts.len() {
+        let mut changed = parts.clone();
+        *changed[part].last_mut().unwrap() ^= 1;
+        assert!(outcome(&changed).is_err(), "part {part}");
+    }
+    assert_eq!(needs.0[0], (program().key.words().unwrap(), roots));
+}
