@@ -82,7 +82,7 @@ impl Prover for Cpu {
     }
 }
 
-/// SP1's prover for CUDA. It compiles, but it has never run behind lignum.
+/// SP1's prover for CUDA. It has never run behind lignum.
 #[cfg(feature = "cuda")]
 struct Gpu {
     device: u32,
