@@ -3,7 +3,7 @@
 #
 #   prover    the command lignum-sp1
 #   programs  the programs that SP1 proves
-#   plain     the EVM program without SP1's precompiles, and a stand-in program for tests
+#   plain     the EVM program without SP1's precompiles
 #   circuit   Groth16 keys for development chains
 #   cuda      the command with SP1's prover for GPUs
 set -euo pipefail
@@ -64,8 +64,6 @@ programs() {
 plain() {
   guest --package evm --features plain
   cp "$elves/evm" "$out/bin/evm-plain.elf"
-  guest --package guest --example echo
-  cp "$elves/examples/echo" "$out/bin/echo.elf"
 }
 
 circuit() {

@@ -17,7 +17,6 @@ use clap::Parser;
 use key_folder::KeyFolder;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use task::Task;
 
 #[derive(Parser)]
 #[command(name = "lignum-sp1", about = "Proves a rollup's blocks with SP1 for a lignum node")]
@@ -36,9 +35,6 @@ enum Command {
     /// The steps by which build.sh makes Groth16 keys for development
     #[command(subcommand, hide = true)]
     Circuit(circuit::Command),
-    /// Proves any program without a check of its own, so that tests get proofs to refuse
-    #[command(hide = true)]
-    Compress { program: PathBuf, input: PathBuf, output: PathBuf },
     /// Does one step of a proof, in the process that `serve` starts for it
     #[command(hide = true)]
     Step { output: PathBuf },
@@ -70,10 +66,6 @@ fn run(command: Command) -> Result<()> {
             Ok(())
         }
         Command::Circuit(command) => circuit::run(command),
-        Command::Compress { program, input, output } => {
-            let run = sp1::Run { elf: read(&program)?, input: read(&input)?, inner: vec![] };
-            write(&output, step::Step::Compress(run).run(&Task::unattended())?)
-        }
         Command::Step { output } => write(&output, sp1::do_step()?),
     }
 }
