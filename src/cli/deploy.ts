@@ -5,10 +5,12 @@ import { Console, Duration, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { paceWarning } from "../domain/CheckpointPace.ts"
 import { explainLiveness, explainProviders } from "../domain/fees/Liveness.ts"
+import { turnWarning } from "../domain/ProofTimes.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { defaultConfirmations, JoinFile } from "../chains/JoinFile.ts"
 import { valueAt } from "../platform/config/ConfigurationFields.ts"
 import { readJson } from "../platform/config/ConfigurationFile.ts"
+import { readProofTimes } from "../proofs/KeyFolder.ts"
 import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
 import { callGasFor, withMarketRules } from "../rollup/MarketTerms.ts"
 import { rollupConfigOf } from "../rollup/RollupTerms.ts"
@@ -37,7 +39,8 @@ const tellRisks = Effect.fnUntraced(function*(config: string) {
   const terms = Option.isSome(read.system) ? withMarketRules(read.terms, read.system.value) : read.terms
   const hasSource = valueAt(yield* readJson(config), "source") !== undefined
   const pace = paceWarning({ ...terms, skipsUpTo: hasSource ? terms.settling.maxBlocks : undefined })
-  if (pace !== undefined) yield* Console.error(`WARN ${pace.problem}. ${pace.cure}`)
+  const turns = (yield* Effect.forEach(read.folders, readProofTimes)).map((times) => turnWarning(times, terms.parameters))
+  for (const warning of [pace, ...turns]) if (warning !== undefined) yield* Console.error(`WARN ${warning.problem}. ${warning.cure}`)
   if (terms.price.demand === false || terms.price.ceiling !== undefined) return
   yield* Console.error(
     "blocks that are over half full raise the prover price without limit, and the rollup's account pays it: " +

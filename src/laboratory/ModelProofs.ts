@@ -14,6 +14,7 @@ import { BlockRef, type Header } from "../domain/Block.ts"
 import type { BlockWitness } from "../domain/BlockWitness.ts"
 import { type Address, type BlockHash, type HexBytes, type ProofId, toAddress } from "../domain/Hash.ts"
 import { AncestryProof, blockStatement, concatStatements, Leaf, Proof, Statement } from "../domain/Proof.ts"
+import type { ProofTimes } from "../domain/ProofTimes.ts"
 import { remembered } from "../domain/Remembered.ts"
 import { seededRandom } from "../devnet/ledger/SeededRandom.ts"
 import { ProofInvalid, ProofSystem, type ProvingFailed, type Submission } from "../proofs/ProofSystem.ts"
@@ -100,6 +101,8 @@ export interface ModelProofsOptions {
   readonly maxAppended?: number
   /** How long a proof may hang. Default: as for a proof system that names no limit. */
   readonly timeLimit?: Duration.Duration
+  /** What the system says of its proofs' times. Default: nothing. */
+  readonly usualTimes?: ProofTimes
   /** How long one link of an ancestry proof takes. */
   readonly linkTime: Duration.Duration
   /** By how much a proof may take longer, by chance: 0.1 for up to a tenth. */
@@ -183,6 +186,7 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
     updateWork: mergeTime !== undefined,
     maxLeaves: options.maxLeaves,
     ...(options.timeLimit === undefined ? {} : { timeLimit: options.timeLimit }),
+    usualTimes: options.usualTimes ?? {},
     ...(mergeTime === undefined ? {} : { maxHeaders: 256 }),
     proveBlock: Effect.fnUntraced(function*(witness, account, onProgress) {
       const { header, parent } = witness

@@ -7,11 +7,12 @@ import { builtInSystems, type SystemLimits } from "../domain/BuiltInSystems.ts"
 import { defaulting } from "../domain/Defaulting.ts"
 import type { Bytes32 } from "../domain/Hash.ts"
 import { ProofSystemId } from "../domain/Proof.ts"
+import type { ProofTimes } from "../domain/ProofTimes.ts"
 import type { Reach } from "../domain/settling/Reach.ts"
 import { decodeDocument } from "../platform/config/ConfigurationFile.ts"
 import { loadVerifyingKeys } from "./keys/CircuitKeys.ts"
 import { KeyFileDamaged, type KeyFileError } from "./keys/CircuitManifest.ts"
-import { readCommandManifest, readManifestDocument } from "./command/CommandManifest.ts"
+import { proofTimesOf, readCommandManifest, readManifestDocument } from "./command/CommandManifest.ts"
 import { readHonkManifest } from "./honk/HonkManifest.ts"
 import { verifyingKeysHash } from "./keys/VerifierKeys.ts"
 import { mostMergedBlocks } from "./WorkTree.ts"
@@ -70,3 +71,7 @@ export const readSystem = Effect.fnUntraced(function*(directory: string): Effect
   const { maxBlocks, merges } = yield* readCommandManifest(directory)
   return { id: system, merges, maxBlocks: merges ? Math.min(maxBlocks, mostMergedBlocks) : maxBlocks }
 })
+
+/** Reads how long a folder's proofs usually take. Only commands and libraries state that. */
+export const readProofTimes = (directory: string): Effect.Effect<ProofTimes> =>
+  Effect.match(readCommandManifest(directory), { onSuccess: proofTimesOf, onFailure: () => ({}) })

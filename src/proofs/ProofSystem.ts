@@ -6,6 +6,7 @@ import type { Header } from "../domain/Block.ts"
 import type { BlockWitness } from "../domain/BlockWitness.ts"
 import type { Address, Bytes32, HexBytes } from "../domain/Hash.ts"
 import type { AncestryProof, Proof, ProofSystemId } from "../domain/Proof.ts"
+import type { ProofTimes } from "../domain/ProofTimes.ts"
 import type { MemoryRule } from "./ProofMemory.ts"
 
 /**
@@ -86,6 +87,8 @@ export class ProofSystem extends Context.Service<ProofSystem, {
   readonly maxProofBytes?: number
   /** The memory that a host needs for a proof. Undefined if any host may try. */
   readonly memoryFor?: MemoryRule
+  /** How long its proofs usually take, as far as that is known before the first one. */
+  readonly usualTimes?: ProofTimes
   /** How long a job may report no progress before it counts as hung. Default: `usualTimeLimit`. */
   readonly timeLimit?: Duration.Duration
   /** How long a verification may take before it counts as hung. Default: `usualVerifyLimit`. */

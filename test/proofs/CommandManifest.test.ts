@@ -27,6 +27,7 @@ for (
     [textWith({ system: undefined }), "system: this field is missing"],
     [textWith({ merges: true }), `Expected "protocol": 2, which \`merges\` and \`recycleAfter\` need`],
     [textWith({ timeouts: { start: "0 seconds" } }), "timeouts.start: Expected a duration above 0"],
+    [textWith({ durations: { proof: "30 minutes" } }), "durations.proof: there is no such field; did you mean `prove`?"],
     [textWith({}).replace("\n}", ",,\n}"), "a field's name in double quotes must come here (line 8 column 26)"]
   ]
 ) {

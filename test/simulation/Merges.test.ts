@@ -2,7 +2,7 @@
  * Provers whose proof system merges proofs: they share out the merges, settle one proof for many blocks, and are paid for both kinds of work.
  */
 import { assert, describe } from "@effect/vitest"
-import { Clock, Context, Duration, Effect, Layer, Redacted, Stream } from "effect"
+import { Clock, Context, Duration, Effect, Layer, Redacted, Ref, Stream } from "effect"
 import { pad } from "viem"
 import { privateKeyToAddress } from "viem/accounts"
 import { BlockNumber, ProverGas, Wei } from "../../src/domain/Amount.ts"
@@ -16,7 +16,8 @@ import { ProofGossip } from "../../src/prover/gossip/ProofGossip.ts"
 import { ProofExchange } from "../../src/prover/roles/ProofExchange.ts"
 import { TreePlanner } from "../../src/prover/roles/TreePlanner.ts"
 import { makeOperator } from "../../src/laboratory/EagerOperator.ts"
-import { type Operator, type OperatorOptions } from "../../src/laboratory/Simulation.ts"
+import { makeOperator as makeUsualOperator, type Operator, type OperatorOptions } from "../../src/laboratory/Simulation.ts"
+import { Settler } from "../../src/prover/roles/Settler.ts"
 import { pass, virtual } from "./virtual.ts"
 import { activityOf, assertSound, creditsOf, said, until, worldOf } from "./world.ts"
 
@@ -25,9 +26,9 @@ const accounts = keys.map((key) => toAddress(privateKeyToAddress(key)))
 const domain = { chainId: 1n, stateUpdate: toAddress(pad("0x77", { size: 20 })) }
 
 /** Starts an operator that exchanges proofs with the others. */
-const start = Effect.fnUntraced(function*(i: number, options: Partial<OperatorOptions>) {
+const start = Effect.fnUntraced(function*(i: number, options: Partial<OperatorOptions>, make = makeOperator) {
   const { join } = yield* MemoryNetwork
-  const operator = yield* makeOperator({ name: `prover-${i + 1}`, account: accounts[i]!, ...options })
+  const operator = yield* make({ name: `prover-${i + 1}`, account: accounts[i]!, ...options })
   yield* operator.start.pipe(
     Effect.provideService(ProofGossip, yield* join(operator.name)),
     Effect.provideService(HintSigner, makeHintSigner(domain, Redacted.make(keys[i]!)))
@@ -208,4 +209,37 @@ describe("merged proofs", () => {
       worldOf("junk", { provers: accounts, ledger: { blockTime: Duration.seconds(1), length: 63 }, consensus: { upTo: 0 } }),
       layerNetwork()
     ))))
+})
+
+describe("proofs that take as long as a zkVM's", () => {
+  const [blockTime, mergeTime] = [Duration.minutes(62), Duration.minutes(5)]
+  const usualTimes = { block: Duration.toMillis(blockTime), merge: Duration.toMillis(mergeTime), submission: Duration.toMillis(mergeTime) }
+
+  /** Two nodes with default settings settle two blocks. The second block comes when one node has been idle for ten minutes. */
+  const settle = (proofs) =>
+    Effect.gen(function*() {
+      const [alarms, proofsForL1] = [new Set(), new Set()]
+      const options = { proofs: { blockTime: () => blockTime, mergeTime, capacity: 1, ...proofs }, settling: { blocksPerUpdate: 2 }, tick: "20 seconds" }
+      const operators = yield* Effect.forEach(accounts, (_, i) => start(i, options, makeUsualOperator))
+      for (const { account, alarms: { changes }, roles } of operators) {
+        yield* Effect.forkScoped(Stream.runForEach(changes, (active) => Effect.sync(() => active.forEach(({ cause }) => alarms.add(cause._tag)))))
+        yield* Effect.forkScoped(Stream.runForEach(
+          Context.get(roles, Settler).changes(),
+          ({ activity }) => Effect.sync(() => activity._tag === "Assembling" && proofsForL1.add(`${account} ${activity.last}`))
+        ))
+      }
+      yield* until("an update", Effect.map(said("StateUpdated"), (all) => all.length > 0), 60)
+      const begun = (yield* Effect.forEach(operators, ({ prover }) => Ref.get(prover.begun))).flat().toSorted()
+      return { begun, alarms: [...alarms], proofsForL1: proofsForL1.size, settled: Number((yield* said("StateUpdated"))[0].to.number) }
+    }).pipe(Effect.provide(Layer.merge(worldOf("slow", { provers: accounts, ledger: { checkpointInterval: 1, length: 2 } }), layerNetwork())))
+
+  virtual(
+    "with stated times, each proof is made once, and no alarm is raised",
+    () => Effect.map(settle({ usualTimes }), (run) => assert.deepStrictEqual(run, { begun: [1, 2], alarms: [], proofsForL1: 1, settled: 2 }))
+  )
+
+  virtual(
+    "without them, the idle node takes the claim over, both raise an alarm, and the first block is settled alone",
+    () => Effect.map(settle({}), ({ alarms, begun, settled }) => assert.deepStrictEqual([begun, alarms, settled], [[1, 1, 2], ["SettlingStalled"], 1]))
+  )
 })

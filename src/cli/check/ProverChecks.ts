@@ -18,7 +18,7 @@ import type { OnProgress } from "../../proofs/ProofSystem.ts"
 import { encodeMerges, joinWorkTrees } from "../../proofs/WorkTree.ts"
 import { readCreationCode } from "../../rollup/deploy/VerifierCode.ts"
 import { type Check, Finding, Unchecked } from "./Findings.ts"
-import { type VerifierCall, verifierOnAnvil } from "./VerifierOnAnvil.ts"
+import { type VerifierCall, verifierOnAnvil, verifierOnL1 } from "./Verifier.ts"
 
 /** Sentences of `docs/proof-systems.md` and `docs/prover-protocol.md`. */
 export const proverRules = {
@@ -40,6 +40,8 @@ export interface ProverCheckOptions {
   readonly witnesses: Array.NonEmptyReadonlyArray<BlockWitness>
   /** Whether proofs only execute blocks again, so that they cannot be bound to a prover. */
   readonly unbound: boolean
+  /** The URL of a chain on which to call the verifier. Default: an empty one. */
+  readonly l1?: string | undefined
 }
 
 const account = (digit: string): Address => toAddress(`0x${digit.repeat(40)}`)
@@ -81,7 +83,7 @@ const processChecks = ({ settings }: OpenCommand, witness: BlockWitness): Readon
 /** The checks in their order. Later ones use the proofs of earlier ones. */
 export const proverChecks = Effect.fnUntraced(function*(
   command: OpenCommand,
-  { unbound, witnesses }: ProverCheckOptions
+  { l1, unbound, witnesses }: ProverCheckOptions
 ): Effect.fn.Return<ReadonlyArray<Check<Scope.Scope>>> {
   const { manifest, prover: { encode, merge, prove, verify }, settings } = command
   const merging = manifest.merges ? merge : undefined
@@ -119,7 +121,10 @@ export const proverChecks = Effect.fnUntraced(function*(
     }
   }))
 
-  const contract = yield* Effect.cached(Effect.flatMap(by("contract")(readCreationCode(resolve(settings.keys, manifest.verifier))), verifierOnAnvil))
+  const contract = yield* Effect.cached(Effect.flatMap(
+    by("contract")(readCreationCode(resolve(settings.keys, manifest.verifier))),
+    (code) => l1 === undefined ? verifierOnAnvil(code) : verifierOnL1(l1, code)
+  ))
 
   const ifBound = unbound ? Effect.fail(new Unchecked({ reason: "of --unbound" })) : Effect.void
 
@@ -173,6 +178,8 @@ export const proverChecks = Effect.fnUntraced(function*(
   ]
 
   return [
+    // A zkVM's proofs take hours, and a fault of the contract shows at once.
+    { subject: "the contract", look: checkKeys },
     ...manifest.protocol === 2 ? processChecks(command, witnesses[0]) : [],
     { subject: "prove", ...manifest.protocol === 2 ? { needs: "start" } : {}, look: Effect.asVoid(blocks) },
     { subject: "verify", needs: "prove", look: Effect.flatMap(blocks, (all) => by("requests")(Effect.forEach(all, verify, { discard: true }))) },
@@ -193,7 +200,6 @@ export const proverChecks = Effect.fnUntraced(function*(
     },
     ...merging === undefined ? [] : mergeChecks,
     { subject: "encode", needs: "verify", look: Effect.asVoid(update) },
-    { subject: "the contract", look: checkKeys },
     { subject: accepted, needs: "encode", look: checkAccepted },
     {
       subject: "the contract refuses another prover",

@@ -84,6 +84,11 @@ export const checkProver = Command.make(
       Flag.withDescription("File with a JSON list of consecutive blocks' witnesses, to prove instead"),
       Flag.optional
     ),
+    l1: Flag.String("l1").pipe(
+      Flag.withSchema(ProviderList),
+      Flag.withDescription("JSON-RPC URL of a chain that has the contracts which the verifier calls"),
+      Flag.optional
+    ),
     unbound: Flag.Boolean("unbound").pipe(
       Flag.withDescription("Proofs only execute blocks again, and name no prover"),
       Flag.withDefault(false)
@@ -91,7 +96,7 @@ export const checkProver = Command.make(
     json
   },
   Effect.fn(
-    function*({ file, json, keys, ledger, unbound }) {
+    function*({ file, json, keys, l1, ledger, unbound }) {
       const command = yield* openCommand({ keys, workers: 1 })
       const witnesses = Option.isSome(file)
         ? yield* readWitnesses(file.value)
@@ -100,7 +105,7 @@ export const checkProver = Command.make(
         : yield* new WitnessesMissing({ reason: "give --ledger URL or --witnesses FILE" })
       const files = yield* downloadFiles(witnesses, Option.getOrUndefined(ledger))
       const document = command.manifest.protocol === 1 ? "docs/proof-systems.md" : "docs/prover-protocol.md"
-      yield* Effect.provideContext(report(document, yield* proverChecks(command, { witnesses, unbound }), json), files)
+      yield* Effect.provideContext(report(document, yield* proverChecks(command, { witnesses, unbound, l1: Option.getOrUndefined(l1) }), json), files)
     },
     Effect.scoped,
     Effect.provide(RemoteLedger.layerHttp)

@@ -69,6 +69,8 @@ export interface SettlingPolicy extends UpdatePolicy {
   readonly headStart: number | undefined
   /** Whether the head start grows with the time that an update takes to assemble. */
   readonly scalesHeadStart?: boolean
+  /** How long the proof system says that the proof for L1 takes. A head start that grows is at least as long. */
+  readonly statedAssembly?: number | undefined
   /** Whether this node brings updates outside its own turns. */
   readonly races: boolean
   readonly revertsUnproven: boolean
@@ -153,7 +155,8 @@ const revertOf = (rollup: RollupFacts, { proofDeadline }: ProtocolParameters) =>
 const headStartOf = ({ assembly }: SettlingMemory, policy: SettlingPolicy, isImpatient: boolean): number => {
   // A node without patience still lets others finish their proofs for L1.
   const least = leastHeadStart(policy.parameters, policy.headStart, isImpatient)
-  return policy.scalesHeadStart === true ? scaledHeadStart(least, assembly?.took ?? 0, policy.patience) : least
+  if (policy.scalesHeadStart !== true) return least
+  return Math.max(scaledHeadStart(least, assembly?.took ?? 0, policy.patience), least + (policy.statedAssembly ?? 0))
 }
 
 /** The next step, by what L1, the proofs and the operator say. */

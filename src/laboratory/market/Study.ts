@@ -44,17 +44,15 @@ const Draft = Schema.Struct({
   proofSystems: Schema.optionalKey(RollupFile.fields.proofSystems)
 })
 
-/** Reads the terms of a `rollup.json`, and the proof system of its first keys. */
+/** Reads the terms of a `rollup.json`, its key folders, and the proof system of the first one. */
 export const readTerms = Effect.fnUntraced(function*(path: string) {
   const document = yield* readDocument(path)
   const draft = yield* decodeDocument(Draft, document)
   const terms: RollupTerms = withDefaults(yield* defaultsBeside(path), draft, statedIn(document))
   yield* refuseDoubleRefund(document, terms, terms.parameters.submissionGas)
-  const keys = draft.proofSystems?.[0].keys
-  const system: Option.Option<SystemTraits> = keys === undefined
-    ? Option.none()
-    : yield* Effect.option(readSystem(resolve(document.folder, expandPath(keys, document.folder))))
-  return { terms, system }
+  const folders = draft.proofSystems?.map(({ keys }) => resolve(document.folder, expandPath(keys, document.folder))) ?? []
+  const system: Option.Option<SystemTraits> = folders[0] === undefined ? Option.none() : yield* Effect.option(readSystem(folders[0]))
+  return { terms, system, folders }
 })
 
 const dayOf = (second: number): string => new Date(1_000 * second).toISOString().slice(0, 10)

@@ -11,7 +11,9 @@ import { type WriteFailed, writeFailed } from "../files/HashedFile.ts"
 import { retryForever } from "../telemetry/Retry.ts"
 
 /** Returns the lock, or undefined while another holder has it. */
-const tryLock = (name: string): Effect.Effect<FileLock | undefined, WriteFailed> =>
+export type TryLock = Effect.Effect<FileLock | undefined, WriteFailed>
+
+const tryLock = (name: string): TryLock =>
   Effect.suspend(() => {
     const file = join(tmpdir(), `lignum-${userInfo().uid}-${name}.lock`)
     const lock = () => {
@@ -22,22 +24,22 @@ const tryLock = (name: string): Effect.Effect<FileLock | undefined, WriteFailed>
   })
 
 /** Keeps a lock, if it gets it. Returns whether it did. */
-const untilScopeCloses = (lock: ReturnType<typeof tryLock>): Effect.Effect<boolean, WriteFailed, Scope.Scope> =>
+const untilScopeCloses = (lock: TryLock): Effect.Effect<boolean, WriteFailed, Scope.Scope> =>
   Effect.uninterruptible(Effect.flatMap(
     lock,
     (held) => held === undefined ? Effect.succeed(false) : Effect.as(Effect.addFinalizer(() => Effect.sync(() => held.close())), true)
   ))
 
-/** Runs an effect while a lock is held. Waits until it has the lock, and can be interrupted meanwhile. */
-const holding = (lock: ReturnType<typeof tryLock>, onBusy: Effect.Effect<void>) => <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => {
-  const acquire = Effect.fnUntraced(function*(scope: Scope.Scope) {
-    const attempt = Scope.provide(untilScopeCloses(lock), scope)
-    while (!(yield* retryForever(attempt, { what: "take a lock in the temporary folder", pause: "1 second", reportAfter: 0 }))) {
-      yield* Effect.andThen(onBusy, Effect.sleep("200 millis"))
-    }
-  })
-  return Effect.scopedWith((scope) => Effect.andThen(acquire(scope), work))
-}
+/** Waits for a lock, and keeps it until the scope closes. The wait can be interrupted. */
+export const awaitLock = Effect.fnUntraced(function*(lock: TryLock, onBusy: Effect.Effect<void>): Effect.fn.Return<void, never, Scope.Scope> {
+  while (!(yield* retryForever(untilScopeCloses(lock), { what: "take a lock in the temporary folder", pause: "1 second", reportAfter: 0 }))) {
+    yield* Effect.andThen(onBusy, Effect.sleep("200 millis"))
+  }
+})
+
+/** Runs an effect while a lock is held. */
+const holding = (lock: TryLock, onBusy: Effect.Effect<void>) => <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  Effect.scopedWith((scope) => Effect.andThen(Scope.provide(awaitLock(lock, onBusy), scope), work))
 
 /** Takes this machine's lock until the scope closes. Returns false if another holder has it. */
 export const takeMachineLock = (name: string): Effect.Effect<boolean, WriteFailed, Scope.Scope> => untilScopeCloses(tryLock(name))

@@ -8,6 +8,7 @@ import { defaulting } from "../../domain/Defaulting.ts"
 import { PositiveDuration as Timeout } from "../../domain/FiniteDuration.ts"
 import { Bytes32 } from "../../domain/Hash.ts"
 import { ProofSystemId } from "../../domain/Proof.ts"
+import type { ProofTimes } from "../../domain/ProofTimes.ts"
 import { decodeDocument, type Document, parseDocument } from "../../platform/config/ConfigurationFile.ts"
 import { decodeText } from "../../platform/config/SmallFile.ts"
 import { Verbatim } from "../../platform/config/TypedValues.ts"
@@ -30,6 +31,8 @@ const Timeouts = Schema.Struct({
 export type Timeouts = typeof Timeouts.Type
 
 const Memory = Schema.Struct({ prove: Schema.optionalKey(natural), merge: Schema.optionalKey(natural), encode: Schema.optionalKey(natural) })
+
+const Durations = Schema.Struct({ prove: Schema.optionalKey(Timeout), merge: Schema.optionalKey(Timeout), encode: Schema.optionalKey(Timeout) })
 
 /** What `manifest.json` says. */
 export const CommandManifest = Schema.Struct({
@@ -57,6 +60,8 @@ export const CommandManifest = Schema.Struct({
   maxProofBytes: Schema.optionalKey(MaxProofBytes),
   /** The MiB that a host needs for each request. */
   memory: Schema.optionalKey(Memory),
+  /** How long each request usually takes. */
+  durations: Schema.optionalKey(Durations),
   /** How long the command may take for one request. */
   timeouts: defaulting(Timeouts, Timeouts.make({}))
 }).check(
@@ -65,6 +70,12 @@ export const CommandManifest = Schema.Struct({
   )
 )
 export type CommandManifest = typeof CommandManifest.Type
+
+export const proofTimesOf = ({ durations: { encode, merge, prove } = {} }: CommandManifest): ProofTimes => ({
+  ...prove && { block: Duration.toMillis(prove) },
+  ...merge && { merge: Duration.toMillis(merge) },
+  ...encode && { submission: Duration.toMillis(encode) }
+})
 
 /** Reads a text file of a key folder, in UTF-8 or UTF-16. */
 export const readKeyText = (file: string): Effect.Effect<string, KeyFileMissing> =>

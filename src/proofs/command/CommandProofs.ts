@@ -8,7 +8,7 @@ import type { KeyFileError } from "../keys/CircuitManifest.ts"
 import { mergedProofs, type ProvenRange, type RangeClaim, rangeClaim } from "../MergedProofs.ts"
 import { usualProofLimit } from "../ProofFiles.ts"
 import { ProofSystem, usualTimeLimit } from "../ProofSystem.ts"
-import { type CommandManifest, readCommandManifest } from "./CommandManifest.ts"
+import { type CommandManifest, proofTimesOf, readCommandManifest } from "./CommandManifest.ts"
 import type { CommandProver, CommandSettings } from "./CommandProver.ts"
 import { oneShotProver } from "./OneShotProver.ts"
 import { residentProver } from "./ResidentProver.ts"
@@ -67,7 +67,7 @@ const make = Effect.fn("CommandProofs.make")(function*(options: CommandOptions) 
   const limits = { id, verifyingKeys, workers: options.workers, maxBlocks, maxHeaders, maxProofBytes, memory }
   const timeLimit = timeLimitFor(manifest.timeouts, options.workers)
   // The manifest limits each request to the verifier, and one verification may make many.
-  const timeLimits = { timeLimit, verifyLimit: Duration.infinity }
+  const timeLimits = { timeLimit, verifyLimit: Duration.infinity, usualTimes: proofTimesOf(manifest) }
   if (merges && merge !== undefined) {
     const merged = yield* mergedProofs({
       ...limits,

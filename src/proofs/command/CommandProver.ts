@@ -1,10 +1,12 @@
 /**
  * What a command does, in either protocol.
  */
-import type { Effect } from "effect"
+import { Effect, type Scope } from "effect"
 import type { Header } from "../../domain/Block.ts"
 import type { Address, HexBytes } from "../../domain/Hash.ts"
+import { reserveMemory } from "../../platform/process/MachineMemory.ts"
 import type { MergingProver, ProvenRange } from "../MergedProofs.ts"
+import type { StatedMemory } from "../ProofMemory.ts"
 import type { OnProgress, ProvingFailed } from "../ProofSystem.ts"
 import type { Timeouts } from "./CommandManifest.ts"
 
@@ -19,7 +21,21 @@ export interface CommandSettings {
   /** Number of requests after which a process takes no more. */
   readonly recycleAfter?: number | undefined
   readonly maxProofBytes: number
+  readonly memory?: StatedMemory | undefined
 }
+
+/** Reserves the memory of a request until the scope closes. An update is already worth money, so its proof goes first. */
+export const awaitMemory = Effect.fnUntraced(function*(
+  { memory }: CommandSettings,
+  kind: keyof StatedMemory,
+  onProgress: OnProgress
+): Effect.fn.Return<void, never, Scope.Scope> {
+  const mebibytes = memory?.[kind]
+  if (mebibytes === undefined) return
+  const onBusy = yield* Effect.cachedWithTTL(onProgress({ fraction: 0, stage: "waiting for memory" }), "10 seconds")
+  yield* reserveMemory({ mebibytes, urgent: kind === "encode", onBusy })
+  yield* onProgress({ fraction: 0, stage: "proving" })
+})
 
 /** Verified proofs of an update: one for each block, or one merged proof. */
 export interface ProvenUpdate {

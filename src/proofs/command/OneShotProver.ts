@@ -9,7 +9,7 @@ import { explainEnd, longestOutput, ProgramFailed, runProgram } from "../../plat
 import { BlockClaim, ProvenBlock } from "../BundledProofs.ts"
 import type { ProvenRange, RangeClaim } from "../MergedProofs.ts"
 import { ProofInvalid, ProvingFailed } from "../ProofSystem.ts"
-import type { CommandProver, CommandSettings } from "./CommandProver.ts"
+import { awaitMemory, type CommandProver, type CommandSettings } from "./CommandProver.ts"
 import { LocalWitness, localWitness } from "./LocalWitness.ts"
 
 /** How much of a wrong answer is shown, in characters. */
@@ -35,7 +35,8 @@ const claimOf = ({ from, leaves: [leaf] }: RangeClaim): BlockClaim => ({ ...leaf
 const blockOf = ({ proof, statement }: ProvenRange): ProvenBlock => ({ statement: claimOf(statement), proof: `0x${Buffer.from(proof).toString("hex")}` })
 
 export const oneShotProver = Effect.fnUntraced(
-  function*({ command, keys, maxProofBytes, niceness, system: id, timeouts }: CommandSettings): Effect.fn.Return<CommandProver> {
+  function*(settings: CommandSettings): Effect.fn.Return<CommandProver> {
+    const { command, keys, maxProofBytes, niceness, system: id, timeouts } = settings
     const verifying = yield* Semaphore.make(os.availableParallelism())
 
     /** Runs the command for one request. Everything but a documented answer is a fault of this host. */
@@ -91,15 +92,19 @@ export const oneShotProver = Effect.fnUntraced(
     }
 
     return {
-      prove: Effect.fnUntraced(function*(statement, witness) {
+      prove: Effect.fnUntraced(function*(statement, witness, onProgress) {
         const request = { request: "prove", statement: claimOf(statement), witness: yield* localWitness(witness) } as const
+        yield* awaitMemory(settings, "prove", onProgress)
         return Buffer.from((yield* askForProof(`block ${witness.header.number}`, request)).slice(2), "hex")
       }, Effect.scoped),
       verify: Effect.fnUntraced(function*(range) {
         const verdict = yield* Effect.orDie(ask({ request: "verify", ...blockOf(range) }, Verdict))
         if ("invalid" in verdict) return yield* new ProofInvalid({ reason: verdict.invalid })
       }, verifying.withPermit),
-      encode: ({ parts, ...update }) => askForProof(`the update of ${parts.length} blocks`, { request: "encode", blocks: parts.map(blockOf), ...update })
+      encode: Effect.fnUntraced(function*({ parts, ...update }, onProgress) {
+        yield* awaitMemory(settings, "encode", onProgress)
+        return yield* askForProof(`the update of ${parts.length} blocks`, { request: "encode", blocks: parts.map(blockOf), ...update })
+      }, Effect.scoped)
     }
   }
 )

@@ -12,7 +12,7 @@ import { hasCode } from "../../platform/errors/SystemFault.ts"
 import { scratchFolders } from "../../platform/files/ScratchFolder.ts"
 import type { ProvenRange } from "../MergedProofs.ts"
 import { type OnProgress, ProofInvalid, ProvingFailed } from "../ProofSystem.ts"
-import type { CommandProver, CommandSettings } from "./CommandProver.ts"
+import { awaitMemory, type CommandProver, type CommandSettings } from "./CommandProver.ts"
 import { keptRunning } from "./KeptRunning.ts"
 import { localWitness } from "./LocalWitness.ts"
 import type { Answer, Part, Request } from "./Messages.ts"
@@ -69,7 +69,9 @@ export const residentProver = Effect.fnUntraced(function*(
     const request = Effect.gen(function*() {
       const folder = yield* makeFolder
       const output = path.join(folder, "output")
-      const answer = yield* askProver(yield* prepare(output, folder), onProgress)
+      const prepared = yield* prepare(output, folder)
+      yield* awaitMemory(options, kind, onProgress)
+      const answer = yield* askProver(prepared, onProgress)
       if ("invalid" in answer) return yield* refused(excerpt(answer.invalid))
       if (!("done" in answer)) return yield* Effect.fail(faultIn(answer))
       const file = yield* onDisk(() => fs.stat(output).catch((error: unknown) => hasCode(error, "ENOENT") ? undefined : Promise.reject(error)))

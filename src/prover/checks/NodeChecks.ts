@@ -25,6 +25,7 @@ import { livenessCheck } from "./LivenessCheck.ts"
 import { paceChecks } from "./PaceCheck.ts"
 import { reachCheck } from "./ReachCheck.ts"
 import { signerChecks } from "./SignerChecks.ts"
+import { turnChecks } from "./TurnCheck.ts"
 import { awaitSound, keepWatching } from "./Watch.ts"
 
 type Files = FileSystem.FileSystem
@@ -112,6 +113,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     historyCheck({ deployment: contracts, url: [l1.url].flat().join(",") }),
     reachCheck(config),
     ...yield* paceChecks(config, contracts.chainId),
+    ...yield* turnChecks(config),
     livenessCheck(config, contracts),
     costCheck(config),
     ...(Result.isSuccess(sender) ? [gasCheck(config, contracts, sender.success)] : []),

@@ -9,6 +9,7 @@ import { RollupView } from "../../chains/l1/RollupView.ts"
 import type { Alarm } from "../../domain/Alarm.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import type { PlannerView } from "../../domain/planning/PlannerView.ts"
+import type { ProofTimes } from "../../domain/ProofTimes.ts"
 import type { Activity } from "../../domain/settling/Activity.ts"
 import { awaitedBy } from "../../domain/settling/Awaited.ts"
 import { raiseTime } from "../../domain/settling/RaiseHold.ts"
@@ -40,6 +41,7 @@ export interface ProgressOptions {
   readonly parameters: ProtocolParameters
   /** The time between two looks. */
   readonly tick: Duration.Input
+  readonly usualTimes?: ProofTimes
 }
 
 /** The most quarantined jobs to look at, the newest first. */
@@ -75,6 +77,7 @@ export class ProgressWatch {
     this.#alarms = Context.get(services, Alarms)
     this.#jobs = Context.get(services, Jobs)
     this.#memory = Context.get(services, ProgressMemory)
+    for (const [kind, time] of Object.entries(options.usualTimes ?? {})) this.#noteTime(kind, time)
   }
 
   /** Watches for as long as the role lives. The settler passes on its activity and the planner's view. */
@@ -111,12 +114,16 @@ export class ProgressWatch {
   })
 
   #measure(jobs: ReadonlyArray<Job>): void {
-    const { longestJobs } = this.#memory
     for (const { attempts, kind } of jobs) {
       const made = attempts.find(({ outcome }) => outcome === "done")
       if (made?.endedAt == null) continue
-      longestJobs.set(kind, Math.max(longestJobs.get(kind) ?? 0, made.endedAt - made.startedAt))
+      this.#noteTime(kind, made.endedAt - made.startedAt)
     }
+  }
+
+  #noteTime(kind: string, time: number): void {
+    const { longestJobs } = this.#memory
+    longestJobs.set(kind, Math.max(longestJobs.get(kind) ?? 0, time))
   }
 
   readonly #readQuarantine = Effect.fnUntraced(function*(this: ProgressWatch, count: number) {

@@ -16,6 +16,7 @@ import type { OutboxBusy } from "../../domain/outbox/Activity.ts"
 import { type Outgoing, OutgoingKind } from "../../domain/outbox/Outgoing.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import type { PlannerView } from "../../domain/planning/PlannerView.ts"
+import { completionTime } from "../../domain/ProofTimes.ts"
 import { Activity } from "../../domain/settling/Activity.ts"
 import { hasFund } from "../../domain/contracts/MarketRules.ts"
 import { afterRace } from "../../domain/settling/LostRaces.ts"
@@ -142,7 +143,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
       const l1 = yield* L1
       const outbox = yield* Outbox
       const store = yield* Store
-      const { id, maxHeaders, maxLeaves, updateWork } = yield* ProofSystem
+      const { id, maxHeaders, maxLeaves, updateWork, usualTimes = {} } = yield* ProofSystem
       const rollup = yield* RollupView
       const planner = yield* TreePlanner
       const fibers = yield* RoleFibers
@@ -150,7 +151,8 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
       const status = yield* SubscriptionRef.make(
         new SettlerStatus({ activity: { _tag: "Starting" }, redundancy: null, turn: null, balance: null, inFlight: null, lastSettled: null })
       )
-      const progress = yield* ProgressWatch.start({ patience: options.patience, parameters, tick })
+      const patience = Duration.toMillis(options.patience) + completionTime(options.blocksPerUpdate, usualTimes)
+      const progress = yield* ProgressWatch.start({ patience, parameters, tick, usualTimes })
       const change = (part: Partial<typeof SettlerStatus.Type>) =>
         SubscriptionRef.update(status, (now) => {
           if (part.activity !== undefined) progress.hearActivity(part.activity)
@@ -202,9 +204,10 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
         blocksPerUpdate: options.blocksPerUpdate,
         maxBlocks: Math.min(options.maxBlocks, maxLeaves),
         maxHeaders,
-        patience: Duration.toMillis(options.patience),
+        patience,
         headStart: hasUsualHeadStart ? undefined : Duration.toMillis(options.headStart ?? 0),
         scalesHeadStart: updateWork && options.scalesHeadStart === true,
+        statedAssembly: usualTimes.submission,
         races: options.races ?? true,
         revertsUnproven: options.revertUnproven ?? true
       }

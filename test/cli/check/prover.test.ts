@@ -1,16 +1,20 @@
 // @module-tag heavy
 /** Key folders with one planted fault each, and what `lignum check prover` says about them. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Schema } from "effect"
+import { Effect, Schema } from "effect"
 import { createHash } from "node:crypto"
 import { once } from "node:events"
 import fs from "node:fs"
 import { createServer } from "node:http"
 import os from "node:os"
 import { join } from "node:path"
+import { toHex } from "viem"
+import { clientOf } from "../../../bench/chain/Contracts.ts"
 import { type StandInOptions, writeStandIn } from "../../../bench/rig/StandIn.ts"
 import type { Result } from "../../../src/cli/check/Findings.ts"
 import { proverRules } from "../../../src/cli/check/ProverChecks.ts"
+import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { BlockWitness } from "../../../src/domain/BlockWitness.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 import { counterBlocks } from "../../proofs/counter.ts"
@@ -23,7 +27,7 @@ const witnesses = join(folder, "witnesses.json")
 fs.writeFileSync(witnesses, JSON.stringify(Schema.encodeSync(Schema.toCodecJson(Schema.Array(BlockWitness)))(counterBlocks(3n, 1n, 5n))))
 
 /** Checks the stand-in prover, after replacing a text in one of its files. Returns the checks that did not pass. */
-const check = async (options: StandInOptions, fault?: readonly [file: string, right: string, wrong: string]) => {
+const check = async (options: StandInOptions, fault?: readonly [file: string, right: string, wrong: string], ...flags) => {
   const keys = fs.mkdtempSync(join(folder, "keys-"))
   writeStandIn(keys, { ...options, manifest: { command: [process.execPath, "prover.mts"], ...options.manifest } })
   fs.copyFileSync(join(root, "bench/rig/stand-in/prover.ts"), join(keys, "prover.mts"))
@@ -33,7 +37,7 @@ const check = async (options: StandInOptions, fault?: readonly [file: string, ri
     assert.include(text, right)
     fs.writeFileSync(join(keys, file), text.replace(right, wrong))
   }
-  const result = await lignumHere(["check", "prover", keys, "--witnesses", witnesses, "--json"])
+  const result = await lignumHere(["check", "prover", keys, "--witnesses", witnesses, "--json", ...flags])
   const { checks } = lastLine(result) as { readonly checks: ReadonlyArray<Result> }
   const missing = checks.filter(({ result }) => result === "missing")
   assert.strictEqual(result.code === 0, missing.length === 0)
@@ -57,7 +61,7 @@ describe("lignum check prover", () => {
       { protocol: 1, manifest: { verifyingKeys: toHex32(2n) } },
       ["prover.mts", "bytes.equals(proofOf(statement, bytes.length))", "bytes.subarray(0, 256).equals(proofOf(statement, 256))"]
     )
-    assert.deepStrictEqual(missing, ["verify refuses appended bytes", "the contract"])
+    assert.deepStrictEqual(missing, ["the contract", "verify refuses appended bytes"])
   })
 
   it("finds an ignored cancel", async () => {
@@ -69,6 +73,20 @@ describe("lignum check prover", () => {
     const { missing } = await check({ merges: true }, ["MergedHashVerifier.sol", "proof.length == 32 &&", "proof.length == 32 ||"])
     assert.deepStrictEqual(missing, ["the contract refuses another prover", "the contract refuses other fees", "the contract refuses another merger"])
   })
+
+  it.live("Z2: checks a contract that calls another one on a given L1, and sends nothing", () =>
+    Effect.gen(function*() {
+      const { url } = yield* Anvil.start({ port: 0, chainId: 31_337 })
+      const l1 = clientOf(url)
+      const other = toHex(0xabcdefn, { size: 20 })
+      const fault = ["MergedHashVerifier.sol", "function _verify", `constructor() { require(address(${BigInt(other)}).code.length > 0); } function _verify`]
+      yield* Effect.promise(async () => {
+        await l1.setCode({ address: other, bytecode: "0x00" })
+        assert.match((await check({ merges: true }, fault)).checks[0].cure, /add --l1 URL/)
+        assert.deepStrictEqual((await check({ merges: true }, fault, "--l1", url)).checks.filter(({ result }) => result !== "ok"), [])
+        assert.strictEqual(await l1.getBlockNumber(), 0n)
+      })
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
   it("asks for blocks", async () => {
     writeStandIn(join(folder, "plain"))

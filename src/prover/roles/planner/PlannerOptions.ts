@@ -11,6 +11,7 @@ import type { Member } from "../../../domain/planning/Rendezvous.ts"
 import type { WorkPolicy } from "../../../domain/planning/ReservationPrice.ts"
 import type { SharingSettings } from "../../../domain/planning/Sharing.ts"
 import { defaultStrategy, type StrategyName } from "../../../domain/planning/Strategy.ts"
+import { claimTime } from "../../../domain/ProofTimes.ts"
 import type { ProofSystem } from "../../../proofs/ProofSystem.ts"
 
 export interface PlannerOptions extends Pick<WorkPolicy, "shares" | "bonus" | "minPot"> {
@@ -51,7 +52,7 @@ export const settingsOf = (options: PlannerOptions, me: Address, proofs: ProofSy
     me,
     strategy: options.strategy,
     peers: options.peers,
-    rules: options.hints,
+    rules: { ...options.hints, firstGuess: Math.max(options.hints.firstGuess, claimTime(proofs.usualTimes)) },
     pay: { shares: options.shares, bonus: options.bonus, minPot: options.minPot, mergeWork: proofs.mergeWork },
     maxLeaves,
     mergeUpTo: proofs.mergeWork ? Math.min(options.mergeUpTo, maxLeaves) : 0,

@@ -1,0 +1,70 @@
+/**
+ * The verifier of a key folder, on a chain of its own or on a given L1.
+ */
+import { Effect, type Scope } from "effect"
+import { BaseError, createPublicClient, createWalletClient, http, publicActions, type PublicClient } from "viem"
+import { ultraHonkVerifierAbi as verifierAbi } from "../../chains/l1/contracts/abi.ts"
+import { firstHost, urlsOf } from "../../chains/l1/Providers.ts"
+import * as Anvil from "../../devnet/anvil/Anvil.ts"
+import { l1Accounts } from "../../devnet/Chain.ts"
+import { l1ChainId } from "../../devnet/DevnetConfig.ts"
+import type { Address, BlockHash, Bytes32, HexBytes } from "../../domain/Hash.ts"
+import type { RangeClaim } from "../../proofs/MergedProofs.ts"
+import { Finding, Unchecked } from "./Findings.ts"
+
+/** The arguments of `IProofVerifier.verify`. */
+export interface VerifierCall extends Pick<RangeClaim, "from" | "leaves" | "mergers"> {
+  readonly submitter: Address
+  readonly ancestry: ReadonlyArray<BlockHash>
+  readonly proof: HexBytes
+}
+
+export interface DeployedVerifier {
+  readonly verifyingKeys: Bytes32
+  /** Why the contract refuses a call, or undefined. */
+  readonly objection: (call: VerifierCall) => Effect.Effect<string | undefined>
+}
+
+const explain = (error: unknown): string => error instanceof BaseError ? error.shortMessage.split("\n", 2).join(" ") : String(error)
+
+/** Asks a contract at an address, or one that each call creates from its code. */
+const connect = async (
+  client: Pick<PublicClient, "readContract">,
+  place: { readonly address: `0x${string}` } | { readonly code: HexBytes }
+): Promise<DeployedVerifier> => {
+  const contract = { ...place, abi: verifierAbi } as const
+  return {
+    verifyingKeys: await client.readContract({ ...contract, functionName: "verifyingKeysHash" }) as Bytes32,
+    objection: ({ ancestry, from, leaves, mergers, proof, submitter }) =>
+      Effect.promise(() =>
+        client.readContract({ ...contract, functionName: "verify", args: [submitter, from, leaves, mergers, ancestry, proof] })
+          .then((isValid) => isValid ? undefined : "it returns false", explain)
+      )
+  }
+}
+
+const notCreated = (where: string, error: unknown): string => `it cannot be created on ${where}, or has no \`verifyingKeysHash\`: ${explain(error)}`
+
+/** Starts anvil, which ends with the scope, and creates the contract. */
+export const verifierOnAnvil = Effect.fnUntraced(function*(
+  code: HexBytes
+): Effect.fn.Return<DeployedVerifier, Finding | Unchecked, Scope.Scope> {
+  const { url } = yield* Effect.mapError(Anvil.start({ port: 0, chainId: l1ChainId }), ({ message }) => new Unchecked({ reason: message }))
+  const client = createWalletClient({ account: l1Accounts.sequencer, transport: http(url, { timeout: 60_000 }), pollingInterval: 50 })
+    .extend(publicActions)
+
+  const create = async (): Promise<DeployedVerifier> => {
+    const hash = await client.sendTransaction({ data: code, chain: null })
+    const { contractAddress } = await client.waitForTransactionReceipt({ hash })
+    return connect(client, { address: contractAddress! })
+  }
+  const cure = "If it calls another contract, add --l1 URL with a chain that has that contract."
+  return yield* Effect.tryPromise({ try: create, catch: (error) => new Finding({ problem: notCreated("anvil", error), advice: { cure } }) })
+})
+
+/** For a verifier that calls another contract, such as a zkVM's own. It exists only within each `eth_call`, so nothing is sent or paid. */
+export const verifierOnL1 = (l1: string, code: HexBytes): Effect.Effect<DeployedVerifier, Finding> =>
+  Effect.tryPromise({
+    try: () => connect(createPublicClient({ transport: http(urlsOf(l1)[0], { timeout: 60_000 }) }), { code }),
+    catch: (error) => new Finding({ problem: notCreated(firstHost(l1), error), advice: {} })
+  })

@@ -1,0 +1,54 @@
+/**
+ * Lets the processes of a machine take turns when their work does not fit into its memory together.
+ *
+ * Asking the system for free memory fails: a proof that has just begun has hardly used any yet. So
+ * each piece of work locks a file whose name has its MiB. A lock ends with its process, even after a kill.
+ */
+import { Effect, type Scope } from "effect"
+import { mkdirSync, readdirSync, rmSync } from "node:fs"
+import { tmpdir, totalmem, userInfo } from "node:os"
+import { join } from "node:path"
+import { type FileLock, tryLockFile } from "../files/FileLock.ts"
+import { writeFailed } from "../files/HashedFile.ts"
+import { awaitLock, type TryLock, withMachineLock } from "./MachineLock.ts"
+
+export interface MemoryNeed {
+  readonly mebibytes: number
+  /** Whether it goes before other work that waits. */
+  readonly urgent: boolean
+  /** Runs again and again while the work waits. */
+  readonly onBusy: Effect.Effect<void>
+}
+
+/** A container may have less than its machine. */
+const machineMebibytes = (): number => Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2 ** 20
+
+/** Deletes the file of work that has ended. */
+const isHeld = (file: string): boolean => {
+  const lock = tryLockFile(file)
+  if (lock === undefined) return true
+  lock.close()
+  rmSync(file, { force: true })
+  return false
+}
+
+/** Work that needs more than the machine has runs alone. */
+const reserve = (folder: string, mebibytes: number): FileLock | undefined => {
+  mkdirSync(folder, { recursive: true, mode: 0o700 })
+  const held = readdirSync(folder).filter((name) => isHeld(join(folder, name)))
+  const reserved = held.reduce((sum, name) => sum + Number.parseInt(name), 0)
+  if (reserved > 0 && reserved + mebibytes > machineMebibytes()) return undefined
+  let number = 0
+  while (held.includes(`${mebibytes}-${number}`)) number++
+  return tryLockFile(join(folder, `${mebibytes}-${number}`))
+}
+
+/** Waits until so much memory is not reserved, and reserves it until the scope closes. */
+export const reserveMemory = Effect.fnUntraced(function*(
+  { mebibytes, onBusy, urgent }: MemoryNeed
+): Effect.fn.Return<void, never, Scope.Scope> {
+  const folder = join(tmpdir(), `lignum-${userInfo().uid}-memory`)
+  const attempt: TryLock = Effect.try({ try: () => reserve(folder, mebibytes), catch: writeFailed(folder) })
+  // The first in line keeps this lock while it waits, so that small work cannot starve large work.
+  yield* withMachineLock("memory", urgent, onBusy)(awaitLock(attempt, onBusy))
+})
