@@ -25,7 +25,7 @@ export const until = async <A>(what: string, ask: () => Promise<A>, seconds = 24
   throw new Error(`gave up waiting for ${what}`, { cause })
 }
 
-const environment = { ...process.env, NODE_COMPILE_CACHE: join(buildFolder, "node") }
+const environment = (): NodeJS.ProcessEnv => ({ ...process.env, NODE_COMPILE_CACHE: join(buildFolder, "node") })
 
 export class Programs {
   readonly folder = mkdtempSync(join(tmpdir(), "lignum-chain-"))
@@ -46,15 +46,21 @@ export class Programs {
 
   /** Runs a command to its end, and returns its output. */
   async run([program, ...words]: Words): Promise<string> {
-    return (await promisify(execFile)(String(program), words.map(String), { cwd: this.folder, env: environment })).stdout.trim()
+    return (await promisify(execFile)(String(program), words.map(String), { cwd: this.folder, env: environment() })).stdout.trim()
   }
 
   /** Starts a server, whose output goes to NAME.log. */
   start(name: string, command: Words, variables: NodeJS.ProcessEnv = {}): void {
     const log = openSync(this.at(`${name}.log`), "a")
     const words = ["--pdeathsig", "KILL", ...command.map(String)]
-    this.#running.set(name, spawn("setpriv", words, { cwd: this.folder, env: { ...environment, ...variables }, stdio: ["ignore", log, log] }))
+    this.#running.set(name, spawn("setpriv", words, { cwd: this.folder, env: { ...environment(), ...variables }, stdio: ["ignore", log, log] }))
     closeSync(log)
+  }
+
+  /** The id of a server's process, or undefined if that has ended. */
+  pidOf(name: string): number | undefined {
+    const child = this.#running.get(name)
+    return child?.exitCode === null && child.signalCode === null ? child.pid : undefined
   }
 
   /** Kills these servers, or all. */

@@ -46,7 +46,7 @@ const stop = (child: ChildProcess, signal: NodeJS.Signals): Effect.Effect<void> 
     child.once("exit", () => resume(Effect.void)).kill(signal)
   })
 
-const cpuSeconds = (pid: number): number => {
+export const cpuSeconds = (pid: number): number => {
   const fields = readFileSync(`/proc/${pid}/stat`, "utf8").replace(/^.*\) /, "").split(" ")
   // User and system time, in hundredths of a second.
   return (Number(fields[11]) + Number(fields[12])) / 100

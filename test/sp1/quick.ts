@@ -1,75 +1,64 @@
-/**
- * `npm run -s sp1 -- --quick [FOLDER]`: builds `examples/sp1`, and runs its programs in SP1's VM without proving them.
- * The proofs and their verifier are STAND-INS. The folder has recorded blocks of mainnet.
- */
+/** Runs the real programs in SP1's VM without proving them. The proofs and their verifier are STAND-INS. */
 import assert from "node:assert/strict"
-import { spawnSync } from "node:child_process"
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
-import { tmpdir } from "node:os"
-import { basename, delimiter, join, resolve } from "node:path"
-import { keccak256, toHex } from "viem"
-import { looksLikeBlock, partsOf, readBlock } from "../../bench/ethereum/RecordedBlocks.ts"
-import { buildFolder, packageRoot } from "../../src/platform/process/Folders.ts"
-import { childOf, counterChain, genesis } from "./headers.ts"
+import { join } from "node:path"
+import { encodeFunctionData, parseAbi, parseEventLogs } from "viem"
+import { lignum, until } from "../../bench/chain/Programs.ts"
+import { traffic } from "./Geth.ts"
+import { counterChain } from "./headers.ts"
+import { precompileCalls, products } from "./precompiles.ts"
+import { compile, evmExample, withRollup } from "./Rollup.ts"
+import { count, makeKeys, run, say } from "./tools.ts"
 
-const [mode, folder, ...surplus] = process.argv.slice(2)
-if (mode !== "--quick" || surplus.length > 0) {
-  console.error("usage: npm run -s sp1 -- --quick [FOLDER]. No run with real proofs is written yet.")
-  process.exit(2)
+const abi = parseAbi([
+  "function record(address target, bytes input)",
+  "function multiply(uint256 a, uint256 b, uint256 modulus)",
+  "event Called(bool succeeded, bytes output)"
+])
+
+const checkCounter = ({ programs }) => {
+  makeKeys(programs.at("counter"), "counter", "--quick", "--rules", "0x")
+  programs.write("counter.json", counterChain([Uint8Array.of(1, 2, 3), Uint8Array.of(250), Uint8Array.of(7)]))
+  run(...lignum("check prover"), programs.at("counter"), "--witnesses", programs.at("counter.json"))
 }
 
-const mainnet = {
-  chainId: 1,
-  shanghaiTime: 1681338455,
-  cancunTime: 1710338135,
-  pragueTime: 1746612311,
-  osakaTime: 1764798551,
-  bpo1Time: 1765290071,
-  bpo2Time: 1767747671,
-  depositContractAddress: "0x00000000219ab540356cbb839cbe05303d7705fa"
-}
-
-const [build, cwd] = [join(buildFolder, "sp1"), mkdtempSync(join(tmpdir(), "lignum-sp1-"))]
-process.on("exit", () => rmSync(cwd, { recursive: true }))
-const env = { ...process.env, SP1_BUILD: build, PATH: join(build, "bin") + delimiter + process.env.PATH }
-
-const run = (program, ...args) => assert.equal(spawnSync(program, args, { cwd, env, stdio: "inherit" }).status, 0, `${program} failed`)
-const makeKeys = (program, ...rules) => run("lignum-sp1", "keys", program, "--quick", "--program", join(build, "bin", `${program}.elf`), ...rules)
-
-const save = (name, value) => {
-  writeFileSync(join(cwd, name), JSON.stringify(value))
-  return join(cwd, name)
-}
-
-/** The header has mainnet's own state root, so the program accepts the block only if it reaches that root. */
-const checkMainnetBlock = (path, file) => {
-  const [recorded, { ancestors, block, codes, nodes }] = [readBlock(path, file), partsOf(file)]
-  const parent = genesis(recorded.parent.stateRoot, recorded.parent.hash)
-  const header = childOf(parent, { gas: recorded.gasUsed, stateRoot: recorded.stateRoot, transactionsRoot: recorded.hash })
-  const execute = () => {
-    const [state, contracts, headers] = [nodes, codes, ancestors].map((list) => list.map((each) => toHex(each)))
-    const answers = save("answers.json", [{ block: toHex(block), witness: { state, codes: contracts, headers } }])
-    const witness = save("witness.json", { parent, header, data: { source: "evm" }, file: answers })
-    return spawnSync("lignum-sp1", ["execute", "evm", witness], { cwd, env, encoding: "utf8" })
+/** Makes a block for each precompile. The program settles them only if it has geth's result for every call. */
+const callPrecompiles = async (geth) => {
+  const [{ contractAddress: to }] = await geth.makeBlock([{ data: await compile(join(import.meta.dirname, "Recorder.sol")) }])
+  const call = (functionName, args) => ({ to, gas: 500_000n, data: encodeFunctionData({ abi, functionName, args }) })
+  for (const calls of precompileCalls) {
+    const receipts = await geth.makeBlock(calls.map(({ input, target }) => call("record", [target, input])))
+    const results = receipts.map(({ logs }) => parseEventLogs({ abi, logs })[0].args).map(({ output, succeeded }) => succeeded && output !== "0x")
+    assert.deepEqual(results, calls.map(({ hasResult }) => hasResult), `the calls of ${calls[0].target} do not test what they should: ${results}`)
   }
-  const valid = execute()
-  assert.equal(valid.status, 0, valid.stderr)
-  nodes.find((node) => keccak256(node) === parent.stateRoot)[40] ^= 1
-  assert.match(execute().stderr, /the program refuses it: EVM block/)
-  console.log(`${basename(path)}: ${recorded.gasUsed} gas, ${JSON.parse(valid.stdout).cycles} cycles; a changed witness is refused`)
+  await geth.makeBlock(products.map((operands) => call("multiply", operands)))
 }
 
-console.error("This needs Rust 1.95, Go, gcc and micromamba. The first build takes about 45 minutes of CPU.")
-run(join(packageRoot, "examples/sp1/build.sh"))
+export const quickBars = () =>
+  withRollup(3, async (rollup) => {
+    const { geth, programs } = rollup
+    checkCounter(rollup)
+    await geth.makeBlock([{ data: await compile(join(evmExample, "Raffle.sol")) }])
+    makeKeys(programs.at("keys"), "evm", "--quick", "--genesis", programs.at("genesis.json"))
+    await rollup.deploy({})
+    await rollup.start({ l1BlockSeconds: 1, settling: { patience: "1 minute" } })
 
-makeKeys("counter", "--rules", "0x")
-const witnesses = save("counter.json", counterChain([Uint8Array.of(1, 2, 3), Uint8Array.of(250), Uint8Array.of(7)]))
-run(process.execPath, join(packageRoot, "src/main.ts"), "check", "prover", "counter", "--witnesses", witnesses)
+    say("geth makes blocks that call every precompile, and 200 with a transfer and a contract call")
+    await callPrecompiles(geth)
+    for (let number = 0; number < 200; number++) await geth.makeBlock(traffic(number))
+    const last = Number(await geth.client.getBlockNumber())
+    // Only a block of a later period ends the last batch.
+    for (let number = 200; number < 212; number++) await geth.makeBlock(traffic(number))
+    await until("L1 to settle them", async () => {
+      rollup.showLogs(({ code, level }) => level !== "INFO" || code === "TransactionConfirmed")
+      const { data } = await (await fetch(`${rollup.ledger}/witness?block=${await rollup.tip()}`)).json()
+      return data.to >= last
+    }, 1_200)
 
-if (folder !== undefined) {
-  const files = readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile()).map(({ name }) => resolve(folder, name))
-  const blocks = files.filter((path) => looksLikeBlock(readFileSync(path)))
-  assert.notEqual(blocks.length, 0, `${folder} has no input of zisk-eth-client's stateless validator`)
-  makeKeys("evm", "--genesis", save("genesis.json", { config: mainnet }))
-  for (const path of blocks) checkMainnetBlock(path, readFileSync(path))
-}
+    const { batches, provers } = await rollup.audit()
+    return [
+      count("blocks-settled", batches.at(-1).data.to - rollup.join.source.start.height, { atLeast: 200 }),
+      count("precompile-calls-as-in-geth", precompileCalls.flat().length, {}),
+      count("provers-paid", provers.filter(({ paid }) => paid.some(({ kind }) => kind === "leaf")).length, { atLeast: 3 }),
+      { id: "pay-error", value: provers.reduce((sum, { error }) => sum + error, 0), unit: "wei", atMost: 0 }
+    ]
+  })

@@ -25,8 +25,8 @@ pub fn official() -> Hash {
 /// Finds the circuit that L1 verifies with. By default it is where SP1's own tools put theirs.
 pub fn find(wanted: &Hash) -> Result<PathBuf> {
     let usual = || std::env::home_dir().unwrap_or_default().join(".sp1/circuits/groth16/v6.1.0");
-    let folder = std::env::var_os("LIGNUM_SP1_CIRCUIT").map_or_else(usual, PathBuf::from);
-    let remedy = "A proof for L1 needs the Groth16 circuit. Set LIGNUM_SP1_CIRCUIT to its folder";
+    let folder = std::env::var_os("SP1_CIRCUIT").map_or_else(usual, PathBuf::from);
+    let remedy = "A proof for L1 needs the Groth16 circuit. Set SP1_CIRCUIT to its folder";
     for name in ["groth16_vk.bin", "groth16_pk.bin", "groth16_circuit.bin"] {
         ensure!(folder.join(name).is_file(), "{} has no {name}. {remedy}", folder.display());
     }
@@ -66,6 +66,7 @@ fn mend(mut source: String) -> Result<String> {
             "SP1Verifier is Groth16Verifier, ISP1VerifierWithHash",
             "SP1VerifierGroth16 is Groth16Verifier, DevelopmentOnly",
         ),
+        ("/// @inheritdoc ISP1VerifierWithHash", ""),
         (&format!("0x00{root}"), &format!("0x{root}")),
     ];
     for (old, new) in changes {

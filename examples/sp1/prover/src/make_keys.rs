@@ -112,6 +112,8 @@ fn manifest(program: &Program, quick: bool, development: bool) -> Value {
     });
     if !quick {
         manifest["maxProofBytes"] = json!(1_500_000);
+        manifest["durations"] =
+            json!({ "prove": "20 minutes", "merge": "15 minutes", "encode": "45 minutes" });
         manifest["memory"] = json!({ "prove": 20_000, "merge": 20_000, "encode": 20_000 });
     }
     manifest

@@ -22,16 +22,16 @@ pub trait Prover {
 
 pub fn of(keys: &KeyFolder) -> Result<Box<dyn Prover>> {
     let Some(circuit) = keys.circuit else { return Ok(Box::new(Quick)) };
-    match std::env::var("LIGNUM_SP1_GPU") {
+    match std::env::var("SP1_GPU") {
         Err(_) => Ok(Box::new(Cpu { circuit, verifier: Verifier::new() })),
         #[cfg(feature = "cuda")]
         Ok(device) => {
             ensure!(circuit == circuit::official(), "SP1's GPU prover has only the official keys");
-            let device = anyhow::Context::context(device.parse(), "LIGNUM_SP1_GPU is no number")?;
+            let device = anyhow::Context::context(device.parse(), "SP1_GPU is no number")?;
             Ok(Box::new(Gpu { device, verifier: Verifier::new() }))
         }
         #[cfg(not(feature = "cuda"))]
-        Ok(_) => anyhow::bail!("LIGNUM_SP1_GPU needs the command that `build.sh cuda` builds"),
+        Ok(_) => anyhow::bail!("SP1_GPU needs the command that `build.sh cuda` builds"),
     }
 }
 

@@ -75,13 +75,13 @@ impl Step {
         }
     }
 
-    /// With `LIGNUM_SP1_CACHE`, a step that has finished once is not done again, also after a
+    /// With `SP1_CACHE`, a step that has finished once is not done again, also after a
     /// restart. Its result and its cost stay in that folder.
     pub fn run(&self, task: &Task) -> Result<Vec<u8>> {
         task.enter(self.name());
         let request = bincode::serialize(self)?;
         let is_proof = !matches!(self, Self::Execute(_));
-        let cache = std::env::var_os("LIGNUM_SP1_CACHE").filter(|_| is_proof).map(PathBuf::from);
+        let cache = std::env::var_os("SP1_CACHE").filter(|_| is_proof).map(PathBuf::from);
         let cached = cache.as_ref().map(|it| it.join(hex::encode(statement::sha256(&request))));
         if let Some(file) = cached.as_ref().filter(|file| file.exists()) {
             return read(file);

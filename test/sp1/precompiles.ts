@@ -1,0 +1,99 @@
+/** Calls of every precompile of Osaka. A call that is `true` has a result in geth, and one that is `false` fails or returns nothing. */
+import { bls12_381 as bls } from "@noble/curves/bls12-381.js"
+import { bn254 } from "@noble/curves/bn254.js"
+import { p256 } from "@noble/curves/nist.js"
+import { secp256k1 } from "@noble/curves/secp256k1.js"
+import { concat, hexToBytes, maxUint256, pad, sha256, slice, toHex } from "viem"
+
+const words = (...numbers) => concat(numbers.map((number) => toHex(BigInt(number), { size: 32 })))
+const bytes = (length, byte = "a7") => `0x${byte.repeat(length)}`
+const [message, secret] = [sha256("0x01"), hexToBytes(sha256("0x02"))]
+
+const recovery = () => {
+  const { n, p } = secp256k1.Point.CURVE()
+  const signed = secp256k1.sign(hexToBytes(message), secret, { prehash: false, format: "recovered" })
+  const { r, recovery: odd, s } = secp256k1.Signature.fromBytes(signed, "recovered")
+  const { x } = secp256k1.Point.BASE.toAffine()
+  return [
+    [true, words(message, 27 + odd, r, s)],
+    [true, words(message, 28 - odd, r, n - s)],
+    [true, words(0, 27, r, s)],
+    [true, words(maxUint256, 28, r, 1)],
+    // Both terms of the key are the same point, and then opposite ones.
+    [true, words(n - 5n, 27, x, 5)],
+    [false, words(5, 27, x, 5)],
+    ...[[29, r, s], [27, 5, s], [27, 0, s], [27, r, 0], [27, n, s], [27, r, n], [27, p + 1n, s]].map((rest) => [false, words(message, ...rest)])
+  ]
+}
+
+const p256Calls = () => {
+  const [signature, key] = [toHex(p256.sign(hexToBytes(message), secret, { prehash: false })), slice(toHex(p256.getPublicKey(secret, false)), 1)]
+  return [[true, concat([message, signature, key])], [false, concat([words(1), signature, key])], [false, concat([message, signature, words(0, 0)])]]
+}
+
+const bnG1 = (times) => words(...Object.values(bn254.G1.Point.BASE.multiply(times).toAffine()))
+const bnG2 = (times) => words(...Object.values(bn254.G2.Point.BASE.multiply(times).toAffine()).flatMap(({ c0, c1 }) => [c1, c0]))
+
+const [modulus, order] = [bls.fields.Fp.ORDER, bls.fields.Fr.ORDER]
+const fields = (...numbers) => concat(numbers.map((number) => toHex(BigInt(number), { size: 64 })))
+const g1 = (times) => fields(...Object.values(bls.G1.Point.BASE.multiply(times).toAffine()))
+const g2 = (times) => fields(...Object.values(bls.G2.Point.BASE.multiply(times).toAffine()).flatMap(({ c0, c1 }) => [c0, c1]))
+/** This point is on the curve, and outside of the subgroup. */
+const outsider = fields(0, 2)
+
+/** Proves that the polynomial x has the value y at z. Its commitment is τ·G₁ of Ethereum's ceremony. */
+const evaluation = (z, y) => {
+  const commitment = "0xad3eb50121139aa34db1d545093ac9374ab7bca2c0f3bf28e27c8dcd8fc7cb42d25926fc0c97b336e9f0fb35e5a04c81"
+  return concat(["0x01", slice(sha256(commitment), 1), words(z, y), commitment, toHex(bls.G1.Point.BASE.toBytes(true))])
+}
+
+const curveCalls = (point, infinity) => ({
+  add: [
+    ...[point(3n), point(2n), point(order - 2n), infinity].map((other) => [true, concat([point(2n), other])]),
+    [false, concat([point(2n), slice(point(2n), 0, -1), "0x00"])]
+  ],
+  sum: [[true, concat([point(2n), words(maxUint256), infinity, words(7), point(5n), words(0)])], [true, concat([point(3n), words(order)])], [false, "0x"]]
+})
+const [inG1, inG2] = [curveCalls(g1, fields(0, 0)), curveCalls(g2, fields(0, 0, 0, 0))]
+
+const callsByAddress = {
+  0x01: recovery(),
+  0x02: [[true, "0x"], [true, bytes(200)]],
+  0x03: [[true, "0x"], [true, bytes(200)]],
+  0x04: [[true, bytes(300)]],
+  0x05: [
+    [true, concat([words(256, 3, 256), bytes(256), "0x010001", bytes(256, "c5")])],
+    [true, words(32, 32, 32, 3, maxUint256, 2n ** 255n)],
+    [true, words(32, 32, 32, 3, 5, 0)],
+    [false, words(1_025, 1, 1)]
+  ],
+  0x06: [[true, concat([bnG1(2n), bnG1(3n)])], [true, concat([bnG1(2n), bnG1(2n)])], [true, "0x"], [false, words(1, 3, 1, 2)]],
+  0x07: [[true, concat([bnG1(2n), words(maxUint256)])], [true, concat([bnG1(2n), words(0)])], [false, words(1, 3, 2)]],
+  0x08: [
+    [true, concat([bnG1(6n), bnG2(1n), bnG1(bn254.fields.Fr.ORDER - 2n), bnG2(3n)])],
+    [true, concat([bnG1(6n), bnG2(1n)])],
+    [true, "0x"],
+    [false, concat([bnG1(6n), words(1, 2, 3, 4)])]
+  ],
+  0x09: [[true, concat(["0x0000000c", bytes(208), "0x01"])], [false, concat(["0x0000000c", bytes(208), "0x02"])]],
+  0x0a: [[true, evaluation(9, 9)], [false, evaluation(9, 8)], [false, evaluation(order + 9n, 9)]],
+  0x0b: [...inG1.add, [true, concat([outsider, g1(2n)])], [false, concat([fields(modulus, 2), g1(2n)])]],
+  0x0c: [...inG1.sum, [false, concat([outsider, words(2)])]],
+  0x0d: inG2.add,
+  0x0e: inG2.sum,
+  0x0f: [
+    [true, concat([g1(6n), g2(1n), g1(order - 2n), g2(3n)])],
+    [true, concat([g1(6n), g2(1n), fields(0, 0), g2(3n)])],
+    [false, concat([outsider, g2(1n)])]
+  ],
+  0x10: [[true, fields(0)], [true, fields(message)], [true, fields(modulus - 1n)], [false, fields(modulus)]],
+  0x11: [[true, fields(0, 0)], [true, fields(message, 7)], [true, fields(0, modulus - 1n)], [false, fields(1, modulus)]],
+  0x100: p256Calls()
+}
+
+export const precompileCalls = Object.entries(callsByAddress).map(([address, calls]) =>
+  calls.map(([hasResult, input]) => ({ target: pad(toHex(Number(address)), { size: 20 }), hasResult, input }))
+)
+
+/** Operands of MULMOD, which the program also leaves to SP1. */
+export const products = [[maxUint256, maxUint256, 7n], [maxUint256, maxUint256 - 1n, maxUint256], [3n, 5n, 0n], [3n, 5n, 1n], [2n ** 255n, 6n, 2n ** 255n + 1n]]
