@@ -58,7 +58,7 @@ const parts: Readonly<Record<string, Part>> = {
   installs: [90, "installs"],
   kills: [45, "kills"],
   scenarios: [90, "scenarios"],
-  zkvm: [45, "zkvm"],
+  sp1: [90, "sp1", "--", "--quick"],
   coverage: [30, "coverage"],
   ...Object.fromEntries(Object.keys(benches).filter((name) => !needInputs.includes(name)).map(benchPart))
 }

@@ -3,7 +3,7 @@
 #
 #   prover    the command lignum-sp1
 #   programs  the programs that SP1 proves
-#   plain     the EVM program without SP1's precompiles
+#   tests     for the quick mode: the EVM program without SP1's precompiles, and a range program
 #   circuit   Groth16 keys for development chains
 #   cuda      the command with SP1's prover for GPUs
 set -euo pipefail
@@ -61,9 +61,11 @@ programs() {
   done
 }
 
-plain() {
+tests() {
   guest --package evm --features plain
   cp "$elves/evm" "$out/bin/evm-plain.elf"
+  guest --package guest --example echo
+  cp "$elves/examples/echo" "$out/bin/echo.elf"
 }
 
 circuit() {
@@ -85,8 +87,8 @@ cuda() {
 
 (($# > 0)) || set -- prover programs
 for part in "$@"; do
-  [[ $part =~ ^(prover|programs|plain|circuit|cuda)$ ]] ||
-    fail "there is no part \"$part\". Name prover, programs, plain, circuit or cuda."
+  [[ $part =~ ^(prover|programs|tests|circuit|cuda)$ ]] ||
+    fail "there is no part \"$part\". Name prover, programs, tests, circuit or cuda."
 done
 command -v cargo > /dev/null || fail "it needs Rust 1.95, and finds no cargo."
 install_tools

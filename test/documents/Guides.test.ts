@@ -22,7 +22,6 @@ const followed = {
   "examples/cometbft/README.md": "test/examples/CometBft.test.ts",
   "examples/evm/README.md": "test/examples/Evm.test.ts",
   "examples/python/README.md": "test/examples/PythonRollup.test.ts",
-  "examples/zkvm/README.md": "test/zkvm/nodes.ts",
   "ops/README.md": "test/guides/Service.test.ts"
 }
 

@@ -14,8 +14,6 @@ export interface ExampleOptions {
   readonly ports: ReadonlyArray<number>
   /** Other words to replace in its commands and configurations. */
   readonly changes: Readonly<Record<string, string>>
-  /** Commands of its README that the test leaves out. */
-  readonly notRun?: ReadonlyArray<string>
 }
 
 /** Copies an example until the scope closes. */
@@ -31,7 +29,7 @@ export const copyExample = Effect.fnUntraced(function*(options: ExampleOptions) 
   for (const name of options.files.filter((file) => /\.(json|sh)$/.test(file))) writeFileSync(join(folder, name), changed(name))
 
   return {
-    ...(yield* guideShell(changed("README.md"), folder, options.notRun)),
+    ...(yield* guideShell(changed("README.md"), folder)),
     at: (name: string) => join(folder, name),
     /** What the copy serves at its ports. */
     urls: ports.map((port) => `http://127.0.0.1:${port}`)

@@ -32,14 +32,12 @@ const environment = Effect.map(temporaryFolder, (bin) => {
 /**
  * Runs a guide's commands in a folder. A test may add flags to them. If the scope closes without a failure, and one of
  * the commands was never run, the test fails.
- *
- * @param notRun commands that the test leaves out on purpose
  */
-export const guideShell = Effect.fnUntraced(function*(guide: string, folder: string, notRun: ReadonlyArray<string> = []) {
+export const guideShell = Effect.fnUntraced(function*(guide: string, folder: string) {
   const env = yield* environment
   const commands = blocksIn(guide).filter(({ language }) => language === "sh").map(({ text }) => text)
   const said: Array<string> = []
-  const typed: Array<string> = [...notRun]
+  const typed: Array<string> = []
   const type = (text: string) => Effect.sync(() => void typed.push(...commandsOf(text)))
   yield* Effect.addFinalizer((exit) => {
     const left = commands.flatMap(commandsOf).filter((command) => !typed.some((each) => `${each} `.startsWith(`${command} `)))

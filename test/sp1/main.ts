@@ -34,7 +34,7 @@ ${build} keeps all builds, keys and proofs. If you stop the command, start it ag
 const measure = async () => {
   const recorded = folder === undefined ? undefined : mainnetBars(folder)
   say("building the command, the programs and geth")
-  run(join(packageRoot, "examples/sp1/build.sh"), "prover", "programs", ...quick ? folder === undefined ? [] : ["plain"] : ["circuit"])
+  run(join(packageRoot, "examples/sp1/build.sh"), "prover", "programs", quick ? "tests" : "circuit")
   run("go", "build", "-C", join(packageRoot, "examples/evm"), "-o", `${bin}/`, "github.com/ethereum/go-ethereum/cmd/geth")
   return quick ? { bars: [...await quickBars(), ...recorded?.() ?? []], details: {} } : realRun()
 }

@@ -1,13 +1,15 @@
 /** Runs the real programs in SP1's VM without proving them. The proofs and their verifier are STAND-INS. */
 import assert from "node:assert/strict"
 import { join } from "node:path"
+import { setTimeout as sleep } from "node:timers/promises"
 import { encodeFunctionData, parseAbi, parseEventLogs } from "viem"
-import { lignum, until } from "../../bench/chain/Programs.ts"
+import { lignum } from "../../bench/chain/Programs.ts"
 import { traffic } from "./Geth.ts"
 import { counterChain } from "./headers.ts"
+import { configuration, opStackChain } from "./opStack.ts"
 import { precompileCalls, products } from "./precompiles.ts"
 import { compile, evmExample, withRollup } from "./Rollup.ts"
-import { count, makeKeys, run, say } from "./tools.ts"
+import { bin, count, makeKeys, run, say } from "./tools.ts"
 
 const abi = parseAbi([
   "function record(address target, bytes input)",
@@ -15,10 +17,11 @@ const abi = parseAbi([
   "event Called(bool succeeded, bytes output)"
 ])
 
-const checkCounter = ({ programs }) => {
-  makeKeys(programs.at("counter"), "counter", "--quick", "--rules", "0x")
-  programs.write("counter.json", counterChain([Uint8Array.of(1, 2, 3), Uint8Array.of(250), Uint8Array.of(7)]))
-  run(...lignum("check prover"), programs.at("counter"), "--witnesses", programs.at("counter.json"))
+/** Fails unless a program passes `lignum check prover`. */
+const checkProgram = ({ programs }, name, witnesses, ...options) => {
+  makeKeys(programs.at(name), name, "--quick", ...options)
+  programs.write(`${name}.json`, witnesses)
+  run(...lignum("check prover"), programs.at(name), "--witnesses", programs.at(`${name}.json`))
 }
 
 /** Makes a block for each precompile. The program settles them only if it has geth's result for every call. */
@@ -33,10 +36,21 @@ const callPrecompiles = async (geth) => {
   await geth.makeBlock(products.map((operands) => call("multiply", operands)))
 }
 
+const awaitSettled = async (rollup, height) => {
+  for (let round = 0; round < 600; round++) {
+    await sleep(3_000)
+    rollup.showLogs(({ code, level }) => level !== "INFO" || code === "TransactionConfirmed")
+    const tip = await rollup.tip()
+    if (tip > 0 && (await (await fetch(`${rollup.ledger}/witness?block=${tip}`)).json()).data.to >= height) return
+  }
+  assert.fail(`L1 has not settled geth's block ${height} in half an hour`)
+}
+
 export const quickBars = () =>
   withRollup(3, async (rollup) => {
     const { geth, programs } = rollup
-    checkCounter(rollup)
+    checkProgram(rollup, "counter", counterChain([Uint8Array.of(1, 2, 3), Uint8Array.of(250), Uint8Array.of(7)]), "--rules", "0x")
+    checkProgram(rollup, "op-stack", opStackChain(3), "--rules", configuration, "--range", join(bin, "echo.elf"))
     await geth.makeBlock([{ data: await compile(join(evmExample, "Raffle.sol")) }])
     makeKeys(programs.at("keys"), "evm", "--quick", "--genesis", programs.at("genesis.json"))
     await rollup.deploy({})
@@ -48,11 +62,7 @@ export const quickBars = () =>
     const last = Number(await geth.client.getBlockNumber())
     // Only a block of a later period ends the last batch.
     for (let number = 200; number < 212; number++) await geth.makeBlock(traffic(number))
-    await until("L1 to settle them", async () => {
-      rollup.showLogs(({ code, level }) => level !== "INFO" || code === "TransactionConfirmed")
-      const { data } = await (await fetch(`${rollup.ledger}/witness?block=${await rollup.tip()}`)).json()
-      return data.to >= last
-    }, 1_200)
+    await awaitSettled(rollup, last)
 
     const { batches, provers } = await rollup.audit()
     return [

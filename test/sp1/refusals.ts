@@ -11,10 +11,13 @@ import { rangeClaim } from "../../src/proofs/MergedProofs.ts"
 import { runEffect } from "./Rollup.ts"
 import { count, say } from "./tools.ts"
 
-/** A proof of another program, which committed a byte and then panicked. Proving one more takes ten minutes. */
-const panicked = join(packageRoot, "../shared/cases/sp1/z3-panicked.proof")
+/** Recorded proofs of other programs, which are not part of the project. The second program panicked after its commit. */
+const recorded = [
+  ["another-program", join(packageRoot, "../shared/real/sp1-proof.bin"), /vk hash mismatch/],
+  ["panicked-run", join(packageRoot, "../shared/cases/sp1/z3-panicked.proof"), /exit code/]
+]
 
-/** The recorded file goes on with the public values and SP1's version. */
+/** A recorded file goes on with the public values and SP1's version. */
 const compressedBytes = 1_272_546
 
 export const refusalBars = (keys, cache, { headers, provers }) =>
@@ -30,9 +33,12 @@ export const refusalBars = (keys, cache, { headers, provers }) =>
     const cases = [
       ["another-prover", refusalOf(proof, provers[1]), /public values|digest/i],
       ["appended-byte", refusalOf(Buffer.concat([proof, Buffer.of(0)])), /appended/],
-      ...existsSync(panicked) ? [["panicked-run", refusalOf(readFileSync(panicked).subarray(0, compressedBytes)), /exit code/]] : []
+      ...recorded.flatMap(([name, file, expected]) => {
+        if (existsSync(file)) return [[name, refusalOf(readFileSync(file).subarray(0, compressedBytes)), expected]]
+        say(`${name}: not checked, because there is no ${file}`)
+        return []
+      })
     ]
-    if (!existsSync(panicked)) say(`the refusal of a run that panicked is not checked, because there is no ${panicked}`)
     return yield* Effect.forEach(cases, ([name, refusal, expected]) =>
       Effect.map(refusal, (reason = "it is accepted") => {
         say(`${name}: ${reason}`)
