@@ -6,6 +6,7 @@ import { encodeFunctionData, parseAbi, parseEventLogs } from "viem"
 import { lignum } from "../../bench/chain/Programs.ts"
 import { traffic } from "./Geth.ts"
 import { counterChain } from "./headers.ts"
+import { checkMistakes } from "./keys.ts"
 import { configuration, opStackChain } from "./opStack.ts"
 import { precompileCalls, products } from "./precompiles.ts"
 import { compile, evmExample, withRollup } from "./Rollup.ts"
@@ -49,6 +50,7 @@ const awaitSettled = async (rollup, height) => {
 export const quickBars = () =>
   withRollup(3, async (rollup) => {
     const { geth, programs } = rollup
+    checkMistakes(programs)
     checkProgram(rollup, "counter", counterChain([Uint8Array.of(1, 2, 3), Uint8Array.of(250), Uint8Array.of(7)]), "--rules", "0x")
     checkProgram(rollup, "op-stack", opStackChain(3), "--rules", configuration, "--range", join(bin, "echo.elf"))
     await geth.makeBlock([{ data: await compile(join(evmExample, "Raffle.sol")) }])

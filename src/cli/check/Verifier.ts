@@ -2,9 +2,9 @@
  * The verifier of a key folder, on a chain of its own or on a given L1.
  */
 import { Effect, type Scope } from "effect"
-import { BaseError, createPublicClient, createWalletClient, http, publicActions, type PublicClient } from "viem"
+import { BaseError, createPublicClient, createWalletClient, fallback, http, publicActions, type PublicClient } from "viem"
 import { ultraHonkVerifierAbi as verifierAbi } from "../../chains/l1/contracts/abi.ts"
-import { firstHost, urlsOf } from "../../chains/l1/Providers.ts"
+import { firstHost, reasonOf, urlsOf } from "../../chains/l1/Providers.ts"
 import * as Anvil from "../../devnet/anvil/Anvil.ts"
 import { l1Accounts } from "../../devnet/Chain.ts"
 import { l1ChainId } from "../../devnet/DevnetConfig.ts"
@@ -63,8 +63,15 @@ export const verifierOnAnvil = Effect.fnUntraced(function*(
 })
 
 /** For a verifier that calls another contract, such as a zkVM's own. It exists only within each `eth_call`, so nothing is sent or paid. */
-export const verifierOnL1 = (l1: string, code: HexBytes): Effect.Effect<DeployedVerifier, Finding> =>
-  Effect.tryPromise({
-    try: () => connect(createPublicClient({ transport: http(urlsOf(l1)[0], { timeout: 60_000 }) }), { code }),
+export const verifierOnL1 = Effect.fnUntraced(function*(l1: string, code: HexBytes): Effect.fn.Return<DeployedVerifier, Finding> {
+  const client = createPublicClient({ transport: fallback(urlsOf(l1).map((url) => http(url, { timeout: 60_000 }))) })
+  yield* Effect.tryPromise({
+    try: () => client.getChainId(),
+    catch: (error) => new Finding({ problem: `${firstHost(l1)} does not answer: ${reasonOf(error)}`, advice: { cure: "Correct --l1." } })
+  })
+  return yield* Effect.tryPromise({
+    // Only a call that does nothing but create the contract tells why its constructor reverts.
+    try: () => client.call({ data: code }).then(() => connect(client, { code })),
     catch: (error) => new Finding({ problem: notCreated(firstHost(l1), error), advice: {} })
   })
+})

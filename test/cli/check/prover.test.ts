@@ -17,6 +17,7 @@ import { proverRules } from "../../../src/cli/check/ProverChecks.ts"
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { BlockWitness } from "../../../src/domain/BlockWitness.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
+import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { counterBlocks } from "../../proofs/counter.ts"
 import { lastLine, lignumHere } from "../lignum.ts"
 
@@ -79,8 +80,16 @@ describe("lignum check prover", () => {
       const { url } = yield* Anvil.start({ port: 0, chainId: 31_337 })
       const l1 = clientOf(url)
       const other = toHex(0xabcdefn, { size: 20 })
-      const fault = ["MergedHashVerifier.sol", "function _verify", `constructor() { require(address(${BigInt(other)}).code.length > 0); } function _verify`]
+      const fault = [
+        "MergedHashVerifier.sol",
+        "function _verify",
+        `constructor() { require(address(${BigInt(other)}).code.length > 0, "no code"); } function _verify`
+      ]
       yield* Effect.promise(async () => {
+        const [closed] = await Effect.runPromise(freePorts(1))
+        const reasonOn = async (urls) => (await check({ merges: true }, fault, "--l1", urls)).checks[0].reason
+        assert.match(await reasonOn(`http://127.0.0.1:${closed}/secret`), /^127.0.0.1:\d+ does not answer: (?!.*secret)/)
+        assert.match(await reasonOn(`http://127.0.0.1:${closed},${url}`), /cannot be created on .*no code/)
         await l1.setCode({ address: other, bytecode: "0x00" })
         assert.match((await check({ merges: true }, fault)).checks[0].cure, /add --l1 URL/)
         assert.deepStrictEqual((await check({ merges: true }, fault, "--l1", url)).checks.filter(({ result }) => result !== "ok"), [])

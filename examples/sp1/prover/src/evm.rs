@@ -90,6 +90,8 @@ fn rlp(tag: u8, content: &[u8]) -> Vec<u8> {
     }
 }
 
+const FORKS: &str = "The program knows only the forks from Cancun to Osaka";
+
 /// The program's rules: those fields of a genesis file's `config` that decide how a block executes.
 ///
 /// The rules are final at deployment. A chain that the program cannot follow is refused here, and
@@ -98,9 +100,14 @@ pub fn rules(genesis: &[u8]) -> Result<Vec<u8>> {
     let text = genesis.strip_prefix("\u{feff}".as_bytes()).unwrap_or(genesis);
     let genesis: Value = serde_json::from_slice(text).context("it is not JSON in UTF-8")?;
     let config = genesis["config"].as_object().context("it has no section `config`")?;
-    for needed in ["chainId", "cancunTime"] {
-        ensure!(config.get(needed).is_some_and(Value::is_u64), "`config.{needed}` is no number");
-    }
+    ensure!(config.contains_key("chainId"), "it has no `config.chainId`");
+    ensure!(config.contains_key("cancunTime"), "it has no `config.cancunTime`. {FORKS}");
+    let times = ["shanghaiTime", "cancunTime", "pragueTime", "osakaTime"];
+    let times = times.map(|name| config.get(name).and_then(Value::as_u64).unwrap_or(u64::MAX));
+    ensure!(
+        times.is_sorted(),
+        "the times of its forks, from Shanghai on, are not numbers in order"
+    );
     let mut rules = json!({ "depositContractAddress": format!("0x{}", "00".repeat(20)) });
     for (name, value) in config.iter().filter(|(_, value)| !value.is_null()) {
         match name.as_str() {
@@ -111,8 +118,9 @@ pub fn rules(genesis: &[u8]) -> Result<Vec<u8>> {
             | "bpo2Time" | "bpo3Time" | "bpo4Time" | "bpo5Time" | "chainId" => {
                 ensure!(value.is_u64(), "`config.{name}` is no number")
             }
-            _ if name.ends_with("Time") => {
-                bail!("the program knows the forks from Cancun to Osaka, and not `config.{name}`")
+            // geth ignores the case of names, so it may follow a misspelt fork.
+            _ if name.to_lowercase().ends_with("time") => {
+                bail!("`config.{name}` is unknown. {FORKS}: start the chain without that field")
             }
             "depositContractAddress" => {
                 let address = unhex(value.as_str().unwrap_or_default());
@@ -120,7 +128,7 @@ pub fn rules(genesis: &[u8]) -> Result<Vec<u8>> {
             }
             "blobSchedule" => ensure!(is_schedule(value), "`config.{name}` lacks a number"),
             // Forks by block number are older than Cancun. ethrex asks only whether they are past.
-            _ if name.ends_with("Block") && value.is_u64() => {}
+            _ if name.ends_with("Block") => ensure!(value.is_u64(), "`config.{name}` is no number"),
             _ => continue,
         }
         rules[name] = value.clone();

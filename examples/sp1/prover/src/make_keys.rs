@@ -28,7 +28,7 @@ pub struct Options {
     #[arg(long, value_name = "ELF", conflicts_with = "genesis")]
     range: Option<PathBuf>,
     /// The address of SP1's Groth16 verifier on L1, of version v6.1.0
-    #[arg(long, value_name = "ADDRESS", group = "verifier")]
+    #[arg(long, value_name = "ADDRESS", group = "verifier", value_parser = address)]
     sp1_verifier: Option<Hex<20>>,
     /// The folder of that verifier's circuit, if it is not SP1's official one
     #[arg(long, value_name = "FOLDER", conflicts_with = "quick")]
@@ -80,6 +80,10 @@ pub fn make(options: &Options) -> Result<()> {
     std::fs::rename(draft, folder)?;
 
     println!("Wrote {}. The program's key is {}.", folder.display(), Hex(key.0));
+    if options.genesis.is_some() {
+        let rules = String::from_utf8(read(&folder.join("rules.bin"))?)?;
+        println!("These rules are final at deployment: {rules}");
+    }
     if development {
         println!("Its proofs can be forged, so it deploys on development chains only.");
     }
@@ -150,6 +154,14 @@ contract RollupVerifier is {guard}Sp1WorkVerifier(
 ) {{}}
 "
     )
+}
+
+fn address(text: &str) -> Result<Hex<20>> {
+    let address: Hex<20> = text.parse().map_err(anyhow::Error::msg)?;
+    let has_checksum = text.contains(char::is_uppercase);
+    ensure!(!has_checksum || text == checksummed(address), "its checksum is wrong. Copy it again");
+    ensure!(address.0 != [0; 20], "no contract has the zero address");
+    Ok(address)
 }
 
 /// Solidity takes an address only with the capitals of EIP-55.

@@ -23,7 +23,13 @@ pub trait Prover {
 pub fn of(keys: &KeyFolder) -> Result<Box<dyn Prover>> {
     let Some(circuit) = keys.circuit else { return Ok(Box::new(Quick)) };
     match std::env::var("SP1_GPU") {
-        Err(_) => Ok(Box::new(Cpu { circuit, verifier: Verifier::new() })),
+        Err(_) => {
+            // A host without the circuit can still prove blocks and merges.
+            if let Err(reason) = circuit::find(&circuit) {
+                eprintln!("this host cannot make a proof for L1: {reason:#}");
+            }
+            Ok(Box::new(Cpu { circuit, verifier: Verifier::new() }))
+        }
         #[cfg(feature = "cuda")]
         Ok(device) => {
             ensure!(circuit == circuit::official(), "SP1's GPU prover has only the official keys");
