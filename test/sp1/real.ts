@@ -48,7 +48,7 @@ const awaitUpdate = async (rollup) => {
   }
 }
 
-/** Writes what `Update.test.ts` settles, and returns the update's gas. */
+/** Writes what `Update.test.ts` settles from a copy beside it, and returns the update's gas. */
 const saveUpdate = async ({ join: { stateUpdate }, l1, programs }, batches, verifier) => {
   const [{ transactionHash: hash }] = await l1.getContractEvents({ address: stateUpdate, abi: stateUpdateAbi, eventName: "StateUpdated", fromBlock: 0n })
   const { args: [{ leaves, mergers, proof, submitter }] } = decodeFunctionData({ abi: stateUpdateAbi, data: (await l1.getTransaction({ hash })).input })

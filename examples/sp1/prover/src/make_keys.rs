@@ -100,7 +100,7 @@ fn add_program(draft: &Path, name: &str, file: &Path) -> Result<(statement::Prog
     Ok((sp1::program_key(&verifying_key)?, Hex(sha256(&elf))))
 }
 
-/// The limits of time and memory are estimates for small blocks on two cores.
+/// The limits of time and memory were measured with small blocks on two cores.
 fn manifest(program: &Program, quick: bool, development: bool) -> Value {
     let mut manifest = json!({
         "system": if quick { "sp1-stand-in" } else { "sp1" },
@@ -117,8 +117,8 @@ fn manifest(program: &Program, quick: bool, development: bool) -> Value {
     if !quick {
         manifest["maxProofBytes"] = json!(1_500_000);
         manifest["durations"] =
-            json!({ "prove": "20 minutes", "merge": "15 minutes", "encode": "45 minutes" });
-        manifest["memory"] = json!({ "prove": 20_000, "merge": 20_000, "encode": 20_000 });
+            json!({ "prove": "25 minutes", "merge": "12 minutes", "encode": "30 minutes" });
+        manifest["memory"] = json!({ "prove": 21_500, "merge": 20_000, "encode": 17_500 });
     }
     manifest
 }
