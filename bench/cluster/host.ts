@@ -9,7 +9,7 @@ import { plainLine, toStderr, withLog } from "../../src/cli/log.ts"
 import { startHost } from "../../src/prover/cluster/startHost.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
 import * as ModelProofs from "../../src/laboratory/ModelProofs.ts"
-import { eager } from "../../src/laboratory/EagerOperator.ts"
+import { eager } from "../../test/simulation/EagerOperator.ts"
 import { layer as modelRollup, operatorPorts, simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { HostOptions, HostSays } from "./HostProtocol.ts"
 

@@ -6,7 +6,7 @@ import { Command, Flag } from "effect/cli"
 import { ProverGas } from "../domain/Amount.ts"
 import { ether, exactAmount, exactEther, gwei } from "../domain/Ether.ts"
 import { Quote, type SettlementShare } from "../domain/fees/Quote.ts"
-import { FeeControllerRpcs } from "../prover/roles/FeeController.ts"
+import { FeeControllerRpcs } from "../prover/roles/fees/FeeController.ts"
 import { knock } from "../prover/rpc/HttpDoor.ts"
 import { typedFlag } from "./typedFlag.ts"
 

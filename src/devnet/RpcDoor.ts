@@ -3,7 +3,7 @@
  */
 import { Effect } from "effect"
 import { join } from "node:path"
-import { FeeController, FeeControllerRpcs } from "../prover/roles/FeeController.ts"
+import { FeeController, FeeControllerRpcs } from "../prover/roles/fees/FeeController.ts"
 import { announceIn } from "../prover/rpc/Announcement.ts"
 import { openDoor } from "../prover/rpc/HttpDoor.ts"
 

@@ -8,7 +8,7 @@ import { parseSync } from "vite"
 import packageJson from "../../package.json" with { type: "json" }
 import { JoinFile } from "../../src/chains/JoinFile.ts"
 import { conditions } from "../../src/domain/Condition.ts"
-import { makeOperator } from "../../src/laboratory/EagerOperator.ts"
+import { makeOperator } from "../simulation/EagerOperator.ts"
 import { simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { encodedOf, sectionsOf } from "../../src/platform/config/TypedJson.ts"
 import { packageRoot } from "../../src/platform/process/Folders.ts"

@@ -2,7 +2,7 @@ import { assert, it } from "@effect/vitest"
 import { rulesOf } from "../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters as parameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { raceTerms, updateCredits } from "../../src/domain/contracts/UpdateRewards.ts"
-import { auditDeed } from "../../src/prover/roles/DeedAudit.ts"
+import { auditDeed } from "../../src/prover/roles/auditor/DeedAudit.ts"
 import { prover } from "../domain/builders.ts"
 
 const [account, early, late] = [prover(1), prover(2), prover(3)]

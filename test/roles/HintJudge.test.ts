@@ -3,7 +3,7 @@ import { Clock, Effect, Redacted } from "effect"
 import { TestClock } from "effect/testing"
 import { pad } from "viem"
 import { makeHintSigner } from "../../src/prover/gossip/HintSignature.ts"
-import { makeHintJudge } from "../../src/prover/roles/HintJudge.ts"
+import { makeHintJudge } from "../../src/prover/roles/exchange/HintJudge.ts"
 import { prover } from "../domain/builders.ts"
 
 const domain = { chainId: 31_337n, stateUpdate: prover(77) }

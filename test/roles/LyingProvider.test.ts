@@ -12,7 +12,7 @@ import type { Hold, OutboxActivity } from "../../src/domain/outbox/Activity.ts"
 import { day } from "../../src/domain/outbox/Budget.ts"
 import { transactionOf } from "../../src/laboratory/ModelTransaction.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
-import { Outbox, OutboxOptions } from "../../src/prover/roles/Outbox.ts"
+import { Outbox, OutboxOptions } from "../../src/prover/roles/outbox/Outbox.ts"
 import { pass, virtual } from "../simulation/virtual.ts"
 import { gwei, Knobs, modelPorts, modelSettling, refOf } from "./model.ts"
 

@@ -8,7 +8,7 @@ import { type AddressInfo, createConnection } from "node:net"
 import { BlockNumber, ProverGas } from "../../src/domain/Amount.ts"
 import { quote } from "../../src/domain/fees/Quote.ts"
 import { devnetPriceRule as rule } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
-import { FeeController, FeeControllerRpcs, PriceView } from "../../src/prover/roles/FeeController.ts"
+import { FeeController, FeeControllerRpcs, PriceView } from "../../src/prover/roles/fees/FeeController.ts"
 import { knock, NodeUnreachable, openDoor } from "../../src/prover/rpc/HttpDoor.ts"
 
 const header = { number: BlockNumber.make(7), proverPrice: rule.floor, signalMultiplier: 1_000_000n }

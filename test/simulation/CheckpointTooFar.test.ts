@@ -1,6 +1,6 @@
 import { assert } from "@effect/vitest"
 import { Duration, Effect, Option, Stream } from "effect"
-import { makeOperator } from "../../src/laboratory/EagerOperator.ts"
+import { makeOperator } from "./EagerOperator.ts"
 import { simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"
 import { minute, said, until, worldOf } from "./world.ts"

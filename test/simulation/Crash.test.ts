@@ -2,7 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Ref } from "effect"
 import type { Fault, Question } from "../../src/laboratory/ModelL1.ts"
-import { makeOperator } from "../../src/laboratory/EagerOperator.ts"
+import { makeOperator } from "./EagerOperator.ts"
 import { type Operator, simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { ModelChain } from "../../src/laboratory/ModelChain.ts"
 import { pass, virtual } from "./virtual.ts"

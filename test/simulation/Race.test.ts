@@ -8,7 +8,7 @@ import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters
 import { observe } from "../../src/domain/contracts/Settlement.ts"
 import { ModelChain } from "../../src/laboratory/ModelChain.ts"
 import { ModelConsensus } from "../../src/laboratory/ModelConsensus.ts"
-import { makeOperator } from "../../src/laboratory/EagerOperator.ts"
+import { makeOperator } from "./EagerOperator.ts"
 import { simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { assertDoing } from "../roles/activity.ts"
 import { pass, virtual } from "./virtual.ts"

@@ -2,7 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Ref } from "effect"
 import { ProverPrice } from "../../src/domain/Amount.ts"
-import { makeOperator } from "../../src/laboratory/EagerOperator.ts"
+import { makeOperator } from "./EagerOperator.ts"
 import { sendAs } from "../../src/laboratory/ModelConsensus.ts"
 import { simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"

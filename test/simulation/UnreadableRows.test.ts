@@ -3,7 +3,7 @@
  */
 import { assert, describe } from "@effect/vitest"
 import { Context, Effect, Option, Stream } from "effect"
-import { makeOperator } from "../../src/laboratory/EagerOperator.ts"
+import { makeOperator } from "./EagerOperator.ts"
 import { simulatedAccount } from "../../src/laboratory/Simulation.ts"
 import { Database } from "../../src/prover/store/Database.ts"
 import { pass, virtual } from "./virtual.ts"

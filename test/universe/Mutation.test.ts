@@ -2,7 +2,7 @@
 import { assert, test } from "@effect/vitest"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
-import { planOf } from "../../src/laboratory/universe/RandomPlan.ts"
+import { planOf } from "./RandomPlan.ts"
 import { allSites, sitesIn } from "./Mutation.ts"
 import { Runner } from "./Runner.ts"
 import { mutated, probed, root } from "./Site.ts"
@@ -27,7 +27,7 @@ test("probes tell which sites are executed, and change nothing", () => {
 })
 
 test("a mutant is found in its own process, and its file stays as it is", async () => {
-  const file = "src/prover/roles/Settler.ts"
+  const file = "src/prover/roles/settler/Settler.ts"
   const before = readFileSync(join(root, file), "utf8")
   // Without its main loop, a settler settles nothing.
   const mutant = allSites([file]).filter(({ change }) => change === "deleted").sort((a, b) => b.end - b.start - (a.end - a.start))[0]

@@ -2,12 +2,12 @@
 import { assert, describe, test } from "@effect/vitest"
 import { Schema } from "effect"
 import { Alarm } from "../../src/domain/Alarm.ts"
-import { alarmWithoutCause, silentStall } from "../../src/laboratory/universe/AlarmChecks.ts"
-import { drillNames, Fault, Plan, providerFaults, scenarioNames } from "../../src/laboratory/universe/Plan.ts"
-import { planOf } from "../../src/laboratory/universe/RandomPlan.ts"
-import { scenarioPlanOf } from "../../src/laboratory/universe/scenarios/ScenarioPlans.ts"
-import { shrink } from "../../src/laboratory/universe/Shrink.ts"
-import { isCalm } from "../../src/laboratory/universe/Truth.ts"
+import { alarmWithoutCause, silentStall } from "./AlarmChecks.ts"
+import { drillNames, Fault, Plan, providerFaults, scenarioNames } from "./Plan.ts"
+import { planOf } from "./RandomPlan.ts"
+import { scenarioPlanOf } from "./scenarios/ScenarioPlans.ts"
+import { shrink } from "./Shrink.ts"
+import { isCalm } from "./Truth.ts"
 
 const prover = { providers: 2, workers: 1, flags: false }
 const planWith = (...faults) => ({ ...planOf(1), provers: [prover, prover, prover], faults })

@@ -2,10 +2,10 @@
  * Measures whether the universe finds bugs: plants mutants, and counts those that make a seed violate
  * an invariant.
  */
-import type { Violation } from "../../src/laboratory/universe/Journal.ts"
-import type { Plan } from "../../src/laboratory/universe/Plan.ts"
-import { plansOf } from "../../src/laboratory/universe/scenarios/ScenarioPlans.ts"
-import { isCalm } from "../../src/laboratory/universe/Truth.ts"
+import type { Violation } from "./Journal.ts"
+import type { Plan } from "./Plan.ts"
+import { plansOf } from "./scenarios/ScenarioPlans.ts"
+import { isCalm } from "./Truth.ts"
 import { shareOf } from "../mutants/Run.ts"
 import { allSites } from "./Mutation.ts"
 import { inLanes, type Result, Runner } from "./Runner.ts"

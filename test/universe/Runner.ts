@@ -3,8 +3,8 @@
  * ends.
  */
 import { type ChildProcess, fork } from "node:child_process"
-import type { Plan } from "../../src/laboratory/universe/Plan.ts"
-import type { Outcome } from "../../src/laboratory/universe/Universe.ts"
+import type { Plan } from "./Plan.ts"
+import type { Outcome } from "./Universe.ts"
 import type { Site } from "./Site.ts"
 
 export interface Rewrite {

@@ -2,9 +2,9 @@
 import { afterAll, assert, test } from "@effect/vitest"
 import { Schema } from "effect"
 import { remembered } from "../../src/domain/Remembered.ts"
-import { Plan } from "../../src/laboratory/universe/Plan.ts"
-import { planOf } from "../../src/laboratory/universe/RandomPlan.ts"
-import { scenarioPlanOf } from "../../src/laboratory/universe/scenarios/ScenarioPlans.ts"
+import { Plan } from "./Plan.ts"
+import { planOf } from "./RandomPlan.ts"
+import { scenarioPlanOf } from "./scenarios/ScenarioPlans.ts"
 import { Runner } from "./Runner.ts"
 
 // Plans run faster in a process of their own than among vitest's modules.

@@ -30,7 +30,7 @@ registerHooks({
   }
 })
 
-const { runPlan } = await import("../../src/laboratory/universe/Universe.ts")
+const { runPlan } = await import("./Universe.ts")
 
 process.on("disconnect", () => process.exit())
 process.on("message", async (plan) => {

@@ -8,7 +8,7 @@ import { PriceRule } from "../../domain/fees/ProverPrice.ts"
 import { DevnetLedger } from "../ledger/DevnetLedger.ts"
 import { devnetPriceRule } from "../ledger/DevnetLedgerConfig.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
-import { TreePlanner } from "../../prover/roles/TreePlanner.ts"
+import { TreePlanner } from "../../prover/roles/planner/TreePlanner.ts"
 import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"
 import { eventually, isA, mustHold, paced, type Scenario, scenarioParameters } from "./Scenario.ts"
 

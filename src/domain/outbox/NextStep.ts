@@ -1,6 +1,6 @@
 /**
  * What to do with this node's transactions (ND-3): facts go in, and out comes one step. Pure: no
- * clock, no I/O. The outbox (`prover/roles/Outbox.ts`) reads the facts and does the step.
+ * clock, no I/O. The outbox (`prover/roles/outbox/Outbox.ts`) reads the facts and does the step.
  *
  * A transaction is pending from its signature until L1 has used its nonce, and meanwhile nothing is
  * signed with another one. So a provider that withholds what this node signs holds one at a time.

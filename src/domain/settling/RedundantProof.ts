@@ -1,6 +1,6 @@
 /**
  * The decisions about a redundancy turn (RW-4): whether a second proof of an update's blocks earns anything, and of what it can be made.
- * Pure; `prover/roles/RedundancyTurns.ts` acts on it.
+ * Pure; `prover/roles/settler/RedundancyTurns.ts` acts on it.
  */
 import { Option, Result, Schema } from "effect"
 import { BlockNumber } from "../Amount.ts"

@@ -4,8 +4,8 @@
 import { BlockNumber } from "../../domain/Amount.ts"
 import type { Header } from "../../domain/Block.ts"
 import type { ProofId } from "../../domain/Hash.ts"
-import type { SettledRange } from "../roles/CheckpointWatcher.ts"
-import type { KeptProof } from "../roles/TreePlanner.ts"
+import type { SettledRange } from "../roles/watcher/CheckpointWatcher.ts"
+import type { KeptProof } from "../roles/planner/TreePlanner.ts"
 import type { Forest, ForestBlock, ForestChange } from "./NodeState.ts"
 
 /** The most blocks in the forest: those that are settled, up to the tip, and those after it. */

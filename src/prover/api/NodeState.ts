@@ -11,7 +11,7 @@ import { Severity } from "../../domain/Condition.ts"
 import { Address, BlockHash, ProofId, TransactionHash } from "../../domain/Hash.ts"
 import { ProofSystemId } from "../../domain/Proof.ts"
 import { ChildStatus } from "../../platform/process/Supervisor.ts"
-import { SettledRange } from "../roles/CheckpointWatcher.ts"
+import { SettledRange } from "../roles/watcher/CheckpointWatcher.ts"
 
 const Time = Schema.Finite
 /** A sum or a difference in wei, which may exceed what a single block can pay. */

@@ -20,7 +20,7 @@ import { type Costs, NodeRpcs, NodeService, setCosts } from "../node/NodeService
 import { expectKeysOf, inRollupsOrder, l1Port, ownSystems, peersPort, provingSystems, roleOptions } from "../node/Ports.ts"
 import { awaitDeployment, type NodeOptions } from "../Node.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
-import { FeeController, FeeControllerRpcs } from "../roles/FeeController.ts"
+import { FeeController, FeeControllerRpcs } from "../roles/fees/FeeController.ts"
 import { announceIn } from "../rpc/Announcement.ts"
 import { openDoor } from "../rpc/HttpDoor.ts"
 import { serveRole } from "../rpc/RoleService.ts"

@@ -10,7 +10,7 @@ import { framed, unframed } from "../../../src/prover/gossip/libp2p/FetchProtoco
 import { fetchAfter, fetchBeyond, type Hint, type HintMessage, messageCodec, proofMessage, requestCodec } from "../../../src/prover/gossip/Messages.ts"
 import { type Judge, lonely, PeerId, ProofGossip, type Verdict } from "../../../src/prover/gossip/ProofGossip.ts"
 import { defaultReception, Reception } from "../../../src/prover/gossip/Reception.ts"
-import { hintPause } from "../../../src/prover/roles/HintJudge.ts"
+import { hintPause } from "../../../src/prover/roles/exchange/HintJudge.ts"
 import type { Decoder } from "../Decoder.ts"
 import { print } from "../Json.ts"
 import { accountOf, blocks, signerOf, startNode } from "./node.ts"

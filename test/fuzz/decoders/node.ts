@@ -19,7 +19,7 @@ import { checkCertificate } from "../../../src/laboratory/Certificates.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { headerIn, blockIn, ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
 import { modelBlockProof } from "../../../src/laboratory/ModelProofs.ts"
-import { makeOperator } from "../../../src/laboratory/EagerOperator.ts"
+import { makeOperator } from "../../simulation/EagerOperator.ts"
 import { layer, type Operator, simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 
 export const rollup: HintDomain = { chainId: 1n, stateUpdate: toAddress(pad("0x77", { size: 20 })) }

@@ -1,5 +1,5 @@
 /**
- * Single transactions of an account on L1, for people and programs that send few. A prover's node sends its own through `prover/roles/Outbox.ts`.
+ * Single transactions of an account on L1, for people and programs that send few. A prover's node sends its own through `prover/roles/outbox/Outbox.ts`.
  */
 import { Effect, Schema } from "effect"
 import { createPublicClient, createWalletClient, http, type HttpTransport, type LocalAccount, type PublicClient, type WalletClient } from "viem"

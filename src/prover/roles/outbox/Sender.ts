@@ -12,7 +12,7 @@ import type { OutgoingKind } from "../../../domain/outbox/Outgoing.ts"
 import type { Refusal } from "../../../domain/outbox/Refusal.ts"
 import type { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import type { Store } from "../../store/Store.ts"
-import type { makeHoldAlarms } from "../HoldAlarms.ts"
+import type { makeHoldAlarms } from "./HoldAlarms.ts"
 import type { ConfirmedEarnings } from "./Earnings.ts"
 
 /** A look at L1. Times are in milliseconds since 1970. */

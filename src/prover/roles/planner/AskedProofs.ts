@@ -9,7 +9,7 @@ import { type Atom, type AtomKey, atomKey, type BlockAtom, type Range } from "..
 import type { PlannedWork } from "../../../domain/planning/LedgerPlanner.ts"
 import type { Stopped } from "../../../domain/planning/Planner.ts"
 import { mergeRef } from "../../jobs/ProofJobs.ts"
-import type { ProverPool } from "../ProverPool.ts"
+import type { ProverPool } from "../pool/ProverPool.ts"
 
 /**
  * How long requests for settled blocks survive a planner's restart, in milliseconds. By then, a redundancy turn that needs one has

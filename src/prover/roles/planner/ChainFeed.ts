@@ -11,7 +11,7 @@ import { measureLedgerDelay } from "../../../platform/telemetry/Measures.ts"
 import { reached } from "../../../platform/telemetry/Traces.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { Store } from "../../store/Store.ts"
-import { certifiedBlocks, type L1View } from "../CheckpointWatcher.ts"
+import { certifiedBlocks, type L1View } from "../watcher/CheckpointWatcher.ts"
 import type { Planning } from "./Planning.ts"
 
 interface Sources {

@@ -1,0 +1,82 @@
+/**
+ * Compares the credits from this node's transactions with the rules (RW-1 to RW-4, RW-6, RW-11, RW-13, ST-6).
+ */
+import { Result } from "effect"
+import type { Difference } from "../../../domain/contracts/Audit.ts"
+import type { Address } from "../../../domain/Hash.ts"
+import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
+import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
+import { type CreditLine, mergersAfterOverlap, raceTerms, turnTerms, updateCredits } from "../../../domain/contracts/UpdateRewards.ts"
+import type { Deed } from "../../../chains/l1/RollupState.ts"
+import type { ExpectedCredit } from "../../store/Store.ts"
+
+export interface DeedRules {
+  readonly parameters: ProtocolParameters
+  readonly account: Address
+}
+
+/** The blocks for which the transaction should be paid. Blocks that an earlier update had proven are excluded (ST-1). */
+export const paidBlocks = ({ update }: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlySet<number> =>
+  new Set(expected.flatMap(({ block }) => update === null || block >= update.first ? [block] : []))
+
+/**
+ * The merges that the update is paid for (RW-3). After an overlap, a state update without a `revision` pays all of them, and a newer one only
+ * the last. The number of credits shows which one executed it.
+ */
+const paidMergers = (deed: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlyArray<Address> => {
+  const mergers = expected.flatMap(({ account, kind }) => kind === "merge" ? [account] : [])
+  const leaves = expected.filter(({ kind }) => kind === "leaf")
+  const newBlocks = paidBlocks(deed, leaves).size
+  const allPaid = deed.credits.filter(({ kind }) => kind === "merge").length === mergers.length
+  return newBlocks === leaves.length || allPaid ? mergers : mergersAfterOverlap(mergers, newBlocks)
+}
+
+/** The credits that the rules demand for a transaction, given L1's state when it was executed. */
+const dueOf = ({ account, parameters }: DeedRules, deed: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlyArray<CreditLine> => {
+  const { at, update } = deed
+  if (update === null) return expected
+  const terms = update.holder === null
+    ? raceTerms
+    // The zero address means that no prover holds the turn.
+    : Result.getOrElse(turnTerms(parameters, /^0x0+$/.test(update.holder) ? undefined : update.holder, account, update.bounty), () => raceTerms)
+  return updateCredits(parameters, {
+    submitter: account,
+    terms,
+    blocks: expected.flatMap(({ account: prover, block, kind, proverFees }) =>
+      kind === "leaf" && proverFees !== undefined && block >= update.first ? [{ number: block, prover, proverFees }] : []
+    ),
+    mergers: paidMergers(deed, expected),
+    settledAt: at.timestamp,
+    baseFee: update.baseFee,
+    checkpoints: update.checkpoints,
+    unallocated: update.unallocated,
+    protocolReserve: update.protocolReserve,
+    settlementFund: update.settlementFund,
+    updatedAt: update.updatedAt,
+    assignment: rulesOf(parameters).assignedBlocks ? update.assignment : undefined
+  })
+}
+
+const lineOf = ({ account, block, kind }: Omit<CreditLine, "amount">): string => `${block} ${kind} ${account}`
+
+const sums = (lines: ReadonlyArray<CreditLine>): ReadonlyMap<string, CreditLine & { readonly sum: bigint }> =>
+  lines.reduce((all, line) => all.set(lineOf(line), { ...line, sum: (all.get(lineOf(line))?.sum ?? 0n) + line.amount }), new Map())
+
+const differencesOf = (rules: DeedRules, deed: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlyArray<Difference> => {
+  const due = sums(dueOf(rules, deed, expected))
+  const credited = sums(deed.credits)
+  return [...new Map([...due, ...credited])].flatMap(([line, { account, block, kind }]) => {
+    const [is, must] = [credited.get(line)?.sum ?? 0n, due.get(line)?.sum ?? 0n]
+    return is === must ? [] : [{ _tag: "Reward" as const, transaction: deed.at.transaction, block, account, kind, credited: is, due: must }]
+  })
+}
+
+/** All credits of a transaction that differ from the rules. */
+export const auditDeed = (rules: DeedRules, deed: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlyArray<Difference> => {
+  const differences = differencesOf(rules, deed, expected)
+  if (differences.length === 0 || deed.update?.first !== 1) return differences
+  // The first interval begins when the state update is deployed. No event tells that, and the node knows only an
+  // earlier time. So the interval may still have been running (RW-11).
+  const earlier = { ...deed, update: { ...deed.update, updatedAt: deed.at.timestamp } }
+  return differencesOf(rules, earlier, expected).length === 0 ? [] : differences
+}

@@ -1,0 +1,28 @@
+/**
+ * Warns while the settlement fund cannot pay for a full update (RW-11).
+ */
+import { Effect, Stream } from "effect"
+import { L1 } from "../../../chains/l1/L1.ts"
+import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
+import type { MarketRules } from "../../../domain/contracts/MarketRules.ts"
+import { fullUpdateCost } from "../../../domain/fees/MarketSizing.ts"
+import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+
+export const watchFund = Effect.fnUntraced(function*(
+  rules: MarketRules
+): Effect.fn.Return<void, never, Alarms | L1 | RollupView> {
+  const alarms = yield* Alarms
+  const l1 = yield* L1
+  const { changes } = yield* RollupView
+
+  const look = Effect.fnUntraced(function*({ books: { settlementFund: holds = 0n } }: Rollup) {
+    // Providers count requests, and a fund that suffices at any base fee needs none.
+    if (holds >= fullUpdateCost(rules, rules.refundMaxBaseFee)) return yield* alarms.end("SettlementFundLow")
+    const needed = fullUpdateCost(rules, (yield* l1.gasMarket).baseFee)
+    yield* holds < needed ? alarms.raise({ _tag: "SettlementFundLow", holds, needed }) : alarms.end("SettlementFundLow")
+  })
+
+  // If L1 does not answer, the alarm stays as it is. That has an alarm of its own.
+  const newest = Stream.buffer(changes, { capacity: 1, strategy: "sliding" })
+  yield* Stream.runForEach(newest, (seen) => Effect.ignore(look(seen)))
+})

@@ -1,0 +1,265 @@
+/**
+ * The reward auditor: compares the vault's balances with its events, and this node's credits with the rules (RW-5, RW-7). It also claims
+ * this node's credit when that is worth the gas.
+ */
+import { Context, Duration, Effect, Equal, Layer, Option, Schedule, Schema, Stream, SubscriptionRef } from "effect"
+import { Rpc, RpcGroup } from "effect/rpc"
+import { BlockNumber, Wei } from "../../../domain/Amount.ts"
+import { Books, Difference, unallocated } from "../../../domain/contracts/Audit.ts"
+import { hasFund, rulesOf } from "../../../domain/contracts/MarketRules.ts"
+import { ether, exactEther } from "../../../domain/Ether.ts"
+import { Address } from "../../../domain/Hash.ts"
+import { Claiming, usualClaim } from "../../../domain/settling/Claiming.ts"
+import { replaceable } from "../../../chains/l1/Follower.ts"
+import { L1 } from "../../../chains/l1/L1.ts"
+import { compareVault } from "../../../chains/l1/VaultAudit.ts"
+import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
+import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
+import type { RoleTransport } from "../../rpc/RoleTransport.ts"
+import { type ExpectedCredit, Store } from "../../store/Store.ts"
+import { logEvent } from "../../../platform/telemetry/Log.ts"
+import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import { auditDeed, paidBlocks } from "./DeedAudit.ts"
+import { watchFund } from "./FundWatch.ts"
+import { makeObstacleOf } from "../outbox/obstacleOf.ts"
+import { Outbox } from "../outbox/Outbox.ts"
+import { pruneBehind } from "./Retention.ts"
+import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
+import { SettlerOptions } from "../settler/Settler.ts"
+
+/** The operator's settings for claims. */
+export interface AuditorOptions {
+  /** The smallest amount to claim, in wei. */
+  readonly claimAtLeast: bigint
+  /** A credit must be at least this many times the gas cost of claiming it. */
+  readonly claimGasShare: bigint
+  /** The most L1 blocks between two comparisons of the vault with its events. Default: 32. */
+  readonly compareEvery?: number
+}
+
+export const AuditorOptions = Context.Reference<AuditorOptions>("lignum/AuditorOptions", {
+  defaultValue: () => ({ claimAtLeast: usualClaim, claimGasShare: 20n })
+})
+
+/** How often to check whether a claim is worth sending. Gas prices fall, and other transactions finish. */
+const claimInterval = Duration.seconds(2)
+
+const WeiSum = Schema.BigIntFromString
+
+/** The last comparison of the vault with its events. */
+interface Comparison {
+  readonly block: Rollup["block"]
+  /** This node's credits up to that block. */
+  readonly credited: bigint
+  readonly agreed: boolean
+}
+
+/** Providers count requests, so not every block has a comparison. Slots without a block count, too. */
+const isDue = ({ block, own }: Rollup, last: Comparison | undefined, every: number): boolean => {
+  if (last === undefined || !last.agreed || own.credited !== last.credited) return true
+  return Math.abs(block.number - last.block.number) >= every || block.timestamp - last.block.timestamp >= 12 * every
+}
+
+/** The audit as of one L1 block. */
+export class AuditReport extends Schema.Class<AuditReport>("lignum/AuditReport")({
+  l1Block: Schema.Int,
+  /** Whether L1's balances were compared with the events when that was last due. If not, `differences` does not cover them. */
+  compared: Schema.Boolean,
+  /** Why they were not compared, or `null` if they were. */
+  notCompared: Schema.NullOr(Schema.String),
+  differences: Schema.Array(Difference),
+  /** The blocks of this node's newest transactions whose credits were compared with the rules. */
+  checkedBlocks: Schema.Int,
+  /** The vault's balances according to its events, in wei. */
+  books: Books,
+  unallocated: WeiSum,
+  /** Absent if the rollup has no settlement fund (RW-11). */
+  settlementFund: Schema.optionalKey(WeiSum),
+  /** This node's account, in wei. */
+  own: Schema.Struct({
+    account: Address,
+    /** Credit that the pending transaction should bring. */
+    expected: WeiSum,
+    /** Total credit since deployment. */
+    credited: WeiSum,
+    /** That credit as earnings and as refunds of gas. Absent if the rollup has no settlement fund (RW-11). */
+    earned: Schema.optionalKey(WeiSum),
+    refunded: Schema.optionalKey(WeiSum),
+    /** The L1 block from whose state this node started without the events before it. Then `credited` and `claimed` are lower bounds. */
+    snapshotAt: Schema.optionalKey(Schema.Int),
+    /** Credit that has not been claimed yet. */
+    claimable: WeiSum,
+    claimed: WeiSum
+  }),
+  /** The newest blocks that the vault could not pay in full. */
+  short: Schema.Array(BlockNumber),
+  claiming: Claiming
+}) {}
+
+export const RewardAuditorRpcs = RpcGroup.make(
+  /** Claims this node's credit as soon as L1 allows it, however small it is. */
+  Rpc.make("claim"),
+  /** The current report, then every change. */
+  Rpc.make("changes", { success: AuditReport, stream: true })
+)
+
+export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<typeof RewardAuditorRpcs>>()(
+  "lignum/RewardAuditor"
+) {
+  /** Client of the role through the transport, in this or another process. */
+  static readonly layerRemote: Layer.Layer<RewardAuditor, never, RoleTransport> = connectRole("reward-auditor", RewardAuditorRpcs, RewardAuditor)
+
+  static readonly layer = Layer.effect(
+    RewardAuditor,
+    Effect.gen(function*() {
+      const { claimAtLeast, claimGasShare, compareEvery = 32 } = yield* AuditorOptions
+      const { parameters } = yield* SettlerOptions
+      const l1 = yield* L1
+      const store = yield* Store
+      const outbox = yield* Outbox
+      const alarms = yield* Alarms
+      const rollup = yield* RollupView
+      const fibers = yield* RoleFibers
+      const report = yield* SubscriptionRef.make<AuditReport | undefined>(undefined)
+      const rules = { parameters, account: l1.account }
+
+      let last: Comparison | undefined
+      /** Compares L1's balances with the events, both as of the same block. */
+      const compare = Effect.fnUntraced(function*(seen: Rollup) {
+        const { block } = seen
+        if (!isDue(seen, last, compareEvery)) return { notCompared: null, differences: [] }
+        const differences = yield* compareVault(l1, seen)
+        const isNew = differences.length > 0 && last?.agreed !== false
+        if (isNew && !(yield* rollup.wasComplete(seen))) return { notCompared: `events of L1 block ${block.number} came late`, differences: [] }
+        last = { block, credited: seen.own.credited, agreed: differences.length === 0 }
+        if (differences.length === 0) return { notCompared: null, differences }
+        // L1 is asked by block number. After a reorganisation, the answer is for another block with that number.
+        const onChain = Option.exists(yield* l1.block(block.number), ({ hash }) => hash === block.hash)
+        return onChain ? { notCompared: null, differences } : { notCompared: `L1 replaced block ${block.number}`, differences: [] }
+      }, Effect.catch(({ message }) => Effect.succeed({ notCompared: message, differences: [] as ReadonlyArray<Difference> })))
+
+      /** Compares the credits of this node's transactions with the rules, and finishes the audit of transactions that L1 can no longer drop. */
+      const auditDeeds = Effect.fnUntraced(function*({ block, own: { deeds } }: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
+        let checkedBlocks = 0
+        const all: Array<Difference> = []
+        for (const deed of deeds) {
+          const credits = expected.get(deed.at.transaction)
+          if (credits === undefined) continue
+          const differences = auditDeed(rules, deed, credits)
+          checkedBlocks += paidBlocks(deed, credits).size
+          all.push(...differences)
+          if (differences.length === 0 && deed.at.block <= block.number - replaceable) {
+            const earned = deed.credits.reduce((sum, { account, amount }) => account === l1.account ? sum + amount : sum, 0n)
+            yield* store.putAudited(deed.at.transaction, { earned: Wei.make(earned), includedAt: 1_000 * Number(deed.at.timestamp) })
+            yield* logEvent("RewardFinal", "reward is final", { earned: exactEther(earned), transaction: deed.at.transaction })
+          }
+        }
+        return { checkedBlocks, differences: all }
+      })
+
+      /** Credit that the pending transaction should bring this node, unless L1 has already executed it. */
+      const expectedOf = Effect.fnUntraced(function*({ own: { deeds } }: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
+        const pending = Option.getOrUndefined(yield* Effect.orElseSucceed(store.inFlight, Option.none))
+        if (pending === undefined || pending.variants.some(({ hash }) => deeds.some(({ at }) => at.transaction === hash))) return 0n
+        return (expected.get(pending.id) ?? []).reduce((sum, { account, amount }) => account === l1.account ? sum + amount : sum, 0n)
+      })
+
+      let claiming: Claiming = { _tag: "ReadingL1" }
+
+      /** Credit as of the last audit. */
+      let credited: bigint | undefined
+      const tellReward = ({ own }: Rollup) =>
+        Effect.suspend(() => {
+          const earned = own.credited - (credited ?? own.credited)
+          credited = own.credited
+          return earned > 0n
+            ? logEvent("RewardCredited", "reward is credited", { earned: exactEther(earned), claimable: exactEther(own.credited - own.claimed) })
+            : Effect.void
+        })
+
+      const audit = Effect.fnUntraced(function*(seen: Rollup) {
+        yield* tellReward(seen)
+        const expected = Map.groupBy(yield* store.unauditedCredits, ({ transaction }) => transaction)
+        const vault = yield* compare(seen)
+        // The provider may have left out events. Then the next view is complete.
+        const readsAgain = vault.differences.length > 0 && (yield* rollup.doubt)
+        const deeds = yield* auditDeeds(seen, expected)
+        const differences = [...vault.differences, ...deeds.differences]
+        if (differences.length === 0) {
+          // The alarm stays on if L1 did not answer.
+          if (vault.notCompared === null) yield* alarms.end("MoneyDiffers")
+        } else if (!readsAgain) yield* alarms.raise({ _tag: "MoneyDiffers", differences })
+        const { books, own: { claimed, credited, refunded = 0n, unclassified = 0n }, short, snapshotAt } = seen
+        const kinds = hasFund(parameters) ? { earned: credited - refunded - unclassified, refunded } : {}
+        const totals = { credited, claimable: credited - claimed, claimed, ...(snapshotAt === undefined ? {} : { snapshotAt }) }
+        yield* SubscriptionRef.set(
+          report,
+          new AuditReport({
+            l1Block: seen.block.number,
+            compared: vault.notCompared === null,
+            notCompared: vault.notCompared,
+            differences,
+            checkedBlocks: deeds.checkedBlocks,
+            books,
+            unallocated: unallocated(books),
+            ...hasFund(parameters) ? { settlementFund: books.settlementFund ?? 0n } : {},
+            own: { account: l1.account, expected: yield* expectedOf(seen, expected), ...totals, ...kinds },
+            short,
+            claiming
+          })
+        )
+      })
+
+      const obstacleOf = makeObstacleOf()
+      /** Whether the operator has asked for a claim that is not sent yet. */
+      let isAsked = false
+      /** Claims this node's credit if it is worth the gas or the operator asked for it, and returns the state of the claim. */
+      const claim = Effect.fnUntraced(function*({ block, own }: Rollup): Effect.fn.Return<Claiming> {
+        const claimable = own.credited - own.claimed
+        if (claimable === 0n) isAsked = false
+        if (claimable < claimAtLeast && !isAsked) return { _tag: "TooLittle", claimable, claimAtLeast }
+        const subject = `the claim of ${ether(claimable)}`
+        return yield* outbox.offer({
+          call: { kind: "claim", account: l1.account },
+          key: `${l1.account} ${block.number}`,
+          subject,
+          block: null,
+          worth: isAsked ? null : claimable / claimGasShare,
+          expiresAt: null,
+          expected: []
+        }).pipe(
+          Effect.map((): Claiming => {
+            isAsked = false
+            return { _tag: "Drawing", claimable }
+          }),
+          Effect.catch(obstacleOf)
+        )
+      })
+
+      // An audit waits for L1, which may make many blocks meanwhile. Skip to the newest.
+      yield* fibers.fork(Stream.runForEach(Stream.buffer(rollup.changes, { capacity: 1, strategy: "sliding" }), audit))
+
+      if (hasFund(parameters)) yield* fibers.fork(watchFund(rulesOf(parameters)))
+
+      // Settled and audited data is no longer needed.
+      yield* fibers.fork(pruneBehind(parameters.redundancyWindow))
+
+      yield* fibers.fork(
+        Effect.gen(function*() {
+          const state = yield* claim(yield* rollup.present)
+          if (Equal.equals(state, claiming)) return
+          claiming = state
+          yield* SubscriptionRef.update(report, (found) => found && new AuditReport({ ...found, claiming }))
+        }).pipe(Effect.repeat(Schedule.spaced(claimInterval)))
+      )
+
+      return RewardAuditor.of({
+        claim: () =>
+          Effect.sync(() => {
+            isAsked = true
+          }),
+        changes: () => SubscriptionRef.changes(report).pipe(Stream.filter((one) => one !== undefined))
+      })
+    })
+  )
+}

@@ -1,0 +1,55 @@
+/**
+ * Compares this machine's clock with L1's blocks and with other provers' signed times, and raises an alarm when it is wrong.
+ */
+import { Clock, Effect, Stream } from "effect"
+import { clockError } from "../../../domain/ClockError.ts"
+import type { Address } from "../../../domain/Hash.ts"
+import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import { RollupView } from "../../../chains/l1/RollupView.ts"
+
+/** Number of recent L1 blocks to compare with. The one that arrived with the least delay counts, because a single block may be late. */
+const blocksCompared = 5
+/** Fewer blocks say nothing: a node that catches up with L1 reads old ones first. */
+const fewestBlocks = 3
+/** How long a prover's signed time counts, in milliseconds. */
+const timeLifetime = 5 * 60_000
+/** The alarm rounds the error to this many seconds, because each block gives a slightly different value. */
+const step = 10
+
+export const makeClockWatch = Effect.gen(function*() {
+  const alarms = yield* Alarms
+  const rollup = yield* RollupView
+  const provers = new Map<Address, { readonly difference: number; readonly at: number }>()
+  let blocks: ReadonlyArray<number> = []
+
+  const compare = Effect.gen(function*() {
+    const now = yield* Clock.currentTimeMillis
+    for (const [prover, { at }] of provers) if (Math.abs(now - at) > timeLifetime) provers.delete(prover)
+    const error = clockError({
+      l1: blocks.length === 0 ? undefined : Math.max(...blocks),
+      provers: [...provers.values()].map(({ difference }) => difference)
+    })
+    if (error === undefined) yield* alarms.end("ClockOff")
+    else yield* alarms.raise({ _tag: "ClockOff", behind: step * Math.round(error / 1_000 / step) })
+  })
+
+  return {
+    /** Takes note of a time that a registered prover signed, in milliseconds since 1970. Call it on arrival. */
+    hear: (prover: Address, time: number): Effect.Effect<void> =>
+      Effect.map(Clock.currentTimeMillis, (now) => {
+        provers.set(prover, { difference: time - now, at: now })
+      }),
+    /** Compares the clocks at every new L1 block. The first one is skipped, because it may be old. */
+    follow: rollup.changes.pipe(
+      Stream.map(({ block }) => block),
+      Stream.changesWith((left, right) => left.hash === right.hash),
+      Stream.drop(1),
+      Stream.runForEach(({ timestamp }) =>
+        Effect.flatMap(Clock.currentTimeMillis, (now) => {
+          blocks = [...blocks, Number(timestamp) * 1_000 - now].slice(-blocksCompared)
+          return blocks.length < fewestBlocks ? Effect.void : compare
+        })
+      )
+    )
+  }
+})

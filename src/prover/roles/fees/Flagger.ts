@@ -1,0 +1,70 @@
+/**
+ * Flags on L1 that the price of proving is too low, according to the operator's policy (FM-3). It flags once per epoch of the signal and
+ * never twice (ND-3).
+ */
+import { Effect, Option, Result } from "effect"
+import type { Header } from "../../../domain/Block.ts"
+import { type Flagging, type FlagPolicy, lateFlagIn, type LowMargin, wantsFlag } from "../../../domain/fees/FlagPolicy.ts"
+import { idleSince } from "../../../domain/settling/Settling.ts"
+import { L1 } from "../../../chains/l1/L1.ts"
+import { RollupView } from "../../../chains/l1/RollupView.ts"
+import { Store } from "../../store/Store.ts"
+import { makeObstacleOf } from "../outbox/obstacleOf.ts"
+import { Outbox } from "../outbox/Outbox.ts"
+import { shortAmount } from "../../../domain/Ether.ts"
+
+/** The operator's flagging policy. */
+export interface FlagOptions extends FlagPolicy {
+  /** The most wei that a flag's gas may cost. Without it, only the stop-loss limits the cost. */
+  readonly maxCost?: bigint
+}
+
+/**
+ * Makes the step that the fee controller repeats. It offers a flag to the outbox if the policy and the signal both demand one, and returns
+ * the state of flagging.
+ *
+ * The signal's address and epoch identify a flag. So despite crashes and parallel copies of the role, this node has at most one pending
+ * flag per epoch, and sends none after one was counted. If L1 drops a flag in a reorganisation, the same transaction is sent again while
+ * its epoch lasts.
+ *
+ * @param signalIdle the idle time from which L1 counts flags, in seconds (FM-7)
+ */
+export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, signalIdle: number) {
+  const l1 = yield* L1
+  const store = yield* Store
+  const outbox = yield* Outbox
+  const rollup = yield* RollupView
+  // The step runs every second, and providers count requests.
+  const signal = rollup.onceABlock(l1.signal)
+
+  const obstacleOf = makeObstacleOf()
+  const look = Effect.fnUntraced(function*(low: LowMargin | undefined, header: Header) {
+    // 1. Does the operator's policy want a flag?
+    const wanted = wantsFlag(low, options)
+    if (Result.isFailure(wanted)) return wanted.failure
+
+    // 2. Was a flag sent in this epoch that L1 has not counted?
+    const standing = yield* signal
+    const key = `${l1.feeSignal}/${standing.epoch}`
+    const sent = yield* store.outgoing("flag", key)
+    if (Option.isSome(sent) && !standing.flagged) {
+      return { _tag: "FlagSent", epoch: standing.epoch, again: sent.value.state !== "pending" } satisfies Flagging
+    }
+
+    // 3. Would the signal count a flag now?
+    const { beyond, block, updatedAt } = yield* rollup.present
+    const clock = { signalIdle, now: block.timestamp, idleSince: idleSince({ open: beyond, updatedAt }) }
+    const epoch = lateFlagIn(standing, { ...clock, header }, options)
+    if (Result.isFailure(epoch)) return epoch.failure
+    const subject = `the flag of epoch ${epoch.success}`
+    yield* outbox.offer({ call: { kind: "flag" }, key, subject, block: null, worth: options.maxCost ?? null, expiresAt: null, expected: [] })
+    yield* Effect.logInfo(
+      `flagging in epoch ${epoch.success}: the price leaves a margin of ${shortAmount(wanted.success.margin)} per prover gas, below ${
+        shortAmount(options.minMargin)
+      }`
+    )
+    return { _tag: "FlagSent", epoch: epoch.success, again: false } satisfies Flagging
+  })
+
+  return (low: LowMargin | undefined, newest: Header): Effect.Effect<Flagging> => Effect.catch(look(low, newest), obstacleOf)
+})

@@ -1,0 +1,165 @@
+/**
+ * The tree planner: maintains the proof forest and decides what to prove next (OC-2, OC-3).
+ *
+ * `domain/planning/LedgerPlanner.ts` decides. `planner/ChainFeed.ts` feeds it blocks and checkpoints, and
+ * `planner/Planning.ts` starts and stops the work. This file has what other roles call.
+ */
+import { Context, Duration, Effect, Layer, PubSub, Schema, Stream, SubscriptionRef } from "effect"
+import { Rpc, RpcGroup } from "effect/rpc"
+import { BlockNumber } from "../../../domain/Amount.ts"
+import { BlockRef, ProvableBlock } from "../../../domain/Block.ts"
+import { Address, ProofId } from "../../../domain/Hash.ts"
+import { Hint } from "../../../domain/planning/Hint.ts"
+import { PlannerView } from "../../../domain/planning/PlannerView.ts"
+import { Proof, ProofSystemId, Statement } from "../../../domain/Proof.ts"
+import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
+import { ProofInvalid, ProofSystem } from "../../../proofs/ProofSystem.ts"
+import { Deadline } from "../../rpc/Deadline.ts"
+import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
+import type { RoleTransport } from "../../rpc/RoleTransport.ts"
+import { Store } from "../../store/Store.ts"
+import { CheckpointWatcher } from "../watcher/CheckpointWatcher.ts"
+import { ChainFeed } from "./ChainFeed.ts"
+import { Planning } from "./Planning.ts"
+import { ProofFailure } from "../pool/ProverPool.ts"
+
+export { PlannerOptions } from "./PlannerOptions.ts"
+
+/**
+ * The proof is for blocks that this ledger does not have. They are still to come, were replaced (CP-4), or belong to another chain. The
+ * proof was not verified. Offer it again when the ledger has grown.
+ */
+export class BlocksUnknown extends Schema.TaggedError<BlocksUnknown>()("BlocksUnknown", {
+  /** The proof covers the blocks after `from`, up to `to`. */
+  from: BlockNumber,
+  to: BlockNumber,
+  /** The newest ledger block that the planner has seen. */
+  head: BlockNumber
+}) {
+  override get message() {
+    return `the proof of blocks ${this.from + 1} to ${this.to} is for other blocks than this ledger's, which end at ${this.head}`
+  }
+}
+
+/** This node could not verify or store a proof, for instance because the disk is full. The sender is not at fault. */
+export class ProofNotStored extends Schema.TaggedError<ProofNotStored>()("ProofNotStored", { reason: Schema.String }) {
+  override get message() {
+    return `a proof could not be verified or stored: ${this.reason}`
+  }
+}
+
+export const orNotStored = Effect.catchDefect((defect) =>
+  Effect.fail(new ProofNotStored({ reason: defect instanceof Error ? defect.message : String(defect) }))
+)
+
+/** A proof that the node has verified and stored. */
+export const KeptProof = Schema.Struct({
+  id: ProofId,
+  from: BlockRef,
+  to: BlockRef,
+  system: ProofSystemId,
+  /** The leaf provers, one for each block. */
+  provers: Schema.Array(Address)
+})
+export type KeptProof = typeof KeptProof.Type
+
+const keptProof = ({ id, statement: { from, leaves, to }, system }: Proof): KeptProof => ({
+  id,
+  from,
+  to,
+  system,
+  provers: leaves.map(({ prover }) => prover)
+})
+
+export const TreePlannerRpcs = RpcGroup.make(
+  /**
+   * Offers a proof from any source. It is verified before it is stored (OC-1), and accepted at any time (OC-5). Returns `false` if the
+   * proof was known or is behind the tip.
+   */
+  Rpc.make("offer", { payload: { proof: Proof }, success: Schema.Boolean, error: Schema.Union([ProofInvalid, BlocksUnknown, ProofNotStored]) }),
+  /** Whether `offer` would look at a proof of these blocks. Ask before fetching a large one. */
+  Rpc.make("wants", { payload: { statement: Statement }, success: Schema.Boolean, error: BlocksUnknown }),
+  /**
+   * Passes on a prover's hint about its work, which is only advice (OC-3). The caller has checked the signature and that the prover is
+   * registered.
+   */
+  Rpc.make("hint", { payload: { hint: Hint } }),
+  /**
+   * Makes this node's own proof of a settled block, for a redundancy turn (RW-4), with any of its proof systems. Interrupting the call stops
+   * waiting, but not the work.
+   */
+  Rpc.make("proveAgain", { payload: { block: ProvableBlock, system: ProofSystemId }, success: Proof, error: ProofFailure }).annotate(
+    Deadline,
+    Duration.infinity
+  ),
+  /** Every newly stored proof from now on, and whether this node made it. */
+  Rpc.make("kept", { success: Schema.Struct({ proof: Proof, own: Schema.Boolean }), stream: true }),
+  /** The stored proofs that end beyond a block, then every new one. Some may be of blocks that the ledger has replaced (CP-4). */
+  Rpc.make("forest", { payload: { beyond: BlockNumber }, success: Schema.Array(KeptProof), stream: true }),
+  /** The current view, then every change. */
+  Rpc.make("changes", { success: PlannerView, stream: true })
+)
+
+const wants = Effect.fnUntraced(function*({ parts: { planner } }: Planning, statement: Statement) {
+  const { from, to } = statement
+  if (to.number <= planner.tip.number) return false
+  return planner.knows(statement) || (yield* new BlocksUnknown({ from: from.number, to: to.number, head: planner.head.number }))
+})
+
+/** The stored proofs beyond a block, then every new one. */
+const forest = ({ parts: { kept, system } }: Planning, store: Store["Service"], beyond: BlockNumber) =>
+  Stream.unwrap(Effect.gen(function*() {
+    const heard = yield* PubSub.subscribe(kept)
+    const stored = yield* store.proofsBeyond(beyond, system)
+    return Stream.concat(
+      Stream.succeed(stored.map(keptProof)),
+      Stream.mapArray(Stream.fromSubscription(heard), (all) => [all.map(({ proof }) => keptProof(proof))])
+    )
+  }))
+
+const firstOf = <A, E>(changes: Stream.Stream<A, E>): Effect.Effect<A> => Effect.orDie(Effect.flatMap(Stream.runHead(changes), Effect.fromOption))
+
+/** Takes over from the planner before this one, and then follows L1, the ledger and the pool. */
+const follow = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) {
+  const { asked, pool } = planning.parts
+  const [watcher, fibers] = [yield* CheckpointWatcher, yield* RoleFibers]
+  const first = yield* firstOf(watcher.changes())
+  yield* planning.hearPool(yield* firstOf(pool.changes()))
+  yield* asked.inherit()
+  yield* pool.settled({ upTo: first.tip.number })
+  yield* feed.startAt(first)
+  yield* fibers.fork(feed.watch())
+  yield* fibers.fork(Stream.runForEach(watcher.changes(), (view) => feed.hearL1(view)))
+  yield* fibers.fork(Stream.runForEach(pool.changes(), (status) => planning.hearPool(status)))
+  yield* fibers.fork(planning.watchTime())
+  return yield* planning.run()
+})
+
+export class TreePlanner extends Context.Service<TreePlanner, RoleShape<typeof TreePlannerRpcs>>()("lignum/TreePlanner") {
+  /** Client of the role through the transport, in this or another process. */
+  static readonly layerRemote: Layer.Layer<TreePlanner, never, RoleTransport> = connectRole("tree-planner", TreePlannerRpcs, TreePlanner)
+
+  static readonly layer = Layer.effect(
+    TreePlanner,
+    Effect.gen(function*() {
+      const [proofs, store, fibers] = [yield* ProofSystem, yield* Store, yield* RoleFibers]
+      const planning = yield* Planning.make
+      // Other roles may start after this one. They are called from a loop, not while the role is built.
+      yield* fibers.fork(follow(planning, yield* ChainFeed.make(planning)))
+
+      return TreePlanner.of({
+        offer: Effect.fn("TreePlanner.offer")(function*({ proof }) {
+          if (!(yield* wants(planning, proof.statement))) return false
+          yield* orNotStored(Effect.andThen(proofs.verify(proof), store.putProof(proof)))
+          return yield* planning.keep(proof, false)
+        }),
+        wants: ({ statement }) => wants(planning, statement),
+        hint: Effect.fn("TreePlanner.hint")(({ hint }) => planning.hearHint(hint)),
+        proveAgain: Effect.fn("TreePlanner.proveAgain")(({ block, system }) => planning.proveAgain(block, system)),
+        kept: () => Stream.fromPubSub(planning.parts.kept),
+        forest: ({ beyond }) => forest(planning, store, beyond),
+        changes: () => SubscriptionRef.changes(planning.parts.view).pipe(Stream.filter((view) => view !== undefined))
+      })
+    })
+  )
+}

@@ -1,0 +1,182 @@
+/**
+ * Raises an alarm when checkpoints wait and nothing brings the next update closer, and when a
+ * quarantined job holds up the tip. `domain/settling/Awaited.ts` and `Stall.ts` decide.
+ *
+ * It runs in the settler, but not in the settler's loop, which may be what hangs.
+ */
+import { Clock, Context, Duration, Effect, Layer, Option, Schedule, Stream } from "effect"
+import { RollupView } from "../../../chains/l1/RollupView.ts"
+import type { Alarm } from "../../../domain/Alarm.ts"
+import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
+import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
+import type { ProofTimes } from "../../../domain/ProofTimes.ts"
+import type { Activity } from "../../../domain/settling/Activity.ts"
+import { awaitedBy } from "../../../domain/settling/Awaited.ts"
+import { raiseTime } from "../../../domain/settling/RaiseHold.ts"
+import { afterWaiting, blocksTheTip, noStall, type StallMemory } from "../../../domain/settling/Stall.ts"
+import { excerpt } from "../../../platform/errors/Excerpt.ts"
+import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
+import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import { type Job, Jobs, type JobsView } from "../../jobs/Jobs.ts"
+import { aboutOf } from "../../jobs/ProofJobs.ts"
+import { runningProofs } from "../pool/ProverPool.ts"
+
+/** What the watch has learnt. It outlives the settler, so that a restart does not hide a stall. */
+export class ProgressMemory extends Context.Service<ProgressMemory, {
+  /** The hash of the tip that `stall` and `lastFailure` are about. */
+  tip: string | undefined
+  stall: StallMemory
+  lastFailure: string | undefined
+  /** The longest time that a job of each kind has taken, in milliseconds. */
+  readonly longestJobs: Map<string, number>
+}>()("lignum/ProgressMemory") {
+  static readonly layer: Layer.Layer<ProgressMemory> = Layer.sync(
+    ProgressMemory,
+    () => ({ tip: undefined, stall: noStall, lastFailure: undefined, longestJobs: new Map() })
+  )
+}
+
+export interface ProgressOptions {
+  readonly patience: Duration.Input
+  readonly parameters: ProtocolParameters
+  /** The time between two looks. */
+  readonly tick: Duration.Input
+  readonly usualTimes?: ProofTimes
+}
+
+/** The most quarantined jobs to look at, the newest first. */
+const mostQuarantined = 1_000
+
+/** How long that list is used, in milliseconds. One job may leave as another enters, so the count does not tell. */
+const quarantineKept = 30_000
+
+/** The number of finished jobs to measure at once, the newest first. */
+const mostMeasured = 8
+
+const monotonicMillis = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos / 1_000_000n))
+
+const lastFailureOf = ({ attempts, reason }: Job): string => excerpt(attempts.findLast(({ outcome }) => outcome === "failed")?.reason ?? reason)
+
+/** One cause needs one alarm. */
+const explainsStall = ({ cause, severity }: Alarm): boolean => severity === "blocking" && cause._tag !== "SettlingStalled"
+
+export class ProgressWatch {
+  readonly #options: ProgressOptions
+  readonly #alarms: Alarms["Service"]
+  readonly #jobs: Jobs["Service"]
+  readonly #memory: ProgressMemory["Service"]
+  #activity: Activity = { _tag: "Starting" }
+  #planner: PlannerView | undefined
+  #pool: JobsView | undefined
+  #quarantine: { readonly jobs: ReadonlyArray<Job>; readonly count: number; readonly readAt: number } | undefined
+  #isExplained = false
+  #lookedAt: number | undefined
+
+  constructor(options: ProgressOptions, services: Context.Context<Alarms | Jobs | ProgressMemory>) {
+    this.#options = options
+    this.#alarms = Context.get(services, Alarms)
+    this.#jobs = Context.get(services, Jobs)
+    this.#memory = Context.get(services, ProgressMemory)
+    for (const [kind, time] of Object.entries(options.usualTimes ?? {})) this.#noteTime(kind, time)
+  }
+
+  /** Watches for as long as the role lives. The settler passes on its activity and the planner's view. */
+  static readonly start = Effect.fnUntraced(function*(options: ProgressOptions) {
+    const watch = new ProgressWatch(options, yield* Effect.context<Alarms | Jobs | ProgressMemory>())
+    const fibers = yield* RoleFibers
+    const rollup = yield* RollupView
+    yield* fibers.fork(Stream.runForEach(watch.#jobs.changes, (view) => watch.#hearJobs(view)))
+    yield* fibers.fork(Stream.runForEach(watch.#alarms.changes, (active) =>
+      Effect.sync(() => {
+        watch.#isExplained = active.some(explainsStall)
+      })))
+    const look = Effect.flatMap(
+      rollup.present,
+      ({ checkpoints, tip }) => Effect.andThen(watch.#lookAtQuarantine(), watch.#lookAtProgress(tip, checkpoints.length > 0))
+    )
+    yield* fibers.fork(Effect.repeat(look, Schedule.spaced(options.tick)))
+    return watch
+  })
+
+  hearActivity(activity: Activity): void {
+    this.#activity = activity
+    if (activity._tag === "Failed") this.#memory.lastFailure = excerpt(activity.message)
+  }
+
+  hearPlanner(view: PlannerView): void {
+    this.#planner = view
+  }
+
+  readonly #hearJobs = Effect.fnUntraced(function*(this: ProgressWatch, view: JobsView) {
+    const doneBefore = this.#pool?.counts.done ?? 0
+    this.#pool = view
+    if (view.counts.done > doneBefore) this.#measure(yield* this.#jobs.list({ states: ["done"], most: mostMeasured }))
+  })
+
+  #measure(jobs: ReadonlyArray<Job>): void {
+    for (const { attempts, kind } of jobs) {
+      const made = attempts.find(({ outcome }) => outcome === "done")
+      if (made?.endedAt == null) continue
+      this.#noteTime(kind, made.endedAt - made.startedAt)
+    }
+  }
+
+  #noteTime(kind: string, time: number): void {
+    const { longestJobs } = this.#memory
+    longestJobs.set(kind, Math.max(longestJobs.get(kind) ?? 0, time))
+  }
+
+  readonly #readQuarantine = Effect.fnUntraced(function*(this: ProgressWatch, count: number) {
+    const now = yield* monotonicMillis
+    const known = this.#quarantine
+    if (known?.count === count && now < known.readAt + quarantineKept) return known.jobs
+    const jobs = count === 0 ? [] : yield* this.#jobs.list({ states: ["quarantined"], most: mostQuarantined })
+    this.#quarantine = { jobs, count, readAt: now }
+    return jobs
+  })
+
+  readonly #lookAtQuarantine = Effect.fnUntraced(function*(this: ProgressWatch) {
+    const planner = this.#planner
+    if (planner === undefined || this.#pool === undefined) return
+    const job = (yield* this.#readQuarantine(this.#pool.counts.quarantined)).find(({ id }) =>
+      Option.exists(aboutOf(id), ({ block, kind }) => blocksTheTip({ kind, block: block.number }, planner))
+    )
+    yield* job === undefined
+      ? this.#alarms.end("JobQuarantined")
+      : this.#alarms.raise({ _tag: "JobQuarantined", job: job.id, subject: job.subject, failure: lastFailureOf(job) })
+  })
+
+  readonly #lookAtProgress = Effect.fnUntraced(function*(this: ProgressWatch, tip: PlannerView["tip"], checkpointsWait: boolean) {
+    const memory = this.#memory
+    const at = yield* monotonicMillis
+    const elapsed = at - (this.#lookedAt ?? at)
+    this.#lookedAt = at
+    // A revert takes the checkpoints away, and does not move the tip. The times go on when new ones wait.
+    if (memory.tip !== tip.hash) Object.assign(memory, { tip: tip.hash, stall: noStall, lastFailure: undefined })
+    if (!checkpointsWait || this.#isExplained) return yield* this.#alarms.end("SettlingStalled")
+    // A settler that has just started knows nothing yet. Its first step would pass for progress.
+    const isNews = this.#activity._tag !== "Starting" || memory.stall.stalledAt === undefined
+    if (isNews) memory.stall = afterWaiting(memory.stall, this.#awaited(tip.number, yield* Clock.currentTimeMillis), elapsed)
+    const { stalledAt } = memory.stall
+    yield* stalledAt === undefined
+      ? this.#alarms.end("SettlingStalled")
+      : this.#alarms.raise({ _tag: "SettlingStalled", tip: tip.number, reason: stalledAt.reason, cure: stalledAt.cure })
+  })
+
+  #awaited(tip: number, now: number) {
+    const pool = this.#pool
+    return awaitedBy({
+      tip,
+      now,
+      activity: this.#activity,
+      lastFailure: this.#memory.lastFailure,
+      planner: this.#planner,
+      running: pool === undefined ? [] : runningProofs(pool),
+      queued: pool?.counts.ready ?? 0,
+      longestJobs: this.#memory.longestJobs,
+      patience: Duration.toMillis(this.#options.patience),
+      raceLength: 1_000 * this.#options.parameters.idleFallback,
+      raiseTime: 1_000 * raiseTime(this.#options.parameters)
+    })
+  }
+}

@@ -1,0 +1,49 @@
+/**
+ * Traces this node's updates from the outbox to the claim of their rewards. A restart forgets the blocks of a pending update.
+ */
+import { Clock, Effect } from "effect"
+import type { BlockHash } from "../../../domain/Hash.ts"
+import type { OutboxActivity } from "../../../domain/outbox/Activity.ts"
+import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
+import { reached } from "../../../platform/telemetry/Traces.ts"
+
+/** The stages of a transaction, in order. */
+const stages = ["sent", "included", "confirmed"] as const
+
+/** The most blocks that wait for the next claim. */
+const mostUnpaid = 1_000
+
+export const makeUpdateTrace = () => {
+  /** The last update, how many stages it has passed, and when it passed the last one. */
+  let update: { readonly blocks: ReadonlyArray<BlockHash>; readonly passed: number; readonly since: number } = { blocks: [], passed: 0, since: 0 }
+  let unpaid: ReadonlyArray<BlockHash> = []
+
+  const pass = Effect.fnUntraced(function*(upTo: (typeof stages)[number], { newest }: Outgoing) {
+    const next = stages.slice(update.passed, stages.indexOf(upTo) + 1)
+    for (const stage of next) {
+      yield* reached(stage, update.blocks, update.since, { transaction: newest.hash })
+      update = { ...update, passed: update.passed + 1, since: yield* Clock.currentTimeMillis }
+    }
+  })
+
+  return {
+    /** The settler begins to build an update of these blocks. */
+    begins: (blocks: ReadonlyArray<BlockHash>) =>
+      Effect.map(Clock.currentTimeMillis, (since) => {
+        update = { blocks, passed: 0, since }
+      }),
+    waits: (outgoing: Outgoing, { _tag }: OutboxActivity) =>
+      outgoing.kind === "update" ? pass(_tag === "Confirming" ? "included" : "sent", outgoing) : Effect.void,
+    ended: Effect.fnUntraced(function*(outgoing: Outgoing, succeeded: boolean) {
+      if (!succeeded) return
+      if (outgoing.kind === "update") {
+        yield* pass("confirmed", outgoing)
+        unpaid = [...unpaid, ...update.blocks].slice(-mostUnpaid)
+      }
+      if (outgoing.kind === "claim") {
+        yield* reached("claimed", unpaid, undefined, { transaction: outgoing.newest.hash })
+        unpaid = []
+      }
+    })
+  }
+}

@@ -1,0 +1,206 @@
+/**
+ * The plan of one run: a rollup, its provers, and the faults that they meet. It is plain data, so a
+ * file can hold it. Times are in seconds from the start.
+ */
+import { Schema } from "effect"
+import { roleNames } from "../../src/prover/rpc/RoleTransport.ts"
+
+const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }))
+
+const Seconds = between(0, 86_400)
+
+/** Places in a list, from 0 on. */
+const Places = Schema.Array(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)))
+
+/** What a faulty L1 provider does. `FaultyProvider.ts` has each of them. */
+export const providerFaults = [
+  "unreachable",
+  "hangs",
+  "quotaSpent",
+  "rateLimited",
+  "webPage",
+  "refusesLogs",
+  "refusesCalls",
+  "losesAnswers",
+  "dropsTransactions",
+  "frozen",
+  "syncing",
+  "loadBalanced",
+  "omitsLogs",
+  "prunedLogs",
+  "prunedState",
+  "liesAboutMoney"
+] as const
+export type ProviderFault = typeof providerFaults[number]
+
+/** The rare faults that end a run. The files in `drills/` have each of them. */
+export const drillNames = [
+  "emptyAccount",
+  "spentBudget",
+  "silentSigner",
+  "priceRise",
+  "nonceTaken",
+  "refusedUpdates",
+  "revertedUpdates",
+  "gasCap",
+  "outOfGas",
+  "refusedProofs",
+  "unknownRefusal",
+  "readOnlyDisk",
+  "wrongClock",
+  "brokenProver",
+  "hugeJob",
+  "damagedNotes",
+  "damagedProof",
+  "damagedTransaction",
+  "plantedTransaction",
+  "secondWriter",
+  "vaultDiffers",
+  "creditDiffers",
+  "otherKeys",
+  "successorNamed",
+  "verifierOff",
+  "forgedProofs"
+] as const
+export type DrillName = typeof drillNames[number]
+
+/** The scripts for one node in a world of its own. The files in `scenarios/` have each of them. */
+export const scenarioNames = [
+  "restingNode",
+  "watchedUpdate",
+  "stuckUpdate",
+  "hiddenReceipt",
+  "missingNonce",
+  "deepReorg",
+  "dearGas",
+  "claimGivesWay",
+  "explainedRefusal",
+  "lostTransaction",
+  "tooLarge",
+  "spentBooks",
+  "oldStore",
+  "oldRows",
+  "damagedRows",
+  "writtenTwice",
+  "plannerCrash",
+  "leftOverJobs",
+  "overtakenWork",
+  "hangingProof",
+  "lastingRefusal",
+  "failingJobs",
+  "wrongRequests",
+  "honestHints",
+  "missingProofs",
+  "repeatedProofs",
+  "peersClocks",
+  "usedTurn",
+  "wrongBalances",
+  "revertedBlock"
+] as const
+export type ScenarioName = typeof scenarioNames[number]
+
+/** A merged proof cannot be cut into single blocks, and the model's second proof system does not merge. */
+export const needsJoinedProofs = (drill: DrillName | undefined): boolean => {
+  return drill === "gasCap" || drill === "outOfGas" || drill === "verifierOff"
+}
+
+const instant = { at: Seconds }
+const lasting = { at: Seconds, lasts: Seconds }
+/** The provers that a fault hits. */
+const some = { provers: Places }
+
+export const Fault = Schema.TaggedUnion({
+  /** Nodes stop, and start again from their stores. */
+  Kill: { ...lasting, ...some },
+  /** One role fails. */
+  Crash: { ...instant, ...some, role: Schema.Literals(roleNames) },
+  /** These provers cannot gossip with the others. */
+  Partition: { ...lasting, ...some },
+  DiskFull: { ...lasting, ...some },
+  /** A proof that starts in this time hangs until its end, or for ever. */
+  ProverHangs: { ...lasting, ...some, forEver: Schema.Boolean },
+  ProverFails: { ...lasting, ...some },
+  /** No node can prove the block that is made at this time. Only a revert gets past it (CP-4). */
+  UnprovableBlock: instant,
+  LedgerOutage: lasting,
+  /** A stream of the ledger's blocks ends with a defect. */
+  LedgerBreaks: instant,
+  /** L1 replaces its newest blocks. The new ones have this share of their transactions. */
+  Reorg: { ...instant, depth: between(1, 32), keptPercent: between(0, 100) },
+  /** L1's mempool loses all transactions. */
+  MempoolLost: instant,
+  FeeSpike: { ...lasting, factor: between(1, 1_000_000) },
+  /** The operator sends a transaction from the node's account with a wallet. */
+  WalletSends: { ...instant, ...some },
+  /** The operator asks the node to claim its credit. */
+  ClaimAsked: { ...instant, ...some },
+  /** The providers at these places of `l1.url` are faulty. */
+  Provider: { ...lasting, ...some, providers: Places, how: Schema.Literals(providerFaults) }
+})
+export type Fault = typeof Fault.Type
+export type FaultOf<Tag extends Fault["_tag"]> = Extract<Fault, { readonly _tag: Tag }>
+
+export const ProverPlan = Schema.Struct({
+  /** The number of its L1 providers. */
+  providers: between(1, 3),
+  /** Proofs at once. */
+  workers: between(1, 8),
+  /** Whether its costs are so high that it flags (FM-3). */
+  flags: Schema.Boolean
+})
+export type ProverPlan = typeof ProverPlan.Type
+
+const Fields = Schema.Struct({
+  /** Decides what the plan leaves open: latencies, lost messages and proving times. */
+  seed: Schema.String,
+  provers: Schema.NonEmptyArray(ProverPlan).check(Schema.isMaxLength(32)),
+  /** Whether proofs are only joined, merged in pairs, or also take further blocks in one step. */
+  proofs: Schema.Literals(["joined", "merged", "appended"]),
+  blocksPerUpdate: between(1, 16),
+  checkpointInterval: between(1, 16),
+  /** The lowest price of prover gas in gwei. A high one makes nodes claim within a run. */
+  priceFloor: between(1, 100_000),
+  /** Switches the market's rules on (RW-11, RW-12, FM-7), with or without assigned blocks (RW-13). */
+  market: Schema.optionalKey(Schema.Struct({ assignedBlocks: Schema.Boolean })),
+  /** The least time from a transaction's sender into a block. */
+  inclusionDelay: between(0, 60),
+  /** Lost gossip messages per thousand. */
+  gossipLoss: between(0, 500),
+  faults: Schema.Array(Fault),
+  /** What the first prover meets alone, after all have come to rest. */
+  drill: Schema.optionalKey(Schema.Literals(drillNames)),
+  /** A script that takes the place of the faults and of the drill. */
+  scenario: Schema.optionalKey(Schema.Literals(scenarioNames))
+})
+
+const namesUnknownProver = ({ faults, provers }: typeof Fields.Type): boolean =>
+  faults.some((fault) => "provers" in fault && fault.provers.some((at) => at >= provers.length))
+
+export const Plan = Fields.check(
+  Schema.makeFilter((plan: typeof Fields.Type) => {
+    return !namesUnknownProver(plan) || "faults that name only places in the list of provers, from 0 on"
+  }),
+  Schema.makeFilter(({ drill, proofs }: typeof Fields.Type) => {
+    return !needsJoinedProofs(drill) || proofs === "joined" || `joined proofs, for the drill ${drill}`
+  })
+)
+export type Plan = typeof Plan.Type
+
+/** Whether nodes have a second proof system, which takes over when the first is switched off. */
+export const hasSecondSystem = ({ drill }: Plan): boolean => drill === "verifierOff"
+
+export const endOf = (fault: Fault): number => fault.at + ("lasts" in fault ? fault.lasts : 0)
+
+export const isActive = (fault: Fault, second: number): boolean => fault.at <= second && second < endOf(fault)
+
+/** Whether a fault hits a prover. Those of L1 and of the ledger hit all. */
+export const hits = (fault: Fault, prover: number): boolean => !("provers" in fault) || fault.provers.includes(prover)
+
+export const faultsOf = <Tag extends Fault["_tag"]>(
+  { faults }: Plan,
+  tag: Tag
+): ReadonlyArray<FaultOf<Tag>> => faults.filter((fault): fault is FaultOf<Tag> => fault._tag === tag)
+
+/** Whether a prover has a fault of one kind at a time. */
+export const suffers = (plan: Plan, tag: Fault["_tag"], prover: number, second: number): boolean =>
+  plan.faults.some((fault) => fault._tag === tag && hits(fault, prover) && isActive(fault, second))

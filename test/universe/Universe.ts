@@ -1,0 +1,69 @@
+/**
+ * Runs a plan: whole nodes meet its faults in virtual time, and the invariants are checked. The same
+ * plan gives the same log, byte for byte.
+ */
+import { Effect, Exit, Logger } from "effect"
+import { createHash } from "node:crypto"
+import { oneLine } from "../../src/platform/errors/Failure.ts"
+import { runVirtual } from "../../src/laboratory/VirtualTime.ts"
+import { runDrill } from "./drills/Drills.ts"
+import { injectFaults } from "./Faults.ts"
+import { Journal, type Violation } from "./Journal.ts"
+import { monitor } from "./Monitor.ts"
+import { Node, type Run } from "./Node.ts"
+import type { Plan } from "./Plan.ts"
+import { expectRecovery } from "./Recovery.ts"
+import { runScenario } from "./scenarios/Scenarios.ts"
+import { ageL1, unprovableBlocks, worldOf } from "./World.ts"
+
+export interface Outcome {
+  /** The first violated invariant. */
+  readonly violation: Violation | undefined
+  /** Virtual time from start to end. */
+  readonly seconds: number
+  readonly log: ReadonlyArray<string>
+  /** SHA-256 of the log's lines. */
+  readonly hash: string
+}
+
+/** Steps of fibers at one instant, beyond which a loop counts as one that never waits. */
+const mostStepsAtOnce = 200_000
+
+const live = Effect.fnUntraced(function*(run: Run) {
+  yield* Effect.andThen(ageL1, run.journal.open)
+  const nodes = yield* Effect.forEach(run.plan.provers, (_, prover) => Node.make(run, prover))
+  yield* monitor(run, nodes)
+  const { drill, scenario } = run.plan
+  if (scenario !== undefined) return yield* Effect.raceFirst(run.journal.violation, runScenario(run, nodes, scenario))
+  yield* injectFaults(run, nodes)
+  const all = Effect.andThen(
+    expectRecovery(run, nodes),
+    drill === undefined ? Effect.void : runDrill(run, nodes, drill)
+  )
+  yield* Effect.raceFirst(run.journal.violation, all)
+})
+
+/** Makes the function that does each step of a run. It throws if virtual time has stopped. */
+const guardSteps = (now: () => number) => {
+  let [instant, steps] = [0, 0]
+  return (work: () => void): void => {
+    if (now() !== instant) [instant, steps] = [now(), 0]
+    if (++steps > mostStepsAtOnce) throw new Error("a loop runs for ever without waiting")
+    work()
+  }
+}
+
+export const runPlan = async (plan: Plan): Promise<Outcome> => {
+  const journal = new Journal()
+  const unprovable = unprovableBlocks(plan)
+  const program = Effect.scoped(live({ plan, journal, unprovable })).pipe(
+    Effect.provide(worldOf(plan, unprovable)),
+    Effect.provide(Logger.layer([journal.logger])),
+    Effect.withTracerEnabled(false)
+  )
+  const step = guardSteps(() => journal.now)
+  const exit = await runVirtual(program, { seed: plan.seed, step }).catch(Exit.die)
+  if (Exit.isFailure(exit)) journal.violate("defect", oneLine(exit.cause))
+  const { first: violation, lines: log, now: seconds } = journal
+  return { violation, seconds, log, hash: createHash("sha256").update(log.join("\n")).digest("hex") }
+}

@@ -1,0 +1,160 @@
+/**
+ * Scenarios without a fault of the node: it tells each step of its work, and asks L1 no more than it must.
+ */
+import { Effect, Ref } from "effect"
+import { ProverGas } from "../../../src/domain/Amount.ts"
+import { explainActivity } from "../../../src/domain/settling/Activity.ts"
+import { FeeController } from "../../../src/prover/roles/fees/FeeController.ts"
+import { ProverPool } from "../../../src/prover/roles/pool/ProverPool.ts"
+import { RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.ts"
+import { Settler } from "../../../src/prover/roles/settler/Settler.ts"
+import { TreePlanner } from "../../../src/prover/roles/planner/TreePlanner.ts"
+import { eventsIn } from "../ChainChecks.ts"
+import type { Port } from "../drills/Drill.ts"
+import { present } from "../Truth.ts"
+import { usualGasPrice } from "../World.ts"
+import { record, statusOf, steps } from "./Observe.ts"
+import { joinAs } from "./Peer.ts"
+import { type Scenario, type Stage, wait } from "./Stage.ts"
+
+type Bounds = Readonly<Partial<Record<keyof Port, readonly [least: number, most: number]>>>
+
+const expectQuestions = (stage: Stage, since: number, bounds: Bounds): void => {
+  for (const [name, [least, most]] of Object.entries(bounds)) {
+    stage.between(`the number of questions for ${name}`, stage.asked(name as keyof Port, since), least, most)
+  }
+}
+
+/** Nothing happens for 20 minutes. The node keeps an eye on L1 and its peers, and does no more. */
+const restingNode: Scenario = Effect.fnUntraced(function*(stage) {
+  const peer = yield* joinAs("peer")
+  yield* stage.node.start
+  yield* stage.makeBlocks(2)
+  yield* stage.settles(2)
+  yield* wait(60)
+  const [since, heard, requests] = [stage.now, peer.heard.length, peer.requests.length]
+  const plans = yield* record(stage.role(TreePlanner).changes())
+  const audits = yield* record(stage.role(RewardAuditor).changes())
+  yield* wait(20 * 60)
+  expectQuestions(stage, since, {
+    balance: [1, 2],
+    nextNonce: [3, 5],
+    balances: [3, 4],
+    turn: [9, 11],
+    receipt: [0, 0]
+  })
+  stage.between("the number of its hints", peer.heard.length - heard, 115, 125)
+  stage.between("the number of its requests for proofs", peer.requests.length - requests, 18, 20)
+  stage.between("the number of the planner's views", plans.length, 1, 2)
+  stage.between("the number of audit reports", audits.length, 98, 102)
+
+  const quote = stage.role(FeeController).quote({ proverGas: ProverGas.make(1n), blocks: 1 })
+  yield* Effect.replicateEffect(Effect.delay(quote, "1 second"), 20)
+  expectQuestions(stage, since, { recentGas: [3, 3] })
+})
+
+/** One update, whose checkpoint is a block further. */
+const watchedUpdate: Scenario = Effect.fnUntraced(function*(stage) {
+  const { node } = stage
+  yield* node.start
+  const statuses = yield* record(stage.role(Settler).changes())
+  const pools = yield* record(stage.role(ProverPool).changes())
+  const prices = yield* record(stage.role(FeeController).changes())
+  yield* stage.makeBlocks(3)
+  const since = stage.now
+  yield* stage.settles(2)
+  yield* wait(5)
+
+  const { confirmations } = node.settings
+  const working = statuses.filter(({ activity }) => activity._tag === "Assembling" || activity._tag === "Sending")
+  stage.same("what the settler says", steps(working.map(({ activity }) => explainActivity(activity))), [
+    "assembling blocks 1 to 2 with their ancestry of checkpoint 3",
+    "waiting for the receipt of the update to block 2",
+    ...Array.from({ length: confirmations - 1 }, (_, at) => {
+      return `the update to block 2 is ${at + 1} of ${confirmations} L1 blocks deep`
+    })
+  ])
+  expectQuestions(stage, since, {
+    dryRun: [1, 1],
+    checkOwn: [1, 1],
+    send: [1, 1],
+    receipt: [2, 2],
+    balance: [5, 7],
+    balances: [1, 1],
+    turn: [2, 3]
+  })
+  const [end, checkpoint] = [yield* stage.header(2), yield* stage.header(3)]
+  const ancestry = yield* node.operator.store.ancestry(end.hash, checkpoint.hash)
+  stage.same("the stored ancestry", ancestry._tag, "Some")
+  const busy = pools.filter(({ running }) => running.length > 0)
+  stage.same("the busy pool", steps(busy.map(({ capacity, idle }) => `${capacity} ${idle}`)), ["1 null"])
+  stage.same("the hosts", pools.at(-1)!.hosts, [{ name: node.name, slots: 1, draining: false }])
+  stage.same("the unproven gas", steps(prices.map(({ unproven }) => unproven)), [0n, 11_000n, 33_000n, 0n])
+  stage.same("the audited blocks", (yield* present(stage.role(RewardAuditor).changes())).checkedBlocks, 2)
+
+  // The last block waits alone, so the race ends. The node must know that at once.
+  yield* stage.during(200, "it knows whether the race is on", knowsTurn(stage))
+})
+
+const knowsTurn = Effect.fnUntraced(function*(stage: Stage) {
+  const [{ turn }, { timestamp }] = [yield* statusOf(stage), yield* stage.chain.head]
+  return turn !== null && (turn.endsAt === null || turn.endsAt + 12n >= timestamp)
+})
+
+/** Lets the second prover settle two blocks while the node is stopped, until the node gets the turn. */
+const awaitTurn = Effect.fnUntraced(function*(stage: Stage) {
+  const { node, nodes: [, other] } = stage
+  yield* other!.start
+  const turns = Effect.map(stage.chain.blocks, (blocks) => eventsIn(blocks, "RedundancyOpened"))
+  while (true) {
+    const before = (yield* turns).length
+    yield* stage.makeBlocks(2)
+    yield* stage.within(400, "an update opens a turn", Effect.map(turns, ({ length }) => length > before))
+    const turn = (yield* turns).at(-1)!
+    if (turn.holder === node.operator.account) return yield* Effect.as(other!.stop, turn)
+  }
+})
+
+/** The node holds a redundancy turn. It proves only once that pays, and tells how far it is (RW-4). */
+const usedTurn: Scenario = Effect.fnUntraced(function*(stage) {
+  const { chain, node } = stage
+  const { shares } = yield* awaitTurn(stage)
+  yield* Ref.set(chain.gasPrice, 1_000n * usualGasPrice)
+  yield* node.start
+  const statuses = yield* record(stage.role(Settler).changes())
+  yield* stage.during(20, "it proves nothing at a loss", () => node.records.proofsBegun.length === 0)
+  yield* Ref.set(chain.gasPrice, usualGasPrice)
+  yield* stage.within(90, "it uses its turn", () => stage.signed("redundant").length > 0)
+  yield* wait(90)
+  const said = statuses.map(({ redundancy }) => {
+    const activity = redundancy?.activity
+    return activity?._tag === "TurnUsed" && activity.confirmed ? "confirmed" : activity?._tag ?? "none"
+  })
+  stage.same("the states of its turn", steps(said), ["none", "Held", "Gathering", "TurnUsed", "none"])
+  stage.same("the number of its proofs", node.records.proofsBegun.length, shares.length)
+  stage.same("the lines about its earnings", stage.lines(/redundant proof of .* earns/), 1)
+  stage.same("the questions for the claim", stage.asked("redundancyClaim"), 1)
+})
+
+/** L1's balances differ from the events: once, and then for good. Only the second is an alarm (RW-7). */
+const wrongBalances: Scenario = Effect.fnUntraced(function*(stage) {
+  let wrongAnswers = 1
+  stage.quirks = (honest) => ({
+    balances: (block) => Effect.map(honest.balances(block), (vault) => {
+      return wrongAnswers-- > 0 ? { ...vault, balance: vault.balance - 1n } : vault
+    })
+  })
+  stage.allow()
+  yield* stage.node.start
+  yield* stage.during(60, "one wrong answer is no alarm", () => stage.node.alarms.length === 0)
+  wrongAnswers = Infinity
+  yield* stage.raises("MoneyDiffers", 0, 15 * 60)
+  const audits = yield* record(stage.role(RewardAuditor).changes())
+  yield* wait(60)
+  const reported = steps(audits.map(({ compared, differences }) => compared && differences.length))
+  stage.same("the number of differences in its reports", reported, [1])
+  wrongAnswers = 0
+  yield* stage.ends("MoneyDiffers", 20)
+})
+
+export const routineScenarios = { restingNode, watchedUpdate, usedTurn, wrongBalances }

@@ -1,0 +1,57 @@
+/**
+ * The rollup and the provers that each scenario needs. The seed decides the rest.
+ */
+import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
+import { type Plan, type ScenarioName, scenarioNames } from "../Plan.ts"
+import { planOf } from "../RandomPlan.ts"
+
+interface Needs extends Partial<Omit<Plan, "provers">> {
+  /** The number of registered provers. Default: 1. */
+  readonly provers?: number
+}
+
+/** Updates earn far more than their gas, and their credit is worth a claim. */
+const rich = { priceFloor: 2_000 }
+const singleBlocks = { blocksPerUpdate: 1, checkpointInterval: 1 }
+const longUpdates = { blocksPerUpdate: 8, checkpointInterval: 8 }
+
+const needs: Readonly<Partial<Record<ScenarioName, Needs>>> = {
+  watchedUpdate: { blocksPerUpdate: 2, checkpointInterval: 3 },
+  stuckUpdate: rich,
+  claimGivesWay: rich,
+  explainedRefusal: singleBlocks,
+  plannerCrash: longUpdates,
+  leftOverJobs: { proofs: "merged" },
+  overtakenWork: { ...longUpdates, proofs: "merged" },
+  failingJobs: { proofs: "merged" },
+  wrongRequests: { ...longUpdates, proofs: "appended" },
+  honestHints: { ...longUpdates, provers: 2 },
+  missingProofs: longUpdates,
+  repeatedProofs: longUpdates,
+  peersClocks: { provers: 2 },
+  usedTurn: { provers: 2, priceFloor: 200 },
+  revertedBlock: { faults: [{ _tag: "UnprovableBlock", at: 0 }] }
+}
+
+/** The seeds take the scenarios in turn. */
+export const scenarioPlanOf = (seed: number): Plan => {
+  const scenario = scenarioNames[seed % scenarioNames.length]!
+  const { provers = 1, ...rest } = needs[scenario] ?? {}
+  const prover = { providers: 1 + seededRandom("scenario", seed).integer(3), workers: 1, flags: false }
+  return {
+    seed: String(seed),
+    provers: [prover, ...Array.from({ length: provers - 1 }, () => prover)],
+    proofs: "joined",
+    blocksPerUpdate: 2,
+    checkpointInterval: 2,
+    priceFloor: 20,
+    inclusionDelay: 0,
+    gossipLoss: 0,
+    faults: [],
+    ...rest,
+    scenario
+  }
+}
+
+/** The two runs of a seed: its scenario, and its random faults. */
+export const plansOf = (seed: number): readonly [Plan, Plan] => [scenarioPlanOf(seed), planOf(seed)]
