@@ -8,6 +8,7 @@ import type { Fees } from "../domain/outbox/GasPolicy.ts"
 import { type Address, type TransactionHash, zeroAddress } from "../domain/Hash.ts"
 import { observe } from "../domain/contracts/Settlement.ts"
 import { CallRefused, L1, type L1Block, L1Unavailable, mapRequests, type SignedTransaction, TransactionForeign, TransactionRefused } from "../chains/l1/L1.ts"
+import { type BlockTag, DryRuns, nextTurn } from "../chains/l1/PendingBlock.ts"
 import { deploymentBlock, type ModelBlock, ModelChain, modelContracts, nonceIn } from "./ModelChain.ts"
 import { modelProofSystems } from "./ModelProofs.ts"
 import { modelSnapshot } from "./ModelSnapshot.ts"
@@ -63,16 +64,25 @@ const make = Effect.fnUntraced(function*(account: Address) {
     })
   const behind = <A, E>(question: Question, answer: Effect.Effect<A, E>) => Effect.andThen(disturbed(question), answer)
 
-  /** What the contracts say in the block that is being made, with what waits. */
-  const pendingView = Effect.map(chain.pendingFor(account), ({ state, timestamp }) => observe(state, timestamp, [account]))
-  /** What they say as of the latest block. */
+  const turnAt = Effect.fnUntraced(function*(block: BlockTag) {
+    const { state, timestamp } = yield* block === "pending" ? chain.pendingFor(account) : chain.head
+    const { endsAt, holder, inFallback, index } = observe(state, timestamp, [account]).turn
+    return {
+      inFallback,
+      index,
+      holder: holder === zeroAddress ? Option.none() : Option.some(holder),
+      endsAt: endsAt === 0n ? Option.none() : Option.some(endsAt)
+    }
+  })
+  /** What the contracts say as of the latest block. */
   const view = Effect.fnUntraced(function*(about: Address) {
     const { state, timestamp } = yield* chain.head
     const seen = observe(state, timestamp, [about])
     return { ...seen, account: seen.accounts[0]! }
   })
 
-  const dryRun = Effect.fnUntraced(function*(call: ModelCall, behind: "pending" | "latest") {
+  const dryRuns = new DryRuns()
+  const dryRun = Effect.fnUntraced(function*(call: ModelCall, behind: BlockTag) {
     const done = yield* chain.attempt(call, account, behind)
     if (Result.isFailure(done)) return yield* new CallRefused({ error: errorOf(done.failure) })
     const { effects, gas } = done.success
@@ -107,7 +117,7 @@ const make = Effect.fnUntraced(function*(account: Address) {
     latest: behind("latest", Effect.map(chain.head, headerOf)),
     block: (number) => Effect.map(chain.blocks, (blocks) => Option.map(Option.fromUndefinedOr(blocks[number]), headerOf)),
     events: (from, to) => behind("events", Effect.map(chain.blocks, (blocks) => blocks.slice(from, to + 1).flatMap(({ events }) => events))),
-    dryRun: (call) => dryRun(call, "pending"),
+    dryRun: (call) => dryRuns.run(call, (block) => dryRun(call, block)),
     gasMarket: chain.gasMarket,
     // The model's prices of calls never change, so the configured figures stay.
     recentGas: Effect.succeed(noSamples),
@@ -170,12 +180,7 @@ const make = Effect.fnUntraced(function*(account: Address) {
       }),
     ...modelSnapshot(chain.blocks, account),
     takesProofs: (system) => Effect.map(chain.head, ({ state }) => state.systems.has(system)),
-    turn: Effect.map(pendingView, ({ turn: { endsAt, holder, inFallback, index } }) => ({
-      inFallback,
-      index,
-      holder: holder === zeroAddress ? Option.none() : Option.some(holder),
-      endsAt: endsAt === 0n ? Option.none() : Option.some(endsAt)
-    })),
+    turn: nextTurn(turnAt, chain.fillsSlots),
     redundancyClaim: (to) => Effect.map(chain.head, ({ state }) => state.boundaries.get(to)?.claim ?? 0n),
     reputationOf: (owner) => Effect.map(view(owner), ({ account: { reputation, updates } }) => ({ reputation, updates: BigInt(updates) })),
     totalReputation: Effect.map(view(account), ({ totalReputation }) => totalReputation),

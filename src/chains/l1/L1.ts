@@ -182,8 +182,8 @@ export class L1 extends Context.Service<L1, {
   /** The contracts' events from block `from` to `to`, inclusive, in order. */
   readonly events: (from: number, to: number) => Effect.Effect<ReadonlyArray<L1Event>, L1Unavailable>
   /**
-   * Simulates a call against the pending state and estimates its gas. Also refuses an update that proves nothing new, although the contract
-   * would accept it and do nothing (ST-1).
+   * Simulates a call and estimates its gas. Also refuses an update that proves nothing new, although the contract would accept it and do
+   * nothing (ST-1). Others' pending transactions refuse a call for a few slots only: see `PendingBlock.ts`.
    */
   readonly dryRun: (call: Call) => Effect.Effect<bigint, CallRefused | L1Unavailable>
   /** Current gas prices on L1. */
@@ -244,7 +244,7 @@ export class L1 extends Context.Service<L1, {
    * @param stateUpdate a successor (ST-10). Default: the one in office.
    */
   readonly takesProofs: (system: number, verifyingKeys: Bytes32, stateUpdate?: Address) => Effect.Effect<boolean, L1Unavailable>
-  /** The current race or turn, as of the pending block. */
+  /** The current race or turn, as of the time of the next block. */
   readonly turn: Effect.Effect<Turn, L1Unavailable>
   /** The commitment that L1 compares a redundant proof with, by the update's last block. Zero if L1 accepts none (RW-4). */
   readonly redundancyClaim: (to: BlockHash) => Effect.Effect<bigint, L1Unavailable>

@@ -52,7 +52,7 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
       ...makeReading(clients.follower, office, [registry, provers, vault, feeSignal]),
       recentGas: Effect.promise(() => readRecentGas(clients.client, registry, deployedAt)),
       ...makeSending({ ...clients, signer, chainId, office, vault, feeSignal }),
-      ...makeStateUpdate(clients.client, office),
+      ...makeStateUpdate(clients.client, office, !isDevelopmentChain(chainId)),
       ...money,
       witnesses: yield* makeWitnesses(options.url, { chainId, vault, account }),
       ...makeSnapshot({ ...options, ...clients, balances: money.balances })

@@ -32,6 +32,7 @@ import {
 } from "../L1.ts"
 import type { Office } from "../Office.ts"
 import { findUse, whyForeign } from "../OwnTransactions.ts"
+import { type BlockTag, DryRuns } from "../PendingBlock.ts"
 import { answerIn } from "../Providers.ts"
 import { Amount, ask, askOptional, type Clients, Count, toNumber, unavailable } from "./Clients.ts"
 
@@ -48,8 +49,6 @@ const Gas = Schema.BigInt.check(Schema.isGreaterThanBigInt(0n))
 const ReceiptAnswer = Schema.Struct({ block: Count, succeeded: Schema.Boolean, gasUsed: Gas, cost: Amount })
 const MarketAnswer = Schema.Struct({ baseFee: Amount, priorityFee: Amount, blockGasLimit: Amount })
 
-type BlockTag = "latest" | "pending"
-
 const parsed = ({ raw }: SignedTransaction) => parseTransaction(raw as TransactionSerializedEIP1559)
 
 const callOf = (transaction: SignedTransaction): EncodedCall => {
@@ -64,11 +63,10 @@ const refuseIfProven = async (client: PublicClient, { data, to }: EncodedCall, b
   const range = updateRange(data)
   if (range === undefined) return
   const contract = { abi: stateUpdateAbi, address: to, blockTag } as const
-  const [[tipHash, proven], [known, start]] = await Promise.all([
-    client.readContract({ ...contract, functionName: "tip" }),
-    client.readContract({ ...contract, functionName: "boundary", args: [range.from] })
-  ])
-  if ((known || start > 0n) && range.from !== tipHash && start + range.blocks <= proven + range.tooFew) {
+  const [tipHash, proven] = await client.readContract({ ...contract, functionName: "tip" })
+  if (range.from === tipHash) return
+  const [known, start] = await client.readContract({ ...contract, functionName: "boundary", args: [range.from] })
+  if ((known || start > 0n) && start + range.blocks <= proven + range.tooFew) {
     throw new CallRefused({ error: `AlreadyProven(${start + range.blocks}, ${proven})` })
   }
 }
@@ -170,9 +168,10 @@ const receipt = (client: PublicClient, hash: TransactionHash): Effect.Effect<Opt
 export const makeSending = (sender: Sender) => {
   const { client, office, witnesses } = sender
   const address = toAddress(sender.signer.address)
+  const dryRuns = new DryRuns()
   return {
     sender: address,
-    dryRun: (call) => Effect.flatMap(office.present, () => estimate(sender, encoded(sender, call), "pending")),
+    dryRun: (call) => Effect.flatMap(office.present, () => dryRuns.run(call, (block) => estimate(sender, encoded(sender, call), block))),
     dryRunSigned: (transaction) => estimate(sender, callOf(transaction), "latest"),
     gasMarket: gasMarket(client),
     nextNonce: nonceAt(witnesses, address, "latest"),

@@ -8,6 +8,7 @@ import type { Turn } from "../../../domain/settling/Turn.ts"
 import { groth16BatchVerifierAbi, stateUpdateAbi as abi } from "../contracts/abi.ts"
 import type { L1, L1Unavailable } from "../L1.ts"
 import type { Office } from "../Office.ts"
+import { type BlockTag, nextTurn } from "../PendingBlock.ts"
 import { ask, Count } from "./Clients.ts"
 
 /** Whether a call failed because there is no such function, or no contract of a version that this node knows. */
@@ -33,15 +34,9 @@ const takesProofs = (
     }
   })
 
-/** Turns depend on the time of the block that would include an update, which is the pending one. */
-const turn = (client: PublicClient, address: Address): Effect.Effect<Turn, L1Unavailable> =>
+const turnAt = (client: PublicClient, address: Address, blockTag: BlockTag): Effect.Effect<Turn, L1Unavailable> =>
   ask("StateUpdate.turn", async () => {
-    const [inFallback, index, holder, endsAt] = await client.readContract({
-      abi,
-      address,
-      functionName: "turn",
-      blockTag: "pending"
-    })
+    const [inFallback, index, holder, endsAt] = await client.readContract({ abi, address, functionName: "turn", blockTag })
     return {
       inFallback,
       index: Count.make(Number(index)),
@@ -58,13 +53,14 @@ const redundancyClaim = (client: PublicClient, address: Address, to: BlockHash):
 
 export const makeStateUpdate = (
   client: PublicClient,
-  office: Office
+  office: Office,
+  fillsSlots: boolean
 ): Pick<L1["Service"], "takesProofs" | "turn" | "redundancyClaim"> => ({
   takesProofs: (system, verifyingKeys, successor) =>
     Effect.flatMap(
       successor === undefined ? office.present : Effect.succeed(successor),
       (address) => takesProofs(client, address, system, verifyingKeys)
     ),
-  turn: Effect.flatMap(office.present, (address) => turn(client, address)),
+  turn: Effect.flatMap(office.present, (address) => nextTurn((block) => turnAt(client, address, block), fillsSlots)),
   redundancyClaim: (to) => Effect.flatMap(office.present, (address) => redundancyClaim(client, address, to))
 })
