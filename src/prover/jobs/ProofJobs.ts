@@ -66,7 +66,7 @@ export const mergeRef = (parts: Neighbours): MergeRef => ({ to: parts.at(-1)!.st
 
 export const mergeJobId = ({ parts, to }: MergeRef): JobId => JobId.make(`merge:${to.number}:${to.hash}:${keccak256(concat(parts))}`)
 
-const submissionJobId = ({ ancestry, proof, submitter }: Submission): JobId => {
+export const submissionJobId = ({ ancestry, proof, submitter }: Submission): JobId => {
   const { hash, number } = proof.statement.to
   return JobId.make(`submission:${number}:${hash}:${proof.id}+${ancestry?.checkpointBlock ?? hash}+${submitter}`)
 }

@@ -27,7 +27,8 @@ import {
   ProofJobKind,
   proofSystemOf,
   submissionBytes,
-  submissionJob
+  submissionJob,
+  submissionJobId
 } from "../../jobs/ProofJobs.ts"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { findAny } from "../../../chains/ledger/Failover.ts"
@@ -39,6 +40,8 @@ import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
 import type { RoleTransport } from "../../rpc/RoleTransport.ts"
 import { Store } from "../../store/Store.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import { Refusals } from "./Refusals.ts"
 import { makeWitnessReader } from "../../witnesses/WitnessReader.ts"
 
 /** A proof that is being made. */
@@ -108,6 +111,13 @@ export const ProverPoolRpcs = RpcGroup.make(
     success: HexBytes,
     error: ProofFailure
   }).annotate(Deadline, Duration.infinity),
+  /**
+   * Reports that L1 calls the result of `proveForL1` invalid. `pieces` are the parts that `merge` got. Returns at once.
+   * Report every refusal: the pool decides what is made again, and when.
+   */
+  Rpc.make("refused", {
+    payload: { pieces: Schema.Array(Proof), proof: Proof, ancestry: Schema.optionalKey(AncestryProof) }
+  }),
   /** Cancels this node's proofs of these blocks, and these merges. Workers stop at once (OC-4). */
   Rpc.make("cancel", { payload: { blocks: Schema.Array(BlockRef), merges: Schema.Array(MergeRef), reason: Schema.String } }),
   /** The blocks whose proofs of the system in use were requested, possibly by an earlier planner, and are not in the store yet. */
@@ -284,6 +294,13 @@ export class ProverPool extends Context.Service<ProverPool, RoleShape<typeof Pro
         return yield* Effect.orDie(submissionBytes.decode(yield* outputOf(yield* submissionJob(system, submission))))
       })
 
+      const refusals = new Refusals()
+      const refused = Effect.fn("ProverPool.refused")(function*({ ancestry, proof }: { readonly proof: Proof; readonly ancestry?: AncestryProof }) {
+        const id = submissionJobId({ submitter: account, proof, ancestry })
+        const made = Option.getOrUndefined(yield* jobs.get(id))?.attempts.find(({ outcome }) => outcome === "done")
+        if (made?.endedAt != null && refusals.note(id, made.endedAt - made.startedAt, yield* uptime)) yield* jobs.forget([id])
+      })
+
       /** This node's jobs in some states. */
       const about = (states: ReadonlyArray<JobState>) =>
         Effect.map(
@@ -328,6 +345,7 @@ export class ProverPool extends Context.Service<ProverPool, RoleShape<typeof Pro
         proveAncestry,
         merge,
         proveForL1,
+        refused,
         cancel: Effect.fn("ProverPool.cancel")(({ blocks, merges, reason }) =>
           jobs.cancel([...blocks.flatMap((block) => systems.map(({ id }) => blockJobId(block, account, id))), ...merges.map(mergeJobId)], reason)
         ),

@@ -167,7 +167,11 @@ export const makeRedundancy = Effect.fnUntraced(function*(
       proof: yield* pool.proveForL1({ proof })
     }
     const call = { kind: "redundant", redundant } as const
-    const gas = yield* l1.dryRun(call)
+    const gas = yield* Effect.tapErrorTag(
+      l1.dryRun(call),
+      "CallRefused",
+      ({ error }) => error.includes("ProofInvalid") ? pool.refused({ pieces: pieces.success, proof }) : Effect.void
+    )
     notes.weighed = { gas, earned }
     lastWeighed.set(system.id, { blocks: provers.length, gas })
     yield* weigh(blocks, earned, gas)

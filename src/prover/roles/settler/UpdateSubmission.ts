@@ -29,6 +29,9 @@ const zero = Wei.make(0n)
 
 type Submit = Extract<SettlingStep, { readonly _tag: "Submit" }>
 
+/** The proofs from which a proof for L1 was made. */
+type Parts = Parameters<ProverPool["Service"]["refused"]>[0]
+
 const isProofInvalid = ({ error }: CallRefused): boolean => error.startsWith("ST3_ProofInvalid")
 
 /** Whether a refusal can mean that the gas ran out. A verifier without gas reverts, or reports an invalid proof. */
@@ -69,7 +72,7 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
       ancestry: ancestry?.via ?? [],
       proof: yield* pool.proveForL1({ proof, ...(ancestry === undefined ? {} : { ancestry }) })
     }
-    return update
+    return { update, parts: { pieces: plan.pieces, proof, ...(ancestry === undefined ? {} : { ancestry }) } }
   })
 
   /** Waits until L1's tip is another one than the update continues. */
@@ -120,7 +123,7 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
   })
 
   /** L1's estimate of an update's gas. Undefined if a smaller update comes in its place. */
-  const measure = Effect.fnUntraced(function*(plan: UpdatePlan, call: Call, bytes: number, subject: string) {
+  const measure = Effect.fnUntraced(function*(plan: UpdatePlan, call: Call, bytes: number, subject: string, parts: Parts) {
     // No estimate is needed: the outbox refuses it for its bytes, and a provider may not even take the request.
     if (bytes > maxCallBytes) return (yield* shrink(plan, `it has ${bytes} bytes, and L1 takes ${maxCallBytes}`)) ? undefined : 0n
     const gas = yield* Effect.catchTag(
@@ -129,6 +132,7 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
       Effect.fnUntraced(function*(refusal) {
         if (mayLackGas(refusal) && (yield* shrink(plan, refusal.message))) return undefined
         if (isProofInvalid(refusal)) yield* alarms.raise({ _tag: "ProofRefused", system: proofs.id, subject })
+        if (isProofInvalid(refusal)) yield* pool.refused(parts)
         return yield* refusal
       })
     )
@@ -156,9 +160,10 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
     })
     // Once a rival has settled these blocks, to go on would take minutes for nothing.
     const since = yield* Clock.currentTimeMillis
-    const update = yield* Effect.raceFirst(assemble(plan), Effect.as(overtaken(plan), undefined))
-    onAssembly({ since, until: yield* Clock.currentTimeMillis, wasOvertaken: update === undefined })
-    if (update === undefined) return
+    const assembled = yield* Effect.raceFirst(assemble(plan), Effect.as(overtaken(plan), undefined))
+    onAssembly({ since, until: yield* Clock.currentTimeMillis, wasOvertaken: assembled === undefined })
+    if (assembled === undefined) return
+    const { parts, update } = assembled
     const { from, leaves, to } = update.statement
     yield* reached("assembled", leaves.map(({ blockHash }) => blockHash), since, { blocks: leaves.length })
 
@@ -167,7 +172,7 @@ export const makeUpdateSubmission = Effect.fnUntraced(function*(
     const bytes = l1.sizeOf(call)
     const credits = yield* creditsNow(update, open, terms)
     const earned = earningsOf(credits, l1.account)
-    const gas = yield* measure(plan, call, bytes, subject)
+    const gas = yield* measure(plan, call, bytes, subject, parts)
     if (gas === undefined) return
     const weight = { kind: "update", gas, bytes, worth: earned } as const
     choice.remember({ plan, weight, update, paid: terms.paid, valuedAt: occasion.block })
