@@ -63,7 +63,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A step that the node repeats has failed for a minute."
+          summary: "A step that the node repeats keeps failing."
           description: "Fix what the failure names. The node keeps trying."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProverFailing
@@ -239,7 +239,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "One of the L1 providers has failed for a minute. The node asks the others."
+          summary: "One of the L1 providers fails. The node asks the others."
           description: "Check its limits, or name another one in l1.url. The node asks the others meanwhile, if there are any."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProvidersDisagree
@@ -263,7 +263,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "Gas has cost more than the operator's limit for 20 minutes. L1 reverts blocks that are not settled in time."
+          summary: "Gas costs more than the operator's limit. L1 reverts blocks that are not settled in time."
           description: "Wait until gas is cheaper, or raise settling.maxFeePerGas, settling.maxPriorityFeePerGas or settling.maxLoss, whichever the alarm names. Blocks that are not settled in time are reverted."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRepeatedReverts
@@ -279,7 +279,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "A transaction that the node did not send has been on its way from the node's account for ten minutes. The node waits for it."
+          summary: "A transaction that the node did not send is on its way from the node's account. The node waits for it."
           description: "Send that transaction again at a higher fee, or cancel it, with the wallet that sent it. Use another account for other purposes."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumNonceUnexplained
@@ -295,7 +295,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "L1 has not taken a transaction of the node for ten minutes."
+          summary: "L1 does not take a transaction of the node."
           description: "Fix what L1 names, or add another L1 provider to l1.url."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTransactionTooLarge
@@ -311,7 +311,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "The remote signer has given no signature for a minute. The node keeps proving, and sends nothing new."
+          summary: "The remote signer gives no signature. The node keeps proving, and sends nothing new."
           description: "Check that the remote signer in `l1.signer` runs, has the account's key, and is set to L1's chain id. The node keeps asking."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumStoredTransactionUnreadable
@@ -375,7 +375,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A validator's node has had no new final block for 15 minutes."
+          summary: "A validator's node has no new final block."
           description: "Check the chain's consensus and the node's peers. A chain without empty blocks may just have no users."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourcePruned

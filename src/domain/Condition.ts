@@ -2,7 +2,7 @@
  * The table of conditions that an operator must know of. The node's start, its alarms, `lignum doctor`, `/readyz`, the metrics, the alert rules
  * and `docs/conditions.md` take code, severity, wording and cure from here.
  */
-import { Record, Schema } from "effect"
+import { type Duration, Record, Schema } from "effect"
 import { chainConditions } from "./conditions/Chain.ts"
 import { Flags, type Kind, type Severity } from "./conditions/Kind.ts"
 import { postingConditions } from "./conditions/Posting.ts"
@@ -39,6 +39,12 @@ export const conditionCodes = Object.keys(conditions) as ReadonlyArray<Condition
 const kindOf = ({ _tag }: Condition): Kind => conditions[_tag]
 
 export const severityOf = (condition: Condition): Severity => kindOf(condition).severity
+
+/** How long a condition must last before it is an alarm, and how long a report of it holds. */
+export const timesOf = (condition: Condition): Readonly<Record<"after" | "expires", Duration.Input>> => {
+  const { after = 0, expires = Infinity } = kindOf(condition)
+  return { after, expires }
+}
 
 /** What an alarm is about, if several of its kind can be on at the same time. */
 export const subjectOf = (condition: Condition): string => {

@@ -14,7 +14,7 @@ export const makeProcessAlarms = Effect.gen(function*() {
   const alarms = Alarms.of({
     raise: (...args) => Effect.suspend(() => present().raise(...args)),
     end: (...args) => Effect.suspend(() => present().end(...args)),
-    release: (...args) => Effect.suspend(() => present().release(...args)),
+    observe: (...args) => Effect.suspend(() => present().observe(...args)),
     changes: Stream.switchMap(SubscriptionRef.changes(processes), ({ changes }) => changes)
   })
   const forget = Effect.andThen(ScopedRef.set(held, freshAlarms), () => SubscriptionRef.set(processes, present()))

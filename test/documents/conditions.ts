@@ -8,15 +8,17 @@ import { watchingConditions } from "../../src/domain/conditions/Watching.ts"
 
 const ofRollup = { ...postingConditions, ...validatingConditions, ...watchingConditions }
 
+const meaningOf = ({ after, expires, meaning }) => [meaning, after && `*After ${after}.*`, expires && `*Expires in ${expires}.*`].filter(Boolean).join(" ")
+
 const rollupTable = (kinds) => `| code | severity | means | do |
 | --- | --- | --- | --- |
-${Object.entries(kinds).map(([code, { meaning, severity }]) => `| \`${code}\` | ${severity} | ${meaning} | ${usualCureOf(code)} |\n`).join("")}`
+${Object.entries(kinds).map(([code, kind]) => `| \`${code}\` | ${kind.severity} | ${meaningOf(kind)} | ${usualCureOf(code)} |\n`).join("")}`
 
 const table = (severity: Severity): string => `| code | means | do |
 | --- | --- | --- |
 ${
   conditionCodes.filter((code) => !(code in ofRollup) && conditions[code].severity === severity)
-    .map((code) => `| \`${code}\` | ${conditions[code].meaning} | ${usualCureOf(code)} |\n`)
+    .map((code) => `| \`${code}\` | ${meaningOf(conditions[code])} | ${usualCureOf(code)} |\n`)
     .join("")
 }`
 
@@ -26,6 +28,8 @@ lignum names each condition that needs you by a code, which stays the same while
 
 - \`lignum doctor --config FILE\` finds the conditions of a node that runs or not, and says how to fix them.
 - A running node raises an alarm for each condition. The log has a line when it begins, a line when it ends, and a reminder every hour in between.
+- *After* says how long a condition must last before it is an alarm; at the node's start, it is one at once. An alarm ends with its condition.
+  If it *expires*, it also ends when the node has not met the condition for that long.
 
 The first three tables are for a prover's node. [A rollup's conditions](#a-rollups-conditions) follow them.
 

@@ -11,6 +11,8 @@ import { kind } from "./Kind.ts"
 export const chainConditions = {
   L1Unavailable: kind({
     severity: "blocking",
+    after: "1 minute",
+    expires: "5 minutes",
     meaning: "L1 does not answer, refuses some kind of request, or shows no new block for 90 seconds " +
       "(ten minutes on a development chain without steady blocks). " +
       "The node proves the blocks that it knows, and settles nothing.",
@@ -88,7 +90,9 @@ export const chainConditions = {
   }),
   ProviderFailing: kind({
     severity: "warning",
-    meaning: "One of the L1 providers has failed for a minute. The node asks the others.",
+    after: "1 minute",
+    expires: "15 minutes",
+    meaning: "One of the L1 providers fails. The node asks the others.",
     facts: { provider: Schema.String, reason: Schema.String },
     about: "provider",
     message: ({ provider, reason }) => `the L1 provider ${provider} fails: ${reason}`,

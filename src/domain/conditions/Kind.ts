@@ -1,7 +1,7 @@
 /**
  * The form of a row in the table of conditions.
  */
-import { Schema } from "effect"
+import { type Duration, Schema } from "effect"
 
 /**
  * What a condition does to the node:
@@ -12,11 +12,17 @@ import { Schema } from "effect"
 export const Severity = Schema.Literals(["fatal", "blocking", "warning"])
 export type Severity = typeof Severity.Type
 
+type Span = `${number} ${Duration.Unit}`
+
 /** A row of the table. */
 export interface Kind<Facts extends Schema.Struct.Fields = Schema.Struct.Fields> {
   readonly severity: Severity
   /** The condition in general, as a sentence for the documents. */
   readonly meaning: string
+  /** How long a source must see the condition before it is an alarm. Default: it is an alarm at once. */
+  readonly after?: Span
+  /** How long a report holds unless its source repeats it. Default: until the source reports otherwise. */
+  readonly expires?: Span
   readonly facts: Facts
   /** The fact that tells apart alarms of this kind that are on at the same time. Without it, there is one at a time. */
   readonly about?: string

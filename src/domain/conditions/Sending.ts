@@ -10,6 +10,7 @@ import { kind } from "./Kind.ts"
 export const sendingConditions = {
   BudgetSpent: kind({
     severity: "blocking",
+    expires: "2 minutes",
     meaning: "The next transaction could cost more than is left of the operator's budget for 24 hours.",
     facts: alarmingHolds.BudgetSpent,
     message: (facts) => explainHold({ _tag: "BudgetSpent", ...facts }),
@@ -19,7 +20,9 @@ export const sendingConditions = {
   }),
   GasTooDear: kind({
     severity: "blocking",
-    meaning: "Gas has cost more than the operator's limit for 20 minutes. L1 reverts blocks that are not settled in time.",
+    after: "20 minutes",
+    expires: "2 minutes",
+    meaning: "Gas costs more than the operator's limit. L1 reverts blocks that are not settled in time.",
     facts: alarmingHolds.GasTooDear,
     message: (facts) => explainHold({ _tag: "GasTooDear", ...facts }),
     cure: () =>
@@ -28,6 +31,7 @@ export const sendingConditions = {
   }),
   RepeatedReverts: kind({
     severity: "warning",
+    expires: "2 minutes",
     meaning: "L1 reverted several transactions of a kind in a row. The node backs off from that kind.",
     facts: alarmingHolds.RepeatedReverts,
     about: "kind",
@@ -36,13 +40,17 @@ export const sendingConditions = {
   }),
   ForeignTransaction: kind({
     severity: "blocking",
-    meaning: "A transaction that the node did not send has been on its way from the node's account for ten minutes. The node waits for it.",
+    after: "10 minutes",
+    expires: "2 minutes",
+    meaning: "A transaction that the node did not send is on its way from the node's account. The node waits for it.",
     facts: alarmingHolds.ForeignTransaction,
     message: (facts) => explainHold({ _tag: "ForeignTransaction", ...facts }),
     cure: () => "Send that transaction again at a higher fee, or cancel it, with the wallet that sent it. Use another account for other purposes."
   }),
   NonceUnexplained: kind({
     severity: "blocking",
+    after: "1 minute",
+    expires: "2 minutes",
     meaning: "L1 says that a nonce is used, and does not show by which transaction. Until it does, the node's own one may still be valid.",
     facts: alarmingHolds.NonceUnexplained,
     message: (facts) => explainHold({ _tag: "NonceUnexplained", ...facts }),
@@ -50,13 +58,16 @@ export const sendingConditions = {
   }),
   TransactionRefused: kind({
     severity: "blocking",
-    meaning: "L1 has not taken a transaction of the node for ten minutes.",
+    after: "10 minutes",
+    expires: "2 minutes",
+    meaning: "L1 does not take a transaction of the node.",
     facts: alarmingHolds.TransactionRefused,
     message: (facts) => explainHold({ _tag: "TransactionRefused", ...facts }),
     cure: () => "Fix what L1 names, or add another L1 provider to l1.url."
   }),
   TransactionTooLarge: kind({
     severity: "blocking",
+    expires: "2 minutes",
     meaning: "Even the smallest update has more bytes than L1's mempools take.",
     facts: alarmingHolds.TransactionTooLarge,
     message: (facts) => explainHold({ _tag: "TransactionTooLarge", ...facts }),
@@ -64,13 +75,16 @@ export const sendingConditions = {
   }),
   SignatureMissing: kind({
     severity: "blocking",
-    meaning: "The remote signer has given no signature for a minute. The node keeps proving, and sends nothing new.",
+    after: "1 minute",
+    expires: "2 minutes",
+    meaning: "The remote signer gives no signature. The node keeps proving, and sends nothing new.",
     facts: alarmingHolds.SignatureMissing,
     message: (facts) => explainHold({ _tag: "SignatureMissing", ...facts }),
     cure: () => "Check that the remote signer in `l1.signer` runs, has the account's key, and is set to L1's chain id. The node keeps asking."
   }),
   StoredTransactionUnreadable: kind({
     severity: "blocking",
+    expires: "2 minutes",
     meaning: "The database has a transaction that cannot be read. L1 may still include it, so the node signs nothing else until L1 has used its nonce.",
     facts: alarmingHolds.StoredTransactionUnreadable,
     message: (facts) => explainHold({ _tag: "StoredTransactionUnreadable", ...facts }),
@@ -78,6 +92,7 @@ export const sendingConditions = {
   }),
   AccountEmpty: kind({
     severity: "blocking",
+    expires: "2 minutes",
     meaning: "The account cannot pay for the gas of the next transaction. The node keeps proving, and other provers may settle its proofs.",
     facts: alarmingHolds.AccountEmpty,
     message: (facts) => `the next transaction waits: ${explainHold({ _tag: "AccountEmpty", ...facts })}`,

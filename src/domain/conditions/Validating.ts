@@ -9,6 +9,7 @@ const facts = { reason: Schema.String }
 export const validatingConditions = {
   SourceDown: kind({
     severity: "blocking",
+    after: "5 seconds",
     meaning: "A validator's node of the chain does not answer, or its answers cannot be read. The validator makes no batch.",
     facts,
     message: ({ reason }) => `the chain's node is down: ${reason}`,
@@ -16,6 +17,7 @@ export const validatingConditions = {
   }),
   SourceBehind: kind({
     severity: "blocking",
+    after: "15 seconds",
     meaning: "A validator's node lacks blocks that the validator or L1 already has.",
     facts,
     message: ({ reason }) => `the chain's node is behind: ${reason}`,
@@ -23,13 +25,15 @@ export const validatingConditions = {
   }),
   SourceIdle: kind({
     severity: "warning",
-    meaning: "A validator's node has had no new final block for 15 minutes.",
+    after: "15 minutes",
+    meaning: "A validator's node has no new final block.",
     facts: { height: Schema.Int },
     message: ({ height }) => `the chain's node has had no final block after ${height} for 15 minutes`,
     cure: () => "Check the chain's consensus and the node's peers. A chain without empty blocks may just have no users."
   }),
   SourcePruned: kind({
     severity: "blocking",
+    after: "5 seconds",
     meaning: "A validator's node has deleted blocks that the validator needs, and no other validator supplies their batches.",
     facts,
     message: ({ reason }) => `the chain's node is pruned: ${reason}`,

@@ -34,7 +34,8 @@ export const workConditions = {
   }),
   StepFailing: kind({
     severity: "warning",
-    meaning: "A step that the node repeats has failed for a minute.",
+    after: "1 minute",
+    meaning: "A step that the node repeats keeps failing.",
     facts: { step: Schema.String, failure: Schema.String },
     about: "step",
     message: ({ failure, step }) => `the node cannot ${step}: ${failure}`,
@@ -57,6 +58,7 @@ export const workConditions = {
   }),
   JobsStuck: kind({
     severity: "warning",
+    after: "1 minute",
     meaning: "No host that proves for this operator can do some of the jobs.",
     /** `missing` tells what the first job needs. */
     facts: { jobs: Schema.Int, first: Schema.String, missing: Schema.String },
@@ -80,6 +82,7 @@ export const workConditions = {
   }),
   LedgerUnavailable: kind({
     severity: "blocking",
+    after: "30 seconds",
     meaning:
       "The ledger does not answer, gives invalid answers, or lacks a block that L1 has a checkpoint of. The node proves and settles the blocks that it has.",
     facts: { reason: Schema.String, invalid: Schema.optionalKey(Schema.Boolean) },
@@ -109,6 +112,7 @@ export const workConditions = {
   }),
   WitnessFileTooLarge: kind({
     severity: "blocking",
+    expires: "5 minutes",
     meaning: "A block's witness file is larger than the node's limit. The node does not download it, and quarantines the job.",
     /** `size` is in bytes, `limit` in MiB. */
     facts: { block: BlockNumber, size: Schema.Int, limit: Schema.Int },
@@ -117,6 +121,7 @@ export const workConditions = {
   }),
   WitnessFileDiffers: kind({
     severity: "blocking",
+    expires: "5 minutes",
     meaning: "The ledger sent a witness file with another size or hash than the witness names. The node refuses the file, and the job's attempt fails.",
     facts: { block: BlockNumber, expected: WitnessFileRef, found: WitnessFileRef },
     message: ({ block, expected, found }) =>
@@ -126,6 +131,7 @@ export const workConditions = {
   }),
   DatabaseUnavailable: kind({
     severity: "blocking",
+    after: "30 seconds",
     meaning: "The database does not work: its disk is full, or Postgres is down. The node sends nothing that it could not record first.",
     facts: { reason: Schema.String },
     message: ({ reason }) => `the database does not work: ${reason}`,

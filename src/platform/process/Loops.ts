@@ -4,7 +4,6 @@
  */
 import { Effect, Option, type Scope } from "effect"
 import { Alarms } from "../telemetry/Alarms.ts"
-import { scopedAlarms } from "../telemetry/ScopedAlarms.ts"
 import { type Child, supervise, type SupervisorOptions } from "./Supervisor.ts"
 
 /** Restarts a failed child alone, after 250 ms at first and without a limit. Other children keep running. */
@@ -13,7 +12,7 @@ export const supervision: SupervisorOptions = { backoff: "250 millis", maxBackof
 /** Raises an alarm for as long as a child is unhealthy. */
 export const alarmed = (alarms: Alarms["Service"], options: SupervisorOptions = supervision): SupervisorOptions => ({
   ...options,
-  onUnhealthy: (role, failure) => failure === null ? alarms.end("RoleFailing", role) : alarms.raise({ _tag: "RoleFailing", role, failure })
+  onUnhealthy: (role, failure) => alarms.observe(`the supervisor of the ${role}`, failure === null ? undefined : { _tag: "RoleFailing", role, failure })
 })
 
 const logged: SupervisorOptions = {
@@ -26,11 +25,7 @@ const logged: SupervisorOptions = {
 
 const childOf = <R>(name: string, loop: Effect.Effect<unknown, unknown, R>): Child<R> => ({
   name,
-  start: Effect.gen(function*() {
-    const alarms = yield* Effect.serviceOption(Alarms)
-    const run = Option.isNone(alarms) ? loop : Effect.provideService(loop, Alarms, yield* scopedAlarms(alarms.value))
-    return Effect.andThen(Effect.provideContext(run, yield* Effect.context<R>()), Effect.fail("it ended unexpectedly"))
-  })
+  start: Effect.map(Effect.context<R>(), (context) => Effect.andThen(Effect.provideContext(loop, context), Effect.fail("it ended unexpectedly")))
 })
 
 /**
@@ -43,6 +38,6 @@ export const superviseLoops = Effect.fnUntraced(function*<R = never>(
   loops: Readonly<Record<string, Effect.Effect<unknown, unknown, R>>>
 ): Effect.fn.Return<void, never, R | Scope.Scope> {
   const alarms = yield* Effect.serviceOption(Alarms)
-  const options = Option.isNone(alarms) ? logged : alarmed(yield* scopedAlarms(alarms.value))
+  const options = Option.isNone(alarms) ? logged : alarmed(alarms.value)
   yield* supervise(Object.entries(loops).map(([name, loop]) => childOf(name, loop)), options)
 })

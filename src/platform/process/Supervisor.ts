@@ -3,8 +3,10 @@
  *
  * The supervisor handles names, limits and backoff. It does not know what its children do.
  */
-import { Clock, Context, Deferred, Duration, Effect, Exit, Fiber, Queue, Runtime, Schema, Scope, type Stream, SubscriptionRef } from "effect"
+import { Context, Deferred, Duration, Effect, Exit, Fiber, Queue, Runtime, Schema, Scope, type Stream, SubscriptionRef } from "effect"
 import { oneLine } from "../errors/Failure.ts"
+import { uptime } from "../time/Uptime.ts"
+import { asPart } from "./Part.ts"
 
 /** A child that is started, restarted and stopped as one. */
 export interface Child<R = never> {
@@ -123,6 +125,7 @@ export const supervise = Effect.fnUntraced(function*<R>(
     const lifetime = slot.child.start.pipe(
       Effect.tap(() => mark(index, { state: "running" })),
       Effect.flatten,
+      asPart,
       Effect.provideContext(Context.add(context, Scope.Scope, scope)),
       Effect.onExit((exit) => Queue.offer(news, { _tag: "Ended", index, life, failure: Exit.isFailure(exit) ? oneLine(exit.cause) : "it ended unexpectedly" }))
     )
@@ -141,7 +144,7 @@ export const supervise = Effect.fnUntraced(function*<R>(
 
   const ended = Effect.fnUntraced(function*(index: number, failure: string) {
     const slot = slots[index]!
-    const now = yield* Clock.currentTimeMillis
+    const now = yield* uptime
     slot.recent = [...slot.recent.filter((at) => at > now - window), now]
     if (slot.recent.length > restartLimit) {
       for (let i = slots.length - 1; i >= 0; i--) yield* stop(i)
@@ -194,6 +197,7 @@ export const supervise = Effect.fnUntraced(function*<R>(
         Effect.forever
       )
     ),
+    asPart,
     Effect.forkScoped
   )
 

@@ -1,97 +1,173 @@
 /**
- * Holds the node's alarms. An alarm is one record from start to end. The log has a line for its start and its end, and a reminder every
- * hour in between.
+ * Turns conditions that last into alarms. Most faults pass within seconds, and an alarm for each would
+ * teach the operator to ignore alarms. So a part only says what it sees, and the table of conditions
+ * says how long that must last, as the `for` of Prometheus' alerting rules does.
+ *
+ * An alarm is on while some source has seen its condition for that long. A source stops seeing a condition
+ * when it reports otherwise, when its report expires, or two minutes after the source's part has stopped.
+ *
+ * Example: the pool reports `JobsStuck` at 0:00, and sleeps. The alarm begins at 1:00. The pool restarts
+ * at 3:00 and reports the same, so the alarm goes on. At 5:00 the pool reports nothing, and the alarm ends.
  */
-import { Clock, Context, Duration, Effect, Layer, Schedule, Stream, SubscriptionRef } from "effect"
+import { Array, Clock, Context, Duration, Effect, FiberMap, Layer, Option, Stream, SubscriptionRef } from "effect"
 import { Alarm } from "../../domain/Alarm.ts"
-import { type Condition, type ConditionCode, subjectOf } from "../../domain/Condition.ts"
+import { type Condition, type ConditionCode, subjectOf, timesOf } from "../../domain/Condition.ts"
+import { PartStopped } from "../process/Part.ts"
+import { uptime } from "../time/Uptime.ts"
+
+/** Whoever looks for conditions. A source with a name is the same source after its role has restarted. */
+export type Source = string | object
+
+export type Seen = Condition | ReadonlyArray<Condition> | undefined
+
+export interface Observation {
+  /** Replaces the table's time, for a source that knows more: at a program's start, no fault is a short outage. */
+  readonly after?: Duration.Input | undefined
+  /** The `uptime` at which the condition began, if that was before this report. */
+  readonly since?: number
+  /** Set after a failed attempt. The next attempt may succeed, so only a later report begins the alarm. */
+  readonly isSample?: boolean
+}
+
+/** What one source sees of one condition. */
+interface Sighting {
+  condition: Condition
+  readonly since: number
+  hasLasted: boolean
+}
+
+interface ActiveAlarm {
+  readonly alarm: Alarm
+  /** By `uptime`. The alarm's own `since` is a time of day. */
+  readonly began: number
+}
 
 const reminderInterval = Duration.hours(1)
 
 /** Long enough for a role to restart and to find a condition again. */
-const releaseDelay = Duration.minutes(2)
+const restartTime = Duration.minutes(2)
 
-const withCode = (code: ConditionCode, log: Effect.Effect<void>) => Effect.annotateLogs(log, { code })
+const keyOf = (condition: Condition): string => `${condition._tag} ${subjectOf(condition)}`
 
-/** Active alarms by code and subject, in the order in which they began, each as its finders tell it. */
-type Told = ReadonlyMap<string, ReadonlyMap<string, Alarm>>
+const log = ({ cause }: Alarm, line: Effect.Effect<void>): Effect.Effect<void> => Effect.annotateLogs(line, { code: cause._tag })
 
-const without = (all: Told, key: string, finder: string): Told => {
-  const rest = new Map(all.get(key))
-  rest.delete(finder)
-  const others = new Map(all)
-  if (rest.size === 0) others.delete(key)
-  else others.set(key, rest)
-  return others
+class Board {
+  readonly #sightings = new Map<Source, Map<string, Sighting>>()
+  #active: ReadonlyMap<string, ActiveAlarm> = new Map()
+  readonly #timers: FiberMap.FiberMap<Sighting>
+  readonly #shown: SubscriptionRef.SubscriptionRef<ReadonlyArray<Alarm>>
+
+  constructor(timers: FiberMap.FiberMap<Sighting>, shown: SubscriptionRef.SubscriptionRef<ReadonlyArray<Alarm>>) {
+    this.#timers = timers
+    this.#shown = shown
+  }
+
+  readonly observe = (source: Source, seen: Seen, observation: Observation = {}): Effect.Effect<void> =>
+    Effect.suspend(() => {
+      const conditions = seen === undefined ? [] : Array.ensure<Condition>(seen)
+      const isQuiet = conditions.length === 0 && !this.#sightings.has(source)
+      return isQuiet ? Effect.void : Effect.uninterruptible(this.#replace(source, conditions, observation))
+    })
+
+  readonly remind: Effect.Effect<void> = Effect.gen({ self: this }, function*() {
+    const now = yield* uptime
+    for (const { alarm, began } of this.#active.values()) {
+      const lasting = Duration.format(Duration.seconds(Math.round((now - began) / 1_000)))
+      yield* log(alarm, Effect.logWarning(`the alarm has been on for ${lasting}: ${alarm.message}`))
+    }
+  })
+
+  readonly #replace = Effect.fnUntraced(function*(
+    this: Board,
+    source: Source,
+    conditions: ReadonlyArray<Condition>,
+    { after, isSample = false, since }: Observation
+  ): Effect.fn.Return<void> {
+    const now = yield* uptime
+    const [before, seen] = [this.#sightings.get(source), new Map<string, Sighting>()]
+    for (const condition of conditions) {
+      const sighting = before?.get(keyOf(condition)) ?? { condition, since: since ?? now, hasLasted: false }
+      seen.set(keyOf(condition), Object.assign(sighting, { condition }))
+    }
+    if (seen.size === 0) this.#sightings.delete(source)
+    else this.#sightings.set(source, seen)
+
+    for (const [key, gone] of before ?? []) if (!seen.has(key)) yield* FiberMap.run(this.#timers, gone, Effect.void)
+    for (const sighting of seen.values()) {
+      const left = sighting.since + Duration.toMillis(after ?? timesOf(sighting.condition).after) - now
+      sighting.hasLasted ||= left <= 0
+      yield* FiberMap.run(this.#timers, sighting, this.#follow(source, sighting, isSample ? Infinity : left))
+    }
+    yield* this.#publish
+  })
+
+  /** What becomes of a sighting unless its source reports again: it has lasted after `left` ms, and it expires. */
+  #follow(source: Source, sighting: Sighting, left: number): Effect.Effect<void> {
+    const changeTo = (change: () => void) => Effect.uninterruptible(Effect.andThen(Effect.sync(change), this.#publish))
+    const lasting = sighting.hasLasted ? Effect.void : Effect.delay(changeTo(() => sighting.hasLasted = true), left)
+    const expire = changeTo(() => {
+      const seen = this.#sightings.get(source)
+      if (seen?.get(keyOf(sighting.condition)) === sighting) seen.delete(keyOf(sighting.condition))
+      if (seen?.size === 0) this.#sightings.delete(source)
+    })
+    return Effect.andThen(lasting, Effect.never).pipe(
+      Effect.raceFirst(PartStopped.use((stopped) => stopped)),
+      Effect.andThen(Effect.sleep(restartTime)),
+      Effect.timeoutOption(timesOf(sighting.condition).expires),
+      Effect.andThen(expire)
+    )
+  }
+
+  /** Shows each alarm as its first source tells it, and logs the alarms that have begun or ended. */
+  readonly #publish: Effect.Effect<void> = Effect.gen({ self: this }, function*() {
+    const [now, timeOfDay] = [yield* uptime, yield* Clock.currentTimeMillis]
+    const [before, active] = [this.#active, new Map<string, ActiveAlarm>()]
+    for (const [key, { condition, hasLasted }] of [...this.#sightings.values()].flatMap((seen) => [...seen])) {
+      if (!hasLasted || active.has(key)) continue
+      const { alarm: { since }, began } = before.get(key) ?? { alarm: { since: timeOfDay }, began: now }
+      active.set(key, { alarm: new Alarm({ cause: condition, since }), began })
+    }
+    const isSame = ([key, { alarm }]: [string, ActiveAlarm]) => before.get(key)?.alarm.message === alarm.message
+    if (active.size === before.size && [...active].every(isSame)) return
+    const oldestFirst = [...new Set([...before.keys(), ...active.keys()])].filter((key) => active.has(key))
+    this.#active = new Map(oldestFirst.map((key) => [key, active.get(key)!]))
+    yield* SubscriptionRef.update(this.#shown, () => [...this.#active.values()].map(({ alarm }) => alarm))
+
+    for (const [key, { alarm, began }] of before) {
+      const lasted = Duration.format(Duration.millis(now - began))
+      if (!active.has(key)) yield* log(alarm, Effect.logInfo(`the alarm is over after ${lasted}: ${alarm.message}`))
+    }
+    for (const [key, { alarm }] of active) {
+      const write = alarm.severity === "warning" ? Effect.logWarning : Effect.logError
+      if (!before.has(key)) yield* log(alarm, write(`${alarm.message}. ${alarm.cure}`))
+    }
+  })
 }
 
-/** An alarm is shown as its first finder tells it. */
-const shown = (all: Told): ReadonlyArray<Alarm> => [...all.values()].map((told) => [...told.values()][0]!)
-
 export class Alarms extends Context.Service<Alarms, {
-  /**
-   * Raises an alarm. If it is on, it continues with the new facts.
-   *
-   * @param finder tells apart those who may find the condition at the same time. The alarm is on while one of them does.
-   */
+  /** Reports what a source sees now: a condition, several, or none. The report replaces the source's last one. */
+  readonly observe: (source: Source, seen: Seen, observation?: Observation) => Effect.Effect<void>
   readonly raise: (cause: Condition, finder?: string) => Effect.Effect<void>
-  /** Ends an alarm for a finder. `subject` is the one of `subjectOf`. */
   readonly end: (code: ConditionCode, subject?: string, finder?: string) => Effect.Effect<void>
-  /** Ends an alarm after two minutes, unless its finder raises it again. It is for a finder that stops, and may start again. */
-  readonly release: (code: ConditionCode, subject?: string, finder?: string) => Effect.Effect<void>
   /** The active alarms, oldest first: the current ones at once, then every change. */
   readonly changes: Stream.Stream<ReadonlyArray<Alarm>>
 }>()("lignum/Alarms") {
   static readonly layer: Layer.Layer<Alarms> = Layer.effect(
     Alarms,
     Effect.gen(function*() {
-      const on = yield* SubscriptionRef.make<Told>(new Map())
-      const keyOf = (code: ConditionCode, subject: string) => `${code} ${subject}`
-
-      const remind = Effect.gen(function*() {
-        const now = yield* Clock.currentTimeMillis
-        for (const { cause, message, since } of shown(yield* SubscriptionRef.get(on))) {
-          const lasting = Duration.format(Duration.seconds(Math.round((now - since) / 1_000)))
-          yield* withCode(cause._tag, Effect.logWarning(`the alarm has been on for ${lasting}: ${message}`))
-        }
-      })
-      yield* Effect.forkScoped(Effect.repeat(Effect.delay(remind, reminderInterval), Schedule.forever))
-
-      const scope = yield* Effect.scope
-      /** The newest release of each finder's alarm. Raising the alarm again withdraws it. */
-      const releases = new Map<string, symbol>()
-      const end = Effect.fnUntraced(function*(code: ConditionCode, subject = "", finder = "") {
-        const key = keyOf(code, subject)
-        const known = (yield* SubscriptionRef.get(on)).get(key)
-        const alarm = known?.get(finder)
-        if (known === undefined || alarm === undefined) return
-        yield* SubscriptionRef.update(on, (all) => without(all, key, finder))
-        if (known.size > 1) return
-        const lasted = Duration.format(Duration.millis((yield* Clock.currentTimeMillis) - alarm.since))
-        yield* withCode(code, Effect.logInfo(`the alarm is over after ${lasted}: ${alarm.message}`))
-      })
-
+      const shown = yield* SubscriptionRef.make<ReadonlyArray<Alarm>>([])
+      const { observe, remind } = new Board(yield* FiberMap.make<Sighting>(), shown)
+      yield* Effect.forkScoped(Effect.forever(Effect.delay(remind, reminderInterval)))
       return Alarms.of({
-        raise: Effect.fnUntraced(function*(cause, finder = "") {
-          const now = yield* Clock.currentTimeMillis
-          const key = keyOf(cause._tag, subjectOf(cause))
-          releases.delete(`${key} ${finder}`)
-          const known = (yield* SubscriptionRef.get(on)).get(key) ?? new Map<string, Alarm>()
-          const alarm = new Alarm({ cause, since: [...known.values()][0]?.since ?? now })
-          if (known.get(finder)?.message === alarm.message) return
-          yield* SubscriptionRef.update(on, (all) => new Map(all).set(key, new Map(all.get(key)).set(finder, alarm)))
-          const log = alarm.severity === "warning" ? Effect.logWarning : Effect.logError
-          if (known.size === 0) yield* withCode(cause._tag, log(`${alarm.message}. ${alarm.cure}`))
-        }),
-        end,
-        release: Effect.fnUntraced(function*(code, subject = "", finder = "") {
-          const [name, release] = [`${keyOf(code, subject)} ${finder}`, Symbol()]
-          releases.set(name, release)
-          const endIfDue = Effect.suspend(() => releases.get(name) === release && releases.delete(name) ? end(code, subject, finder) : Effect.void)
-          yield* Effect.forkIn(Effect.delay(endIfDue, releaseDelay), scope, { uninterruptible: false })
-        }),
-        changes: Stream.map(SubscriptionRef.changes(on), shown)
+        observe,
+        raise: (cause, finder = "") => observe(`${keyOf(cause)} ${finder}`, cause, { after: 0 }),
+        end: (code, subject = "", finder = "") => observe(`${code} ${subject} ${finder}`, undefined),
+        changes: SubscriptionRef.changes(shown)
       })
     })
   )
 }
+
+/** Reports to the program's alarms, if it has any. It is for code that commands use, too. */
+export const observeIfWatched: Alarms["Service"]["observe"] = (...report) =>
+  Effect.flatMap(Effect.serviceOption(Alarms), (alarms) => Option.isSome(alarms) ? alarms.value.observe(...report) : Effect.void)

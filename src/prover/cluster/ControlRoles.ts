@@ -66,9 +66,9 @@ const hold = Effect.fnUntraced(function*<R>(child: Child<R>, place: number) {
   const surroundings = yield* Effect.context<RoleLeases | Sharding.Sharding>()
   const role = child.name as ServiceName
   const lease = yield* leases.take(role, name, address)
-  // The next holder need not wait for work that is in progress here, and raises its own alarms.
-  yield* Effect.addFinalizer(() => Effect.andThen(leases.release(lease), alarms.end("RoleFailing", role)))
   const options = alarmed(alarms, supervision)
+  // The next holder need not wait for work that is in progress here, and raises its own alarms.
+  yield* Effect.addFinalizer(() => Effect.andThen(leases.release(lease), options.onUnhealthy!(role, null, 0)))
   const supervisor = yield* supervise([child], {
     ...options,
     onUnhealthy: (_, failure, times) =>

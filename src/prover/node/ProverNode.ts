@@ -12,7 +12,7 @@ import { alarmed, supervision } from "../../platform/process/Loops.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
-import { scopedAlarms } from "../../platform/telemetry/ScopedAlarms.ts"
+import { asPart } from "../../platform/process/Part.ts"
 import { CheckpointWatcher, CheckpointWatcherRpcs } from "../roles/watcher/CheckpointWatcher.ts"
 import { FeeController, FeeControllerRpcs, type FeeOptions } from "../roles/fees/FeeController.ts"
 import { watchedL1 } from "../../chains/l1/L1Watch.ts"
@@ -84,8 +84,7 @@ const child = <Self, R>(
 ): Child<Exclude<R, RoleFibers> | RoleTransport | Alarms> => ({
   name,
   start: Layer.build(server.pipe(Layer.provide(layer), Layer.provideMerge(RoleFibers.layer))).pipe(
-    Effect.map((built) => Context.get(built, RoleFibers).failure),
-    Effect.provideServiceEffect(Alarms, Effect.flatMap(Alarms, scopedAlarms))
+    Effect.map((built) => Context.get(built, RoleFibers).failure)
   ) as Child<Exclude<R, RoleFibers> | RoleTransport | Alarms>["start"]
 })
 
@@ -146,7 +145,7 @@ export const roleChildren: ReadonlyArray<Child<NodePorts | RoleSurroundings | Ro
 export const roleSurroundings: Effect.Effect<Context.Context<RoleSurroundings>, never, NodePorts | RoleTransport | Scope.Scope> = Effect.gen(function*() {
   const alarms = Option.match(yield* Effect.serviceOption(Alarms), {
     onNone: () => Alarms.layer,
-    onSome: (given) => Layer.effect(Alarms, scopedAlarms(given))
+    onSome: (given) => Layer.succeed(Alarms, given)
   })
   const { note, putNote } = yield* Store
   const roles = yield* Layer.build(
@@ -156,7 +155,8 @@ export const roleSurroundings: Effect.Effect<Context.Context<RoleSurroundings>, 
       Layer.merge(outbox, SystemsInUse.layer).pipe(Layer.provideMerge(RollupView.layer), Layer.provideMerge(watchedL1), Layer.provideMerge(alarms))
     )
   ).pipe(
-    Effect.provideService(RollupMemory, { recall: note, remember: putNote })
+    Effect.provideService(RollupMemory, { recall: note, remember: putNote }),
+    asPart
   )
   const gossip = Option.getOrElse(yield* Effect.serviceOption(ProofGossip), () => lonely)
   yield* Effect.forkScoped(Effect.provideContext(watchDatabase, roles))
