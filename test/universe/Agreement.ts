@@ -149,7 +149,7 @@ const auditor: Part = Effect.fnUntraced(function*({ blocks, head, node }) {
 })
 
 const alarms: Part = ({ node }) => {
-  const on = node.alarms.filter(({ cause }) => !node.drill?.leaves.includes(cause._tag))
+  const on = node.alarms.filter(({ cause }) => !node.script?.leaves.includes(cause._tag))
     .map(({ cause, message }) => `${cause._tag}: ${message}`)
   return Effect.succeed({ on: [on.join("; "), ""] })
 }

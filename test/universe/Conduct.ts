@@ -16,7 +16,7 @@ const disagreementGrace = 5
 /** Says what is wrong with a transaction, if anything is. */
 type Rule = (signed: ModelTransaction) => string | undefined
 
-/** A row that a drill has just damaged was stored, too. */
+/** A row that a scenario has just damaged was stored, too. */
 const isStored = Effect.fnUntraced(function*({ operator: { store } }: Node, { hash, nonce }: SignedTransaction) {
   const known = [...Option.toArray(yield* store.inFlight), ...yield* store.confirmedFrom(nonce)]
   return known.some(({ variants }) => variants.some((variant) => variant.hash === hash))
@@ -51,7 +51,7 @@ const wrongRaise = (next: ModelTransaction, before: ModelTransaction): string | 
 export const checkedL1 = (run: Run, node: Node, l1: L1["Service"]): L1["Service"] => {
   const { journal, plan } = run
   const wrongFirst = (signed: ModelTransaction) => {
-    const hasUsualPrice = faultsOf(plan, "FeeSpike").length === 0 && node.drill === undefined
+    const hasUsualPrice = faultsOf(plan, "FeeSpike").length === 0 && node.script === undefined
     return duringDispute(run, node) ?? (hasUsualPrice ? wrongFirstOffer(signed) : undefined)
   }
   const check = (replaces: boolean, wrong: Rule) => ({ hash, raw }: SignedTransaction) =>

@@ -49,19 +49,19 @@ class Monitor {
 
   readonly checkNodes = Effect.gen({ self: this }, function*() {
     const { journal: { entries, now, warning }, plan } = this.#run
-    const firstFault = Math.min(this.#nodes[0]!.drill?.since ?? Infinity, ...plan.faults.map(({ at }) => at))
+    const firstFault = Math.min(this.#nodes[0]!.script?.since ?? Infinity, ...plan.faults.map(({ at }) => at))
     if (warning !== undefined && warning.second < firstFault) {
       this.#report("alarm without cause", warning.text, "before any fault")
     }
     const stall = { stallsSince: this.#stall?.since ?? Infinity, stalledUntil: this.#stalledUntil }
-    for (const { alarmedUntil, alarms, drill, name, prover, roleFailures, runsSince } of this.#nodes) {
+    for (const { alarmedUntil, alarms, script, name, prover, roleFailures, runsSince } of this.#nodes) {
       if (runsSince > now) continue
       const hasProven = entries.some(({ facts, node, second }) => {
         return second > runsSince && node === name && facts["code"] === "ProofMade"
       })
       const moment = { plan, now, prover, runsSince, hasProven, alarms, alarmedUntil, ...stall }
-      const unexplained = alarms.filter(({ cause }) => !drill?.explains.includes(cause._tag))
-      const isDefect = (failure: string) => !injectedDefect.test(failure) && !(drill && takeOver.test(failure))
+      const unexplained = alarms.filter(({ cause }) => !script?.explains.includes(cause._tag))
+      const isDefect = (failure: string) => !injectedDefect.test(failure) && !(plan.secondSystem && takeOver.test(failure))
       this.#report("alarm without cause", alarmWithoutCause({ ...moment, alarms: unexplained }), name)
       // A scenario has exact times of its own.
       if (plan.scenario === undefined) this.#report("silent stall", silentStall(moment), name)
@@ -71,7 +71,7 @@ class Monitor {
 
   /** In a calm run, no role's status may be wrong in the same way at two looks in a row. */
   readonly checkStatus = Effect.gen({ self: this }, function*() {
-    const running = this.#nodes.filter(({ drill, runsSince }) => drill === undefined && Number.isFinite(runsSince))
+    const running = this.#nodes.filter(({ script, runsSince }) => script === undefined && Number.isFinite(runsSince))
     const before = this.#wrongStatus
     const look = (node: Node) => differencesOf(this.#run, running, node, { status: workInProgress })
     this.#wrongStatus = (yield* Effect.forEach(running, look)).flat()

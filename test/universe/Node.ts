@@ -17,7 +17,8 @@ import { makeOperator, type Operator, type OperatorOptions } from "../../src/lab
 import { checkedL1 } from "./Conduct.ts"
 import type { Journal } from "./Journal.ts"
 import { Machines } from "./Machines.ts"
-import { hasSecondSystem, type Plan } from "./Plan.ts"
+import { MachineTime } from "./MachineTime.ts"
+import type { Plan } from "./Plan.ts"
 import { viewOf } from "./providers/ChainView.ts"
 import { makeProviders } from "./providers/Providers.ts"
 import { Records } from "./Records.ts"
@@ -31,30 +32,15 @@ export interface Run {
   readonly unprovable: ReadonlySet<number>
 }
 
-/** The drill that a node meets. */
-export interface DrillState {
-  /** The second at which it began. */
+/** What a scenario does to the node that it is about. */
+export interface Script {
+  /** The second from which the node may log warnings. */
   readonly since: number
-  /** The alarms that it explains, and those of them that outlast the run. */
+  /** The alarms that the scenario explains, and those of them that outlast the run. */
   readonly explains: ReadonlyArray<ConditionCode>
   readonly leaves: ReadonlyArray<ConditionCode>
-  /** Changes what all of the node's providers answer. */
-  readonly change: (model: L1["Service"]) => L1["Service"]
-  /** Changes what its roles get from all providers together. */
-  readonly overlay?: (port: L1["Service"]) => L1["Service"]
-}
-
-/** A machine's clock, whose time of day may be wrong by some milliseconds. */
-const clockOf = (clock: Clock.Clock, error: () => number): Clock.Clock => {
-  const millis = () => clock.currentTimeMillisUnsafe() + error()
-  const nanos = () => BigInt(Math.round(millis() * 1e6))
-  return {
-    ...clock,
-    currentTimeMillisUnsafe: millis,
-    currentTimeMillis: Effect.sync(millis),
-    currentTimeNanosUnsafe: nanos,
-    currentTimeNanos: Effect.sync(nanos)
-  }
+  /** Changes what the node's roles get from its L1 providers. */
+  readonly overlay: (port: L1["Service"]) => L1["Service"]
 }
 
 const hintDomain = { chainId: 1n, stateUpdate: modelContracts.stateUpdate }
@@ -85,7 +71,7 @@ const optionsOf = (plan: Plan, prover: number, machines: Machines): OperatorOpti
     timeLimit: Duration.minutes(5),
     blockTime: machines.begin
   },
-  ...hasSecondSystem(plan) && { secondProofs: { seed: plan.seed } },
+  ...plan.secondSystem && { secondProofs: { seed: plan.seed } },
   settling: { blocksPerUpdate: plan.blocksPerUpdate },
   ...plan.provers[prover]!.flags && { fees: { flagging } }
 })
@@ -98,14 +84,14 @@ export class Node {
   alarms: ReadonlyArray<Alarm> = []
   /** The second at which an alarm last ended. */
   alarmedUntil = -Infinity
-  /** By how many milliseconds its clock is ahead. */
-  clockError = 0
-  drill: DrillState | undefined
+  readonly time: MachineTime
+  script: Script | undefined
   readonly records: Records
   readonly #journal: Journal
   #process: { readonly scope: Scope.Closeable; readonly since: number } | undefined
 
-  constructor(prover: number, operator: Operator, journal: Journal, records: Records) {
+  constructor(prover: number, operator: Operator, journal: Journal, records: Records, time: MachineTime) {
+    this.time = time
     this.records = records
     this.prover = prover
     this.operator = operator
@@ -121,22 +107,21 @@ export class Node {
     const machines = new Machines(run, prover, records)
     const connect = makeProviders(run, chain, prover, records, clock)
     const options = optionsOf(run.plan, prover, machines)
-    let clockError = () => 0
+    const time = new MachineTime(clock)
     const operator: Operator = yield* makeOperator({
       ...options,
       provider: (model) => {
-        const port = connect(node.drill?.change(model) ?? model, operator.alarms)
-        return checkedL1(run, node, node.drill?.overlay?.(port) ?? port)
+        const port = connect(model, operator.alarms)
+        return checkedL1(run, node, node.script?.overlay(port) ?? port)
       }
     }).pipe(
       Effect.provideService(ModelChain, viewOf(chain)),
-      Effect.provideService(Clock.Clock, clockOf(clock, () => clockError())),
+      Effect.provideService(Clock.Clock, time.clock),
       Effect.provideContext(records.context),
       Effect.annotateLogs({ node: options.name })
     )
     yield* Ref.set(operator.prover.failure, machines.end)
-    const node: Node = new Node(prover, operator, run.journal, records)
-    clockError = () => node.clockError
+    const node: Node = new Node(prover, operator, run.journal, records, time)
     yield* Effect.forkScoped(Stream.runForEach(operator.alarms.changes, (alarms) =>
       Effect.sync(() => {
         if (node.alarms.length > 0) node.alarmedUntil = run.journal.now

@@ -3,6 +3,7 @@
  * file can hold it. Times are in seconds from the start.
  */
 import { Schema } from "effect"
+import { readFileSync } from "node:fs"
 import { roleNames } from "../../src/prover/rpc/RoleTransport.ts"
 
 const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }))
@@ -32,77 +33,6 @@ export const providerFaults = [
   "liesAboutMoney"
 ] as const
 export type ProviderFault = typeof providerFaults[number]
-
-/** The rare faults that end a run. The files in `drills/` have each of them. */
-export const drillNames = [
-  "emptyAccount",
-  "spentBudget",
-  "silentSigner",
-  "priceRise",
-  "nonceTaken",
-  "refusedUpdates",
-  "revertedUpdates",
-  "gasCap",
-  "outOfGas",
-  "refusedProofs",
-  "unknownRefusal",
-  "readOnlyDisk",
-  "wrongClock",
-  "brokenProver",
-  "hugeJob",
-  "damagedNotes",
-  "damagedProof",
-  "damagedTransaction",
-  "plantedTransaction",
-  "secondWriter",
-  "vaultDiffers",
-  "creditDiffers",
-  "otherKeys",
-  "successorNamed",
-  "verifierOff",
-  "forgedProofs"
-] as const
-export type DrillName = typeof drillNames[number]
-
-/** The scripts for one node in a world of its own. The files in `scenarios/` have each of them. */
-export const scenarioNames = [
-  "restingNode",
-  "watchedUpdate",
-  "stuckUpdate",
-  "hiddenReceipt",
-  "missingNonce",
-  "deepReorg",
-  "dearGas",
-  "claimGivesWay",
-  "explainedRefusal",
-  "lostTransaction",
-  "tooLarge",
-  "spentBooks",
-  "oldStore",
-  "oldRows",
-  "damagedRows",
-  "writtenTwice",
-  "plannerCrash",
-  "leftOverJobs",
-  "overtakenWork",
-  "hangingProof",
-  "lastingRefusal",
-  "failingJobs",
-  "wrongRequests",
-  "honestHints",
-  "missingProofs",
-  "repeatedProofs",
-  "peersClocks",
-  "usedTurn",
-  "wrongBalances",
-  "revertedBlock"
-] as const
-export type ScenarioName = typeof scenarioNames[number]
-
-/** A merged proof cannot be cut into single blocks, and the model's second proof system does not merge. */
-export const needsJoinedProofs = (drill: DrillName | undefined): boolean => {
-  return drill === "gasCap" || drill === "outOfGas" || drill === "verifierOff"
-}
 
 const instant = { at: Seconds }
 const lasting = { at: Seconds, lasts: Seconds }
@@ -156,6 +86,8 @@ const Fields = Schema.Struct({
   provers: Schema.NonEmptyArray(ProverPlan).check(Schema.isMaxLength(32)),
   /** Whether proofs are only joined, merged in pairs, or also take further blocks in one step. */
   proofs: Schema.Literals(["joined", "merged", "appended"]),
+  /** Whether nodes have a second proof system, which takes over when the first is switched off. */
+  secondSystem: Schema.optionalKey(Schema.Boolean),
   blocksPerUpdate: between(1, 16),
   checkpointInterval: between(1, 16),
   /** The lowest price of prover gas in gwei. A high one makes nodes claim within a run. */
@@ -167,10 +99,8 @@ const Fields = Schema.Struct({
   /** Lost gossip messages per thousand. */
   gossipLoss: between(0, 500),
   faults: Schema.Array(Fault),
-  /** What the first prover meets alone, after all have come to rest. */
-  drill: Schema.optionalKey(Schema.Literals(drillNames)),
-  /** A script that takes the place of the faults and of the drill. */
-  scenario: Schema.optionalKey(Schema.Literals(scenarioNames))
+  /** The name of a script in `scenarios/`, which takes the place of the faults. */
+  scenario: Schema.optionalKey(Schema.String)
 })
 
 const namesUnknownProver = ({ faults, provers }: typeof Fields.Type): boolean =>
@@ -180,14 +110,16 @@ export const Plan = Fields.check(
   Schema.makeFilter((plan: typeof Fields.Type) => {
     return !namesUnknownProver(plan) || "faults that name only places in the list of provers, from 0 on"
   }),
-  Schema.makeFilter(({ drill, proofs }: typeof Fields.Type) => {
-    return !needsJoinedProofs(drill) || proofs === "joined" || `joined proofs, for the drill ${drill}`
+  Schema.makeFilter(({ proofs, secondSystem }: typeof Fields.Type) => {
+    // The model's second proof system does not merge.
+    return secondSystem !== true || proofs === "joined" || "joined proofs, for a second proof system"
   })
 )
 export type Plan = typeof Plan.Type
 
-/** Whether nodes have a second proof system, which takes over when the first is switched off. */
-export const hasSecondSystem = ({ drill }: Plan): boolean => drill === "verifierOff"
+/** Throws if the file has no plan. */
+export const readPlan = (path: string | URL): Plan =>
+  Schema.decodeUnknownSync(Schema.fromJsonString(Plan))(readFileSync(path, "utf8"), { onExcessProperty: "error" })
 
 export const endOf = (fault: Fault): number => fault.at + ("lasts" in fault ? fault.lasts : 0)
 

@@ -3,9 +3,10 @@ import { assert, describe, test } from "@effect/vitest"
 import { Schema } from "effect"
 import { Alarm } from "../../src/domain/Alarm.ts"
 import { alarmWithoutCause, silentStall } from "./AlarmChecks.ts"
-import { drillNames, Fault, Plan, providerFaults, scenarioNames } from "./Plan.ts"
+import { Fault, Plan, providerFaults } from "./Plan.ts"
 import { planOf } from "./RandomPlan.ts"
-import { scenarioPlanOf } from "./scenarios/ScenarioPlans.ts"
+import { plansOf } from "./scenarios/ScenarioPlans.ts"
+import { scenarioNames } from "./scenarios/Scenarios.ts"
 import { shrink } from "./Shrink.ts"
 import { isCalm } from "./Truth.ts"
 
@@ -20,17 +21,12 @@ describe("plans", () => {
     assert.hasAllKeys(new Set(faults.flatMap((fault) => fault.how ?? [])), [...providerFaults])
   })
 
-  test("any 30 seeds in a row have every drill, and runs without faults", () => {
-    for (const from of [1, 77, 480]) {
-      const plans = Array.from({ length: 30 }, (_, at) => planOf(from + at))
-      assert.hasAllKeys(new Set(plans.map(({ drill }) => drill)), [...drillNames])
-      assert.isAtLeast(plans.filter(isCalm).length, 4)
-    }
-  })
-
-  test("any 30 seeds in a row have a valid plan for every scenario", () => {
-    const plans = Array.from({ length: 30 }, (_, at) => Schema.decodeUnknownSync(Plan)(scenarioPlanOf(77 + at)))
-    assert.hasAllKeys(new Set(plans.map(({ scenario }) => scenario)), [...scenarioNames])
+  test("any 100 seeds in a row have a valid plan for every scenario, runs without faults, and runs with a fund", () => {
+    const plans = Array.from({ length: 100 }, (_, at) => plansOf(77 + at)).flat().map((plan) => Schema.decodeUnknownSync(Plan)(plan))
+    assert.hasAllKeys(new Set(plans.flatMap(({ scenario }) => scenario ?? [])), [...scenarioNames])
+    const random = plans.filter(({ scenario }) => scenario === undefined)
+    assert.isAtLeast(random.filter(isCalm).length, 14)
+    assert.isAtLeast(random.filter(({ market }) => market !== undefined).length, 9)
   })
 
   test("one that names an unknown prover is refused", () => {
@@ -48,13 +44,12 @@ describe("plans", () => {
     ]
     const plan = planWith(...noise.slice(0, 6), outage, ...noise.slice(6, 21), kill, ...noise.slice(21))
     const needs = ["LedgerOutage", "Kill"]
-    const { drill, faults, provers } = await shrink(
+    const { faults, provers } = await shrink(
       plan,
       async ({ faults }) => needs.every((tag) => faults.some(({ _tag }) => _tag === tag))
     )
     assert.deepStrictEqual(faults, [outage, { ...kill, provers: [0] }])
     assert.lengthOf(provers, 1)
-    assert.isUndefined(drill)
   })
 })
 

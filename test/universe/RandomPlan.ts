@@ -7,7 +7,7 @@
 import { Array, Struct } from "effect"
 import { roleNames } from "../../src/prover/rpc/RoleTransport.ts"
 import { type SeededRandom, seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
-import { drillNames, endOf, type Fault, hits, needsJoinedProofs, type Plan, type ProverPlan, providerFaults } from "./Plan.ts"
+import { endOf, type Fault, hits, type Plan, type ProverPlan, providerFaults } from "./Plan.ts"
 
 /** All faults but a long one are over after so many seconds. */
 const faultyTime = 480
@@ -158,13 +158,9 @@ export const planOf = (seed: number): Plan => {
     gossipLoss: pick(random, [0, 50, 200]),
     faults: [...randomFaults(random, provers), ...isLong ? [longFault(random, provers)] : []]
   }
-  // Drills and calm runs take turns, so that any 30 seeds in a row have all of them.
-  const drill = drillNames[seed % drillNames.length]!
   return {
     ...plan,
     faults: plan.faults.filter((fault) => !isUnopposedLie(fault, plan.faults)),
-    drill,
-    ...needsJoinedProofs(drill) && { proofs: "joined" },
     ...seed % 7 === 0 && { faults: [], gossipLoss: 0 },
     ...seed % 11 === 0 && { market: { assignedBlocks: seed % 22 === 0 } }
   }

@@ -2,6 +2,7 @@
  * What must happen once the faults are over: settling catches up, and then all nodes come to rest.
  */
 import { Duration, Effect, Ref } from "effect"
+import { replaceable } from "../../src/chains/l1/Follower.ts"
 import { JobId } from "../../src/prover/jobs/Jobs.ts"
 import { ModelChain } from "../../src/laboratory/ModelChain.ts"
 import { ModelLedger } from "../../src/laboratory/ModelLedger.ts"
@@ -111,7 +112,7 @@ const hangTimeOf = ({ plan }: Run): number => {
 }
 
 /** Checks that nodes settle all checkpoints of a halted ledger, and then come to rest. */
-export const expectRest = Effect.fnUntraced(function*(
+const expectRest = Effect.fnUntraced(function*(
   run: Run,
   nodes: ReadonlyArray<Node>
 ): Effect.fn.Return<void, never, World> {
@@ -140,4 +141,30 @@ export const expectRecovery = Effect.fnUntraced(function*(
   // A flag may still be on its way.
   yield* expectWithin(run, 2 * minute, "reports", differing(run, nodes, reports))
   yield* expectWithin(run, 0, "calm", differing(run, nodes, calm))
+})
+
+/** Checks that one node, whose process may have been restarted, comes to rest while all others are stopped. */
+export const expectRestAlone = (run: Run, node: Node): Effect.Effect<void, never, World> =>
+  Effect.suspend(() => {
+    const { journal, plan } = run
+    const stop = { _tag: "Kill", at: journal.now, lasts: Infinity, provers: plan.provers.map((_, at) => at) } as const
+    return expectRest({ ...run, plan: { ...plan, faults: [...plan.faults, stop] } }, [node])
+  })
+
+/**
+ * Stops all nodes until L1's blocks are final, and starts the first again. Only then can a run show
+ * that a node audits its transactions and deletes what it no longer needs.
+ */
+export const expectRestart = Effect.fnUntraced(function*(
+  run: Run,
+  nodes: ReadonlyArray<Node>
+): Effect.fn.Return<void, never, World> {
+  yield* Effect.forEach(nodes, ({ stop }) => stop)
+  yield* Effect.sleep(Duration.seconds(12 * (replaceable + 4)))
+  const node = nodes[0]!
+  // The checks of a calm run do not hold for a node whose peers are gone.
+  node.script = { since: run.journal.now, explains: [], leaves: [], overlay: (port) => port }
+  yield* node.start
+  yield* finishLedger(run)
+  yield* expectRestAlone(run, node)
 })

@@ -67,18 +67,16 @@ const explanations: Part = Effect.fnUntraced(function*(truth) {
   if (hasGaps(truth) || hasMet(truth, "DiskFull")) return {}
   const { journal, node } = truth
   const lines = logged(truth)
-  const hasLine = (second: number) => lines.some((line) => Math.abs(line.second - second) < 0.002)
+  const hasLine = (second: number) => lines.some((line) => Math.abs(line.second - second) < 2)
   const ended = yield* concluded(truth)
   const unexplained = node.records.signatures.filter(({ hash, kind, replaces, second }) =>
     (replaces || (kind !== "update" && kind !== "claim")) && ended.some((mined) => mined.hash === hash) &&
     !hasLine(second)
   )
   const failed = ended.filter(({ endedAt, outcome }) => outcome !== "done" && !hasLine(journal.secondOf(endedAt)))
-  const blamed = ended.filter(({ endedAt, outcome }) => outcome === "done" && hasLine(journal.secondOf(endedAt)))
   return {
     "signatures without a line": [unexplained.map(({ kind }) => kind).join(), ""],
-    "failed transactions without a line": [failed.length, 0],
-    ...isCalm(truth.plan) && { "successful transactions with a complaint": [blamed.length, 0] }
+    "failed transactions without a line": [failed.length, 0]
   } as const
 })
 

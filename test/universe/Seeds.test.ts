@@ -1,10 +1,10 @@
-/** The first ten seeds of `npm run universe`, and plans that once failed. */
+/** Runs with random faults: some seeds of `npm run universe`, and the plans in `plans/`, which once failed. */
 import { afterAll, assert, test } from "@effect/vitest"
 import { Schema } from "effect"
+import { readdirSync } from "node:fs"
 import { remembered } from "../../src/domain/Remembered.ts"
-import { Plan } from "./Plan.ts"
+import { Plan, readPlan } from "./Plan.ts"
 import { planOf } from "./RandomPlan.ts"
-import { scenarioPlanOf } from "./scenarios/ScenarioPlans.ts"
 import { Runner } from "./Runner.ts"
 
 // Plans run faster in a process of their own than among vitest's modules.
@@ -13,16 +13,11 @@ afterAll(() => runner.stop())
 
 const runSeed = remembered((seed: number) => runner.run(planOf(seed)), String)
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])("ND-1, ND-3, ND-5: seed %i violates no invariant", async (seed) => {
+// Seed 7 is calm. Seeds 11 and 22 have a settlement fund.
+test.each([1, 2, 3, 4, 5, 6, 7, 11, 22])("ND-1, ND-3, ND-5: seed %i violates no invariant", async (seed) => {
   const { log, violation } = await runSeed(seed)
   assert.isUndefined(violation, `${violation?.detail}; see \`npm run -s universe -- --seed ${seed}\``)
   assert.isTrue(log.some((line) => line.includes("code=BlocksSettled")))
-})
-
-test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])("ND-3, ND-5: the node of seed %i follows its scenario", async (seed) => {
-  const { log, violation } = await runner.run(scenarioPlanOf(seed))
-  assert.isUndefined(violation, `${violation?.detail}; see \`npm run -s universe -- --seed ${seed}\``)
-  assert.isTrue(log.some((line) => line.includes("code=ProofMade")))
 })
 
 test("a plan from a file replays byte for byte", async () => {
@@ -32,18 +27,9 @@ test("a plan from a file replays byte for byte", async () => {
   assert.strictEqual(second.hash, first.hash)
 })
 
-test("ND-5: a node's status forgets a pending transaction whose row became unreadable", async () => {
-  const { violation } = await runner.run({
-    ...planOf(7),
-    provers: [{ providers: 1, workers: 1, flags: false }],
-    proofs: "joined",
-    blocksPerUpdate: 4,
-    drill: "damagedTransaction"
-  })
-  assert.isUndefined(violation, violation?.detail)
-})
+const folder = new URL("plans/", import.meta.url)
 
-test("a role that restarts while the node catches up with L1 does not blame the clock", async () => {
-  const { violation } = await runner.run({ ...planOf(166), drill: undefined })
-  assert.isUndefined(violation, violation?.detail)
+test.each(readdirSync(folder))("the plan %s violates no invariant", async (file) => {
+  const { violation } = await runner.run(readPlan(new URL(file, folder)))
+  assert.isUndefined(violation, `${violation?.detail}; see \`npm run -s universe -- --plan test/universe/plans/${file}\``)
 })

@@ -46,8 +46,6 @@ const dropProvers = async (start: Plan, fails: Fails): Promise<Plan> => {
 
 export const shrink = async (plan: Plan, fails: Fails): Promise<Plan> => {
   if (plan.scenario !== undefined) return plan
-  const { drill, ...withoutDrill } = plan
-  if (drill !== undefined && (await fails(withoutDrill))) return shrink(withoutDrill, fails)
   const fewerFaults = await dropFaults(plan, fails)
   const fewerProvers = await dropProvers(fewerFaults, fails)
   return fewerProvers === fewerFaults ? fewerFaults : shrink(fewerProvers, fails)

@@ -36,7 +36,7 @@ const books: Part = Effect.fnUntraced(function*(truth) {
   return {
     "pending transaction": [pending?.kind === "flag" ? undefined : pending?.subject, undefined],
     "nonces that the budget does not count": noncesOf(ended.filter((mined) => !isCounted(mined))),
-    ...isExact && truth.node.drill === undefined && { "nonces that lacked confirmations": noncesOf(hasty) },
+    ...isExact && truth.node.script === undefined && { "nonces that lacked confirmations": noncesOf(hasty) },
     ...isCalm(truth.plan) && { "nonces that count for more than they cost": noncesOf(inflated) }
   } as const
 })

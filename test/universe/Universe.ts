@@ -6,13 +6,12 @@ import { Effect, Exit, Logger } from "effect"
 import { createHash } from "node:crypto"
 import { oneLine } from "../../src/platform/errors/Failure.ts"
 import { runVirtual } from "../../src/laboratory/VirtualTime.ts"
-import { runDrill } from "./drills/Drills.ts"
 import { injectFaults } from "./Faults.ts"
 import { Journal, type Violation } from "./Journal.ts"
 import { monitor } from "./Monitor.ts"
 import { Node, type Run } from "./Node.ts"
 import type { Plan } from "./Plan.ts"
-import { expectRecovery } from "./Recovery.ts"
+import { expectRecovery, expectRestart } from "./Recovery.ts"
 import { runScenario } from "./scenarios/Scenarios.ts"
 import { ageL1, unprovableBlocks, worldOf } from "./World.ts"
 
@@ -33,14 +32,11 @@ const live = Effect.fnUntraced(function*(run: Run) {
   yield* Effect.andThen(ageL1, run.journal.open)
   const nodes = yield* Effect.forEach(run.plan.provers, (_, prover) => Node.make(run, prover))
   yield* monitor(run, nodes)
-  const { drill, scenario } = run.plan
-  if (scenario !== undefined) return yield* Effect.raceFirst(run.journal.violation, runScenario(run, nodes, scenario))
-  yield* injectFaults(run, nodes)
-  const all = Effect.andThen(
-    expectRecovery(run, nodes),
-    drill === undefined ? Effect.void : runDrill(run, nodes, drill)
-  )
-  yield* Effect.raceFirst(run.journal.violation, all)
+  const { scenario } = run.plan
+  const story = scenario === undefined
+    ? Effect.all([injectFaults(run, nodes), expectRecovery(run, nodes), expectRestart(run, nodes)])
+    : runScenario(run, nodes, scenario)
+  yield* Effect.raceFirst(run.journal.violation, story)
 })
 
 /** Makes the function that does each step of a run. It throws if virtual time has stopped. */

@@ -12,7 +12,7 @@ import { remembered } from "../../src/domain/Remembered.ts"
 import { layerNetwork } from "../../src/laboratory/MemoryGossip.ts"
 import { ModelLedger } from "../../src/laboratory/ModelLedger.ts"
 import * as Simulation from "../../src/laboratory/Simulation.ts"
-import { faultsOf, hasSecondSystem, type Plan } from "./Plan.ts"
+import { faultsOf, type Plan } from "./Plan.ts"
 
 /** The protocol's durations are minutes here, so that turns, flags and reverts happen within a run. */
 export const parameters = new ProtocolParameters({
@@ -86,7 +86,7 @@ export const worldOf = (plan: Plan, unprovable: Set<number>) => {
     },
     chain: {
       gasPrice: usualGasPrice,
-      proofSystems: hasSecondSystem(plan) ? ["groth16", "ultrahonk"] : [firstSystemOf(plan)],
+      proofSystems: plan.secondSystem ? ["groth16", "ultrahonk"] : [firstSystemOf(plan)],
       inclusionDelay: Duration.seconds(plan.inclusionDelay)
     }
   })

@@ -4,31 +4,30 @@
  * Progress goes to stderr. With --json, the last line of stdout is one JSON object. Ends with 0 if
  * every bar holds, with 1 if one does not, and with 2 if it was called wrongly.
  */
-import { Schema } from "effect"
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
+import { mkdirSync, writeFileSync } from "node:fs"
 import { availableParallelism } from "node:os"
 import { join, relative } from "node:path"
+import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
 import type { Violation } from "./Journal.ts"
-import { Plan } from "./Plan.ts"
-import { plansOf } from "./scenarios/ScenarioPlans.ts"
+import { type Plan, readPlan } from "./Plan.ts"
+import { plansOf, scenarioPlanOf } from "./scenarios/ScenarioPlans.ts"
+import { scenarioNames } from "./scenarios/Scenarios.ts"
 import { shrink } from "./Shrink.ts"
 import { inLanes, Runner } from "./Runner.ts"
-import { root } from "./Site.ts"
+
+const root = fileURLToPath(new URL("../..", import.meta.url))
 
 const help = `npm run -s universe -- [OPTIONS]
 
-  --seeds N     Run so many seeds (default: 10; with --planted: 30 each)
-  --from N      Start at this seed (default: 1)
-  --seed N      Run one seed, and print its two logs and their hashes.
-                With --planted: choose the mutants by this seed (default: 1)
-  --plan FILE   Run the plan in a file, as --seed does
-  --planted     Plant mutants, and count those that the seeds find
-  --mutants N   Plant so many (default: 40)
-  --tries N     Give a mutant only its N likeliest runs, for a lower bound
-  --no-shrink   Do not reduce a failure to its fewest faults
-  --workers N   Use so many processes (default: one for each core)
-  --json        End with one line of JSON
+  --seeds N        Run so many seeds (default: 10)
+  --from N         Start at this seed (default: 1)
+  --seed N         Run one seed, and print its two logs and their hashes
+  --scenario NAME  Run only this scenario with each seed; "all" runs every scenario
+  --plan FILE      Run the plan in a file, and print its log
+  --no-shrink      Do not reduce a failure to its fewest faults
+  --workers N      Use so many processes (default: one for each core)
+  --json           End with one line of JSON
 `
 
 const say = (line: string) => process.stderr.write(`${line}\n`)
@@ -40,10 +39,10 @@ const refuse = (complaint: string): never => {
 
 const readOptions = () => {
   const [text, flag] = [{ type: "string" }, { type: "boolean" }] as const
-  const numbers = { seeds: text, from: text, seed: text, mutants: text, tries: text, workers: text }
+  const numbers = { seeds: text, from: text, seed: text, workers: text }
   try {
     return parseArgs({
-      options: { ...numbers, plan: text, planted: flag, "no-shrink": flag, json: flag, help: flag }
+      options: { ...numbers, plan: text, scenario: text, "no-shrink": flag, json: flag, help: flag }
     }).values
   } catch (error) {
     return refuse((error as Error).message)
@@ -51,25 +50,29 @@ const readOptions = () => {
 }
 const options = readOptions()
 
-const numberOf = (name: "seeds" | "from" | "seed" | "mutants" | "tries" | "workers", fallback: number, least = 1): number => {
+const numberOf = (name: "seeds" | "from" | "seed" | "workers", fallback: number, least = 1): number => {
   const given = options[name] ?? String(fallback)
   return /^\d{1,9}$/.test(given) && Number(given) >= least
     ? Number(given)
     : refuse(`--${name} takes a whole number from ${least} on, not "${given}"`)
 }
 
-const readPlan = (path: string): Plan => {
+const planIn = (path: string): Plan => {
   try {
-    return Schema.decodeUnknownSync(Schema.fromJsonString(Plan))(readFileSync(path, "utf8"), {
-      onExcessProperty: "error"
-    })
+    return readPlan(path)
   } catch (error) {
     return refuse(`cannot use the plan ${path}: ${(error as Error).message}`)
   }
 }
 
 const lanes = numberOf("workers", availableParallelism())
-const seedsOf = (count: number) => Array.from({ length: numberOf("seeds", count) }, (_, i) => numberOf("from", 1, 0) + i)
+
+const plansOfSeed = (seed: number): ReadonlyArray<Plan> => {
+  if (options.scenario === undefined) return plansOf(seed)
+  const names = scenarioNames.filter((name) => options.scenario === "all" || options.scenario === name)
+  if (names.length === 0) refuse(`there is no scenario "${options.scenario}", only ${scenarioNames.join(", ")}`)
+  return names.map((name) => scenarioPlanOf(name, seed))
+}
 
 /** Shrinks a failure, and writes its plan to a file. */
 const explain = async (plan: Plan, violation: Violation, runner: Runner) => {
@@ -80,7 +83,7 @@ const explain = async (plan: Plan, violation: Violation, runner: Runner) => {
     async (each) => (await runner.run(each)).violation?.invariant === violation.invariant
   )
   const folder = join(root, "build", "universe")
-  const file = join(folder, `${encodeURIComponent(plan.seed)}${plan.scenario === undefined ? "" : "-scenario"}.json`)
+  const file = join(folder, `${encodeURIComponent(plan.seed)}${plan.scenario === undefined ? "" : `-${plan.scenario}`}.json`)
   mkdirSync(folder, { recursive: true })
   writeFileSync(file, `${JSON.stringify(shrunk, undefined, 2)}\n`)
   const faults = shrunk.faults.map((fault) => `\n    ${JSON.stringify(fault)}`).join("")
@@ -115,27 +118,15 @@ const runPlans = async (plans: ReadonlyArray<Plan>, printsLog: boolean) => {
   }
 }
 
-const runPlanted = async () => {
-  const seed = numberOf("seed", 1, 0)
-  const seeds = seedsOf(30)
-  const settings = { seed, mutants: numberOf("mutants", 40), seeds, tries: numberOf("tries", 2 * seeds.length), lanes, say }
-  const { verdicts, ...rest } = await (await import("./Planted.ts")).plant(settings)
-  const found = verdicts.filter(({ found }) => found !== null).length
-  const atLeast = Math.ceil(verdicts.length * 4 / 5)
-  console.log(`${verdicts.length} mutants, ${found} found`)
-  const bars = [{ id: "found", value: found, unit: "mutants", atLeast, holds: found >= atLeast }]
-  return { seed: String(seed), runs: verdicts.length, tries: settings.tries, ...rest, verdicts, bars }
-}
-
 const run = () => {
   const given = ["plan", "seed", "seeds", "from"].filter((name) => name in options)
-  if (options.planted) return options.plan === undefined ? runPlanted() : refuse("--planted takes no --plan")
-  for (const name of ["mutants", "tries"]) if (name in options) refuse(`--${name} needs --planted`)
   if (given.length > 1 && given[0] !== "seeds") refuse(`--${given[0]} runs one seed or plan, so it takes no --${given[1]}`)
-  if (options.plan !== undefined) return runPlans([readPlan(options.plan)], true)
-  return options.seed === undefined
-    ? runPlans(seedsOf(10).flatMap(plansOf), false)
-    : runPlans(plansOf(numberOf("seed", 1, 0)), true)
+  if (options.plan !== undefined) {
+    return options.scenario === undefined ? runPlans([planIn(options.plan)], true) : refuse("--plan takes no --scenario")
+  }
+  if (options.seed !== undefined) return runPlans(plansOfSeed(numberOf("seed", 1, 0)), true)
+  const seeds = Array.from({ length: numberOf("seeds", 10) }, (_, at) => numberOf("from", 1, 0) + at)
+  return runPlans(seeds.flatMap(plansOfSeed), false)
 }
 
 if (options.help) console.log(help)

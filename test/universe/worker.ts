@@ -1,43 +1,21 @@
 /**
- * A process that runs plans. Its argument says which modules to rewrite as they are loaded, so no file
- * is ever changed.
+ * A process that runs the plans that its parent sends.
  */
-import { enableCompileCache, registerHooks } from "node:module"
-import { join, relative } from "node:path"
+import { enableCompileCache } from "node:module"
 import { fileURLToPath } from "node:url"
-import type { Rewrite } from "./Runner.ts"
-import { mutated, probed, root } from "./Site.ts"
-
-const { mutant, probes = [] }: Rewrite = JSON.parse(process.argv[2]!)
-
-const loaded: Array<string> = []
-let reached: Record<string, number> = {}
-globalThis.onSiteReached = (name: string) => reached[name] = (reached[name] ?? 0) + 1
+import type { Plan } from "./Plan.ts"
 
 // Effect records where each traced function is called, unless stack traces are off.
 Error.stackTraceLimit = 0
 
-enableCompileCache(join(root, "build", "node"))
-registerHooks({
-  load: (url, context, next) => {
-    const module = next(url, context)
-    const file = url.startsWith("file:") ? relative(root, fileURLToPath(url)) : ""
-    if (!file.startsWith("src/")) return module
-    loaded.push(file)
-    const source = String(module.source)
-    const sites = probes.filter((site) => site.file === file)
-    return { ...module, source: mutant?.file === file ? mutated(source, mutant) : probed(source, sites) }
-  }
-})
-
+enableCompileCache(fileURLToPath(new URL("../../build/node", import.meta.url)))
 const { runPlan } = await import("./Universe.ts")
 
 process.on("disconnect", () => process.exit())
-process.on("message", async (plan) => {
-  reached = {}
+process.on("message", async (plan: Plan) => {
   const before = process.cpuUsage()
   const outcome = await runPlan(plan)
   const { system, user } = process.cpuUsage(before)
-  process.send!({ ...outcome, reached, cpu: (system + user) / 1e6 })
+  process.send!({ ...outcome, cpu: (system + user) / 1e6 })
 })
-process.send!(loaded)
+process.send!("loaded")

@@ -8,7 +8,7 @@ import { retry, retryForever } from "../../platform/telemetry/Retry.ts"
 import type { LedgerSource } from "../ledger/LedgerSource.ts"
 import { type Mark, replaceable } from "./Follower.ts"
 import { type L1, type L1Block, L1Unavailable } from "./L1.ts"
-import { deploymentWidth, widths } from "./LogDepth.ts"
+import { deploymentWidth, logsReach, widths } from "./LogDepth.ts"
 import { readSnapshot, type SnapshotSources } from "./RollupSnapshot.ts"
 import type { RollupState } from "./RollupState.ts"
 
@@ -42,8 +42,10 @@ const showsEventsOf = ({ events }: Port, block: number): Effect.Effect<boolean> 
 const hasEventsAfter = (l1: Port, { anchor, state }: Start, latest: L1Block): Effect.Effect<boolean> => {
   if (anchor === null || state.tip === null) return Effect.map(deploymentRange(l1, latest), (width) => width > 0)
   // An anchor is the last block that had events, unless it is the block of a snapshot.
-  const update = anchor.number === state.snapshotAt ? state.updates.at(-1) : undefined
-  return showsEventsOf(l1, update?.event.at.block ?? anchor.number)
+  const known = anchor.number === state.snapshotAt ? state.updates.at(-1)?.event.at.block : anchor.number
+  if (known !== undefined) return showsEventsOf(l1, known)
+  const reach = logsReach(l1, anchor.number, latest.number)
+  return Effect.match(reach, { onFailure: () => false, onSuccess: ({ isEnough }) => isEnough })
 }
 
 /** Whether to read all events of a rollup that this process knows nothing of. */

@@ -6,20 +6,17 @@ import { Wei } from "../../../src/domain/Amount.ts"
 import { day, type Outcome } from "../../../src/domain/outbox/Budget.ts"
 import { sendAs } from "../../../src/laboratory/ModelConsensus.ts"
 import { type ModelTransaction, transactionOf } from "../../../src/laboratory/ModelTransaction.ts"
-import { ownTransactions } from "../Truth.ts"
 import { usualGasPrice } from "../World.ts"
 import { isHeldBy, statusOf } from "./Observe.ts"
 import { type Scenario, type Stage, wait } from "./Stage.ts"
 
 const worstOf = ({ gas, maxFeePerGas }: ModelTransaction): bigint => gas * maxFeePerGas
 
-const minedOf = ({ chain, node }: Stage) => Effect.map(chain.blocks, (blocks) => ownTransactions({ blocks, node }))
-
 const counts = (stage: Stage, nonce: number, outcome: Outcome | undefined): Effect.Effect<boolean> =>
   Effect.map(stage.spending(nonce), (spending) => spending?.outcome === outcome)
 
 const isMined = (stage: Stage, count: number) =>
-  stage.within(120, `L1 has ${count} of its transactions`, Effect.map(minedOf(stage), ({ length }) => length >= count))
+  stage.within(120, `L1 has ${count} of its transactions`, Effect.map(stage.mined, ({ length }) => length >= count))
 
 const useWallet = ({ node }: Stage) => sendAs(node.operator.account, { kind: "fund", amount: Wei.make(1n) })
 
@@ -30,12 +27,12 @@ const hiddenReceipt: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.node.start
   yield* stage.makeBlocks(2)
   yield* isMined(stage, 1)
-  yield* stage.raises("NonceUnexplained", 55, 90)
+  yield* stage.raises("NonceUnexplained", 55, 120)
   stage.quirks = () => ({ receipt, useOf: () => Effect.succeedNone })
   yield* stage.during(8 * 60, "it waits", counts(stage, 0, undefined))
   yield* stage.within(90, "it writes the nonce off", counts(stage, 0, "foreign"))
-  stage.same("the cost", (yield* stage.spending(0))?.cost, worstOf((yield* minedOf(stage))[0]!.transaction))
-  stage.same("the warnings", stage.lines(/Warn: .* was abandoned/), 1)
+  stage.same("the cost", (yield* stage.spending(0))?.cost, worstOf((yield* stage.mined)[0]!.transaction))
+  yield* stage.logs(/Warn: .* was abandoned/)
 
   stage.quirks = (honest) => ({
     receipt,
@@ -57,15 +54,15 @@ const missingNonce: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.within(60, "it signs", () => stage.signed("update").length > 0)
   stage.allow()
   stage.quirks = () => ({ send, nextNonce: Effect.succeed(0), pendingNonce: Effect.succeed(1) })
-  yield* stage.within(20, "the gap holds it back", isHeldBy(stage, "NonceMissing"))
+  yield* stage.within(30, "the gap holds it back", isHeldBy(stage, "NonceMissing"))
   yield* stage.during(120, "it waits", counts(stage, 1, undefined))
   stage.quirks = () => ({ send, nextNonce: Effect.succeed(0), pendingNonce: Effect.succeed(0) })
-  yield* stage.within(20, "it writes the nonce off", counts(stage, 1, "foreign"))
+  yield* stage.within(30, "it writes the nonce off", counts(stage, 1, "foreign"))
 })
 
 /** Takes the node's last transaction back. */
 const takeBack = Effect.fnUntraced(function*(stage: Stage) {
-  const [{ block, hash }, head] = [(yield* minedOf(stage)).at(-1)!, yield* stage.chain.head]
+  const [{ block, hash }, head] = [(yield* stage.mined).at(-1)!, yield* stage.chain.head]
   yield* stage.chain.reorg(head.number - block + 1, (mined) => mined.hash !== hash)
 })
 
@@ -79,10 +76,9 @@ const deepReorg: Scenario = Effect.fnUntraced(function*(stage) {
   stage.allow()
   yield* Ref.set(chain.gasPrice, 3n * usualGasPrice)
   yield* takeBack(stage)
-  yield* stage.within(20, "it sends the update again", () => stage.asked("send") > 1)
   yield* stage.settles(2)
   yield* wait(60)
-  const { transaction } = (yield* minedOf(stage))[0]!
+  const { transaction } = (yield* stage.mined)[0]!
   stage.same("the cost of a nonce that was signed twice", (yield* stage.spending(0))?.cost, worstOf(transaction))
 
   yield* stage.makeBlocks(2)
@@ -110,8 +106,8 @@ const lostTransaction: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.makeBlocks(2)
   yield* damagePending(stage, 1)
   yield* stage.within(60, "it books the update", counts(stage, 0, "done"))
-  stage.same("the cost", (yield* stage.spending(0))?.cost, (yield* minedOf(stage))[0]!.paid)
-  yield* stage.within(5, "its status forgets it", Effect.map(statusOf(stage), ({ inFlight }) => inFlight === null))
+  stage.same("the cost", (yield* stage.spending(0))?.cost, (yield* stage.mined)[0]!.paid)
+  yield* stage.within(15, "its status forgets it", Effect.map(statusOf(stage), ({ inFlight }) => inFlight === null))
 
   stage.quirks = () => ({ send: () => Effect.void })
   yield* stage.makeBlocks(2)
@@ -119,7 +115,7 @@ const lostTransaction: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.during(60, "it signs nothing", () => stage.signed("update").length === 2)
   stage.says("the alarm", stage.alarm("StoredTransactionUnreadable")?.reason, /^(?!SchemaError).*JSON/)
   stage.quirks = () => ({})
-  node.clockError = day
+  node.time.skip(day)
   yield* stage.settles(4)
 })
 

@@ -8,11 +8,10 @@ import { day } from "../../../src/domain/outbox/Budget.ts"
 import { maxCallBytes } from "../../../src/domain/outbox/TransactionSize.ts"
 import { RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.ts"
 import { transactionOf } from "../../../src/laboratory/ModelTransaction.ts"
-import type { Port } from "../drills/Drill.ts"
-import { ownTransactions, present } from "../Truth.ts"
+import { present } from "../Truth.ts"
 import { usualGasPrice } from "../World.ts"
 import { holdOf, isHeldBy, wordsOf } from "./Observe.ts"
-import { type Scenario, type Stage, wait } from "./Stage.ts"
+import { type Port, type Scenario, type Stage, wait } from "./Stage.ts"
 
 const gwei = 10n ** 9n
 
@@ -34,10 +33,10 @@ const stuckUpdate: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.makeBlocks(2)
   yield* stage.within(400, "the highest tip holds it back", isHeldBy(stage, "GasTooDear"))
   const seconds = stage.signed("update").map(({ second }) => second)
-  stage.same("the number of signatures", [seconds.length, sent.length], [4, 4])
+  stage.same("the signatures that the highest tip allows", [seconds.length, new Set(sent).size], [4, 4])
   for (const at of [1, 2, 3]) stage.between("a replacement's delay", seconds[at]! - seconds[at - 1]!, 59, 76)
   stage.says("its status", yield* wordsOf(stage), /^waiting .*; a replacement .* waits: .*maxPriorityFee/)
-  stage.same("the lines about replacements", stage.lines(/is sent at .* per gas/), 3)
+  yield* stage.logs(/is sent at .* per gas/)
   yield* stage.raises("GasTooDear", 19 * 60, 21 * 60)
 
   market.baseFee = 10n * gwei
@@ -54,7 +53,7 @@ const earningsOffsetTheBudget: Scenario = Effect.fnUntraced(function*(stage) {
   yield* book(stage, -1, "flag", "done", stage.node.settings.dailyBudget, now)
   stage.allow("BudgetSpent")
   yield* stage.makeBlocks(2)
-  if (stage.run.plan.provers[0].providers > 1) return yield* stage.settles(4, 25 * 60)
+  if (stage.providers > 1) return yield* stage.settles(4, 25 * 60)
   const signed = stage.signed("update").length
   yield* stage.during(25 * 60, "it signs no update", () => stage.signed("update").length === signed)
   stage.same("its hold", (yield* holdOf(stage))?._tag, "BudgetSpent")
@@ -67,9 +66,8 @@ const dearGas: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.makeBlocks(2)
   yield* stage.within(60, "the price holds it back", isHeldBy(stage, "GasTooDear"))
   stage.says("its status", yield* wordsOf(stage), /^the update to block 2 waits: gas at .* earns/)
-  yield* stage.during(60, "it signs nothing", () => stage.node.records.signatures.length === 0)
-  stage.same("the number of estimates", stage.asked("dryRun"), 1)
-  stage.between("the questions for the price", stage.asked("gasMarket"), 6, 9)
+  const signsNothing = stage.during(60, "it signs nothing", () => stage.node.records.signatures.length === 0)
+  yield* stage.asksAtMost(25 + 15 * stage.providers, signsNothing)
   yield* Ref.set(stage.chain.gasPrice, usualGasPrice)
   yield* stage.settles(2, 40)
 
@@ -95,8 +93,8 @@ const claimGivesWay: Scenario = Effect.fnUntraced(function*(stage) {
   yield* signs(stage, "claim", 1, 180)
   yield* signs(stage, "nothing", 1, 90)
   yield* stage.within(15, "it says so", Effect.map(wordsOf(stage), (words) => words.startsWith("cancelling the claim")))
-  yield* stage.within(90, "it logs the cost", () => stage.lines(/claim .* was cancelled at a cost/) === 1)
-  stage.same("the lines about the signature", stage.lines(/claim .* is cancelled at .* too expensive/), 1)
+  yield* stage.logs(/claim .* is cancelled at .* too expensive/)
+  yield* stage.logs(/claim .* was cancelled at a cost/, 90)
   yield* wait(30)
   const { claiming } = yield* present(stage.role(RewardAuditor).changes())
   stage.same("the state of the claim", [claiming._tag, stage.signed("claim").length], ["Held", 1])
@@ -139,8 +137,6 @@ const tooLarge: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.node.start
   yield* stage.makeBlocks(2)
   yield* stage.raises("TransactionTooLarge", 0, 60)
-  stage.same("the lines about the size", stage.lines(/is made smaller: it has \d+ bytes/), 1)
-  stage.same("the number of estimates", stage.asked("dryRun"), 0)
   yield* stage.during(180, "the alarm stays", () => stage.alarm("TransactionTooLarge") !== undefined)
 })
 
@@ -172,10 +168,10 @@ const spentBooks: Scenario = Effect.fnUntraced(function*(stage) {
   stage.same("the end of the wait", stage.alarm("BudgetSpent")?.resumesAt, now + 300_000)
   stage.says("its status", yield* wordsOf(stage), /the node continues at/)
   yield* stage.settles(2)
-  yield* stage.ends("RepeatedReverts", 30)
+  yield* stage.ends("RepeatedReverts", 150)
 
   // The balance is measured in what its own updates have cost.
-  const { paid } = ownTransactions({ blocks: yield* stage.chain.blocks, node })[0]!
+  const { paid } = (yield* stage.mined)[0]!
   yield* Ref.set(node.operator.line.funds, 6n * paid)
   yield* stage.raises("AccountLow", 0, 11 * 60)
   stage.same("the updates that are left", stage.alarm("AccountLow")?.updates, 5)

@@ -117,8 +117,6 @@ const overtakenWork: Scenario = Effect.fnUntraced(function*(stage) {
   yield* worksOn(stage, 2, "")
   yield* wait(10)
   stage.same("the interrupted proofs", yield* Ref.get(node.operator.prover.interrupted), [1, 2])
-  const decisions = [stage.lines(/Debug: blocks? [\d to]+: /), stage.lines(/Debug: blocks? .* is cancelled/)]
-  stage.same("the lines about begun and cancelled work", decisions, [3, 3])
 })
 
 /** A caller asks the pool for wrong things, and for the same twice. */

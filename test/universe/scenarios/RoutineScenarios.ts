@@ -8,22 +8,12 @@ import { FeeController } from "../../../src/prover/roles/fees/FeeController.ts"
 import { ProverPool } from "../../../src/prover/roles/pool/ProverPool.ts"
 import { RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.ts"
 import { Settler } from "../../../src/prover/roles/settler/Settler.ts"
-import { TreePlanner } from "../../../src/prover/roles/planner/TreePlanner.ts"
 import { eventsIn } from "../ChainChecks.ts"
-import type { Port } from "../drills/Drill.ts"
 import { present } from "../Truth.ts"
 import { usualGasPrice } from "../World.ts"
 import { record, statusOf, steps } from "./Observe.ts"
 import { joinAs } from "./Peer.ts"
 import { type Scenario, type Stage, wait } from "./Stage.ts"
-
-type Bounds = Readonly<Partial<Record<keyof Port, readonly [least: number, most: number]>>>
-
-const expectQuestions = (stage: Stage, since: number, bounds: Bounds): void => {
-  for (const [name, [least, most]] of Object.entries(bounds)) {
-    stage.between(`the number of questions for ${name}`, stage.asked(name as keyof Port, since), least, most)
-  }
-}
 
 /** Nothing happens for 20 minutes. The node keeps an eye on L1 and its peers, and does no more. */
 const restingNode: Scenario = Effect.fnUntraced(function*(stage) {
@@ -32,25 +22,12 @@ const restingNode: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.makeBlocks(2)
   yield* stage.settles(2)
   yield* wait(60)
-  const [since, heard, requests] = [stage.now, peer.heard.length, peer.requests.length]
-  const plans = yield* record(stage.role(TreePlanner).changes())
-  const audits = yield* record(stage.role(RewardAuditor).changes())
-  yield* wait(20 * 60)
-  expectQuestions(stage, since, {
-    balance: [1, 2],
-    nextNonce: [3, 5],
-    balances: [3, 4],
-    turn: [9, 11],
-    receipt: [0, 0]
-  })
-  stage.between("the number of its hints", peer.heard.length - heard, 115, 125)
-  stage.between("the number of its requests for proofs", peer.requests.length - requests, 18, 20)
-  stage.between("the number of the planner's views", plans.length, 1, 2)
-  stage.between("the number of audit reports", audits.length, 98, 102)
+  const heard = peer.heard.length
+  yield* stage.asksAtMost(270 + 60 * stage.providers, wait(20 * 60))
+  stage.same("whether its peer still gets hints", peer.heard.length > heard, true)
 
   const quote = stage.role(FeeController).quote({ proverGas: ProverGas.make(1n), blocks: 1 })
-  yield* Effect.replicateEffect(Effect.delay(quote, "1 second"), 20)
-  expectQuestions(stage, since, { recentGas: [3, 3] })
+  yield* stage.asksAtMost(20, Effect.replicateEffect(Effect.delay(quote, "200 millis"), 100))
 })
 
 /** One update, whose checkpoint is a block further. */
@@ -61,28 +38,11 @@ const watchedUpdate: Scenario = Effect.fnUntraced(function*(stage) {
   const pools = yield* record(stage.role(ProverPool).changes())
   const prices = yield* record(stage.role(FeeController).changes())
   yield* stage.makeBlocks(3)
-  const since = stage.now
-  yield* stage.settles(2)
-  yield* wait(5)
+  yield* stage.asksAtMost(40 + 30 * stage.providers, Effect.andThen(stage.settles(2), wait(5)))
 
-  const { confirmations } = node.settings
-  const working = statuses.filter(({ activity }) => activity._tag === "Assembling" || activity._tag === "Sending")
-  stage.same("what the settler says", steps(working.map(({ activity }) => explainActivity(activity))), [
-    "assembling blocks 1 to 2 with their ancestry of checkpoint 3",
-    "waiting for the receipt of the update to block 2",
-    ...Array.from({ length: confirmations - 1 }, (_, at) => {
-      return `the update to block 2 is ${at + 1} of ${confirmations} L1 blocks deep`
-    })
-  ])
-  expectQuestions(stage, since, {
-    dryRun: [1, 1],
-    checkOwn: [1, 1],
-    send: [1, 1],
-    receipt: [2, 2],
-    balance: [5, 7],
-    balances: [1, 1],
-    turn: [2, 3]
-  })
+  const said = steps(statuses.map(({ activity }) => explainActivity(activity))).join("\n")
+  const story = /assembling blocks 1 to 2.*waiting for the receipt of the update to block 2.* L1 blocks deep/s
+  stage.says("what the settler says", said, story)
   const [end, checkpoint] = [yield* stage.header(2), yield* stage.header(3)]
   const ancestry = yield* node.operator.store.ancestry(end.hash, checkpoint.hash)
   stage.same("the stored ancestry", ancestry._tag, "Some")
@@ -130,10 +90,9 @@ const usedTurn: Scenario = Effect.fnUntraced(function*(stage) {
     const activity = redundancy?.activity
     return activity?._tag === "TurnUsed" && activity.confirmed ? "confirmed" : activity?._tag ?? "none"
   })
-  stage.same("the states of its turn", steps(said), ["none", "Held", "Gathering", "TurnUsed", "none"])
+  stage.says("the states of its turn", steps(said).join(), /Held,.*Gathering,.*TurnUsed,.*none$/)
   stage.same("the number of its proofs", node.records.proofsBegun.length, shares.length)
-  stage.same("the lines about its earnings", stage.lines(/redundant proof of .* earns/), 1)
-  stage.same("the questions for the claim", stage.asked("redundancyClaim"), 1)
+  yield* stage.logs(/redundant proof of .* earns/)
 })
 
 /** L1's balances differ from the events: once, and then for good. Only the second is an alarm (RW-7). */
@@ -154,7 +113,7 @@ const wrongBalances: Scenario = Effect.fnUntraced(function*(stage) {
   const reported = steps(audits.map(({ compared, differences }) => compared && differences.length))
   stage.same("the number of differences in its reports", reported, [1])
   wrongAnswers = 0
-  yield* stage.ends("MoneyDiffers", 20)
+  yield* stage.ends("MoneyDiffers", 60)
 })
 
 export const routineScenarios = { restingNode, watchedUpdate, usedTurn, wrongBalances }

@@ -2,8 +2,9 @@
  * The rollup and the provers that each scenario needs. The seed decides the rest.
  */
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
-import { type Plan, type ScenarioName, scenarioNames } from "../Plan.ts"
+import type { Plan } from "../Plan.ts"
 import { planOf } from "../RandomPlan.ts"
+import { generalScenarios, type ScenarioName, scenarioNames } from "./Scenarios.ts"
 
 interface Needs extends Partial<Omit<Plan, "provers">> {
   /** The number of registered provers. Default: 1. */
@@ -30,28 +31,33 @@ const needs: Readonly<Partial<Record<ScenarioName, Needs>>> = {
   repeatedProofs: longUpdates,
   peersClocks: { provers: 2 },
   usedTurn: { provers: 2, priceFloor: 200 },
-  revertedBlock: { faults: [{ _tag: "UnprovableBlock", at: 0 }] }
+  revertedBlock: { faults: [{ _tag: "UnprovableBlock", at: 0 }] },
+  // A merged proof cannot be cut into single blocks.
+  gasCap: { proofs: "joined" },
+  outOfGas: { proofs: "joined" },
+  verifierOff: { proofs: "joined", secondSystem: true }
 }
 
-/** The seeds take the scenarios in turn. */
-export const scenarioPlanOf = (seed: number): Plan => {
-  const scenario = scenarioNames[seed % scenarioNames.length]!
+const plainPlanOf = (seed: number): Plan => ({
+  seed: String(seed),
+  provers: [{ providers: 1 + seededRandom("scenario", seed).integer(3), workers: 1, flags: false }],
+  proofs: "joined",
+  blocksPerUpdate: 2,
+  checkpointInterval: 2,
+  priceFloor: 20,
+  inclusionDelay: 0,
+  gossipLoss: 0,
+  faults: []
+})
+
+export const scenarioPlanOf = (scenario: ScenarioName, seed: number): Plan => {
   const { provers = 1, ...rest } = needs[scenario] ?? {}
-  const prover = { providers: 1 + seededRandom("scenario", seed).integer(3), workers: 1, flags: false }
-  return {
-    seed: String(seed),
-    provers: [prover, ...Array.from({ length: provers - 1 }, () => prover)],
-    proofs: "joined",
-    blocksPerUpdate: 2,
-    checkpointInterval: 2,
-    priceFloor: 20,
-    inclusionDelay: 0,
-    gossipLoss: 0,
-    faults: [],
-    ...rest,
-    scenario
-  }
+  const plan = scenario in generalScenarios ? { ...planOf(seed), faults: [], gossipLoss: 0 } : plainPlanOf(seed)
+  const [prover] = plan.provers
+  return { ...plan, provers: [prover, ...Array.from({ length: provers - 1 }, () => prover)], ...rest, scenario }
 }
 
-/** The two runs of a seed: its scenario, and its random faults. */
-export const plansOf = (seed: number): readonly [Plan, Plan] => [scenarioPlanOf(seed), planOf(seed)]
+/** The two runs of a seed: a scenario, which the seeds take in turn, and random faults. */
+export const plansOf = (seed: number): readonly [Plan, Plan] => {
+  return [scenarioPlanOf(scenarioNames[seed % scenarioNames.length]!, seed), planOf(seed)]
+}

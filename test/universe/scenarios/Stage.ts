@@ -3,6 +3,7 @@
  */
 import { Context, Duration, Effect, Option, Ref, type Scope } from "effect"
 import type { SqlClient } from "effect/sql"
+import type { L1 } from "../../../src/chains/l1/L1.ts"
 import type { Alarm } from "../../../src/domain/Alarm.ts"
 import type { Header } from "../../../src/domain/Block.ts"
 import type { ConditionCode } from "../../../src/domain/Condition.ts"
@@ -11,10 +12,12 @@ import type { Roles } from "../../../src/prover/node/ProverNode.ts"
 import { Database } from "../../../src/prover/store/Database.ts"
 import type { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import type { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
-import type { Port } from "../drills/Drill.ts"
 import type { Node, Run } from "../Node.ts"
 import type { Signature } from "../Records.ts"
+import { ownTransactions } from "../Truth.ts"
 import type { World } from "../World.ts"
+
+export type Port = L1["Service"]
 
 export type Scenario = (stage: Stage) => Effect.Effect<void, unknown, World | Scope.Scope>
 
@@ -41,7 +44,6 @@ export class Stage {
   readonly ledger: ModelLedger["Service"]
   /** Makes answers that take the place of L1's. A script may change it at any time. */
   quirks: (honest: Port) => Partial<Port> = () => ({})
-  readonly #questions: Array<{ readonly name: string; readonly second: number }> = []
   readonly #explained: Array<ConditionCode> = []
 
   constructor(run: Run, nodes: ReadonlyArray<Node>, chain: ModelChain["Service"], ledger: ModelLedger["Service"]) {
@@ -50,13 +52,7 @@ export class Stage {
     this.node = nodes[0]!
     this.chain = chain
     this.ledger = ledger
-    this.node.drill = {
-      since: Infinity,
-      explains: this.#explained,
-      leaves: [],
-      change: (model) => model,
-      overlay: (port) => this.#overlay(port)
-    }
+    this.node.script = { since: Infinity, explains: this.#explained, leaves: [], overlay: (port) => this.#overlay(port) }
   }
 
   get now(): number {
@@ -67,13 +63,18 @@ export class Stage {
     return Context.get(this.node.operator.ports, Database).sql
   }
 
+  /** The node's transactions on L1. */
+  get mined(): Effect.Effect<ReturnType<typeof ownTransactions>> {
+    return Effect.map(this.chain.blocks, (blocks) => ownTransactions({ blocks, node: this.node }))
+  }
+
   role<I extends Roles, S>(key: Context.Key<I, S>): S {
     return Context.getUnsafe(this.node.operator.roles, key)
   }
 
   /** Allows warnings from now on, and these alarms. */
   allow(...codes: ReadonlyArray<ConditionCode>): void {
-    this.node.drill = { ...this.node.drill!, since: Math.min(this.node.drill!.since, this.now) }
+    this.node.script = { ...this.node.script!, since: Math.min(this.node.script!.since, this.now) }
     this.#explained.push(...codes)
   }
 
@@ -81,18 +82,27 @@ export class Stage {
     return this.node.alarms.map(({ cause }) => cause).find((cause): cause is Cause<Code> => cause._tag === code)
   }
 
-  /** The number of lines in the log that match. */
-  lines(pattern: RegExp): number {
-    return this.run.journal.lines.filter((line) => pattern.test(line)).length
+  /** Demands that the log has a line that matches, or gets one. */
+  logs(pattern: RegExp, seconds: number = 5): Effect.Effect<void> {
+    return this.within(seconds, `it logs ${pattern}`, () => this.run.journal.lines.some((line) => pattern.test(line)))
   }
 
   signed(kind: Signature["kind"]): ReadonlyArray<Signature> {
     return this.node.records.signatures.filter((signature) => signature.kind === kind)
   }
 
-  /** How often the node has used a member of its port to L1. */
-  asked(name: keyof Port, since = 0): number {
-    return this.#questions.filter((question) => question.name === name && question.second >= since).length
+  /** Demands that the node sends its L1 providers at most so many requests while something happens. */
+  readonly asksAtMost = Effect.fnUntraced(function*<E, R>(this: Stage, most: number, meanwhile: Effect.Effect<unknown, E, R>) {
+    const before = this.node.records.requests
+    yield* meanwhile
+    const requests = this.node.records.requests - before
+    this.run.journal.write("SCENARIO", `${requests} L1 requests, of at most ${most}`)
+    this.between("the number of its L1 requests", requests, 0, most)
+  })
+
+  /** The number of the node's L1 providers. */
+  get providers(): number {
+    return this.run.plan.provers[0].providers
   }
 
   spending(nonce: number): Effect.Effect<Spending | undefined> {
@@ -164,18 +174,10 @@ export class Stage {
 
   #overlay(honest: Port): Port {
     const present = (name: keyof Port): unknown => this.quirks(honest)[name] ?? honest[name]
-    const counted = (name: keyof Port, answer: () => unknown) =>
-      Effect.suspend(() => {
-        this.#questions.push({ name, second: this.now })
-        return answer() as Effect.Effect<unknown>
-      })
     const switched = (name: keyof Port): unknown => {
-      if (Effect.isEffect(honest[name])) return counted(name, () => present(name))
+      if (Effect.isEffect(honest[name])) return Effect.suspend(() => present(name) as Effect.Effect<unknown>)
       if (typeof honest[name] !== "function") return honest[name]
-      return (...args: ReadonlyArray<unknown>) => {
-        const answer = (present(name) as (...args: ReadonlyArray<unknown>) => unknown)(...args)
-        return Effect.isEffect(answer) ? counted(name, () => answer) : answer
-      }
+      return (...args: ReadonlyArray<unknown>) => (present(name) as (...args: ReadonlyArray<unknown>) => unknown)(...args)
     }
     return Object.fromEntries(Object.keys(honest).map((name) => [name, switched(name as keyof Port)])) as Port
   }

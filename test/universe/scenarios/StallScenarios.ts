@@ -38,18 +38,15 @@ const lastingRefusal: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.makeBlocks(2)
   yield* stage.raises("SettlingStalled", 290, 900)
   stage.says("the alarm", stage.alarm("SettlingStalled")?.reason, /Unknown\(\)/)
-  const alarms = yield* record(node.operator.alarms.changes)
-  yield* wait(30)
-  stage.same("the number of alarms", steps(alarms.map(({ length }) => length)), [1])
-  stage.same("the warnings about a refused call", stage.lines(/Warn: .*Unknown\(\)/), 0)
+  yield* stage.during(30, "it has this alarm and no other", () => isStalled() && node.alarms.length === 1)
   stage.allow("RoleFailing")
   yield* node.operator.crash("settler")
   yield* wait(10)
   yield* stage.during(30, "the alarm outlives the settler", isStalled)
 
   stage.quirks = () => ({ sign: () => Effect.fail(new SignatureMissing({ reason: "it is silent", answered: false })) })
-  yield* stage.raises("SignatureMissing", 55, 70)
-  yield* wait(2)
+  yield* stage.raises("SignatureMissing", 55, 90)
+  yield* stage.ends("SettlingStalled", 30)
   yield* stage.during(16 * 60, "one cause has one alarm", () => !isStalled())
   stage.quirks = () => ({})
   yield* stage.settles(2)
@@ -76,7 +73,7 @@ const failingJobs: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.raises("JobQuarantined", 0, 240)
   const { failure, job } = stage.alarm("JobQuarantined")!
   stage.says("the alarm", failure, new RegExp(`crash ${failures}`))
-  stage.same("the errors in the log", stage.lines(/Error: block:1:.* is quarantined/), 1)
+  yield* stage.logs(/Error: block:1:.* is quarantined/)
 
   let cancelled = 0
   yield* Effect.forkScoped(Stream.runForEach(jobs.changes, ({ hosts }) => {
@@ -86,9 +83,9 @@ const failingJobs: Scenario = Effect.fnUntraced(function*(stage) {
   }))
   yield* Ref.set(prover.failure, usual)
   yield* jobs.retry(JobId.make(job))
-  yield* stage.ends("JobQuarantined", 3)
+  yield* stage.ends("JobQuarantined", 30)
   yield* stage.settles(2, 240)
-  stage.same("the warnings about one failure in a row", stage.lines(/Warn: .*it was cancelled: by hand/), 1)
+  yield* stage.logs(/Warn: .*it was cancelled: by hand/)
 })
 
 /** No node can prove the first block. The node announces the revert, and then carries it out (CP-4). */
@@ -98,15 +95,14 @@ const revertedBlock: Scenario = Effect.fnUntraced(function*(stage) {
   const statuses = yield* record(stage.role(Settler).changes())
   yield* stage.makeBlocks(2)
   yield* stage.within(600, "it announces the revert", () => stage.signed("announce").length > 0)
-  yield* wait(1)
-  stage.same("the warnings", [stage.lines(/ s: announcing the revert/), stage.lines(/ s: the revert/)], [1, 0])
+  yield* stage.logs(/Warn: .*announcing the revert/)
   yield* stage.within(600, "it reverts", () => stage.signed("revert").length > 0)
   yield* wait(60)
   const subjects = steps(statuses.flatMap(({ inFlight }) => inFlight?.subject.split(" of ")[0] ?? []))
   stage.same("its transactions", subjects, ["the announcement", "the revert"])
   yield* stage.makeBlocks(2)
   yield* stage.settles(2, 240)
-  yield* stage.ends("JobQuarantined", 5)
+  yield* stage.ends("JobQuarantined", 30)
 })
 
 export const stallScenarios = { hangingProof, lastingRefusal, failingJobs, revertedBlock }

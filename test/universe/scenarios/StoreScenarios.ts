@@ -131,7 +131,7 @@ const damagedRows: Scenario = Effect.fnUntraced(function*(stage) {
   yield* store.putProof(proof)
   yield* sql`UPDATE proofs SET id = '0x', body = '{'`
   yield* slowDown(stage, 200)
-  stage.allow("RowUnreadable", "ClockOff")
+  stage.allow("RowUnreadable")
   yield* node.start
   yield* stage.raises("RowUnreadable", 0, 20)
   stage.says("the reason", stage.alarm("RowUnreadable")?.reason, /^(?!SchemaError).*JSON/)
@@ -140,8 +140,7 @@ const damagedRows: Scenario = Effect.fnUntraced(function*(stage) {
   yield* store.putProof(proof)
   stage.same("its proofs", yield* column(stage, "SELECT id FROM proofs"), [proof.id])
   yield* stage.during(60, "the alarm stays", () => stage.alarm("RowUnreadable") !== undefined)
-  node.clockError = 3_600_000
-  yield* stage.ends("RowUnreadable", 15)
+  yield* stage.ends("RowUnreadable", 61 * 60)
 })
 
 /** A second process repeats the writes of the first, or contradicts them. */

@@ -1,5 +1,5 @@
 /**
- * Drills in which the contracts change or differ from their rules, or a peer cheats.
+ * Scenarios in which the contracts change or differ from their rules, or a peer cheats.
  */
 import { Effect, Schedule } from "effect"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
@@ -12,23 +12,24 @@ import { modelBlockProof, modelProofSystems } from "../../../src/laboratory/Mode
 import { simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { logged } from "../Reports.ts"
 import { firstSystemOf } from "../World.ts"
-import { type Drill, lasting, noUpdate, type Scene, sqlOf } from "./Drill.ts"
+import { type Episode, episodes, lasting, noUpdate } from "./Episode.ts"
+import type { Stage } from "./Stage.ts"
 
 const stranger = simulatedAccount(1)
 
 /** The vault holds one wei less than its events say (RW-7). */
-const vaultDiffers = (): Drill => ({
-  quirks: (model) => ({
-    balances: (block) => Effect.map(model.balances(block), (vault) => ({ ...vault, balance: vault.balance - 1n }))
+const vaultDiffers = (): Episode => ({
+  quirks: (honest) => ({
+    balances: (block) => Effect.map(honest.balances(block), (vault) => ({ ...vault, balance: vault.balance - 1n }))
   }),
   alarms: ["MoneyDiffers"],
   within: 3
 })
 
 /** The node's books expect credit for a stranger, which L1 does not pay (RW-7). */
-const creditDiffers = (scene: Scene): Drill => {
-  const sql = sqlOf(scene)
-  const [own, other] = [`"account":"${scene.node.operator.account}"`, `"account":"${stranger}"`]
+const creditDiffers = (stage: Stage): Episode => {
+  const sql = stage.sql
+  const [own, other] = [`"account":"${stage.node.operator.account}"`, `"account":"${stranger}"`]
   const swap = (from: string, to: string) => sql`UPDATE expected_credits SET body = replace(body, ${from}, ${to})
     WHERE hash IN (SELECT hash FROM outgoing WHERE state = 'pending' OR ${from === other})`
   const tamper = Effect.forkScoped(Effect.repeat(Effect.orDie(swap(own, other)), Schedule.spaced("5 seconds")))
@@ -36,14 +37,14 @@ const creditDiffers = (scene: Scene): Drill => {
 }
 
 /** The state update has other keys than the node (ST-11). */
-const otherKeys = (): Drill => ({
+const otherKeys = (): Episode => ({
   quirks: () => ({ takesProofs: () => Effect.succeed(false) }),
   alarms: ["ProofsNotTaken"],
   within: 1
 })
 
 /** The validators name a successor (ST-10). */
-const successorNamed = ({ chain, node }: Scene): Drill => ({
+const successorNamed = ({ chain, node }: Stage): Episode => ({
   fault: Effect.forkScoped(Effect.delay(
     chain.amend((state) => ({ state, effects: [{ _tag: "SuccessorNamed", successor: stranger, dueAt: 604_800n }] })),
     "25 seconds"
@@ -58,23 +59,23 @@ const successorNamed = ({ chain, node }: Scene): Drill => ({
 })
 
 /** The validators switch the first proof system off, and the second takes over (ST-11). */
-const verifierOff = (scene: Scene): Drill => {
+const verifierOff = (stage: Stage): Episode => {
   const { id: system } = modelProofSystems.groth16
-  const switchOff = scene.chain.amend((state) => ({
+  const switchOff = stage.chain.amend((state) => ({
     state: { ...state, systems: new Map([...state.systems].filter(([id]) => id !== system)) },
     effects: [{ _tag: "VerifierSwitchedOff", system }]
   }))
   return {
     fault: Effect.forkScoped(Effect.delay(switchOff, "25 seconds")),
-    reaction: noUpdate(scene),
+    reaction: noUpdate(stage),
     mayRaise: ["ProofsNotTaken"],
     within: 10
   }
 }
 
 /** A peer sends wrong proofs of the newest block. The node stores none, and disconnects it (OC-1). */
-const forgedProofs = (scene: Scene): Drill => {
-  const { journal, node, plan } = scene
+const forgedProofs = (stage: Stage): Episode => {
+  const { node, run: { journal, plan } } = stage
   const forge = Effect.gen(function*() {
     const [parent, newest] = (yield* (yield* ModelLedger).rollup).blocks.slice(-2).map(({ header }) => header)
     const honest = modelBlockProof(parent!.ref, newest!, stranger, firstSystemOf(plan))
@@ -84,9 +85,9 @@ const forgedProofs = (scene: Scene): Drill => {
   return {
     fault: Effect.gen(function*() {
       const { publish } = yield* (yield* MemoryNetwork).join("stranger")
-      yield* Effect.forkScoped(Effect.repeat(Effect.flatMap(forge, publish), Schedule.spaced("3 seconds")))
+      yield* Effect.forkScoped(Effect.delay(Effect.repeat(Effect.flatMap(forge, publish), Schedule.spaced("3 seconds")), "31 seconds"))
     }),
-    reaction: Effect.sync(() => logged(scene, "PeerCutOff").length === 1 ? undefined : "it keeps the stranger"),
+    reaction: Effect.sync(() => logged({ journal, node }, "PeerCutOff").length === 1 ? undefined : "it keeps the stranger"),
     within: 3,
     afterwards: Effect.map(node.operator.store.proofsBeyond(BlockNumber.make(0)), (proofs) => {
       const isForged = proofs.some(({ statement }) => statement.leaves.some(({ prover }) => prover === stranger))
@@ -95,4 +96,4 @@ const forgedProofs = (scene: Scene): Drill => {
   }
 }
 
-export const rollupDrills = { vaultDiffers, creditDiffers, otherKeys, successorNamed, verifierOff, forgedProofs }
+export const rollupScenarios = episodes({ vaultDiffers, creditDiffers, otherKeys, successorNamed, verifierOff, forgedProofs })

@@ -1,5 +1,5 @@
 /**
- * Drills in which a node's own machine fails: its disk, its clock or its prover.
+ * Scenarios in which a node's own machine fails: its disk, its clock or its prover.
  */
 import { Effect, Option, Ref, Schedule } from "effect"
 import { HexBytes, toHex32, TransactionHash } from "../../../src/domain/Hash.ts"
@@ -10,25 +10,26 @@ import { nonceIn } from "../../../src/laboratory/ModelChain.ts"
 import { hashOf, ModelTransaction, rawOf } from "../../../src/laboratory/ModelTransaction.ts"
 import { Wei } from "../../../src/domain/Amount.ts"
 import { firstSystemOf } from "../World.ts"
-import { type Drill, lasting, minedSince, noUpdate, type Scene, sqlOf } from "./Drill.ts"
+import { type Episode, episodes, lasting, noUpdate } from "./Episode.ts"
+import { type Stage, wait } from "./Stage.ts"
 
 /** Runs something when the node has been up for a while. */
 const soon = <E, R>(effect: Effect.Effect<unknown, E, R>) => Effect.forkScoped(Effect.delay(effect, "20 seconds"))
 
-const readOnlyDisk = (scene: Scene): Drill => ({
-  fault: soon(lasting(sqlOf(scene).unsafe("PRAGMA query_only = 1"), sqlOf(scene).unsafe("PRAGMA query_only = 0"))),
+const readOnlyDisk = (stage: Stage): Episode => ({
+  fault: soon(lasting(stage.sql.unsafe("PRAGMA query_only = 1"), stage.sql.unsafe("PRAGMA query_only = 0"))),
   alarms: ["DatabaseUnavailable"],
   mayRaise: ["StepFailing"],
   within: 2
 })
 
-const wrongClock = ({ node }: Scene): Drill => ({
-  fault: lasting(Effect.sync(() => node.clockError = 120_000), Effect.sync(() => node.clockError = 0)),
+const wrongClock = ({ node }: Stage): Episode => ({
+  fault: lasting(Effect.sync(() => node.time.error = 120_000), Effect.sync(() => node.time.error = 0)),
   alarms: ["ClockOff"],
   within: 2
 })
 
-const brokenProver = ({ node: { operator: { prover } } }: Scene): Drill => ({
+const brokenProver = ({ node: { operator: { prover } } }: Stage): Episode => ({
   fault: Effect.flatMap(Ref.get(prover.failure), (usual) => {
     const broken = (number: number) => {
       return new ProvingFailed({ subject: `block ${number}`, reason: "it crashed", retry: true })
@@ -41,7 +42,7 @@ const brokenProver = ({ node: { operator: { prover } } }: Scene): Drill => ({
 })
 
 /** A job needs more memory than the host has. */
-const hugeJob = ({ node: { operator: { jobs } } }: Scene): Drill => {
+const hugeJob = ({ node: { operator: { jobs } } }: Stage): Episode => {
   const id = JobId.make("huge")
   const requires = { proofSystem: "another", cores: 1, memory: 10 ** 9 }
   const job = new JobSpec({
@@ -60,23 +61,28 @@ const hugeJob = ({ node: { operator: { jobs } } }: Scene): Drill => {
   }
 }
 
-const damagedNotes = (scene: Scene): Drill => ({
-  fault: Effect.orDie(sqlOf(scene)`UPDATE notes SET body = body || '!'`),
+const damagedNotes = (stage: Stage): Episode => ({
+  fault: Effect.all([
+    stage.node.start,
+    wait(60),
+    stage.node.stop,
+    Effect.orDie(stage.sql`UPDATE notes SET body = body || '!'`)
+  ]),
   alarms: ["RowUnreadable"],
   alarmsStay: true,
   within: 1
 })
 
-const damagedProof = (scene: Scene): Drill => ({
-  fault: Effect.orDie(sqlOf(scene)`INSERT INTO proofs (id, end_number, start_number, end_hash, system, body)
-    VALUES ('0x', 1000, 999, '0x', ${firstSystemOf(scene.plan)}, '{')`),
+const damagedProof = (stage: Stage): Episode => ({
+  fault: Effect.orDie(stage.sql`INSERT INTO proofs (id, end_number, start_number, end_hash, system, body)
+    VALUES ('0x', 1000, 999, '0x', ${firstSystemOf(stage.run.plan)}, '{')`),
   alarms: ["RowUnreadable"],
   alarmsStay: true,
   within: 1
 })
 
 /** Waits until L1's mempool has an update of the node, and returns it. */
-const pendingUpdate = ({ chain, node: { operator: { store } } }: Scene): Effect.Effect<Outgoing> => {
+const pendingUpdate = ({ chain, node: { operator: { store } } }: Stage): Effect.Effect<Outgoing> => {
   const look = Effect.gen(function*() {
     const pending = Option.getOrUndefined(yield* Effect.orDie(store.inFlight))
     return pending?.kind === "update" && (yield* chain.waits(pending.id)) ? pending : undefined
@@ -86,9 +92,9 @@ const pendingUpdate = ({ chain, node: { operator: { store } } }: Scene): Effect.
 }
 
 /** The row of a pending update becomes unreadable. The node signs nothing until L1 has used its nonce. */
-const damagedTransaction = (scene: Scene): Drill => ({
-  fault: Effect.forkScoped(Effect.flatMap(pendingUpdate(scene), ({ id }) => {
-    return Effect.orDie(sqlOf(scene)`UPDATE outgoing SET body = '{' WHERE hash = ${id}`)
+const damagedTransaction = (stage: Stage): Episode => ({
+  fault: Effect.forkScoped(Effect.flatMap(pendingUpdate(stage), ({ id }) => {
+    return Effect.orDie(stage.sql`UPDATE outgoing SET body = '{' WHERE hash = ${id}`)
   })),
   alarms: ["StoredTransactionUnreadable"],
   within: 9
@@ -101,10 +107,10 @@ const storedAs = (model: Pick<Outgoing, "key" | "nonce">, raw: HexBytes, hash: T
 }
 
 /** Someone has put a transfer into the store. The node must not send it. */
-const plantedTransaction = (scene: Scene): Drill => ({
+const plantedTransaction = (stage: Stage): Episode => ({
   fault: Effect.gen(function*() {
-    const { account, store } = scene.node.operator
-    const nonce = nonceIn(yield* scene.chain.head, account)
+    const { account, store } = stage.node.operator
+    const nonce = nonceIn(yield* stage.chain.head, account)
     const fees = { gas: 100_000n, maxFeePerGas: 10n ** 9n, maxPriorityFeePerGas: 10n ** 9n }
     const raw = rawOf(
       new ModelTransaction({ sender: account, nonce, ...fees, call: { kind: "fund", amount: Wei.make(7n) } })
@@ -115,27 +121,29 @@ const plantedTransaction = (scene: Scene): Drill => ({
   alarms: ["StoredTransactionForeign"],
   alarmsStay: true,
   within: 2,
-  afterwards: Effect.map(minedSince(scene), (mined) => {
-    return mined.some(({ transaction }) => transaction.call.kind === "fund") ? "it has sent the transfer" : undefined
+  afterwards: Effect.map(stage.chain.blocks, (blocks) => {
+    const isSent = blocks.flatMap(({ transactions }) => transactions)
+      .some(({ transaction: { call, sender } }) => call.kind === "fund" && sender === stage.node.operator.account)
+    return isSent ? "it has sent the transfer" : undefined
   })
 })
 
 /** A second settler tries to store its own transactions: beside a pending one, and for an update that is done. */
-const secondWriter = (scene: Scene): Drill => {
-  const { journal, node: { operator: { store } } } = scene
+const secondWriter = (stage: Stage): Episode => {
+  const { node: { operator: { store } }, run: { journal } } = stage
   const refuse = Effect.fnUntraced(function*(what: string, model: Pick<Outgoing, "key" | "nonce">) {
     const isKept = yield* store.putOutgoing(
       storedAs(model, HexBytes.make("0x01"), TransactionHash.make(toHex32(1n))),
       []
     )
-    if (isKept) journal.violate("once", `${scene.node.name} stores ${what}`)
+    if (isKept) journal.violate("once", `${stage.node.name} stores ${what}`)
     return undefined
   })
   return {
-    fault: Effect.forkScoped(Effect.flatMap(pendingUpdate(scene), ({ nonce }) => {
+    fault: Effect.forkScoped(Effect.flatMap(pendingUpdate(stage), ({ nonce }) => {
       return refuse("two pending transactions", { key: "another", nonce: nonce + 1 })
     })),
-    reaction: noUpdate(scene),
+    reaction: noUpdate(stage),
     within: 9,
     afterwards: Effect.flatMap(Effect.orDie(store.allOutgoing), (all) => {
       const done = all.findLast(({ kind }) => kind === "update")
@@ -144,7 +152,7 @@ const secondWriter = (scene: Scene): Drill => {
   }
 }
 
-export const hostDrills = {
+export const machineScenarios = episodes({
   readOnlyDisk,
   wrongClock,
   brokenProver,
@@ -154,4 +162,4 @@ export const hostDrills = {
   damagedTransaction,
   plantedTransaction,
   secondWriter
-}
+})
