@@ -40,7 +40,7 @@ export interface BlockProver {
   readonly memory?: StatedMemory | undefined
   /** Proves a block. A failure with `retry: false` sets the block aside for the operator (ND-4). */
   readonly prove: (statement: BlockClaim, witness: BlockWitness, onProgress: OnProgress) => Effect.Effect<HexBytes, ProvingFailed>
-  /** Succeeds only for a valid proof. Strangers choose its bytes. Valid proofs are remembered, so it is asked once for each. */
+  /** Succeeds only for a valid proof. Strangers choose its bytes. Valid proofs are remembered, so it is usually asked once for each. */
   readonly verify: (block: ProvenBlock) => Effect.Effect<void, ProofInvalid>
   /**
    * Makes the `proof` bytes of an update from verified proofs. `ancestry` has the headers after the last block, up to the checkpoint's block.
@@ -175,6 +175,7 @@ export const bundledBinaryProofs = Effect.fnUntraced(function*(prover: BinaryBlo
       ))
     }),
     // The settler asks L1's verifier before it sends an update.
-    verifyForL1: () => Effect.void
+    verifyForL1: () => Effect.void,
+    restart: (part) => Effect.sync(() => part === "verifier" ? verified.clear() : undefined)
   }
 })

@@ -190,6 +190,7 @@ export const mergedProofs = Effect.fnUntraced(function*(prover: MergingProver): 
       return concat([encodeMerges(range.statement), made])
     }),
     // The settler asks L1's verifier before it sends an update.
-    verifyForL1: () => Effect.void
+    verifyForL1: () => Effect.void,
+    restart: (part) => Effect.sync(() => part === "verifier" ? verified.clear() : undefined)
   }
 })

@@ -69,6 +69,8 @@ export interface Submission {
   readonly ancestry: AncestryProof | undefined
 }
 
+export type SystemPart = "prover" | "verifier"
+
 export class ProofSystem extends Context.Service<ProofSystem, {
   readonly id: ProofSystemId
   /** What L1's verifier names its verifying keys by: proofs with others are nothing to it. */
@@ -121,6 +123,11 @@ export class ProofSystem extends Context.Service<ProofSystem, {
   readonly proveForL1: (submission: Submission, onProgress: OnProgress) => Effect.Effect<HexBytes, ProvingFailed>
   /** Fails if L1 would not verify the bytes, as far as this host can tell. */
   readonly verifyForL1: (submission: Submission, bytes: HexBytes) => Effect.Effect<void, ProofInvalid>
+  /**
+   * Makes later requests independent of earlier ones: a verifier forgets its verdicts, and a program that stays running is replaced
+   * once its requests are answered. The node calls it when it suspects that part. Undefined if the system keeps nothing that can be wrong.
+   */
+  readonly restart?: (part: SystemPart) => Effect.Effect<void>
 }>()("lignum/ProofSystem") {}
 
 /**

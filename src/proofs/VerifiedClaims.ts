@@ -14,4 +14,8 @@ export class VerifiedClaims {
     this.#texts.add(text)
     if (this.#texts.size > remembered) this.#texts.delete(this.#texts.values().next().value!)
   }
+
+  clear(): void {
+    this.#texts.clear()
+  }
 }

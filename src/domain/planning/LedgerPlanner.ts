@@ -64,8 +64,17 @@ interface OpenBlock {
 export interface ProvingHosts {
   /** Number of concurrent proofs. */
   readonly capacity: number
-  /** Number of quarantined jobs, which wait for the operator. */
-  readonly quarantined: number
+}
+
+/** Work whose job was in quarantine when this node last asked for it. */
+interface QuarantinedWork {
+  readonly work: Range
+  /** The hash of its last block. */
+  readonly hash: BlockHash | undefined
+  /** How often in a row the pool has said so. */
+  readonly answers: number
+  /** Whether the pool may be asked again. */
+  isDue: boolean
 }
 
 /** What to prove: a block, or one proof of neighbours. */
@@ -101,9 +110,8 @@ export class LedgerPlanner {
   #registered: ReadonlyArray<RegisteredCheckpoint> = []
   /** Stored proofs by the hash of their last block, for blocks that the ledger has not delivered yet or has replaced (CP-4). */
   #stored = new Map<BlockHash, ReadonlyArray<Proof>>()
-  /** Quarantined work, with the hash of its last block. */
-  readonly #quarantined = new Map<AtomKey, { readonly work: Range; readonly hash: BlockHash | undefined }>()
-  #hosts: ProvingHosts = { capacity: 1, quarantined: 0 }
+  readonly #quarantined = new Map<AtomKey, QuarantinedWork>()
+  #hosts: ProvingHosts = { capacity: 1 }
   /** The price at the last decision, in wei per prover gas. */
   #reservationPrice = ProverPrice.make(0n)
   /** What the protocol reserve has for bonuses, in wei. */
@@ -129,7 +137,7 @@ export class LedgerPlanner {
         peers: settings.peers,
         rules: settings.rules,
         passesOver: (number) => this.#passesOver(number),
-        isQuarantined: (work) => this.#isQuarantined(work),
+        isQuarantined: (work) => this.#quarantineOf(work)?.isDue === false,
         own: { exist: () => sharing.isAssignee, has: (number) => sharing.isOwn(number), horizon: settings.maxLeaves },
         leaves: (atom, at) => sharing.obstacle(atom, at)
       },
@@ -258,6 +266,7 @@ export class LedgerPlanner {
   #admit(proof: Proof, maker: Address | undefined, now: number): boolean {
     const { from, to } = proof.statement
     this.#sharing.admit(proof)
+    this.#quarantined.delete(atomKey({ from: from.number, to: to.number }))
     return this.#planner.add({ id: this.#sharing.rankedId(proof), from: from.number, to: to.number, proof }, maker, now)
   }
 
@@ -274,9 +283,7 @@ export class LedgerPlanner {
     const before = this.#hosts
     this.#hosts = hosts
     if (hosts.capacity !== before.capacity) this.#planner.resize(hosts.capacity)
-    // The operator released a job. The next request to the pool shows which ones are still quarantined.
-    if (hosts.quarantined < before.quarantined) this.#quarantined.clear()
-    return hosts.capacity !== before.capacity || hosts.quarantined !== before.quarantined
+    return hosts.capacity !== before.capacity
   }
 
   /** Updates what the protocol reserve and the settlement fund have, in wei (RW-6, RW-11). */
@@ -285,9 +292,22 @@ export class LedgerPlanner {
     this.#fund = fund
   }
 
-  /** Marks work as quarantined (ND-4). */
-  quarantine(work: Range): void {
-    this.#quarantined.set(atomKey(work), { work, hash: this.hashAt(work.to) })
+  /** Skips work whose job is quarantined (ND-4). Returns how often in a row that has happened. */
+  quarantine(work: Range): number {
+    const answers = (this.#quarantineOf(work)?.answers ?? 0) + 1
+    this.#quarantined.set(atomKey(work), { work, hash: this.hashAt(work.to), answers, isDue: false })
+    return answers
+  }
+
+  /** Lets the next decision start quarantined work, if it is still needed. The view shows it as quarantined until it has a proof. */
+  askAgain(work: Range): void {
+    const known = this.#quarantineOf(work)
+    if (known !== undefined) known.isDue = true
+  }
+
+  /** Forgets all quarantine. The next requests to the pool show which jobs are still there. */
+  endQuarantine(): void {
+    this.#quarantined.clear()
   }
 
   /** Resumes the work on a block that started before this planner. Returns undefined if the block needs no proof. */
@@ -339,7 +359,7 @@ export class LedgerPlanner {
       completeTo: BlockNumber.make(Math.max(planner.completeTo, this.#tip.number)),
       heaviest: this.#heaviest.map(({ proof }) => proof),
       quarantined: [...this.#quarantined.values()].flatMap(({ work }) =>
-        work.to - work.from === 1 && this.#isQuarantined(work) ? [BlockNumber.make(work.to)] : []
+        work.to - work.from === 1 && this.#quarantineOf(work) !== undefined ? [BlockNumber.make(work.to)] : []
       ),
       strategy: this.#settings.strategy,
       capacity: this.#hosts.capacity,
@@ -367,9 +387,9 @@ export class LedgerPlanner {
     return settlable.length === 0 ? heaviest : settlable
   }
 
-  #isQuarantined(work: Range): boolean {
+  #quarantineOf(work: Range): QuarantinedWork | undefined {
     const known = this.#quarantined.get(atomKey(work))
-    return known !== undefined && known.hash === this.hashAt(work.to)
+    return known?.hash === this.hashAt(work.to) ? known : undefined
   }
 
   #registeredAt(number: number): bigint | undefined {

@@ -30,6 +30,8 @@ export interface CommandProcess {
    * request, and waits until the process has answered or is lost.
    */
   readonly ask: (request: Request, onProgress: OnProgress) => Effect.Effect<Answer | undefined, ProcessLost>
+  /** Makes the process take no more requests. */
+  readonly retire: () => void
   /** Succeeds when the process has answered its last request. */
   readonly spent: Effect.Effect<void, ProcessLost>
   /** Waits until the process has ended. */
@@ -65,13 +67,22 @@ export const startProcess = Effect.fnUntraced(function*(
   }
   const unlessLost = <A>(awaited: Deferred.Deferred<A>): Effect.Effect<A, ProcessLost> => Effect.raceFirst(Deferred.await(awaited), Deferred.await(lost))
 
+  let mostRequests = recycleAfter
+  const noteIfSpent = (): void => {
+    if (conversation.isIdle && conversation.asked >= mostRequests) Deferred.doneUnsafe(spent, Exit.void)
+  }
+  const retire = (): void => {
+    mostRequests = 0
+    noteIfSpent()
+  }
+
   const onOutput = (line: string): void => {
     if (Deferred.isDoneUnsafe(lost)) return
     const heard = conversation.hear(line, now())
     if (Result.isFailure(heard)) return lose(heard.failure)
     Queue.offerUnsafe(changed, undefined)
     if (conversation.isReady) Deferred.doneUnsafe(ready, Exit.void)
-    if (conversation.isIdle && conversation.asked >= recycleAfter) Deferred.doneUnsafe(spent, Exit.void)
+    noteIfSpent()
   }
 
   yield* Effect.addFinalizer(() => Effect.andThen(Effect.sync(() => lose("it was stopped", false)), Deferred.succeed(gone, undefined)))
@@ -99,7 +110,7 @@ export const startProcess = Effect.fnUntraced(function*(
   const open = Effect.fnUntraced(function*(request: Request) {
     const answer = yield* Deferred.make<Answer>()
     const progress = yield* Queue.sliding<Progress>(1)
-    if (Deferred.isDoneUnsafe(lost) || conversation.asked >= recycleAfter) return undefined
+    if (Deferred.isDoneUnsafe(lost) || conversation.asked >= mostRequests) return undefined
     const id = conversation.open(request.request, {
       onAnswer: (message) => Deferred.doneUnsafe(answer, Exit.succeed(message)),
       onProgress: (message) => Queue.offerUnsafe(progress, message)
@@ -132,5 +143,5 @@ export const startProcess = Effect.fnUntraced(function*(
   yield* Effect.raceFirst(unlessLost(ready), Effect.andThen(Effect.delay(tellWaiting, slowStart), Effect.never))
   // The line after `ready` may have broken the protocol already.
   if (Deferred.isDoneUnsafe(lost)) return yield* Deferred.await(lost)
-  return { ask, spent: unlessLost(spent), gone: Deferred.await(gone) }
+  return { ask, retire, spent: unlessLost(spent), gone: Deferred.await(gone) }
 })

@@ -62,12 +62,17 @@ const timeLimitFor = ({ encode, merge, prove, start }: CommandManifest["timeouts
   Duration.max(usualTimeLimit, Duration.sum(start, Duration.times([prove, merge, encode].reduce((a, b) => Duration.max(a, b)), workers + 2)))
 
 const make = Effect.fn("CommandProofs.make")(function*(options: CommandOptions) {
-  const { manifest, prover: { encode, merge, prove, verify } } = yield* openCommand(options)
+  const { manifest, prover: { encode, merge, prove, restart, verify } } = yield* openCommand(options)
   const { maxBlocks, maxHeaders, maxProofBytes, memory, merges, system: id, verifyingKeys } = manifest
   const limits = { id, verifyingKeys, workers: options.workers, maxBlocks, maxHeaders, maxProofBytes, memory }
   const timeLimit = timeLimitFor(manifest.timeouts, options.workers)
   // The manifest limits each request to the verifier, and one verification may make many.
   const timeLimits = { timeLimit, verifyLimit: Duration.infinity, usualTimes: proofTimesOf(manifest) }
+  const complete = (system: ProofSystem["Service"]): ProofSystem["Service"] => ({
+    ...system,
+    ...timeLimits,
+    restart: (part) => Effect.andThen(restart?.(part) ?? Effect.void, system.restart?.(part) ?? Effect.void)
+  })
   if (merges && merge !== undefined) {
     const merged = yield* mergedProofs({
       ...limits,
@@ -76,7 +81,7 @@ const make = Effect.fn("CommandProofs.make")(function*(options: CommandOptions) 
       verify,
       encode: ({ range, ...update }, onProgress) => encode({ ...update, parts: [range] }, onProgress)
     })
-    return { ...merged, ...timeLimits }
+    return complete(merged)
   }
   const bundled = yield* bundledBinaryProofs({
     ...limits,
@@ -84,7 +89,7 @@ const make = Effect.fn("CommandProofs.make")(function*(options: CommandOptions) 
     verify: (block) => verify(rangeOf(block)),
     encode: ({ blocks, ...update }, onProgress) => encode({ ...update, parts: blocks.map(rangeOf) }, onProgress)
   })
-  return { ...bundled, ...timeLimits }
+  return complete(bundled)
 })
 
 /** Proves and verifies with the command of a key folder. Fails if the folder cannot be used, or if the command is not installed. */

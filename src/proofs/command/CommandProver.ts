@@ -7,7 +7,7 @@ import type { Address, HexBytes } from "../../domain/Hash.ts"
 import { reserveMemory } from "../../platform/process/MachineMemory.ts"
 import type { MergingProver, ProvenRange } from "../MergedProofs.ts"
 import type { StatedMemory } from "../ProofMemory.ts"
-import type { OnProgress, ProvingFailed } from "../ProofSystem.ts"
+import type { OnProgress, ProvingFailed, SystemPart } from "../ProofSystem.ts"
 import type { Timeouts } from "./CommandManifest.ts"
 
 export interface CommandSettings {
@@ -49,4 +49,6 @@ export interface CommandProver extends Pick<MergingProver, "prove" | "verify"> {
   /** Absent in protocol 1. */
   readonly merge?: MergingProver["merge"]
   readonly encode: (update: ProvenUpdate, onProgress: OnProgress) => Effect.Effect<HexBytes, ProvingFailed>
+  /** Replaces a process once its requests are answered. Absent in protocol 1. */
+  readonly restart?: (part: SystemPart) => Effect.Effect<void>
 }

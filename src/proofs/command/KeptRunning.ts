@@ -1,14 +1,23 @@
 /**
  * Keeps one process of a command running, from the first request on. A new process starts only after the
  * old one has ended, so that it finds the GPU free.
+ *
+ * An answer is no sign of health. After one panic, a process may answer `failed` to every request, where a new one would work.
  */
 import { Deferred, Duration, Effect, Exit, type Scope } from "effect"
 import type { OnProgress } from "../ProofSystem.ts"
 import { type CommandProcess, type ProcessLost, type ProcessOptions, startProcess } from "./CommandProcess.ts"
 import type { Answer, Request } from "./Messages.ts"
 
-/** Sends a request as soon as a process is ready. Fails if that process is lost, or does not start. */
-export type Ask = (request: Request, onProgress: OnProgress) => Effect.Effect<Answer, ProcessLost>
+export interface KeptRunning {
+  /** Sends a request as soon as a process is ready. Fails if that process is lost, or does not start. */
+  readonly ask: (request: Request, onProgress: OnProgress) => Effect.Effect<Answer, ProcessLost>
+  /** Gives later requests to a new process. The running one answers those that it has. */
+  readonly restart: Effect.Effect<void>
+}
+
+/** After so many answers `failed` in a row, a process is replaced. */
+const mostFailures = 3
 
 /** The longest pause before a start, in seconds. */
 const longestPause = 60
@@ -16,20 +25,26 @@ const longestPause = 60
 /** The first loss costs no pause. Then it doubles, from one second. */
 const pauseAfter = (losses: number): Duration.Duration => Duration.seconds(losses < 2 ? 0 : Math.min(2 ** (losses - 2), longestPause))
 
-export const keptRunning = Effect.fnUntraced(function*(options: ProcessOptions): Effect.fn.Return<Ask, never, Scope.Scope> {
+export const keptRunning = Effect.fnUntraced(function*(options: ProcessOptions): Effect.fn.Return<KeptRunning, never, Scope.Scope> {
   const { role, system } = options
   const needed = yield* Deferred.make<void>()
   /** The running process, or the next one. */
   let current = Deferred.makeUnsafe<CommandProcess, ProcessLost>()
   /** Processes that were lost since the last answer. */
   let losses = 0
+  /** The running process, and its answers `failed` in a row. */
+  let ready: { readonly process: CommandProcess; failures: number } | undefined
 
   /** Gives the result of a start to those who wait for it, and makes later requests wait for the next. */
   const runOne = Effect.scoped(Effect.gen(function*() {
     const started = yield* Effect.exit(startProcess(options))
     const waiting = current
-    const retire = Effect.sync(() => void (current = Deferred.makeUnsafe()))
+    const retire = Effect.sync(() => {
+      current = Deferred.makeUnsafe()
+      ready = undefined
+    })
     if (Exit.isFailure(started)) yield* retire
+    else ready = { process: started.value, failures: 0 }
     yield* Deferred.done(waiting, started)
     yield* Effect.ensuring((yield* started).spent, retire)
   }))
@@ -42,18 +57,26 @@ export const keptRunning = Effect.fnUntraced(function*(options: ProcessOptions):
 
   yield* Effect.forkScoped(Effect.andThen(Deferred.await(needed), Effect.forever(Effect.catch(runOne, backOff))))
 
-  return Effect.fnUntraced(function*(request, onProgress) {
+  const count = (process: CommandProcess, answer: Answer): Effect.Effect<void> => {
+    losses = 0
+    if (ready?.process !== process) return Effect.void
+    ready.failures = "failed" in answer ? ready.failures + 1 : 0
+    if (ready.failures !== mostFailures) return Effect.void
+    process.retire()
+    return Effect.logWarning(`the command of ${system} that is to ${role} starts again: it failed ${mostFailures} times in a row`)
+  }
+
+  const ask: KeptRunning["ask"] = Effect.fnUntraced(function*(request, onProgress) {
     yield* Deferred.succeed(needed, undefined)
     for (;;) {
       const running = yield* Deferred.await(current)
       // Strangers choose what a verifier gets, so a loss after a request must not lengthen its pauses.
       if (role === "verify") losses = 0
       const answer = yield* running.ask(request, onProgress)
-      if (answer !== undefined) {
-        losses = 0
-        return answer
-      }
+      if (answer !== undefined) return yield* Effect.as(count(running, answer), answer)
       yield* running.gone
     }
   })
+
+  return { ask, restart: Effect.sync(() => ready?.process.retire()) }
 })

@@ -38,8 +38,8 @@ export const residentProver = Effect.fnUntraced(function*(
   // The scope closes in reverse order: processes end first, which ends all requests, and then their files go.
   const makeFolder = yield* scratchFolders(tmpdir())
   const requests = yield* FiberSet.make()
-  const askProver = yield* keptRunning({ ...options, role: "prove" })
-  const askVerifier = yield* keptRunning({ ...options, role: "verify", workers: 1, niceness: 0, recycleAfter: undefined })
+  const prover = yield* keptRunning({ ...options, role: "prove" })
+  const verifier = yield* keptRunning({ ...options, role: "verify", workers: 1, niceness: 0, recycleAfter: undefined })
   const proving = yield* Semaphore.make(workers)
   const encoding = yield* Semaphore.make(1)
   // One at a time, so that a proof that brings the verifier down takes no other with it.
@@ -71,7 +71,7 @@ export const residentProver = Effect.fnUntraced(function*(
       const output = path.join(folder, "output")
       const prepared = yield* prepare(output, folder)
       yield* awaitMemory(options, kind, onProgress)
-      const answer = yield* askProver(prepared, onProgress)
+      const answer = yield* prover.ask(prepared, onProgress)
       if ("invalid" in answer) return yield* refused(excerpt(answer.invalid))
       if (!("done" in answer)) return yield* Effect.fail(faultIn(answer))
       const file = yield* onDisk(() => fs.stat(output).catch((error: unknown) => hasCode(error, "ENOENT") ? undefined : Promise.reject(error)))
@@ -88,7 +88,7 @@ export const residentProver = Effect.fnUntraced(function*(
   /** Why the verifier refuses a proof, or undefined. A crash may have had another cause, so a new process gets the proof once more. */
   const objection = Effect.fnUntraced(function*(range: ProvenRange) {
     const part = yield* writePart(path.join(yield* makeFolder, "proof"), range)
-    const answer = yield* retry(askVerifier({ request: "verify", ...part }, () => Effect.void), {
+    const answer = yield* retry(verifier.ask({ request: "verify", ...part }, () => Effect.void), {
       what: "verify a proof",
       pause: 0,
       times: 1,
@@ -99,6 +99,7 @@ export const residentProver = Effect.fnUntraced(function*(
   })
 
   return {
+    restart: (part) => ({ prover, verifier })[part].restart,
     prove: (statement, witness, onProgress) =>
       produce(
         "prove",

@@ -25,7 +25,7 @@ export const cancel = (database: Database["Service"], jobs: ReadonlyArray<JobId>
     return { result: undefined, news: transaction.news }
   })).pipe(Effect.orDie)
 
-/** Resets a job's attempts, so that it runs again. */
+/** Resets a job's attempts, so that it runs again. The planner hears of it, and has the job's input read again. */
 export const retry = (database: Database["Service"], job: JobId): Effect.Effect<void, JobUnknown> =>
   database.commit(Effect.gen(function*() {
     const transaction = new Transaction(database)
@@ -35,11 +35,18 @@ export const retry = (database: Database["Service"], job: JobId): Effect.Effect<
     if (row.state !== "quarantined" && row.state !== "cancelled") return { result: true, news: [] }
     yield* database.sql`UPDATE jobs SET state = 'ready', reason = '', forgiven = attempts, troubles = 0, success_at = NULL WHERE id = ${job}`
     transaction.noteReady()
-    return { result: true, news: transaction.news }
+    return { result: true, news: [...transaction.news, ["revisions", "jobs"] as const] }
   })).pipe(
     Effect.orDie,
     Effect.flatMap((known) => (known ? Effect.void : Effect.fail(new JobUnknown({ job }))))
   )
+
+/** Queues a quarantined job. Its earlier attempts still count, so its next failure quarantines it again. */
+export const retryOnce = (database: Database["Service"], job: JobId): Effect.Effect<void> =>
+  database.commit(Effect.as(
+    database.sql`UPDATE jobs SET state = 'ready', reason = '', troubles = 0 WHERE id = ${job} AND state = 'quarantined'`,
+    { result: undefined, news: [["jobs-ready", ""] as const] }
+  )).pipe(Effect.orDie)
 
 /** Deletes finished jobs, with bytes that no other job uses. */
 export const forget = (database: Database["Service"], jobs: ReadonlyArray<JobId>): Effect.Effect<void> =>

@@ -9,7 +9,7 @@ import { type InputRow, inputColumns, specOf } from "./JobRows.ts"
 import type { Capabilities, Host, JobSpec, Lease, OutputInvalid, Progress } from "./Jobs.ts"
 import { doneByAnother, type Report } from "./Reports.ts"
 import { beat, endedLeases, register, type Session, unregister } from "./Sessions.ts"
-import type { Answer, Request } from "./Turn.ts"
+import type { Answer, Request } from "./GroupCommit.ts"
 
 type LeaseName = Pick<Lease, "job" | "attempt">
 export type Revocation = Stream.Success<Host["revoked"]>

@@ -1,9 +1,25 @@
 /**
- * Durable jobs: the proofs to make, by any host that can. They survive the death of every process. No job is lost, and none is done twice
- * unless a host died while doing it (ND-3, ND-4).
+ * The job queue: the proofs to make, by any host that can.
  *
- * A job is `ready`, then `running` under a lease, then `done`. `cancelled` means that the job is no longer needed, and is not a failure.
- * `quarantined` jobs wait for the operator, with their input.
+ * The problem. A proof takes minutes or hours. In that time its host may die, the process that asked for it may move
+ * to another host, and a peer may make it useless. A queue in memory would lose the work. A central dispatcher would be
+ * one more process that can die. So the queue is a table, and hosts take their jobs from it directly.
+ *
+ * A job is `ready`, then `running` under a lease, then `done`. `cancelled` means that no caller needs the job, and is not
+ * a failure. A job is `quarantined` when its prover refuses its input, or after many failures (`Quarantine.ts`). No host
+ * takes it then, so that other jobs get their turn, until `pool/JobRequests.ts` or the operator queues it again.
+ *
+ * The invariants (ND-3, ND-4):
+ * - A submitted job is not lost, and at most one living host has its lease.
+ * - An id names what is proven. So a caller that restarts submits the same job, and finds the work where it was.
+ * - The newest request decides on the input and the requirements (`Submissions.ts`).
+ * - An output counts only after `OutputCheck` has verified it. Then it counts even if its lease has ended (OC-5).
+ *
+ * Example. The pool submits block 6, and host A takes it. A is silent for too long, so its attempt is `lost`, and host B
+ * takes the job. Meanwhile the pool moves to host C, submits block 6 again, and waits for the same row. A was only
+ * frozen, and now reports a valid proof. The job is done, B's lease is revoked, and C gets A's proof.
+ *
+ * This file has the interface. `SqlJobs.ts` implements it, and `GroupCommit.ts` puts many requests into one transaction.
  */
 import { Context, Effect, type Option, Schema, type Scope, type Stream, Struct } from "effect"
 
@@ -136,7 +152,7 @@ export interface Host {
   readonly progress: (progress: Progress) => Effect.Effect<void>
   /** Reports an output. Returns whether it finished the job. */
   readonly done: (lease: Pick<Lease, "job" | "attempt">, output: Uint8Array) => Effect.Effect<boolean, OutputInvalid>
-  /** Reports a failure. Returns whether it counted. With `retry: false`, no attempt can succeed, and the job is quarantined. */
+  /** Reports a failure. Returns whether it counted. With `retry: false`, the job is quarantined at once. */
   readonly failed: (lease: Pick<Lease, "job" | "attempt">, reason: string, retry: boolean) => Effect.Effect<boolean>
   /** Returns jobs, so that other hosts can do them at once. */
   readonly giveBack: (leases: ReadonlyArray<Pick<Lease, "job" | "attempt">>) => Effect.Effect<void>
@@ -161,8 +177,8 @@ export interface JobsView {
 
 export class Jobs extends Context.Service<Jobs, {
   /**
-   * Stores jobs durably before it returns. A known job does not change, except that its priority may rise. A cancelled one becomes ready
-   * again. A quarantined one stays in quarantine.
+   * Stores jobs durably before it returns. A job with another input or other requirements replaces the known one. Otherwise only
+   * the priority may rise: a cancelled job becomes ready again, and a quarantined one stays in quarantine.
    */
   readonly submit: (jobs: ReadonlyArray<JobSpec>) => Effect.Effect<void>
   /** Waits for the end of a job, even if processes die meanwhile. Interrupting it stops waiting, but not the job. */
@@ -171,6 +187,8 @@ export class Jobs extends Context.Service<Jobs, {
   readonly cancel: (jobs: ReadonlyArray<JobId>, reason: string) => Effect.Effect<void>
   /** Queues a quarantined or cancelled job again, with its attempts reset. */
   readonly retry: (job: JobId) => Effect.Effect<void, JobUnknown>
+  /** Gives a quarantined job one more attempt. */
+  readonly retryOnce: (job: JobId) => Effect.Effect<void>
   /** Deletes finished jobs with their bytes. */
   readonly forget: (jobs: ReadonlyArray<JobId>) => Effect.Effect<void>
   readonly list: (which: { readonly states: ReadonlyArray<JobState>; readonly most: number }) => Effect.Effect<ReadonlyArray<Job>>

@@ -79,6 +79,12 @@ const decodeRef = Schema.decodeUnknownOption(BlockRef)
 export const aboutOf = (id: JobId): Option.Option<{ readonly kind: ProofJobKind; readonly block: BlockRef }> =>
   Option.flatMap(decodeName(id), ([kind, , number, , rest]) => Option.map(decodeRef({ number, hash: rest.split(":")[0] }), (block) => ({ kind, block })))
 
+/** The first block that a merge or a proof for L1 covers. */
+export const firstBlockOf = (kind: "merge" | "submission", input: Uint8Array): Effect.Effect<number, Schema.SchemaError> =>
+  kind === "merge"
+    ? Effect.map(inputs.merge.decode(input), ({ parts }) => parts[0].statement.from.number + 1)
+    : Effect.map(inputs.submission.decode(input), ({ proof }) => proof.statement.from.number + 1)
+
 /** The prover gas of 62 transfers, whose circuit has 2^20 constraints. */
 export const defaultBigFrom = ProverGas.make(1_000_000n)
 

@@ -12,6 +12,7 @@ import { reached } from "../../platform/telemetry/Traces.ts"
 import { type Capabilities, Jobs, type Lease } from "./Jobs.ts"
 import { aboutOf, perform, proofSystemOf } from "./ProofJobs.ts"
 import { timeLimitOf, withTimeLimit } from "./TimeLimit.ts"
+import { Restarts } from "./Restarts.ts"
 import { pauseAfter } from "../../platform/telemetry/Retry.ts"
 
 /** This process as a proving host. Its proof systems determine what it can prove, and how many proofs at once. */
@@ -70,6 +71,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
         can: { ...machine, proofSystems: systems.map(proofSystemOf), slots, forUpdates: systems.some(({ updateWork }) => updateWork) ? 1 : 0 }
       })
       const inHand = yield* FiberMap.make<string, void, never>()
+      const restarts = new Restarts()
       const rests = yield* FiberSet.make()
       const intake = yield* FiberHandle.make()
       const changed = yield* Queue.sliding<void>(1)
@@ -93,7 +95,9 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           const since = yield* Clock.currentTimeMillis
           const onProgress = (at: { readonly fraction: number; readonly stage: string }) => host.progress({ job, attempt, since, ...at })
           yield* onProgress({ fraction: 0, stage: "starting" })
-          const limit = timeLimitOf(timeLimit, systems.find((system) => proofSystemOf(system) === spec.requires.proofSystem), attempt)
+          const system = systems.find((each) => proofSystemOf(each) === spec.requires.proofSystem)
+          if (attempt > 1 && system !== undefined) yield* restarts.restartIfFailing(system)
+          const limit = timeLimitOf(timeLimit, system, attempt)
           const output = yield* withTimeLimit({ subject: spec.subject, limit }, onProgress, (hear) => perform(systems, spec, hear)).pipe(
             Effect.catchDefect((defect) => Effect.fail(new ProvingFailed({ subject: spec.subject, reason: String(defect), retry: true }))),
             measureProof(spec.kind)
@@ -106,7 +110,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           yield* change(() => ({ failures: 0 }))
         },
         (proving, lease) =>
-          proving.pipe(
+          restarts.watch(lease.spec, proving).pipe(
             Effect.catchTags({
               ProvingFailed: ({ byLedger, message, reason, retry }) =>
                 Effect.andThen(

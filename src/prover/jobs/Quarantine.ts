@@ -1,12 +1,15 @@
 /**
- * Decides when to give up on a job (ND-4): after too many failures, or after too many hosts were lost while doing it.
+ * Decides when to set a job aside (ND-4): after too many failures, or after too many hosts were lost while doing it.
  */
 import { Effect, Option } from "effect"
 import type { SqlClient, Statement } from "effect/sql"
 
 /** Failures after which a job is quarantined, if other jobs succeeded in the meantime. Then the job is at fault. */
 const maxFailures = 5
-/** Failures after which a job is quarantined in any case. While no job succeeds, the prover is more likely to be at fault. */
+/**
+ * Failures after which a job is quarantined in any case. While no job succeeds, the host is more likely to be at fault.
+ * But only another job can show that, and it needs the slot.
+ */
 const maxFailuresAlone = 25
 /** Lost hosts after which a job is quarantined, because it may be killing them. */
 const maxLosses = 25

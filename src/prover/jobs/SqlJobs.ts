@@ -6,12 +6,12 @@ import { Effect, Layer, Option, PubSub, Queue, Stream } from "effect"
 import { randomUUID } from "node:crypto"
 import { Database } from "../store/Database.ts"
 import { makeBatches } from "./Batches.ts"
-import { cancel, forget, retry } from "./Dismissals.ts"
+import { cancel, forget, retry, retryOnce } from "./Dismissals.ts"
+import { type Answer, commitGroup, type Request, weigh } from "./GroupCommit.ts"
 import { HostSession, type Revocation } from "./HostSession.ts"
 import { HostView, type JobId, Jobs, JobUnknown, type JobsView, LeaseTerms, OutputCheck } from "./Jobs.ts"
 import { makeJobsTables } from "./JobsTables.ts"
 import { makePulse } from "./Pulse.ts"
-import { type Answer, type Request, turn, weigh } from "./Turn.ts"
 import { getJob, listJobs, viewJobs } from "./Views.ts"
 import { makeWaiting } from "./Waiting.ts"
 
@@ -39,7 +39,7 @@ export const layer: Layer.Layer<Jobs, never, Database | OutputCheck> = Layer.eff
     const { again, ask } = yield* makeBatches<Request, Answer, never>((requests, putOff) => {
       const done = requests.flatMap((request) => (request._tag === "Report" && request.end._tag === "Done" ? [request.job] : []))
       const submitted = requests.flatMap((request) => request._tag === "Submit" ? request.jobs : [])
-      return waiting.whileEnding(done, turn({ database, by, noteFresh: waiting.noteFresh }, requests, putOff)).pipe(
+      return waiting.whileEnding(done, commitGroup({ database, by, noteFresh: waiting.noteFresh }, requests, putOff)).pipe(
         Effect.tap(() => noteChange),
         Effect.ensuring(Effect.sync(() => submitted.forEach(({ id }) => submitting.delete(id)))),
         Effect.map(({ answers }) => answers)
@@ -127,6 +127,7 @@ export const layer: Layer.Layer<Jobs, never, Database | OutputCheck> = Layer.eff
         yield* cancel(database, jobs, reason)
       }),
       retry: Effect.fn("Jobs.retry")((job) => retry(database, job)),
+      retryOnce: Effect.fn("Jobs.retryOnce")((job) => retryOnce(database, job)),
       forget: Effect.fn("Jobs.forget")((jobs) => forget(database, jobs)),
       list: Effect.fn("Jobs.list")((which) => Effect.orDie(database.read(listJobs(database, which)))),
       get: Effect.fn("Jobs.get")((job) => Effect.orDie(database.read(getJob(database, job)))),

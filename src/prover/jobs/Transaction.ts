@@ -18,6 +18,11 @@ export interface Standing {
   reason: string
   readonly priority: number
   readonly proof_system: string
+  readonly size: string
+  readonly cores: number
+  readonly memory: number
+  /** The hash of the input. */
+  readonly input: string
   /** Number of the newest attempt, which may still be running. */
   readonly attempts: number
   /** Number of failed or lost attempts. If it is not zero, the transaction checks whether to quarantine the job. */
@@ -79,12 +84,13 @@ export class Transaction {
     const wanted = [...new Set(ids)].map((id) => ({ id }))
     if (wanted.length === 0) return
     const rows = yield* sql<Standing>`SELECT j.id, CAST(j.seq AS float8) AS seq, j.state, j.reason, j.priority, j.attempts, j.troubles, j.session, j.ended_by,
-      j.proof_system
+      j.proof_system, j.size, j.cores, j.memory, j.input
       FROM ${jsonRows(sql, { id: "text" }, wanted)} JOIN jobs j ON j.id = given.id ORDER BY j.seq ${
         sql.literal(database.dialect === "postgres" ? "FOR UPDATE OF j" : "")
       }`
     for (const row of rows) {
-      this.rows.set(row.id, { ...row, priority: Number(row.priority), attempts: countOf(row.attempts), troubles: countOf(row.troubles) })
+      const numbers = { priority: Number(row.priority), cores: Number(row.cores), memory: Number(row.memory) }
+      this.rows.set(row.id, { ...row, ...numbers, attempts: countOf(row.attempts), troubles: countOf(row.troubles) })
       // A host that looked for work meanwhile may have skipped this job, because it was locked.
       if (row.state === "ready") this.noteReady()
     }

@@ -5,8 +5,11 @@ import { Context, type Effect, type Scope, type Stream } from "effect"
 import type { SqlClient, SqlError, Statement } from "effect/sql"
 import type { UnreadableRows } from "./UnreadableRows.ts"
 
-/** Topics of news. A listener reads the tables after each piece of news. So it does no harm if news is lost, late or repeated. */
-export const topics = ["jobs-ready", "jobs-ended", "jobs-revoked", "hosts", "roles", "role-status", "alarms", "operator", "restarts"] as const
+/**
+ * Topics of news. A listener reads the tables after each piece of news. So it does no harm if news is lost, late or repeated.
+ * `revisions` says that stored `proofs` were deleted before their time, or that the operator has retried `jobs`.
+ */
+export const topics = ["jobs-ready", "jobs-ended", "jobs-revoked", "hosts", "roles", "role-status", "alarms", "operator", "restarts", "revisions"] as const
 export type Topic = (typeof topics)[number]
 
 /** A notification for the listeners of a topic. */

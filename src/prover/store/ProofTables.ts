@@ -84,6 +84,20 @@ export const proofTables = Effect.gen(function*() {
       return Option.map(Option.fromUndefinedOr(rows[0]), ({ body }) => body)
     }),
 
+    dropProofs: Effect.fn("Store.dropProofs")(function*(ids: ReadonlyArray<ProofId>) {
+      return yield* commit(Effect.gen(function*() {
+        yield* sql`DELETE FROM proof_files WHERE ${sql.in("id", ids)}`
+        const gone = yield* sql`DELETE FROM proofs WHERE ${sql.in("id", ids)} RETURNING id`
+        return { result: gone.length, news: [["revisions", "proofs"] as const] }
+      }))
+    }, Effect.orDie),
+
+    dropAncestry: Effect.fn("Store.dropAncestry")(function*(end: BlockHash, checkpointBlock?: BlockHash) {
+      const toCheckpoint = checkpointBlock === undefined ? sql`1 = 1` : sql`checkpoint_hash = ${checkpointBlock}`
+      const drop = sql`DELETE FROM ancestry_proofs WHERE end_hash = ${end} AND ${toCheckpoint} RETURNING end_hash`
+      return (yield* commit(withoutNews(drop))).length
+    }, Effect.orDie),
+
     /**
      * Deletes up to `most` proofs that meet a condition, oldest first, and up to `most` ancestry proofs older than a time. Returns the larger
      * number.

@@ -76,6 +76,10 @@ export class Store extends Context.Service<Store, {
   /** Number of blocks that a prover has proven. */
   readonly blocksProven: (prover: Address) => Effect.Effect<number>
   readonly putAncestry: (proof: AncestryProof) => Effect.Effect<void>
+  /** Deletes proofs with their files, and tells the planner, on any host. Returns how many were stored. */
+  readonly dropProofs: (ids: ReadonlyArray<ProofId>) => Effect.Effect<number>
+  /** Deletes the ancestry proofs from a block to one checkpoint, or to any. Returns how many were stored. */
+  readonly dropAncestry: (end: BlockHash, checkpointBlock?: BlockHash) => Effect.Effect<number>
   /** Deletes all proofs of a system if the last ones were made with other keys. L1 and the peers would refuse them. */
   readonly keepProofsOf: (system: ProofSystemId, verifyingKeys: Bytes32) => Effect.Effect<void>
   readonly ancestry: (end: BlockHash, checkpointBlock: BlockHash) => Effect.Effect<Option.Option<AncestryProof>>

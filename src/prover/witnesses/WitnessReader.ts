@@ -1,24 +1,56 @@
 /**
  * Asks the ledger for witnesses until it answers, and raises alarms meanwhile.
  */
-import { Effect } from "effect"
+import { Effect, Hash, Schema } from "effect"
 import { findAny } from "../../chains/ledger/Failover.ts"
 import { askingLedger } from "../../chains/ledger/Follower.ts"
-import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { type Ledger, LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import type { BlockNumber } from "../../domain/Amount.ts"
-import type { BlockWitness } from "../../domain/BlockWitness.ts"
+import { BlockWitness } from "../../domain/BlockWitness.ts"
 import type { BlockHash } from "../../domain/Hash.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { retry, retryForever } from "../../platform/telemetry/Retry.ts"
 
-/** Returns the witness of another block than `hash` only if every server has replaced that block. */
-export type WitnessReader = (block: BlockNumber, hash?: BlockHash) => Effect.Effect<BlockWitness>
+/**
+ * Returns the witness of another block than `hash` only if every server has replaced that block.
+ *
+ * @param hasFailed whether the last witness of the block gave no proof. Then a server with another witness is preferred.
+ */
+export type WitnessReader = (block: BlockNumber, hash?: BlockHash, hasFailed?: boolean) => Effect.Effect<BlockWitness>
+
+/** The most blocks whose last witness is remembered. */
+const remembered = 4_096
+
+const textOf = Schema.encodeSync(Schema.fromJsonString(Schema.toCodecJson(BlockWitness)))
+const digestOf = (witness: BlockWitness): number => Hash.string(textOf(witness))
+
+/** A prover may prove a block on top of any parent that it is given. No update could use that proof. */
+const witnessAt = (server: Ledger, number: BlockNumber): Effect.Effect<BlockWitness, LedgerUnavailable> =>
+  Effect.filterOrFail(
+    server.witness(number),
+    ({ header, parent }) => header.parentHash === parent.hash,
+    () => new LedgerUnavailable({ number, reason: "the witness's `parent` is not the parent of its `header`", invalid: true })
+  )
 
 export const makeWitnessReader: Effect.Effect<WitnessReader, never, LedgerSource | Alarms> = Effect.gen(function*() {
   const ledger = yield* LedgerSource
   const alarms = yield* Alarms
-  return (block, hash) =>
-    findAny(ledger, (server) => server.witness(block), ({ header }) => hash === undefined || header.hash === hash).pipe(
+  const lastDigests = new Map<BlockNumber, number>()
+
+  const read = Effect.fnUntraced(function*(block: BlockNumber, hash: BlockHash | undefined, hasFailed: boolean) {
+    const isOfBlock = ({ header }: BlockWitness) => hash === undefined || header.hash === hash
+    const find = (isWanted: typeof isOfBlock) => findAny(ledger, (server) => witnessAt(server, block), isWanted)
+    if (ledger.servers === undefined) return yield* find(isOfBlock)
+    const isOther = (witness: BlockWitness) => isOfBlock(witness) && digestOf(witness) !== lastDigests.get(block)
+    const other = hasFailed ? yield* Effect.orElseSucceed(find(isOther), () => undefined) : undefined
+    const witness = other !== undefined && isOfBlock(other) ? other : yield* find(isOfBlock)
+    lastDigests.set(block, digestOf(witness))
+    if (lastDigests.size > remembered) lastDigests.delete(lastDigests.keys().next().value!)
+    return witness
+  })
+
+  return (block, hash, hasFailed = false) =>
+    read(block, hash, hasFailed).pipe(
       retry({ ...askingLedger(`witness of block ${block}`), while: ({ exceededLimit }) => exceededLimit === undefined }),
       retryForever({
         what: `read the witness of block ${block}`,

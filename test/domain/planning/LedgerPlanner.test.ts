@@ -25,7 +25,7 @@ const planner = (blocks: number, settings: Partial<LedgerPlannerSettings> = {}):
     ...settings
   }, 0)
   made.startOver(ref(0), [])
-  made.resize({ capacity: 2, quarantined: 0 })
+  made.resize({ capacity: 2 })
   for (let number = 1; number <= blocks; number++) made.grow(block(number), 0)
   return made
 }
@@ -83,17 +83,18 @@ describe("a planner over the ledger", () => {
     assert.deepStrictEqual(startedNumbers(made.decide(2, free)), [1])
   })
 
-  it("ND-4: leaves quarantined blocks alone until the operator lets one out, or the ledger replaces them", () => {
+  it("ND-4: leaves quarantined blocks alone until it may ask again, or the ledger replaces them", () => {
     const made = planner(2)
-    made.resize({ capacity: 2, quarantined: 2 })
     made.quarantine(blockAtom(1))
     made.quarantine(blockAtom(2))
     assert.deepStrictEqual(startedNumbers(made.decide(0, free)), [])
     assert.deepStrictEqual(made.look(0).view.quarantined.map(Number), [1, 2])
     made.grow(block(2, 1), 0)
     assert.deepStrictEqual(startedNumbers(made.decide(1, free)), [2])
-    assert.isTrue(made.resize({ capacity: 2, quarantined: 1 }))
+    made.askAgain(blockAtom(1))
     assert.deepStrictEqual(startedNumbers(made.decide(2, free)), [1])
+    assert.deepStrictEqual(made.look(2).view.quarantined.map(Number), [1])
+    assert.strictEqual(made.quarantine(blockAtom(1)), 2)
   })
 
   it("OC-3, RW-6: passes over what does not pay, until the age bonus makes up for it", () => {
@@ -113,8 +114,8 @@ describe("a planner over the ledger", () => {
   it("ND-5: says that no host proves, and why work stops while one does", () => {
     const made = planner(0)
     assert.deepStrictEqual(made.look(0).view.idle, { _tag: "NothingWaits" })
-    assert.isTrue(made.resize({ capacity: 0, quarantined: 0 }))
-    assert.isFalse(made.resize({ capacity: 0, quarantined: 0 }))
+    assert.isTrue(made.resize({ capacity: 0 }))
+    assert.isFalse(made.resize({ capacity: 0 }))
     assert.deepStrictEqual(made.look(0).view.idle, { _tag: "NoHost" })
   })
 })

@@ -40,7 +40,7 @@ const plannerOf = (sharing = {}, { capacity = 8, ...more } = {}) => {
     ...more
   }, 0)
   planner.startOver(ref(0), [])
-  planner.resize({ capacity, quarantined: 0 })
+  planner.resize({ capacity })
   return planner
 }
 

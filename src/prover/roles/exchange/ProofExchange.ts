@@ -17,6 +17,7 @@ import { ProofFiles } from "../../../proofs/ProofFiles.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
 import type { RoleTransport } from "../../rpc/RoleTransport.ts"
+import { Database } from "../../store/Database.ts"
 import { Store } from "../../store/Store.ts"
 import { logEvent } from "../../../platform/telemetry/Log.ts"
 import { countMessage } from "../../../platform/telemetry/Measures.ts"
@@ -94,6 +95,10 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
       const missing = yield* Queue.sliding<void>(1)
       const miss = Effect.asVoid(Queue.offer(missing, undefined))
       const proofs = yield* makeProofJudge(miss)
+      // A peer's valid proof can take the place of one that this node has deleted.
+      const revisions = Stream.filter(yield* (yield* Database).news("revisions"), (what) => what === "proofs")
+      const forgetAll = Effect.sync(() => proofs.forget(BlockNumber.make(Number.MAX_SAFE_INTEGER)))
+      yield* fibers.fork(Stream.runForEach(revisions, () => Effect.andThen(forgetAll, miss)))
       const clock = yield* makeClockWatch
       const isRegistered = (prover: Address) => SubscriptionRef.getUnsafe(registered).has(prover)
       const hints = signer === undefined

@@ -25,7 +25,7 @@ export interface ProofJudge {
   readonly judge: (proof: Proof, from: PeerId, asked: boolean, fetchFile: FetchFile) => Effect.Effect<Verdict>
   /** Remembers a proof that this node has stored. */
   readonly know: (proof: Proof) => void
-  /** Forgets proofs that end at or before a block. */
+  /** Forgets proofs that end at or before a block, and all refusals, because the verifier may have been wrong. */
   readonly forget: (upTo: BlockNumber) => void
 }
 
@@ -64,6 +64,7 @@ export const makeProofJudge = Effect.fnUntraced(function*(
   return {
     know,
     forget: (upTo) => {
+      refused.clear()
       for (const [content, { number }] of known) if (number <= upTo) known.delete(content)
       for (const [hash, number] of numbers) if (number <= upTo) numbers.delete(hash)
     },

@@ -1,7 +1,7 @@
 /**
  * Feeds the planner with the ledger's blocks, and with L1's tip and checkpoints.
  */
-import { Clock, Effect, type Scope } from "effect"
+import { Clock, Effect, type Scope, Semaphore } from "effect"
 import { CheckedReader } from "../../../chains/ledger/CheckedReader.ts"
 import type { LedgerSource } from "../../../chains/ledger/LedgerSource.ts"
 import { BlockNumber } from "../../../domain/Amount.ts"
@@ -38,6 +38,9 @@ const applyChange = Effect.fnUntraced(function*(
 export class ChainFeed {
   readonly #planning: Planning["parts"]
   readonly #sources: Sources
+  /** News of L1 and of the store come in different fibers, and both can make the planner start over. */
+  readonly #oneAtATime = Semaphore.makeUnsafe(1)
+  #view: L1View | undefined
 
   constructor({ parts }: Planning, sources: Sources) {
     this.#planning = parts
@@ -62,13 +65,33 @@ export class ChainFeed {
   readonly startAt = Effect.fnUntraced(function*(this: ChainFeed, view: L1View) {
     const { asked, planner } = this.#planning
     const { proofs, reader, store } = this.#sources
+    this.#view = view
     yield* store.keepProofsOf(proofs.id, proofs.verifyingKeys)
     const stored = yield* store.proofsBeyond(view.tip.number, proofs.id)
     const startOver = Effect.map(asked.setAside(), () => planner.startOver(view.tip, stored))
     yield* reader.start(certifiedBlocks(view), startOver)
   })
 
-  readonly hearL1 = Effect.fnUntraced(function*(this: ChainFeed, view: L1View) {
+  hearL1(view: L1View): Effect.Effect<void> {
+    return this.#oneAtATime.withPermit(this.#applyL1(view))
+  }
+
+  /**
+   * Hears that the operator has retried jobs, or that stored proofs are gone. The forest is then built again from the store,
+   * because a deleted proof may have hidden others.
+   */
+  readonly hearRevisions = Effect.fnUntraced(function*(this: ChainFeed, what: ReadonlyArray<string | undefined>) {
+    const { pace, planner } = this.#planning
+    planner.endQuarantine()
+    if (what.some((each) => each !== "jobs")) {
+      const startOver = Effect.suspend(() => Effect.andThen(this.startAt(this.#view!), this.#applyL1(this.#view!)))
+      yield* this.#oneAtATime.withPermit(startOver)
+    }
+    yield* pace.now
+  })
+
+  readonly #applyL1 = Effect.fnUntraced(function*(this: ChainFeed, view: L1View) {
+    this.#view = view
     const { assignment = noAssignment, checkpoints, payments = [], protocolReserve, settlementFund, tip } = view
     const now = yield* Clock.currentTimeMillis
     const { pace, planner } = this.#planning

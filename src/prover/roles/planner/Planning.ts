@@ -2,10 +2,10 @@
  * Performs the planner's decisions: asks the pool for proofs, cancels them, keeps the results, and
  * publishes the view.
  */
-import { Clock, Effect, PubSub, Schedule, Schema, type Scope, SubscriptionRef } from "effect"
+import { Clock, Effect, FiberMap, PubSub, Schedule, Schema, type Scope, SubscriptionRef } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
 import type { BlockRef } from "../../../domain/Block.ts"
-import { type Atom, describeRange } from "../../../domain/planning/Atom.ts"
+import { type Atom, type AtomKey, atomKey, describeRange } from "../../../domain/planning/Atom.ts"
 import { type LedgerPlan, LedgerPlanner, type PlannedWork } from "../../../domain/planning/LedgerPlanner.ts"
 import type { Hint } from "../../../domain/planning/Hint.ts"
 import { PlannerView } from "../../../domain/planning/PlannerView.ts"
@@ -27,12 +27,17 @@ const keptAhead = 4_096
 /** The pause grows while every proof fails, because then the prover is broken and not the block. */
 const afterFailure = { first: "1 second", longest: "1 minute" } as const
 
+/** The pause before the pool is asked again for quarantined work. Each request reads the witness again. */
+const afterQuarantine = { first: "15 seconds", longest: "2 minutes" } as const
+
 const isSameView = Schema.toEquivalence(PlannerView)
 
 interface Parts {
   readonly planner: LedgerPlanner
   readonly pace: Effect.Success<typeof makePlanPace>
   readonly asked: AskedProofs
+  /** The pauses of quarantined work. */
+  readonly pauses: FiberMap.FiberMap<AtomKey, void, never>
   readonly pool: ProverPool["Service"]
   readonly system: ProofSystemId
   readonly options: PlannerOptions
@@ -60,6 +65,7 @@ export class Planning {
       planner: new LedgerPlanner(settingsOf(options, account, proofs), yield* Clock.currentTimeMillis),
       pace: yield* makePlanPace,
       asked: yield* AskedProofs.make(pool),
+      pauses: yield* FiberMap.make<AtomKey, void, never>(),
       pool,
       system: proofs.id,
       options,
@@ -154,6 +160,14 @@ export class Planning {
     if (shown === undefined || !isSameView(shown, seen.view)) yield* SubscriptionRef.set(view, seen.view)
   })
 
+  readonly #setAside = Effect.fnUntraced(function*(this: Planning, atom: Atom, message: string) {
+    const { pace, pauses, planner } = this.parts
+    const answers = planner.quarantine(atom)
+    if (answers === 1) yield* Effect.logError(message)
+    const askAgain = Effect.andThen(Effect.sync(() => planner.askAgain(atom)), pace.now)
+    yield* FiberMap.run(pauses, atomKey(atom), Effect.asVoid(Effect.delay(askAgain, pauseAfter(afterQuarantine, answers))))
+  })
+
   /** Waits until the proof exists or has been given up. After a failure, the next plan starts the work again. */
   readonly #prove = Effect.fnUntraced(function*(this: Planning, atom: Atom, work: PlannedWork) {
     const { pace, planner, pool, system } = this.parts
@@ -166,7 +180,7 @@ export class Planning {
         ProvingFailed: ({ message }) => Effect.andThen(Effect.logWarning(message), Effect.sleep(pauseAfter(afterFailure, ++this.#failuresInRow))),
         // The ledger is about to deliver the new block. Until then there is nothing to do.
         BlockReplaced: () => Effect.sleep("1 second"),
-        Quarantined: ({ message }) => Effect.map(Effect.logError(message), () => planner.quarantine(atom))
+        Quarantined: ({ message }) => this.#setAside(atom, message)
       })
     )
     planner.ended(atom)

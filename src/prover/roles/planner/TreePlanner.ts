@@ -1,8 +1,23 @@
 /**
- * The tree planner: maintains the proof forest and decides what to prove next (OC-2, OC-3).
+ * The planner: keeps the forest of proofs beyond the tip, and decides what this node proves next (OC-2, OC-3).
  *
- * `domain/planning/LedgerPlanner.ts` decides. `planner/ChainFeed.ts` feeds it blocks and checkpoints, and
- * `planner/Planning.ts` starts and stops the work. This file has what other roles call.
+ * The problem. Many provers work on the same blocks, and L1 pays for one proof of each. While a proof is being made,
+ * the ledger may replace its block, a peer may send a proof of it, and a rival may settle it. A plan that is made once
+ * would be outdated within seconds. So the planner has no queue. It holds facts, and after each change it decides again
+ * which work should run, and starts or cancels the difference.
+ *
+ * The invariants:
+ * - The forest has only verified and stored proofs of the ledger's present blocks.
+ * - Running work is work that is still needed. Everything else is cancelled at once (OC-4).
+ * - The planner holds nothing that L1, the ledger, the store and the pool cannot restore. So it has one answer to a
+ *   restart, to a reorganisation of L1 and to a deleted proof: it starts over, and adopts the jobs that are running.
+ *
+ * Example. The tip is block 4, and this node has two workers, which prove blocks 5 and 6. A peer's proof of block 6
+ * arrives. The planner verifies and stores it, cancels its own job, and starts block 7. When block 5 is proven, the view
+ * offers blocks 5 and 6 to the settler. L1 settles them, and the planner forgets both.
+ *
+ * `domain/planning/LedgerPlanner.ts` decides. `ChainFeed.ts` feeds it blocks and checkpoints, and `Planning.ts` starts
+ * and stops the work. This file has what other roles call.
  */
 import { Context, Duration, Effect, Layer, PubSub, Schema, Stream, SubscriptionRef } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
@@ -17,11 +32,12 @@ import { ProofInvalid, ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { Deadline } from "../../rpc/Deadline.ts"
 import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
 import type { RoleTransport } from "../../rpc/RoleTransport.ts"
+import { Database } from "../../store/Database.ts"
 import { Store } from "../../store/Store.ts"
 import { CheckpointWatcher } from "../watcher/CheckpointWatcher.ts"
 import { ChainFeed } from "./ChainFeed.ts"
 import { Planning } from "./Planning.ts"
-import { ProofFailure } from "../pool/ProverPool.ts"
+import { ProofFailure } from "../pool/ProofFailure.ts"
 
 export { PlannerOptions } from "./PlannerOptions.ts"
 
@@ -123,6 +139,8 @@ const firstOf = <A, E>(changes: Stream.Stream<A, E>): Effect.Effect<A> => Effect
 const follow = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) {
   const { asked, pool } = planning.parts
   const [watcher, fibers] = [yield* CheckpointWatcher, yield* RoleFibers]
+  // The first item only says that there may have been news before.
+  const revisions = Stream.drop(yield* (yield* Database).news("revisions"), 1)
   const first = yield* firstOf(watcher.changes())
   yield* planning.hearPool(yield* firstOf(pool.changes()))
   yield* asked.inherit()
@@ -131,6 +149,7 @@ const follow = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) 
   yield* fibers.fork(feed.watch())
   yield* fibers.fork(Stream.runForEach(watcher.changes(), (view) => feed.hearL1(view)))
   yield* fibers.fork(Stream.runForEach(pool.changes(), (status) => planning.hearPool(status)))
+  yield* fibers.fork(Stream.runForEachArray(revisions, (what) => feed.hearRevisions(what)))
   yield* fibers.fork(planning.watchTime())
   return yield* planning.run()
 })

@@ -20,7 +20,7 @@ export type Request = Submit | Report | Take
 /** For a report: whether it counted. For a take: the leases, or none if the caller no longer waits. */
 export type Answer = boolean | ReadonlyArray<Lease>
 
-export interface Turn {
+export interface Committed {
   /** Answers in the order of the requests, then of the deferred ones. `undefined` defers a take until a job becomes ready. */
   readonly answers: ReadonlyArray<Answer | undefined>
   /** The outputs of the jobs that were finished. */
@@ -42,11 +42,11 @@ const ofKind = <Tag extends Request["_tag"]>(requests: ReadonlyArray<Request>, t
  * @param by marks the news of this round. It already serves this process's deferred requests, so they can ignore that news.
  * @param noteFresh receives the ids of new jobs before any host can take them
  */
-export const turn = (
+export const commitGroup = (
   { by, database, noteFresh }: { readonly database: Database["Service"]; readonly by: string; readonly noteFresh: (jobs: ReadonlyArray<string>) => void },
   requests: ReadonlyArray<Request>,
   putOff: ReadonlyArray<Request>
-): Effect.Effect<Turn> => {
+): Effect.Effect<Committed> => {
   let tries = 0
   const reports = ofKind(requests, "Report")
   const submitted = ofKind(requests, "Submit").flatMap(({ jobs }) => jobs)

@@ -1,0 +1,39 @@
+/**
+ * Finds and deletes the jobs that concern some blocks.
+ */
+import { Effect, Option } from "effect"
+import { type Job, type JobId, type Jobs, JobState } from "./Jobs.ts"
+import { aboutOf, firstBlockOf } from "./ProofJobs.ts"
+
+/** Exceeds the number of jobs that are ever kept. */
+export const noLimit = 100_000
+
+interface Blocks {
+  readonly first: number
+  readonly last: number
+}
+
+/** A job's id names only its last block. A job whose input cannot be read counts as covering the earlier ones. */
+const covers = (jobs: Jobs["Service"], id: JobId, { first, last }: Blocks): Effect.Effect<boolean> => {
+  const about = Option.getOrUndefined(aboutOf(id))
+  if (about === undefined || about.block.number < last) return Effect.succeed(false)
+  if (about.kind === "block" || about.kind === "ancestry") return Effect.succeed(about.block.number === first)
+  const { kind } = about
+  return jobs.input(id).pipe(
+    Effect.flatMap((input) => firstBlockOf(kind, input)),
+    Effect.match({ onSuccess: (itsFirst) => itsFirst <= first, onFailure: () => true })
+  )
+}
+
+/** Stops and deletes the jobs, in any state, that cover all of these blocks and meet a condition. Returns them. */
+export const dismissJobs = Effect.fnUntraced(function*(
+  jobs: Jobs["Service"],
+  blocks: Blocks,
+  isMeant: (job: Job) => boolean,
+  reason: string
+): Effect.fn.Return<ReadonlyArray<JobId>> {
+  const all = yield* jobs.list({ states: JobState.literals, most: noLimit })
+  const found = yield* Effect.filter(all.filter(isMeant).map(({ id }) => id), (id) => covers(jobs, id, blocks))
+  if (found.length > 0) yield* Effect.andThen(jobs.cancel(found, reason), jobs.forget(found))
+  return found
+})

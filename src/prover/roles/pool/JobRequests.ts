@@ -1,0 +1,104 @@
+/**
+ * Submits a job and waits for its output.
+ *
+ * A failure does not tell whether the input, the prover or the host is at fault, and any of them may recover. So the
+ * pool never repeats a stored job blindly. After a failure it builds the job again from its sources, and a job that has
+ * changed replaces the stored one. A quarantined job that has not changed gets one more attempt every few minutes.
+ *
+ * Only a caller's request does any of this. So a job that no caller needs, for instance because a peer has proven its
+ * block, stays in quarantine and costs nothing.
+ */
+import { Duration, Effect, Option } from "effect"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import { ProvingFailed } from "../../../proofs/ProofSystem.ts"
+import type { JobId, Jobs, JobSpec, Outcome, OutputCheck } from "../../jobs/Jobs.ts"
+import { type ProofFailure, Quarantined } from "./ProofFailure.ts"
+
+/** Builds a job from its sources. After a failure, it trusts nothing that it has read or verified before. */
+export type BuildJob = (hasFailed: boolean) => Effect.Effect<JobSpec, ProofFailure>
+
+/** The time between two looks at the attempts of a job that has not ended. */
+const lookAgain = Duration.minutes(1)
+
+/** The time in quarantine before the next attempt, in milliseconds. */
+const quarantineTime = 5 * 60_000
+
+/** After so many milliseconds without a request, no caller needs a quarantined job. */
+const remembered = 7 * 24 * 3_600_000
+
+export class JobRequests {
+  readonly #jobs: Jobs["Service"]
+  readonly #check: OutputCheck["Service"]
+  readonly #awaited = new Set<JobId>()
+  /** The uptime at which a request first found each job in quarantine, after the job's last attempt. */
+  readonly #quarantined = new Map<JobId, number>()
+
+  constructor(jobs: Jobs["Service"], check: OutputCheck["Service"]) {
+    this.#jobs = jobs
+    this.#check = check
+  }
+
+  /** Whether a caller waits for the job. */
+  isAwaited(job: JobId): boolean {
+    return this.#awaited.has(job)
+  }
+
+  /** Waits for a job's output and verifies it, because another host or another build may have written it (OC-1). */
+  readonly outputOf = Effect.fnUntraced(function*(
+    this: JobRequests,
+    job: JobId,
+    build: BuildJob
+  ): Effect.fn.Return<Uint8Array, ProofFailure> {
+    const since = this.#quarantined.get(job)
+    const spec = yield* build(since !== undefined)
+    const again = (reason: string) => new ProvingFailed({ subject: spec.subject, reason, retry: true })
+    yield* this.#jobs.submit([spec])
+    if (since !== undefined && (yield* uptime) - since >= quarantineTime) {
+      this.#quarantined.delete(job)
+      yield* this.#jobs.retryOnce(job)
+    }
+    const outcome = yield* this.#outcomeOf(job, build)
+    if (outcome._tag === "Quarantined") {
+      this.#noteQuarantine(job, yield* uptime)
+      return yield* new Quarantined({ job, attempts: outcome.attempts, reason: outcome.reason })
+    }
+    this.#quarantined.delete(job)
+    if (outcome._tag === "Cancelled") return yield* again(`it was cancelled: ${outcome.reason}`)
+    yield* Effect.catch(
+      this.#check(spec, outcome.output),
+      ({ message }) => Effect.andThen(this.#jobs.forget([job]), Effect.fail(again(message)))
+    )
+    return outcome.output
+  })
+
+  #noteQuarantine(job: JobId, now: number): void {
+    for (const [other, since] of this.#quarantined) if (now - since > remembered) this.#quarantined.delete(other)
+    if (!this.#quarantined.has(job)) this.#quarantined.set(job, now)
+  }
+
+  #outcomeOf(job: JobId, build: BuildJob): Effect.Effect<Outcome, ProofFailure> {
+    const deleted: Outcome = { _tag: "Cancelled", reason: "its job was deleted" }
+    const outcome = Effect.orElseSucceed(this.#jobs.outcome(job), () => deleted)
+    return Effect.acquireUseRelease(
+      Effect.sync(() => this.#awaited.add(job)),
+      () => Effect.raceFirst(outcome, this.#rebuildAfterFailures(job, build)),
+      () => Effect.sync(() => this.#awaited.delete(job))
+    )
+  }
+
+  /** A prover may crash on a wrong input, and not call it invalid. Such a job takes long to reach quarantine. */
+  readonly #rebuildAfterFailures = Effect.fnUntraced(function*(
+    this: JobRequests,
+    job: JobId,
+    build: BuildJob
+  ): Effect.fn.Return<never, ProofFailure> {
+    let seen = 0
+    while (true) {
+      yield* Effect.sleep(lookAgain)
+      const { attempts = [] } = Option.getOrUndefined(yield* this.#jobs.get(job)) ?? {}
+      const failures = attempts.filter(({ outcome }) => outcome === "failed" || outcome === "lost").length
+      if (failures > seen) yield* this.#jobs.submit([yield* build(true)])
+      seen = failures
+    }
+  })
+}

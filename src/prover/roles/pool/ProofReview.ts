@@ -1,0 +1,145 @@
+/**
+ * Verifies stored proofs again, and deletes the invalid ones.
+ *
+ * Every proof is verified before it is stored. But the verifier is a program, and its build may have been wrong, or
+ * the disk may have damaged a file since. One such proof would stop the chain: the planner sees that its block is
+ * proven, and every update that contains it fails.
+ *
+ * The invariant: this node deletes a proof only when its own verifier calls the proof invalid. A failed merge or a
+ * refusal by L1 is a reason to ask the verifier again, and no more. A verifier that gives no answer deletes nothing.
+ *
+ * Example: a wrong build proves blocks 3 to 6, and L1 refuses the update to block 3. Each review finds nothing, as
+ * long as that build verifies. The operator installs the right one. The next review restarts the verifier, which now
+ * refuses block 3. That starts a sweep, which finds blocks 4 to 6. The store tells the planner, which proves all four.
+ */
+import { Data, Effect, Latch } from "effect"
+import type { BlockNumber } from "../../../domain/Amount.ts"
+import type { Address } from "../../../domain/Hash.ts"
+import type { AncestryProof, Proof, ProofSystemId } from "../../../domain/Proof.ts"
+import { describeError } from "../../../platform/telemetry/LastingFailure.ts"
+import { pauseAfter, retryForever } from "../../../platform/telemetry/Retry.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import type { ProofInvalid, ProofSystem } from "../../../proofs/ProofSystem.ts"
+import { dismissJobs } from "../../jobs/BlockJobs.ts"
+import type { Jobs } from "../../jobs/Jobs.ts"
+import { blockJobId, proofSystemOf } from "../../jobs/ProofJobs.ts"
+import type { Store } from "../../store/Store.ts"
+
+type System = ProofSystem["Service"]
+
+export interface ReviewParts {
+  readonly jobs: Jobs["Service"]
+  readonly store: Store["Service"]
+  readonly systems: ReadonlyArray<System>
+  readonly account: Address
+}
+
+/** The least time between two restarts of a verifier. It grows while the tip stands still. */
+const restartPause = { first: "10 seconds", longest: "2 minutes" } as const
+
+const sweepPause = { first: "5 seconds", longest: "2 minutes" } as const
+
+class NoVerdict extends Data.TaggedError("NoVerdict")<{ readonly message: string }> {}
+
+/** Why a verifier refuses a proof, or undefined. */
+const objectionTo = (verify: Effect.Effect<void, ProofInvalid>): Effect.Effect<string | undefined, NoVerdict> =>
+  verify.pipe(
+    Effect.match({ onSuccess: () => undefined, onFailure: ({ reason }) => reason }),
+    Effect.catchDefect((defect) => Effect.fail(new NoVerdict({ message: describeError(defect) })))
+  )
+
+const isWithin = ({ statement: inner }: Proof, { statement: outer }: Proof): boolean =>
+  inner.from.number >= outer.from.number && inner.to.number <= outer.to.number
+
+export class ProofReview {
+  readonly #parts: ReviewParts
+  readonly #sweepIsDue = Latch.makeUnsafe(false)
+  readonly #restarts = new Map<ProofSystemId, { readonly count: number; readonly at: number }>()
+  #tip: BlockNumber | undefined
+
+  constructor(parts: ReviewParts) {
+    this.#parts = parts
+  }
+
+  /** The first tip starts a sweep, because another build may have stored the proofs beyond it. */
+  hearTip(tip: BlockNumber): void {
+    if (this.#tip === undefined) this.#sweepIsDue.openUnsafe()
+    if (tip !== this.#tip) this.#restarts.clear()
+    this.#tip = tip
+  }
+
+  /** Verifies all stored proofs beyond the tip whenever that is due. */
+  sweepForever(): Effect.Effect<never> {
+    const sweep = retryForever(this.#sweep(), { what: "verify its stored proofs", pause: sweepPause })
+    return Effect.forever(Effect.all([this.#sweepIsDue.await, this.#sweepIsDue.close, sweep]))
+  }
+
+  /** Asks the verifier again about the proofs from which a failed step was built. Returns whether one is invalid. */
+  readonly doubt = Effect.fnUntraced(
+    function*(this: ProofReview, system: System, proofs: ReadonlyArray<Proof>, ancestry?: AncestryProof) {
+      yield* this.#restartVerifier(system)
+      const invalid = yield* Effect.filter(proofs, (proof) => this.#dropIfInvalid(system, proof))
+      for (const whole of invalid) {
+        // Proofs that are put together without work are stored only as their parts.
+        const stored = yield* this.#parts.store.proofsBeyond(whole.statement.from.number, system.id)
+        for (const part of stored) if (isWithin(part, whole)) yield* this.#dropIfInvalid(system, part)
+      }
+      if (invalid.length > 0 && this.#tip !== undefined) yield* this.#sweepIsDue.open
+      return (ancestry !== undefined && (yield* this.#dropAncestryIfInvalid(system, ancestry))) || invalid.length > 0
+    },
+    Effect.catchTag(
+      "NoVerdict",
+      ({ message }) => Effect.as(Effect.logWarning(`stored proofs could not be verified again: ${message}`), false)
+    )
+  )
+
+  readonly #restartVerifier = Effect.fnUntraced(function*(this: ProofReview, { id, restart }: System) {
+    const now = yield* uptime
+    const last = this.#restarts.get(id)
+    if (restart === undefined || (last !== undefined && now - last.at < pauseAfter(restartPause, last.count))) return
+    this.#restarts.set(id, { count: (last?.count ?? 0) + 1, at: now })
+    yield* restart("verifier")
+  })
+
+  /** One proof without a verdict does not keep the others from theirs. */
+  readonly #sweep = Effect.fnUntraced(function*(this: ProofReview) {
+    let failure: NoVerdict | undefined
+    for (const system of this.#parts.systems) {
+      for (const proof of yield* this.#parts.store.proofsBeyond(this.#tip!, system.id)) {
+        yield* Effect.catch(this.#dropIfInvalid(system, proof), (error) => Effect.succeed(failure = error))
+      }
+    }
+    if (failure !== undefined) return yield* failure
+  })
+
+  readonly #dropIfInvalid = Effect.fnUntraced(function*(this: ProofReview, system: System, proof: Proof) {
+    const objection = yield* objectionTo(system.verify(proof))
+    if (objection === undefined) return false
+    const { account, jobs, store } = this.#parts
+    const { from, leaves, to } = proof.statement
+    const blocks = leaves.length === 1 ? `block ${to.number}` : `blocks ${from.number + 1} to ${to.number}`
+    const ownJob = leaves.length === 1 && leaves[0].prover === account ? blockJobId(to, account, system.id) : undefined
+    // The planner's next request must not find the job that made the proof, nor one that is built on the proof.
+    const dismiss = dismissJobs(
+      jobs,
+      { first: from.number + 1, last: to.number },
+      ({ id, kind, requires, state }) =>
+        kind === "block"
+          ? id === ownJob && state === "done"
+          : kind !== "ancestry" && requires.proofSystem === proofSystemOf(system),
+      `a proof of ${blocks} is not valid`
+    )
+    const warn = Effect.logWarning(`a stored proof of ${blocks} is not valid, and is deleted: ${objection}`)
+    const drop = Effect.flatMap(store.dropProofs([proof.id]), (count) => count > 0 ? warn : Effect.void)
+    yield* Effect.uninterruptible(Effect.andThen(dismiss, drop))
+    return true
+  })
+
+  readonly #dropAncestryIfInvalid = Effect.fnUntraced(function*(this: ProofReview, system: System, proof: AncestryProof) {
+    const objection = yield* objectionTo(system.verifyAncestry(proof))
+    if (objection === undefined) return false
+    const count = yield* this.#parts.store.dropAncestry(proof.end, proof.checkpointBlock)
+    if (count > 0) yield* Effect.logWarning(`a stored ancestry proof is not valid, and is deleted: ${objection}`)
+    return true
+  })
+}
