@@ -6,7 +6,7 @@ import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
 import { plainLine, toStderr, withLog } from "../../src/cli/log.ts"
-import { startHost } from "../../src/prover/cluster/startHost.ts"
+import { startModelHost } from "../../test/cluster/modelHost.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
 import * as ModelProofs from "../../src/laboratory/ModelProofs.ts"
 import { eager } from "../../test/simulation/EagerOperator.ts"
@@ -38,7 +38,7 @@ process.stdin.resume().once("close", () => process.exit(1))
 const { control, database, drainMilliseconds, milliseconds, name, secret } = Schema.decodeSync(HostOptions)(process.argv[2]!)
 
 const program = Effect.gen(function*() {
-  yield* startHost({
+  yield* startModelHost({
     name,
     database: Redacted.make(database),
     secret: Redacted.make(Buffer.from(secret, "hex")),

@@ -56,11 +56,9 @@ const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configur
   }
   const own = { config, fields: yield* withHostFlags(fields, asFields(flags)) }
   const told = yield* readConfiguration(own)
-  const [{ startFirstHost }, { startNode }] = yield* load
-  const named = nameConfiguration(own)
-  if (told.cluster === undefined) return (yield* named(startNode(told))).unfit
-  yield* boundStop(told.cluster.drainWithin)
-  return yield* named(startFirstHost(told, told.cluster))
+  const [, { startNode }] = yield* load
+  if (told.cluster !== undefined) yield* boundStop(told.cluster.drainWithin)
+  return yield* nameConfiguration(own)(startNode(told))
 })
 
 export const node = Command.make(

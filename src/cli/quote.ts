@@ -7,7 +7,7 @@ import { ProverGas } from "../domain/Amount.ts"
 import { ether, exactAmount, exactEther, gwei } from "../domain/Ether.ts"
 import { Quote, type SettlementShare } from "../domain/fees/Quote.ts"
 import { FeeControllerRpcs } from "../prover/roles/fees/FeeController.ts"
-import { knock } from "../prover/rpc/HttpDoor.ts"
+import { callOverHttp } from "../prover/rpc/HttpRpc.ts"
 import { typedFlag } from "./typedFlag.ts"
 
 const isWebAddress = Schema.makeFilter((text: string) =>
@@ -87,7 +87,7 @@ export const quote = Command.make(
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object as the last line; amounts are wei"), Flag.withDefault(false))
   },
   Effect.fn(function*({ blocks, executionGas, highestSignal, json, overdue, proverGas, rpc }) {
-    const answer = yield* knock(FeeControllerRpcs, rpc, (fees) =>
+    const answer = yield* callOverHttp(FeeControllerRpcs, rpc, (fees) =>
       fees.quote({
         proverGas: ProverGas.make(proverGas),
         blocks,

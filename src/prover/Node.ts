@@ -1,36 +1,31 @@
 /**
- * Starts a configured prover node: its ports, its supervised roles and the RPC endpoints through which others call it.
+ * Starts the node of a configuration: a single node, or the first host of a cluster. A single node has a SQLite file,
+ * and runs all roles in its own process.
  */
-import { Context, Duration, Effect, Fiber, FileSystem, Layer, Schedule } from "effect"
-import { hostname } from "node:os"
+import { Context, Duration, Effect, FileSystem, Layer, Option, Schedule, Stream } from "effect"
 import { join } from "node:path"
-import { watchNode } from "./checks/NodeChecks.ts"
-import { toAddress } from "../domain/Hash.ts"
-import { loadIdentity } from "./gossip/libp2p/Identity.ts"
-import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
-import { L1 } from "../chains/l1/L1.ts"
-import { openSigner, type Signer } from "../chains/l1/account/Signer.ts"
-import * as RemoteLedger from "../chains/ledger/RemoteLedger.ts"
-import { expectStoreOf, storeInFile } from "./node/EmbeddedStore.ts"
-import type { NodeConfig } from "./node/NodeConfig.ts"
-import { apiFile, identityFile, makeDataFolder, storeFile } from "./node/NodeFiles.ts"
-import { type Costs, NodeService, setCosts } from "./node/NodeService.ts"
-import { expectKeysOf, inRollupsOrder, l1Port, ownSystems, peersPort, provingSystems, roleOptions } from "./node/Ports.ts"
-import { connectRoles, startRoles } from "./node/ProverNode.ts"
-import { isDevelopmentChain } from "../proofs/keys/DevelopmentKeys.ts"
-import type { ProofSystem } from "../proofs/ProofSystem.ts"
+import { openSigner } from "../chains/l1/account/Signer.ts"
+import { type Deployment, readDeployment } from "../chains/l1/contracts/Deployment.ts"
+import { readSecret } from "../platform/net/SecureSocket.ts"
+import { layerSqlite } from "../platform/sql/Sqlite.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
+import { type ApiPort, openApiPort } from "./api/ApiPort.ts"
+import { expectFreePorts } from "./checks/NetworkChecks.ts"
+import { startFirstHost } from "./cluster/OperatorHost.ts"
+import { buildNode, type Control, type NodeOptions, operatorOf } from "./node/buildNode.ts"
+import { expectStoreOf } from "./node/EmbeddedStore.ts"
+import type { NodeConfig } from "./node/NodeConfig.ts"
+import { announceRpc, apiFile, makeDataFolder, storeFile } from "./node/NodeFiles.ts"
+import { NodeService, setCosts } from "./node/NodeService.ts"
+import { connectRoles, serveNode, startRoles } from "./node/ProverNode.ts"
 import { announceIn } from "./rpc/Announcement.ts"
 import * as MemoryTransport from "./rpc/MemoryTransport.ts"
-import { layerSqlite } from "../platform/sql/Sqlite.ts"
-import { logEvent } from "../platform/telemetry/Log.ts"
-import { exportTraces } from "../platform/telemetry/TraceExport.ts"
-import { fetchPatiently, witnessFilesFrom } from "./witnesses/LedgerFiles.ts"
-import { openDoors, prepareDoors } from "./Doors.ts"
-import { ProvingHost } from "./jobs/ProvingWorker.ts"
+import { RoleTransport } from "./rpc/RoleTransport.ts"
+import * as SocketTransport from "./rpc/SocketTransport.ts"
+import * as SqliteDatabase from "./store/SqliteDatabase.ts"
 
 /** Reads the deployment's addresses. Waits for the file for up to `deployedWithin`. */
-export const awaitDeployment = Effect.fnUntraced(function*({ addressesFile, deployedWithin }: NodeConfig["l1"]) {
+const awaitDeployment = Effect.fnUntraced(function*({ addressesFile, deployedWithin }: NodeConfig["l1"]) {
   const fs = yield* FileSystem.FileSystem
   // If the file cannot even be looked for, reading it says why.
   const isThere = Effect.orElseSucceed(fs.exists(addressesFile), () => true)
@@ -44,81 +39,45 @@ export const awaitDeployment = Effect.fnUntraced(function*({ addressesFile, depl
   return yield* readDeployment(addressesFile)
 })
 
-export interface NodeOptions<E = never> {
-  /** A proof system of the rollup's own, beside those of the configured keys. */
-  readonly proofSystem?: Layer.Layer<ProofSystem, E>
-}
+type RpcEndpoint = Parameters<typeof SocketTransport.listening>[0]
 
-/** Builds the node's ports. */
-const portsOf = Effect.fnUntraced(function*<E>(
-  config: NodeConfig,
-  signer: Signer,
-  deploying: ReturnType<typeof awaitDeployment>,
-  { proofSystem }: NodeOptions<E>
-) {
-  const { gossip, l1, ledger, proving } = config
-  // The workers load the keys while the node waits for the deployment.
-  const awaited = Effect.tap(deploying, (deployment) => expectKeysOf(deployment, l1.addressesFile, proving))
-  const [configured, deployment] = yield* Effect.all([provingSystems(proving), awaited], { concurrency: 2 })
-  const own = yield* ownSystems(proofSystem, deployment, l1.addressesFile)
-  const systems = yield* inRollupsOrder([...own, ...configured], deployment)
-  if (proving.command === undefined && configured.some(({ id }) => id === "groth16") && !isDevelopmentChain(deployment.chainId)) {
-    yield* Effect.logInfo("Groth16 proofs would take about half of the CPU time with rapidsnark: docs/node.md shows how to build it (proving.command)")
-  }
-  return Layer.mergeAll(
-    l1Port(l1, deployment, signer.account),
-    RemoteLedger.layer(ledger.url),
-    gossip === undefined
-      ? Layer.empty
-      : yield* peersPort(gossip, yield* loadIdentity(join(config.data, identityFile)), deployment, { signer, prover: l1.prover }),
-    storeInFile.pipe(
-      Layer.tap((store) => Effect.provideContext(expectStoreOf(deployment, config.data), store)),
-      Layer.provideMerge(Layer.succeedContext(systems))
-    )
-  )
-})
+/** Runs the proving worker and all roles in this process, and serves them to others at `rpc`. */
+const placeHere = (data: string, api: ApiPort, rpc: RpcEndpoint | undefined) =>
+  Effect.fnUntraced(function*(control: Control | undefined, deployment: Deployment) {
+    // A single node always has a signer.
+    const { costs, gossip, ports, serve } = control!
+    yield* expectStoreOf(deployment, data)
+    const clients = Layer.provideMerge(connectRoles, MemoryTransport.layer)
+    const roles = Context.merge(ports, yield* Layer.build(Layer.merge(gossip, clients)))
+    const { changes } = yield* Effect.provideContext(startRoles(), roles)
+    const node = yield* Effect.provideContext(serve(api, { changes, reprice: setCosts(costs) }), roles)
+    if (rpc === undefined) return
+    const { address, transport } = yield* SocketTransport.listening(rpc)
+    const served = roles.pipe(Context.add(NodeService, node), Context.add(RoleTransport, transport))
+    yield* Effect.provideContext(Layer.build(serveNode), served)
+    yield* announceRpc(data, address)
+  })
 
-const build = Effect.fnUntraced(function*<E>(
-  config: NodeConfig,
-  signer: Signer,
-  deploying: ReturnType<typeof awaitDeployment>,
-  options: NodeOptions<E>
-) {
-  const doors = yield* prepareDoors(config)
-  const file = yield* Layer.build(layerSqlite(join(config.data, storeFile), { exclusive: true, busyTimeout: "1 second" }))
+const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, options: NodeOptions<E>) {
+  const { data, l1, proving } = config
+  yield* makeDataFolder(data)
+  const signer = yield* openSigner(l1)
+  const operator = yield* operatorOf(config, signer)
+  const rpc = config.rpc && { at: config.rpc, secret: yield* readSecret(config.rpc.secretFile) }
+  yield* expectFreePorts(config)
+  const file = layerSqlite(join(data, storeFile), { exclusive: true, busyTimeout: "1 second" })
+  const own = yield* Layer.build(Layer.merge(Alarms.layer, Layer.provide(SqliteDatabase.layer, file)))
+  // The port opens first, so that probes can tell what the start waits for.
+  const alarms = Effect.map(Stream.runHead(Context.get(own, Alarms).changes), Option.getOrThrow)
+  const api = yield* openApiPort(config.api, alarms)
   // The lock on the store shows that no other node has its address in this folder.
-  yield* announceIn(join(config.data, apiFile), doors.apiPort.url)
-  const costs: Costs = { reservationPrice: config.work.reservationPrice, provingCost: config.flagging?.provingCost ?? 0n }
-  const [ports, roles] = yield* Effect.all([
-    Effect.flatMap(portsOf(config, signer, deploying, options), (ports) => Layer.build(Layer.provideMerge(ports, Layer.succeedContext(file)))),
-    Layer.build(Layer.provideMerge(connectRoles, MemoryTransport.layer))
-  ])
-  const l1 = Context.get(ports, L1)
-  const { account } = l1
-  const decisions = yield* roleOptions(config, costs, Number(l1.chainId))
-  const traces = yield* exportTraces({ url: config.telemetry?.otlp, operator: account, host: hostname() })
-  const files = yield* witnessFilesFrom(config, fetchPatiently)
-  const node = roles.pipe(Context.merge(files), Context.merge(ports), Context.merge(decisions), Context.merge(traces))
-  const host = { ...yield* ProvingHost, timeLimit: config.proving.timeLimit }
-  const supervisor = yield* Effect.provideContext(startRoles(), Context.add(node, ProvingHost, host))
-  const service = yield* Effect.provideContext(NodeService.make(l1, supervisor, setCosts(costs)), node)
-  yield* openDoors(config, doors, Context.add(node, NodeService, service))
-  yield* logEvent("NodeRunning", `prover ${account} is running`)
-  return { account, supervisor }
+  yield* announceIn(join(data, apiFile), api.url)
+  const plan = { ...options, operator, contracts: l1.addressesFile, data, proving, signer, sharesAccount: false }
+  return yield* Effect.provideContext(buildNode(plan, awaitDeployment(l1), placeHere(data, api, rpc)), own)
 })
 
-/**
- * Starts a node, which runs until the scope closes. `unfit` fails if a check finds later what waiting cannot cure, such as an L1 provider of
- * another chain that did not answer before.
- */
+/** Starts a node, which runs until the scope closes. Returns what {@link buildNode} returns. */
 export const startNode = Effect.fnUntraced(function*<E = never>(config: NodeConfig, options: NodeOptions<E> = {}) {
-  yield* makeDataFolder(config.data)
-  const signer = yield* openSigner(config.l1)
-  const alarms = yield* Layer.build(Alarms.layer)
-  const deploying = yield* Effect.cached(awaitDeployment(config.l1))
-  const watch = yield* Effect.forkScoped(
-    Effect.provideContext(Effect.flatMap(deploying, (deployment) => watchNode(config, deployment, toAddress(signer.account.address))), alarms)
-  )
-  const unfit = Fiber.join(watch)
-  return { ...yield* Effect.raceFirst(Effect.provideContext(build(config, signer, deploying, options), alarms), unfit), unfit }
+  if (config.cluster === undefined) return yield* startSingleNode(config, options)
+  return yield* startFirstHost(config, config.cluster, awaitDeployment(config.l1), options)
 })

@@ -8,7 +8,7 @@ import { resolve } from "node:path"
 import { defaulting } from "../domain/Defaulting.ts"
 import { decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
 import { joinOperator } from "./cluster/OperatorHost.ts"
-import type { NodeOptions } from "./Node.ts"
+import type { NodeOptions } from "./node/buildNode.ts"
 import { ClusterConfig, HostRole, keyFolders, L1Config, ProvingConfig, readDatabaseUrl } from "./node/NodeConfig.ts"
 
 const JoiningHost = Schema.Struct({

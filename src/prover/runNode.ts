@@ -4,8 +4,8 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
 import { readNodeConfig } from "./node/NodeConfig.ts"
-import { startFirstHost } from "./cluster/OperatorHost.ts"
-import { type NodeOptions, startNode } from "./Node.ts"
+import { startNode } from "./Node.ts"
+import type { NodeOptions } from "./node/buildNode.ts"
 
 /**
  * Runs a prover's node until it is interrupted. With a `cluster` section, it is the first host, and `runHost` adds others.
@@ -14,10 +14,7 @@ import { type NodeOptions, startNode } from "./Node.ts"
  */
 export const runNode = Effect.fn("runNode")(
   function*<E = never>(path: string, options: NodeOptions<E> = {}) {
-    const config = yield* readNodeConfig(path)
-    const unfit = config.cluster === undefined
-      ? (yield* startNode(config, options)).unfit
-      : yield* startFirstHost(config, config.cluster, options)
+    const unfit = yield* startNode(yield* readNodeConfig(path), options)
     return yield* unfit
   },
   Effect.scoped,

@@ -6,7 +6,7 @@ import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import { Clock, Duration, Effect, Layer, Logger, Redacted } from "effect"
 import { appendFileSync, writeSync } from "node:fs"
 import { join } from "node:path"
-import { startHost } from "../../src/prover/cluster/startHost.ts"
+import { startModelHost } from "../cluster/modelHost.ts"
 import { blockJobId } from "../../src/prover/jobs/ProofJobs.ts"
 import { ProofSystem, ProvingFailed } from "../../src/proofs/ProofSystem.ts"
 import * as ModelProofs from "../../src/laboratory/ModelProofs.ts"
@@ -77,7 +77,7 @@ const shifted = (clock: Clock.Clock, offset: number): Clock.Clock => {
 }
 
 const program = Effect.gen(function*() {
-  yield* startHost({
+  yield* startModelHost({
     name: options.name,
     database: Redacted.make(options.database),
     secret: Redacted.make(Buffer.from(options.secret, "hex")),

@@ -4,7 +4,6 @@ import { assert, layer } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Option, Redacted, Schema, Scope, Stream } from "effect"
 import * as ClusterClient from "../../src/prover/cluster/ClusterClient.ts"
 import * as SharedConfig from "../../src/prover/cluster/SharedConfig.ts"
-import { type HostOptions, startHost } from "../../src/prover/cluster/startHost.ts"
 import { devnetParameters } from "../../src/devnet/DevnetConfig.ts"
 import { ProverGas, ProverPrice } from "../../src/domain/Amount.ts"
 import { Deployment } from "../../src/chains/l1/contracts/Deployment.ts"
@@ -31,6 +30,7 @@ import { lignum } from "../cli/lignum.ts"
 import { freshDatabase, Postgres } from "../postgres.ts"
 import { startReceiver } from "../telemetry/receiver.ts"
 import { loopback, quietly, secret } from "./hosts.ts"
+import { type ModelHost, startModelHost } from "./modelHost.ts"
 
 const ports = operatorPorts(simulatedAccount(1), eager()).pipe(
   Layer.provideMerge(modelRollup({ seed: "hosts", ledger: { length: 2, blockTime: Duration.millis(200) } }))
@@ -38,7 +38,7 @@ const ports = operatorPorts(simulatedAccount(1), eager()).pipe(
 
 const controlHost = Effect.fnUntraced(function*(url: Redacted.Redacted<string>, name: string) {
   const scope = yield* Scope.fork(yield* Effect.scope)
-  yield* startHost({
+  yield* startModelHost({
     name,
     database: url,
     secret,
@@ -125,8 +125,8 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("an o
         provers: [account]
       }))
       const hosts = yield* Scope.fork(yield* Effect.scope)
-      const start = Effect.fnUntraced(function*(name: string, part: Pick<HostOptions, "control" | "proving">) {
-        return yield* startHost({ ...part, name, database, secret, listen: loopback, drainWithin: "1 second" }).pipe(
+      const start = Effect.fnUntraced(function*(name: string, part: Pick<ModelHost, "control" | "proving">) {
+        return yield* startModelHost({ ...part, name, database, secret, listen: loopback, drainWithin: "1 second" }).pipe(
           Effect.provideContext(yield* exportTraces({ url, operator: account, host: name })),
           Effect.provide(ModelProofs.layer({ capacity: 1, blockTime: () => Duration.millis(50) }))
         )

@@ -4,7 +4,6 @@ import { Rpc, RpcGroup } from "effect/rpc"
 import * as ClusterClient from "../../src/prover/cluster/ClusterClient.ts"
 import { controlRole } from "../../src/prover/cluster/ControlRoles.ts"
 import { joinCluster } from "../../src/prover/cluster/Membership.ts"
-import { startHost } from "../../src/prover/cluster/startHost.ts"
 import { ProverGas } from "../../src/domain/Amount.ts"
 import { BlockWitness } from "../../src/domain/BlockWitness.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
@@ -22,6 +21,7 @@ import { Database } from "../../src/prover/store/Database.ts"
 import { Fence } from "../../src/prover/store/Fence.ts"
 import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
 import { RoleLeases } from "../../src/prover/store/RoleLeases.ts"
+import { startModelHost } from "./modelHost.ts"
 
 export const secret: Secret = Redacted.make(new Uint8Array(32).fill(3))
 export const loopback = { host: "127.0.0.1", port: 0 }
@@ -98,7 +98,7 @@ export const proverHost = Effect.fnUntraced(function*(
   options: { readonly milliseconds: number; readonly sizes?: ReadonlyArray<JobSize>; readonly drainWithin?: Duration.Input }
 ) {
   const scope = yield* Scope.fork(yield* Effect.scope)
-  yield* startHost({
+  yield* startModelHost({
     name,
     database: url,
     secret,

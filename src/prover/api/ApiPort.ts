@@ -5,7 +5,7 @@ import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { Effect, Layer, Scope } from "effect"
 import { HttpRouter, HttpServerError, HttpServerRequest, HttpServerResponse } from "effect/http"
 import type { Alarm } from "../../domain/Alarm.ts"
-import { DoorNotOpened } from "../rpc/HttpDoor.ts"
+import { PortNotOpened } from "../rpc/HttpRpc.ts"
 import { listenHttp, type RouteServices } from "../../platform/net/HttpListener.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"
 import { probes } from "../../platform/monitor/Probes.ts"
@@ -79,14 +79,14 @@ export interface ApiPort {
 export const openApiPort = Effect.fnUntraced(function*(
   { host, hostNames, port }: ApiAddress,
   alarms: Effect.Effect<ReadonlyArray<Alarm>> = Effect.succeed([])
-): Effect.fn.Return<ApiPort, DoorNotOpened, Scope.Scope> {
+): Effect.fn.Return<ApiPort, PortNotOpened, Scope.Scope> {
   const onlyProbes = yield* handlerOf(probes(Effect.map(alarms, (all) => ({ starting: starting.message, alarms: all.map(activeAlarm) }))))
   let handler: typeof onlyProbes = Effect.orElseSucceed(onlyProbes, () => refuse(503, starting))
   const routes = Layer.merge(HttpRouter.add("*", "/*", Effect.orDie(Effect.suspend(() => handler))), guard([host, ...hostNames]))
   const listening = yield* Scope.fork(yield* Effect.scope)
   const url = yield* listenHttp(routes, { host, port }, limits).pipe(
     Scope.provide(listening),
-    Effect.mapError(({ reason }) => new DoorNotOpened({ port, reason, otherwise: "as `api.port`" }))
+    Effect.mapError(({ reason }) => new PortNotOpened({ port, reason, otherwise: "as `api.port`" }))
   )
   return {
     url,

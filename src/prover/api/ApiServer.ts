@@ -91,7 +91,8 @@ const acting = (log: EventLog) =>
         .handle("restart", ({ params: { role } }) =>
           Effect.gen(function*() {
             const { node: { roles } } = yield* Effect.flatMap(log.state, Option.match({ onNone: () => Effect.fail(starting), onSome: Effect.succeed }))
-            const names = roles.map(({ name }) => name)
+            // A cluster has a proving worker on each host, and lists none of them among its roles.
+            const names = [...new Set(["proving-worker", ...roles.map(({ name }) => name)])]
             if (names.includes(role)) return yield* node.restart({ role })
             return yield* new Unknown({ message: `the node has no role ${JSON.stringify(role)}`, cure: `Name one of ${names.join(", ")}.` })
           }))

@@ -3,7 +3,8 @@
  */
 import { type Redacted, Runtime, Schema } from "effect"
 import type { KeyFile } from "../../chains/l1/account/AccountKey.ts"
-import type { ClusterConfig, ProvingConfig } from "../node/NodeConfig.ts"
+import type { ClusterConfig } from "../node/NodeConfig.ts"
+import type { MachineProving } from "../node/OperatorSettings.ts"
 
 /** Settings that differ between hosts. */
 export interface HostSettings extends Pick<ClusterConfig, "listen" | "roles" | "cores" | "memory" | "sizes" | "drainWithin"> {
@@ -14,7 +15,7 @@ export interface HostSettings extends Pick<ClusterConfig, "listen" | "roles" | "
   readonly advertise?: string | undefined
   /** Folder in which the host publishes its address while it runs. Default: none. */
   readonly data: string | undefined
-  readonly proving: Omit<typeof ProvingConfig.Type, "bigFrom" | "developmentKeys" | "timeLimit">
+  readonly proving: MachineProving
   /** The key of the operator's L1 account. A control host that joins needs it, unless the operator has a remote signer. */
   readonly l1?: KeyFile | undefined
 }

@@ -5,31 +5,21 @@
  * Anyone who can read the database can read the secrets in it. That adds little risk, because anyone who can write to the database already
  * controls what the hosts do.
  */
-import { Effect, Option, Redacted, Runtime, Schema, Struct } from "effect"
+import { Effect, Option, Redacted, Runtime, Schema, Stream } from "effect"
 import { randomBytes } from "node:crypto"
 import type { ProverPrice } from "../../domain/Amount.ts"
-import { Address } from "../../domain/Hash.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
-import { ApiConfig, L1Config, NodeConfig, ProvingConfig } from "../node/NodeConfig.ts"
+import { type Costs, costsOf } from "../node/NodeService.ts"
+import { OperatorSettings } from "../node/OperatorSettings.ts"
 import type { Secret } from "../../platform/net/SecureSocket.ts"
 import { Database } from "../store/Database.ts"
 import { createTable } from "./createTable.ts"
 
-const Bytes = Schema.Uint8ArrayFromHex
-
 export class SharedConfig extends Schema.Class<SharedConfig>("lignum/SharedConfig")({
-  /** The account that sends the operator's transactions. */
-  account: Address,
-  ...Struct.pick(NodeConfig.fields, ["rollup", "ledger", "work", "gossip", "settling", "flagging", "quotePort", "telemetry"]),
-  l1: Schema.Struct(Struct.pick(L1Config.fields, ["url", "prover", "earnings", "signer", "pollInterval", "confirmations"])),
-  proving: Schema.Struct(Struct.pick(ProvingConfig.fields, ["bigFrom", "developmentKeys", "timeLimit"])),
+  ...OperatorSettings.fields,
   deployment: Deployment,
-  /** The operator's identity among peers. It does not depend on the host of the proof exchange. */
-  peerKey: Bytes,
-  /** Where the host that runs the node service serves the API, and the token for actions. */
-  api: Schema.Struct({ ...Struct.pick(ApiConfig.fields, ["host", "port", "hostNames"]), token: Bytes }),
   /** The secret with which hosts authenticate each other. */
-  secret: Bytes,
+  secret: Schema.Uint8ArrayFromHex,
   /** How often the first host has published its settings. */
   publications: Schema.Int
 }) {
@@ -111,3 +101,9 @@ export const reprice = (price: ProverPrice): Effect.Effect<void, never, Database
         ...(config.flagging === undefined ? {} : { flagging: { ...config.flagging, provingCost: price } })
       })
   })))
+
+/** Keeps a host's costs equal to those in the database, which `reprice` changes from any host. */
+export const followCosts = Effect.fnUntraced(function*(costs: Costs) {
+  const heard = yield* (yield* Database).news("operator")
+  yield* Stream.runForEach(heard, () => Effect.map(read, (config) => Object.assign(costs, costsOf(config))))
+})

@@ -14,6 +14,7 @@ import { connectRole, type RoleShape } from "../rpc/RoleService.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
 import { Database } from "../store/Database.ts"
 import { Earning, Store } from "../store/Store.ts"
+import type { NodeConfig } from "./NodeConfig.ts"
 import { ChildStatus, type Supervisor } from "../../platform/process/Supervisor.ts"
 
 export class NodeView extends Schema.Class<NodeView>("lignum/NodeView")({
@@ -60,6 +61,12 @@ export interface Costs {
   reservationPrice: ProverPrice
   provingCost: bigint
 }
+
+/** The costs that the operator's settings name. */
+export const costsOf = ({ flagging, work }: Pick<NodeConfig, "work" | "flagging">): Costs => ({
+  reservationPrice: work.reservationPrice,
+  provingCost: flagging?.provingCost ?? 0n
+})
 
 /** Sets both costs to `price`. */
 export const setCosts = (costs: Costs) => (price: ProverPrice): Effect.Effect<void> =>

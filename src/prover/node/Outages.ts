@@ -3,13 +3,14 @@
  */
 import { Duration, Effect, Schedule } from "effect"
 import { Database } from "../store/Database.ts"
+import { superviseLoops } from "../../platform/process/Loops.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { trackFailure } from "../../platform/telemetry/LastingFailure.ts"
 
 const interval = Duration.seconds(10)
 
 /** Checks every ten seconds whether the database works. */
-export const watchDatabase: Effect.Effect<never, never, Alarms | Database> = Effect.gen(function*() {
+const watchOutages: Effect.Effect<never, never, Alarms | Database> = Effect.gen(function*() {
   const { trouble } = yield* Database
   const outage = trackFailure<string>({
     what: "use the database",
@@ -22,7 +23,7 @@ export const watchDatabase: Effect.Effect<never, never, Alarms | Database> = Eff
 })
 
 /** Looks every ten seconds which rows of the database its readers left out. */
-export const watchRows: Effect.Effect<never, never, Alarms | Database> = Effect.gen(function*() {
+const watchRows: Effect.Effect<never, never, Alarms | Database> = Effect.gen(function*() {
   const alarms = yield* Alarms
   const { unreadable } = yield* Database
   let told: ReadonlyArray<string> = []
@@ -35,3 +36,6 @@ export const watchRows: Effect.Effect<never, never, Alarms | Database> = Effect.
   })
   return yield* Effect.andThen(Effect.repeat(look, Schedule.spaced(interval)), Effect.never)
 })
+
+/** Watches the database until the scope closes. */
+export const watchDatabase = superviseLoops({ "watch of the database": watchOutages, "watch of rows": watchRows })

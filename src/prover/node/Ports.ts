@@ -21,6 +21,7 @@ import { ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
 import { ConfigFlags } from "./ConfigFlags.ts"
 import { keyFolders, type L1Config, type NodeConfig, type ProvingConfig } from "./NodeConfig.ts"
 import type { Costs } from "./NodeService.ts"
+import type { MachineProving } from "./OperatorSettings.ts"
 import { type RoleDecisions, roleSettings } from "./RoleSettings.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
 import { withVerifyLimit } from "./VerifyLimit.ts"
@@ -68,12 +69,10 @@ export const ownSystems = Effect.fnUntraced(function*<E>(layer: Layer.Layer<Proo
   return [system]
 })
 
-type ProvingSettings = Omit<typeof ProvingConfig.Type, "bigFrom" | "developmentKeys">
-
 /** Builds the proof system of a key folder. */
 export const provingSystem = Effect.fnUntraced(function*(
   folder: string,
-  { command, niceness, setup = process.env["CRS_PATH"], workers }: Omit<ProvingSettings, "keys">
+  { command, niceness, setup = process.env["CRS_PATH"], workers }: Omit<MachineProving, "keys">
 ) {
   const build = <E>(layer: Layer.Layer<ProofSystem, E>) => Effect.map(Layer.build(layer), Context.get(ProofSystem))
   switch ((yield* readKeyFolder(folder)).system) {
@@ -91,7 +90,7 @@ export const provingSystem = Effect.fnUntraced(function*(
 })
 
 /** Builds the node's proof systems. `expectKeysOf` compares their keys with the contracts'. */
-export const provingSystems = (settings: ProvingSettings) => Effect.forEach(keyFolders(settings), (folder) => provingSystem(folder, settings))
+export const provingSystems = (settings: MachineProving) => Effect.forEach(keyFolders(settings), (folder) => provingSystem(folder, settings))
 
 /** Sorts proof systems in the order in which the rollup prefers them, which is that of their ids on L1 (ST-3). Limits their verifications. */
 export const inRollupsOrder = Effect.fnUntraced(function*(systems: ReadonlyArray<ProofSystem["Service"]>, { proofSystems }: Deployment) {
@@ -132,7 +131,7 @@ const vouchRemotely = Effect.fnUntraced(function*(domain: HintDomain, secret: Re
       pause: "5 seconds",
       while: ({ answered }) => !answered,
       reportAfter: 0,
-      alarm: ({ reason }) => ({ _tag: "SignatureMissing", reason: `${reason}; the node waits to start` })
+      alarm: ({ reason }) => ({ _tag: "SignatureMissing", reason: `${reason}; the proof exchange waits to start` })
     })
   )
   return { prover: toAddress(account.address), voucher: HexBytes.make(voucher) }

@@ -8,7 +8,7 @@ import { Jobs, OutputCheck } from "../jobs/Jobs.ts"
 import { ProvingWorker } from "../jobs/ProvingWorker.ts"
 import { L1 } from "../../chains/l1/L1.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
-import { alarmed, supervision } from "../../platform/process/Loops.ts"
+import { alarmed, superviseLoops, supervision } from "../../platform/process/Loops.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
@@ -17,7 +17,7 @@ import { CheckpointWatcher, CheckpointWatcherRpcs } from "../roles/watcher/Check
 import { FeeController, FeeControllerRpcs, type FeeOptions } from "../roles/fees/FeeController.ts"
 import { watchedL1 } from "../../chains/l1/L1Watch.ts"
 import { Outbox, OutboxOptions } from "../roles/outbox/Outbox.ts"
-import { watchDatabase, watchRows } from "./Outages.ts"
+import { watchDatabase } from "./Outages.ts"
 import { ProgressMemory } from "../roles/settler/ProgressWatch.ts"
 import { ProofExchange, ProofExchangeRpcs } from "../roles/exchange/ProofExchange.ts"
 import { ProverPool, ProverPoolRpcs } from "../roles/pool/ProverPool.ts"
@@ -119,8 +119,9 @@ const outbox: Layer.Layer<Outbox, never, L1 | RollupView | Store | SettlerOption
 
 /** Restarts children when the operator asks for it, on any host. */
 export const heedRestarts = Effect.fnUntraced(function*({ restart }: Pick<Supervisor, "restart">) {
-  const heard = yield* (yield* Database).news("restarts")
-  yield* Effect.forkScoped(Stream.runForEach(heard, (name) => name === undefined ? Effect.void : restart(name)))
+  const heard = Stream.unwrap((yield* Database).news("restarts"))
+  const listen = Stream.runForEach(heard, (name) => name === undefined ? Effect.void : restart(name))
+  yield* superviseLoops({ "listener for restarts": listen })
 })
 
 /** The services that the children need beside the ports. */
@@ -138,7 +139,7 @@ export const roleChildren: ReadonlyArray<Child<NodePorts | RoleSurroundings | Ro
 ]
 
 /**
- * Builds what the roles share: clients of each other, L1 and its view, the outbox, the alarms, a watch over the database, and the
+ * Builds what the roles share: clients of each other, L1 and its view, the outbox, the alarms, and the
  * network of other provers. Without `ProofGossip`, that network is empty. `Alarms` from the context are reused, because the node serves
  * them.
  */
@@ -159,7 +160,6 @@ export const roleSurroundings: Effect.Effect<Context.Context<RoleSurroundings>, 
     asPart
   )
   const gossip = Option.getOrElse(yield* Effect.serviceOption(ProofGossip), () => lonely)
-  yield* Effect.forkScoped(Effect.provideContext(watchDatabase, roles))
   return Context.add(roles, ProofGossip, gossip)
 })
 
@@ -176,7 +176,7 @@ export const startRoles = (
   change: (child: NodeChild) => NodeChild = (child) => child
 ): Effect.Effect<Supervisor, never, NodePorts | RoleTransport | Scope.Scope> =>
   Effect.flatMap(
-    Effect.tap(roleSurroundings, (surroundings) => Effect.forkScoped(Effect.provideContext(watchRows, surroundings))),
+    Effect.tap(roleSurroundings, (surroundings) => Effect.provideContext(watchDatabase, surroundings)),
     (surroundings) =>
       supervise([provingWorker(), ...roleChildren].map(change), alarmed(Context.get(surroundings, Alarms), options)).pipe(
         Effect.tap(heedRestarts),

@@ -8,7 +8,7 @@ import { BlockNumber, ProverGas } from "../../../src/domain/Amount.ts"
 import { quote } from "../../../src/domain/fees/Quote.ts"
 import { devnetPriceRule as rule } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { FeeController, FeeControllerRpcs, PriceView } from "../../../src/prover/roles/fees/FeeController.ts"
-import { knock, openDoor } from "../../../src/prover/rpc/HttpDoor.ts"
+import { callOverHttp, serveOverHttp } from "../../../src/prover/rpc/HttpRpc.ts"
 import { dial, listen, protocolOf, type Secret } from "../../../src/platform/net/SecureSocket.ts"
 import type { Decoder } from "../Decoder.ts"
 import { type Json, print } from "../Json.ts"
@@ -45,9 +45,9 @@ export const httpRequest: Decoder = {
         ),
       changes: () => Stream.succeed(view)
     })
-    const url = yield* Effect.orDie(Effect.provide(openDoor(FeeControllerRpcs, FeeController, 0), fees))
+    const url = yield* Effect.orDie(Effect.provide(serveOverHttp(FeeControllerRpcs, FeeController, 0), fees))
     const port = Number(new URL(url).port)
-    const alive = everySoOften(knock(FeeControllerRpcs, url, (client) => client.quote({ proverGas: ProverGas.make(16_000n), blocks: 3 })))
+    const alive = everySoOften(callOverHttp(FeeControllerRpcs, url, (client) => client.quote({ proverGas: ProverGas.make(16_000n), blocks: 3 })))
     const request = (tag: string, payload: unknown) => ({
       start: "POST /rpc HTTP/1.1",
       headers: { Host: `127.0.0.1:${port}`, "Content-Type": "application/ndjson", Connection: "close" },

@@ -16,7 +16,7 @@ const host = "127.0.0.1"
 const limits = { connections: 256 }
 
 /** The port cannot be opened. Nothing was changed. */
-export class DoorNotOpened extends Schema.TaggedError<DoorNotOpened>()("DoorNotOpened", {
+export class PortNotOpened extends Schema.TaggedError<PortNotOpened>()("PortNotOpened", {
   port: Schema.Int,
   reason: Schema.String,
   /** How to choose another port, as in "with --rpc-port". */
@@ -43,26 +43,26 @@ export class NodeUnreachable extends Schema.TaggedError<NodeUnreachable>()("Node
  * @param port 0 picks a free one
  * @param otherwise tells the operator how to choose another port, by default "with --rpc-port"
  */
-export const openDoor = Effect.fnUntraced(function*<Rpcs extends Rpc.Any, Self>(
+export const serveOverHttp = Effect.fnUntraced(function*<Rpcs extends Rpc.Any, Self>(
   group: RpcGroup.RpcGroup<Rpcs>,
   tag: Context.Key<Self, RoleShape<RpcGroup.RpcGroup<Rpcs>>>,
   port: number,
   otherwise = "with --rpc-port"
-): Effect.fn.Return<string, DoorNotOpened, Self | Scope.Scope> {
+): Effect.fn.Return<string, PortNotOpened, Self | Scope.Scope> {
   const handlers = Layer.provide(handlersOf(group, tag), Layer.succeed(tag, yield* tag))
   const routes = RpcServer.layerHttp({ group, path, protocol: "http", disableFatalDefects: true }).pipe(
     Layer.provide([handlers, RpcSerialization.layerNdjson])
   ) as Layer.Layer<never, never, HttpRouter.HttpRouter>
-  return yield* Effect.mapError(listenHttp(routes, { host, port }, limits), ({ reason }) => new DoorNotOpened({ port, reason, otherwise }))
+  return yield* Effect.mapError(listenHttp(routes, { host, port }, limits), ({ reason }) => new PortNotOpened({ port, reason, otherwise }))
 })
 
 /**
- * Calls a role that {@link openDoor} serves.
+ * Calls a role that {@link serveOverHttp} serves.
  *
- * @param url the address that `openDoor` returned
+ * @param url the address that `serveOverHttp` returned
  * @param patience time limit for all calls together
  */
-export const knock = <Rpcs extends Rpc.Any, A, E>(
+export const callOverHttp = <Rpcs extends Rpc.Any, A, E>(
   group: RpcGroup.RpcGroup<Rpcs>,
   url: string,
   use: (client: RpcClient.RpcClient<Rpcs, RpcClientError.RpcClientError>) => Effect.Effect<A, E>,

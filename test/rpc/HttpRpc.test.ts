@@ -9,7 +9,7 @@ import { BlockNumber, ProverGas } from "../../src/domain/Amount.ts"
 import { quote } from "../../src/domain/fees/Quote.ts"
 import { devnetPriceRule as rule } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { FeeController, FeeControllerRpcs, PriceView } from "../../src/prover/roles/fees/FeeController.ts"
-import { knock, NodeUnreachable, openDoor } from "../../src/prover/rpc/HttpDoor.ts"
+import { callOverHttp, NodeUnreachable, serveOverHttp } from "../../src/prover/rpc/HttpRpc.ts"
 
 const header = { number: BlockNumber.make(7), proverPrice: rule.floor, signalMultiplier: 1_000_000n }
 const expected = quote(header, ProverGas.make(16_000n), { rule, blockGas: ProverGas.make(32_000n), blocks: 3 }, { execution: { gas: 21_000n, price: 7n } })
@@ -20,7 +20,7 @@ const fees = (answer = Effect.succeed(expected)) =>
   Layer.succeed(FeeController, { quote: () => answer, changes: () => Stream.concat(Stream.succeed(view), Stream.never) })
 
 const ask = (url: string, patience?: number) =>
-  knock(FeeControllerRpcs, url, (client) => client.quote({ proverGas: ProverGas.make(16_000n), blocks: 3 }), patience)
+  callOverHttp(FeeControllerRpcs, url, (client) => client.quote({ proverGas: ProverGas.make(16_000n), blocks: 3 }), patience)
 
 /** An HTTP server of somebody else's. */
 const stranger = (status: number, body: string) =>
@@ -40,21 +40,21 @@ const post = (url: string, body: string) =>
 describe("FM-5: a node's door on loopback", () => {
   it.live("answers a quote with all its parts, and streams, as the role itself does", () =>
     Effect.gen(function*() {
-      const url = yield* openDoor(FeeControllerRpcs, FeeController, 0)
+      const url = yield* serveOverHttp(FeeControllerRpcs, FeeController, 0)
       assert.match(url, /^http:\/\/127\.0\.0\.1:\d+$/)
       assert.deepStrictEqual(yield* ask(url), expected)
       assert.deepStrictEqual(yield* ask(`${url}/`), expected)
-      assert.deepStrictEqual(yield* knock(FeeControllerRpcs, url, (client) => Stream.runHead(client.changes())), Option.some(view))
+      assert.deepStrictEqual(yield* callOverHttp(FeeControllerRpcs, url, (client) => Stream.runHead(client.changes())), Option.some(view))
     }).pipe(Effect.scoped, Effect.provide(fees())))
 
   it.live("closes with its scope, also while clients read a stream", () =>
     Effect.gen(function*() {
       const listening = yield* Deferred.make<void>()
       const [url, fiber] = yield* Effect.scoped(Effect.gen(function*() {
-        const url = yield* openDoor(FeeControllerRpcs, FeeController, 0)
+        const url = yield* serveOverHttp(FeeControllerRpcs, FeeController, 0)
         const fiber = yield* Effect.forkDetach(
           Effect.exit(
-            knock(FeeControllerRpcs, url, (client) => Stream.runForEach(client.changes(), () => Deferred.succeed(listening, undefined)), "20 seconds")
+            callOverHttp(FeeControllerRpcs, url, (client) => Stream.runForEach(client.changes(), () => Deferred.succeed(listening, undefined)), "20 seconds")
           )
         )
         yield* Deferred.await(listening)
@@ -77,7 +77,7 @@ describe("FM-5: a node's door on loopback", () => {
         assert.instanceOf(failure, NodeUnreachable, body)
         assert.notInclude(failure.message, "()", body)
       }
-      const slow = yield* openDoor(FeeControllerRpcs, FeeController, 0).pipe(Effect.provide(fees(Effect.never)))
+      const slow = yield* serveOverHttp(FeeControllerRpcs, FeeController, 0).pipe(Effect.provide(fees(Effect.never)))
       assert.match((yield* Effect.flip(ask(slow, 300))).message, /did not answer in time/)
     }).pipe(Effect.scoped))
 
@@ -85,13 +85,13 @@ describe("FM-5: a node's door on loopback", () => {
     Effect.gen(function*() {
       const { url } = yield* stranger(200, "")
       const port = Number(new URL(url).port)
-      const failure = yield* Effect.flip(openDoor(FeeControllerRpcs, FeeController, port))
+      const failure = yield* Effect.flip(serveOverHttp(FeeControllerRpcs, FeeController, port))
       assert.strictEqual(failure.message, `port ${port} is in use: stop the process that uses it, or choose another port with --rpc-port (0 picks a free one)`)
     }).pipe(Effect.scoped, Effect.provide(fees())))
 
   it.live("what strangers send does not keep it from answering", () =>
     Effect.gen(function*() {
-      const url = yield* openDoor(FeeControllerRpcs, FeeController, 0)
+      const url = yield* serveOverHttp(FeeControllerRpcs, FeeController, 0)
       for (const body of ["", "garbage", "{}\n", `{"_tag":"Request","id":"1","tag":"flag","payload":{},"headers":[]}\n`, "[".repeat(20_000)])
         yield* post(url, body)
       const tooLong = yield* post(url, `{"_tag":"Request","id":"1","tag":"quote","payload":{"proverGas":"${"1".repeat(100_000)}"},"headers":[]}\n`)
@@ -108,7 +108,7 @@ describe("FM-5: a node's door on loopback", () => {
 
   it.live("a question out of bounds is refused before it is answered", () =>
     Effect.gen(function*() {
-      const url = yield* openDoor(FeeControllerRpcs, FeeController, 0)
+      const url = yield* serveOverHttp(FeeControllerRpcs, FeeController, 0)
       const { text } = yield* post(url, `{"_tag":"Request","id":"1","tag":"quote","payload":{"proverGas":"4294967296","blocks":3},"headers":[]}\n`)
       assert.include(text, "Exit")
       assert.notInclude(text, "maxProverFee")

@@ -1,0 +1,189 @@
+/**
+ * Builds a node, for one host and for many.
+ *
+ * The problem: a single node and a host of a cluster run the same roles behind the same ports. If each were wired
+ * by hand, an option or a check would soon reach only one of them, and nothing would fail.
+ *
+ * The invariant: only `buildNode` turns settings into proof systems, ports, options of roles, endpoints and checks.
+ * Its caller supplies what really differs:
+ *
+ * |                      | a single node (`Node.ts`)    | a host (`cluster/OperatorHost.ts`)    |
+ * | -------------------- | ---------------------------- | ------------------------------------- |
+ * | `Database`, `Alarms` | SQLite, and in memory        | Postgres, and shared through it       |
+ * | operator's settings  | from the configuration       | from the database                     |
+ * | placement            | all roles in this process    | each role on the host with its lease  |
+ *
+ * An example: a new field of `l1` is added to `L1Config`, and used in `l1Port`. It then reaches every host, because
+ * `OperatorSettings` has each field that it does not leave to a machine by name.
+ */
+import { Context, Effect, Fiber, Layer, Redacted } from "effect"
+import { join } from "node:path"
+import type { Signer } from "../../chains/l1/account/Signer.ts"
+import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
+import type { ProverPrice } from "../../domain/Amount.ts"
+import { toAddress } from "../../domain/Hash.ts"
+import { provideSecret } from "../../platform/net/SecureSocket.ts"
+import type { Supervisor } from "../../platform/process/Supervisor.ts"
+import { logEvent } from "../../platform/telemetry/Log.ts"
+import { exportTraces } from "../../platform/telemetry/TraceExport.ts"
+import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
+import type { ProofSystem } from "../../proofs/ProofSystem.ts"
+import type { ApiPort } from "../api/ApiPort.ts"
+import { serveApi } from "../api/ApiServer.ts"
+import { diskCheck } from "../checks/FileChecks.ts"
+import { watchNode } from "../checks/NodeChecks.ts"
+import { keepWatching } from "../checks/Watch.ts"
+import { identityBytes, identityFrom, loadIdentity } from "../gossip/libp2p/Identity.ts"
+import { ProvingHost } from "../jobs/ProvingWorker.ts"
+import { FeeController, FeeControllerRpcs } from "../roles/fees/FeeController.ts"
+import { serveOverHttp } from "../rpc/HttpRpc.ts"
+import { fetchPatiently, witnessFilesFrom } from "../witnesses/LedgerFiles.ts"
+import { openTables } from "./EmbeddedStore.ts"
+import type { NodeConfig } from "./NodeConfig.ts"
+import { apiTokenFile, identityFile } from "./NodeFiles.ts"
+import { costsOf, NodeService } from "./NodeService.ts"
+import type { MachineProving, OperatorSettings } from "./OperatorSettings.ts"
+import { expectKeysOf, inRollupsOrder, l1Port, ownSystems, peersPort, provingSystems, roleOptions } from "./Ports.ts"
+
+export interface NodeOptions<E = never> {
+  /** A proof system of the rollup's own, beside those of the configured keys. */
+  readonly proofSystem?: Layer.Layer<ProofSystem, E>
+}
+
+export interface NodePlan<E = never> extends NodeOptions<E> {
+  readonly operator: OperatorSettings
+  /** Where the contracts' addresses come from, for messages. */
+  readonly contracts: string
+  readonly data: string | undefined
+  readonly proving: MachineProving
+  /** This machine's name and its resources for proofs. Default: the whole machine. */
+  readonly host?: Partial<Omit<ProvingHost, "timeLimit">>
+  /** Undefined on a host that only proves. */
+  readonly signer: Signer | undefined
+  /** Whether other hosts send from the same account. */
+  readonly sharesAccount: boolean
+}
+
+/** The operator's settings in a configuration. Makes the API's token and the peer key at the first start. */
+export const operatorOf = Effect.fnUntraced(function*(config: NodeConfig, signer: Signer) {
+  const token = yield* provideSecret(config.api.tokenFile ?? join(config.data, apiTokenFile))
+  const operator: OperatorSettings = {
+    ...config,
+    account: toAddress(signer.account.address),
+    api: { ...config.api, token: Redacted.value(token) },
+    peerKey: identityBytes(yield* loadIdentity(join(config.data, identityFile)))
+  }
+  return operator
+})
+
+/** The account that is registered and paid. */
+const proverOf = ({ account, l1 }: OperatorSettings) => l1.prover?.account ?? account
+
+/** Builds the proof systems. Their workers load the keys while the node waits for the deployment. */
+const openSystems = Effect.fnUntraced(function*<E, E2, R>(
+  { contracts, operator, proofSystem, proving }: NodePlan<E>,
+  deploying: Effect.Effect<Deployment, E2, R>
+) {
+  const keys = { ...operator.proving, keys: proving.keys }
+  const checked = Effect.tap(deploying, (deployment) => expectKeysOf(deployment, contracts, keys))
+  const [configured, deployment] = yield* Effect.all([provingSystems(proving), checked], { concurrency: 2 })
+  const isSlow = proving.workers > 0 && proving.command === undefined && configured.some(({ id }) => id === "groth16")
+  if (isSlow && !isDevelopmentChain(deployment.chainId)) {
+    yield* Effect.logInfo(
+      "Groth16 proofs would take about half of the CPU time with rapidsnark: " +
+        "docs/node.md shows how to build it (proving.command)"
+    )
+  }
+  const own = yield* ownSystems(proofSystem, deployment, contracts)
+  return yield* inRollupsOrder([...own, ...configured], deployment)
+})
+
+/** Builds what every host has beside its proof systems, also one that only proves. */
+const openHost = Effect.fnUntraced(function*<E>({ data, host: given, operator }: NodePlan<E>) {
+  const host: ProvingHost = { ...yield* ProvingHost, ...given, timeLimit: operator.proving.timeLimit }
+  return Context.mergeAll(
+    Context.make(ProvingHost, host),
+    yield* openTables,
+    yield* witnessFilesFrom({ ledger: operator.ledger, data }, fetchPatiently),
+    yield* exportTraces({ url: operator.telemetry?.otlp, operator: proverOf(operator), host: host.name })
+  )
+})
+
+/** The node's roles, wherever they run: their states, and the way to change their costs. */
+interface PlacedRoles extends Pick<Supervisor, "changes"> {
+  readonly reprice: (price: ProverPrice) => Effect.Effect<void>
+}
+
+/** Builds what the control roles need. */
+const openControl = Effect.fnUntraced(function*(operator: OperatorSettings, deployment: Deployment, signer: Signer) {
+  const { api, l1, ledger, quotePort } = operator
+  const chainId = BigInt(deployment.chainId)
+  const costs = costsOf(operator)
+  const ports = Context.merge(
+    yield* Layer.build(Layer.merge(l1Port(l1, deployment, signer.account), RemoteLedger.layer(ledger.url))),
+    yield* roleOptions(operator, costs, deployment.chainId)
+  )
+  /** Serves the node as a whole: its page, its API and its quotes. */
+  const serve = Effect.fnUntraced(function*(port: ApiPort, { changes, reprice }: PlacedRoles) {
+    const node = yield* NodeService.make({ account: proverOf(operator), chainId }, { changes }, reprice)
+    yield* Effect.provideService(serveApi(port, Redacted.make(api.token)), NodeService, node)
+    yield* Effect.logInfo(`the node can be watched at ${port.url}`)
+    if (quotePort !== undefined) {
+      const url = yield* serveOverHttp(FeeControllerRpcs, FeeController, quotePort, "as `quotePort`")
+      yield* Effect.logInfo(`the node answers quotes at ${url}`)
+    }
+    return node
+  })
+  return { ports, costs, serve }
+})
+
+/** Prepares the network of the other provers. Waits if a remote signer must vouch for the node's hints. */
+const preparePeers = Effect.fnUntraced(function*<E>({ operator, signer }: NodePlan<E>, deployment: Deployment) {
+  const { gossip, l1: { prover }, peerKey } = operator
+  if (gossip === undefined || signer === undefined) return Layer.empty
+  return yield* peersPort(gossip, identityFrom(peerKey), deployment, { signer, prover })
+})
+
+/** Makes the checks that run beside a node. A host that only proves needs no L1, so it checks only its disk. */
+const watch = <E>({ data, operator, sharesAccount, signer }: NodePlan<E>, deployment: Deployment) => {
+  if (signer !== undefined) return watchNode({ ...operator, data }, deployment, operator.account, sharesAccount)
+  return data === undefined ? Effect.never : keepWatching(diskCheck(data))
+}
+
+/** What a placement gets to run the control roles. */
+export interface Control extends Effect.Success<ReturnType<typeof openControl>> {
+  /** Joins the other provers, if the operator has `gossip`. Only one host at a time may build it. */
+  readonly gossip: Layer.Layer<never, Layer.Error<Effect.Success<ReturnType<typeof peersPort>>>>
+}
+
+/**
+ * Starts a node, which runs until the scope closes. Returns an effect that fails if a check finds later what waiting
+ * cannot cure, such as an L1 provider of another chain that did not answer before.
+ *
+ * @param deployment may wait for the contracts
+ * @param place starts the proving worker, and the control roles if the plan has a signer
+ */
+export const buildNode = Effect.fnUntraced(function*<E, E2, R2, E3, R3>(
+  plan: NodePlan<E>,
+  deployment: Effect.Effect<Deployment, E2, R2>,
+  place: (control: Control | undefined, deployment: Deployment) => Effect.Effect<unknown, E3, R3>
+) {
+  const { operator, signer } = plan
+  const deploying = Fiber.join(yield* Effect.forkScoped(deployment))
+  const peers = Fiber.join(yield* Effect.forkScoped(Effect.flatMap(deploying, (known) => preparePeers(plan, known))))
+  const checks = Fiber.join(yield* Effect.forkScoped(Effect.flatMap(deploying, (known) => watch(plan, known))))
+  const unfit = Effect.raceFirst(checks, Effect.andThen(peers, Effect.never))
+  const start = Effect.gen(function*() {
+    const systems = yield* openSystems(plan, deploying)
+    const known = yield* deploying
+    const host = Context.merge(systems, yield* Effect.provideContext(openHost(plan), systems))
+    // If the peers cannot be prepared, `unfit` ends the node.
+    const gossip = Layer.unwrap(Effect.catch(peers, () => Effect.never))
+    const control = signer && { ...yield* openControl(operator, known, signer), gossip }
+    yield* Effect.provideContext(place(control, known), host)
+  })
+  yield* Effect.raceFirst(start, unfit)
+  yield* logEvent("NodeRunning", `prover ${proverOf(operator)} is running`)
+  return unfit
+})
