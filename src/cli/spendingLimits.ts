@@ -3,7 +3,7 @@
  */
 import { Duration } from "effect"
 import type { JoinFile } from "../chains/JoinFile.ts"
-import { confirmsEarnings } from "../chains/l1/Witnesses.ts"
+import { confirmsEarnings } from "../chains/l1/EarningsSources.ts"
 import { hasFund, rulesOf } from "../domain/contracts/MarketRules.ts"
 import { isDevelopmentChain } from "../domain/DevelopmentChain.ts"
 import { ether, exactAmount, exactEther, gwei, inUnit } from "../domain/Ether.ts"

@@ -14,7 +14,7 @@ import { modelProofSystems } from "./ModelProofs.ts"
 import { modelSnapshot } from "./ModelSnapshot.ts"
 import { errorOf } from "./ModelExecution.ts"
 import { hashOf, type ModelCall, modelGas, ModelTransaction, rawOf, transactionOf } from "./ModelTransaction.ts"
-import { modelWitness } from "./ModelWitness.ts"
+import { modelEarnings } from "./ModelEarnings.ts"
 
 /**
  * How a request to L1 fails: it gets no answer, or it ends the caller with a defect. A new transaction does not reach L1 in either case.
@@ -113,7 +113,7 @@ const make = Effect.fnUntraced(function*(account: Address) {
     proofSystems: modelProofSystems,
     deployedAt: deploymentBlock,
     fillsSlots: chain.fillsSlots,
-    witnesses: [modelWitness(chain.blocks, account), modelWitness(chain.blocks, account)],
+    earningsSources: [modelEarnings(chain.blocks, account), modelEarnings(chain.blocks, account)],
     latest: behind("latest", Effect.map(chain.head, headerOf)),
     block: (number) => Effect.map(chain.blocks, (blocks) => Option.map(Option.fromUndefinedOr(blocks[number]), headerOf)),
     events: (from, to) => behind("events", Effect.map(chain.blocks, (blocks) => blocks.slice(from, to + 1).flatMap(({ events }) => events))),

@@ -2,7 +2,7 @@
  * What the model's contracts store, as the L1 port gives it to a view that starts without old events.
  */
 import { Effect } from "effect"
-import type { ContractState } from "../chains/l1/ContractState.ts"
+import type { ContractState } from "../chains/l1/view/ContractState.ts"
 import { type L1, type L1Block, L1Unavailable } from "../chains/l1/L1.ts"
 import { BlockNumber } from "../domain/Amount.ts"
 import { BlockRef } from "../domain/Block.ts"

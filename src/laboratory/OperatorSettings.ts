@@ -6,7 +6,7 @@ import { Context, type Duration, Effect, Layer, Option, Ref, Schema, Struct } fr
 import { ProverGas } from "../domain/Amount.ts"
 import { settlementGasOf } from "../domain/fees/Quote.ts"
 import type { RollupConfig } from "../chains/JoinFile.ts"
-import { L1PollInterval } from "../chains/l1/Follower.ts"
+import { L1PollInterval } from "../chains/l1/view/Follower.ts"
 import { L1Config, ProvingConfig, SettlingConfig, WorkConfig } from "../prover/node/NodeConfig.ts"
 import { type RoleDecisions, roleSettings } from "../prover/node/RoleSettings.ts"
 import { FeeOptions } from "../prover/roles/fees/FeeController.ts"

@@ -8,7 +8,7 @@ import { createPublicClient, http } from "viem"
 import { fullBlocks } from "../../bench/Blocks.ts"
 import { checkpointOf, freshWorld, register, type World } from "../../bench/L1World.ts"
 import { type Checkpoint, genesisCheckpoint } from "../../src/domain/Checkpoint.ts"
-import { followL1, L1PollInterval } from "../../src/chains/l1/Follower.ts"
+import { followL1, L1PollInterval } from "../../src/chains/l1/view/Follower.ts"
 import { L1 } from "../../src/chains/l1/L1.ts"
 import { reorg } from "./reorg.ts"
 

@@ -1,7 +1,7 @@
 /** The follower behind a load balancer whose clients are some blocks apart, and the times at which it asks. */
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Logger, Option, Random } from "effect"
-import { followL1, L1PollInterval } from "../../src/chains/l1/Follower.ts"
+import { followL1, L1PollInterval } from "../../src/chains/l1/view/Follower.ts"
 import { L1, L1Unavailable } from "../../src/chains/l1/L1.ts"
 import { toHex32 } from "../../src/domain/Hash.ts"
 import { runVirtual } from "../../src/laboratory/VirtualTime.ts"

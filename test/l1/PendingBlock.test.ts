@@ -1,7 +1,7 @@
 /** A rival's update that stays in the pending block, and that no builder takes. In virtual time. */
 import { assert, describe } from "@effect/vitest"
 import { Clock, Effect, Layer, Option, Result } from "effect"
-import { L1PollInterval } from "../../src/chains/l1/Follower.ts"
+import { L1PollInterval } from "../../src/chains/l1/view/Follower.ts"
 import { CallRefused, L1, outOfGas } from "../../src/chains/l1/L1.ts"
 import { type BlockTag, DryRuns, nextTurn } from "../../src/chains/l1/PendingBlock.ts"
 import type { Turn } from "../../src/domain/settling/Turn.ts"

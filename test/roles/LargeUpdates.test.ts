@@ -3,7 +3,7 @@
  */
 import { assert, describe } from "@effect/vitest"
 import { Effect, Layer, Option, Stream } from "effect"
-import { L1PollInterval } from "../../src/chains/l1/Follower.ts"
+import { L1PollInterval } from "../../src/chains/l1/view/Follower.ts"
 import { type Call, CallRefused, L1, outOfGas, revertedWithoutReason, TransactionRefused } from "../../src/chains/l1/L1.ts"
 import { gasCap } from "../../src/domain/outbox/TransactionSize.ts"
 import { type ModelCall, transactionOf } from "../../src/laboratory/ModelTransaction.ts"

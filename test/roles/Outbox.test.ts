@@ -14,7 +14,7 @@ import type { ProtocolParameters } from "../../src/domain/contracts/ProtocolPara
 import { Transition } from "../../src/domain/contracts/Transition.ts"
 import type { State } from "../../src/domain/contracts/Settlement.ts"
 import type { L1Event } from "../../src/chains/l1/Events.ts"
-import { L1PollInterval } from "../../src/chains/l1/Follower.ts"
+import { L1PollInterval } from "../../src/chains/l1/view/Follower.ts"
 import { type Call, L1, SignatureMissing } from "../../src/chains/l1/L1.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { type Intent, Outbox, OutboxOptions } from "../../src/prover/roles/outbox/Outbox.ts"

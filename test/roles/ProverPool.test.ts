@@ -4,7 +4,7 @@ import { Context, Duration, Effect, Exit, Fiber, Layer, Ref, Scope, Stream } fro
 import { Jobs, JobState } from "../../src/prover/jobs/Jobs.ts"
 import { blockJobId } from "../../src/prover/jobs/ProofJobs.ts"
 import { ProvingHost, ProvingWorker } from "../../src/prover/jobs/ProvingWorker.ts"
-import { L1PollInterval } from "../../src/chains/l1/Follower.ts"
+import { L1PollInterval } from "../../src/chains/l1/view/Follower.ts"
 import { connectRoles, startRoles } from "../../src/prover/node/ProverNode.ts"
 import { RoleFibers } from "../../src/platform/process/RoleFibers.ts"
 import { ProvingFailed } from "../../src/proofs/ProofSystem.ts"

@@ -1,7 +1,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Layer, Ref, Stream } from "effect"
 import { Jobs, JobState } from "../../src/prover/jobs/Jobs.ts"
-import { L1PollInterval } from "../../src/chains/l1/Follower.ts"
+import { L1PollInterval } from "../../src/chains/l1/view/Follower.ts"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { connectRoles, startRoles } from "../../src/prover/node/ProverNode.ts"
 import { ProvingFailed } from "../../src/proofs/ProofSystem.ts"

@@ -4,7 +4,7 @@
  */
 import { assert, describe } from "@effect/vitest"
 import { Effect, Layer, Option, Ref, Stream } from "effect"
-import { L1PollInterval } from "../../src/chains/l1/Follower.ts"
+import { L1PollInterval } from "../../src/chains/l1/view/Follower.ts"
 import { L1 } from "../../src/chains/l1/L1.ts"
 import { connectRoles, startRoles } from "../../src/prover/node/ProverNode.ts"
 import { ProvingFailed } from "../../src/proofs/ProofSystem.ts"

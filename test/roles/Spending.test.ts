@@ -4,7 +4,7 @@
  */
 import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Layer, Option, Ref, Stream } from "effect"
-import { L1PollInterval } from "../../src/chains/l1/Follower.ts"
+import { L1PollInterval } from "../../src/chains/l1/view/Follower.ts"
 import { L1 } from "../../src/chains/l1/L1.ts"
 import { ModelChain } from "../../src/laboratory/ModelChain.ts"
 import { transactionOf } from "../../src/laboratory/ModelTransaction.ts"
@@ -41,16 +41,16 @@ describe("ND-3: a node whose budget pays for three updates of four blocks", () =
   const budget = 4n * pot
   const small = { blocksPerUpdate: 4, maxBlocks: 4, dailyBudget: budget, maxFeePerGas: 100n * gasPrice, minPriorityFeePerGas: 0n }
   /** Here a block is final as soon as it exists. */
-  const honest = (l1) => ({ ...l1.witnesses[0], finalized: Effect.map(l1.latest, ({ number }) => number) })
+  const honest = (l1) => ({ ...l1.earningsSources[0], finalized: Effect.map(l1.latest, ({ number }) => number) })
   const inventing = (l1) => ({ ...honest(l1), earned: (range) => Effect.map(honest(l1).earned(range), ({ at }) => ({ at, amount: 100n * budget })) })
   const hasty = (l1) => ({ ...honest(l1), finalized: Effect.succeed(1_000_000) })
-  const slowToFinalize = (l1) => l1.witnesses[0]
+  const slowToFinalize = (l1) => l1.earningsSources[0]
 
-  const runWith = (witnesses, settling = {}, restarts = false) =>
+  const runWith = (earningsSources, settling = {}, restarts = false) =>
     Effect.gen(function*() {
       const l1 = yield* L1
       yield* Ref.set((yield* Knobs).gasPrice, gasPrice)
-      const start = Effect.provideService(startRoles(), L1, L1.of({ ...l1, witnesses: witnesses.map((make) => make(l1)) }))
+      const start = Effect.provideService(startRoles(), L1, L1.of({ ...l1, earningsSources: earningsSources.map((make) => make(l1)) }))
       if (restarts) yield* Effect.scoped(Effect.andThen(start, pass(200)))
       yield* start
       yield* pass(400)
@@ -58,27 +58,27 @@ describe("ND-3: a node whose budget pays for three updates of four blocks", () =
     }).pipe(Effect.provide(worldWith({ ...small, ...settling })))
 
   for (
-    const [story, witnesses, restarts] of [
+    const [story, earningsSources, restarts] of [
       ["two providers confirm its earnings", [honest, honest]],
       ["it restarts", [honest, honest], true],
       ["one of three providers invents credits", [inventing, honest, honest]]
     ] as const
   ) {
     virtual(`settles every block if ${story}`, () =>
-      Effect.map(runWith(witnesses, {}, restarts), ({ alarms, paid, tip }) => {
+      Effect.map(runWith(earningsSources, {}, restarts), ({ alarms, paid, tip }) => {
         assert.deepStrictEqual([tip, alarms, paid > 3n * budget], [60, "", true])
       }))
   }
 
   for (
-    const [story, witnesses, says] of [
+    const [story, earningsSources, says] of [
       ["it has one provider", [inventing], /two L1 providers must confirm them and l1\.url has one/],
       ["one of two providers invents credits", [inventing, honest], /providers state different credits/],
       ["only one provider calls the blocks finalized", [hasty, slowToFinalize], /for 24 hours are spent, and/]
     ] as const
   ) {
     virtual(`stops at its budget if ${story}`, () =>
-      Effect.map(runWith(witnesses), ({ alarms, paid, tip }) => {
+      Effect.map(runWith(earningsSources), ({ alarms, paid, tip }) => {
         assert.deepStrictEqual([tip, paid <= budget], [12, true])
         assert.match(alarms, says)
       }))
@@ -101,7 +101,7 @@ describe("ND-3: a node with a backlog of updates of 100,000 gas a block", () => 
       const gasOf = (call) => 400_000n + 100_000n * BigInt(call.update?.statement.leaves.length ?? 0)
       const sized = L1.of({
         ...l1,
-        witnesses: [],
+        earningsSources: [],
         dryRun: (call) => Effect.as(l1.dryRun(call), gasOf(call)),
         dryRunSigned: (signed) => Effect.as(l1.dryRunSigned(signed), gasOf(transactionOf(signed.raw).call))
       })

@@ -4,7 +4,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Logger, Ref, References, Stream } from "effect"
 import { L1 } from "../../src/chains/l1/L1.ts"
-import { readSnapshot } from "../../src/chains/l1/RollupSnapshot.ts"
+import { readSnapshot } from "../../src/chains/l1/view/RollupSnapshot.ts"
 import { afterEvent, assignmentOf, beforeDeployment } from "../../src/chains/l1/RollupState.ts"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { defaultParameters, ProtocolParameters } from "../../src/domain/contracts/ProtocolParameters.ts"

@@ -2,7 +2,7 @@
  * What must happen once the faults are over: settling catches up, and then all nodes come to rest.
  */
 import { Duration, Effect, Ref } from "effect"
-import { replaceable } from "../../src/chains/l1/Follower.ts"
+import { replaceable } from "../../src/chains/l1/view/Follower.ts"
 import { JobId } from "../../src/prover/jobs/Jobs.ts"
 import { ModelChain } from "../../src/laboratory/ModelChain.ts"
 import { ModelLedger } from "../../src/laboratory/ModelLedger.ts"

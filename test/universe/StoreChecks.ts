@@ -2,7 +2,7 @@
  * What a node's store must hold at rest: books that agree with L1, and nothing that is no longer needed.
  */
 import { Context, Effect, Option } from "effect"
-import { replaceable } from "../../src/chains/l1/Follower.ts"
+import { replaceable } from "../../src/chains/l1/view/Follower.ts"
 import { BlockNumber, sumOf } from "../../src/domain/Amount.ts"
 import { aboutOf } from "../../src/prover/jobs/ProofJobs.ts"
 import { Database } from "../../src/prover/store/Database.ts"

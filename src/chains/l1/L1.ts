@@ -14,7 +14,7 @@ import type { Address, BlockHash, Bytes32, CheckpointId, HexBytes, TransactionHa
 import type { ProofSystemId, Statement } from "../../domain/Proof.ts"
 import type { Transition } from "../../domain/contracts/Transition.ts"
 import type { Turn } from "../../domain/settling/Turn.ts"
-import type { ContractState, StoredCheckpoint } from "./ContractState.ts"
+import type { ContractState, StoredCheckpoint } from "./view/ContractState.ts"
 import type { L1Event } from "./Events.ts"
 
 /** L1 did not answer, or its answer was invalid. Nothing was changed. Try again later. */
@@ -154,7 +154,7 @@ export interface Reputation {
 }
 
 /** One provider's own word on the account's earnings. */
-export interface Witness {
+export interface EarningsSource {
   /** The number of L1's finalized block. */
   readonly finalized: Effect.Effect<number, L1Unavailable>
   /** The account's credits in some blocks, and the time of the first block. */
@@ -229,7 +229,7 @@ export class L1 extends Context.Service<L1, {
   readonly send: (transaction: SignedTransaction) => Effect.Effect<void, TransactionRefused | L1Unavailable>
   readonly receipt: (hash: TransactionHash) => Effect.Effect<Option.Option<Receipt>, L1Unavailable>
   /** One for each different provider. Without two, no earnings offset the budget (ND-3). */
-  readonly witnesses?: ReadonlyArray<Witness> | undefined
+  readonly earningsSources?: ReadonlyArray<EarningsSource> | undefined
   /** An account's credit in the vault. */
   readonly creditOf: (account: Address) => Effect.Effect<Wei, L1Unavailable>
   /** The vault's balances and this account's credit, as of one L1 block. Providers have this state for recent blocks only. */

@@ -6,7 +6,7 @@ import { Duration, Effect, Layer } from "effect"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { countL1Failure, measureL1 } from "../../platform/telemetry/Measures.ts"
 import { L1, type L1Block, L1Unavailable, mapRequests } from "./L1.ts"
-import { uptime } from "./providers/Member.ts"
+import { uptime } from "./providers/Upstream.ts"
 
 /** How long one kind of request must fail, and how often in a row, before the alarm is raised. */
 const [alarmAfter, mostFailures] = [Duration.toMillis("1 minute"), 3]

@@ -8,15 +8,15 @@ import { Clock, Context, Duration, Effect, Layer, Option, Queue, Result, Stream,
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { verifyCertificate } from "../../domain/QuorumCertificate.ts"
 import type { L1Event } from "./Events.ts"
-import { followL1 } from "./Follower.ts"
+import { followL1 } from "./view/Follower.ts"
 import { L1, type L1Block } from "./L1.ts"
 import { afterEvent, beforeDeployment, type LiveCheckpoint, type RollupState } from "./RollupState.ts"
-import { makeViewBase } from "./ViewBase.ts"
+import { makeViewBase } from "./view/ViewBase.ts"
 import { oneLine } from "../../platform/errors/Failure.ts"
 import { measureL1Delay } from "../../platform/telemetry/Measures.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 
-export { RollupMemory } from "./ViewBase.ts"
+export { RollupMemory } from "./view/ViewBase.ts"
 
 /** The rollup's state as of one L1 block. */
 export interface Rollup extends RollupState {

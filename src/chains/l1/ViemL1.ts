@@ -15,7 +15,7 @@ import { makeSending } from "./viem/Sending.ts"
 import { makeSnapshot } from "./viem/Snapshot.ts"
 import { makeStateUpdate } from "./viem/StateUpdate.ts"
 import { makeVault } from "./viem/Vault.ts"
-import { makeWitnesses } from "./Witnesses.ts"
+import { makeEarningsSources } from "./EarningsSources.ts"
 
 /** The contracts' addresses and this node's account. */
 export interface ViemL1Options extends Contracts {
@@ -37,7 +37,7 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
     const options = yield* ViemL1Options
     const { chainId, deployedAt, feeSignal, proofSystems, provers, registry, signer, vault } = options
     const clients = makeClients(chainId, yield* makeProviders(options.url, { chainId, contract: registry }))
-    const office = makeOffice(clients.witnesses, options, ask)
+    const office = makeOffice(clients.crossChecked, options, ask)
     const sender = toAddress(signer.address)
     const account = options.prover ?? sender
     const money = makeVault({ ...clients, account, sender, vault, provers, feeSignal })
@@ -54,7 +54,7 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
       ...makeSending({ ...clients, signer, chainId, office, vault, feeSignal }),
       ...makeStateUpdate(clients.client, office, !isDevelopmentChain(chainId)),
       ...money,
-      witnesses: yield* makeWitnesses(options.url, { chainId, vault, account }),
+      earningsSources: yield* makeEarningsSources(options.url, { chainId, vault, account }),
       ...makeSnapshot({ ...options, ...clients, balances: money.balances })
     })
   })

@@ -34,7 +34,7 @@ export const grossBudgetOf = (budgets: Budgets): bigint => budgets.grossDailyBud
 interface Totals {
   spent: bigint
   /** The part of `spent` that earnings can offset. */
-  witnessed: bigint
+  confirmed: bigint
   earned: bigint
 }
 
@@ -42,18 +42,18 @@ interface Totals {
 const isWithinDay = (at: number, now: number): boolean => Math.abs(now - at) < day
 
 const totalsOf = (spendings: ReadonlyArray<Cost>, { confirmed, confirmedAt }: Earnings, now: number): Totals => {
-  const totals = { spent: 0n, witnessed: 0n, earned: 0n }
+  const totals = { spent: 0n, confirmed: 0n, earned: 0n }
   for (const { at, cost } of spendings) {
     if (!isWithinDay(at, now)) continue
     totals.spent += cost
-    if (at <= confirmedAt) totals.witnessed += cost
+    if (at <= confirmedAt) totals.confirmed += cost
   }
-  if (totals.witnessed === 0n) return totals
+  if (totals.confirmed === 0n) return totals
   for (const { amount, at } of confirmed) if (isWithinDay(at, now)) totals.earned += amount
   return totals
 }
 
-const offsetOf = ({ earned, witnessed }: Totals): bigint => earned < witnessed ? earned : witnessed
+const offsetOf = ({ earned, confirmed }: Totals): bigint => earned < confirmed ? earned : confirmed
 
 /** The gas of the last 24 hours that earnings do not offset. */
 export const netSpent = (spendings: ReadonlyArray<Cost>, earnings: Earnings, now: number): bigint => {
@@ -73,7 +73,7 @@ const fitsAt = (
   let gone = 0
   for (const { at, cost } of spendings.filter(({ at }) => isWithinDay(at, now)).sort((a, b) => a.at - b.at)) {
     left.spent -= cost
-    if (at <= earnings.confirmedAt) left.witnessed -= cost
+    if (at <= earnings.confirmedAt) left.confirmed -= cost
     while (left.earned > 0n && earned[gone]!.at <= at) left.earned -= earned[gone++]!.amount
     if (fits(left)) return at + day
   }

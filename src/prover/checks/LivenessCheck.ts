@@ -8,7 +8,7 @@ import { callGasOf } from "../../domain/fees/CallGas.ts"
 import { budgetsNeeded, explainLiveness, explainProviders, type LiveLimit, type LivenessTerms, liveUpTo } from "../../domain/fees/Liveness.ts"
 import { marketOf, readerOf } from "../../chains/l1/account/Inclusion.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
-import { confirmsEarnings } from "../../chains/l1/Witnesses.ts"
+import { confirmsEarnings } from "../../chains/l1/EarningsSources.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
 import { answerWithin, type Caution, type Check } from "./Check.ts"
 

@@ -9,7 +9,7 @@ import { readerOf } from "../../chains/l1/account/Inclusion.ts"
 import { type PaidContracts, payerOf } from "../../chains/l1/account/Registration.ts"
 import { L1, type L1Unavailable } from "../../chains/l1/L1.ts"
 import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
-import { compareVault, readAsOf } from "../../chains/l1/VaultAudit.ts"
+import { compareVault, readAsOf } from "../../chains/l1/view/VaultAudit.ts"
 import { readHeadAndFees } from "../PostingState.ts"
 import { roundOf } from "../Head.ts"
 

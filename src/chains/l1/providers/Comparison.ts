@@ -3,8 +3,8 @@
  * lie. A provider that fails does not disagree: it cannot know.
  */
 import { Effect } from "effect"
-import { type Member, uptime } from "./Member.ts"
-import { includes, isAnswer, outageGrace, type Pool, resultOf, type Statement } from "./Pool.ts"
+import { type Upstream, uptime } from "./Upstream.ts"
+import { includes, isAnswer, outageGrace, type Pool, resultOf, type UpstreamReply } from "./Pool.ts"
 import { type Ask, ProvidersDisagree, type RpcRequest, SecondProviderMissing, type Unanswered } from "./Provider.ts"
 import { ProvidersWatch } from "./ProvidersWatch.ts"
 import { type Answer, failure, isEmpty, paramsOf, type Reply, type RpcPlace } from "./Replies.ts"
@@ -33,11 +33,11 @@ const asOf = (request: RpcRequest, block: number): RpcRequest => ({
 })
 
 /** Turns an empty answer into a failure if the provider only lacks what another one has. */
-const weighEmpty = Effect.fnUntraced(function*(request: RpcRequest, member: Member, empty: Reply, full: Answer) {
+const weighEmpty = Effect.fnUntraced(function*(request: RpcRequest, upstream: Upstream, empty: Reply, full: Answer) {
   const lacking = failure(`its answer to ${request.method} is empty`)
   if (!isReceipt(request) || full._tag !== "Result") return lacking
   const receipt = { ...full.value as RpcPlace, transactionHash: String(paramsOf(request)[0]) }
-  const isIncluded = yield* includes(member, receipt)
+  const isIncluded = yield* includes(upstream, receipt)
   if (isIncluded === undefined) return failure(`it does not have block ${Number(receipt.blockNumber)} yet`, "lag")
   // If its own block lacks the transaction, it contradicts the receipt.
   return isIncluded ? lacking : empty
@@ -108,7 +108,7 @@ export class Comparison {
         }
         if (isAgreed) continue
         if (++differences === mostDifferences) return yield* this.#disagreed(request, answers)
-        if (differences === 2) answers.forEach(({ member }) => member.doubt())
+        if (differences === 2) answers.forEach(({ upstream }) => upstream.doubt())
       }
     })
   }
@@ -118,46 +118,46 @@ export class Comparison {
    *
    * @param inStep whether to ask as of the newest block that all of them have
    */
-  #hear(request: RpcRequest, inStep: boolean): Effect.Effect<ReadonlyArray<Statement>> {
+  #hear(request: RpcRequest, inStep: boolean): Effect.Effect<ReadonlyArray<UpstreamReply>> {
     return Effect.gen({ self: this }, function*() {
       if (inStep) yield* this.#pool.survey.check(yield* this.#pool.available(request))
-      const members = yield* this.#pool.available(request)
-      if (members.length < 2) return []
-      const pinned = inStep ? asOf(request, Math.min(...members.map(({ head }) => head!.number))) : request
-      const heard = yield* this.#pool.askEach(members, pinned)
+      const upstreams = yield* this.#pool.available(request)
+      if (upstreams.length < 2) return []
+      const pinned = inStep ? asOf(request, Math.min(...upstreams.map(({ head }) => head!.number))) : request
+      const heard = yield* this.#pool.askEach(upstreams, pinned)
       const full = heard.filter(isAnswer).find(({ reply }) => !isEmpty(reply))?.reply
       return yield* Effect.forEach(
         heard,
-        Effect.fnUntraced(function*({ member, reply }) {
-          const weighed = full !== undefined && isEmpty(reply) ? yield* weighEmpty(request, member, reply, full) : reply
+        Effect.fnUntraced(function*({ upstream, reply }) {
+          const weighed = full !== undefined && isEmpty(reply) ? yield* weighEmpty(request, upstream, reply, full) : reply
           // Empty answers of all do not show that a provider has stopped giving them wrongly.
-          if (!isEmpty(weighed)) yield* member.record(request, weighed)
-          return { member, reply: weighed }
+          if (!isEmpty(weighed)) yield* upstream.record(request, weighed)
+          return { upstream, reply: weighed }
         })
       )
     })
   }
 
   /** Takes one provider's answer, if all others have failed for long enough. */
-  #alone(request: RpcRequest, heard: ReadonlyArray<Statement>, isDisputed: boolean): Effect.Effect<Answer, Unanswered> {
+  #alone(request: RpcRequest, heard: ReadonlyArray<UpstreamReply>, isDisputed: boolean): Effect.Effect<Answer, Unanswered> {
     return Effect.gen({ self: this }, function*() {
       const available = yield* this.#pool.available(request)
       const given = heard.find(isAnswer)
       if (given === undefined && available.length === 1) yield* this.#expectOthersGone(request, available[0]!, isDisputed)
-      const { member, reply } = given ?? (yield* this.#pool.firstAnswer(request, available, heard))
-      yield* this.#expectOthersGone(request, member, isDisputed)
+      const { upstream, reply } = given ?? (yield* this.#pool.firstAnswer(request, available, heard))
+      yield* this.#expectOthersGone(request, upstream, isDisputed)
       yield* this.#agreed(request)
       return reply
     })
   }
 
   /** One failure of a provider must not end a dispute in favour of the other. */
-  #expectOthersGone(request: RpcRequest, trusted: Member, isDisputed: boolean): Effect.Effect<void, SecondProviderMissing> {
+  #expectOthersGone(request: RpcRequest, trusted: Upstream, isDisputed: boolean): Effect.Effect<void, SecondProviderMissing> {
     return Effect.flatMap(uptime, (now) => {
-      const isGone = (member: Member) =>
-        (isDisputed ? member.silentFor(request, now) >= outageGrace : member.health.failingFor(now) >= this.#trustAloneAfter) ||
-        (member.isOld(request) && member.health.faultOf(member.kindOf(request))?.cause === "history")
-      const missing = this.#pool.members.find((member) => member !== trusted && !isGone(member))
+      const isGone = (upstream: Upstream) =>
+        (isDisputed ? upstream.silentFor(request, now) >= outageGrace : upstream.health.failingFor(now) >= this.#trustAloneAfter) ||
+        (upstream.isOld(request) && upstream.health.faultOf(upstream.kindOf(request))?.cause === "history")
+      const missing = this.#pool.upstreams.find((upstream) => upstream !== trusted && !isGone(upstream))
       return missing === undefined ? Effect.void : Effect.fail(new SecondProviderMissing({ provider: missing.name }))
     })
   }
@@ -169,11 +169,11 @@ export class Comparison {
     return ProvidersWatch.use((watch) => watch.agree(method))
   }
 
-  #disagreed(request: RpcRequest, answers: ReadonlyArray<Statement>): Effect.Effect<never, ProvidersDisagree> {
+  #disagreed(request: RpcRequest, answers: ReadonlyArray<UpstreamReply>): Effect.Effect<never, ProvidersDisagree> {
     this.#disputes.set(request.method, { request })
     const error = new ProvidersDisagree({
       question: request.method,
-      providers: answers.map(({ member }) => member.name)
+      providers: answers.map(({ upstream }) => upstream.name)
     })
     return Effect.andThen(ProvidersWatch.use((watch) => watch.disagree(error)), Effect.fail(error))
   }

@@ -5,7 +5,7 @@
 import { Duration } from "effect"
 import { Comparison } from "./Comparison.ts"
 import { LogReader } from "./LogReader.ts"
-import type { Expectations } from "./Member.ts"
+import type { Expectations } from "./Upstream.ts"
 import { outageGrace, Pool } from "./Pool.ts"
 import type { Ask, Provider } from "./Provider.ts"
 

@@ -6,8 +6,8 @@
  * blocks many times, so all providers are asked for those only now and then.
  */
 import { Effect } from "effect"
-import type { Member } from "./Member.ts"
-import { includes, type Pool, resultOf, type Statement } from "./Pool.ts"
+import type { Upstream } from "./Upstream.ts"
+import { includes, type Pool, resultOf, type UpstreamReply } from "./Pool.ts"
 import { type Ask, ProvidersFail, type RpcRequest } from "./Provider.ts"
 import { blocksOf, failure, type RpcBlock, type RpcPlace } from "./Replies.ts"
 
@@ -20,16 +20,16 @@ const toleratedLag = 2
 const omission = failure("it leaves out logs that another provider has")
 
 interface Logs {
-  readonly member: Member
+  readonly upstream: Upstream
   readonly logs: ReadonlyArray<RpcPlace>
 }
 
-const logsIn = ({ member, reply }: Statement): ReadonlyArray<Logs> => {
-  return reply._tag === "Result" ? [{ member, logs: reply.value as ReadonlyArray<RpcPlace> }] : []
+const logsIn = ({ upstream, reply }: UpstreamReply): ReadonlyArray<Logs> => {
+  return reply._tag === "Result" ? [{ upstream, logs: reply.value as ReadonlyArray<RpcPlace> }] : []
 }
 
-const omits = (member: Member, request: RpcRequest): boolean => {
-  return member.health.faultOf(member.kindOf(request))?.reason === omission.reason
+const omits = (upstream: Upstream, request: RpcRequest): boolean => {
+  return upstream.health.faultOf(upstream.kindOf(request))?.reason === omission.reason
 }
 
 /** A log of a transaction that has more logs in `full` than in `part`. */
@@ -45,38 +45,38 @@ const fullest = Effect.fnUntraced(function*(first: Logs, others: ReadonlyArray<L
   let best = first
   for (const other of others) {
     const missing = firstMissing(best, other)
-    if (missing !== undefined && (yield* includes(best.member, missing)) !== false) best = other
+    if (missing !== undefined && (yield* includes(best.upstream, missing)) !== false) best = other
   }
   return best
 })
 
 /** Whether a provider has the logs of a block. The block's header shows if it has any. Undefined if it has none. */
-const hasLogsOf = Effect.fnUntraced(function*(member: Member, number: number) {
+const hasLogsOf = Effect.fnUntraced(function*(upstream: Upstream, number: number) {
   const block = `0x${number.toString(16)}`
-  const header = yield* member.send({ method: "eth_getBlockByNumber", params: [block, false] })
+  const header = yield* upstream.send({ method: "eth_getBlockByNumber", params: [block, false] })
   const bloom = header._tag === "Result" ? (header.value as RpcBlock | null)?.logsBloom : undefined
   if (bloom === undefined || /^0x0*$/.test(bloom)) return undefined
-  const all = yield* member.send({ method: "eth_getLogs", params: [{ fromBlock: block, toBlock: block }] })
+  const all = yield* upstream.send({ method: "eth_getLogs", params: [{ fromBlock: block, toBlock: block }] })
   return all._tag === "Result" ? (all.value as ReadonlyArray<unknown>).length > 0 : undefined
 })
 
 /** Notes in a provider's health whether its logs were complete. */
 const judge = (request: RpcRequest, given: Logs, best: Logs): Effect.Effect<void> => {
-  const { logs, member } = given
+  const { logs, upstream } = given
   const missing = firstMissing(given, best)
   if (missing !== undefined) {
     const isLate = Number(missing.blockNumber) < (blocksOf(request)?.to ?? Infinity) - toleratedLag
-    return isLate ? member.record(request, omission) : Effect.void
+    return isLate ? upstream.record(request, omission) : Effect.void
   }
   // A range without logs does not show that the provider has stopped leaving them out.
-  if (logs.length === 0 && omits(member, request)) return Effect.void
-  return member.record(request, { _tag: "Result", value: logs })
+  if (logs.length === 0 && omits(upstream, request)) return Effect.void
+  return upstream.record(request, { _tag: "Result", value: logs })
 }
 
 export class LogReader {
   readonly #pool: Pool
   /** For how many blocks behind its newest one each provider is known to keep logs. */
-  readonly #depths = new Map<Member, number>()
+  readonly #depths = new Map<Upstream, number>()
   #requests = 0
 
   constructor(pool: Pool) {
@@ -87,29 +87,29 @@ export class LogReader {
     Effect.gen({ self: this }, function*() {
       const pool = this.#pool
       const available = yield* pool.available(request)
-      const up = pool.members.filter(({ isUp }) => isUp)
-      if (up.some((member) => member.isOld(request))) return yield* this.#readOld(request, up, available)
+      const up = pool.upstreams.filter(({ isUp }) => isUp)
+      if (up.some((upstream) => upstream.isOld(request))) return yield* this.#readOld(request, up, available)
       if (this.#requests++ % comparedEvery === 0 && available.length > 1) {
         return yield* this.#choose(request, yield* pool.askEach(available, request))
       }
-      const complete = available.filter((member) => !omits(member, request))
+      const complete = available.filter((upstream) => !omits(upstream, request))
       return yield* resultOf((yield* pool.firstAnswer(request, complete)).reply)
     })
 
-  #readOld(request: RpcRequest, up: ReadonlyArray<Member>, available: ReadonlyArray<Member>): ReturnType<Ask> {
+  #readOld(request: RpcRequest, up: ReadonlyArray<Upstream>, available: ReadonlyArray<Upstream>): ReturnType<Ask> {
     return Effect.gen({ self: this }, function*() {
       // A refusal of one range says nothing about the next one, so only a fault is a reason to back off.
-      const isSound = (member: Member) => member.health.faultOf(member.kindOf(request))?.cause !== "fault"
-      const asked = up.filter((member) => available.includes(member) || isSound(member))
+      const isSound = (upstream: Upstream) => upstream.health.faultOf(upstream.kindOf(request))?.cause !== "fault"
+      const asked = up.filter((upstream) => available.includes(upstream) || isSound(upstream))
       const replies = yield* this.#pool.askEach(asked.length > 0 ? asked : up, request)
-      const heard = yield* Effect.forEach(replies, (statement) => this.#withoutPruned(request, statement))
+      const heard = yield* Effect.forEach(replies, (response) => this.#withoutPruned(request, response))
       const given = heard.flatMap(logsIn)
       const wantsLess = heard.find(({ reply }) => reply._tag === "Failure" && reply.cause === "size")
       // The provider that refuses the range may be the only one with the logs. The reader then asks for less.
-      const isUnsure = given.length > 0 && !given.some(({ member }) => this.#reaches(member, request))
+      const isUnsure = given.length > 0 && !given.some(({ upstream }) => this.#reaches(upstream, request))
       if (isUnsure && wantsLess?.reply._tag === "Failure") {
         return yield* new ProvidersFail({
-          failures: [{ provider: wantsLess.member.name, reason: wantsLess.reply.reason }]
+          failures: [{ provider: wantsLess.upstream.name, reason: wantsLess.reply.reason }]
         })
       }
       return yield* this.#choose(request, heard)
@@ -117,28 +117,28 @@ export class LogReader {
   }
 
   /** Whether a provider is known to keep logs as old as those of a request. */
-  #reaches(member: Member, request: RpcRequest): boolean {
-    return member.height - (blocksOf(request)?.from ?? 0) <= (this.#depths.get(member) ?? 0)
+  #reaches(upstream: Upstream, request: RpcRequest): boolean {
+    return upstream.height - (blocksOf(request)?.from ?? 0) <= (this.#depths.get(upstream) ?? 0)
   }
 
   /** Turns an answer into a failure if the provider lacks the logs of its first block. */
-  #withoutPruned(request: RpcRequest, statement: Statement): Effect.Effect<Statement> {
+  #withoutPruned(request: RpcRequest, response: UpstreamReply): Effect.Effect<UpstreamReply> {
     return Effect.gen({ self: this }, function*() {
-      const [given] = logsIn(statement)
-      if (given === undefined || this.#reaches(given.member, request)) return statement
-      const { logs: [oldest], member } = given
+      const [given] = logsIn(response)
+      if (given === undefined || this.#reaches(given.upstream, request)) return response
+      const { logs: [oldest], upstream } = given
       const from = blocksOf(request)?.from ?? 0
-      const has = Number(oldest?.blockNumber) === from || (yield* hasLogsOf(member, from))
-      if (has === false) return { member, reply: failure(`it has no logs of block ${from}`, "history") }
-      const known = has ? from : Number(oldest?.blockNumber ?? member.height)
-      this.#depths.set(member, Math.max(this.#depths.get(member) ?? 0, member.height - known))
-      return statement
+      const has = Number(oldest?.blockNumber) === from || (yield* hasLogsOf(upstream, from))
+      if (has === false) return { upstream, reply: failure(`it has no logs of block ${from}`, "history") }
+      const known = has ? from : Number(oldest?.blockNumber ?? upstream.height)
+      this.#depths.set(upstream, Math.max(this.#depths.get(upstream) ?? 0, upstream.height - known))
+      return response
     })
   }
 
-  #choose(request: RpcRequest, heard: ReadonlyArray<Statement>): ReturnType<Ask> {
+  #choose(request: RpcRequest, heard: ReadonlyArray<UpstreamReply>): ReturnType<Ask> {
     return Effect.gen({ self: this }, function*() {
-      for (const { member, reply } of heard) if (reply._tag === "Failure") yield* member.record(request, reply)
+      for (const { upstream, reply } of heard) if (reply._tag === "Failure") yield* upstream.record(request, reply)
       const [first, ...others] = heard.flatMap(logsIn)
       if (first === undefined) return yield* resultOf((yield* this.#pool.firstAnswer(request, [], heard)).reply)
       const best = yield* fullest(first, others)

@@ -3,18 +3,18 @@
  * transaction to all.
  */
 import { Effect } from "effect"
-import { type Expectations, latestBlock, Member, uptime } from "./Member.ts"
+import { type Expectations, latestBlock, Upstream, uptime } from "./Upstream.ts"
 import { type Ask, HistoryMissing, type L1Refuses, type Provider, ProvidersFail, type RpcRequest } from "./Provider.ts"
 import { type Answer, failure, isEmpty, paramsOf, type Reply, type RpcPlace, type RpcBlock } from "./Replies.ts"
 import { Survey } from "./Survey.ts"
 
 /** A provider and its reply. */
-export interface Statement<R extends Reply = Reply> {
-  readonly member: Member
+export interface UpstreamReply<R extends Reply = Reply> {
+  readonly upstream: Upstream
   readonly reply: R
 }
 
-export const isAnswer = (statement: Statement): statement is Statement<Answer> => statement.reply._tag !== "Failure"
+export const isAnswer = (response: UpstreamReply): response is UpstreamReply<Answer> => response.reply._tag !== "Failure"
 
 export const resultOf = (answer: Answer): Effect.Effect<unknown, L1Refuses> =>
   answer._tag === "Result" ? Effect.succeed(answer.value) : Effect.fail(answer.error)
@@ -23,8 +23,8 @@ export const resultOf = (answer: Answer): Effect.Effect<unknown, L1Refuses> =>
 export const outageGrace = 2 * 60_000
 
 /** Whether a provider's own block contains a transaction. Undefined if it does not show the block. */
-export const includes = (member: Member, place: RpcPlace): Effect.Effect<boolean | undefined> =>
-  Effect.map(member.send({ method: "eth_getBlockByNumber", params: [place.blockNumber, false] }), (reply) => {
+export const includes = (upstream: Upstream, place: RpcPlace): Effect.Effect<boolean | undefined> =>
+  Effect.map(upstream.send({ method: "eth_getBlockByNumber", params: [place.blockNumber, false] }), (reply) => {
     const block = reply._tag === "Result" ? reply.value as RpcBlock | null : null
     return block?.transactions?.some((hash) => String(hash).toLowerCase() === place.transactionHash.toLowerCase())
   })
@@ -38,31 +38,31 @@ const namesOf = (providers: ReadonlyArray<Provider>): ReadonlyArray<string> =>
 
 export class Pool {
   /** In order of preference. */
-  readonly members: ReadonlyArray<Member>
+  readonly upstreams: ReadonlyArray<Upstream>
   readonly survey: Survey
 
   constructor(providers: ReadonlyArray<Provider>, expected: Expectations) {
     // A single provider cannot be passed over. Its missing contracts are found where they are read.
     const each = providers.length > 1 ? expected : { ...expected, contract: undefined }
-    this.members = namesOf(providers).map((name, i) => new Member(providers[i]!, name, each))
-    this.survey = new Survey(this.members)
+    this.upstreams = namesOf(providers).map((name, i) => new Upstream(providers[i]!, name, each))
+    this.survey = new Survey(this.upstreams)
   }
 
   /** The providers that are up, and do not back off from this kind of request. */
-  readonly available = (request: RpcRequest): Effect.Effect<ReadonlyArray<Member>> =>
+  readonly available = (request: RpcRequest): Effect.Effect<ReadonlyArray<Upstream>> =>
     Effect.gen({ self: this }, function*() {
       const began = yield* uptime
       yield* this.survey.refresh()
-      if (!this.members.some(({ isUp }) => isUp)) yield* this.survey.lastResort(began)
+      if (!this.upstreams.some(({ isUp }) => isUp)) yield* this.survey.lastResort(began)
       const now = yield* uptime
-      return this.members.filter((member) => member.isUp && !member.health.backsOff(member.kindOf(request), now))
+      return this.upstreams.filter((upstream) => upstream.isUp && !upstream.health.backsOff(upstream.kindOf(request), now))
     })
 
   /** Asks these providers at once, and leaves their health as it is. */
-  readonly askEach = (members: ReadonlyArray<Member>, request: RpcRequest): Effect.Effect<ReadonlyArray<Statement>> =>
+  readonly askEach = (upstreams: ReadonlyArray<Upstream>, request: RpcRequest): Effect.Effect<ReadonlyArray<UpstreamReply>> =>
     Effect.forEach(
-      members,
-      (member) => Effect.map(member.send(request), (reply) => ({ member, reply })),
+      upstreams,
+      (upstream) => Effect.map(upstream.send(request), (reply) => ({ upstream, reply })),
       { concurrency: "unbounded" }
     )
 
@@ -72,23 +72,23 @@ export class Pool {
    */
   readonly firstAnswer = (
     request: RpcRequest,
-    preferred: ReadonlyArray<Member>,
-    failed: ReadonlyArray<Statement> = []
-  ): Effect.Effect<Statement<Answer>, ProvidersFail | HistoryMissing> =>
+    preferred: ReadonlyArray<Upstream>,
+    failed: ReadonlyArray<UpstreamReply> = []
+  ): Effect.Effect<UpstreamReply<Answer>, ProvidersFail | HistoryMissing> =>
     Effect.gen({ self: this }, function*() {
       const heard = [...failed]
-      for (const member of new Set([...preferred, ...this.members])) {
-        const isSpare = !preferred.includes(member)
-        if (!member.isUp || heard.some((each) => each.member === member || (isSpare && isAnswer(each)))) continue
-        const statement = { member, reply: yield* member.send(request) }
-        heard.push(statement)
-        if (isAnswer(statement) && !isEmpty(statement.reply)) break
+      for (const upstream of new Set([...preferred, ...this.upstreams])) {
+        const isSpare = !preferred.includes(upstream)
+        if (!upstream.isUp || heard.some((each) => each.upstream === upstream || (isSpare && isAnswer(each)))) continue
+        const response = { upstream, reply: yield* upstream.send(request) }
+        heard.push(response)
+        if (isAnswer(response) && !isEmpty(response.reply)) break
       }
       const answers = heard.filter(isAnswer)
       const best = answers.find(({ reply }) => !isEmpty(reply)) ?? answers[0]
-      for (const { member, reply } of heard.slice(failed.length)) {
+      for (const { upstream, reply } of heard.slice(failed.length)) {
         const isRefuted = isEmpty(reply) && !isEmpty(best!.reply) && request.method !== "eth_getTransactionByHash"
-        yield* member.record(request, isRefuted ? failure(`its answer to ${request.method} is empty`) : reply)
+        yield* upstream.record(request, isRefuted ? failure(`its answer to ${request.method} is empty`) : reply)
       }
       return best ?? (yield* this.#unanswered(heard))
     })
@@ -100,7 +100,7 @@ export class Pool {
       const isForHead = request.method === latestBlock.method && block === "latest" && withTransactions !== true
       if (isForHead) return yield* this.latest
       const available = yield* this.available(request)
-      const { otherChain } = this.members[0]!
+      const { otherChain } = this.upstreams[0]!
       // The caller wants to find out which chain this is, and tells the user itself.
       if (request.method === "eth_chainId" && available.length === 0 && otherChain !== undefined) {
         return `0x${otherChain.toString(16)}`
@@ -112,7 +112,7 @@ export class Pool {
   readonly broadcast: Ask = (request) =>
     Effect.gen({ self: this }, function*() {
       const heard = yield* this.askEach(yield* this.available(request), request)
-      for (const { member, reply } of heard) yield* member.record(request, reply)
+      for (const { upstream, reply } of heard) yield* upstream.record(request, reply)
       const answers = heard.filter(isAnswer)
       const best = answers.find(({ reply }) => reply._tag === "Result") ?? answers[0]
       return yield* resultOf((best ?? (yield* this.firstAnswer(request, [], heard))).reply)
@@ -121,22 +121,22 @@ export class Pool {
   /** The newest block of the first provider that follows the chain. Asking for it checks the provider. */
   readonly latest: Effect.Effect<RpcBlock, ProvidersFail | HistoryMissing> = Effect.gen({ self: this }, function*() {
     const began = yield* uptime
-    const first = () => this.members.find(({ isUp }) => isUp)
-    const asked = new Map(this.members.map((member) => [member, member.checks]))
+    const first = () => this.upstreams.find(({ isUp }) => isUp)
+    const asked = new Map(this.upstreams.map((upstream) => [upstream, upstream.checks]))
     yield* this.survey.refresh(first())
-    for (let member = first(); member !== undefined && member.checks === asked.get(member); member = first()) {
-      yield* this.survey.check([member])
+    for (let upstream = first(); upstream !== undefined && upstream.checks === asked.get(upstream); upstream = first()) {
+      yield* this.survey.check([upstream])
     }
     if (first() === undefined) yield* this.survey.lastResort(began)
     return first()?.head?.block ?? (yield* this.#unanswered([]))
   })
 
-  #unanswered(heard: ReadonlyArray<Statement>): Effect.Effect<never, ProvidersFail | HistoryMissing> {
+  #unanswered(heard: ReadonlyArray<UpstreamReply>): Effect.Effect<never, ProvidersFail | HistoryMissing> {
     return Effect.flatMap(uptime, (now): Effect.Effect<never, ProvidersFail | HistoryMissing> => {
-      const all = this.members.map((member) => {
-        const reply = heard.find((each) => each.member === member)?.reply
-        const { cause, reason } = (reply?._tag === "Failure" ? reply : member.outage) ?? failure("no answer")
-        return { provider: member.name, reason, cause, isGone: member.health.failingFor(now) >= outageGrace }
+      const all = this.upstreams.map((upstream) => {
+        const reply = heard.find((each) => each.upstream === upstream)?.reply
+        const { cause, reason } = (reply?._tag === "Failure" ? reply : upstream.outage) ?? failure("no answer")
+        return { provider: upstream.name, reason, cause, isGone: upstream.health.failingFor(now) >= outageGrace }
       })
       const failures = all.map(({ provider, reason }) => ({ provider, reason }))
       // A provider that has only just failed may still have what the others lack.

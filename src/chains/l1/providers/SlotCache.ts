@@ -6,7 +6,7 @@
  */
 import { Effect } from "effect"
 import type { Connection } from "./Connection.ts"
-import { latestBlock, uptime } from "./Member.ts"
+import { latestBlock, uptime } from "./Upstream.ts"
 import type { Ask, RpcRequest } from "./Provider.ts"
 import { paramsOf, type RpcBlock } from "./Replies.ts"
 

@@ -2,7 +2,7 @@
  * Finds out which providers follow the chain, by comparing their newest blocks.
  */
 import { Effect, Latch, Semaphore } from "effect"
-import { type Member, uptime } from "./Member.ts"
+import { type Upstream, uptime } from "./Upstream.ts"
 import { type Failure, failure } from "./Replies.ts"
 
 /** A provider that lacks a block for longer than this is not used, in milliseconds. It is over three slots. */
@@ -23,7 +23,7 @@ const shortWait = "4 seconds"
  * no block counts as newer than the present. Otherwise a liar could make honest providers look
  * behind, and be trusted alone.
  */
-const lagOf = ({ head }: Member, others: ReadonlyArray<Member>, now: number): Failure | undefined => {
+const lagOf = ({ head }: Upstream, others: ReadonlyArray<Upstream>, now: number): Failure | undefined => {
   if (head === undefined) return undefined
   const ahead = others.flatMap((other) => other.head ?? []).filter(({ number }) => number > head.number)
   const standsStill = now - head.seenAt > mostBehind
@@ -32,45 +32,45 @@ const lagOf = ({ head }: Member, others: ReadonlyArray<Member>, now: number): Fa
 }
 
 export class Survey {
-  readonly #members: ReadonlyArray<Member>
+  readonly #upstreams: ReadonlyArray<Upstream>
   readonly #running = Semaphore.makeUnsafe(1)
 
-  constructor(members: ReadonlyArray<Member>) {
-    this.#members = members
+  constructor(upstreams: ReadonlyArray<Upstream>) {
+    this.#upstreams = upstreams
   }
 
   /** Asks these providers for their newest blocks, and judges them. */
-  readonly check = (members: ReadonlyArray<Member>): Effect.Effect<void> =>
+  readonly check = (upstreams: ReadonlyArray<Upstream>): Effect.Effect<void> =>
     Effect.gen({ self: this }, function*() {
-      const oneIsUp = Latch.makeUnsafe(this.#members.some((member) => member.isUp && !members.includes(member)))
+      const oneIsUp = Latch.makeUnsafe(this.#upstreams.some((upstream) => upstream.isUp && !upstreams.includes(upstream)))
       const patience = Effect.andThen(oneIsUp.await, Effect.sleep(shortWait))
-      const read = (member: Member) => {
-        return Effect.tap(member.readHead(patience), (failed) => failed ? Effect.void : oneIsUp.open)
+      const read = (upstream: Upstream) => {
+        return Effect.tap(upstream.readHead(patience), (failed) => failed ? Effect.void : oneIsUp.open)
       }
-      const failures = yield* Effect.forEach(members, read, { concurrency: "unbounded" })
+      const failures = yield* Effect.forEach(upstreams, read, { concurrency: "unbounded" })
       const now = yield* uptime
-      const others = this.#members.filter(({ otherChain }) => otherChain === undefined)
-      for (const [i, member] of members.entries()) yield* member.recordCheck(failures[i] ?? lagOf(member, others, now))
-      yield* Effect.forEach(members, ({ repeatFailed }) => repeatFailed, { concurrency: "unbounded", discard: true })
+      const others = this.#upstreams.filter(({ otherChain }) => otherChain === undefined)
+      for (const [i, upstream] of upstreams.entries()) yield* upstream.recordCheck(failures[i] ?? lagOf(upstream, others, now))
+      yield* Effect.forEach(upstreams, ({ repeatFailed }) => repeatFailed, { concurrency: "unbounded", discard: true })
     })
 
   /** Checks the providers that are due, unless another request is doing so. */
-  readonly refresh = (except?: Member): Effect.Effect<void> =>
+  readonly refresh = (except?: Upstream): Effect.Effect<void> =>
     Effect.flatMap(uptime, (now) => {
-      const due = this.#members.filter((member) => member !== except && this.#isDue(member, now))
+      const due = this.#upstreams.filter((upstream) => upstream !== except && this.#isDue(upstream, now))
       return due.length === 0 ? Effect.void : Effect.asVoid(this.#running.withPermitsIfAvailable(1)(this.check(due)))
     })
 
   /** Checks the providers that are down, also during their back-off, unless that has happened since `since`. */
   readonly lastResort = (since: number): Effect.Effect<void> =>
     this.#running.withPermit(Effect.suspend(() => {
-      return this.check(this.#members.filter(({ checkedAt, isUp }) => !isUp && checkedAt < since))
+      return this.check(this.#upstreams.filter(({ checkedAt, isUp }) => !isUp && checkedAt < since))
     }))
 
-  #isDue(member: Member, now: number): boolean {
-    if (!member.isUp) return member.awaitsCheck(now)
-    if (member.hasTimedOut && this.#members.length > 1) return true
-    const isQuiet = now - this.#members.find(({ isUp }) => isUp)!.head!.seenAt > quietFor
-    return this.#members.length > 1 && now - member.checkedAt >= (isQuiet ? interval.quiet : interval.usual)
+  #isDue(upstream: Upstream, now: number): boolean {
+    if (!upstream.isUp) return upstream.awaitsCheck(now)
+    if (upstream.hasTimedOut && this.#upstreams.length > 1) return true
+    const isQuiet = now - this.#upstreams.find(({ isUp }) => isUp)!.head!.seenAt > quietFor
+    return this.#upstreams.length > 1 && now - upstream.checkedAt >= (isQuiet ? interval.quiet : interval.usual)
   }
 }

@@ -22,7 +22,7 @@ export interface Clients {
   /** Asks one provider. */
   readonly client: PublicClient
   /** For requests about money. Compares the answers of all providers if there are several. */
-  readonly witnesses: PublicClient
+  readonly crossChecked: PublicClient
   /** For the follower. Never answers from memory. */
   readonly follower: PublicClient
 }
@@ -40,7 +40,7 @@ export const makeClients = (
   const clientOf = (transport: Transport): PublicClient => {
     return createPublicClient({ chain, transport, cacheTime: 0 }) as PublicClient
   }
-  return { client: clientOf(transports.any), witnesses: clientOf(transports.all), follower: clientOf(transports.poll) }
+  return { client: clientOf(transports.any), crossChecked: clientOf(transports.all), follower: clientOf(transports.poll) }
 }
 
 const shortReason = (error: unknown): string => {

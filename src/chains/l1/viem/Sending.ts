@@ -166,7 +166,7 @@ const receipt = (client: PublicClient, hash: TransactionHash): Effect.Effect<Opt
 }
 
 export const makeSending = (sender: Sender) => {
-  const { client, office, witnesses } = sender
+  const { client, office, crossChecked } = sender
   const address = toAddress(sender.signer.address)
   const dryRuns = new DryRuns()
   return {
@@ -174,9 +174,9 @@ export const makeSending = (sender: Sender) => {
     dryRun: (call) => Effect.flatMap(office.present, () => dryRuns.run(call, (block) => estimate(sender, encoded(sender, call), block))),
     dryRunSigned: (transaction) => estimate(sender, callOf(transaction), "latest"),
     gasMarket: gasMarket(client),
-    nextNonce: nonceAt(witnesses, address, "latest"),
+    nextNonce: nonceAt(crossChecked, address, "latest"),
     pendingNonce: nonceAt(client, address, "pending"),
-    balance: ask("eth_getBalance", async () => Amount.make(await witnesses.getBalance({ address }))),
+    balance: ask("eth_getBalance", async () => Amount.make(await crossChecked.getBalance({ address }))),
     useOf: (nonce) => useOf(client, address, nonce),
     sizeOf: (call) => size(encoded(sender, call).data),
     sign: (call, nonce, gas, fees) => sign(sender, encoded(sender, call), nonce, gas, fees),
@@ -193,6 +193,6 @@ export const makeSending = (sender: Sender) => {
     cancel: ({ nonce }, fees) => sign(sender, { to: address, data: "0x" }, nonce, emptyGas, fees),
     knows: (hash) => knows(client, hash),
     send: (transaction) => send(client, transaction),
-    receipt: (hash) => receipt(witnesses, hash)
+    receipt: (hash) => receipt(crossChecked, hash)
   } satisfies Partial<L1["Service"]>
 }

@@ -7,14 +7,14 @@ import { BlockNumber } from "../../../domain/Amount.ts"
 import { BlockRef } from "../../../domain/Block.ts"
 import { type Address, BlockHash, CheckpointId, toAddress, zeroAddress } from "../../../domain/Hash.ts"
 import { checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../contracts/abi.ts"
-import type { ContractState, StoredCheckpoint } from "../ContractState.ts"
+import type { ContractState, StoredCheckpoint } from "../view/ContractState.ts"
 import { decodeValidators } from "../EventDecoder.ts"
 import type { L1, L1Block } from "../L1.ts"
 import { ask, type Contracts, resultOf } from "./Clients.ts"
 
 export interface SnapshotOptions extends Contracts {
   /** Compares the answers of all providers: every later audit builds on them. */
-  readonly witnesses: PublicClient
+  readonly crossChecked: PublicClient
   readonly balances: L1["Service"]["balances"]
 }
 
@@ -39,8 +39,8 @@ const together = ({ blockNumber }: Reader) => ({ ...oneRequest, blockNumber })
 const registryOf = ({ registry }: Reader) => ({ address: registry, abi: checkpointRegistryAbi }) as const
 
 /** Reads a storage slot. Returns a function that takes a field from it, by its first bit and its width. */
-const readSlot = async ({ blockNumber, witnesses }: Reader, address: Address, slot: Hex) => {
-  const word = BigInt(await witnesses.getStorageAt({ address, slot, blockNumber }) ?? "no answer")
+const readSlot = async ({ blockNumber, crossChecked }: Reader, address: Address, slot: Hex) => {
+  const word = BigInt(await crossChecked.getStorageAt({ address, slot, blockNumber }) ?? "no answer")
   return (offset: bigint, bits: number): bigint => BigInt.asUintN(bits, word >> offset)
 }
 
@@ -48,7 +48,7 @@ const readRecords = async (reader: Reader, ids: ReadonlyArray<CheckpointId>): Pr
   const records: Array<StoredCheckpoint> = []
   for (const some of Array.chunksOf(ids, callsAtOnce)) {
     const contracts = some.map((id) => ({ ...registryOf(reader), functionName: "record", args: [id] } as const))
-    const found = await reader.witnesses.multicall({ ...together(reader), contracts }) as Array<RegistryRecord>
+    const found = await reader.crossChecked.multicall({ ...together(reader), contracts }) as Array<RegistryRecord>
     for (const { depth, generation, number, registeredAt } of found) {
       records.push({ number: BlockNumber.make(Number(number)), registeredAt: BigInt(registeredAt), depth, generation })
     }
@@ -63,7 +63,7 @@ const readProvers = async (reader: Reader, count: bigint): Promise<Array<Address
   const provers: Array<Address> = []
   for (const some of Array.chunksOf(positions, callsAtOnce)) {
     const contracts = some.map((position) => ({ ...registry, args: [position, count] } as const))
-    const places = await reader.witnesses.multicall({ ...together(reader), contracts }) as Array<Place>
+    const places = await reader.crossChecked.multicall({ ...together(reader), contracts }) as Array<Place>
     provers.push(...places.map(([prover]) => toAddress(prover)))
   }
   return provers
@@ -74,7 +74,7 @@ const countPredecessors = async (reader: Reader, inOffice: Address): Promise<num
   let count = 0
   for (let at = inOffice; at !== reader.stateUpdate && at !== zeroAddress; count++) {
     if (count === most.predecessors) throw new Error(`it names more than ${count} state updates`)
-    at = toAddress(await reader.witnesses.readContract({ ...call, args: [at] }))
+    at = toAddress(await reader.crossChecked.readContract({ ...call, args: [at] }))
   }
   return count
 }
@@ -82,13 +82,13 @@ const countPredecessors = async (reader: Reader, inOffice: Address): Promise<num
 const readSwitchedOff = async (reader: Reader, address: Address): Promise<Array<number>> => {
   const ids = Object.values(reader.proofSystems).map(({ id }) => id)
   const contracts = ids.map((id) => ({ address, abi: stateUpdateAbi, functionName: "verifierOf", args: [id] } as const))
-  const verifiers = await reader.witnesses.multicall({ ...together(reader), contracts })
+  const verifiers = await reader.crossChecked.multicall({ ...together(reader), contracts })
   return ids.filter((_, i) => verifiers[i] === zeroAddress)
 }
 
 const readStateUpdate = async (reader: Reader, address: Address) => {
   const contract = { address, abi: stateUpdateAbi } as const
-  const [[hash, number], [settledFees], revertDueAt, idleSince, window] = await reader.witnesses.multicall({
+  const [[hash, number], [settledFees], revertDueAt, idleSince, window] = await reader.crossChecked.multicall({
     ...together(reader),
     contracts: [
       { ...contract, functionName: "tip" },
@@ -122,7 +122,7 @@ const readSignal = async (reader: Reader): Promise<ContractState["signal"]> => {
 
 const readVault = async (reader: Reader): Promise<Pick<ContractState, "assignees" | "debts">> => {
   const vault = { address: reader.vault, abi: rewardVaultAbi } as const
-  const [debts, assignees] = await reader.witnesses.multicall({
+  const [debts, assignees] = await reader.crossChecked.multicall({
     ...together(reader),
     // A vault of the first revision assigns no blocks, and reverts.
     allowFailure: true,
@@ -132,9 +132,9 @@ const readVault = async (reader: Reader): Promise<Pick<ContractState, "assignees
 }
 
 const readContracts = async (reader: Reader): Promise<Omit<ContractState, "vault">> => {
-  const { blockNumber, witnesses } = reader
+  const { blockNumber, crossChecked } = reader
   const registry = registryOf(reader)
-  const [head, generation, floor, [epoch], inOffice, [successor, dueAt], count] = await witnesses.multicall({
+  const [head, generation, floor, [epoch], inOffice, [successor, dueAt], count] = await crossChecked.multicall({
     ...together(reader),
     contracts: [
       { ...registry, functionName: "headId" },
@@ -147,7 +147,7 @@ const readContracts = async (reader: Reader): Promise<Omit<ContractState, "vault
     ]
   })
   const headId = CheckpointId.make(head)
-  const keys = await witnesses.readContract({ ...registry, blockNumber, functionName: "validatorKeys" })
+  const keys = await crossChecked.readContract({ ...registry, blockNumber, functionName: "validatorKeys" })
   return {
     ...await readStateUpdate(reader, toAddress(inOffice)),
     headId,

@@ -23,7 +23,7 @@ export interface VaultOptions extends Clients {
 }
 
 const balances = (
-  { account, vault, witnesses }: VaultOptions,
+  { account, vault, crossChecked }: VaultOptions,
   { number }: L1Block
 ): Effect.Effect<VaultBalances, L1Unavailable> =>
   ask("RewardVault.balances", async () => {
@@ -39,8 +39,8 @@ const balances = (
     ] as const
     const [[credit, unallocated, redundancyReserve, protocolReserve, fund], balance] = await Promise.all([
       // The call includes the code that makes these calls, so this chain needs no multicall contract.
-      witnesses.multicall({ contracts, blockNumber, deployless: true, allowFailure: true, batchSize: 0 }),
-      witnesses.getBalance({ address: vault, blockNumber })
+      crossChecked.multicall({ contracts, blockNumber, deployless: true, allowFailure: true, batchSize: 0 }),
+      crossChecked.getBalance({ address: vault, blockNumber })
     ])
     return {
       credit: resultOf(credit),
@@ -87,13 +87,13 @@ const signalAt = (
 export const makeVault = (
   options: VaultOptions
 ): Pick<L1["Service"], "creditOf" | "balances" | "reputationOf" | "totalReputation" | "signal"> => {
-  const { client, witnesses } = options
+  const { client, crossChecked } = options
   const vault = { address: options.vault, abi: rewardVaultAbi } as const
   return {
     creditOf: (account) =>
       ask(
         "RewardVault.creditOf",
-        async () => Wei.make(await witnesses.readContract({ ...vault, functionName: "creditOf", args: [account] }))
+        async () => Wei.make(await crossChecked.readContract({ ...vault, functionName: "creditOf", args: [account] }))
       ),
     balances: (block) => balances(options, block),
     reputationOf: (account) =>

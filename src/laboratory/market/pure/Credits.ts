@@ -3,7 +3,7 @@
  */
 import { day } from "../../../domain/outbox/Budget.ts"
 import type { Earning, Earnings } from "../../../domain/outbox/NetBudget.ts"
-import { finalAfter } from "../../ModelWitness.ts"
+import { finalAfter } from "../../ModelEarnings.ts"
 
 export class Credits {
   readonly #young: Array<{ amount: bigint; readonly at: number }> = []

@@ -3,7 +3,7 @@
  */
 import { Effect, Stream } from "effect"
 import type { BlockNumber } from "../../../domain/Amount.ts"
-import { replaceable } from "../../../chains/l1/Follower.ts"
+import { replaceable } from "../../../chains/l1/view/Follower.ts"
 import { Store } from "../../store/Store.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
 

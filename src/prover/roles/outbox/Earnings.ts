@@ -3,7 +3,7 @@
  * process that starts asks again, so a writer of the database cannot invent earnings.
  */
 import { Clock, Effect, Fiber, Option, type Scope } from "effect"
-import type { L1, L1Unavailable, Witness } from "../../../chains/l1/L1.ts"
+import type { L1, L1Unavailable, EarningsSource } from "../../../chains/l1/L1.ts"
 import type { Unconfirmed } from "../../../domain/outbox/Activity.ts"
 import type { Cost } from "../../../domain/outbox/Budget.ts"
 import { agreedEarning, agreedFinalized, isConfirmationDue, nextRange, type Periods, withPeriod } from "../../../domain/outbox/Confirmation.ts"
@@ -16,23 +16,23 @@ const longestWait = "10 seconds"
 const longestRound = "5 minutes"
 
 interface Stated<A> {
-  readonly witness: Witness
+  readonly source: EarningsSource
   readonly value: A
 }
 
 /** The answers of those that give one. */
 const askEach = <A>(
-  witnesses: ReadonlyArray<Witness>,
-  ask: (witness: Witness) => Effect.Effect<A, L1Unavailable>
+  sources: ReadonlyArray<EarningsSource>,
+  ask: (source: EarningsSource) => Effect.Effect<A, L1Unavailable>
 ): Effect.Effect<ReadonlyArray<Stated<A>>> =>
   Effect.forEach(
-    witnesses,
-    (witness) => Effect.map(Effect.option(ask(witness)), Option.map((value) => ({ witness, value }))),
+    sources,
+    (source) => Effect.map(Effect.option(ask(source)), Option.map((value) => ({ source, value }))),
     { concurrency: "unbounded" }
   ).pipe(Effect.map((answers) => answers.flatMap(Option.toArray)))
 
 export class ConfirmedEarnings {
-  readonly #witnesses: ReadonlyArray<Witness>
+  readonly #sources: ReadonlyArray<EarningsSource>
   readonly #budgets: Budgets
   readonly #scope: Scope.Scope
   #read: Periods
@@ -41,12 +41,12 @@ export class ConfirmedEarnings {
   #unconfirmed: Unconfirmed | undefined
   #isAsking = false
 
-  constructor({ deployedAt, witnesses = [] }: L1["Service"], budgets: Budgets, scope: Scope.Scope) {
-    this.#witnesses = witnesses
+  constructor({ deployedAt, earningsSources: sources = [] }: L1["Service"], budgets: Budgets, scope: Scope.Scope) {
+    this.#sources = sources
     this.#budgets = budgets
     this.#scope = scope
     this.#read = { oldest: deployedAt, periods: [] }
-    this.#unconfirmed = witnesses.length < 2 ? "OneProvider" : undefined
+    this.#unconfirmed = sources.length < 2 ? "OneProvider" : undefined
   }
 
   get known(): Earnings {
@@ -61,7 +61,7 @@ export class ConfirmedEarnings {
    */
   confirm(spendings: ReadonlyArray<Cost>, needed: bigint, waits: boolean): Effect.Effect<void> {
     return Effect.gen({ self: this }, function*() {
-      if (this.#witnesses.length < 2) return
+      if (this.#sources.length < 2) return
       const now = yield* Clock.currentTimeMillis
       const facts = { now, spendings, needed, earnings: this.known, askedAt: this.#askedAt }
       if (this.#isAsking || !isConfirmationDue(this.#budgets, facts)) return
@@ -80,11 +80,11 @@ export class ConfirmedEarnings {
   #ask(now: number): Effect.Effect<Unconfirmed | undefined> {
     return Effect.gen({ self: this }, function*() {
       this.#isAsking = true
-      const heads = yield* askEach(this.#witnesses, ({ finalized }) => finalized)
+      const heads = yield* askEach(this.#sources, ({ finalized }) => finalized)
       const finalized = agreedFinalized(heads.map(({ value }) => value))
       if (finalized === undefined) return "NoAnswer"
       this.#confirmedAt = now
-      let asked = heads.filter(({ value }) => value >= finalized).map(({ witness }) => witness)
+      let asked = heads.filter(({ value }) => value >= finalized).map(({ source }) => source)
       while (true) {
         const range = nextRange(this.#read, finalized)
         if (range === undefined) return undefined
@@ -92,7 +92,7 @@ export class ConfirmedEarnings {
         const agreed = agreedEarning(answers.map(({ value }) => value))
         if (agreed === undefined) return answers.length < 2 ? "NoAnswer" : "Disagreement"
         this.#read = withPeriod(this.#read, { ...range, ...agreed }, now)
-        asked = answers.map(({ witness }) => witness)
+        asked = answers.map(({ source }) => source)
       }
     })
   }

@@ -6,9 +6,9 @@
  * an answer counts as a difference only if L1 repeats it after the next block is complete.
  */
 import { Effect, Option } from "effect"
-import { compareBooks, type Difference } from "../../domain/contracts/Audit.ts"
-import type { L1, L1Block, L1Unavailable } from "./L1.ts"
-import type { RollupState } from "./RollupState.ts"
+import { compareBooks, type Difference } from "../../../domain/contracts/Audit.ts"
+import type { L1, L1Block, L1Unavailable } from "../L1.ts"
+import type { RollupState } from "../RollupState.ts"
 
 /** The time in which L1 completes a block whose state it has already shown. */
 const miningTime = "2 seconds"

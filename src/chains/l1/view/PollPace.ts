@@ -4,7 +4,7 @@
  * Ethereum makes a block every 12 seconds, and a provider has it a few seconds later. So one
  * request at the right moment usually finds it. Any other chain is asked every two seconds.
  */
-import type { L1Block } from "./L1.ts"
+import type { L1Block } from "../L1.ts"
 
 /** All times are in milliseconds. */
 const slot = 12_000

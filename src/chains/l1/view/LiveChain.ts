@@ -6,12 +6,12 @@
  * chain, and the ledger need not be trusted.
  */
 import { Effect, Schema, Stream } from "effect"
-import { BlockNumber } from "../../domain/Amount.ts"
-import { type CertifiedCheckpoint, type Checkpoint, genesisCheckpoint } from "../../domain/Checkpoint.ts"
-import type { CheckpointId } from "../../domain/Hash.ts"
-import type { LedgerSource, LedgerUnavailable } from "../ledger/LedgerSource.ts"
+import { BlockNumber } from "../../../domain/Amount.ts"
+import { type CertifiedCheckpoint, type Checkpoint, genesisCheckpoint } from "../../../domain/Checkpoint.ts"
+import type { CheckpointId } from "../../../domain/Hash.ts"
+import type { LedgerSource, LedgerUnavailable } from "../../ledger/LedgerSource.ts"
 import type { ContractState, StoredCheckpoint } from "./ContractState.ts"
-import type { L1Unavailable } from "./L1.ts"
+import type { L1Unavailable } from "../L1.ts"
 
 /** L1 has a live checkpoint that the ledger does not send. */
 export class CheckpointUnknown extends Schema.TaggedError<CheckpointUnknown>()("CheckpointUnknown", {

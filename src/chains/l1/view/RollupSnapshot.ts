@@ -2,17 +2,17 @@
  * Makes the rollup's state from what the contracts store at one L1 block, without older events.
  */
 import { Array, Effect, Option } from "effect"
-import { signalOne } from "../../domain/Block.ts"
-import type { Checkpoint } from "../../domain/Checkpoint.ts"
-import type { Books, VaultBalances } from "../../domain/contracts/Audit.ts"
-import { type Address, type CheckpointId, toHex32, TransactionHash } from "../../domain/Hash.ts"
-import type { LedgerSource, LedgerUnavailable } from "../ledger/LedgerSource.ts"
+import { signalOne } from "../../../domain/Block.ts"
+import type { Checkpoint } from "../../../domain/Checkpoint.ts"
+import type { Books, VaultBalances } from "../../../domain/contracts/Audit.ts"
+import { type Address, type CheckpointId, toHex32, TransactionHash } from "../../../domain/Hash.ts"
+import type { LedgerSource, LedgerUnavailable } from "../../ledger/LedgerSource.ts"
 import type { ContractState } from "./ContractState.ts"
-import { CheckpointsReverted, type L1Event, L1Position, type StateUpdated } from "./Events.ts"
-import type { L1, L1Block, L1Unavailable } from "./L1.ts"
-import { askAny } from "../ledger/Failover.ts"
+import { CheckpointsReverted, type L1Event, L1Position, type StateUpdated } from "../Events.ts"
+import type { L1, L1Block, L1Unavailable } from "../L1.ts"
+import { askAny } from "../../ledger/Failover.ts"
 import { type CheckpointUnknown, endsWithRevert, findLiveChain, type LiveChain } from "./LiveChain.ts"
-import { kept, type RedundancyTurn, type RollupState, type SeenRevert, type SeenUpdate } from "./RollupState.ts"
+import { kept, type RedundancyTurn, type RollupState, type SeenRevert, type SeenUpdate } from "../RollupState.ts"
 
 export interface SnapshotSources {
   readonly l1: Required<Pick<L1["Service"], "account" | "deployedAt" | "events" | "stateAt" | "recordsAt">>

@@ -61,7 +61,7 @@ const canFollow = ({ block, number }: Head, next: RpcBlock, elapsed: number): bo
   return ahead === 1 ? (next.parentHash ?? block.hash) === block.hash : ahead > 0 && ahead <= 16 + elapsed / 12_000
 }
 
-export class Member {
+export class Upstream {
   readonly name: string
   readonly health = new Health()
   head: Head | undefined

@@ -3,10 +3,10 @@
  * and replaced by a snapshot if the provider lacks the events after it.
  */
 import { Context, Effect, Option, Schema } from "effect"
-import { LedgerSource } from "../ledger/LedgerSource.ts"
+import { LedgerSource } from "../../ledger/LedgerSource.ts"
 import type { Mark } from "./Follower.ts"
-import { L1, type L1Block } from "./L1.ts"
-import { beforeDeployment, RollupState } from "./RollupState.ts"
+import { L1, type L1Block } from "../L1.ts"
+import { beforeDeployment, RollupState } from "../RollupState.ts"
 import { chooseStart, recentBlocks } from "./ViewStart.ts"
 
 /** Stores a view's state for the next process. */

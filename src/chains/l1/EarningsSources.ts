@@ -6,13 +6,13 @@ import { encodeEventTopics, numberToHex } from "viem"
 import type { Address } from "../../domain/Hash.ts"
 import type { BlockRange } from "../../domain/outbox/Confirmation.ts"
 import { rewardVaultAbi } from "./contracts/abi.ts"
-import { L1Unavailable, type Witness } from "./L1.ts"
+import { L1Unavailable, type EarningsSource } from "./L1.ts"
 import { type ProviderUrls, urlsOf } from "./Providers.ts"
 import { ProviderOf } from "./providers/HttpProvider.ts"
-import { Member } from "./providers/Member.ts"
+import { Upstream } from "./providers/Upstream.ts"
 import { type Reply, RpcBlock } from "./providers/Replies.ts"
 
-export interface WitnessOptions {
+export interface EarningsOptions {
   readonly chainId: number
   readonly vault: Address
   /** The account that is paid. */
@@ -28,14 +28,14 @@ const decoded = <A>(operation: string, isValid: (value: unknown) => value is A, 
   return Effect.fail(new L1Unavailable({ operation, reason }))
 }
 
-const witnessOf = (member: Member, { account, vault }: WitnessOptions): Witness => {
+const sourceOf = (upstream: Upstream, { account, vault }: EarningsOptions): EarningsSource => {
   const topics = encodeEventTopics({ abi: rewardVaultAbi, eventName: "Credited", args: { account } })
   /** The most blocks whose logs the provider gives at once. */
   let span = Infinity
 
   const header = (block: string): Effect.Effect<RpcBlock, L1Unavailable> => {
     const method = "eth_getBlockByNumber"
-    const asked = member.send({ method, params: [block, false] })
+    const asked = upstream.send({ method, params: [block, false] })
     return Effect.flatMap(asked, (reply) => decoded(method, Schema.is(RpcBlock), reply))
   }
 
@@ -44,7 +44,7 @@ const witnessOf = (member: Member, { account, vault }: WitnessOptions): Witness 
     for (let first = from; first <= to;) {
       const blocks = Math.min(to - first + 1, span)
       const filter = { address: vault, topics, fromBlock: numberToHex(first), toBlock: numberToHex(first + blocks - 1) }
-      const reply = yield* member.send({ method: "eth_getLogs", params: [filter] })
+      const reply = yield* upstream.send({ method: "eth_getLogs", params: [filter] })
       if (reply._tag === "Failure" && reply.cause === "size" && blocks > 1) {
         span = Math.floor(blocks / 2)
         continue
@@ -75,10 +75,10 @@ const hostsOf = (urls: ProviderUrls): ReadonlySet<string> => new Set(urlsOf(urls
 /** Whether a list has the two providers that must confirm earnings. */
 export const confirmsEarnings = (urls: ProviderUrls): boolean => hostsOf(urls).size > 1
 
-export const makeWitnesses = (urls: ProviderUrls, options: WitnessOptions): Effect.Effect<ReadonlyArray<Witness>> =>
+export const makeEarningsSources = (urls: ProviderUrls, options: EarningsOptions): Effect.Effect<ReadonlyArray<EarningsSource>> =>
   ProviderOf.useSync((providerOf) =>
     [...hostsOf(urls)].map((host) => {
       const provider = providerOf(urlsOf(urls).find((url) => new URL(url).host === host)!)
-      return witnessOf(new Member(provider, host, { chainId: options.chainId }), options)
+      return sourceOf(new Upstream(provider, host, { chainId: options.chainId }), options)
     })
   )

@@ -7,7 +7,7 @@ import { slot, withVirtualRollup } from "../../bench/requests/VirtualRollup.ts"
 import { rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { ProviderOf } from "../../src/chains/l1/providers/HttpProvider.ts"
 import { ProviderError } from "../../src/chains/l1/providers/Provider.ts"
-import { makeWitnesses } from "../../src/chains/l1/Witnesses.ts"
+import { makeEarningsSources } from "../../src/chains/l1/EarningsSources.ts"
 import { operatorAccount } from "../../src/devnet/Chain.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
 
@@ -31,13 +31,13 @@ it(
           return toBlock - fromBlock >= 10 ? Effect.fail(new ProviderError({ reason: "block range too wide", code: -32_602 })) : anvil(request)
         }
         const account = toAddress(operatorAccount(0).account.address)
-        const witnesses = yield* makeWitnesses(["http://wide/a", "http://wide/b", "http://narrow"], { ...deployment, account }).pipe(
+        const earningsSources = yield* makeEarningsSources(["http://wide/a", "http://wide/b", "http://narrow"], { ...deployment, account }).pipe(
           Effect.provideService(ProviderOf, (url) => ({ name: url, request: url.includes("narrow") ? narrow : anvil }))
         )
         const data = encodeFunctionData({ abi: rewardVaultAbi, functionName: "creditOf", args: [account] })
         const credit = BigInt(String(yield* anvil({ method: "eth_call", params: [{ to: deployment.vault, data }, "latest"] })))
-        assert.deepStrictEqual([witnesses.length, credit > 0n], [2, true])
-        for (const { earned, finalized } of witnesses) {
+        assert.deepStrictEqual([earningsSources.length, credit > 0n], [2, true])
+        for (const { earned, finalized } of earningsSources) {
           const to = yield* finalized
           assert.isAtMost(to, Number(yield* anvil({ method: "eth_blockNumber" })) - 64)
           assert.strictEqual((yield* earned({ from: deployment.block, to })).amount, credit)

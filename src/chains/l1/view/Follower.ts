@@ -2,10 +2,10 @@
  * Reads the contracts' events continuously, and rolls back to the fork when L1 reorganises.
  */
 import { Array, Clock, Context, type Duration, Effect, Option } from "effect"
-import { type LastingFailure, trackFailure } from "../../platform/telemetry/LastingFailure.ts"
-import { type EventReader, l1Alarm, makeEventReader, untilAnswered } from "./EventReader.ts"
-import type { L1Event } from "./Events.ts"
-import { L1, type L1Block, L1Unavailable } from "./L1.ts"
+import { type LastingFailure, trackFailure } from "../../../platform/telemetry/LastingFailure.ts"
+import { type EventReader, l1Alarm, makeEventReader, untilAnswered } from "../EventReader.ts"
+import type { L1Event } from "../Events.ts"
+import { L1, type L1Block, L1Unavailable } from "../L1.ts"
 import { PollPace } from "./PollPace.ts"
 import { blocksOf, type EventBlock, fold, type FoldedBlock, isAmong, merge } from "./RecentBlocks.ts"
 

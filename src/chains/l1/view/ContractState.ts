@@ -2,13 +2,13 @@
  * What the contracts store as of one L1 block. A view starts from it when the events are not
  * available, or too many.
  */
-import type { BlockNumber } from "../../domain/Amount.ts"
-import type { BlockRef } from "../../domain/Block.ts"
-import type { VaultBalances } from "../../domain/contracts/Audit.ts"
-import type { CheckpointRecord } from "../../domain/contracts/Registry.ts"
-import type { FeeSignal } from "../../domain/fees/FeeSignal.ts"
-import type { Address, CheckpointId } from "../../domain/Hash.ts"
-import type { ValidatorSet } from "../../domain/QuorumCertificate.ts"
+import type { BlockNumber } from "../../../domain/Amount.ts"
+import type { BlockRef } from "../../../domain/Block.ts"
+import type { VaultBalances } from "../../../domain/contracts/Audit.ts"
+import type { CheckpointRecord } from "../../../domain/contracts/Registry.ts"
+import type { FeeSignal } from "../../../domain/fees/FeeSignal.ts"
+import type { Address, CheckpointId } from "../../../domain/Hash.ts"
+import type { ValidatorSet } from "../../../domain/QuorumCertificate.ts"
 
 /** What the registry stores of a checkpoint. All fields are zero if it was never registered. */
 export type StoredCheckpoint = Pick<CheckpointRecord, "number" | "registeredAt" | "depth" | "generation">

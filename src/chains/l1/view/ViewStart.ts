@@ -4,13 +4,13 @@
  * The provider must first show an event that is known to exist (`LogDepth.ts`).
  */
 import { Effect, Option, Result } from "effect"
-import { retry, retryForever } from "../../platform/telemetry/Retry.ts"
-import type { LedgerSource } from "../ledger/LedgerSource.ts"
+import { retry, retryForever } from "../../../platform/telemetry/Retry.ts"
+import type { LedgerSource } from "../../ledger/LedgerSource.ts"
 import { type Mark, replaceable } from "./Follower.ts"
-import { type L1, type L1Block, L1Unavailable } from "./L1.ts"
-import { deploymentWidth, logsReach, widths } from "./LogDepth.ts"
+import { type L1, type L1Block, L1Unavailable } from "../L1.ts"
+import { deploymentWidth, logsReach, widths } from "../LogDepth.ts"
 import { readSnapshot, type SnapshotSources } from "./RollupSnapshot.ts"
-import type { RollupState } from "./RollupState.ts"
+import type { RollupState } from "../RollupState.ts"
 
 type Port = L1["Service"]
 type Start = Mark<RollupState>
