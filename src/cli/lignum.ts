@@ -4,15 +4,16 @@
 import { Command } from "effect/cli"
 
 const jobs = async () => {
-  const [{ jobsList }, { jobsShow }, { jobsRetry }, { jobsReplay }] = await Promise.all([
+  const [{ jobsList }, { jobsShow }, { jobsRetry }, { jobsForget }, { jobsReplay }] = await Promise.all([
     import("./jobs/list.ts"),
     import("./jobs/show.ts"),
     import("./jobs/retry.ts"),
+    import("./jobs/forget.ts"),
     import("./jobs/replay.ts")
   ])
   return Command.make("jobs").pipe(
-    Command.withDescription("Inspect and repair proof jobs: list, show, retry, replay"),
-    Command.withSubcommands([jobsList, jobsShow, jobsRetry, jobsReplay])
+    Command.withDescription("Inspect and repair proof jobs: list, show, retry, forget, replay"),
+    Command.withSubcommands([jobsList, jobsShow, jobsRetry, jobsForget, jobsReplay])
   )
 }
 

@@ -6,6 +6,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { Header } from "../../src/domain/Block.ts"
 import { BlockWitness } from "../../src/domain/BlockWitness.ts"
+import { concatStatements, Proof } from "../../src/domain/Proof.ts"
 import { connectApi } from "../../src/prover/api/ApiClient.ts"
 import { Jobs, OutputCheck, OutputInvalid } from "../../src/prover/jobs/Jobs.ts"
 import { blockJob } from "../../src/prover/jobs/ProofJobs.ts"
@@ -20,8 +21,10 @@ import * as ProofFileTable from "../../src/prover/store/ProofFileTable.ts"
 import { layerSqlite } from "../../src/platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../../src/prover/store/SqliteDatabase.ts"
 import * as SqlStore from "../../src/prover/store/SqlStore.ts"
+import { Store } from "../../src/prover/store/Store.ts"
 import { freshDatabase, Postgres } from "../postgres.ts"
 import { alice, headers, witnesses } from "../proofs/fixture.ts"
+import { strangersProof } from "../roles/model.ts"
 import { lastLine, lignumHere } from "./lignum.ts"
 import { inFolder, running } from "./nodeProcess.ts"
 
@@ -57,6 +60,18 @@ const storeProofFile = (folder, id, bytes) =>
     ),
     Effect.runPromise
   )
+
+const sqliteIn = (folder) => Layer.provide(SqliteDatabase.layer, layerSqlite(join(folder, "data", "node.db")))
+
+/** Stores stand-ins for a peer's proofs of blocks 1, 2 and 3, and for their merge. */
+const storeProofs = (database) => {
+  const blocks = [1, 2, 3].map((number) => strangersProof(number))
+  const statement = Option.getOrThrow(concatStatements(...blocks.map((proof) => proof.statement)))
+  return Effect.flatMap(Store, ({ putProof }) => Effect.forEach([...blocks, new Proof({ ...blocks[0], statement })], putProof)).pipe(
+    Effect.provide(Layer.provide(SqlStore.layer, database)),
+    Effect.runPromise
+  )
+}
 
 const run = (...args: ReadonlyArray<string>) => lignumHere(["jobs", ...args])
 
@@ -97,6 +112,20 @@ describe("lignum jobs", () => {
       await refused(["retry", bad, "--config", config], 2, /is ready: only quarantined or cancelled jobs/)
     }))
 
+  it("retries all quarantined jobs, and forgets a block, of a node that does not run", () =>
+    inFolder(async (folder, config) => {
+      const { bad, good } = await filledNode(folder)
+      const node = ["--config", config]
+      await storeProofs(sqliteIn(folder))
+      assert.deepStrictEqual(lastLine(await run("retry", "--all", ...node, "--json")), { jobs: [bad] })
+      assert.deepInclude(await run("retry", "--all", ...node), { code: 0, stdout: "no job is quarantined\n" })
+
+      assert.match((await run("forget", "2", ...node)).stdout, /^deleted 1 job and 2 proofs of block 2\./)
+      await refused(["forget", "2", ...node], 2, /no job or proof of block 2 is stored/, /jobs list/)
+      assert.deepStrictEqual(lastLine(await run("forget", "1", ...node, "--json")), { block: 1, jobs: [good], proofs: 1 })
+      assert.deepStrictEqual(lastLine(await run("forget", "3", ...node, "--json")), { block: 3, jobs: [], proofs: 1 })
+    }))
+
   it("asks the node while it runs", () =>
     inFolder(async (folder, config) => {
       const { bad } = await filledNode(folder)
@@ -125,6 +154,11 @@ describe("lignum jobs", () => {
         const fileOf = (id) => Effect.runPromise(Effect.flatMap(connectApi(url, token), ({ proofFile }) => proofFile(id)))
         assert.deepStrictEqual(await fileOf(missing), Option.none())
         assert.deepStrictEqual([...Option.getOrThrow(await fileOf(stored))], [1, 2, 3])
+
+        await refused(["forget", "2", "--config", usual, "--api-token-file", join(folder, "rpc.secret")], 2, /refuses the token/)
+        assert.deepStrictEqual(lastLine(await run("forget", "2", "--config", usual, "--json")).jobs, [bad])
+        await refused(["forget", "2", "--config", config], 2, /no job or proof of block 2/)
+        assert.strictEqual((await run("retry", "--all", "--config", usual)).code, 0)
       } finally {
         child.kill("SIGTERM")
         await ended
@@ -147,6 +181,12 @@ describe("lignum jobs", () => {
         const replay = yield* Effect.promise(() => run("replay", bad, "--join-file", file))
         assert.strictEqual(replay.code, 2)
         assert.match(replay.stderr, /--keys DIR/)
+
+        yield* Effect.promise(() => storeProofs(PostgresDatabase.layer(url)))
+        const onHosts = (...words) => Effect.promise(async () => lastLine(await run(...words, "--join-file", file, "--json")))
+        assert.deepStrictEqual(yield* onHosts("retry", "--all"), { jobs: [bad] })
+        assert.deepStrictEqual(yield* onHosts("forget", "2"), { block: 2, jobs: [bad], proofs: 2 })
+        assert.include(yield* onHosts("forget", "1"), { proofs: 1 })
       }).pipe(Effect.scoped, Effect.provide(Postgres.layer), Effect.runPromise)
     ))
 
@@ -159,6 +199,9 @@ describe("lignum jobs", () => {
       await refused(["show", "block:7", "--config", config], 2, /no job block:7/, /jobs list/)
       await refused(["replay", "block:7", "--config", config], 2, /no job block:7/)
       await refused(["retry", "block:7", "--config", config], 2, /no job block:7/)
+      await refused(["retry", "--config", config], 2, /either the id of one job, or --all/)
+      await refused(["retry", "block:7", "--all", "--config", config], 2, /either the id of one job, or --all/)
+      for (const block of [[], ["0"], ["1.5"], ["block:7"], ["1e30"]]) await refused(["forget", ...block, "--config", config], 2, /block/)
       await refused(["list", "--config", config, "--state", "asleep"], 2, /state/)
       await refused(["list", "--config", config, "--most", "0"], 2, /most/)
       await refused(["show", "--config", config], 2, /job/)

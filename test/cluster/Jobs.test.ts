@@ -1,8 +1,8 @@
 // @module-tag postgres
 /** Commands on jobs, placed among real hosts on a real Postgres; proofs are models that take time. */
 import { assert, layer } from "@effect/vitest"
-import { Clock, Context, Effect, Fiber, Layer, Option, Stream } from "effect"
-import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
+import { Context, Effect, Layer, Option } from "effect"
+import { hashOf, putBlobs } from "../../src/prover/jobs/JobRows.ts"
 import type { Job, JobSpec, Jobs } from "../../src/prover/jobs/Jobs.ts"
 import { Database } from "../../src/prover/store/Database.ts"
 import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
@@ -15,6 +15,10 @@ const allDone = Effect.fnUntraced(function*(jobs: Jobs["Service"], specs: Readon
   return yield* Effect.forEach(specs, ({ id }) => Effect.map(jobs.get(id), Option.getOrThrow))
 })
 
+/** An entity of test/promises/formats/2, which is on the shard `small:8`. Its id only selects the shard. */
+const entity = "small/block:3:0x1273cbe05f396f39beeaa9a6c7eeef940c8593acdc9c0802210b3f1fb8a329c8:" +
+  "0x70997970C51812dc3A010C7d01b50e0d17dc79C8:groth16"
+
 const outcomesOf = ({ attempts }: Job) => attempts.map(({ host, outcome }) => `${host} ${outcome}`)
 
 const running = (jobs: Jobs["Service"], { id }: JobSpec) =>
@@ -26,12 +30,9 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("comm
       const url = yield* freshDatabase
       const jobs = yield* connectJobs(url)
       const specs = yield* jobSpecs(12)
-      const early = yield* Effect.forkChild(jobs.submit(specs), { startImmediately: true })
-      yield* Effect.sleep("500 millis")
-      assert.isUndefined(early.pollUnsafe(), "nobody is there to do it")
+      yield* jobs.submit(specs)
       yield* proverHost(url, "a", { milliseconds: 30 })
       yield* proverHost(url, "b", { milliseconds: 30 })
-      yield* Fiber.join(early)
       for (const job of yield* allDone(jobs, specs)) assert.strictEqual(job.attempts.length, 1)
 
       const { sql } = Context.get(yield* Layer.build(PostgresDatabase.layer(url)), Database)
@@ -39,38 +40,29 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("comm
         sql<{ messages: bigint; blobs: bigint }>`SELECT (SELECT count(*) FROM cluster_messages) AS messages, (SELECT count(*) FROM blobs) AS blobs`,
         ([row]) => [Number(row!.messages), Number(row!.blobs)]
       )
-      assert.isTrue((yield* left).every((count) => count >= 12))
+      assert.deepStrictEqual(yield* left, [0, 12])
       yield* jobs.forget(specs.map(({ id }) => id))
       assert.deepStrictEqual(yield* left, [0, 0])
     }))
 
-  it.effect("that Postgres keeps refusing raise an alarm with its reason, and arrive when it takes them", () =>
+  it.effect("that a host of 0.2.0 has stored are executed by the next host that proves", () =>
     Effect.gen(function*() {
       const url = yield* freshDatabase
       const jobs = yield* connectJobs(url)
-      yield* proverHost(url, "a", { milliseconds: 10 })
       const { sql } = Context.get(yield* Layer.build(PostgresDatabase.layer(url)), Database)
-      yield* sql`ALTER TABLE cluster_messages ADD CONSTRAINT takes_nothing CHECK (false) NOT VALID`
-      const alarms = Context.get(yield* Layer.build(Alarms.layer), Alarms)
-      const when = (holds) => Effect.map(Stream.runHead(Stream.filter(alarms.changes, holds)), Option.getOrThrow)
-      // A failure is reported after a minute. On the caller's clock, that takes 60 ms.
-      const [clock, began] = [yield* Clock.Clock, Date.now()]
-      const currentTimeMillis = Effect.sync(() => began + 1_000 * (Date.now() - began))
-      const fast = Object.create(clock, { currentTimeMillis: { value: currentTimeMillis } })
-      const specs = yield* jobSpecs(1)
-      const submitting = yield* jobs.submit(specs).pipe(
-        Effect.provideService(Clock.Clock, fast),
-        Effect.provideService(Alarms, alarms),
-        Effect.forkChild
-      )
-      const [{ cause }] = yield* when(({ length }) => length > 0)
-      assert.deepInclude(cause, { _tag: "StepFailing", step: "hand a job to a host" })
-      assert.include(cause.failure, "takes_nothing")
+      const [{ input, ...job }] = yield* jobSpecs(1)
+      yield* (yield* proverHost(url, "before", { milliseconds: 10 })).stop
 
-      yield* sql`ALTER TABLE cluster_messages DROP CONSTRAINT takes_nothing`
-      yield* Fiber.join(submitting)
-      yield* when(({ length }) => length === 0)
-      yield* allDone(jobs, specs)
+      // The row has the form of those in test/promises/formats/2, before a host has read them.
+      const hash = hashOf(input)
+      yield* putBlobs(sql, [{ hash, bytes: input }])
+      yield* sql`INSERT INTO cluster_messages
+        (id, shard_id, entity_type, entity_id, kind, tag, payload, headers, processed, request_id)
+        VALUES (262479125648777216, 'small:8', 'ProvingJob', ${entity}, 0, 'submit',
+          ${JSON.stringify({ job: { ...job, input: hash } })}, '{}', false, 262479125648777216)`
+      yield* proverHost(url, "after", { milliseconds: 10 })
+      yield* jobs.get(job.id).pipe(Effect.delay("50 millis"), Effect.repeat({ until: Option.isSome }))
+      assert.deepStrictEqual((yield* allDone(jobs, [job])).map(outcomesOf), [["after done"]])
     }))
 
   it.effect("go to hosts that take jobs of that size", () =>
@@ -79,12 +71,10 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("comm
       const jobs = yield* connectJobs(url)
       yield* proverHost(url, "little", { milliseconds: 10, sizes: ["small"] })
       const [small, big] = [yield* jobSpecs(3), yield* jobSpecs(3, "big")]
-      const late = yield* Effect.forkChild(jobs.submit(big), { startImmediately: true })
-      yield* jobs.submit(small)
+      yield* jobs.submit([...big, ...small])
       yield* allDone(jobs, small)
-      assert.isUndefined(late.pollUnsafe())
+      assert.lengthOf(yield* jobs.list({ states: ["ready"], most: 10 }), 3)
       yield* proverHost(url, "large", { milliseconds: 10, sizes: ["small", "big"] })
-      yield* Fiber.join(late)
       for (const job of yield* allDone(jobs, big)) assert.deepStrictEqual(outcomesOf(job), ["large done"])
     }))
 

@@ -6,9 +6,10 @@ import { Context, Effect, FileSystem, Layer, Option, Redacted, Schema } from "ef
 import { Argument } from "effect/cli"
 import { join } from "node:path"
 import * as SharedConfig from "../../prover/cluster/SharedConfig.ts"
+import type { BlockNumber } from "../../domain/Amount.ts"
 import type { ProofId } from "../../domain/Hash.ts"
 import { type Job, JobId, type JobSpec, JobState, OutputCheck, OutputInvalid } from "../../prover/jobs/Jobs.ts"
-import { type JobDetails, JobsDesk } from "../../prover/jobs/JobsDesk.ts"
+import { type Forgotten, type JobDetails, JobsDesk } from "../../prover/jobs/JobsDesk.ts"
 import * as SqlJobs from "../../prover/jobs/SqlJobs.ts"
 import { checkDataFolder, RpcFile, rpcFile, storeFile } from "../../prover/node/NodeFiles.ts"
 import { type NodeConfig, readDatabaseUrl } from "../../prover/node/NodeConfig.ts"
@@ -19,6 +20,7 @@ import * as SocketTransport from "../../prover/rpc/SocketTransport.ts"
 import * as PostgresDatabase from "../../prover/store/PostgresDatabase.ts"
 import { layerSqlite } from "../../platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../../prover/store/SqliteDatabase.ts"
+import * as SqlStore from "../../prover/store/SqlStore.ts"
 import { type Configuration, readConfiguration, splitJoin } from "../configuration.ts"
 import type { Database } from "../../prover/store/Database.ts"
 import * as ProofFileTable from "../../prover/store/ProofFileTable.ts"
@@ -55,6 +57,7 @@ export interface Desk {
   readonly list: (state: JobState | undefined, most: number) => Answer<ReadonlyArray<Job>>
   readonly show: (job: JobId) => Answer<JobDetails>
   readonly retry: (job: JobId) => Answer<void>
+  readonly forget: (block: BlockNumber) => Answer<Forgotten>
   readonly spec: (job: JobId) => Answer<JobSpec>
   readonly proofFile: (id: ProofId) => Answer<Option.Option<Uint8Array>>
   /** Present if the data has the first format. All else then fails. */
@@ -69,8 +72,8 @@ const orFirstFormat = (list: NonNullable<Desk["listFirstFormat"]>) => <R>(openin
     const refuse = () => Effect.fail(refusal)
     const warn = Effect.logWarning(formatRefusals.FirstFormat.problem)
     const listFirstFormat = (filter: JobFilter) => Effect.andThen(warn, list(filter))
-    const desk: Desk = { list: refuse, show: refuse, retry: refuse, spec: refuse, proofFile: refuse, listFirstFormat }
-    return Effect.succeed(desk)
+    const refused = { list: refuse, show: refuse, retry: refuse, forget: refuse, spec: refuse, proofFile: refuse }
+    return Effect.succeed<Desk>({ ...refused, listFirstFormat })
   })
 
 const deskIn = (context: Context.Context<JobsDesk>): Desk => {
@@ -79,6 +82,7 @@ const deskIn = (context: Context.Context<JobsDesk>): Desk => {
     list: (state, most) => desk.list({ states: state === undefined ? JobState.literals : [state], most }),
     show: (job) => desk.show({ job }),
     retry: (job) => desk.retry({ job }),
+    forget: (block) => desk.forget({ block }),
     spec: (job) => desk.spec({ job }),
     proofFile: (id) => desk.proofFile({ id })
   }
@@ -90,8 +94,10 @@ const answerTimeout = "15 seconds"
 /** Refuses every output, because these commands only inspect jobs. */
 const acceptsNothing = Layer.succeed(OutputCheck, ({ id }) => Effect.fail(new OutputInvalid({ job: id, reason: "this command accepts no results" })))
 
+const tables = Layer.mergeAll(SqlJobs.layer, SqlStore.layer, ProofFileTable.layer)
+
 const deskOf = <E, R>(database: Layer.Layer<Database, E, R>) =>
-  Layer.build(JobsDesk.layer.pipe(Layer.provide([SqlJobs.layer, ProofFileTable.layer]), Layer.provide([acceptsNothing, database]))).pipe(
+  Layer.build(JobsDesk.layer.pipe(Layer.provide(tables), Layer.provide([acceptsNothing, database]))).pipe(
     Effect.map(deskIn)
   )
 

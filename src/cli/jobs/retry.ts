@@ -1,12 +1,14 @@
 /**
- * `lignum jobs retry`: releases a job from quarantine.
+ * `lignum jobs retry`: releases jobs from quarantine.
  */
-import { Console, Effect, Schema } from "effect"
-import { Command } from "effect/cli"
-import { JobId, JobState } from "../../prover/jobs/Jobs.ts"
+import { Console, Effect, Option, Schema } from "effect"
+import { Argument, Command, Flag } from "effect/cli"
+import { mostListed } from "../../prover/api/Api.ts"
+import { JobId, JobState, JobUnknown } from "../../prover/jobs/Jobs.ts"
 import { configurationOrOperator } from "../configuration.ts"
 import { json } from "../output.ts"
-import { job, openDesk } from "./desk.ts"
+import { type Desk, job, openDesk } from "./desk.ts"
+import { countOf } from "./lines.ts"
 
 /** The job is neither quarantined nor cancelled, so there is nothing to retry. */
 export class NothingToRetry extends Schema.TaggedError<NothingToRetry>()("NothingToRetry", { job: JobId, state: JobState }) {
@@ -15,14 +17,50 @@ export class NothingToRetry extends Schema.TaggedError<NothingToRetry>()("Nothin
   }
 }
 
+/** The command got neither a job nor `--all`, or both. */
+class JobsUnclear extends Schema.TaggedError<JobsUnclear>()("JobsUnclear", {}) {
+  override get message() {
+    return "say which jobs to retry: give either the id of one job, or --all for every quarantined job"
+  }
+}
+
+const retryOne = Effect.fnUntraced(function*(desk: Desk, job: JobId, json: boolean) {
+  const { job: { state, subject } } = yield* desk.show(job)
+  if (state !== "quarantined" && state !== "cancelled") return yield* new NothingToRetry({ job, state })
+  yield* desk.retry(job)
+  const line = `${subject} was ${state} and is queued again, with its attempts reset`
+  yield* Console.log(json ? JSON.stringify({ job, was: state }) : line)
+})
+
+/** A running node lists only some jobs at once, and may quarantine a retried job again before the next list. */
+const retryAll = Effect.fnUntraced(function*(desk: Desk, json: boolean) {
+  const retried = new Set<JobId>()
+  while (true) {
+    const found = (yield* desk.list("quarantined", mostListed)).filter(({ id }) => !retried.has(id))
+    if (found.length === 0) break
+    for (const { id } of found) {
+      // The node deletes a job that it no longer needs.
+      yield* Effect.catchIf(desk.retry(id), (error) => error instanceof JobUnknown, () => Effect.void)
+      retried.add(id)
+    }
+  }
+  const line = retried.size === 0 ? "no job is quarantined" : `queued ${countOf(retried.size, "quarantined job")} again`
+  yield* Console.log(json ? JSON.stringify({ jobs: [...retried] }) : line)
+})
+
+const all = Flag.Boolean("all").pipe(Flag.withDescription("Retry every quarantined job"), Flag.withDefault(false))
+
 export const jobsRetry = Command.make(
   "retry",
-  { job, ...configurationOrOperator, json },
-  Effect.fn(function*({ job, json, ...given }) {
+  { job: Argument.optional(job), all, ...configurationOrOperator, json },
+  Effect.fn(function*({ all, job, json, ...given }) {
+    if (all === Option.isSome(job)) return yield* new JobsUnclear()
     const { desk } = yield* openDesk(given)
-    const { job: { state, subject } } = yield* desk.show(job)
-    if (state !== "quarantined" && state !== "cancelled") return yield* new NothingToRetry({ job, state })
-    yield* desk.retry(job)
-    yield* Console.log(json ? JSON.stringify({ job, was: state }) : `${subject} was ${state} and is queued again, with its attempts reset`)
+    yield* Option.isSome(job) ? retryOne(desk, job.value, json) : retryAll(desk, json)
   }, Effect.scoped)
-).pipe(Command.withDescription("Queue a quarantined or cancelled job again, with its attempts reset"))
+).pipe(
+  Command.withDescription("Queue a quarantined or cancelled job again, with its attempts reset"),
+  Command.withExamples([
+    { command: "lignum jobs retry --all --config prover.json", description: "Retry every quarantined job now" }
+  ])
+)

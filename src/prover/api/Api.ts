@@ -7,7 +7,7 @@ import packageJson from "../../../package.json" with { type: "json" }
 import { BlockNumber, ProverPrice } from "../../domain/Amount.ts"
 import { ProofId } from "../../domain/Hash.ts"
 import { Job, JobId, JobSpec, JobState } from "../jobs/Jobs.ts"
-import { JobDetails } from "../jobs/JobsDesk.ts"
+import { Forgotten, JobDetails } from "../jobs/JobsDesk.ts"
 import { SettledRange } from "../roles/watcher/CheckpointWatcher.ts"
 import { Earning } from "../store/Store.ts"
 import { NodeState, StateChange } from "./NodeState.ts"
@@ -90,6 +90,8 @@ const acting = HttpApiGroup.make("acting", { topLevel: true })
       .annotate(OpenApi.Description, "Sets the reservation price until the node is restarted, in wei per prover gas."),
     HttpApiEndpoint.post("retry", "/jobs/:job/retry", { params: { job: JobId }, success: HttpApiSchema.NoContent, error: Unknown })
       .annotate(OpenApi.Description, "Queues a quarantined or cancelled job again."),
+    HttpApiEndpoint.post("forget", "/blocks/:block/forget", { params: { block: BlockNumber }, success: Forgotten })
+      .annotate(OpenApi.Description, "Deletes the jobs and proofs that contain a block, so that it is proven again."),
     HttpApiEndpoint.get("jobSpec", "/jobs/:job/spec", { params: { job: JobId }, success: JobSpec, error: [Unknown, NotReady] })
       .annotate(OpenApi.Description, "A job with its input, which has the block's witness. `lignum jobs replay` runs it again."),
     HttpApiEndpoint.get("proofFile", "/proof-files/:id", { params: { id: ProofId }, success: Schema.Uint8Array, error: Unknown })

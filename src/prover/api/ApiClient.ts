@@ -49,17 +49,15 @@ export const connectApi = (url: string, token?: Redacted.Redacted<string>) =>
     const { origin } = new URL(url)
     const unanswered = (error: unknown) =>
       error instanceof NotReady ? new NodeStarting({ url: origin }) : new NodeSilent({ url: origin, reason: innermostReason(error) })
-    const aboutJob = (job: JobId) =>
-      Effect.mapError((error: unknown) => {
-        if (error instanceof Unknown) return new JobUnknown({ job })
-        return error instanceof TokenMissing ? new TokenRefused({ url: origin }) : unanswered(error)
-      })
+    const refused = (error: unknown) => error instanceof TokenMissing ? new TokenRefused({ url: origin }) : unanswered(error)
+    const aboutJob = (job: JobId) => Effect.mapError((error: unknown) => error instanceof Unknown ? new JobUnknown({ job }) : refused(error))
     return {
       /** The newest jobs, in one state or in all. */
       jobs: (state: JobState | undefined, most: number) => Effect.mapError(api.jobs({ query: { state, most } }), unanswered),
       job: (job: JobId) => api.job({ params: { job } }).pipe(aboutJob(job)),
       jobSpec: (job: JobId) => api.jobSpec({ params: { job } }).pipe(aboutJob(job)),
       retry: (job: JobId) => api.retry({ params: { job } }).pipe(aboutJob(job)),
+      forget: (block: BlockNumber) => Effect.mapError(api.forget({ params: { block } }), refused),
       proofFile: (id: ProofId) =>
         api.proofFile({ params: { id } }).pipe(
           Effect.map(Option.some),

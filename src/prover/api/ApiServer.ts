@@ -12,6 +12,7 @@ import { NodeService } from "../node/NodeService.ts"
 import type { Roles } from "../node/ProverNode.ts"
 import { nodePage } from "./page/NodePage.ts"
 import { RewardAuditor } from "../roles/auditor/RewardAuditor.ts"
+import type { Store } from "../store/Store.ts"
 import type { Secret } from "../../platform/net/SecureSocket.ts"
 import { Api, Authorised, Explained, RequestInvalid, TokenMissing, Unknown } from "./Api.ts"
 import { type ApiPort, starting } from "./ApiPort.ts"
@@ -86,6 +87,7 @@ const acting = (log: EventLog) =>
       return handlers
         .handle("reprice", ({ payload }) => node.reprice(payload))
         .handle("retry", ({ params }) => Effect.mapError(jobs.retry(params), noJob))
+        .handle("forget", ({ params }) => jobs.forget(params))
         .handle("jobSpec", ({ params }) => Effect.mapError(jobs.spec(params), noJob))
         .handle("proofFile", ({ params }) => jobs.proofFile(params).pipe(Effect.flatMap(Effect.fromOption), Effect.mapError(() => noProofFile)))
         .handle("restart", ({ params: { role } }) =>
@@ -143,8 +145,8 @@ const metrics = (log: EventLog) =>
 export const serveApi = Effect.fnUntraced(function*(
   port: ApiPort,
   token: Secret
-): Effect.fn.Return<void, never, Roles | NodeService | Jobs | LedgerSource | Scope.Scope> {
-  const services = yield* Effect.context<Roles | NodeService | Jobs>()
+): Effect.fn.Return<void, never, Roles | NodeService | Jobs | Store | LedgerSource | Scope.Scope> {
+  const services = yield* Effect.context<Roles | NodeService | Jobs | Store>()
   const log = yield* makeEventLog(withDebugLog(nodeChanges))
   const api = HttpApiBuilder.layer(Api, { openapiPath: "/api/v1/openapi.json" }).pipe(
     Layer.provide([reading(log), acting(log)]),

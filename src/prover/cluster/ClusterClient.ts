@@ -10,8 +10,6 @@ import type { Database } from "../store/Database.ts"
 import * as PostgresDatabase from "../store/PostgresDatabase.ts"
 import { RoleLeases } from "../store/RoleLeases.ts"
 import { connecting, RoleHolders } from "./ClusterTransport.ts"
-import * as ProvingJob from "./ProvingJob.ts"
-import * as Runner from "./Runner.ts"
 
 const acceptsNothing = Layer.succeed(OutputCheck, ({ id }) => Effect.fail(new OutputInvalid({ job: id, reason: "this client accepts no results" })))
 
@@ -22,7 +20,7 @@ export const layer = (
 ): Layer.Layer<RoleTransport | RoleHolders | RoleLeases | Jobs | Database, PostgresDatabase.DatabaseUnusable> =>
   Layer.mergeAll(
     Layer.effect(RoleTransport, connecting(secret)),
-    ProvingJob.layer.pipe(Layer.provide([Layer.provide(SqlJobs.layer, acceptsNothing), Runner.layerClient(secret)]))
+    Layer.provide(SqlJobs.layer, acceptsNothing)
   ).pipe(
     Layer.provideMerge(RoleHolders.layer),
     Layer.provideMerge(RoleLeases.layer),

@@ -1,29 +1,19 @@
 /**
- * Commands on a job. Each job is a sharded entity with stored messages, placed on a host that accepts jobs of its size. So the commands on
- * one job run one after the other, wherever they come from. If no such host is alive, the command waits in the database.
+ * Executes the commands on jobs that hosts of 0.2.0 send as stored messages. Such a command may still wait in the
+ * database after an upgrade, or come from a host that is upgraded later. Newer hosts call `SqlJobs` themselves.
  *
- * The state of a job is only in `Jobs`. A command that runs twice, for instance because its host died, does no harm.
+ * The state of a job is only in `Jobs`. So a command that runs twice, for instance because its host died, does no harm.
  */
-import { Effect, Layer, Option, Schema, Struct } from "effect"
-import { type ClusterError, ClusterSchema, Entity, EntityAddress, EntityId, MessageStorage, Sharding } from "effect/cluster"
+import { Effect, type Layer, Schema, Struct } from "effect"
+import { ClusterSchema, Entity, type Sharding } from "effect/cluster"
 import { Rpc } from "effect/rpc"
-import { dropBlobs, hashOf, putBlobs } from "../jobs/JobRows.ts"
-import { type JobId, Jobs, type JobSize, JobSpec, JobUnknown } from "../jobs/Jobs.ts"
+import { Jobs, JobSpec, JobUnknown } from "../jobs/Jobs.ts"
 import { Database } from "../store/Database.ts"
-import { retry } from "../../platform/telemetry/Retry.ts"
 
 /** A job whose input is given by its hash. The input is written to the database once and not sent with commands. */
 const Submission = Schema.Struct({ ...Struct.omit(JobSpec.fields, ["input"]), input: Schema.String })
 
-/** The most characters that effect/cluster's tables take as an entity's id. */
-const longestEntityId = 255
-
-/** The entity's id starts with the job's size, which selects the shard group. A job's id that does not fit is hashed. */
-const entityIdOf = (size: JobSize, job: JobId): string => {
-  const id = `${size}/${job}`
-  return id.length <= longestEntityId ? id : `${size}/${hashOf(new TextEncoder().encode(job))}`
-}
-
+/** An entity's id starts with the job's size, which selects the shard group. */
 export const ProvingJob = Entity.make("ProvingJob", [
   Rpc.make("submit", { payload: { job: Submission } }),
   Rpc.make("cancel", { payload: { job: JobSpec.fields.id, reason: Schema.String } }),
@@ -47,84 +37,3 @@ export const handlers: Layer.Layer<never, never, Jobs | Database | Sharding.Shar
     retry: ({ payload: { job } }) => jobs.retry(job)
   })
 }))
-
-type Unsent = ClusterError.MailboxFull | ClusterError.AlreadyProcessingMessage | ClusterError.PersistenceError | ClusterError.EntityNotAssignedToRunner
-
-const unsent = ["MailboxFull", "AlreadyProcessingMessage", "PersistenceError", "EntityNotAssignedToRunner"]
-
-const isUnsent = (error: { readonly _tag: string }): error is Unsent => unsent.includes(error._tag)
-
-/** Retries a command that was not delivered. That is safe, because all commands are idempotent. */
-const insist = <A, E extends { readonly _tag: string }>(command: Effect.Effect<A, E>): Effect.Effect<A, Exclude<E, Unsent>> =>
-  retry(command, {
-    what: "hand a job to a host",
-    pause: { first: "50 millis", longest: "1 second" },
-    while: isUnsent
-  }) as Effect.Effect<A, Exclude<E, Unsent>>
-
-/** The most concurrent commands. */
-const atOnce = { concurrency: 64, discard: true } as const
-
-/** `Jobs` for hosts and tools of the cluster. Commands go to the jobs' entities, everything else to the database. */
-export const layer: Layer.Layer<Jobs, never, Jobs | Database | Sharding.Sharding | MessageStorage.MessageStorage> = Layer.effect(
-  Jobs,
-  Effect.gen(function*() {
-    const jobs = yield* Jobs
-    const { commit, sql } = yield* Database
-    const messages = yield* MessageStorage.MessageStorage
-    const sharding = yield* Sharding.Sharding
-    const entity = yield* ProvingJob.client
-
-    const sizesOf = (ids: ReadonlyArray<JobId>) =>
-      Effect.map(Effect.forEach(ids, (id) => jobs.get(id), { concurrency: 8 }), (found) => found.flatMap(Option.toArray))
-
-    const putInputs = (specs: ReadonlyArray<JobSpec>) =>
-      Effect.orDie(commit(Effect.as(putBlobs(sql, specs.map(({ input }) => ({ hash: hashOf(input), bytes: input }))), { result: undefined, news: [] })))
-
-    /**
-     * Releases the inputs. Not retried if the result is unknown: a reference too many only wastes space, but one too few would lose the
-     * input.
-     */
-    const letGo = (specs: ReadonlyArray<JobSpec>) => Effect.ignore(sql.withTransaction(dropBlobs(sql, specs.map(({ input }) => hashOf(input)))))
-
-    const submitOne = (spec: JobSpec) => {
-      const { input, ...job } = spec
-      return insist(entity(entityIdOf(spec.size, spec.id)).submit({ job: { ...job, input: hashOf(input) } }))
-    }
-
-    return Jobs.of({
-      ...jobs,
-      submit: (specs) =>
-        specs.length === 0
-          ? Effect.void
-          : putInputs(specs).pipe(Effect.andThen(Effect.forEach(specs, submitOne, atOnce)), Effect.andThen(letGo(specs))),
-      cancel: (ids, reason) =>
-        Effect.flatMap(
-          sizesOf(ids),
-          (known) => Effect.forEach(known, ({ id, size }) => insist(entity(entityIdOf(size, id)).cancel({ job: id, reason })), atOnce)
-        ),
-      retry: (id) =>
-        Effect.flatMap(
-          jobs.get(id),
-          (known) => Option.isNone(known) ? Effect.fail(new JobUnknown({ job: id })) : insist(entity(entityIdOf(known.value.size, id)).retry({ job: id }))
-        ),
-      forget: (ids) =>
-        Effect.gen(function*() {
-          const known = yield* sizesOf(ids)
-          yield* jobs.forget(ids)
-          // Deletes the stored commands of these jobs too.
-          yield* Effect.forEach(
-            known,
-            Effect.fnUntraced(function*({ id, size }) {
-              if (Option.isSome(yield* jobs.get(id))) return
-              const entityId = EntityId.make(entityIdOf(size, id))
-              yield* Effect.ignore(
-                messages.clearAddress(EntityAddress.make({ entityId, entityType: ProvingJob.type, shardId: sharding.getShardId(entityId, size) }))
-              )
-            }),
-            { concurrency: 8, discard: true }
-          )
-        })
-    })
-  })
-)

@@ -102,11 +102,3 @@ export const layer = (
       runnerShardWeight: weight
     }))
   )
-
-/** For an operator's tools. Sends commands, but runs no entities. */
-export const layerClient = (secret: Secret): Layer.Layer<Sharding.Sharding | MessageStorage.MessageStorage, never, Database | SqlClient.SqlClient> =>
-  RunnerServer.layerClientOnly.pipe(
-    Layer.provide(clients(secret)),
-    Layer.provideMerge(storage),
-    Layer.provide(ShardingConfig.layer(knobs))
-  )

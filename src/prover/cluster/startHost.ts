@@ -92,9 +92,8 @@ export const startHost = Effect.fnUntraced(function*<R = never>(options: HostOpt
     weight: Math.max(1, ...(yield* allSystems).map(({ capacity }) => capacity))
   })
   if (proves) yield* Effect.provideContext(Layer.build(ProvingJob.handlers), cluster)
-  const ports = Context.merge(cluster, yield* Effect.provideContext(Layer.build(ProvingJob.layer), cluster))
-  const roles = yield* Effect.provideContext(Layer.build(connectRoles), ports)
-  if (control !== undefined) yield* Effect.provideContext(startControl(control), ports)
+  const roles = yield* Effect.provideContext(Layer.build(connectRoles), cluster)
+  if (control !== undefined) yield* Effect.provideContext(startControl(control), cluster)
   yield* Effect.addFinalizer(() => Effect.map(Effect.forkDetach(drain, { startImmediately: true }), (fiber) => {
     draining = fiber
   }))

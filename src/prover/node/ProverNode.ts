@@ -64,7 +64,7 @@ const servers = {
 }
 
 /** Serves all roles and the node service to other processes. */
-export const serveNode: Layer.Layer<never, never, Roles | NodeService | Jobs | RoleTransport> = Layer.mergeAll(
+export const serveNode: Layer.Layer<never, never, Roles | NodeService | Jobs | Store | RoleTransport> = Layer.mergeAll(
   servers["checkpoint-watcher"],
   servers["tree-planner"],
   servers["prover-pool"],

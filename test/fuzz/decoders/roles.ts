@@ -62,6 +62,7 @@ const callsOf = (proofs: ReadonlyArray<Proof>): ReadonlyArray<readonly [ServiceN
     ["jobs", "list", { states: ["ready", "running"], most: 10 }],
     ["jobs", "show", { job: `block:${first!.hash}` }],
     ["jobs", "retry", { job: `block:${first!.hash}` }],
+    ["jobs", "forget", { block: 1_000 }],
     ["jobs", "spec", { job: `block:${first!.hash}` }]
   ]
 }

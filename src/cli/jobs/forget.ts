@@ -1,0 +1,38 @@
+/**
+ * `lignum jobs forget`: deletes what a node has stored to prove a block, so that the node starts again from the ledger.
+ */
+import { Console, Effect, Schema } from "effect"
+import { Argument, Command } from "effect/cli"
+import { BlockNumber } from "../../domain/Amount.ts"
+import { configurationOrOperator } from "../configuration.ts"
+import { json } from "../output.ts"
+import { openDesk } from "./desk.ts"
+import { countOf } from "./lines.ts"
+
+export class NothingToForget extends Schema.TaggedError<NothingToForget>()("NothingToForget", { block: BlockNumber }) {
+  override get message() {
+    return `no job or proof of block ${this.block} is stored: \`lignum jobs list\` shows the blocks that have jobs`
+  }
+}
+
+const block = Argument.Int("block").pipe(
+  Argument.withSchema(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
+  Argument.map((number) => BlockNumber.make(number)),
+  Argument.withDescription("Number of the block")
+)
+
+export const jobsForget = Command.make(
+  "forget",
+  { block, ...configurationOrOperator, json },
+  Effect.fn(function*({ block, json, ...given }) {
+    const { desk } = yield* openDesk(given)
+    const { jobs, proofs } = yield* desk.forget(block)
+    if (jobs.length + proofs === 0) return yield* new NothingToForget({ block })
+    if (json) return yield* Console.log(JSON.stringify({ block, jobs, proofs }))
+    const deleted = `deleted ${countOf(jobs.length, "job")} and ${countOf(proofs, "proof")} of block ${block}`
+    yield* Console.log(`${deleted}. If the block is not settled, the node gets a new proof.`)
+  }, Effect.scoped)
+).pipe(
+  Command.withDescription("Delete the jobs and proofs that contain a block, so that it is proven again"),
+  Command.withExamples([{ command: "lignum jobs forget 6 --config prover.json", description: "Prove block 6 again" }])
+)
