@@ -20,8 +20,11 @@ const tables: Layer.Layer<Store | Jobs | OutputCheck, never, ProofSystem | Datab
   Layer.provideMerge(proofCheck, ProofFileTable.layer)
 )
 
-/** Opens the store and the jobs in any database. Starts again if the connection breaks in between. */
-export const openTables = Effect.flatMap(Database, ({ read }) => read(Layer.build(tables)))
+/**
+ * Opens the store and the jobs in any database. Starts again if the connection to a server breaks in between. A file
+ * that takes no tables, as on a full disk, ends the start instead, because only the operator can make room.
+ */
+export const openTables = Effect.flatMap(Database, ({ dialect, read }) => dialect === "sqlite" ? Layer.build(tables) : read(Layer.build(tables)))
 
 /** Opens the file. `:memory:` keeps the data only as long as the layer lives. */
 export const embeddedStore = (filename: string): Layer.Layer<Store | Jobs | OutputCheck | Database, SqliteOpenError, ProofSystem> =>

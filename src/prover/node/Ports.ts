@@ -7,6 +7,7 @@ import { type LocalAccount, toHex } from "viem"
 import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
 import { HexBytes, toAddress } from "../../domain/Hash.ts"
 import { type HintDomain, HintSigner, isVouched, makeHintSigner, publicHintKey, voucherData } from "../gossip/HintSignature.ts"
+import { identityFrom } from "../gossip/libp2p/Identity.ts"
 import * as Libp2pGossip from "../gossip/Libp2pGossip.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { makeL1GasPrice } from "../../chains/l1/L1GasPrice.ts"
@@ -19,9 +20,9 @@ import * as Groth16 from "../../proofs/groth16/Groth16.ts"
 import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
 import { ConfigFlags } from "./ConfigFlags.ts"
-import { keyFolders, type L1Config, type NodeConfig, type ProvingConfig } from "./NodeConfig.ts"
+import { keyFolders, type L1Config, type ProvingConfig } from "./NodeConfig.ts"
 import type { Costs } from "./NodeService.ts"
-import type { MachineProving } from "./OperatorSettings.ts"
+import type { MachineProving, OperatorSettings } from "./OperatorSettings.ts"
 import { type RoleDecisions, roleSettings } from "./RoleSettings.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
 import { withVerifyLimit } from "./VerifyLimit.ts"
@@ -123,15 +124,20 @@ export const hintDomain = ({ chainId, stateUpdate }: Deployment): HintDomain => 
  */
 export const hintSecretOf = ({ key }: Signer, identity: PrivateKey): Redacted.Redacted<`0x${string}`> => key ?? Redacted.make(toHex(identity.raw))
 
-/** Lets the remote signer vouch for the hint key, once at the node's start. Waits until the signer answers. */
-const vouchRemotely = Effect.fnUntraced(function*(domain: HintDomain, secret: Redacted.Redacted<`0x${string}`>, { account }: Signer) {
+/** Lets the remote signer vouch for the hint key. Waits until the signer answers, and names who is `waiting`. */
+const vouchRemotely = Effect.fnUntraced(function*(
+  domain: HintDomain,
+  secret: Redacted.Redacted<`0x${string}`>,
+  { account }: Signer,
+  waiting: string
+) {
   const voucher = yield* signed(() => account.signTypedData(voucherData(domain, publicHintKey(secret)))).pipe(
     retry({
       what: "get the remote signer's voucher",
       pause: "5 seconds",
       while: ({ answered }) => !answered,
       reportAfter: 0,
-      alarm: ({ reason }) => ({ _tag: "SignatureMissing", reason: `${reason}; the proof exchange waits to start` })
+      alarm: ({ reason }) => ({ _tag: "SignatureMissing", reason: `${reason}; ${waiting} waits to start` })
     })
   )
   return { prover: toAddress(account.address), voucher: HexBytes.make(voucher) }
@@ -148,18 +154,27 @@ export const authorisationOf = Effect.fnUntraced(function*(
   return yield* unfit({ _tag: "HintsNotAuthorised", account, flags: yield* ConfigFlags })
 })
 
-/** The network of the other provers, and the signer of this node's announcements. */
+/**
+ * The network of the other provers, and the signer of this node's announcements. A wrong authorisation fails at once.
+ * Only the layer waits for a remote signer, so that a cluster's other roles start, and `status` shows the alarm.
+ *
+ * @param waiting who builds the layer, for the alarm
+ */
 export const peersPort = Effect.fnUntraced(function*(
-  gossip: NonNullable<NodeConfig["gossip"]>,
-  identity: PrivateKey,
+  { gossip, l1: { prover }, peerKey }: OperatorSettings,
   deployment: Deployment,
-  { prover, signer }: { readonly signer: Signer; readonly prover: typeof L1Config.Type["prover"] }
+  signer: Signer,
+  waiting: string
 ) {
-  const domain = hintDomain(deployment)
+  if (gossip === undefined) return Layer.empty
+  const [domain, identity] = [hintDomain(deployment), identityFrom(peerKey)]
   const secret = hintSecretOf(signer, identity)
-  const vouched = prover && (yield* authorisationOf(prover, domain, secret))
-  const hintSigner = makeHintSigner(domain, secret, vouched ?? (signer.key === undefined ? yield* vouchRemotely(domain, secret, signer) : undefined))
-  return Layer.merge(Libp2pGossip.layer({ domain, ...gossip, identity }), Layer.succeed(HintSigner, hintSigner))
+  let vouched = prover && (yield* authorisationOf(prover, domain, secret))
+  return Layer.unwrap(Effect.gen(function*() {
+    if (signer.key === undefined) vouched ??= yield* vouchRemotely(domain, secret, signer, waiting)
+    const hintSigner = Layer.succeed(HintSigner, makeHintSigner(domain, secret, vouched))
+    return Layer.merge(Libp2pGossip.layer({ domain, ...gossip, identity }), hintSigner)
+  }))
 })
 
 /** The operator's settings for its roles, and where they ask for L1's gas price. */

@@ -34,7 +34,7 @@ import { serveApi } from "../api/ApiServer.ts"
 import { diskCheck } from "../checks/FileChecks.ts"
 import { watchNode } from "../checks/NodeChecks.ts"
 import { keepWatching } from "../checks/Watch.ts"
-import { identityBytes, identityFrom, loadIdentity } from "../gossip/libp2p/Identity.ts"
+import { identityBytes, loadIdentity } from "../gossip/libp2p/Identity.ts"
 import { ProvingHost } from "../jobs/ProvingWorker.ts"
 import { FeeController, FeeControllerRpcs } from "../roles/fees/FeeController.ts"
 import { serveOverHttp } from "../rpc/HttpRpc.ts"
@@ -116,10 +116,13 @@ interface PlacedRoles extends Pick<Supervisor, "changes"> {
 }
 
 /** Builds what the control roles need. */
-const openControl = Effect.fnUntraced(function*(operator: OperatorSettings, deployment: Deployment, signer: Signer) {
+const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment: Deployment, signer: Signer) {
+  const { operator, sharesAccount } = plan
   const { api, l1, ledger, quotePort } = operator
   const chainId = BigInt(deployment.chainId)
   const costs = costsOf(operator)
+  /** Joins the other provers. Only one host at a time may build this layer. */
+  const gossip = yield* peersPort(operator, deployment, signer, sharesAccount ? "the proof exchange" : "the node")
   const ports = Context.merge(
     yield* Layer.build(Layer.merge(l1Port(l1, deployment, signer.account), RemoteLedger.layer(ledger.url))),
     yield* roleOptions(operator, costs, deployment.chainId)
@@ -135,14 +138,7 @@ const openControl = Effect.fnUntraced(function*(operator: OperatorSettings, depl
     }
     return node
   })
-  return { ports, costs, serve }
-})
-
-/** Prepares the network of the other provers. Waits if a remote signer must vouch for the node's hints. */
-const preparePeers = Effect.fnUntraced(function*<E>({ operator, signer }: NodePlan<E>, deployment: Deployment) {
-  const { gossip, l1: { prover }, peerKey } = operator
-  if (gossip === undefined || signer === undefined) return Layer.empty
-  return yield* peersPort(gossip, identityFrom(peerKey), deployment, { signer, prover })
+  return { ports, costs, gossip, serve }
 })
 
 /** Makes the checks that run beside a node. A host that only proves needs no L1, so it checks only its disk. */
@@ -152,10 +148,7 @@ const watch = <E>({ data, operator, sharesAccount, signer }: NodePlan<E>, deploy
 }
 
 /** What a placement gets to run the control roles. */
-export interface Control extends Effect.Success<ReturnType<typeof openControl>> {
-  /** Joins the other provers, if the operator has `gossip`. Only one host at a time may build it. */
-  readonly gossip: Layer.Layer<never, Layer.Error<Effect.Success<ReturnType<typeof peersPort>>>>
-}
+export type Control = Effect.Success<ReturnType<typeof openControl>>
 
 /**
  * Starts a node, which runs until the scope closes. Returns an effect that fails if a check finds later what waiting
@@ -171,16 +164,12 @@ export const buildNode = Effect.fnUntraced(function*<E, E2, R2, E3, R3>(
 ) {
   const { operator, signer } = plan
   const deploying = Fiber.join(yield* Effect.forkScoped(deployment))
-  const peers = Fiber.join(yield* Effect.forkScoped(Effect.flatMap(deploying, (known) => preparePeers(plan, known))))
-  const checks = Fiber.join(yield* Effect.forkScoped(Effect.flatMap(deploying, (known) => watch(plan, known))))
-  const unfit = Effect.raceFirst(checks, Effect.andThen(peers, Effect.never))
+  const unfit = Fiber.join(yield* Effect.forkScoped(Effect.flatMap(deploying, (known) => watch(plan, known))))
   const start = Effect.gen(function*() {
     const systems = yield* openSystems(plan, deploying)
     const known = yield* deploying
     const host = Context.merge(systems, yield* Effect.provideContext(openHost(plan), systems))
-    // If the peers cannot be prepared, `unfit` ends the node.
-    const gossip = Layer.unwrap(Effect.catch(peers, () => Effect.never))
-    const control = signer && { ...yield* openControl(operator, known, signer), gossip }
+    const control = signer && (yield* openControl(plan, known, signer))
     yield* Effect.provideContext(place(control, known), host)
   })
   yield* Effect.raceFirst(start, unfit)
