@@ -41,9 +41,9 @@ const kindOf = ({ _tag }: Condition): Kind => conditions[_tag]
 export const severityOf = (condition: Condition): Severity => kindOf(condition).severity
 
 /** How long a condition must last before it is an alarm, and how long a report of it holds. */
-export const timesOf = (condition: Condition): Readonly<Record<"after" | "expires", Duration.Input>> => {
-  const { after = 0, expires = Infinity } = kindOf(condition)
-  return { after, expires }
+export const timesOf = (condition: Condition): Record<"after" | "expires", Duration.Input> & { attempts: number } => {
+  const { after = 0, attempts = 1, expires = Infinity } = kindOf(condition)
+  return { after, attempts, expires }
 }
 
 /** What an alarm is about, if several of its kind can be on at the same time. */

@@ -122,7 +122,7 @@ describe("a node's API", () => {
       assert.strictEqual((yield* post("/roles/settler/restart", {}, right)).status, 202)
       assert.strictEqual((yield* post("/claim", {}, right)).status, 202)
 
-      yield* node.alarms.raise({ _tag: "DatabaseUnavailable", reason: "the disk is full" })
+      yield* node.alarms.observe("test", { _tag: "DatabaseUnavailable", reason: "the disk is full" }, { after: 0 })
       yield* Effect.promise(() => readEvents(`${url}/api/v1/events`, (all) => JSON.stringify(all).includes("the disk is full")))
       const ready = yield* get("/readyz", { accept: "application/json" })
       assert.strictEqual(ready.status, 503)

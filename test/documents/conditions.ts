@@ -8,7 +8,8 @@ import { watchingConditions } from "../../src/domain/conditions/Watching.ts"
 
 const ofRollup = { ...postingConditions, ...validatingConditions, ...watchingConditions }
 
-const meaningOf = ({ after, expires, meaning }) => [meaning, after && `*After ${after}.*`, expires && `*Expires in ${expires}.*`].filter(Boolean).join(" ")
+const meaningOf = ({ after, attempts, expires, meaning }) =>
+  [meaning, after && `*After ${after}${attempts ? ` and ${attempts} attempts` : ""}.*`, expires && `*Expires in ${expires}.*`].filter(Boolean).join(" ")
 
 const rollupTable = (kinds) => `| code | severity | means | do |
 | --- | --- | --- | --- |

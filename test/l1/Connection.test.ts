@@ -1,14 +1,16 @@
 /** The rules for several providers, on a model of a chain in virtual time. */
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Effect, Result } from "effect"
+import { Clock, Context, Effect, Layer, Option, Result, Stream } from "effect"
 import { toHex } from "viem"
 import { connect } from "../../src/chains/l1/providers/Connection.ts"
 import { ProviderError, type RpcRequest } from "../../src/chains/l1/providers/Provider.ts"
 import { ProvidersWatch } from "../../src/chains/l1/providers/ProvidersWatch.ts"
 import { blocksOf, paramsOf } from "../../src/chains/l1/providers/Replies.ts"
 import { withSlotCache } from "../../src/chains/l1/providers/SlotCache.ts"
+import { subjectOf } from "../../src/domain/Condition.ts"
 import { toAddress, toHex32 } from "../../src/domain/Hash.ts"
 import { runVirtual } from "../../src/laboratory/VirtualTime.ts"
+import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { pass, virtual } from "../simulation/virtual.ts"
 import { type Ask, asOf, faults, positions } from "./providerFaults.ts"
 
@@ -61,12 +63,12 @@ const scene = Effect.fnUntraced(function*(...asked: Array<Ask>) {
   yield* Effect.sleep("1 hour")
   const requests = asked.map((): Array<string> => [])
   const alarms = new Map<string, string>()
-  const watch: ProvidersWatch = {
-    fails: (provider, reason) => Effect.sync(() => void alarms.set(provider, reason)),
-    answers: (provider) => Effect.sync(() => void alarms.delete(provider)),
-    disagree: ({ message, question }) => Effect.sync(() => void alarms.set(question, message)),
-    agree: (question) => Effect.sync(() => void alarms.delete(question))
-  }
+  const { changes, observe } = Context.get(yield* Layer.build(Layer.fresh(Alarms.layer)), Alarms)
+  const copy = Effect.map(Stream.runHead(changes), (active) => {
+    alarms.clear()
+    for (const { cause, message } of Option.getOrThrow(active)) alarms.set(subjectOf(cause), message)
+  })
+  const watch: ProvidersWatch = (...report) => Effect.andThen(observe(...report), copy)
   const providers = asked.map((_, i) => ({
     name: `${i + 1}`,
     request: (request: RpcRequest) => Effect.suspend(() => (requests[i]!.push(request.method), asked[i]!(request)))

@@ -62,7 +62,9 @@ describe("Alarms", () => {
     assert.deepStrictEqual(yield* codesAfter("1 day"), ["JobsStuck"])
   })
 
-  test("do not begin with one failed attempt, and expire when nobody tries any more", function*({ observe }) {
+  test("do not begin before the third failed attempt, and expire when nobody tries any more", function*({ observe }) {
+    yield* observe("logs", outage, { isSample: true })
+    assert.deepStrictEqual(yield* codesAfter("2 minutes"), [])
     yield* observe("logs", outage, { isSample: true })
     assert.deepStrictEqual(yield* codesAfter("2 minutes"), [])
     yield* observe("logs", outage, { isSample: true })

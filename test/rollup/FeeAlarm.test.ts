@@ -11,7 +11,7 @@ it.effect("ProverFeesHigh counts the last 24 hours, also across a restart", () =
     const fs = yield* FileSystem.FileSystem
     const feesFile = `${yield* fs.makeTempDirectoryScoped()}/prover-fees.json`
     const [totals, told] = [yield* Queue.unbounded(), yield* Queue.unbounded()]
-    const recorder = { raise: ({ fees }) => Queue.offer(told, fees), end: () => Queue.offer(told, "off") }
+    const recorder = { observe: (_, seen) => Queue.offer(told, seen?.fees ?? "off") }
     const start = Effect.forkChild(Effect.provideService(watchFees({ dailyLimit: 10n, feesFile }, zeroAddress, totals), Alarms, recorder))
     const read = (...paid) => Effect.forEach(paid, (total) => Effect.andThen(Queue.offer(totals, total), Queue.take(told)))
     const restart = (fiber, after) => Fiber.interrupt(fiber).pipe(Effect.andThen(TestClock.adjust(after)), Effect.andThen(start))

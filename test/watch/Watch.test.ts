@@ -116,7 +116,7 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
     expect(metrics).toMatch(/^lignum_rollup_until_revert_seconds 3\d{4}$/m)
     if (hasPromtool) expect(promtool(["check", "metrics"], metrics)).toBe("")
 
-    await run(validator.alarms.raise({ _tag: "L1Unavailable", reason: "https://me:secret@l1.example/v2/secret: refused" }))
+    await run(validator.alarms.observe("test", { _tag: "L1Unavailable", reason: "https://me:secret@l1.example/v2/secret: refused" }, { after: 0 }))
     expect(await validator.text("/readyz")).toBe("https://…@l1.example/…: refused\n")
     expect(await validator.text("/status")).not.toContain("secret")
   })

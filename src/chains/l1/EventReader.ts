@@ -9,8 +9,7 @@
  */
 import { Duration, Effect, Result } from "effect"
 import type { Condition } from "../../domain/Condition.ts"
-import { trackFailure } from "../../platform/telemetry/LastingFailure.ts"
-import { retryForever } from "../../platform/telemetry/Retry.ts"
+import { Attempts, retryForever } from "../../platform/telemetry/Retry.ts"
 import type { L1, L1Unavailable } from "./L1.ts"
 
 /** The most L1 blocks per request. */
@@ -52,7 +51,7 @@ export interface EventReader<A> {
 
 /** Makes a reader, which remembers the range and the rate that the provider accepts. */
 export const makeEventReader = <A>(l1: EventSource<A>): EventReader<A> => {
-  const failure = trackFailure({ what: "read the contracts' events", alarm: l1Alarm })
+  const attempts = new Attempts({ what: "read the contracts' events", alarm: l1Alarm })
   let width = widest
   /** The last accepted width, while a wider one is being tried. */
   let proven: number | undefined
@@ -101,10 +100,10 @@ export const makeEventReader = <A>(l1: EventSource<A>): EventReader<A> => {
         return { events: found.success, upTo }
       }
       if (found.failure.historyMissing === true) return yield* found.failure
-      yield* failure.record(found.failure)
+      yield* attempts.failed(found.failure)
       yield* refused(upTo - from + 1)
     }
-  }, Effect.ensuring(failure.clear))
+  }, Effect.ensuring(attempts.ended))
 
   const readAll: EventReader<A>["readAll"] = Effect.fnUntraced(function*(from, last) {
     const all: Array<A> = []

@@ -4,7 +4,7 @@
  * It stores its state as of a final L1 block, so that a restart reads only newer blocks. Where the provider lacks events, or they are too
  * many, it starts from the contracts' state and the `LedgerSource` of its context (`ViewStart.ts`).
  */
-import { Clock, Context, Duration, Effect, Layer, Option, Queue, Result, Stream, SubscriptionRef } from "effect"
+import { Context, Duration, Effect, Layer, Option, Queue, Result, Stream, SubscriptionRef } from "effect"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { verifyCertificate } from "../../domain/QuorumCertificate.ts"
 import type { L1Event } from "./Events.ts"
@@ -15,6 +15,7 @@ import { makeViewBase } from "./view/ViewBase.ts"
 import { oneLine } from "../../platform/errors/Failure.ts"
 import { measureL1Delay } from "../../platform/telemetry/Measures.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
 
 export { RollupMemory } from "./view/ViewBase.ts"
 
@@ -91,16 +92,16 @@ export class RollupView extends Context.Service<RollupView, {
       const publish = Effect.fnUntraced(function*(state: RollupState, block: L1Block) {
         const { behind, beyond, tip } = state
         if (tip === null || behind === null) {
-          return yield* alarms.raise({
+          return yield* alarms.observe("the events", {
             _tag: "L1Unreadable",
             failure: `there are none up to block ${block.number}, and the contracts should be there since block ${deployedAt}`
           })
         }
-        yield* alarms.end("L1Unreadable")
+        yield* alarms.observe("the events", undefined)
         const oldest = beyond.slice(0, checkedAhead)
         const checkpoints = yield* Effect.filter(oldest, (live) => isCertified(state, live))
         const refused = oldest.filter((live) => !checkpoints.includes(live)).map(({ checkpoint }) => checkpoint.number)
-        yield* refused.length === 0 ? alarms.end("CertificateInvalid") : alarms.raise({ _tag: "CertificateInvalid", checkpoints: refused })
+        yield* alarms.observe("the certificates", refused.length === 0 ? undefined : { _tag: "CertificateInvalid", checkpoints: refused })
         yield* measureL1Delay(block.timestamp)
         base.reached(block)
         yield* SubscriptionRef.set(view, { ...state, tip, behind, block, checkpoints, disbelieved, corrections, reorganisations })
@@ -109,8 +110,8 @@ export class RollupView extends Context.Service<RollupView, {
       const doubts = yield* Queue.sliding<void>(1)
       let doubtedAt = Number.NEGATIVE_INFINITY
       const doubt = Effect.gen(function*() {
-        const now = yield* Clock.currentTimeMillis
-        if (Math.abs(now - doubtedAt) < doubtPause) return false
+        const now = yield* uptime
+        if (now - doubtedAt < doubtPause) return false
         if (now - doubtedAt < 2 * doubtPause) base.forget()
         doubtedAt = now
         yield* Effect.logWarning(`the events on L1 do not explain the contracts' state: reading them again from block ${base.resume()?.upTo ?? deployedAt}`)
@@ -134,7 +135,9 @@ export class RollupView extends Context.Service<RollupView, {
       ).pipe(
         Effect.raceFirst(Queue.take(doubts)),
         // An unreadable event is a defect. The roles continue with the last view until L1 or the node is fixed.
-        Effect.catchCause((cause) => Effect.andThen(alarms.raise({ _tag: "L1Unreadable", failure: oneLine(cause) }), Effect.sleep("15 seconds"))),
+        Effect.catchCause((cause) =>
+          Effect.andThen(alarms.observe("the events", { _tag: "L1Unreadable", failure: oneLine(cause) }), Effect.sleep("15 seconds"))
+        ),
         Effect.forever,
         Effect.forkScoped
       )

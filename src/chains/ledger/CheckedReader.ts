@@ -7,7 +7,7 @@ import { Effect, FiberHandle, Latch, type Scope, Semaphore, Stream } from "effec
 import type { BlockNumber } from "../../domain/Amount.ts"
 import type { Header } from "../../domain/Block.ts"
 import { type CertifiedBlock, type ChainChange, CheckedChain, type Mismatch } from "../../domain/planning/CheckedChain.ts"
-import { trackFailure } from "../../platform/telemetry/LastingFailure.ts"
+import { Attempts } from "../../platform/telemetry/Retry.ts"
 import { followBlocks } from "./Follower.ts"
 import { type Ledger, LedgerSource } from "./LedgerSource.ts"
 
@@ -46,12 +46,11 @@ export class CheckedReader {
   #idleSeconds = 0
   /** The servers that were left for being idle since blocks last agreed. */
   #idleServers = 0
-  readonly #contradiction = trackFailure<{ readonly ledger: string; readonly block: number }>({
+  readonly #contradiction = new Attempts<{ readonly ledger: string; readonly block: number }>({
     what: "find L1's checkpoint in the ledger",
-    reportAfter: 0,
     alarm: (facts) => ({ _tag: "LedgerContradicted", ...facts })
   })
-  readonly #lag = trackFailure<string>({
+  readonly #lag = new Attempts<string>({
     what: "find L1's checkpoint in the ledger",
     reportAfter: "20 seconds",
     alarm: (reason) => ({ _tag: "LedgerUnavailable", reason })
@@ -121,7 +120,7 @@ export class CheckedReader {
     if (!connection.hasReplaced && header.number <= (this.#mismatch?.checkpoint ?? -1)) this.#idleSeconds = 0
     this.#chain.offer(header)
     // Between servers that are all wrong, the reader moves every second.
-    if (!hasMoved || this.#contradiction.isOn()) return this.#check()
+    if (!hasMoved || this.#contradiction.areFailing) return this.#check()
     return Effect.andThen(Effect.logInfo(`the ledger's blocks now come from ${nameOf(connection.server)}`), this.#check())
   }
 
@@ -134,7 +133,7 @@ export class CheckedReader {
     if (mismatch === undefined) return yield* this.#chain.isEmpty ? Effect.void : this.#trust()
     yield* this.#suspicion.open
     const forked = this.#forkedServer()
-    if (forked !== undefined) yield* this.#contradiction.record({ ledger: nameOf(forked), block: mismatch.checkpoint })
+    if (forked !== undefined) yield* this.#contradiction.failed({ ledger: nameOf(forked), block: mismatch.checkpoint })
   })
 
   /** The present server, if it has itself given the block that a checkpoint contradicts. */
@@ -145,7 +144,7 @@ export class CheckedReader {
 
   #trust(): Effect.Effect<void> {
     this.#idleSeconds = this.#idleServers = 0
-    return this.#suspicion.closeUnsafe() ? Effect.andThen(this.#contradiction.clear, this.#lag.clear) : Effect.void
+    return this.#suspicion.closeUnsafe() ? Effect.andThen(this.#contradiction.ended, this.#lag.ended) : Effect.void
   }
 
   readonly #tick = Effect.fnUntraced(function*(this: CheckedReader) {
@@ -158,7 +157,7 @@ export class CheckedReader {
     const reason = `L1 has a checkpoint of block ${block}, and the ledger at ${nameOf(server)} ${difference}`
     if (!isForked) this.#idleServers++
     if (mismatch === undefined) yield* this.#trust()
-    else if (!isForked) yield* this.#lag.record(reason)
+    else if (!isForked) yield* this.#lag.failed(reason)
     yield* FiberHandle.clear(this.#reading)
     servers?.leave(server, reason)
     this.#idleSeconds = 0

@@ -16,7 +16,6 @@ import { retryForever, type RetryForeverOptions, retryStream } from "../../platf
 export const askingLedger = (wanted?: string): RetryForeverOptions<Pick<LedgerUnavailable, "reason" | "invalid">> => ({
   what: `read the ledger's ${wanted ?? "blocks"}`,
   pause: { first: "100 millis", longest: "2 seconds" },
-  reportAfter: "30 seconds",
   alarm: ({ invalid, reason }) => ({
     _tag: "LedgerUnavailable",
     reason: wanted === undefined ? reason : `it gives no ${wanted}: ${reason}`,

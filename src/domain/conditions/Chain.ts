@@ -12,6 +12,7 @@ export const chainConditions = {
   L1Unavailable: kind({
     severity: "blocking",
     after: "1 minute",
+    attempts: 3,
     expires: "5 minutes",
     meaning: "L1 does not answer, refuses some kind of request, or shows no new block for 90 seconds " +
       "(ten minutes on a development chain without steady blocks). " +
@@ -91,6 +92,7 @@ export const chainConditions = {
   ProviderFailing: kind({
     severity: "warning",
     after: "1 minute",
+    attempts: 3,
     expires: "15 minutes",
     meaning: "One of the L1 providers fails. The node asks the others.",
     facts: { provider: Schema.String, reason: Schema.String },

@@ -21,6 +21,8 @@ export interface Kind<Facts extends Schema.Struct.Fields = Schema.Struct.Fields>
   readonly meaning: string
   /** How long a source must see the condition before it is an alarm. Default: it is an alarm at once. */
   readonly after?: Span
+  /** How many attempts must fail meanwhile, if the source sees the condition by attempts. */
+  readonly attempts?: number
   /** How long a report holds unless its source repeats it. Default: until the source reports otherwise. */
   readonly expires?: Span
   readonly facts: Facts

@@ -50,6 +50,7 @@ export const validatingConditions = {
   }),
   WitnessMissing: kind({
     severity: "warning",
+    after: "10 seconds",
     meaning: "A validator's node gives no witness for an unproven batch. Provers must get it from another ledger.",
     facts,
     message: ({ reason }) => `the chain's node gives no witness of ${reason}`,

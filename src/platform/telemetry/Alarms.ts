@@ -33,6 +33,7 @@ export interface Observation {
 interface Sighting {
   condition: Condition
   readonly since: number
+  reports: number
   hasLasted: boolean
 }
 
@@ -86,7 +87,7 @@ class Board {
     const now = yield* uptime
     const [before, seen] = [this.#sightings.get(source), new Map<string, Sighting>()]
     for (const condition of conditions) {
-      const sighting = before?.get(keyOf(condition)) ?? { condition, since: since ?? now, hasLasted: false }
+      const sighting = before?.get(keyOf(condition)) ?? { condition, since: since ?? now, reports: 0, hasLasted: false }
       seen.set(keyOf(condition), Object.assign(sighting, { condition }))
     }
     if (seen.size === 0) this.#sightings.delete(source)
@@ -94,8 +95,10 @@ class Board {
 
     for (const [key, gone] of before ?? []) if (!seen.has(key)) yield* FiberMap.run(this.#timers, gone, Effect.void)
     for (const sighting of seen.values()) {
-      const left = sighting.since + Duration.toMillis(after ?? timesOf(sighting.condition).after) - now
-      sighting.hasLasted ||= left <= 0
+      const times = after === undefined ? timesOf(sighting.condition) : { after, attempts: 1 }
+      const left = sighting.since + Duration.toMillis(times.after) - now
+      const isSure = ++sighting.reports >= times.attempts || !isSample
+      sighting.hasLasted ||= left <= 0 && isSure
       yield* FiberMap.run(this.#timers, sighting, this.#follow(source, sighting, isSample ? Infinity : left))
     }
     yield* this.#publish

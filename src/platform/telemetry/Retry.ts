@@ -2,8 +2,20 @@
  * The only way to retry. It backs off by the Clock, keeps the last error, and reports a failure
  * that lasts: as an alarm where the program has `Alarms`, and otherwise in the log.
  */
-import { Duration, Effect, Function, Result, Schedule, Stream } from "effect"
-import { type FailureReport, trackFailure } from "./LastingFailure.ts"
+import { Duration, Effect, Function, Option, Result, Schedule, Stream } from "effect"
+import { type Condition, timesOf } from "../../domain/Condition.ts"
+import { describeError } from "../errors/InnermostReason.ts"
+import { uptime } from "../time/Uptime.ts"
+import { Alarms, observeIfWatched } from "./Alarms.ts"
+
+export interface FailureReport<E> {
+  /** What is attempted. It completes "cannot …", as "read L1's newest block" does. */
+  readonly what: string
+  /** How long the failure lasts before it is reported. Default: what the table of conditions says. */
+  readonly reportAfter?: Duration.Input
+  /** The condition that an error shows. Default: `StepFailing`. With `undefined`, only the log has the error. */
+  readonly alarm?: (error: E) => Condition | undefined
+}
 
 /** The pause after a failure. It is constant, or it doubles from `first` up to `longest`. */
 export type Pause = Duration.Input | { readonly first: Duration.Input; readonly longest: Duration.Input }
@@ -27,13 +39,54 @@ export const pauseAfter = (pause: Pause, failures: number): number =>
     ? Math.min(millis(pause.first) * 2 ** Math.min(failures - 1, 40), millis(pause.longest))
     : millis(pause)
 
+const logAgainAfter = millis("10 minutes")
+
+/** Reports the attempts at one step. Only a loop that changes its request after a failure needs this class itself. */
+export class Attempts<E> {
+  readonly #report: FailureReport<E>
+  /** By `uptime`. Undefined while attempts succeed. */
+  #failing: { readonly since: number; loggedAt?: number } | undefined
+
+  constructor(report: FailureReport<E>) {
+    this.#report = report
+  }
+
+  get areFailing(): boolean {
+    return this.#failing !== undefined
+  }
+
+  readonly failed = (error: E): Effect.Effect<void> =>
+    Effect.gen({ self: this }, function*() {
+      const { alarm, reportAfter: after, what } = this.#report
+      const now = yield* uptime
+      const { loggedAt, since } = this.#failing ??= { since: now }
+      const step = { _tag: "StepFailing", step: what, failure: describeError(error) } as const
+      const condition = alarm === undefined ? step : alarm(error)
+      yield* observeIfWatched(this, condition, { after, since, isSample: true })
+      if (condition !== undefined && Option.isSome(yield* Effect.serviceOption(Alarms))) return
+      const due = loggedAt === undefined ? since + millis(after ?? timesOf(condition ?? step).after) : loggedAt + logAgainAfter
+      if (now < due) return
+      this.#failing = { since, loggedAt: now }
+      yield* Effect.logWarning(`cannot ${what}, and keeps trying: ${step.failure}`)
+    })
+
+  /** Call it after a success, and when the loop ends. */
+  readonly ended: Effect.Effect<void> = Effect.suspend(() => {
+    const failing = this.#failing
+    this.#failing = undefined
+    if (failing === undefined) return Effect.void
+    const line = failing.loggedAt === undefined ? Effect.void : Effect.logInfo(`no longer waits to ${this.#report.what}`)
+    return Effect.andThen(observeIfWatched(this, undefined), line)
+  })
+}
+
 const attemptAgain = <A, E, R>(attempt: Effect.Effect<A, E, R>, options: RetryOptions<E>, first: E) => {
   const { pause, times = Infinity, while: mayPass = Function.constTrue } = options
-  const failure = trackFailure(options)
+  const attempts = new Attempts(options)
   return Effect.gen(function*() {
     let error = first
     for (let failures = 1; failures <= times && mayPass(error); failures++) {
-      yield* failure.record(error)
+      yield* attempts.failed(error)
       const delay = pauseAfter(pause, failures)
       if (delay > 0) yield* Effect.sleep(delay)
       const result = yield* Effect.result(attempt)
@@ -41,7 +94,7 @@ const attemptAgain = <A, E, R>(attempt: Effect.Effect<A, E, R>, options: RetryOp
       error = result.failure
     }
     return yield* Effect.fail(error)
-  }).pipe(Effect.ensuring(failure.clear))
+  }).pipe(Effect.ensuring(attempts.ended))
 }
 
 /** Repeats an attempt until it succeeds. Fails with the last error when `while` or `times` says so. */
@@ -72,18 +125,18 @@ export const retryStream = <A, E, R>(
 ): Stream.Stream<A, E, R> =>
   Stream.suspend(() => {
     const { pause, times = Infinity, while: mayPass = Function.constTrue } = options
-    const failure = trackFailure(options)
+    const attempts = new Attempts(options)
     const schedule = Schedule.forever.pipe(
       Schedule.setInputType<E>(),
-      Schedule.while(({ attempt, input }) => attempt <= times && mayPass(input) ? Effect.as(failure.record(input), true) : Effect.succeed(false)),
+      Schedule.while(({ attempt, input }) => attempt <= times && mayPass(input) ? Effect.as(attempts.failed(input), true) : Effect.succeed(false)),
       Schedule.modifyDelay(({ attempt }) => Effect.succeed(pauseAfter(pause, attempt)))
     )
     const watchedRun = Effect.suspend(() =>
-      failure.isOn() ? Effect.as(Effect.forkScoped(Effect.delay(failure.clear, steadyAfter)), stream) : Effect.succeed(stream)
+      attempts.areFailing ? Effect.as(Effect.forkScoped(Effect.delay(attempts.ended, steadyAfter)), stream) : Effect.succeed(stream)
     )
     return Stream.unwrap(watchedRun).pipe(
-      Stream.mapArrayEffect((elements) => Effect.as(failure.clear, elements)),
+      Stream.mapArrayEffect((elements) => Effect.as(attempts.ended, elements)),
       Stream.retry(schedule),
-      Stream.ensuring(failure.clear)
+      Stream.ensuring(attempts.ended)
     )
   })

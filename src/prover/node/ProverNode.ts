@@ -104,8 +104,9 @@ export const provingWorker = (onStart: (worker: ProvingWorker["Service"]) => voi
     const worker = Context.get(built, ProvingWorker)
     const fibers = Context.get(built, RoleFibers)
     yield* fibers.fork(Stream.runForEach(worker.changes, ({ failures, lastFailure }) => {
-      if (failures >= failuresToAlarm) return alarms.raise({ _tag: "ProverFailing", failures, failure: lastFailure })
-      return failures === 0 ? alarms.end("ProverFailing") : Effect.void
+      if (failures === 0) return alarms.observe("the worker", undefined)
+      if (failures < failuresToAlarm) return Effect.void
+      return alarms.observe("the worker", { _tag: "ProverFailing", failures, failure: lastFailure })
     }))
     onStart(worker)
     return fibers.failure

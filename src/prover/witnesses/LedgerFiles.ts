@@ -1,14 +1,13 @@
 /**
  * Gives a process's proof systems their witness files, from the rollup's ledger.
  */
-import { Context, Duration, Effect, Equal, Exit, FiberMap, Layer, Scope } from "effect"
+import { Context, Duration, Effect, Equal, Exit, Layer, Scope } from "effect"
 import { askAny } from "../../chains/ledger/Failover.ts"
 import { askingLedger } from "../../chains/ledger/Follower.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import type { Header } from "../../domain/Block.ts"
 import type { WitnessFileRef } from "../../domain/BlockWitness.ts"
-import type { Condition } from "../../domain/Condition.ts"
 import { removeAbandoned, temporaryDisk } from "../../platform/files/ScratchFolder.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { ProvingFailed } from "../../proofs/ProofSystem.ts"
@@ -20,9 +19,6 @@ import { retry } from "../../platform/telemetry/Retry.ts"
 
 /** Delays between downloads that break. They are longer than for other questions, which cost less. */
 const downloadAgain = { first: "500 millis", longest: "30 seconds" } as const
-
-/** How long the alarm about a refused file lasts, unless the right file comes. Another prover may prove its block. Each attempt renews it. */
-const refusalAlarm = Duration.minutes(5)
 
 /** Keeps a download until the caller's scope closes, but deletes a failed one at once. */
 const attempt = Effect.fnUntraced(function*(options: DownloadOptions, header: Header, file: WitnessFileRef) {
@@ -79,17 +75,10 @@ export const fetchOnce = Effect.fnUntraced(function*(options: DownloadOptions) {
 export const fetchPatiently = Effect.fnUntraced(function*(options: DownloadOptions) {
   const services = Context.pick(LedgerSource, Alarms)(yield* Effect.context<LedgerSource | Alarms>())
   const alarms = yield* Alarms
-  const refusals = yield* FiberMap.make<number>()
-
-  const alarmAbout = (block: number, condition: Condition) => {
-    const finder = `the file of block ${block}`
-    const end = Effect.delay(alarms.end(condition._tag, "", finder), refusalAlarm)
-    return Effect.andThen(alarms.raise(condition, finder), FiberMap.run(refusals, block, end))
-  }
 
   const fetch: FetchWitnessFile = Effect.fnUntraced(function*(header, file) {
     const { number } = header
-    const finder = `the file of block ${number}`
+    const source = `the file of block ${number}`
     const asking = askingLedger(`witness file of block ${number}`)
     return yield* fetchFromAny(options, header, file).pipe(
       retry({
@@ -98,8 +87,8 @@ export const fetchPatiently = Effect.fnUntraced(function*(options: DownloadOptio
         while: ({ _tag }) => _tag === "LedgerUnavailable",
         alarm: (error) => error._tag === "LedgerUnavailable" ? asking.alarm?.(error) : undefined
       }),
-      Effect.tapErrorTag("FileRefused", ({ condition }) => alarmAbout(number, condition)),
-      Effect.tap(alarms.end("WitnessFileDiffers", "", finder)),
+      Effect.tapErrorTag("FileRefused", ({ condition }) => alarms.observe(source, condition)),
+      Effect.tap(alarms.observe(source, undefined)),
       Effect.mapError(asFailure(header))
     )
   }, Effect.provideContext(services))

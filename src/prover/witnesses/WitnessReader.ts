@@ -56,7 +56,6 @@ export const makeWitnessReader: Effect.Effect<WitnessReader, never, LedgerSource
         what: `read the witness of block ${block}`,
         // Only the rollup's team can make a witness smaller.
         pause: "5 minutes",
-        reportAfter: 0,
         alarm: ({ exceededLimit }) => ({ _tag: "WitnessTooLarge", block, limit: exceededLimit! })
       }),
       Effect.provideService(Alarms, alarms)

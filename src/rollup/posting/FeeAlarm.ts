@@ -74,6 +74,6 @@ export const watchFees = (
         if (feesFile !== undefined) yield* store(feesFile, { vault, readings })
       }
       const fees = (readings.at(-1)?.paid ?? 0n) - (lastDay(readings, now)[0]?.paid ?? 0n)
-      yield* fees > limit ? alarms.raise({ _tag: "ProverFeesHigh", fees, limit }) : alarms.end("ProverFeesHigh")
+      yield* alarms.observe("the day's fees", fees > limit ? { _tag: "ProverFeesHigh", fees, limit } : undefined)
     }
   }).pipe(Effect.scoped, Effect.provide(NodeFileSystem.layer))

@@ -6,10 +6,13 @@
  * drop good batches. So after each sign of a fork, the maker computes the batches again from the
  * last one that L1 has confirmed, and {@link mayReplace} decides about a difference.
  */
-import { Clock, Duration, Effect, Result, SubscriptionRef } from "effect"
+import { Duration, Effect, Result, SubscriptionRef } from "effect"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
+import type { Condition, ConditionCode } from "../../domain/Condition.ts"
 import { type Batch, type BatchRules, closeBatch, offerBlock, type OpenBatch } from "../../domain/source/Batch.ts"
-import { trackFailure } from "../../platform/telemetry/LastingFailure.ts"
+import { describeError } from "../../platform/errors/InnermostReason.ts"
+import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
 import { behind, forked, type Source, type SourceFault } from "../sources/Source.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import type { FinalSignal } from "./FinalSignal.ts"
@@ -46,8 +49,16 @@ interface Dispute {
 const mayReplace = ({ head, isContradicted, lasted, number, signed }: Dispute): boolean =>
   isContradicted || head >= Math.max(number, signed) || (signed < number && lasted >= patience)
 
-const alarmAfter = (reportAfter: Duration.Input) =>
-  trackFailure<SourceFault>({ what: "read the chain", reportAfter, alarm: ({ code, reason }) => ({ _tag: code, reason }) })
+const conditionOf = (fault: Fault): Condition =>
+  fault._tag === "SourceFault"
+    ? { _tag: fault.code, reason: fault.reason }
+    : { _tag: "StepFailing", step: "make the next batch", failure: describeError(fault) }
+
+/** Each condition has a source of its own, because each ends with another success. */
+const see = (condition: Condition): Effect.Effect<void> => observeIfWatched(`batches: ${condition._tag}`, condition, { isSample: true })
+
+const isOver = (...codes: ReadonlyArray<ConditionCode>): Effect.Effect<void> =>
+  Effect.forEach(codes, (code) => observeIfWatched(`batches: ${code}`, undefined), { discard: true })
 
 export class BatchMaker {
   readonly #parts: MakerParts
@@ -60,15 +71,6 @@ export class BatchMaker {
   #highestRead = 0
   #disputedSince: number | undefined
   #lastConfirmed = { number: -1, at: 0 }
-
-  readonly #failures = {
-    SourceDown: alarmAfter("5 seconds"),
-    SourcePruned: alarmAfter("5 seconds"),
-    SourceBehind: alarmAfter("15 seconds"),
-    SourceForked: alarmAfter(0),
-    idle: trackFailure<number>({ what: "find a new block", reportAfter: "15 minutes", alarm: (height) => ({ _tag: "SourceIdle", height }) }),
-    other: trackFailure<Fault>({ what: "make the next batch" })
-  }
 
   constructor(parts: MakerParts) {
     this.#parts = parts
@@ -100,15 +102,15 @@ export class BatchMaker {
     const { rules, signal, source, store } = this.#parts
     const { contradicted = Infinity } = store.standing
     if (this.#parent.header.number >= contradicted) return yield* forked(`L1 has a checkpoint of another batch ${contradicted}`)
-    this.#doubtIfUnconfirmed(yield* Clock.currentTimeMillis)
+    this.#doubtIfUnconfirmed(yield* uptime)
 
     const parent = this.#parent
     const { hash, height } = this.#open?.last ?? { hash: parent.header.transactionsRoot, height: parent.height }
     if (height >= this.#finalHeight) this.#finalHeight = yield* source.finalHeight
     if (height >= this.#finalHeight) return yield* Effect.as(this.#wait(), "waiting" as const)
     const block = yield* source.block(height + 1)
-    yield* this.#failures.SourceDown.clear
-    if (block.height > this.#highestRead) yield* this.#failures.idle.clear
+    yield* isOver("SourceDown")
+    if (block.height > this.#highestRead) yield* isOver("SourceIdle")
     this.#highestRead = Math.max(this.#highestRead, block.height)
     if (block.parentHash !== hash) return yield* forked(`its block ${block.height} does not continue ${hash}`)
 
@@ -134,7 +136,7 @@ export class BatchMaker {
     const has = `its final block is ${this.#finalHeight}`
     if (this.#finalHeight < height) return Effect.fail(behind(`${has}, and this validator has had block ${height}`))
     if (header.number < this.#head) return Effect.fail(behind(`${has}, and L1 has a checkpoint of later blocks`))
-    return Effect.andThen(this.#endAlarms(), this.#failures.idle.record(this.#finalHeight))
+    return Effect.andThen(this.#endAlarms(), see({ _tag: "SourceIdle", height: this.#finalHeight }))
   }
 
   readonly #keep = Effect.fnUntraced(function*(this: BatchMaker, batch: Batch): Effect.fn.Return<void, Fault> {
@@ -151,7 +153,7 @@ export class BatchMaker {
 
   /** Fails unless the stored batch may be replaced. */
   readonly #dispute = Effect.fnUntraced(function*(this: BatchMaker, number: number): Effect.fn.Return<void, Fault> {
-    const [now, signed] = [yield* Clock.currentTimeMillis, yield* this.#parts.highestSigned]
+    const [now, signed] = [yield* uptime, yield* this.#parts.highestSigned]
     const { confirmed, contradicted } = this.#parts.store.standing
     const lasted = now - (this.#disputedSince ??= now)
     const dispute = { number, isContradicted: contradicted !== undefined, head: this.#head, signed, lasted }
@@ -162,18 +164,17 @@ export class BatchMaker {
   })
 
   #endAlarms(): Effect.Effect<void> {
-    const { other, SourceBehind, SourceDown, SourceForked, SourcePruned } = this.#failures
     this.#disputedSince = undefined
     // A node that is always a minute late makes batches, too.
-    const over = [other, SourceDown, SourceForked, SourcePruned, ...this.#parent.header.number < this.#head ? [] : [SourceBehind]]
-    return Effect.forEach(over, ({ clear }) => clear, { discard: true })
+    const caughtUp = this.#parent.header.number < this.#head ? Effect.void : isOver("SourceBehind")
+    return Effect.andThen(isOver("StepFailing", "SourceDown", "SourceForked", "SourcePruned"), caughtUp)
   }
 
   readonly #recover = Effect.fnUntraced(function*(this: BatchMaker, fault: Fault): Effect.fn.Return<void, StoreFault> {
     const { copyFromPeers, signal, store } = this.#parts
     const code = fault._tag === "SourceFault" ? fault.code : undefined
-    yield* fault._tag === "SourceFault" ? this.#failures[fault.code].record(fault) : this.#failures.other.record(fault)
-    if (code !== "SourceDown") yield* this.#failures.SourceDown.clear
+    yield* see(conditionOf(fault))
+    if (code !== "SourceDown") yield* isOver("SourceDown")
     // The node may have been started again with fewer blocks.
     this.#finalHeight = 0
     if (code === "SourceForked") {

@@ -162,8 +162,9 @@ export class Gatherer {
     if (fault !== undefined && now < seat.failingSince! + fault.grace) return
     seat.isNamed = fault !== undefined
     const validator = nameOf(seat)
-    yield* fault ? alarms.raise({ _tag: "ValidatorFailing", validator, reason: fault.reason }) : alarms.end("ValidatorFailing", validator)
+    yield* alarms.observe(`the validator ${validator}`, fault && { _tag: "ValidatorFailing", validator, reason: fault.reason })
     const [needed, failing] = [quorumOf(seats.length), seats.filter(({ isNamed }) => isNamed).map(nameOf)]
-    yield* seats.length - failing.length < needed ? alarms.raise({ _tag: "QuorumMissing", needed, failing }) : alarms.end("QuorumMissing")
+    const isMissing = seats.length - failing.length < needed
+    yield* alarms.observe("the quorum", isMissing ? { _tag: "QuorumMissing", needed, failing } : undefined)
   })
 }

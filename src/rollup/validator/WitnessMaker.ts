@@ -4,9 +4,10 @@
  * A witness that was made only on request could come too late, because nodes soon delete the state
  * that it needs. And strangers could keep the node executing old blocks.
  */
-import { Array, Clock, Effect, Result } from "effect"
+import { Array, Effect, Result } from "effect"
 import type { Batch } from "../../domain/source/Batch.ts"
-import { trackFailure } from "../../platform/telemetry/LastingFailure.ts"
+import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
 import type { WitnessFolder } from "../ledger/WitnessFolder.ts"
 import { forked, type Source } from "../sources/Source.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
@@ -37,11 +38,6 @@ const storeWitness = Effect.fnUntraced(function*(
 
 export const makeWitnesses = Effect.fnUntraced(function*(parts: WitnessParts): Effect.fn.Return<never, StoreFault> {
   const { folder, store } = parts
-  const failure = trackFailure<string>({
-    what: "store a witness",
-    reportAfter: retryAfter,
-    alarm: (reason) => ({ _tag: "WitnessMissing", reason })
-  })
   /** When each batch failed last, the longest ago first. New batches go before them. */
   const failed = new Map<number, number>()
   let tip = 0
@@ -50,9 +46,9 @@ export const makeWitnesses = Effect.fnUntraced(function*(parts: WitnessParts): E
     if (proven !== tip) yield* folder.forgetBefore((tip = proven) - keptBatches)
     const missing = new Set(yield* store.withoutFileAfter(Math.max(tip, store.standing.oldest)))
     for (const number of failed.keys()) if (!missing.delete(number)) failed.delete(number)
-    if (failed.size === 0) yield* failure.clear
+    if (failed.size === 0) yield* observeIfWatched("witnesses", undefined)
 
-    const now = yield* Clock.currentTimeMillis
+    const now = yield* uptime
     const [number = [...failed].find(([, at]) => now >= at + retryAfter)?.[0]] = missing
     const [parent, batch] = number === undefined ? [] : yield* store.at(number - 1, number)
     const made = parent && batch && (yield* Effect.result(storeWitness(parts, parent, batch)))
@@ -60,7 +56,8 @@ export const makeWitnesses = Effect.fnUntraced(function*(parts: WitnessParts): E
     if (made !== undefined && number !== undefined) {
       failed.delete(number)
       failed.set(number, now)
-      yield* failure.record(`batch ${number}: ${made.failure.reason}`)
+      const reason = `batch ${number}: ${made.failure.reason}`
+      yield* observeIfWatched("witnesses", { _tag: "WitnessMissing", reason }, { isSample: true })
     }
     yield* Effect.sleep("200 millis")
   }

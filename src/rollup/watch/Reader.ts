@@ -12,7 +12,7 @@ import { makeReading } from "../../chains/l1/viem/Reading.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { type Address, Bytes32, toAddress } from "../../domain/Hash.ts"
 import { spanText } from "../../domain/SpanText.ts"
-import { type LastingFailure, trackFailure } from "../../platform/telemetry/LastingFailure.ts"
+import { Attempts } from "../../platform/telemetry/Retry.ts"
 import { only, payerIn } from "./Activity.ts"
 import { advanceWindow, emptyWindow, type EventWindow } from "./EventWindow.ts"
 import { millis, readStanding, type Standing } from "./Standing.ts"
@@ -40,7 +40,7 @@ export class Reader {
   readonly #join: JoinFile
   readonly #logs: LogSource
   readonly #namedPayer: Address | undefined
-  readonly #logFailure: LastingFailure<L1Unavailable> = trackFailure({ what: "read the events for the estimates" })
+  readonly #logReads = new Attempts<L1Unavailable>({ what: "read the events for the estimates" })
   #window: EventWindow = emptyWindow
   #registrations: ReadonlyArray<Registration> = []
   #last: Reading & { readonly hash: Bytes32 } | undefined
@@ -59,14 +59,14 @@ export class Reader {
     const last = this.#last
     const isKnown = last?.hash === head.hash
     const standing = isKnown ? last.standing : yield* this.#standingAt(head)
-    if (!isKnown || this.#logFailure.isOn()) yield* this.#readEvents(l1.block)
+    if (!isKnown || this.#logReads.areFailing) yield* this.#readEvents(l1.block)
     yield* Effect.ignore(this.#sampleGas)
     return this.#last = {
       hash: head.hash,
       l1,
       standing,
       events: this.#window.events,
-      eventsUntil: this.#logFailure.isOn() ? last?.eventsUntil ?? 0 : l1.time,
+      eventsUntil: this.#logReads.areFailing ? last?.eventsUntil ?? 0 : l1.time,
       account: yield* ask("eth_getBalance", () => this.#readAccount()),
       samples: this.#registrations
     }
@@ -103,10 +103,10 @@ export class Reader {
   /** The deadlines need no events, so a provider that refuses logs does not fail the reading. */
   #readEvents(latest: number): Effect.Effect<void> {
     return Effect.matchEffect(advanceWindow(this.#logs, this.#window, latest), {
-      onFailure: this.#logFailure.record,
+      onFailure: this.#logReads.failed,
       onSuccess: (window) => {
         this.#window = window
-        return this.#logFailure.clear
+        return this.#logReads.ended
       }
     })
   }

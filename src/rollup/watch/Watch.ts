@@ -10,7 +10,7 @@ import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import type { Health } from "../../platform/monitor/Probes.ts"
 import type { RouteServices } from "../../platform/net/HttpListener.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
-import { describeError } from "../../platform/telemetry/LastingFailure.ts"
+import { describeError } from "../../platform/errors/InnermostReason.ts"
 import { retryForever } from "../../platform/telemetry/Retry.ts"
 import { millis } from "./Standing.ts"
 import type { Status } from "./Status.ts"
@@ -41,8 +41,7 @@ const healthOf = ({ alarms, program }: Status, hasReadL1: boolean): Health => ({
   alarms: program === "validator" ? alarms.filter(({ code }) => !(code in watchingConditions)) : alarms
 })
 
-const ignore = (): Effect.Effect<void> => Effect.void
-const silent: ProvidersWatch = { fails: ignore, answers: ignore, disagree: ignore, agree: ignore }
+const silent: ProvidersWatch = () => Effect.void
 
 const unavailable = (error: unknown): Condition => ({ _tag: "L1Unavailable", reason: describeError(error) })
 

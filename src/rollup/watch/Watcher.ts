@@ -55,11 +55,9 @@ export class Watcher {
     const { join, program } = this.#options
     const rollup = summarize(yield* this.#reader.read, join.rollup)
     const found = conditionsOf(rollup, join.rollup, this.#raised)
-    const codes = found.map(({ _tag }) => _tag)
-    for (const condition of found) yield* this.#alarms.raise(condition)
-    for (const code of this.#raised) if (!codes.includes(code)) yield* this.#alarms.end(code)
+    yield* this.#alarms.observe("the rollup's watcher", found)
     const [before, tip] = [this.#known.rollup?.settling.settledBlock, rollup.settling.settledBlock]
-    this.#raised = codes
+    this.#raised = found.map(({ _tag }) => _tag)
     this.#known = { readAt: yield* Clock.currentTimeMillis, isStale: false, rollup }
     if (program !== "validator" && tip > (before ?? tip)) yield* Effect.logInfo(`L1 has settled up to block ${tip}`)
   }).pipe(Effect.tapCause(() => Effect.sync(() => (this.#known = { ...this.#known, isStale: true }))))

@@ -166,15 +166,13 @@ export class Comparison {
     const { method } = request
     if (JSON.stringify(this.#disputes.get(method)?.request) !== JSON.stringify(request)) return Effect.void
     this.#disputes.delete(method)
-    return ProvidersWatch.use((watch) => watch.agree(method))
+    return ProvidersWatch.use((observe) => observe(`the answers to ${method}`, undefined))
   }
 
   #disagreed(request: RpcRequest, answers: ReadonlyArray<UpstreamReply>): Effect.Effect<never, ProvidersDisagree> {
     this.#disputes.set(request.method, { request })
-    const error = new ProvidersDisagree({
-      question: request.method,
-      providers: answers.map(({ upstream }) => upstream.name)
-    })
-    return Effect.andThen(ProvidersWatch.use((watch) => watch.disagree(error)), Effect.fail(error))
+    const facts = { question: request.method, providers: answers.map(({ upstream }) => upstream.name) }
+    const report = ProvidersWatch.use((observe) => observe(`the answers to ${request.method}`, { _tag: "ProvidersDisagree", ...facts }))
+    return Effect.andThen(report, Effect.fail(new ProvidersDisagree(facts)))
   }
 }

@@ -26,9 +26,6 @@ const backOff = { first: "1 second", longest: "5 minutes" } as const
 /** A request that times out holds up its caller, so such a provider is tried less often. */
 const shortestBackOffAfterTimeout = 30_000
 
-/** A fault is reported once it has lasted this long, over so many attempts. */
-const lasting = { millis: 60_000, attempts: 3 }
-
 /** A fault is dropped if no such request has failed for this long. */
 const forgottenAfter = 15 * 60_000
 
@@ -69,14 +66,6 @@ export class Health {
   failingFor(now: number, kinds?: ReadonlyArray<string>): number {
     const faults = this.#unusual(now).filter((fault) => kinds?.some((kind) => this.#faults.get(kind) === fault) ?? true)
     return Math.max(0, ...faults.map(({ retryAt, since }) => Math.min(now, retryAt) - since))
-  }
-
-  /** The reason of a fault that the operator should know of. */
-  lastingFault(now: number): string | undefined {
-    const isLasting = ({ attempts, last, since }: Fault) => {
-      return attempts >= lasting.attempts && last - since >= lasting.millis
-    }
-    return this.#unusual(now).find(isLasting)?.reason
   }
 
   #unusual(now: number): ReadonlyArray<Fault> {

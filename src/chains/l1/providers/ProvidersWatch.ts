@@ -1,29 +1,9 @@
-/**
- * Tells the operator about providers that fail or disagree.
- */
-import { Context, Effect, Option } from "effect"
-import { Alarms } from "../../../platform/telemetry/Alarms.ts"
-import type { ProvidersDisagree } from "./Provider.ts"
+import { Context } from "effect"
+import { observeIfWatched } from "../../../platform/telemetry/Alarms.ts"
 
-export interface ProvidersWatch {
-  /** A provider has failed for a minute. */
-  readonly fails: (provider: string, reason: string) => Effect.Effect<void>
-  readonly answers: (provider: string) => Effect.Effect<void>
-  readonly disagree: (disagreement: ProvidersDisagree) => Effect.Effect<void>
-  readonly agree: (question: string) => Effect.Effect<void>
-}
+export type ProvidersWatch = typeof observeIfWatched
 
-const withAlarms = (use: (alarms: Alarms["Service"]) => Effect.Effect<void>): Effect.Effect<void> =>
-  Effect.flatMap(Effect.serviceOption(Alarms), Option.match({ onNone: () => Effect.void, onSome: use }))
-
-/** By default, the changes raise and end alarms where the program has `Alarms`. */
+/** Hears of providers that fail or disagree. By default, that is the program's `Alarms`, if it has any. */
 export const ProvidersWatch = Context.Reference<ProvidersWatch>("lignum/ProvidersWatch", {
-  defaultValue: () => ({
-    fails: (provider, reason) => withAlarms(({ raise }) => raise({ _tag: "ProviderFailing", provider, reason })),
-    answers: (provider) => withAlarms(({ end }) => end("ProviderFailing", provider)),
-    disagree: ({ providers, question }) => {
-      return withAlarms(({ raise }) => raise({ _tag: "ProvidersDisagree", providers, question }))
-    },
-    agree: (question) => withAlarms(({ end }) => end("ProvidersDisagree", question))
-  })
+  defaultValue: () => observeIfWatched
 })

@@ -77,7 +77,6 @@ export class Upstream {
   readonly #expected: Expectations
   #identifiedAt = Number.NEGATIVE_INFINITY
   #height: number | undefined
-  #reported: string | undefined
   /** For each kind that fails, a request that can be repeated at any time. */
   readonly #repeatable = new Map<string, RpcRequest>()
 
@@ -223,13 +222,11 @@ export class Upstream {
   #note(kind: string, fault: Failure | undefined, isOrdinary: boolean): Effect.Effect<void> {
     return Effect.gen({ self: this }, function*() {
       const now = yield* uptime
+      const waited = fault === timedOut ? usualTimeout : 0
       if (fault === undefined) this.health.succeed(kind)
-      else this.health.fail(kind, fault, { now, isOrdinary, waited: fault === timedOut ? usualTimeout : 0 })
-      const lasting = this.health.lastingFault(now)
-      if (lasting === this.#reported) return
-      this.#reported = lasting
-      const watch = yield* ProvidersWatch
-      yield* lasting === undefined ? watch.answers(this.name) : watch.fails(this.name, lasting)
+      else this.health.fail(kind, fault, { now, isOrdinary, waited })
+      const seen = fault && !isOrdinary ? { _tag: "ProviderFailing" as const, provider: this.name, reason: fault.reason } : undefined
+      yield* (yield* ProvidersWatch)(`${kind} at ${this.name}`, seen, { since: now - waited, isSample: true })
     })
   }
 }

@@ -2,7 +2,8 @@
  * Reads the contracts' events continuously, and rolls back to the fork when L1 reorganises.
  */
 import { Array, Clock, Context, type Duration, Effect, Option } from "effect"
-import { type LastingFailure, trackFailure } from "../../../platform/telemetry/LastingFailure.ts"
+import { Attempts } from "../../../platform/telemetry/Retry.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import { type EventReader, l1Alarm, makeEventReader, untilAnswered } from "../EventReader.ts"
 import type { L1Event } from "../Events.ts"
 import { L1, type L1Block, L1Unavailable } from "../L1.ts"
@@ -77,12 +78,14 @@ class Follower<S> {
   #overlap = { blocks: overlap.most, until: 0 }
   /** When the newest block was last read, and how often it is still to be read again. */
   #reread = { at: 0, left: 0 }
-  readonly #shortChain: LastingFailure<L1Unavailable> = trackFailure({
+  readonly #shortChain = new Attempts<L1Unavailable>({
     what: "follow L1",
+    reportAfter: "1 minute",
     alarm: ({ reason }) => ({ _tag: "L1Unreadable", failure: reason })
   })
-  readonly #omission: LastingFailure<L1Unavailable> = trackFailure({
+  readonly #omission = new Attempts<L1Unavailable>({
     what: "read the contracts' events",
+    reportAfter: "1 minute",
     alarm: ({ reason }) => ({ _tag: "L1Unreadable", failure: reason })
   })
   /** The last block whose known events an answer lacked, until an answer has events again. */
@@ -100,7 +103,7 @@ class Follower<S> {
 
   /** Ends the follower's alarms. */
   get close(): Effect.Effect<void> {
-    return Effect.andThen(this.#shortChain.clear, this.#omission.clear)
+    return Effect.andThen(this.#shortChain.ended, this.#omission.ended)
   }
 
   /** Reads up to a block that the provider calls the latest. Fails if its answers do not fit together. */
@@ -109,12 +112,12 @@ class Follower<S> {
       if (latest.number < this.#base.upTo) {
         const reason = `L1 ends at block ${latest.number}, and block ${this.#base.upTo} was final: ` +
           "the provider is syncing, or serves another chain"
-        return yield* this.#shortChain.record(unusable("eth_getBlockByNumber", reason))
+        return yield* this.#shortChain.failed(unusable("eth_getBlockByNumber", reason))
       }
-      yield* this.#shortChain.clear
-      const now = yield* Clock.currentTimeMillis
+      yield* this.#shortChain.ended
+      const now = yield* uptime
       const isKnown = this.#tail.at(-1)?.hash === latest.hash
-      if (isKnown && (this.#reread.left === 0 || Math.abs(now - this.#reread.at) < rereading.after)) return
+      if (isKnown && (this.#reread.left === 0 || now - this.#reread.at < rereading.after)) return
       if (!isKnown && ((yield* this.#startsAnew(latest)) || !(yield* this.#rollBack(latest)))) return
       yield* this.#finalize(latest)
       const changed = yield* this.#readRecent(latest)
@@ -256,8 +259,8 @@ class Follower<S> {
   #watchOmission(found: ReadonlyArray<L1Event>, from: number): Effect.Effect<void> {
     const known = this.#tail.find(({ events, number }) => number >= from && events.length > 0)
     this.#omitted = found.length > 0 ? undefined : known?.number ?? this.#omitted
-    if (this.#omitted === undefined) return this.#omission.clear
-    return this.#omission.record(unusable("eth_getLogs", `the L1 providers have left out events of block ${this.#omitted}, which they showed before`))
+    if (this.#omitted === undefined) return this.#omission.ended
+    return this.#omission.failed(unusable("eth_getLogs", `the L1 providers have left out events of block ${this.#omitted}, which they showed before`))
   }
 
   #recentEvents(latest: L1Block): Effect.Effect<ReadonlyArray<L1Event>, L1Unavailable> {
@@ -290,15 +293,15 @@ export const followL1 = Effect.fnUntraced(function*<S>(options: FollowerOptions<
   const interval = yield* L1PollInterval
   const follower = new Follower(l1, options)
   const pace = new PollPace()
-  const failure = trackFailure({ what: "follow L1", alarm: l1Alarm })
+  const attempts = new Attempts({ what: "follow L1", alarm: l1Alarm })
 
   const poll = Effect.gen(function*() {
     const began = yield* Clock.currentTimeMillis
     const latest = yield* untilAnswered(l1.latest, "read L1's newest block")
-    yield* Effect.matchEffect(follower.follow(latest), { onFailure: failure.record, onSuccess: () => failure.clear })
+    yield* Effect.matchEffect(follower.follow(latest), { onFailure: attempts.failed, onSuccess: () => attempts.ended })
     if (interval !== undefined) return yield* Effect.sleep(interval)
     const taken = Math.max(0, (yield* Clock.currentTimeMillis) - began)
     yield* Effect.sleep(Math.max(0, pace.after(follower.published, began) - taken))
   })
-  return yield* Effect.ensuring(Effect.forever(poll), Effect.andThen(failure.clear, follower.close))
+  return yield* Effect.ensuring(Effect.forever(poll), Effect.andThen(attempts.ended, follower.close))
 })

@@ -17,9 +17,9 @@ export const watchFund = Effect.fnUntraced(function*(
 
   const look = Effect.fnUntraced(function*({ books: { settlementFund: holds = 0n } }: Rollup) {
     // Providers count requests, and a fund that suffices at any base fee needs none.
-    if (holds >= fullUpdateCost(rules, rules.refundMaxBaseFee)) return yield* alarms.end("SettlementFundLow")
+    if (holds >= fullUpdateCost(rules, rules.refundMaxBaseFee)) return yield* alarms.observe("the fund", undefined)
     const needed = fullUpdateCost(rules, (yield* l1.gasMarket).baseFee)
-    yield* holds < needed ? alarms.raise({ _tag: "SettlementFundLow", holds, needed }) : alarms.end("SettlementFundLow")
+    yield* alarms.observe("the fund", holds < needed ? { _tag: "SettlementFundLow", holds, needed } : undefined)
   })
 
   // If L1 does not answer, the alarm stays as it is. That has an alarm of its own.

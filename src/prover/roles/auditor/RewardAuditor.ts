@@ -187,8 +187,8 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
         const differences = [...vault.differences, ...deeds.differences]
         if (differences.length === 0) {
           // The alarm stays on if L1 did not answer.
-          if (vault.notCompared === null) yield* alarms.end("MoneyDiffers")
-        } else if (!readsAgain) yield* alarms.raise({ _tag: "MoneyDiffers", differences })
+          if (vault.notCompared === null) yield* alarms.observe("the audit", undefined)
+        } else if (!readsAgain) yield* alarms.observe("the audit", { _tag: "MoneyDiffers", differences })
         const { books, own: { claimed, credited, refunded = 0n, unclassified = 0n }, short, snapshotAt } = seen
         const kinds = hasFund(parameters) ? { earned: credited - refunded - unclassified, refunded } : {}
         const totals = { credited, claimable: credited - claimed, claimed, ...(snapshotAt === undefined ? {} : { snapshotAt }) }

@@ -29,8 +29,8 @@ export const makeClockWatch = Effect.gen(function*() {
       l1: blocks.length === 0 ? undefined : Math.max(...blocks),
       provers: [...provers.values()].map(({ difference }) => difference)
     })
-    if (error === undefined) yield* alarms.end("ClockOff")
-    else yield* alarms.raise({ _tag: "ClockOff", behind: step * Math.round(error / 1_000 / step) })
+    if (error === undefined) yield* alarms.observe("the clock", undefined)
+    else yield* alarms.observe("the clock", { _tag: "ClockOff", behind: step * Math.round(error / 1_000 / step) })
   })
 
   return {
