@@ -16,6 +16,7 @@ import { packageRoot } from "../src/platform/process/Folders.ts"
 import { setupFiles, trustedSetup } from "../src/proofs/honk/Setup.ts"
 import { compressPoints } from "./compressPoints.ts"
 import { dropSpaces } from "./dropSpaces.ts"
+import { pruneDeclarations } from "./pruneDeclarations.ts"
 
 const dist = join(packageRoot, "dist")
 rmSync(dist, { recursive: true, force: true })
@@ -26,17 +27,12 @@ for (const project of ["tsconfig.json", "declarations.json"]) {
   })
 }
 
-// It writes declarations for all that the exported modules use. Users need only those that the exported declarations name.
-const named = new Set<string>()
-const name = (file: string): void => {
-  if (named.has(file)) return
-  named.add(file)
-  for (const [, path] of readFileSync(file, "utf8").matchAll(/(?:\bfrom |\bimport\()"(\.[^"]+)\.[jt]s"/g)) name(join(file, "..", `${path}.d.ts`))
+const declarations = () => globSync(join(dist, "**", "*.d.ts"))
+pruneDeclarations(globSync(join(dist, "{domain,prover,rollup}", "index.d.ts")), declarations())
+for (const file of declarations()) {
+  const code = readFileSync(file, "utf8")
+  writeFileSync(file, code.replaceAll(/^(?: {4})+/gm, (spaces) => "\t".repeat(spaces.length / 4)))
 }
-for (const file of globSync(join(dist, "{domain,prover,rollup}", "index.d.ts"))) name(file)
-for (const file of globSync(join(dist, "**", "*.d.ts"))) if (!named.has(file)) rmSync(file)
-
-for (const file of named) writeFileSync(file, readFileSync(file, "utf8").replaceAll(/^(?: {4})+/gm, (spaces) => "\t".repeat(spaces.length / 4)))
 
 // The compiler changes the names of imported files. Workers and child processes are named by their URLs.
 for (const file of globSync(join(dist, "**", "*.js"))) {

@@ -7,12 +7,14 @@ interface Span {
 
 const withoutSpaces = (code: string): string =>
   code.replaceAll(/\n +/g, "\n")
-    .replaceAll(/ (=|=>|===|!==|&&|\|\||\?\?|:) /g, "$1")
-    .replaceAll(/(?<=[,:{]) | (?=\})/g, "")
+    .replaceAll(/(?<=[(){}[\];,:=?&|<>*]) |(?<!import|export) (?=[(){}[\];,:=?&|<>*!])/g, "")
+    .replaceAll(/(?<![-+]) ([-+]) (?=\w)/g, "$1")
+    // No statement can go on with one of these words, so the line's end suffices.
+    .replaceAll(/(?<!\n);(?=\n(?:\}|(?:import|export|const|let|if|for|return|throw|yield|await|this|case)\b))/g, "")
 
 /**
- * Drops the compiler's indentation and its spaces around punctuation, which are a fifth of its output. A minifier would
- * save more, but a user's stack trace needs the lines and the names. Literals stay as they are.
+ * Drops the compiler's indentation, its spaces around punctuation and most semicolons, which are a fifth of its output.
+ * A minifier would save more, but a user's stack trace needs the lines and the names. Literals stay as they are.
  */
 export const dropSpaces = (code: string): string => {
   const literals: Array<Span> = []
