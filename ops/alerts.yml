@@ -242,6 +242,14 @@ groups:
           summary: "One of the L1 providers fails. The node asks the others."
           description: "Check its limits, or name another one in l1.url. The node asks the others meanwhile, if there are any."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumRelayFailing
+        expr: "lignum_condition{code=\"RelayFailing\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The private relay fails, or gets no transaction included. The node sends through the public providers."
+          description: "Check the relay, or name another one in l1.sendUrl. Meanwhile the node's transactions are public."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProvidersDisagree
         expr: "lignum_condition{code=\"ProvidersDisagree\"} == 1"
         labels:

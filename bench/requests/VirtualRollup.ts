@@ -74,7 +74,8 @@ export interface VirtualRollup {
   /** Starts a node, which stops with the scope. It keeps the store of the last one, unless it is `fresh`. */
   readonly startNode: (
     providers: ReadonlyArray<Provider["request"]>,
-    fresh?: boolean
+    fresh?: boolean,
+    relay?: Provider["request"]
   ) => Effect.Effect<Alarms["Service"], never, Scope.Scope>
 }
 
@@ -175,13 +176,13 @@ const makeRollup = Effect.fnUntraced(function*(options: RollupOptions, outside: 
   const newStore = Effect.orDie(Layer.build(Layer.provideMerge(embeddedStore(":memory:"), proofs)))
   const kept = yield* newStore
 
-  const startNode: VirtualRollup["startNode"] = Effect.fnUntraced(function*(providers, fresh = false) {
+  const startNode: VirtualRollup["startNode"] = Effect.fnUntraced(function*(providers, fresh = false, relay) {
     const url = providers.map((_, i) => `http://provider-${i + 1}`) as [string, ...Array<string>]
     const providerOf = (each: string): Provider => {
-      return ({ name: new URL(each).host, request: providers[url.indexOf(each)]! })
+      return ({ name: new URL(each).host, request: providers[url.indexOf(each)] ?? relay! })
     }
     const ports = yield* Layer.mergeAll(
-      l1Port({ url }, deployment, operatorAccount(fresh ? 1 : 0).account),
+      l1Port({ url, ...(relay && { sendUrl: "http://relay" }) }, deployment, operatorAccount(fresh ? 1 : 0).account),
       connectRoles
     ).pipe(
       Layer.provideMerge(Layer.mergeAll(Alarms.layer, MemoryTransport.layer, Layer.succeed(ProviderOf, providerOf))),

@@ -9,6 +9,7 @@ import { causesOf, httpProvider, providerErrorOf, ProviderOf } from "./providers
 import { type Ask, HistoryMissing, isUnanswered, L1Refuses, type RpcRequest, type Unanswered } from "./providers/Provider.ts"
 import { blocksOf, paramsOf } from "./providers/Replies.ts"
 import { withSlotCache } from "./providers/SlotCache.ts"
+import { Upstream } from "./providers/Upstream.ts"
 
 /** JSON-RPC over HTTP: one provider, or several in order of preference. In one text, commas separate them. */
 export type ProviderUrls = string | ReadonlyArray<string>
@@ -68,6 +69,10 @@ export const makeProviders = Effect.fnUntraced(function*(urls: ProviderUrls, opt
   const context = yield* Effect.context<never>()
   return { any: transportOf(any, context), all: transportOf(all, context), poll: transportOf(poll, context) }
 })
+
+/** Connects to one server, outside any pool: no other one answers in its place. */
+export const makeUpstream = (url: string, chainId: number): Effect.Effect<Upstream> =>
+  ProviderOf.useSync((providerOf) => new Upstream(providerOf(url), new URL(url).host, { chainId }))
 
 const aboutMoney = new Set(["eth_getBalance", "eth_getTransactionCount", "eth_getTransactionReceipt"])
 

@@ -8,7 +8,7 @@ import { type Address, toAddress } from "../../domain/Hash.ts"
 import { L1 } from "./L1.ts"
 import { readRecentGas } from "./RecentGas.ts"
 import { makeOffice } from "./Office.ts"
-import { makeProviders } from "./Providers.ts"
+import { makeProviders, makeUpstream } from "./Providers.ts"
 import { ask, type Contracts, makeClients } from "./viem/Clients.ts"
 import { makeReading } from "./viem/Reading.ts"
 import { makeSending } from "./viem/Sending.ts"
@@ -21,6 +21,8 @@ import { makeEarningsSources } from "./EarningsSources.ts"
 export interface ViemL1Options extends Contracts {
   /** JSON-RPC over HTTP: one provider, or several in order of preference. */
   readonly url: string | ReadonlyArray<string>
+  /** A private relay for transactions. Default: they go to the providers. */
+  readonly sendUrl?: string | undefined
   readonly chainId: number
   /** The account that sends transactions. */
   readonly signer: LocalAccount
@@ -40,6 +42,7 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
     const office = makeOffice(clients.crossChecked, options, ask)
     const sender = toAddress(signer.address)
     const account = options.prover ?? sender
+    const relay = options.sendUrl === undefined ? undefined : yield* makeUpstream(options.sendUrl, chainId)
     const money = makeVault({ ...clients, account, sender, vault, provers, feeSignal })
     return L1.of({
       account,
@@ -51,7 +54,7 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
       fillsSlots: isDevelopmentChain(chainId) ? undefined : true,
       ...makeReading(clients.follower, office, [registry, provers, vault, feeSignal]),
       recentGas: Effect.promise(() => readRecentGas(clients.client, registry, deployedAt)),
-      ...makeSending({ ...clients, signer, chainId, office, vault, feeSignal }),
+      ...makeSending({ ...clients, signer, chainId, office, vault, feeSignal, relay }),
       ...makeStateUpdate(clients.client, office, !isDevelopmentChain(chainId)),
       ...money,
       earningsSources: yield* makeEarningsSources(options.url, { chainId, vault, account }),

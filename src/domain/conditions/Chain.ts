@@ -100,6 +100,14 @@ export const chainConditions = {
     message: ({ provider, reason }) => `the L1 provider ${provider} fails: ${reason}`,
     cure: () => "Check its limits, or name another one in l1.url. The node asks the others meanwhile, if there are any."
   }),
+  RelayFailing: kind({
+    severity: "warning",
+    expires: "1 hour",
+    meaning: "The private relay fails, or gets no transaction included. The node sends through the public providers.",
+    facts: { relay: Schema.String, reason: Schema.String },
+    message: ({ reason, relay }) => `the relay ${relay} fails: ${reason}`,
+    cure: () => "Check the relay, or name another one in l1.sendUrl. Meanwhile the node's transactions are public."
+  }),
   ProvidersDisagree: kind({
     severity: "blocking",
     meaning: "L1 providers answer a question about money differently, as of the same block. The node signs nothing until they agree.",

@@ -24,6 +24,7 @@ import { providersCheck } from "./ProvidersCheck.ts"
 import { livenessCheck } from "./LivenessCheck.ts"
 import { paceChecks } from "./PaceCheck.ts"
 import { reachCheck } from "./ReachCheck.ts"
+import { relayChecks } from "./RelayCheck.ts"
 import { signerChecks } from "./SignerChecks.ts"
 import { turnChecks } from "./TurnCheck.ts"
 import { awaitSound, keepWatching } from "./Watch.ts"
@@ -107,6 +108,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     ...fileChecks(config, contracts),
     ...yield* hostChecks(config),
     ...identityChecks(config, contracts),
+    ...relayChecks(l1, contracts.chainId),
     peersCheck(config.gossip, yield* peerIdOf(config)),
     ...machineChecks(config),
     verifiersCheck(l1.url, contracts, proving),

@@ -101,13 +101,14 @@ export const inRollupsOrder = Effect.fnUntraced(function*(systems: ReadonlyArray
 
 /** L1, as the operator's account. */
 export const l1Port = (
-  { prover, url }: Pick<typeof L1Config.Type, "url" | "prover">,
+  { prover, sendUrl, url }: Pick<typeof L1Config.Type, "url" | "sendUrl" | "prover">,
   { block, ...contracts }: Deployment,
   signer: LocalAccount
 ) => {
   const options: ViemL1.ViemL1Options = {
     ...contracts,
     url,
+    sendUrl,
     signer,
     deployedAt: block,
     ...(prover === undefined ? {} : { prover: prover.account })

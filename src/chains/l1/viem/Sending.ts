@@ -34,6 +34,8 @@ import type { Office } from "../Office.ts"
 import { findUse, whyForeign } from "../OwnTransactions.ts"
 import { type BlockTag, DryRuns } from "../PendingBlock.ts"
 import { answerIn } from "../Providers.ts"
+import type { Upstream } from "../providers/Upstream.ts"
+import { type Mempool, Relay } from "../Relay.ts"
 import { Amount, ask, askOptional, type Clients, Count, toNumber, unavailable } from "./Clients.ts"
 
 /** The account that sends, and the contracts that it calls. */
@@ -43,6 +45,8 @@ export interface Sender extends Clients {
   readonly office: Office
   readonly vault: Address
   readonly feeSignal: Address
+  /** The private relay, if there is one. */
+  readonly relay: Upstream | undefined
 }
 
 const Gas = Schema.BigInt.check(Schema.isGreaterThanBigInt(0n))
@@ -169,13 +173,20 @@ export const makeSending = (sender: Sender) => {
   const { client, office, crossChecked } = sender
   const address = toAddress(sender.signer.address)
   const dryRuns = new DryRuns()
+  const mempool: Mempool = {
+    pendingNonce: nonceAt(client, address, "pending"),
+    knows: (hash) => knows(client, hash),
+    send: (transaction) => send(client, transaction),
+    isCancellation: (transaction) => callOf(transaction).data === "0x"
+  }
+  const route = sender.relay === undefined ? mempool : new Relay(sender.relay, mempool)
   return {
     sender: address,
     dryRun: (call) => Effect.flatMap(office.present, () => dryRuns.run(call, (block) => estimate(sender, encoded(sender, call), block))),
     dryRunSigned: (transaction) => estimate(sender, callOf(transaction), "latest"),
     gasMarket: gasMarket(client),
     nextNonce: nonceAt(crossChecked, address, "latest"),
-    pendingNonce: nonceAt(client, address, "pending"),
+    pendingNonce: mempool.pendingNonce,
     balance: ask("eth_getBalance", async () => Amount.make(await crossChecked.getBalance({ address }))),
     useOf: (nonce) => useOf(client, address, nonce),
     sizeOf: (call) => size(encoded(sender, call).data),
@@ -191,8 +202,8 @@ export const makeSending = (sender: Sender) => {
     },
     resign: (transaction, gas, fees) => Effect.andThen(checkOwn(sender, transaction), sign(sender, callOf(transaction), transaction.nonce, gas, fees)),
     cancel: ({ nonce }, fees) => sign(sender, { to: address, data: "0x" }, nonce, emptyGas, fees),
-    knows: (hash) => knows(client, hash),
-    send: (transaction) => send(client, transaction),
+    knows: route.knows,
+    send: route.send,
     receipt: (hash) => receipt(crossChecked, hash)
   } satisfies Partial<L1["Service"]>
 }
