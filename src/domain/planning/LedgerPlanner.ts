@@ -90,8 +90,11 @@ export interface LedgerPlan {
 /** Number of next atoms that the view explains. */
 const explained = 32
 
-/** The reasons for skipping that time alone can end. */
-const passing: ReadonlyArray<Reason["_tag"]> = ["LeftTo", "InFlight", "DoesNotPay", "AssignedTo", "StandsBack"]
+/** The reasons for skipping that may end at any moment: a peer's claim ages, a bonus grows, the operator reprices. */
+const drifting: ReadonlyArray<Reason["_tag"]> = ["LeftTo", "InFlight", "DoesNotPay"]
+
+/** The milliseconds after which such a reason is judged again. */
+const driftStep = 1_000
 
 const blockNumbers = ({ from, to }: Range) => ({ from: BlockNumber.make(from), to: BlockNumber.make(to) })
 
@@ -347,8 +350,8 @@ export class LedgerPlanner {
     }
   }
 
-  /** Returns the state as of the last decision, and whether the passage of time alone can change the plan. */
-  look(now: number): { readonly view: PlannerView; readonly waits: boolean } {
+  /** Returns the state as of the last decision, and the next time at which the plan may change by itself. */
+  look(now: number): { readonly view: PlannerView; readonly deadline: number } {
     const planner = this.#planner
     const next = planner.explain(now, explained)
     const passed = next.filter(({ reason, take }) => !take && reason._tag !== "Running")
@@ -373,8 +376,18 @@ export class LedgerPlanner {
       ),
       idle: this.#hosts.capacity === 0 ? { _tag: "NoHost" } : planner.free === 0 ? null : idleBeside(passed)
     })
-    const mayStart = planner.available > 0 && passed.some(({ reason }) => passing.includes(reason._tag))
-    return { view, waits: mayStart || this.#sharing.holdsProofsBack }
+    return { view, deadline: this.#deadline(planner.available > 0 ? passed.map(({ reason }) => reason) : [], now) }
+  }
+
+  /** @param obstacles the reasons for which a free worker does not start */
+  #deadline(obstacles: ReadonlyArray<Reason>, now: number): number {
+    // An assignee that misses one block loses the others, too. So any block's opening can end the wait.
+    const waitsForAssignee = this.#sharing.holdsProofsBack || obstacles.some(({ _tag }) => _tag === "AssignedTo")
+    return Math.min(
+      waitsForAssignee ? this.#sharing.nextOpening(now) : Infinity,
+      ...obstacles.map((reason) => "until" in reason ? reason.until : Infinity),
+      obstacles.some(({ _tag }) => drifting.includes(_tag)) ? now + driftStep : Infinity
+    )
   }
 
   /** The heaviest tree. If its first piece goes beyond the newest checkpoint, it cannot be settled yet, but smaller ones may be (CP-4). */

@@ -193,6 +193,16 @@ export class Sharing {
     return until === undefined ? undefined : { _tag: "AssignedTo", assignee: this.assignees.of(to)!, until }
   }
 
+  /** The next time at which an assignee loses its claim to a block. Infinity if there is none. */
+  nextOpening(now: number): number {
+    let next = Infinity
+    for (const block of this.assignees.assignment.among === 0 ? [] : this.#blocks.values()) {
+      const times = [this.assignees.opensAt(block), this.assignees.lateAt(block), this.#lateOnL1(block.number) ?? Infinity]
+      next = Math.min(next, ...times.filter((time) => time > now))
+    }
+    return Math.ceil(next)
+  }
+
   #standsBackUntil(now: number): number | undefined {
     if (this.#standing._tag === "Proving") return undefined
     const [oldest] = this.#blocks.values()

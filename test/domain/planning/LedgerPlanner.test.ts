@@ -103,8 +103,8 @@ describe("a planner over the ledger", () => {
     // The leaf's share of 1,000 wei for 100 gas is below 20 wei per gas.
     const price = ProverPrice.make(20n)
     assert.deepStrictEqual(startedNumbers(made.decide(0, price)), [])
-    const { view, waits } = made.look(0)
-    assert.isTrue(waits, "time alone may change it")
+    const { deadline, view } = made.look(0)
+    assert.strictEqual(deadline, 1_000, "time alone may change it")
     assert.deepStrictEqual(view.passedOver.map(({ asked, number }) => [Number(number), asked]), [[1, Wei.make(2_000n)]])
     made.register([{ number: BlockNumber.make(1), registeredAt: 0n }])
     assert.deepStrictEqual(startedNumbers(made.decide(11_000, price)), [])

@@ -82,8 +82,8 @@ describe("a planner whose proofs are replaced", () => {
   it("starts nothing until the oldest block has waited, and then all blocks", () => {
     const planner = afterUpdates({ provers: [bob] })
     expect(starts(planner, minute)).toEqual([])
-    const { view, waits } = planner.look(minute)
-    expect([view.idle.reason, waits]).toEqual([{ _tag: "StandsBack", until: 4.5 * minute }, true])
+    const { deadline, view } = planner.look(minute)
+    expect([view.idle.reason, deadline]).toEqual([{ _tag: "StandsBack", until: 4.5 * minute }, 4.5 * minute])
     grow(planner, 98, 4 * minute)
     expect(starts(planner, 4.5 * minute)).toEqual([97, 98])
   })
@@ -147,6 +147,15 @@ describe("RW-13: a planner with assigned blocks", () => {
     const planner = assigned(1)
     planner.add(by(0, carol), 0)
     expect([leavesOf(planner, late - 1), leavesOf(planner, late)]).toEqual([[], [carol]])
+  })
+
+  it("has its next deadline when a block is late, also if it only holds a proof back", () => {
+    const planner = assigned(1)
+    expect([starts(planner, 0), planner.look(0).deadline]).toEqual([[], late])
+    planner.resize({ capacity: 0 })
+    expect(planner.look(0).deadline).toBe(Infinity)
+    planner.add(by(0, carol), 0)
+    expect(planner.look(0).deadline).toBe(late)
   })
 
   it("prefers the assignee's proof, whatever its id and however late", () => {

@@ -1,16 +1,17 @@
 /**
  * Decides when the tree planner plans again. Changes of this node's own work trigger a plan at once. External events are rate-limited,
- * because other parties control their number.
+ * because other parties control their number. Without either, the planner sleeps until its next deadline.
  */
-import { Effect, Queue } from "effect"
+import { type Duration, Effect, Queue } from "effect"
+import { Wakeup } from "../../../platform/time/Wakeup.ts"
 
 /** The minimum time between two plans that external events trigger. */
 const pause = "250 millis"
 /** The minimum time between two views that differ only in peers' hints, in milliseconds. */
-const hintsShownEvery = 1_000
+export const hintsShownEvery = 1_000
 
 export const makePlanPace = Effect.gen(function*() {
-  const due = yield* Queue.sliding<void>(1)
+  const wakeup = new Wakeup()
   const heard = yield* Queue.sliding<void>(1)
   /** Whether anything except peers' hints has changed since the last view. */
   let stale = true
@@ -21,7 +22,7 @@ export const makePlanPace = Effect.gen(function*() {
     /** Plans at once, because this node's own work changed. */
     now: Effect.suspend(() => {
       stale = true
-      return Effect.asVoid(Queue.offer(due, undefined))
+      return wakeup.ring
     }),
     /** Plans soon, because of an external event. */
     soon: Effect.suspend(() => {
@@ -36,11 +37,11 @@ export const makePlanPace = Effect.gen(function*() {
       stale = false
       shownAt = now
     },
-    /** Runs `plan` whenever it is due. */
-    follow: (plan: Effect.Effect<void>): Effect.Effect<never> =>
+    /** Runs `plan` now, and whenever it is due. It returns the longest time until the next one. */
+    follow: (plan: Effect.Effect<Duration.Input>): Effect.Effect<never> =>
       Effect.raceFirst(
-        Effect.forever(Effect.andThen(Queue.take(due), plan)),
-        Effect.forever(Queue.take(heard).pipe(Effect.andThen(Queue.offer(due, undefined)), Effect.andThen(Effect.sleep(pause))))
+        wakeup.loop(plan),
+        Effect.forever(Queue.take(heard).pipe(Effect.andThen(wakeup.ring), Effect.andThen(Effect.sleep(pause))))
       )
   }
 })

@@ -2,7 +2,7 @@
  * Performs the planner's decisions: asks the pool for proofs, cancels them, keeps the results, and
  * publishes the view.
  */
-import { Clock, Effect, FiberMap, PubSub, Schedule, Schema, type Scope, SubscriptionRef } from "effect"
+import { Clock, Effect, FiberMap, PubSub, Schema, type Scope, SubscriptionRef } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
 import type { BlockRef } from "../../../domain/Block.ts"
 import { type Atom, type AtomKey, atomKey, describeRange } from "../../../domain/planning/Atom.ts"
@@ -12,13 +12,14 @@ import { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import { describeDecision } from "../../../domain/planning/Strategy.ts"
 import type { Proof, ProofSystemId } from "../../../domain/Proof.ts"
 import type { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import { describeError } from "../../../platform/errors/InnermostReason.ts"
 import { pauseAfter } from "../../../platform/telemetry/Retry.ts"
 import { reached } from "../../../platform/telemetry/Traces.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { type PoolStatus, ProverPool } from "../pool/ProverPool.ts"
 import { AskedProofs } from "./AskedProofs.ts"
 import { PlannerOptions, settingsOf } from "./PlannerOptions.ts"
-import { makePlanPace } from "./PlanPace.ts"
+import { hintsShownEvery, makePlanPace } from "./PlanPace.ts"
 import { makeSharingAlarms, type SharingAlarms } from "./SharingAlarms.ts"
 
 /** Buffer size for each listener of new proofs. A slower listener misses the oldest ones and can read them from the store. */
@@ -29,6 +30,9 @@ const afterFailure = { first: "1 second", longest: "1 minute" } as const
 
 /** The pause before the pool is asked again for quarantined work. Each request reads the witness again. */
 const afterQuarantine = { first: "15 seconds", longest: "2 minutes" } as const
+
+/** In milliseconds. A deadline is a time of day, and the clock may be set while the planner sleeps. */
+const longestSleep = 60_000
 
 const isSameView = Schema.toEquivalence(PlannerView)
 
@@ -50,8 +54,6 @@ interface Parts {
 
 export class Planning {
   readonly parts: Parts
-  /** Whether the passage of time alone can change the plan. */
-  #waits = false
   #failuresInRow = 0
 
   constructor(parts: Parts) {
@@ -109,17 +111,12 @@ export class Planning {
     })
   }
 
-  /** Skipped blocks pay more as they age, and blocks that are left to other provers may become free again. */
-  watchTime(): Effect.Effect<unknown> {
-    return Effect.repeat(Effect.suspend(() => this.#waits ? this.parts.pace.soon : Effect.void), Schedule.spaced("1 second"))
-  }
-
   /** Plans now, and then whenever a plan is due. */
   run(): Effect.Effect<never> {
-    const { pace } = this.parts
-    return Effect.andThen(pace.now, pace.follow(Effect.suspend(() => this.#plan())))
+    return this.parts.pace.follow(Effect.suspend(() => this.#plan()))
   }
 
+  /** Returns the milliseconds until the next plan, unless something happens. */
   readonly #plan = Effect.fnUntraced(function*(this: Planning) {
     const { asked, options, pace, planner, tell } = this.parts
     const now = yield* Clock.currentTimeMillis
@@ -132,8 +129,8 @@ export class Planning {
     const plan = planner.decide(now, yield* options.reservationPrice)
     yield* this.#perform(plan, now)
     yield* tell(planner)
-    if (plan.start.length + plan.stop.length > 0 || pace.showsAgain(now)) yield* this.#publish(now)
-    else this.#waits = true
+    if (plan.start.length + plan.stop.length === 0 && !pace.showsAgain(now)) return hintsShownEvery
+    return Math.min((yield* this.#publish(now)) - now, longestSleep)
   })
 
   readonly #perform = Effect.fnUntraced(function*(this: Planning, { start, stop }: LedgerPlan, now: number) {
@@ -150,14 +147,15 @@ export class Planning {
     }
   })
 
+  /** Returns the plan's deadline. */
   readonly #publish = Effect.fnUntraced(function*(this: Planning, now: number) {
     const { pace, planner, view } = this.parts
     pace.shown(now)
     const seen = planner.look(now)
-    this.#waits = seen.waits
     // Most plans change nothing. A view holds whole proofs, and wakes the settler.
     const shown = yield* SubscriptionRef.get(view)
     if (shown === undefined || !isSameView(shown, seen.view)) yield* SubscriptionRef.set(view, seen.view)
+    return seen.deadline
   })
 
   readonly #setAside = Effect.fnUntraced(function*(this: Planning, atom: Atom, message: string) {
@@ -168,6 +166,10 @@ export class Planning {
     yield* FiberMap.run(pauses, atomKey(atom), Effect.asVoid(Effect.delay(askAgain, pauseAfter(afterQuarantine, answers))))
   })
 
+  #backOff(message: string): Effect.Effect<void> {
+    return Effect.andThen(Effect.logWarning(message), Effect.sleep(pauseAfter(afterFailure, ++this.#failuresInRow)))
+  }
+
   /** Waits until the proof exists or has been given up. After a failure, the next plan starts the work again. */
   readonly #prove = Effect.fnUntraced(function*(this: Planning, atom: Atom, work: PlannedWork) {
     const { pace, planner, pool, system } = this.parts
@@ -176,8 +178,10 @@ export class Planning {
         this.#failuresInRow = 0
         return this.keep(proof, true)
       }),
+      // Nothing joins this fiber. If a defect ended it, its work would count as running for ever.
+      Effect.catchDefect((defect) => this.#backOff(`proving ${describeRange(atom)} failed: ${describeError(defect)}`)),
       Effect.catchTags({
-        ProvingFailed: ({ message }) => Effect.andThen(Effect.logWarning(message), Effect.sleep(pauseAfter(afterFailure, ++this.#failuresInRow))),
+        ProvingFailed: ({ message }) => this.#backOff(message),
         // The ledger is about to deliver the new block. Until then there is nothing to do.
         BlockReplaced: () => Effect.sleep("1 second"),
         Quarantined: ({ message }) => this.#setAside(atom, message)

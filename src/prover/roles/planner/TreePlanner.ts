@@ -150,7 +150,6 @@ const follow = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) 
   yield* fibers.fork(Stream.runForEach(watcher.changes(), (view) => feed.hearL1(view)))
   yield* fibers.fork(Stream.runForEach(pool.changes(), (status) => planning.hearPool(status)))
   yield* fibers.fork(Stream.runForEachArray(revisions, (what) => feed.hearRevisions(what)))
-  yield* fibers.fork(planning.watchTime())
   return yield* planning.run()
 })
 
