@@ -47,8 +47,8 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "The node has given up a job, and the tip cannot pass its block without it."
-          description: "Fix what the failure names, and run `lignum jobs retry JOB`."
+          summary: "A job has failed for good or too often, and the tip cannot pass its block without it."
+          description: "Fix what the failure names. The node tries again every few minutes. To try at once, run `lignum jobs retry JOB`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRoleFailing
         expr: "lignum_condition{code=\"RoleFailing\"} == 1"
@@ -136,7 +136,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A block's witness file is larger than the node's limit. The node does not download it, and quarantines the job."
-          description: "Raise `ledger.maxWitnessFile` if the disk has room, restart the node, and run `lignum jobs retry` for the block's job."
+          description: "Raise `ledger.maxWitnessFile` if the disk has room, and restart the node. It tries again within minutes."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessFileDiffers
         expr: "lignum_condition{code=\"WitnessFileDiffers\"} == 1"
@@ -144,7 +144,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The ledger sent a witness file with another size or hash than the witness names. The node refuses the file, and the job's attempt fails."
-          description: "Tell the rollup's team, and check any proxy in front of the ledger. If the job is quarantined by then, run `lignum jobs retry`."
+          description: "Tell the rollup's team, and check any proxy in front of the ledger. The node goes on by itself once the file is right."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDatabaseUnavailable
         expr: "lignum_condition{code=\"DatabaseUnavailable\"} == 1"

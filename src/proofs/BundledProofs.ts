@@ -38,7 +38,7 @@ export interface BlockProver {
   readonly maxProofBytes?: number | undefined
   /** The MiB that a host needs for each request. Default: any host may try. */
   readonly memory?: StatedMemory | undefined
-  /** Proves a block. A failure with `retry: false` sets the block aside for the operator (ND-4). */
+  /** Proves a block. A failure with `retry: false` quarantines its job at once (ND-4). */
   readonly prove: (statement: BlockClaim, witness: BlockWitness, onProgress: OnProgress) => Effect.Effect<HexBytes, ProvingFailed>
   /** Succeeds only for a valid proof. Strangers choose its bytes. Valid proofs are remembered, so it is usually asked once for each. */
   readonly verify: (block: ProvenBlock) => Effect.Effect<void, ProofInvalid>

@@ -68,7 +68,7 @@ export interface Merge {
 }
 
 export interface MergingProver extends Omit<BlockProver, "prove" | "verify" | "encode"> {
-  /** Proves a block. A failure with `retry: false` sets the block aside for the operator (ND-4). */
+  /** Proves a block. A failure with `retry: false` quarantines its job at once (ND-4). */
   readonly prove: (
     statement: RangeClaim,
     witness: BlockWitness,

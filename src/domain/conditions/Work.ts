@@ -19,10 +19,12 @@ export const workConditions = {
   }),
   JobQuarantined: kind({
     severity: "blocking",
-    meaning: "The node has given up a job, and the tip cannot pass its block without it.",
+    meaning: "A job has failed for good or too often, and the tip cannot pass its block without it.",
     facts: { job: Schema.String, subject: Schema.String, failure: Schema.String },
     message: ({ failure, subject }) => `${subject} is quarantined, and the tip cannot pass it: ${failure}`,
-    cure: ({ job }) => `Fix what the failure names, and run ${shellCommand("lignum", "jobs", "retry", job)}.`
+    cure: ({ job }) =>
+      "Fix what the failure names. The node tries again every few minutes. " +
+      `To try at once, run ${shellCommand("lignum", "jobs", "retry", job)}.`
   }),
   RoleFailing: kind({
     severity: "blocking",
@@ -117,7 +119,7 @@ export const workConditions = {
     /** `size` is in bytes, `limit` in MiB. */
     facts: { block: BlockNumber, size: Schema.Int, limit: Schema.Int },
     message: ({ block, limit, size }) => `the witness file of block ${block} has ${size} bytes, and \`ledger.maxWitnessFile\` allows ${limit} MiB`,
-    cure: () => "Raise `ledger.maxWitnessFile` if the disk has room, restart the node, and run `lignum jobs retry` for the block's job."
+    cure: () => "Raise `ledger.maxWitnessFile` if the disk has room, and restart the node. It tries again within minutes."
   }),
   WitnessFileDiffers: kind({
     severity: "blocking",
@@ -127,7 +129,7 @@ export const workConditions = {
     message: ({ block, expected, found }) =>
       `the witness file of block ${block} must have ${expected.size} bytes with the SHA-256 ${expected.sha256}, ` +
       `but the ledger sent ${found.size > expected.size ? "at least " : ""}${found.size} bytes with ${found.sha256}`,
-    cure: () => "Tell the rollup's team, and check any proxy in front of the ledger. If the job is quarantined by then, run `lignum jobs retry`."
+    cure: () => "Tell the rollup's team, and check any proxy in front of the ledger. The node goes on by itself once the file is right."
   }),
   DatabaseUnavailable: kind({
     severity: "blocking",

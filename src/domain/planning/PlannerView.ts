@@ -24,7 +24,7 @@ export class PlannerView extends Schema.Class<PlannerView>("lignum/PlannerView")
   completeTo: BlockNumber,
   /** The pieces of the heaviest tree from the tip on, for as many blocks as fit into one update (OC-2). */
   heaviest: Schema.Array(Proof),
-  /** Quarantined blocks, which wait for the operator (ND-4). */
+  /** Quarantined blocks, which are tried again every few minutes (ND-4). */
   quarantined: Schema.Array(BlockNumber),
   strategy: StrategyName,
   /** How many proofs this operator's hosts make at once. Absent in the view of an older host. */

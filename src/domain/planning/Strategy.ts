@@ -78,7 +78,7 @@ export const explain = (reason: Reason): string => {
     case "DoesNotPay":
       return `it pays ${shortAmount(reason.pays)}, and the reservation price is ${shortAmount(reason.asked)}`
     case "Quarantined":
-      return "it waits in quarantine for the operator"
+      return "it waits in quarantine for its next attempt"
   }
 }
 

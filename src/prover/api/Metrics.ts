@@ -48,7 +48,7 @@ const families: Families<NodeState> = {
   lignum_hosts: gauge("Hosts that prove for this operator.", ({ work }) => work?.hosts.length),
   lignum_slots: gauge("Proofs that all hosts can make at once.", ({ work }) => work?.hosts.reduce((sum, { slots }) => sum + slots, 0)),
   lignum_jobs: gauge(
-    "Proving jobs: running, waiting for a host, and quarantined until the operator decides.",
+    "Proving jobs: running, waiting for a host, and quarantined after failures.",
     ({ work }) =>
       work === null ? undefined : [
         [{ state: "running" }, work.running.length],

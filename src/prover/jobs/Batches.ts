@@ -63,9 +63,10 @@ export const makeBatches = <Request, Answer, R>(
             waiting.push(...along)
             return Effect.forEach(batch, (one) => answer([one], []), { discard: true })
           }
-          const later = anew ? waiting : putOff
           for (const [at, one] of all.entries()) {
             const answered = Exit.map(exit, (answers) => answers[at])
+            // An answer resumes its caller at once, and that caller may call `again` before this loop goes on.
+            const later = anew ? waiting : putOff
             if (Exit.isSuccess(answered) && answered.value === undefined) later.push(one)
             else Deferred.doneUnsafe(one.answer, answered as Exit.Exit<Answer>)
           }

@@ -117,9 +117,14 @@ export class HostView extends Schema.Class<HostView>("lignum/HostView")({
 }) {}
 
 /** The output does not match the job. The attempt counts as a failure, and another host tries. */
-export class OutputInvalid extends Schema.TaggedError<OutputInvalid>()("OutputInvalid", { job: JobId, reason: Schema.String }) {
+export class OutputInvalid extends Schema.TaggedError<OutputInvalid>()("OutputInvalid", {
+  job: JobId,
+  reason: Schema.String,
+  /** Whether the verifier has crashed or hung. That says nothing about the output. */
+  noVerdict: Schema.optionalKey(Schema.Boolean)
+}) {
   override get message() {
-    return `what was made for ${this.job} is not valid: ${this.reason}`
+    return `what was made for ${this.job} ${this.noVerdict ? "could not be verified" : "is not valid"}: ${this.reason}`
   }
 }
 

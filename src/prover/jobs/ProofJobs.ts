@@ -9,7 +9,8 @@ import { BlockRef, Header } from "../../domain/Block.ts"
 import { BlockWitness } from "../../domain/BlockWitness.ts"
 import { Address, HexBytes, ProofId } from "../../domain/Hash.ts"
 import { AncestryProof, blockStatement, concatStatements, Proof, type ProofSystemId, Statement } from "../../domain/Proof.ts"
-import { allSystems, type OnProgress, type ProofSystem, ProvingFailed, type Submission, VerificationHung } from "../../proofs/ProofSystem.ts"
+import { describeError } from "../../platform/errors/InnermostReason.ts"
+import { allSystems, type OnProgress, type ProofSystem, ProvingFailed, type Submission } from "../../proofs/ProofSystem.ts"
 import { JobId, JobSpec, OutputCheck, OutputInvalid } from "./Jobs.ts"
 import { ProofFiles } from "../../proofs/ProofFiles.ts"
 
@@ -256,10 +257,8 @@ export const proofCheck: Layer.Layer<OutputCheck, never, ProofSystem> = Layer.ef
     return OutputCheck.of((spec, output) =>
       check(systems, spec, output).pipe(
         Effect.provideService(ProofFiles, files),
-        // The job gets another attempt, and the host's other jobs go on.
-        Effect.catchDefect((defect) =>
-          defect instanceof VerificationHung ? Effect.fail(new OutputInvalid({ job: spec.id, reason: defect.message })) : Effect.die(defect)
-        )
+        // A defect would end the host's other jobs, too.
+        Effect.catchDefect((defect) => Effect.fail(new OutputInvalid({ job: spec.id, reason: describeError(defect), noVerdict: true })))
       )
     )
   })

@@ -204,7 +204,7 @@ describe("ND-5: every atom has a reason", () => {
     const reasons = one.explain(200, 4).map(({ reason }) => explain(reason))
     assert.deepStrictEqual(reasons, [
       "this node works on it",
-      "it waits in quarantine for the operator",
+      "it waits in quarantine for its next attempt",
       "it pays 7 wei, and the reservation price is 9 wei",
       `${prover(2)} works on it`
     ])

@@ -8,7 +8,8 @@
  * Only a caller's request does any of this. So a job that no caller needs, for instance because a peer has proven its
  * block, stays in quarantine and costs nothing.
  */
-import { Duration, Effect, Option } from "effect"
+import { Duration, Effect, Option, Result } from "effect"
+import type { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { ProvingFailed } from "../../../proofs/ProofSystem.ts"
 import type { JobId, Jobs, JobSpec, Outcome, OutputCheck } from "../../jobs/Jobs.ts"
@@ -26,16 +27,20 @@ const quarantineTime = 5 * 60_000
 /** After so many milliseconds without a request, no caller needs a quarantined job. */
 const remembered = 7 * 24 * 3_600_000
 
+const alarmSource = "the outputs of jobs"
+
 export class JobRequests {
   readonly #jobs: Jobs["Service"]
   readonly #check: OutputCheck["Service"]
+  readonly #alarms: Alarms["Service"]
   readonly #awaited = new Set<JobId>()
   /** The uptime at which a request first found each job in quarantine, after the job's last attempt. */
   readonly #quarantined = new Map<JobId, number>()
 
-  constructor(jobs: Jobs["Service"], check: OutputCheck["Service"]) {
+  constructor(jobs: Jobs["Service"], check: OutputCheck["Service"], alarms: Alarms["Service"]) {
     this.#jobs = jobs
     this.#check = check
+    this.#alarms = alarms
   }
 
   /** Whether a caller waits for the job. */
@@ -64,11 +69,23 @@ export class JobRequests {
     }
     this.#quarantined.delete(job)
     if (outcome._tag === "Cancelled") return yield* again(`it was cancelled: ${outcome.reason}`)
-    yield* Effect.catch(
-      this.#check(spec, outcome.output),
-      ({ message }) => Effect.andThen(this.#jobs.forget([job]), Effect.fail(again(message)))
-    )
+    yield* Effect.mapError(this.#accept(spec, outcome.output), ({ message }) => again(message))
     return outcome.output
+  })
+
+  /** The host has accepted the output, so only the pool can raise the alarm. It deletes nothing without a verdict. */
+  readonly #accept = Effect.fnUntraced(function*(this: JobRequests, spec: JobSpec, output: Uint8Array) {
+    const checked = yield* Effect.result(this.#check(spec, output))
+    if (Result.isSuccess(checked)) return yield* this.#alarms.observe(alarmSource, undefined)
+    const { noVerdict, reason } = checked.failure
+    const host = Option.getOrUndefined(yield* this.#jobs.get(spec.id))?.attempts.at(-1)?.host
+    const failure = noVerdict
+      ? `the verifier fails at ${spec.subject}: ${reason}`
+      : `the host ${host} has made ${spec.subject}, and it is not valid: ${reason}`
+    const condition = { _tag: "StepFailing", step: "accept the proofs of its hosts", failure } as const
+    yield* this.#alarms.observe(alarmSource, condition, { isSample: true })
+    if (!noVerdict) yield* this.#jobs.forget([spec.id])
+    return yield* checked.failure
   })
 
   #noteQuarantine(job: JobId, now: number): void {

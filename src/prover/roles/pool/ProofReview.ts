@@ -42,10 +42,13 @@ const sweepPause = { first: "5 seconds", longest: "2 minutes" } as const
 class NoVerdict extends Data.TaggedError("NoVerdict")<{ readonly message: string }> {}
 
 /** Why a verifier refuses a proof, or undefined. */
-const objectionTo = (verify: Effect.Effect<void, ProofInvalid>): Effect.Effect<string | undefined, NoVerdict> =>
+const objectionTo = (
+  subject: string,
+  verify: Effect.Effect<void, ProofInvalid>
+): Effect.Effect<string | undefined, NoVerdict> =>
   verify.pipe(
     Effect.match({ onSuccess: () => undefined, onFailure: ({ reason }) => reason }),
-    Effect.catchDefect((defect) => Effect.fail(new NoVerdict({ message: describeError(defect) })))
+    Effect.catchDefect((defect) => Effect.fail(new NoVerdict({ message: `the verifier fails at ${subject}: ${describeError(defect)}` })))
   )
 
 const isWithin = ({ statement: inner }: Proof, { statement: outer }: Proof): boolean =>
@@ -113,11 +116,11 @@ export class ProofReview {
   })
 
   readonly #dropIfInvalid = Effect.fnUntraced(function*(this: ProofReview, system: System, proof: Proof) {
-    const objection = yield* objectionTo(system.verify(proof))
-    if (objection === undefined) return false
     const { account, jobs, store } = this.#parts
     const { from, leaves, to } = proof.statement
     const blocks = leaves.length === 1 ? `block ${to.number}` : `blocks ${from.number + 1} to ${to.number}`
+    const objection = yield* objectionTo(`a proof of ${blocks}`, system.verify(proof))
+    if (objection === undefined) return false
     const ownJob = leaves.length === 1 && leaves[0].prover === account ? blockJobId(to, account, system.id) : undefined
     // The planner's next request must not find the job that made the proof, nor one that is built on the proof.
     const dismiss = dismissJobs(
@@ -136,7 +139,7 @@ export class ProofReview {
   })
 
   readonly #dropAncestryIfInvalid = Effect.fnUntraced(function*(this: ProofReview, system: System, proof: AncestryProof) {
-    const objection = yield* objectionTo(system.verifyAncestry(proof))
+    const objection = yield* objectionTo("an ancestry proof", system.verifyAncestry(proof))
     if (objection === undefined) return false
     const count = yield* this.#parts.store.dropAncestry(proof.end, proof.checkpointBlock)
     if (count > 0) yield* Effect.logWarning(`a stored ancestry proof is not valid, and is deleted: ${objection}`)
