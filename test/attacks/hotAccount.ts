@@ -4,12 +4,11 @@
  */
 import type { NodeServices } from "@effect/platform-node/NodeServices"
 import { assert } from "@effect/vitest"
-import { Context, Effect, Layer, Option, Ref, Schedule, Stream } from "effect"
+import { Context, Effect, Layer, Option, Schedule, Stream } from "effect"
 import { createPublicClient, createWalletClient, type Hex, http, keccak256, parseTransaction, type TransactionSerializedEIP1559 } from "viem"
 import { l1Accounts } from "../../src/devnet/Chain.ts"
 import { l1ChainId } from "../../src/devnet/DevnetConfig.ts"
 import { HexBytes, TransactionHash } from "../../src/domain/Hash.ts"
-import type { OutboxActivity } from "../../src/domain/outbox/Activity.ts"
 import { Outgoing, Variant } from "../../src/domain/outbox/Outgoing.ts"
 import { L1PollInterval } from "../../src/chains/l1/view/Follower.ts"
 import { L1, outOfGas } from "../../src/chains/l1/L1.ts"
@@ -21,6 +20,7 @@ import { layerSqlite } from "../../src/platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../../src/prover/store/SqliteDatabase.ts"
 import * as SqlStore from "../../src/prover/store/SqlStore.ts"
 import { Store } from "../../src/prover/store/Store.ts"
+import { activityOf } from "../roles/outboxState.ts"
 import { gwei, prover, proofBy, proverAccount, registerCheckpoint, setAutomine, setBaseFee, settlerWorld } from "../settlement/settlerWorld.ts"
 import type { Attacks } from "./Attacks.ts"
 import { RpcRefusal, startHostileProvider } from "./hostileProvider.ts"
@@ -55,8 +55,8 @@ const victim = Effect.fnUntraced(function*({ honest = false }: { readonly honest
     ])
   ))
   const outbox = Context.get(built, Outbox)
-  const last = yield* Ref.make<OutboxActivity | undefined>(undefined)
-  const step = Effect.ignore(outbox.advance({ balance: () => Effect.void, waits: (_, activity) => Ref.set(last, activity), ended: () => Effect.void }, true))
+  outbox.setOverdue(true)
+  const step = Effect.ignore(outbox.advance)
 
   const { bytes, statement } = proofBy(prover, 1)
   const update: Intent = {
@@ -78,12 +78,12 @@ const victim = Effect.fnUntraced(function*({ honest = false }: { readonly honest
     client,
     update,
     l1: Context.get(built, L1),
-    last: Ref.get(last),
+    last: activityOf(outbox),
     store: Context.get(built, Store),
     alarms: Effect.map(Stream.runHead(Context.get(built, Alarms).changes), (all) => Option.getOrThrow(all).map(({ cause }) => cause._tag)),
     /** Wants an update for some seconds, as a settler does. */
     insist: (seconds: number) =>
-      Effect.andThen(Effect.ignore(outbox.offer(update, true)), step).pipe(
+      Effect.andThen(Effect.ignore(outbox.offer(update)), step).pipe(
         Effect.repeat(Schedule.spaced("100 millis")),
         Effect.timeoutOption(`${seconds} seconds`)
       )

@@ -8,13 +8,13 @@ import { Clock, Context, Effect, Layer, Option, Result } from "effect"
 import { CallRefused, L1, type SignedTransaction, TransactionRefused } from "../../src/chains/l1/L1.ts"
 import { RollupView } from "../../src/chains/l1/RollupView.ts"
 import { Bytes32, toHex32 } from "../../src/domain/Hash.ts"
-import type { Hold, OutboxActivity } from "../../src/domain/outbox/Activity.ts"
 import { day } from "../../src/domain/outbox/Budget.ts"
 import { transactionOf } from "../../src/laboratory/ModelTransaction.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
-import { Outbox, OutboxOptions } from "../../src/prover/roles/outbox/Outbox.ts"
+import { type Ended, Outbox, OutboxOptions } from "../../src/prover/roles/outbox/Outbox.ts"
 import { pass, virtual } from "../simulation/virtual.ts"
 import { gwei, Knobs, modelPorts, modelSettling, refOf } from "./model.ts"
+import { stateOf } from "./outboxState.ts"
 
 const budget = 4_000_000n * gwei
 const minute = 60_000
@@ -83,10 +83,7 @@ const outboxBehind = Effect.fnUntraced(function*(story: Story, first: Partial<Cl
     ]))),
     Outbox
   )
-  const ended = () => Effect.sync(() => void Object.assign(claims, { nonce: claims.afterwards ?? claims.nonce, afterwards: undefined }))
-  let held: Hold | undefined
-  const waits = (_: unknown, activity: OutboxActivity) => Effect.sync(() => void (held = (activity._tag === "Waiting" && activity.held) || undefined))
-  const news = { balance: () => Effect.void, waits, ended }
+  let ended: Ended | undefined
   let key = 0
   return {
     loss: () => Number([...worstByNonce.values()].reduce((sum, worst) => sum + worst, 0n)) / Number(budget),
@@ -94,7 +91,11 @@ const outboxBehind = Effect.fnUntraced(function*(story: Story, first: Partial<Cl
     update: Effect.gen(function*() {
       const intent = { call, key: `${key++}`, subject: "the update", block: null, worth: null, expiresAt: null, expected: [] }
       const offered = yield* Effect.result(outbox.offer(intent))
-      for (let looks = 0; looks < 60 && (yield* outbox.advance(news, false)); looks++) {
+      for (let looks = 0; looks < 60 && (yield* outbox.advance); looks++) {
+        const { lastEnded, pending } = yield* stateOf(outbox)
+        if (lastEnded !== ended) Object.assign(claims, { nonce: claims.afterwards ?? claims.nonce, afterwards: undefined })
+        ended = lastEnded
+        const held = pending?.activity._tag === "Waiting" ? pending.activity.held : undefined
         if (held?._tag === "BudgetSpent") return held
         yield* pass(15)
       }

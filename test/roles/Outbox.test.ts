@@ -6,7 +6,7 @@ import { assert, describe } from "@effect/vitest"
 import { Clock, Context, Effect, Exit, Fiber, Layer, Option, Ref, Result, type Scope, Stream } from "effect"
 import type { ConditionCode } from "../../src/domain/Condition.ts"
 import { Wei } from "../../src/domain/Amount.ts"
-import type { Hold, OutboxActivity, OutboxBusy } from "../../src/domain/outbox/Activity.ts"
+import type { Hold, OutboxBusy } from "../../src/domain/outbox/Activity.ts"
 import { day, type Spending } from "../../src/domain/outbox/Budget.ts"
 import { Outgoing, type OutgoingKind, Variant } from "../../src/domain/outbox/Outgoing.ts"
 import { concatStatements, type Statement } from "../../src/domain/Proof.ts"
@@ -28,6 +28,7 @@ import { Store } from "../../src/prover/store/Store.ts"
 import { prover } from "../domain/builders.ts"
 import { pass, virtual } from "../simulation/virtual.ts"
 import { account, firstRollup, gwei, headerOf, Knobs, modelPorts, modelSettling, refOf, strangersProof } from "./model.ts"
+import { activityOf } from "./outboxState.ts"
 
 const stranger = prover(9)
 
@@ -38,23 +39,17 @@ const anotherOutbox = Effect.fnUntraced(function*(options: Partial<OutboxOptions
     Layer.provideMerge(Alarms.layer),
     Layer.provide([Layer.succeed(OutboxOptions, { ...modelSettling, ...options }), Layer.succeed(L1PollInterval, "250 millis")])
   )))
-  const activities = yield* Ref.make<ReadonlyArray<OutboxActivity>>([])
   const outbox = Context.get(built, Outbox)
-  const news = {
-    balance: () => Effect.void,
-    waits: (_: Outgoing, activity: OutboxActivity) => Ref.update(activities, (all) => [...all, activity]),
-    ended: () => Effect.void
-  }
   return {
     ...outbox,
-    step: outbox.advance(news, false),
-    last: Effect.map(Ref.get(activities), (all) => all.at(-1)),
+    step: outbox.advance,
+    last: activityOf(outbox),
     alarms: Effect.map(Stream.runHead(Context.get(built, Alarms).changes), (all) => Option.getOrThrow(all).map(({ cause }): ConditionCode => cause._tag))
   }
 })
 type AnOutbox = Effect.Success<ReturnType<typeof anotherOutbox>>
 
-/** A look every second, as the settler does it, until something is so. */
+/** A look every second, as its loop does it, until something is so. */
 const bringForward = Effect.fnUntraced(function*<E, R>(outbox: AnOutbox, isSo: Effect.Effect<boolean, E, R>, seconds = 90) {
   for (let second = 0; second < seconds; second++) {
     yield* outbox.step
@@ -428,7 +423,10 @@ describe("ND-3: the hot account", () => {
       for (const key of ["1", "2"]) assertHeld(yield* Effect.flip(next.flag(key)), { _tag: "StoredTransactionUnreadable", nonce: 0 })
       const later = { ...(yield* Clock.Clock) }
       const now = later.currentTimeMillisUnsafe() + day
-      const tomorrow = { ...later, currentTimeMillisUnsafe: () => now, currentTimeMillis: Effect.succeed(now) }
+      const jumped = { ...later, currentTimeMillisUnsafe: () => now, currentTimeMillis: Effect.succeed(now) }
+      assertHeld(yield* Effect.flip(Effect.provideService(next.flag("1"), Clock.Clock, jumped)), { nonce: 0 })
+      const nanos = (yield* Clock.monotonicTimeNanos) + BigInt(day) * 1_000_000n
+      const tomorrow = { ...jumped, monotonicTimeNanos: Effect.succeed(nanos) }
       yield* Effect.provideService(next.flag("1"), Clock.Clock, tomorrow)
       yield* bringForward(next, isFree)
       assert.deepStrictEqual(yield* kindsIncluded, ["flag"])

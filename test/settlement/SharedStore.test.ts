@@ -3,7 +3,7 @@
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Context, Effect, Exit, Layer, Option, Ref, Schedule, Stream } from "effect"
+import { Cause, Context, Effect, Exit, Layer, Option, Schedule, Stream } from "effect"
 import type { Checkpoint } from "../../src/domain/Checkpoint.ts"
 import { L1PollInterval } from "../../src/chains/l1/view/Follower.ts"
 import { L1 } from "../../src/chains/l1/L1.ts"
@@ -19,6 +19,7 @@ import * as SqlStore from "../../src/prover/store/SqlStore.ts"
 import { defaultParameters, ProtocolParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { Store } from "../../src/prover/store/Store.ts"
 import { connectionsTo } from "../store/connections.ts"
+import { activityOf } from "../roles/outboxState.ts"
 import { databases } from "../store/databases.ts"
 import { eventually } from "./realNode.ts"
 import { allEvents, gwei, prover, proofBy, registerCheckpoint, rivalSettles, setAutomine, setBaseFee, settlerWorld, startNode, warp } from "./settlerWorld.ts"
@@ -48,12 +49,11 @@ const settlerOn = Effect.fnUntraced(function*(host: Context.Context<Database>, {
       ])
     )
   )
-  const waits = yield* Ref.make("")
   const outbox = Context.get(built, Outbox)
   return {
     offer: outbox.offer,
-    advance: outbox.advance({ balance: () => Effect.void, waits: (_, activity) => Ref.set(waits, explainOutbox(activity)), ended: () => Effect.void }, false),
-    waits: Ref.get(waits),
+    advance: outbox.advance,
+    waits: Effect.map(activityOf(outbox), (activity) => activity === undefined ? "" : explainOutbox(activity)),
     leases: Context.get(built, RoleLeases),
     store: Context.get(built, Store)
   }

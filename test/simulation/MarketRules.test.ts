@@ -71,10 +71,12 @@ describe("a rollup with all market rules", () => {
     Effect.gen(function*() {
       const node = yield* start(accounts[4])
       yield* settles(6)
-      const { state: { tip, vault } } = yield* (yield* ModelChain).head
+      const { state: { tip } } = yield* (yield* ModelChain).head
       const gas = 6n * 300_000n + BigInt(tip.number) * 260_000n
       assert.strictEqual((yield* creditsOf(node.account)).refund, gas * 10n * gwei)
-      assert.isTrue(vault.settlementFund < ether / 20n, "it pays little ahead")
+      const deposits = (yield* said("Funded")).filter(({ time }) => time > 0).reduce((sum, { amount }) => sum + amount, 0n)
+      const costOfBlock = (260_000n + 300_000n / 2n) * 10n * gwei + market.minPot
+      assert.isTrue(deposits <= BigInt(tip.number + 4) * costOfBlock, "it pays little ahead")
     }).pipe(Effect.provide(world("deposits", { consensus: { advance: 0n } }))))
 
   virtual("RW-11: the last blocks of a rollup that pauses are settled at 60 gwei, without a loss", () =>
@@ -233,7 +235,9 @@ describe("a rollup with all market rules", () => {
       const [raises, updates] = [yield* said("MultiplierRaised"), yield* said("StateUpdated")]
       assert.deepStrictEqual(raises.map(({ multiplier }) => multiplier), [1_250_000n, 1_562_500n])
       assert.isAtLeast(raises[0].time - updates[before - 1].time, market.signalIdle)
-      assert.closeTo(updates[before].time - raises[1].time, minute, minute)
+      // The second block after the raise has the new price, and a node looks every ten seconds.
+      assert.isAtLeast(updates[before].time, raises[1].time)
+      assert.isAtMost(updates[before].time, raises[1].time + 2 * minute + 10)
       for (const node of nodes) {
         assert.deepStrictEqual((yield* deedsOf(node.account)).filter((deed) => !/^(update to \d+|claim)$/.test(deed)), ["flag", "flag"])
         yield* assertSound(node)

@@ -3,7 +3,7 @@
  */
 import { Schema } from "effect"
 import { ether } from "../Ether.ts"
-import { explainPrice, PriceBound } from "./GasPolicy.ts"
+import { explainPrice, isLossLimit, PriceBound } from "./GasPolicy.ts"
 import { OutgoingKind } from "./Outgoing.ts"
 
 const amount = Schema.BigIntFromString
@@ -68,6 +68,15 @@ export const Hold = Schema.TaggedUnion({
   NonceMissing: { nonce: Schema.Int }
 })
 export type Hold = typeof Hold.Type
+
+/**
+ * Whether the operator must know of a hold that lasts. A transaction that is not worth its gas may wait for ever,
+ * but one that the operator's own limit holds back may not. Of those that are too large, only an update matters.
+ */
+export const isAlarming = (hold: Hold): hold is Extract<Hold, { readonly _tag: keyof typeof alarmingHolds }> => {
+  if (hold._tag === "GasTooDear") return ["StopLoss", "Tip"].includes(hold.bound._tag) || isLossLimit(hold.bound)
+  return hold._tag === "TransactionTooLarge" ? hold.kind === "update" : hold._tag in alarmingHolds
+}
 
 const at = (milliseconds: number): string => `${new Date(milliseconds).toISOString().slice(0, 16).replace("T", " ")} UTC`
 

@@ -9,7 +9,7 @@ export interface Refusal {
   readonly gas: bigint
   /** L1's words. */
   readonly reason: string
-  /** The length of the rest, and its end, in milliseconds. */
+  /** The length of the rest, and its end, in milliseconds by a clock that is never set. */
   readonly rest: number
   readonly resumesAt: number
 }
@@ -27,6 +27,5 @@ export const afterRefusal = (before: Refusal | undefined, gas: bigint, reason: s
 /** Holds back a transaction of the same kind during the rest, unless it is clearly smaller. */
 export const restAfterRefusal = (refusal: Refusal | undefined, gas: bigint, now: number): Hold | undefined => {
   if (refusal === undefined || 20n * gas < 19n * refusal.gas) return undefined
-  const left = refusal.resumesAt - now
-  return left > 0 && left <= refusal.rest ? { _tag: "TransactionRefused", reason: refusal.reason } : undefined
+  return now < refusal.resumesAt ? { _tag: "TransactionRefused", reason: refusal.reason } : undefined
 }

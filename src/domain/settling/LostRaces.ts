@@ -1,5 +1,5 @@
 /**
- * Stops a node from paying for one lost race after another (ST-5). Times are in milliseconds since 1970.
+ * Stops a node from paying for one lost race after another (ST-5). Times are in milliseconds.
  *
  * A rival that ignores the order and outbids wins every race. Each node that goes first then pays for its update's
  * bytes, and no fund refunds them. So a node that keeps losing goes last, and sends only if the rival has not.
@@ -32,6 +32,6 @@ export const startsYielded = (
   provers: number,
   now: number
 ): number => {
-  const yields = lost !== undefined && lost.count >= mostLosses && Math.abs(now - lost.at) < yieldTime
+  const yields = lost !== undefined && lost.count >= mostLosses && now - lost.at < yieldTime
   return yields && hasFund(parameters) ? headStartsBehind(provers) + 1 : 0
 }

@@ -7,6 +7,7 @@
  */
 import { concat, keccak256 } from "viem/utils"
 import { hasFund, type WithMarket } from "../contracts/MarketRules.ts"
+import type { FirstSeen } from "../FirstSeen.ts"
 import type { Address, BlockHash } from "../Hash.ts"
 import type { Hold } from "../outbox/Activity.ts"
 
@@ -54,11 +55,8 @@ export const leastHeadStart = (parameters: WithMarket, given: number | undefined
  */
 export const scaledHeadStart = (least: number, assemblyTime: number, patience: number): number => least + Math.min(2 * assemblyTime, patience)
 
-/** The moment from which a node's head starts count. */
-export interface Readiness {
-  /** The hash of the tip that its update continues. */
-  readonly of: string
-  readonly at: number
+/** The moment from which a node's head starts count, for the tip that its update continues. */
+export interface Readiness extends FirstSeen {
   /** Whether the price of gas has held the update back since then. */
   readonly isHeld?: boolean
   /** How often the head starts have begun anew for this tip. */

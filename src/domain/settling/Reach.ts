@@ -8,7 +8,7 @@ export interface Reach {
   readonly system: string
   readonly maxBlocks: number
   /** The most headers from its last block to the checkpoint's. Undefined: any number. */
-  readonly maxHeaders: number | undefined
+  readonly maxHeaders?: number | undefined
 }
 
 /** The condition if no update reaches a checkpoint that is so many blocks away. */

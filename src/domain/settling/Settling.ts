@@ -6,6 +6,7 @@ import { Option, Result } from "effect"
 import { BlockNumber } from "../Amount.ts"
 import type { BlockRef } from "../Block.ts"
 import type { Checkpoint } from "../Checkpoint.ts"
+import { type FirstSeen, firstSeen } from "../FirstSeen.ts"
 import type { Address, BlockHash } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
@@ -47,8 +48,10 @@ export interface RollupFacts {
 }
 
 export interface SettlingFacts {
-  /** In milliseconds since 1970. */
+  /** In milliseconds, by a clock that is never set. All times in the memory are by this clock. */
   readonly now: number
+  /** The same moment in milliseconds since 1970, for the operator's status. Default: `now`. */
+  readonly timeOfDay?: number
   readonly rollup: RollupFacts
   /** The heaviest tree's pieces, from the tip on. */
   readonly heaviest: ReadonlyArray<Proof>
@@ -76,30 +79,23 @@ export interface SettlingPolicy extends UpdatePolicy {
   readonly revertsUnproven: boolean
 }
 
-/** The first time at which something was seen, in milliseconds since 1970. */
-interface Sighting {
-  /** A hash that names it. */
-  readonly of: string
-  readonly at: number
-}
-
 /** What one look leaves to the next one. */
 export interface SettlingMemory {
   /** The tip at this node's start, if the store had proofs beyond it: L1 has been idle for as long as they have been there (ST-4). */
   readonly provenAtStart: BlockHash | undefined
   /** The first time at which proofs and a checkpoint continued the tip. */
-  readonly settlable?: Sighting | undefined
+  readonly settlable?: FirstSeen | undefined
   /** The first time at which this node could bring an update from the tip. */
   readonly ready?: Readiness | undefined
   /** The first time at which a revert of the oldest open checkpoint could be announced, or was, and no update would save it. */
-  readonly revertible?: Sighting | undefined
+  readonly revertible?: FirstSeen | undefined
   /** How long the last measured update took to assemble in milliseconds, and the tip that it continued. */
   readonly assembly?: { readonly of: string; readonly took: number }
   readonly hold?: RaiseHold | undefined
   readonly lostRaces?: LostRaces | undefined
 }
 
-/** This node's work on an update, which is mostly the proof for L1. Times are in milliseconds since 1970. */
+/** This node's work on an update, which is mostly the proof for L1. */
 export interface Assembly {
   readonly since: number
   readonly until: number
@@ -119,23 +115,27 @@ export const afterAssembly = (memory: SettlingMemory, { since, until, wasOvertak
   return assembly?.of === ready.of && assembly.took > took ? memory : { ...memory, assembly: { of: ready.of, took } }
 }
 
-export type SettlingStep =
-  | { readonly _tag: "Submit"; readonly plan: UpdatePlan; readonly open: ReadonlyArray<OpenCheckpoint>; readonly terms: SubmissionTerms }
+export interface Submit {
+  readonly _tag: "Submit"
+  readonly plan: UpdatePlan
+  readonly open: ReadonlyArray<OpenCheckpoint>
+  readonly terms: SubmissionTerms
+}
+
+export type Revert =
   | { readonly _tag: "AnnounceRevert"; readonly oldest: Checkpoint }
   | { readonly _tag: "Revert"; readonly fallback: Checkpoint; readonly oldest: Checkpoint }
-  | { readonly _tag: "Wait"; readonly because: Waiting }
+
+export type SettlingStep = Submit | Revert | { readonly _tag: "Wait"; readonly because: Waiting }
 
 export interface SettlingDecision {
   readonly step: SettlingStep
   /** Whether updates go at any price below the stop-loss, those that are on their way included. */
   readonly atAnyPrice: boolean
-  /** Whether this node lets others go first with the update. */
-  readonly goesLater?: boolean
+  /** If this node lets others go first with the update: the end of their head start, which may have passed. */
+  readonly goesAt?: number
   readonly memory: SettlingMemory
 }
-
-/** Keeps the first time. If the machine's clock was set back since then, the present counts instead. */
-const sighting = (before: Sighting | undefined, of: string, at: number): Sighting => before?.of === of && before.at <= at ? before : { of, at }
 
 /** The start of L1's idle clock in seconds (ST-4); none while nothing is provable. */
 export const idleSince = ({ open: [oldest], updatedAt }: Pick<RollupFacts, "open" | "updatedAt">): bigint | undefined =>
@@ -172,8 +172,9 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   const revert = revertOf(rollup, parameters)
   const urgent = holder === me || revert !== undefined
   const idle = idleSince(rollup)
-  const since = tip.hash === before.provenAtStart && idle !== undefined ? Math.min(now, 1_000 * Number(idle)) : now
-  const settlable = open.length > 0 && heaviest.length > 0 ? sighting(before.settlable, tip.hash, since) : undefined
+  const waited = tip.hash === before.provenAtStart && idle !== undefined ? Number(rollup.timestamp - idle) : 0
+  const since = now - 1_000 * Math.max(waited, 0)
+  const settlable = open.length > 0 && heaviest.length > 0 ? firstSeen(before.settlable, tip.hash, since) : undefined
   const atAnyPrice = urgent || (settlable !== undefined && now - settlable.at > patience)
   const decided = (step: SettlingStep, seen: Partial<SettlingMemory> = {}): SettlingDecision => ({
     step,
@@ -190,7 +191,7 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
     if (revert === undefined || !policy.revertsUnproven) return decided({ _tag: "Wait", because })
     // A node that has just started may find that it can prove the blocks after all.
     const { isDue, step } = revert
-    const revertible = sighting(before.revertible, step.oldest.id, now)
+    const revertible = firstSeen(before.revertible, step.oldest.id, now)
     return decided(
       isDue && now - revertible.at > patience
         ? step
@@ -215,14 +216,20 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   }
 
   // 5. In a race, the provers that are drawn before this one go first.
-  const ready = sighting(before.ready, tip.hash, now)
+  const ready: Readiness = firstSeen(before.ready, tip.hash, now)
   const starts = startsBehind(me, tip.hash, provers) + startsYielded(parameters, before.lostRaces, provers.size, now)
   const until = Math.ceil(ready.at + starts * headStartOf(before, policy, atAnyPrice))
   const decision = decided(
     urgent || until <= now
       ? { _tag: "Submit", plan, open, terms: terms.success }
-      : { _tag: "Wait", because: { _tag: "OthersGoFirst", first, last, until } },
+      : { _tag: "Wait", because: { _tag: "OthersGoFirst", first, last, until: until + (facts.timeOfDay ?? now) - now } },
     { hold, ready }
   )
-  return !urgent && until > Math.ceil(ready.at) ? { ...decision, goesLater: true } : decision
+  return !urgent && until > Math.ceil(ready.at) ? { ...decision, goesAt: until } : decision
+}
+
+/** The milliseconds until time alone can change a decision, because a head start or the patience ends. */
+export const untilDeadline = ({ goesAt, memory }: SettlingDecision, patience: number, now: number): number => {
+  const impatientAt = [memory.settlable, memory.revertible].map((seen) => seen && seen.at + patience + 1)
+  return Math.min(...[goesAt, ...impatientAt].map((at) => at !== undefined && at > now ? at - now : Infinity))
 }

@@ -5,6 +5,7 @@ import { Result, Schema } from "effect"
 import { BlockNumber } from "../Amount.ts"
 import type { BlockRef } from "../Block.ts"
 import type { Checkpoint } from "../Checkpoint.ts"
+import type { BlockHash } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
 
 /** How large updates should be. Every update has a fixed cost on L1, so that small ones waste gas and large ones wait. */
@@ -70,6 +71,9 @@ export interface UpdatePlan {
   /** Whether `end` is the checkpoint's own block; else the update carries an ancestry proof (ST-2). */
   readonly endIsCheckpoint: boolean
 }
+
+/** The hash of the tip that a plan continues. */
+export const startOf = ({ pieces }: UpdatePlan): BlockHash => pieces[0]!.statement.from.hash
 
 /**
  * The largest update that the policy allows.

@@ -9,7 +9,19 @@ import type { UnreadableRows } from "./UnreadableRows.ts"
  * Topics of news. A listener reads the tables after each piece of news. So it does no harm if news is lost, late or repeated.
  * `revisions` says that stored `proofs` were deleted before their time, or that the operator has retried `jobs`.
  */
-export const topics = ["jobs-ready", "jobs-ended", "jobs-revoked", "hosts", "roles", "role-status", "alarms", "operator", "restarts", "revisions"] as const
+export const topics = [
+  "jobs-ready",
+  "jobs-ended",
+  "jobs-revoked",
+  "hosts",
+  "roles",
+  "role-status",
+  "alarms",
+  "operator",
+  "restarts",
+  "revisions",
+  "outgoing"
+] as const
 export type Topic = (typeof topics)[number]
 
 /** A notification for the listeners of a topic. */

@@ -2,14 +2,14 @@
  * The transactions for L1, and the credits that they should bring. If two writers exist for a moment, unique indexes accept only one of
  * them. A writer whose role has moved to another host cannot write (ND-3).
  */
-import { Effect, Option, Schema, Struct } from "effect"
+import { Effect, Option, Schema, Stream, Struct } from "effect"
 import type { SqlError, Statement } from "effect/sql"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { TransactionHash } from "../../domain/Hash.ts"
 import { Spending } from "../../domain/outbox/Budget.ts"
 import { Outgoing, OutgoingKind, Variant } from "../../domain/outbox/Outgoing.ts"
 import { Fence, type FencedOff } from "./Fence.ts"
-import { Database } from "./Database.ts"
+import { Database, type News } from "./Database.ts"
 import { inJson, reading, SqlInteger, whyUnreadable, withoutNews } from "./Rows.ts"
 import { Earning, ExpectedCredit, TransactionUnreadable } from "./Store.ts"
 
@@ -59,7 +59,7 @@ interface Id {
 }
 
 export const outgoingTables = Effect.gen(function*() {
-  const { commit, dialect, now, read, sql } = yield* Database
+  const { commit, dialect, news, now, read, sql } = yield* Database
   const readSpan = yield* reading("proofs", "end_number", Schema.Struct({ firstProofAt: Time, lastProofAt: Time }))
   const readConfirmed = yield* reading("outgoing", "id", ConfirmedRow)
   const readEarnings = yield* reading("earnings", "nonce", EarningRow)
@@ -69,8 +69,11 @@ export const outgoingTables = Effect.gen(function*() {
   const forUpdate = sql.literal(dialect === "postgres" ? "FOR UPDATE" : "")
 
   /** Runs a transaction that fails if the caller's role has moved to another host. */
-  const fenced = <A>(work: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A, SqlError.SqlError | FencedOff> =>
-    commit(withoutNews(Effect.andThen(Effect.flatMap(Fence, ({ check }) => check), work)))
+  const fenced = <A>(
+    work: Effect.Effect<A, SqlError.SqlError>,
+    told: ReadonlyArray<News> = []
+  ): Effect.Effect<A, SqlError.SqlError | FencedOff> =>
+    commit(Effect.map(Effect.andThen(Effect.flatMap(Fence, ({ check }) => check), work), (result) => ({ result, news: told })))
 
   /** The first of some blocks, and when the first and the last of them were proven, by any prover. */
   const provenFor = Effect.fnUntraced(function*(blocks: ReadonlyArray<number>) {
@@ -102,30 +105,33 @@ export const outgoingTables = Effect.gen(function*() {
 
   const putOutgoing = Effect.fn("Store.putOutgoing")((outgoing: Outgoing, expected: ReadonlyArray<Omit<ExpectedCredit, "transaction">>) => {
     const { id, key, kind, nonce, state, variants } = outgoing
-    return fenced(Effect.gen(function*() {
-      // The same bytes, signed again after the transaction was abandoned, revive its row. The credits are still there.
-      const revived = yield* sql`UPDATE outgoing SET kind = ${kind}, key = ${key}, nonce = ${nonce}, state = 'pending', body = ${detailsText(outgoing)}
+    return fenced(
+      Effect.gen(function*() {
+        // The same bytes, signed again after the transaction was abandoned, revive its row. The credits are still there.
+        const revived = yield* sql`UPDATE outgoing SET kind = ${kind}, key = ${key}, nonce = ${nonce}, state = 'pending', body = ${detailsText(outgoing)}
         WHERE hash = ${id} AND state = 'abandoned' RETURNING hash`
-      if (revived.length > 0) {
-        for (const variant of variants) yield* insertVariant(id, variant)
-        return true
-      }
-      const [known] = yield* sql<{ state: string }>`SELECT state FROM outgoing WHERE hash = ${id}`
-      if (known !== undefined) return known.state === "pending"
-      // If the transaction's row was lost, its other rows may still be there.
-      yield* forget([id])
-      const { first, firstProofAt, lastProofAt } = yield* provenFor(expected.map((credit) => credit.block))
-      const kept = yield* sql`INSERT INTO outgoing (hash, kind, key, nonce, state, body, first_block, first_proof_at, last_proof_at, signed_at)
+        if (revived.length > 0) {
+          for (const variant of variants) yield* insertVariant(id, variant)
+          return true
+        }
+        const [known] = yield* sql<{ state: string }>`SELECT state FROM outgoing WHERE hash = ${id}`
+        if (known !== undefined) return known.state === "pending"
+        // If the transaction's row was lost, its other rows may still be there.
+        yield* forget([id])
+        const { first, firstProofAt, lastProofAt } = yield* provenFor(expected.map((credit) => credit.block))
+        const kept = yield* sql`INSERT INTO outgoing (hash, kind, key, nonce, state, body, first_block, first_proof_at, last_proof_at, signed_at)
         VALUES (${id}, ${kind}, ${key}, ${nonce}, ${state}, ${detailsText(outgoing)}, ${first}, ${firstProofAt}, ${lastProofAt}, ${yield* now})
         ON CONFLICT DO NOTHING RETURNING hash`
-      if (kept.length === 0) return false
-      for (const variant of variants) yield* insertVariant(id, variant)
-      for (const [position, credit] of expected.entries()) {
-        yield* sql`INSERT INTO expected_credits (hash, position, body)
+        if (kept.length === 0) return false
+        for (const variant of variants) yield* insertVariant(id, variant)
+        for (const [position, credit] of expected.entries()) {
+          yield* sql`INSERT INTO expected_credits (hash, position, body)
           VALUES (${id}, ${position}, ${creditText(new ExpectedCredit({ ...credit, transaction: id }))})`
-      }
-      return true
-    })).pipe(
+        }
+        return true
+      }),
+      [["outgoing", ""]]
+    ).pipe(
       // An abandoned transaction cannot be revived while another one is pending or has done the same.
       Effect.catchTag("SqlError", (error) => error.reason._tag === "UniqueViolation" ? Effect.succeed(false) : Effect.fail(error)),
       Effect.orDie
@@ -209,6 +215,7 @@ export const outgoingTables = Effect.gen(function*() {
 
   return {
     putOutgoing,
+    offers: Stream.unwrap(news("outgoing")),
     putVariant,
     settleOutgoing,
     putAudited,

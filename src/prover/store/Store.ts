@@ -4,7 +4,7 @@
  * A storage failure is a defect. It crashes the role, which the supervisor restarts. Unreadable rows are skipped with an alarm if the node
  * can work without them. A transaction cannot be skipped, so reading an unreadable one fails.
  */
-import { Context, type Effect, type Option, Schema } from "effect"
+import { Context, type Effect, type Option, Schema, type Stream } from "effect"
 import { BlockNumber, Wei } from "../../domain/Amount.ts"
 import { Address, type BlockHash, type Bytes32, type ProofId, TransactionHash } from "../../domain/Hash.ts"
 import type { Spending } from "../../domain/outbox/Budget.ts"
@@ -89,6 +89,8 @@ export class Store extends Context.Service<Store, {
    * pending, or if one with the same kind and key exists and is not abandoned. Then this one must not be sent (ND-3).
    */
   readonly putOutgoing: (outgoing: Outgoing, expected: ReadonlyArray<Omit<ExpectedCredit, "transaction">>) => Effect.Effect<boolean>
+  /** Has an element at once, and one after each `putOutgoing` on any host. */
+  readonly offers: Stream.Stream<unknown>
   /** Stores another transaction with the same nonce, before it is sent. */
   readonly putVariant: (id: TransactionHash, variant: Variant) => Effect.Effect<void>
   /** Records how a transaction ended, and what counts for its nonce. That cost never falls, because a provider can name a nonce twice. */

@@ -145,12 +145,8 @@ describe("patience", () => {
     assert.strictEqual(word(decideSettling(memory, facts, policy).step), "TooFewBlocks")
   })
 
-  it("does not last for as long as the machine's clock was ahead", () => {
-    assert.deepStrictEqual(history([9_000, 0, 300, 301], () => ({ proven: 2 })), ["TooFewBlocks", "TooFewBlocks", "TooFewBlocks", "Submit to 2"])
-  })
-
   it("ST-4: is as old as L1's idle clock where the proofs were there before this node started", () => {
-    const rollupSince = (idle: number): Partial<RollupFacts> => ({ updatedAt: BigInt(idle) })
+    const rollupSince = (idle: number): Partial<RollupFacts> => ({ timestamp: 1_000n, updatedAt: BigInt(idle) })
     const given = { proven: 2, now: 1_000_000, memory: { provenAtStart: ref(0).hash } }
     assert.strictEqual(word(decide({ ...given, rollup: rollupSince(600) }).step), "Submit to 2")
     assert.strictEqual(word(decide({ ...given, rollup: rollupSince(800) }).step), "TooFewBlocks")

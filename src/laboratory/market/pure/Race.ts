@@ -8,10 +8,11 @@ import { type CreditLine, earningsOf, updateCredits } from "../../../domain/cont
 import { lateUpdateGas, updateGas } from "../../../domain/fees/CallGas.ts"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import type { Bid } from "../../../domain/outbox/Bid.ts"
-import { isUnaffordable, smallerUpdates, type WeighedUpdate } from "../../../domain/settling/AffordableUpdate.ts"
 import { afterRace, startsYielded } from "../../../domain/settling/LostRaces.ts"
 import { headStartsBehind, heldBack, leastHeadStart, released } from "../../../domain/settling/RaceOrder.ts"
 import { decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type SettlingStep } from "../../../domain/settling/Settling.ts"
+import { chooseUpdate, type Estimate } from "../../../domain/settling/UpdateChoice.ts"
+import type { UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
 import type { Weight } from "../../../domain/outbox/NextStep.ts"
 import type { Books } from "../Books.ts"
 import { type Draws, drawsOf } from "../Draws.ts"
@@ -214,14 +215,14 @@ export class Race {
     })
   }
 
-  #weigh({ credits, proofs, step: { plan } }: Proposal, { address }: Prover): WeighedUpdate {
+  #estimate({ credits, proofs, step: { plan } }: Proposal, { address }: Prover): Estimate {
     const gas = updateGas(this.#market.gas, proofs.length, plan.endIsCheckpoint)
-    const worth = earningsOf(credits, address) + earningsOf(credits, zeroAddress)
-    return { plan, weight: { kind: "update", gas, worth } }
+    return { gas, worth: earningsOf(credits, address) + earningsOf(credits, zeroAddress) }
   }
 
-  /** The part of a proposal that a smaller plan covers. */
-  #cut(proposal: Proposal, { plan }: WeighedUpdate): Proposal {
+  /** The part of a proposal that a plan covers. */
+  #cut(proposal: Proposal, plan: UpdatePlan): Proposal {
+    if (plan === proposal.step.plan) return proposal
     const step = { ...proposal.step, plan }
     const proofs = proposal.proofs.slice(0, plan.pieces.length)
     const mergers = proposal.mergers.slice(0, proofs.length - 1)
@@ -230,19 +231,14 @@ export class Race {
 
   #offerOf({ proposal, prover }: Omit<Racer, "sendsAt">): Offer | undefined {
     if (!prover.canSend) return undefined
-    const { atAnyPrice, settler } = proposal
-    const largest = this.#weigh(proposal, prover)
-    const terms = prover.weigh(largest.weight, atAnyPrice)
-    if (Result.isSuccess(terms)) return { proposal, transaction: largest.weight, bid: terms.success }
-    if (!isUnaffordable(terms.failure)) return undefined
-    for (const estimated of smallerUpdates(largest, settler.policy, this.#market.gas)) {
-      if (prover.offer(estimated.weight, atAnyPrice) === undefined) continue
-      const smaller = this.#cut(proposal, estimated)
-      const transaction = { ...estimated.weight, ...this.#weigh(smaller, prover).weight }
-      const bid = prover.offer(transaction, atAnyPrice)
-      if (bid !== undefined) return { proposal: smaller, transaction, bid }
-    }
-    return undefined
+    const { atAnyPrice, settler, step } = proposal
+    const { bid, plan, weight } = chooseUpdate(
+      step.plan,
+      { ...settler.policy, bidFor: (transaction) => prover.weigh(transaction, atAnyPrice) },
+      (part) => this.#estimate(this.#cut(proposal, part), prover)
+    )
+    if (Result.isFailure(bid)) return undefined
+    return { proposal: this.#cut(proposal, plan), transaction: weight, bid: bid.success }
   }
 
   #submit(

@@ -2,7 +2,7 @@
  * The fee controller: gives the current price of proving and the fee cap to sign for the next blocks (FM-2, FM-4, FM-5), and flags on L1
  * when the price is too low (FM-3).
  */
-import { Context, Effect, Equal, Layer, Option, Schedule, Schema, Stream, SubscriptionRef } from "effect"
+import { Context, Duration, Effect, Equal, Layer, Option, Schema, Stream, SubscriptionRef } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
 import { BlockNumber, cappedGas, ProverGas, ProverPrice, sumOf } from "../../../domain/Amount.ts"
 import { type Header, isGenesis } from "../../../domain/Block.ts"
@@ -11,7 +11,9 @@ import type { PriceRule } from "../../../domain/fees/ProverPrice.ts"
 import { Flagging, type LowMargin, nextLowMargin } from "../../../domain/fees/FlagPolicy.ts"
 import { highestSignalWithin, Quote, quote, type SettlementGas, type SignalCourse } from "../../../domain/fees/Quote.ts"
 import { CheckedReader } from "../../../chains/ledger/CheckedReader.ts"
+import { RollupView } from "../../../chains/l1/RollupView.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
+import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
 import type { RoleTransport } from "../../rpc/RoleTransport.ts"
 import { certifiedBlocks, CheckpointWatcher } from "../watcher/CheckpointWatcher.ts"
@@ -149,14 +151,17 @@ export class FeeController extends Context.Service<FeeController, RoleShape<type
       if (options.flagging !== undefined) {
         const { minMargin } = options.flagging
         const look = yield* makeFlagger(options.flagging, options.signalIdle ?? 0)
-        yield* fibers.fork(
-          Effect.gen(function*() {
-            const state: Flagging = newest === undefined ? { _tag: "PaysEnough", minMargin } : yield* look(low, newest)
-            if (Equal.equals(state, flagging)) return
+        const wakeup = new Wakeup()
+        yield* fibers.fork(wakeup.follow(Stream.merge(changes, (yield* RollupView).changes)))
+        yield* fibers.fork(wakeup.loop(Effect.gen(function*() {
+          const state: Flagging = newest === undefined ? { _tag: "PaysEnough", minMargin } : yield* look(low, newest)
+          if (!Equal.equals(state, flagging)) {
             flagging = state
             yield* publish
-          }).pipe(Effect.repeat(Schedule.spaced("1 second")))
-        )
+          }
+          // An obstacle can end without a new block of L1 or of the rollup.
+          return state._tag === "Held" || state._tag === "Failed" ? "1 second" : Duration.infinity
+        })))
       }
 
       const settlementGas = options.settlement && (yield* makeGasMeter(options.settlement.gas))

@@ -34,7 +34,7 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
   const store = yield* Store
   const outbox = yield* Outbox
   const rollup = yield* RollupView
-  // The step runs every second, and providers count requests.
+  // The step runs with every block of the rollup, and providers count requests.
   const signal = rollup.onceABlock(l1.signal)
 
   const obstacleOf = makeObstacleOf()

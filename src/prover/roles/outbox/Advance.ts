@@ -1,15 +1,18 @@
 /**
- * Brings the stored transactions forward, and watches the balance. It asks L1 only when an answer
- * can have changed, because providers count requests.
+ * The outbox's loop. It brings the stored transactions forward, and watches the balance. It asks L1 only when an
+ * answer can have changed, because providers count requests.
  */
-import { Clock, Effect, Option } from "effect"
+import { type Duration, Effect, Option, Stream, SubscriptionRef } from "effect"
 import type { Rollup } from "../../../chains/l1/RollupView.ts"
 import { fewUpdates, updatesAt, updatesLeft, usualUpdateGas } from "../../../domain/outbox/Budget.ts"
 import type { AccountFacts } from "../../../domain/outbox/NextStep.ts"
 import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { readAccount, readFlight } from "./Facts.ts"
-import type { Look, Sender } from "./Sender.ts"
-import { type OutboxNews, performNextStep } from "./Steps.ts"
+import { makeObstacleOf } from "./obstacleOf.ts"
+import { type Look, publish, type Sender } from "./Sender.ts"
+import { performNextStep } from "./Steps.ts"
 import { storedPending, storedRemoved } from "./Stored.ts"
 
 // All in milliseconds.
@@ -25,7 +28,7 @@ const isQuietSince = (look: Look, { block, reorganisations, tip }: Rollup, now: 
   (block.number > look.block.number || block.hash === look.block.hash) &&
   reorganisations === look.reorganisations &&
   tip.hash === look.tip.hash &&
-  Math.abs(now - look.at) < quietInterval
+  now - look.at < quietInterval
 
 /** The gas of the newest update of any prover. */
 const lastUpdateGas = Effect.fnUntraced(function*({ l1, view }: Sender) {
@@ -35,14 +38,12 @@ const lastUpdateGas = Effect.fnUntraced(function*({ l1, view }: Sender) {
   return Option.isSome(receipt) ? receipt.value.gasUsed : usualUpdateGas
 })
 
-const checkBalance = Effect.fnUntraced(function*(sender: Sender, facts: AccountFacts, news: OutboxNews) {
+const checkBalance = Effect.fnUntraced(function*(sender: Sender, { balance, market, spendings }: AccountFacts) {
   const { alarms, l1, memory } = sender
-  const { balance, market, now, spendings } = facts
-  memory.balanceCheckedAt = now
+  memory.balanceCheckedAt = yield* uptime
   const updates = updatesLeft(balance, spendings) ?? updatesAt(market, balance, yield* lastUpdateGas(sender))
-  if (updates < fewUpdates) yield* alarms.raise({ _tag: "AccountLow", account: l1.sender, balance, updates })
-  else yield* alarms.end("AccountLow")
-  yield* news.balance(balance)
+  const low = { _tag: "AccountLow", account: l1.sender, balance, updates } as const
+  yield* alarms.observe("outbox balance", updates < fewUpdates ? low : undefined)
 })
 
 /** Fails unless this node signed all variants. Others may be able to write to the store. */
@@ -54,37 +55,38 @@ const checkOwn = Effect.fnUntraced(function*({ l1, memory: { verified } }: Sende
 })
 
 /** Performs a transaction's next step. Returns the L1 block that has included it, if any. */
-const bringForward = (sender: Sender, outgoing: Outgoing, account: AccountFacts, news: OutboxNews, overdue: boolean) =>
+const bringForward = (sender: Sender, outgoing: Outgoing, account: AccountFacts) =>
   Effect.gen(function*() {
     yield* checkOwn(sender, outgoing)
     const flight = yield* readFlight(sender, outgoing, account)
     // A replacement needs room in the budget, too.
     if (flight.included === undefined) yield* sender.earnings.confirm(account.spendings, flight.worst, false)
-    yield* performNextStep(sender, { account: { ...account, earnings: sender.earnings.known }, flight, news, overdue })
+    yield* performNextStep(sender, { account: { ...account, earnings: sender.earnings.known }, flight })
     return flight.included?.block
   }).pipe(Effect.catchTag(
     "TransactionForeign",
     Effect.fnUntraced(function*({ reason }) {
-      yield* sender.alarms.raise({ _tag: "StoredTransactionForeign", hash: outgoing.newest.hash, reason })
+      const { hash } = outgoing.newest
+      yield* sender.alarms.observe(`outbox ${hash}`, { _tag: "StoredTransactionForeign", hash, reason })
       yield* sender.store.settleOutgoing(outgoing.id, "abandoned")
-      yield* news.ended(outgoing, false, 0n)
+      yield* publish(sender, { pending: undefined, lastEnded: { outgoing, succeeded: false, paid: 0n } })
       return undefined
     })
   ))
 
 /** Asks L1, and performs a step if there is a transaction. Returns whether there is one. */
-const look = Effect.fnUntraced(function*(sender: Sender, pending: Outgoing | undefined, news: OutboxNews, overdue: boolean) {
+const look = Effect.fnUntraced(function*(sender: Sender, pending: Outgoing | undefined) {
   const { l1, memory, view } = sender
   const { block, reorganisations, tip } = yield* view.present
-  const at = yield* Clock.currentTimeMillis
-  const checksBalance = Math.abs(at - (memory.balanceCheckedAt ?? -Infinity)) >= balanceInterval
+  const at = yield* uptime
+  const checksBalance = at - (memory.balanceCheckedAt ?? -Infinity) >= balanceInterval
   const known = pending !== undefined || checksBalance ? yield* readAccount(sender) : undefined
-  if (known !== undefined) yield* checksBalance ? checkBalance(sender, known, news) : news.balance(known.balance)
+  if (known !== undefined && checksBalance) yield* checkBalance(sender, known)
+  if (known !== undefined) yield* publish(sender, { balance: known.balance })
   // A removed transaction goes first: it has the lower nonce, and L1 includes no later one before it.
   const removed = yield* storedRemoved(sender, known?.nextNonce ?? (yield* l1.nextNonce))
   const outgoing = removed ?? pending
-  const includedIn = outgoing &&
-    (yield* bringForward(sender, outgoing, known ?? (yield* readAccount(sender)), news, overdue))
+  const includedIn = outgoing && (yield* bringForward(sender, outgoing, known ?? (yield* readAccount(sender))))
   memory.lastLook = removed === undefined ? { at, block, tip, reorganisations, pending: pending?.newest.hash, includedIn } : undefined
   return outgoing !== undefined
 })
@@ -95,24 +97,43 @@ const needsLook = ({ memory, policy }: Sender, pending: Outgoing | undefined, ro
   if (last === undefined || last.pending !== pending?.newest.hash) return true
   const isNewBlock = rollup.block.hash !== last.block.hash
   if (pending === undefined) return isNewBlock && (balanceCheckedAt === undefined || !isQuietSince(last, rollup, now))
-  if (!isNewBlock) return Math.abs(now - last.at) >= Math.min(pendingInterval, policy.replaceAfter)
+  if (!isNewBlock) return now - last.at >= Math.min(pendingInterval, policy.replaceAfter)
   // Only the last confirmation needs a fresh receipt.
   const isConfirming = last.includedIn !== undefined && rollup.block.number - last.includedIn + 1 < policy.confirmations
   return !(isConfirming && isQuietSince(last, rollup, now))
 }
 
-export const advance = Effect.fn("Outbox.advance")(function*(sender: Sender, news: OutboxNews, overdue: boolean) {
-  const { holds, memory, policy: { confirmations }, view } = sender
-  yield* holds.tidy
+export const advance = Effect.fn("Outbox.advance")(function*(sender: Sender) {
+  const { memory, policy: { confirmations }, view } = sender
   const rollup = yield* view.present
   const pending = yield* storedPending(sender)
-  if (needsLook(sender, pending, rollup, yield* Clock.currentTimeMillis)) {
-    return yield* look(sender, pending, news, overdue)
-  }
+  if (needsLook(sender, pending, rollup, yield* uptime)) return yield* look(sender, pending)
   const includedIn = memory.lastLook?.includedIn
   if (pending !== undefined && includedIn !== undefined && rollup.block.hash !== memory.lastLook?.block.hash) {
     const depth = rollup.block.number - includedIn + 1
-    yield* news.waits(pending, { _tag: "Confirming", subject: pending.subject, depth, confirmations })
+    const activity = { _tag: "Confirming", subject: pending.subject, depth, confirmations } as const
+    yield* publish(sender, { pending: { outgoing: pending, activity } })
   }
   return pending !== undefined
 })
+
+/** An idle loop sleeps until L1 has a new block or a role has stored a transaction, on any host. */
+export const run = (sender: Sender, tick: Duration.Input): Effect.Effect<never> =>
+  Effect.suspend(() => {
+    const wakeup = new Wakeup()
+    const obstacleOf = makeObstacleOf()
+    const round = Effect.gen(function*() {
+      const { isBusy, obstacle } = yield* Effect.matchEffect(advance(sender), {
+        onSuccess: (isBusy) => Effect.succeed({ isBusy, obstacle: undefined }),
+        onFailure: (failure) => Effect.map(obstacleOf(failure), (obstacle) => ({ isBusy: true, obstacle }))
+      })
+      const before = yield* SubscriptionRef.get(sender.state)
+      // A transaction that cannot be read, or that another host has concluded, is gone without an end.
+      const pending = isBusy ? before.pending : undefined
+      const isSame = before.isKnown && before.obstacle === obstacle && before.pending === pending
+      if (!isSame) yield* publish(sender, { isKnown: true, obstacle, pending })
+      return isBusy ? tick : quietInterval
+    })
+    const changes = Stream.merge(sender.view.changes, sender.store.offers)
+    return Effect.raceFirst(wakeup.loop(round), Effect.andThen(wakeup.follow(changes), Effect.never))
+  }).pipe(Effect.ensuring(publish(sender, { isKnown: false })))

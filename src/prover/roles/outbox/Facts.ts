@@ -3,10 +3,12 @@
  */
 import { Clock, Effect, Option, Result } from "effect"
 import type { L1Unavailable } from "../../../chains/l1/L1.ts"
+import { firstSeen } from "../../../domain/FirstSeen.ts"
 import { day } from "../../../domain/outbox/Budget.ts"
 import type { AccountFacts, FlightFacts, Inclusion } from "../../../domain/outbox/NextStep.ts"
 import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
-import { type Sender, sighted } from "./Sender.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import type { Sender } from "./Sender.ts"
 
 /** How long the facts of an L1 block may be used for a first estimate, in milliseconds. */
 const freshFor = 15_000
@@ -22,21 +24,20 @@ const readSpendings = Effect.fnUntraced(function*({ store }: Sender, now: number
 export const readAccount = Effect.fnUntraced(function*(sender: Sender): Effect.fn.Return<AccountFacts, L1Unavailable> {
   const { l1: { balance, gasMarket, nextNonce, pendingNonce }, memory, view } = sender
   const { block } = yield* view.present
-  const now = yield* Clock.currentTimeMillis
+  const [now, at] = [yield* Clock.currentTimeMillis, yield* uptime]
   const read = yield* Effect.all(
     { balance, market: gasMarket, nextNonce, pendingNonce, spendings: readSpendings(sender, now) },
     { concurrency: "unbounded" }
   )
-  memory.account = { facts: { now, block, ...read }, blockHash: block.hash }
+  memory.account = { facts: { now, block, ...read }, blockHash: block.hash, at }
   return memory.account.facts
 })
 
 /** The account as of the newest L1 block, from memory if possible. */
 export const recentAccount = Effect.fnUntraced(function*(sender: Sender) {
   const { block } = yield* sender.view.present
-  const now = yield* Clock.currentTimeMillis
   const { account } = sender.memory
-  const isRecent = account?.blockHash === block.hash && Math.abs(now - account.facts.now) < freshFor
+  const isRecent = account?.blockHash === block.hash && (yield* uptime) - account.at < freshFor
   return isRecent ? account.facts : yield* readAccount(sender)
 })
 
@@ -83,7 +84,8 @@ export const readFlight = Effect.fnUntraced(function*(
 ): Effect.fn.Return<FlightFacts, L1Unavailable> {
   const { l1, memory } = sender
   const { newest, nonce, variants } = outgoing
-  const place = sighted(memory.place, `${newest.hash} ${Math.sign(nextNonce - nonce)}`, now)
+  const at = yield* uptime
+  const place = firstSeen(memory.place, `${newest.hash} ${Math.sign(nextNonce - nonce)}`, at)
   memory.place = place
   const onL1 = nextNonce > nonce
     ? { ...notPending, ...yield* readUse(sender, outgoing) }
@@ -94,7 +96,7 @@ export const readFlight = Effect.fnUntraced(function*(
     fees: l1.feesOf(newest),
     needed: l1.worstCost(newest),
     worst: variants.map((variant) => l1.worstCost({ ...variant, nonce })).reduce((a, b) => a > b ? a : b),
-    since: place.since,
+    since: now - (at - place.at),
     refused: undefined
   }
 })

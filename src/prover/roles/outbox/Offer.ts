@@ -9,6 +9,7 @@ import { type Bid, worstCostOf } from "../../../domain/outbox/Bid.ts"
 import { type AccountFacts, firstOffer, type Weight } from "../../../domain/outbox/NextStep.ts"
 import { Outgoing, Variant } from "../../../domain/outbox/Outgoing.ts"
 import { restAfterRefusal } from "../../../domain/outbox/Refusal.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import type { ExpectedCredit } from "../../store/Store.ts"
 import { findInclusion, readAccount, recentAccount } from "./Facts.ts"
 import { awaitSignature, holdBack, type Sender } from "./Sender.ts"
@@ -26,36 +27,37 @@ export interface Intent extends Pick<Outgoing, "key" | "subject" | "worth" | "ex
 
 export type NamedWeight = Weight & Pick<Intent, "subject">
 
-/** The terms for a new transaction, or why it must wait. */
-const bidOf = Effect.fnUntraced(function*({ earnings, memory, policy }: Sender, facts: AccountFacts, weight: Weight, overdue: boolean) {
-  const decide = (): Result.Result<Bid, Hold> => {
-    const rest = restAfterRefusal(memory.refusals.get(weight.kind), weight.gas, facts.now)
-    return rest === undefined ? firstOffer(policy, { ...facts, earnings: earnings.known }, weight, overdue) : Result.fail(rest)
+/** The terms for new transactions. If the budget is too tight for the largest, the providers confirm earnings first. */
+const termsAt = Effect.fnUntraced(function*({ earnings, memory, policy }: Sender, facts: AccountFacts, most: Weight) {
+  const now = yield* uptime
+  const bidFor = (weight: Weight): Result.Result<Bid, Hold> => {
+    const rest = restAfterRefusal(memory.refusals.get(weight.kind), weight.gas, now)
+    if (rest !== undefined) return Result.fail(rest)
+    return firstOffer(policy, { ...facts, earnings: earnings.known }, weight, memory.overdue)
   }
-  const bid = decide()
-  if (Result.isSuccess(bid)) return yield* Effect.as(earnings.confirm(facts.spendings, worstCostOf(bid.success), false), bid)
-  if (bid.failure._tag !== "BudgetSpent" || bid.failure.isGross) return bid
-  yield* earnings.confirm(facts.spendings, bid.failure.needed, true)
-  return decide()
+  const bid = bidFor(most)
+  if (Result.isSuccess(bid)) yield* earnings.confirm(facts.spendings, worstCostOf(bid.success), false)
+  else if (bid.failure._tag === "BudgetSpent" && !bid.failure.isGross) {
+    yield* earnings.confirm(facts.spendings, bid.failure.needed, true)
+  }
+  return bidFor
 })
 
-export const holdOf = Effect.fnUntraced(function*(sender: Sender, weight: Weight, overdue: boolean) {
-  const bid = yield* bidOf(sender, yield* recentAccount(sender), weight, overdue)
-  return Result.isFailure(bid) ? bid.failure : undefined
+export const bidding = Effect.fnUntraced(function*(sender: Sender, most: Weight) {
+  return yield* termsAt(sender, yield* recentAccount(sender), most)
 })
 
-/** The terms for a new transaction. Fails with the reason if it must wait. */
-const termsOf = Effect.fnUntraced(function*(sender: Sender, facts: AccountFacts, weight: NamedWeight, overdue: boolean) {
-  const { memory } = sender
-  const bid = yield* bidOf(sender, facts, weight, overdue)
+/** The bid for a new transaction. Fails with the reason if it must wait. */
+const bidOf = Effect.fnUntraced(function*(sender: Sender, facts: AccountFacts, weight: NamedWeight) {
+  const bid = (yield* termsAt(sender, facts, weight))(weight)
   if (Result.isSuccess(bid)) return bid.success
   // The operator must not see an older, higher balance beside this hold.
-  if (bid.failure._tag === "AccountEmpty") memory.balanceCheckedAt = undefined
+  if (bid.failure._tag === "AccountEmpty") sender.memory.balanceCheckedAt = undefined
   return yield* holdBack(sender, weight.subject, bid.failure)
 })
 
-export const weigh = Effect.fn("Outbox.weigh")(function*(sender: Sender, weight: NamedWeight, overdue: boolean) {
-  yield* termsOf(sender, yield* recentAccount(sender), weight, overdue)
+export const weigh = Effect.fn("Outbox.weigh")(function*(sender: Sender, weight: NamedWeight) {
+  yield* bidOf(sender, yield* recentAccount(sender), weight)
 })
 
 const waitFor = (sender: Sender, { subject }: Intent, other: string) => holdBack(sender, subject, { _tag: "AnotherFirst", subject: other })
@@ -72,8 +74,8 @@ const expectNew = Effect.fnUntraced(function*(sender: Sender, { call, key, subje
   return yield* done
 })
 
-export const offer = Effect.fn("Outbox.offer")(function*(sender: Sender, intent: Intent, overdue: boolean) {
-  const { holds, l1, store } = sender
+export const offer = Effect.fn("Outbox.offer")(function*(sender: Sender, intent: Intent) {
+  const { alarms, l1, store } = sender
   const { block, call, expected, expiresAt, key, mustPay, subject, worth } = intent
   const { kind } = call
 
@@ -83,17 +85,18 @@ export const offer = Effect.fn("Outbox.offer")(function*(sender: Sender, intent:
   const recent = yield* recentAccount(sender)
   const removed = yield* storedRemoved(sender, recent.nextNonce)
   if (removed !== undefined) {
-    // The next call of `advance` sends it again.
+    // The loop's next round sends it again.
     sender.memory.lastLook = undefined
     return yield* waitFor(sender, intent, removed.subject)
   }
   yield* expectNew(sender, intent, recent.nextNonce)
 
-  // 2. The terms. They are decided again on fresh facts, because the operator may just have sent a transaction.
+  // 2. The bid. It is decided on fresh facts, because the operator may just have sent a transaction. Recent facts
+  // come first unless the role has just used them, so that an offer which is held back costs no request.
   const weight = { kind, subject, worth, mustPay, bytes: l1.sizeOf(call), gas: intent.gas ?? (yield* l1.dryRun(call)) }
-  yield* termsOf(sender, recent, weight, overdue)
+  if (intent.gas === undefined) yield* bidOf(sender, recent, weight)
   const present = yield* readAccount(sender)
-  const { fees, gas } = yield* termsOf(sender, present, weight, overdue)
+  const { fees, gas } = yield* bidOf(sender, present, weight)
 
   // 3. Sign and store.
   const { hash, nonce, raw } = yield* awaitSignature(sender, subject, l1.sign(call, present.nextNonce, gas, fees))
@@ -101,5 +104,5 @@ export const offer = Effect.fn("Outbox.offer")(function*(sender: Sender, intent:
   const limits = { worth, expiresAt, ...mustPay === true ? { mustPay } : {} }
   const outgoing = new Outgoing({ kind, key, subject, block, nonce, state: "pending", variants, ...limits })
   if (!(yield* store.putOutgoing(outgoing, expected))) return yield* waitFor(sender, intent, "another transaction")
-  yield* holds.afforded
+  yield* alarms.observe("outbox AccountEmpty", undefined)
 })

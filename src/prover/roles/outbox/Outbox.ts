@@ -1,29 +1,37 @@
 /**
  * Sends all of the node's L1 transactions, one at a time (ND-3).
  *
- * A role offers a transaction. Once it is signed and stored, the outbox sends it, sends it again
- * after a reorganisation, replaces it at a higher fee, and concludes it, even if the role has
- * stopped. `domain/outbox/NextStep.ts` decides the next step. The files in `outbox/` gather the
- * facts and perform the step.
+ * Several roles need L1: the settler for updates, the auditor for claims, the fee controller for flags. They
+ * share one account, and so one sequence of nonces and one budget. If each role sent for itself, two would take
+ * the same nonce, and a role that crashed would forget a transaction that L1 can still include.
  *
- * All state is in the store and on L1. After a crash between two steps, the outbox repeats a step.
- * Several processes may also perform the same step at once.
+ * So a role only offers a transaction. The outbox signs it and stores it. From then on the outbox's own loop
+ * sends it, replaces it at a higher fee, sends it again after a reorganisation, and concludes it, whatever
+ * the role does meanwhile. The loop publishes its state, and calls no role.
+ *
+ * The invariant: nothing is sent that is not stored, and at most one nonce is pending. All state is in the store
+ * and on L1, so after a crash the loop repeats a step. Two processes may even perform the same step at once.
+ *
+ * Example: the auditor, on host B, offers a claim while the settler, on host A, waits for a proof. B stores the
+ * signed claim. The database's news wakes the loop on A, which runs under the settler's lease, and the loop sends
+ * the claim. The settler's finished update waits until the state shows no pending transaction.
+ *
+ * `domain/outbox/NextStep.ts` decides each step. `Facts.ts` reads its facts, and `Steps.ts` performs it.
  */
-import { Context, Duration, Effect, Layer } from "effect"
+import { Context, Duration, Effect, Layer, type Result, Stream, SubscriptionRef } from "effect"
 import { type CallRefused, L1, type L1Unavailable } from "../../../chains/l1/L1.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
 import type { Hold, OutboxBusy } from "../../../domain/outbox/Activity.ts"
+import type { Bid } from "../../../domain/outbox/Bid.ts"
 import type { OutboxPolicy, Weight } from "../../../domain/outbox/NextStep.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { Store } from "../../store/Store.ts"
-import { makeHoldAlarms } from "./HoldAlarms.ts"
-import { advance } from "./Advance.ts"
+import { advance, run } from "./Advance.ts"
 import { ConfirmedEarnings } from "./Earnings.ts"
-import { holdOf, type Intent, type NamedWeight, offer, weigh } from "./Offer.ts"
-import type { Sender } from "./Sender.ts"
-import type { OutboxNews } from "./Steps.ts"
+import { bidding, type Intent, type NamedWeight, offer, weigh } from "./Offer.ts"
+import type { Ended, OutboxState, Sender } from "./Sender.ts"
 
-export type { Intent, OutboxNews }
+export type { Ended, Intent, OutboxState }
 
 export interface OutboxOptions extends Omit<OutboxPolicy, "replaceAfter"> {
   /** How long a transaction may stay pending before it is replaced at a higher fee. */
@@ -34,25 +42,22 @@ export const OutboxOptions = Context.Service<OutboxOptions>("lignum/OutboxOption
 
 export class Outbox extends Context.Service<Outbox, {
   /**
-   * Checks whether {@link offer} would accept a transaction before it is built, and fails as `offer` would.
-   *
-   * @param overdue whether an update may cost more than it earns
+   * Signs and stores a transaction, which the loop then sends. Fails if another one is pending, if L1 would refuse
+   * it, if its gas costs more than it is worth, or if the operator's budget is exhausted.
    */
-  readonly weigh: (weight: NamedWeight, overdue?: boolean) => Effect.Effect<void, OutboxBusy | L1Unavailable>
-  /** Why {@link weigh} would fail. Raises no alarm, so that the caller can look for a transaction that passes. */
-  readonly holdOf: (weight: Weight, overdue: boolean) => Effect.Effect<Hold | undefined, L1Unavailable>
-  /**
-   * Signs and stores a transaction. Fails if another one is pending, if L1 would refuse it, if its gas costs more than it is worth, or if
-   * the operator's budget is exhausted. The next call of `advance` sends it.
-   *
-   * @param overdue whether an update may cost more than it earns
-   */
-  readonly offer: (intent: Intent, overdue?: boolean) => Effect.Effect<void, OutboxBusy | CallRefused | L1Unavailable>
-  /**
-   * Performs the next step for a pending transaction, or for one that a reorganisation removed. Returns whether there was one. Only one
-   * fiber of a node calls it, repeatedly. Fails if the store has a transaction that cannot be read and that L1 may still include.
-   */
-  readonly advance: (news: OutboxNews, overdue: boolean) => Effect.Effect<boolean, OutboxBusy | L1Unavailable>
+  readonly offer: (intent: Intent) => Effect.Effect<void, OutboxBusy | CallRefused | L1Unavailable>
+  /** Checks a transaction's price before the transaction is built, and fails as {@link offer} would. */
+  readonly weigh: (weight: NamedWeight) => Effect.Effect<void, OutboxBusy | L1Unavailable>
+  /** The present terms as a pure function, for a role that chooses among transactions of at most this weight. */
+  readonly bidding: (most: Weight) => Effect.Effect<(weight: Weight) => Result.Result<Bid, Hold>, L1Unavailable>
+  /** Sets whether updates may cost more than they earn. That can begin while one is pending. */
+  readonly setOverdue: (overdue: boolean) => void
+  /** The loop. One fiber of an operator runs it. While a transaction is pending, it looks once in each `tick`. */
+  readonly run: (tick: Duration.Input) => Effect.Effect<never>
+  /** One round of the loop. Returns whether there was a transaction to work on. */
+  readonly advance: Effect.Effect<boolean, OutboxBusy | L1Unavailable>
+  /** The state as of the loop's last round, then every change. */
+  readonly changes: Stream.Stream<OutboxState>
 }>()("lignum/Outbox") {
   static readonly layer: Layer.Layer<Outbox, never, L1 | RollupView | Store | OutboxOptions | Alarms> = Layer.effect(
     Outbox,
@@ -64,15 +69,18 @@ export class Outbox extends Context.Service<Outbox, {
         view: yield* RollupView,
         store: yield* Store,
         alarms: yield* Alarms,
-        holds: yield* makeHoldAlarms,
         earnings: new ConfirmedEarnings(yield* L1, options, yield* Effect.scope),
-        memory: { verified: new Set(), refusals: new Map() }
+        state: yield* SubscriptionRef.make<OutboxState>({ isKnown: false }),
+        memory: { overdue: false, verified: new Set(), refusals: new Map() }
       }
       return Outbox.of({
-        weigh: (weight, overdue = false) => weigh(sender, weight, overdue),
-        holdOf: (weight, overdue) => holdOf(sender, weight, overdue),
-        offer: (intent, overdue = false) => offer(sender, intent, overdue),
-        advance: (news, overdue) => advance(sender, news, overdue)
+        offer: (intent) => offer(sender, intent),
+        weigh: (weight) => weigh(sender, weight),
+        bidding: (most) => bidding(sender, most),
+        setOverdue: (overdue) => void (sender.memory.overdue = overdue),
+        run: (tick) => run(sender, tick),
+        advance: advance(sender),
+        changes: SubscriptionRef.changes(sender.state)
       })
     })
   )

@@ -2,20 +2,40 @@
  * What the parts of the outbox share: their services, and what this process remembers. All of that
  * memory can be lost: the transactions are in the store and on L1.
  */
-import { Effect } from "effect"
+import { Effect, SubscriptionRef } from "effect"
 import { type L1, SignatureMissing } from "../../../chains/l1/L1.ts"
 import type { Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
+import type { FirstSeen } from "../../../domain/FirstSeen.ts"
 import type { TransactionHash } from "../../../domain/Hash.ts"
-import { type Hold, OutboxBusy } from "../../../domain/outbox/Activity.ts"
+import { type Hold, isAlarming, type OutboxActivity, OutboxBusy } from "../../../domain/outbox/Activity.ts"
 import type { AccountFacts, OutboxPolicy } from "../../../domain/outbox/NextStep.ts"
-import type { OutgoingKind } from "../../../domain/outbox/Outgoing.ts"
+import type { Obstacle } from "../../../domain/outbox/Obstacle.ts"
+import type { Outgoing, OutgoingKind } from "../../../domain/outbox/Outgoing.ts"
 import type { Refusal } from "../../../domain/outbox/Refusal.ts"
 import type { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import type { Store } from "../../store/Store.ts"
-import type { makeHoldAlarms } from "./HoldAlarms.ts"
 import type { ConfirmedEarnings } from "./Earnings.ts"
 
-/** A look at L1. Times are in milliseconds since 1970. */
+/** A transaction that L1 has concluded. `paid` is what its receipt says, in wei. */
+export interface Ended {
+  readonly outgoing: Outgoing
+  readonly succeeded: boolean
+  readonly paid: bigint
+}
+
+/** What the outbox's loop publishes. */
+export interface OutboxState {
+  /** False until the loop has finished its first round. */
+  readonly isKnown: boolean
+  readonly pending?: { readonly outgoing: Outgoing; readonly activity: OutboxActivity } | undefined
+  /** Why the last round failed. */
+  readonly obstacle?: Obstacle | undefined
+  readonly lastEnded?: Ended
+  /** The account's wei. */
+  readonly balance?: bigint
+}
+
+/** A look at L1. */
 export interface Look {
   readonly at: number
   readonly block: Rollup["block"]
@@ -27,28 +47,21 @@ export interface Look {
   readonly includedIn: number | undefined
 }
 
-/** Since when something has been so. `of` names it. */
-export interface Sighting {
-  readonly of: string
-  readonly since: number
-}
-
-/** Keeps the first time. If the machine's clock was set back since then, the present counts instead. */
-export const sighted = (before: Sighting | undefined, of: string, now: number): Sighting =>
-  before?.of === of && before.since <= now ? before : { of, since: now }
-
+/** Times are by `uptime`. */
 export interface SenderMemory {
+  /** Whether an update may cost more than it earns. */
+  overdue: boolean
   /** The facts that were read last, and the hash of their L1 block. */
-  account?: { readonly facts: AccountFacts; readonly blockHash: string } | undefined
+  account?: { readonly facts: AccountFacts; readonly blockHash: string; readonly at: number } | undefined
   /** When the balance was last compared with the cost of updates. */
   balanceCheckedAt?: number | undefined
   lastLook?: Look | undefined
-  /** The newest variant in its place: its nonce free, used, or not reached. */
-  place?: Sighting | undefined
+  /** The newest variant, together with whether its nonce is the account's next one, used, or not reached. */
+  place?: FirstSeen | undefined
   /** The transaction of which L1 refuses every variant. */
-  refused?: Sighting | undefined
+  refused?: FirstSeen | undefined
   /** The stored transaction that cannot be read. */
-  unreadable?: Sighting | undefined
+  unreadable?: FirstSeen | undefined
   /** The variants of the pending transaction whose signatures were found to be this node's. */
   readonly verified: Set<TransactionHash>
   /** The last transaction of each kind that was cancelled because L1 refused it. */
@@ -61,14 +74,23 @@ export interface Sender {
   readonly view: RollupView["Service"]
   readonly store: Store["Service"]
   readonly alarms: Alarms["Service"]
-  readonly holds: Effect.Success<typeof makeHoldAlarms>
   readonly earnings: ConfirmedEarnings
+  readonly state: SubscriptionRef.SubscriptionRef<OutboxState>
   readonly memory: SenderMemory
 }
 
+export const publish = ({ state }: Sender, change: Partial<OutboxState>): Effect.Effect<void> =>
+  SubscriptionRef.update(state, (before) => ({ ...before, ...change }))
+
+/** Reports a hold to the alarms. Roles repeat their offers, so a hold that is not reported again expires. */
+export const reportHold = ({ alarms }: Sender, hold: Hold): Effect.Effect<void> => {
+  const source = `outbox ${hold._tag}${hold._tag === "RepeatedReverts" ? hold.kind : ""}`
+  return isAlarming(hold) ? alarms.observe(source, hold, { isSample: true }) : Effect.void
+}
+
 /** Fails because a transaction must wait, and raises an alarm if that lasts. */
-export const holdBack = ({ holds }: Sender, subject: string, hold: Hold): Effect.Effect<never, OutboxBusy> =>
-  Effect.andThen(holds.met(hold), Effect.fail(new OutboxBusy({ subject, hold })))
+export const holdBack = (sender: Sender, subject: string, hold: Hold): Effect.Effect<never, OutboxBusy> =>
+  Effect.andThen(reportHold(sender, hold), Effect.fail(new OutboxBusy({ subject, hold })))
 
 /** Holds a transaction back while a remote signer gives no signature. */
 export const awaitSignature = <A, E>(sender: Sender, subject: string, sign: Effect.Effect<A, E | SignatureMissing>) =>

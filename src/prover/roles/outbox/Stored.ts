@@ -4,12 +4,14 @@
  */
 import { Effect, Option } from "effect"
 import type { L1Unavailable } from "../../../chains/l1/L1.ts"
+import { firstSeen } from "../../../domain/FirstSeen.ts"
 import type { OutboxBusy } from "../../../domain/outbox/Activity.ts"
 import { day } from "../../../domain/outbox/Budget.ts"
 import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import type { TransactionUnreadable } from "../../store/Store.ts"
 import { recentAccount } from "./Facts.ts"
-import { holdBack, type Sender, sighted } from "./Sender.ts"
+import { holdBack, type Sender } from "./Sender.ts"
 
 type Stored<A> = Effect.Effect<A, OutboxBusy | L1Unavailable>
 
@@ -28,8 +30,9 @@ const abandonUnreadable = Effect.fnUntraced(function*(sender: Sender, { id, nonc
     memory.balanceCheckedAt = undefined
     return yield* store.settleOutgoing(id, "abandoned", yield* spendingOf(sender, nonce))
   }
-  memory.unreadable = sighted(pendingNonce > nextNonce ? undefined : memory.unreadable, id, now)
-  const resumesAt = memory.unreadable.since + day
+  const at = yield* uptime
+  memory.unreadable = firstSeen(pendingNonce > nextNonce ? undefined : memory.unreadable, id, at)
+  const resumesAt = now + day - (at - memory.unreadable.at)
   if (now >= resumesAt) return yield* store.settleOutgoing(id, "abandoned")
   const hold = { _tag: "StoredTransactionUnreadable", id, nonce, reason, resumesAt } as const
   return yield* holdBack(sender, "the next transaction", hold)

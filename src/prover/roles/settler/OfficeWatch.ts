@@ -40,11 +40,12 @@ export const watchOffice = Effect.gen(function*() {
   const [{ id, verifyingKeys }] = systems
 
   const look = Effect.fnUntraced(function*({ successor }: Office) {
-    yield* (yield* l1.takesProofs(systemIdOf(l1, id), verifyingKeys)) ? alarms.end("ProofsNotTaken") : alarms.raise({ _tag: "ProofsNotTaken", system: id })
-    if (successor === null) return yield* alarms.end("SuccessorNamed")
+    const isTaken = yield* l1.takesProofs(systemIdOf(l1, id), verifyingKeys)
+    yield* alarms.observe("office", isTaken ? undefined : { _tag: "ProofsNotTaken", system: id })
+    if (successor === null) return yield* alarms.observe("successor", undefined)
     const { contract, dueAt } = successor
     const taken = yield* Effect.filter(systems, ({ id, verifyingKeys }) => l1.takesProofs(systemIdOf(l1, id), verifyingKeys, contract))
-    yield* alarms.raise({ _tag: "SuccessorNamed", contract, dueAt, takesProofs: taken.length > 0 })
+    yield* alarms.observe("successor", { _tag: "SuccessorNamed", contract, dueAt, takesProofs: taken.length > 0 })
   })
 
   return yield* followOffice(look)

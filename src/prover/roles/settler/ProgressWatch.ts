@@ -4,7 +4,7 @@
  *
  * It runs in the settler, but not in the settler's loop, which may be what hangs.
  */
-import { Clock, Context, Duration, Effect, Layer, Option, Schedule, Stream } from "effect"
+import { Clock, Context, Duration, Effect, Layer, Option, Stream } from "effect"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
 import type { Alarm } from "../../../domain/Alarm.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
@@ -17,6 +17,8 @@ import { afterWaiting, blocksTheTip, noStall, type StallMemory } from "../../../
 import { excerpt } from "../../../platform/errors/Excerpt.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { type Job, Jobs, type JobsView } from "../../jobs/Jobs.ts"
 import { aboutOf } from "../../jobs/ProofJobs.ts"
 import { runningProofs } from "../pool/ProverPool.ts"
@@ -39,7 +41,7 @@ export class ProgressMemory extends Context.Service<ProgressMemory, {
 export interface ProgressOptions {
   readonly patience: Duration.Input
   readonly parameters: ProtocolParameters
-  /** The time between two looks. */
+  /** The least time between two looks. */
   readonly tick: Duration.Input
   readonly usualTimes?: ProofTimes
 }
@@ -53,7 +55,8 @@ const quarantineKept = 30_000
 /** The number of finished jobs to measure at once, the newest first. */
 const mostMeasured = 8
 
-const monotonicMillis = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos / 1_000_000n))
+/** The time between two looks while checkpoints wait. A stall takes minutes, so it need not be short. */
+const lookInterval = Duration.seconds(5)
 
 const lastFailureOf = ({ attempts, reason }: Job): string => excerpt(attempts.findLast(({ outcome }) => outcome === "failed")?.reason ?? reason)
 
@@ -90,11 +93,16 @@ export class ProgressWatch {
       Effect.sync(() => {
         watch.#isExplained = active.some(explainsStall)
       })))
-    const look = Effect.flatMap(
-      rollup.present,
-      ({ checkpoints, tip }) => Effect.andThen(watch.#lookAtQuarantine(), watch.#lookAtProgress(tip, checkpoints.length > 0))
-    )
-    yield* fibers.fork(Effect.repeat(look, Schedule.spaced(options.tick)))
+    const wakeup = new Wakeup()
+    const look = Effect.gen(function*() {
+      const { checkpoints, tip } = yield* rollup.present
+      yield* watch.#lookAtQuarantine()
+      yield* watch.#lookAtProgress(tip, checkpoints.length > 0)
+      const isIdle = checkpoints.length === 0 && (watch.#pool?.counts.quarantined ?? 0) === 0
+      return isIdle ? Duration.infinity : Duration.max(Duration.fromInputUnsafe(options.tick), lookInterval)
+    })
+    yield* fibers.fork(wakeup.follow(rollup.changes))
+    yield* fibers.fork(wakeup.loop(look))
     return watch
   })
 
@@ -127,7 +135,7 @@ export class ProgressWatch {
   }
 
   readonly #readQuarantine = Effect.fnUntraced(function*(this: ProgressWatch, count: number) {
-    const now = yield* monotonicMillis
+    const now = yield* uptime
     const known = this.#quarantine
     if (known?.count === count && now < known.readAt + quarantineKept) return known.jobs
     const jobs = count === 0 ? [] : yield* this.#jobs.list({ states: ["quarantined"], most: mostQuarantined })
@@ -141,26 +149,24 @@ export class ProgressWatch {
     const job = (yield* this.#readQuarantine(this.#pool.counts.quarantined)).find(({ id }) =>
       Option.exists(aboutOf(id), ({ block, kind }) => blocksTheTip({ kind, block: block.number }, planner))
     )
-    yield* job === undefined
-      ? this.#alarms.end("JobQuarantined")
-      : this.#alarms.raise({ _tag: "JobQuarantined", job: job.id, subject: job.subject, failure: lastFailureOf(job) })
+    const about = job && { job: job.id, subject: job.subject, failure: lastFailureOf(job) }
+    yield* this.#alarms.observe("quarantine", about && { _tag: "JobQuarantined", ...about })
   })
 
   readonly #lookAtProgress = Effect.fnUntraced(function*(this: ProgressWatch, tip: PlannerView["tip"], checkpointsWait: boolean) {
     const memory = this.#memory
-    const at = yield* monotonicMillis
+    const at = yield* uptime
     const elapsed = at - (this.#lookedAt ?? at)
     this.#lookedAt = at
     // A revert takes the checkpoints away, and does not move the tip. The times go on when new ones wait.
     if (memory.tip !== tip.hash) Object.assign(memory, { tip: tip.hash, stall: noStall, lastFailure: undefined })
-    if (!checkpointsWait || this.#isExplained) return yield* this.#alarms.end("SettlingStalled")
+    if (!checkpointsWait || this.#isExplained) return yield* this.#alarms.observe("progress", undefined)
     // A settler that has just started knows nothing yet. Its first step would pass for progress.
     const isNews = this.#activity._tag !== "Starting" || memory.stall.stalledAt === undefined
     if (isNews) memory.stall = afterWaiting(memory.stall, this.#awaited(tip.number, yield* Clock.currentTimeMillis), elapsed)
     const { stalledAt } = memory.stall
-    yield* stalledAt === undefined
-      ? this.#alarms.end("SettlingStalled")
-      : this.#alarms.raise({ _tag: "SettlingStalled", tip: tip.number, reason: stalledAt.reason, cure: stalledAt.cure })
+    const about = stalledAt && { tip: tip.number, reason: stalledAt.reason, cure: stalledAt.cure }
+    yield* this.#alarms.observe("progress", about && { _tag: "SettlingStalled", ...about })
   })
 
   #awaited(tip: number, now: number) {

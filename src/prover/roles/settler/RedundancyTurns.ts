@@ -43,7 +43,7 @@ interface Notes {
  * price, and sends nothing after the window has closed.
  *
  * @param say receives the state of a turn (ND-5), and the L1 time in seconds at which it closes
- * @returns the step. Its arguments are the open turns and the L1 time in seconds as of which they are open.
+ * @returns the step. Its arguments are the open turns and the L1 time in seconds as of which they are open. It returns whether one is unfinished.
  */
 export const makeRedundancy = Effect.fnUntraced(function*(
   { crossSystemRedundancy, redundancyWindow }: Pick<ProtocolParameters, "crossSystemRedundancy" | "redundancyWindow">,
@@ -214,5 +214,6 @@ export const makeRedundancy = Effect.fnUntraced(function*(
       notes.over = isOver(activity)
       yield* say(activity, turn.opened.closesAt)
     }
+    return [...all.values()].some(({ over }) => over !== true)
   })
 })

@@ -1,57 +1,45 @@
 /**
- * The settler: builds state updates and submits them to L1 in races and turns (ST-1 to ST-7), uses this node's redundancy turns (RW-4), and
- * announces and carries out reverts of checkpoints that were not proven in time (CP-4). It also drives the outbox for all other transactions (ND-3).
+ * The settler: builds state updates and submits them to L1 in races and turns (ST-1 to ST-7), uses this node's
+ * redundancy turns (RW-4), and announces and carries out reverts of checkpoints that were not proven in time (CP-4).
  *
- * `domain/settling/Settling.ts` decides, and `domain/settling/Activity.ts` lists the states. This role gathers the facts and performs the
- * step.
+ * `domain/settling/Settling.ts` decides, and `SettlerLoop.ts` acts. This file starts the role's loops and shows their
+ * state. The outbox's loop is one of them, so that on several hosts it runs under the settler's lease (ND-3).
  */
-import { Clock, Context, Duration, Effect, Layer, Option, Schedule, Schema, Stream, SubscriptionRef } from "effect"
+import { Context, Duration, Effect, Layer, Option, Schema, Stream, SubscriptionRef } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
+import { L1, systemIdOf } from "../../../chains/l1/L1.ts"
+import { RollupView } from "../../../chains/l1/RollupView.ts"
 import { BlockNumber } from "../../../domain/Amount.ts"
-import type { BlockRef } from "../../../domain/Block.ts"
-import type { Checkpoint } from "../../../domain/Checkpoint.ts"
+import { hasFund, rulesOf } from "../../../domain/contracts/MarketRules.ts"
+import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import { exactEther } from "../../../domain/Ether.ts"
 import { Address, TransactionHash } from "../../../domain/Hash.ts"
-import type { OutboxBusy } from "../../../domain/outbox/Activity.ts"
-import { type Outgoing, OutgoingKind } from "../../../domain/outbox/Outgoing.ts"
-import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
+import { OutgoingKind } from "../../../domain/outbox/Outgoing.ts"
 import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import { completionTime } from "../../../domain/ProofTimes.ts"
 import { Activity } from "../../../domain/settling/Activity.ts"
-import { hasFund } from "../../../domain/contracts/MarketRules.ts"
-import { afterRace } from "../../../domain/settling/LostRaces.ts"
-import { endsWithCheaperGas, heldBack, released } from "../../../domain/settling/RaceOrder.ts"
 import { beyondReach } from "../../../domain/settling/Reach.ts"
 import { TurnActivity } from "../../../domain/settling/RedundantProof.ts"
-import {
-  afterAssembly,
-  decideSettling,
-  type RollupFacts,
-  type SettlingMemory,
-  type SettlingPolicy,
-  type SettlingStep
-} from "../../../domain/settling/Settling.ts"
+import type { SettlingPolicy } from "../../../domain/settling/Settling.ts"
 import type { Turn } from "../../../domain/settling/Turn.ts"
 import type { UpdatePolicy } from "../../../domain/settling/UpdatePlan.ts"
-import { L1, systemIdOf } from "../../../chains/l1/L1.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
+import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import { logEvent } from "../../../platform/telemetry/Log.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
 import type { RoleTransport } from "../../rpc/RoleTransport.ts"
 import { Store } from "../../store/Store.ts"
-import { Alarms } from "../../../platform/telemetry/Alarms.ts"
-import { logEvent } from "../../../platform/telemetry/Log.ts"
-import { makeObstacleOf } from "../outbox/obstacleOf.ts"
-import { watchOffice } from "./OfficeWatch.ts"
-import { Outbox, type OutboxNews, type OutboxOptions } from "../outbox/Outbox.ts"
-import { ProgressWatch } from "./ProgressWatch.ts"
-import { makeRaiseWatch } from "./RaiseWatch.ts"
-import { makeRedundancy } from "./RedundancyTurns.ts"
-import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
+import { FeeController } from "../fees/FeeController.ts"
+import { type Ended, Outbox, type OutboxOptions } from "../outbox/Outbox.ts"
 import { TreePlanner } from "../planner/TreePlanner.ts"
-import { makeTurnReader } from "./TurnReader.ts"
-import { makeUpdateSubmission } from "./UpdateSubmission.ts"
-import { makeUpdateTrace } from "./UpdateTrace.ts"
+import { FactReader } from "./FactReader.ts"
+import { watchOffice } from "./OfficeWatch.ts"
+import { ProgressWatch } from "./ProgressWatch.ts"
+import { makeRedundancy } from "./RedundancyTurns.ts"
+import { SettlerLoop } from "./SettlerLoop.ts"
 
 /** The operator's settings for settling: the section `settling` of `prover/node/NodeConfig.ts`. */
 export interface SettlerOptions extends UpdatePolicy, OutboxOptions {
@@ -96,7 +84,7 @@ export interface SettlerOptions extends UpdatePolicy, OutboxOptions {
 
 export const SettlerOptions = Context.Service<SettlerOptions>("lignum/SettlerOptions")
 
-/** How often the settler runs although nothing changed, to check the time, its redundancy turns and L1. */
+/** How soon the settler and the outbox look again while something is pending, held back or failing. */
 export const SettlerTick = Context.Reference<Duration.Input>("lignum/SettlerTick", { defaultValue: () => "1 second" })
 
 /** Race or turn on L1 (ST-5, ST-6). */
@@ -138,6 +126,113 @@ export const SettlerRpcs = RpcGroup.make(
   Rpc.make("changes", { success: SettlerStatus, stream: true })
 )
 
+type Show = (part: Partial<typeof SettlerStatus.Type>) => Effect.Effect<void>
+
+const policyOf = Effect.fnUntraced(function*(options: SettlerOptions) {
+  const { maxHeaders, maxLeaves, updateWork, usualTimes = {} } = yield* ProofSystem
+  const hasUsualHeadStart = options.headStart === undefined && options.scalesHeadStart === true
+  return {
+    me: (yield* L1).account,
+    parameters: options.parameters,
+    blocksPerUpdate: options.blocksPerUpdate,
+    maxBlocks: Math.min(options.maxBlocks, maxLeaves),
+    maxHeaders,
+    patience: Duration.toMillis(options.patience) + completionTime(options.blocksPerUpdate, usualTimes),
+    headStart: hasUsualHeadStart ? undefined : Duration.toMillis(options.headStart ?? 0),
+    scalesHeadStart: updateWork && options.scalesHeadStart === true,
+    statedAssembly: usualTimes.submission,
+    races: options.races ?? true,
+    revertsUnproven: options.revertUnproven ?? true
+  } satisfies SettlingPolicy
+})
+
+/** Runs the state machine, and wakes it when L1, the proofs, the flag or the outbox have changed. */
+const settle = Effect.fnUntraced(function*(policy: SettlingPolicy, progress: ProgressWatch, show: Show) {
+  const [l1, rollup, fibers, { id }] = [yield* L1, yield* RollupView, yield* RoleFibers, yield* ProofSystem]
+  const [alarms, tick, { holdsForRaise = true }] = [yield* Alarms, yield* SettlerTick, yield* SettlerOptions]
+  const askTurn = rollup.onceABlock(Effect.tap(l1.turn, (turn) => show({ turn: turnStatus(turn) })))
+  const facts = new FactReader(policy.parameters, systemIdOf(l1, id), askTurn)
+  const { tip } = yield* rollup.present
+  const [proof] = yield* (yield* Store).proofPage(tip.number, undefined, 1, id)
+  const loop = new SettlerLoop(policy, id, facts, { provenAtStart: proof && tip.hash })
+
+  let known: PlannerView | undefined
+  const plans = Stream.map((yield* TreePlanner).changes(), (view) => progress.hearPlanner(known = view))
+  yield* fibers.fork(loop.wakeup.follow(Stream.merge(rollup.changes, plans)))
+  if (holdsForRaise && rulesOf(policy.parameters).signalIdle > 0) {
+    const flags = Stream.map((yield* FeeController).changes(), ({ flagging }) => facts.flagging = flagging ?? undefined)
+    yield* fibers.fork(loop.wakeup.follow(Stream.changes(flags)))
+  }
+  yield* fibers.fork(followOutbox(loop, policy, show))
+
+  return yield* loop.wakeup.loop(Effect.gen(function*() {
+    if (known === undefined) return Duration.infinity
+    const seen = yield* rollup.present
+    const distance = (seen.checkpoints[0]?.checkpoint.number ?? 0) - seen.tip.number
+    yield* alarms.observe("settler's reach", beyondReach({ ...policy, system: id }, distance))
+    const sleep = yield* loop.step(seen, known, tick)
+    return yield* Effect.as(show({ activity: loop.activity }), sleep)
+  }))
+})
+
+const followOutbox = Effect.fnUntraced(function*(loop: SettlerLoop, policy: SettlingPolicy, show: Show) {
+  let heard: Ended | undefined
+  yield* Stream.runForEach(
+    Stream.zipWithIndex((yield* Outbox).changes),
+    Effect.fnUntraced(function*([state, index]) {
+      const { balance = null, lastEnded, pending } = state
+      // The first state's transaction has ended before this settler began.
+      if (lastEnded !== undefined && lastEnded !== heard && index > 0) yield* hearEnd(loop, policy, lastEnded, show)
+      heard = lastEnded
+      loop.hearOutbox(state)
+      const { outgoing } = pending ?? {}
+      const inFlight = outgoing && { kind: outgoing.kind, subject: outgoing.subject, hash: outgoing.newest.hash }
+      // Once the outbox is free, the loop's next step tells what the settler does.
+      const isBusy = pending !== undefined || state.obstacle !== undefined
+      yield* show({ balance, inFlight: inFlight ?? null, ...isBusy ? { activity: loop.activity } : {} })
+      if (pending !== undefined) yield* loop.trace.waits(pending.outgoing, pending.activity)
+      yield* loop.wakeup.ring
+    })
+  )
+})
+
+/** Counts the race of an update that has ended, and logs its cost if a rival has continued its tip instead. */
+const hearEnd = Effect.fnUntraced(function*(loop: SettlerLoop, policy: SettlingPolicy, ended: Ended, show: Show) {
+  const { outgoing, paid, succeeded } = ended
+  yield* loop.trace.ended(outgoing, succeeded)
+  if (outgoing.kind !== "update") return
+  if (succeeded) yield* show({ lastSettled: outgoing.block })
+  const events = (yield* (yield* RollupView).present).updates.map(({ event }) => event)
+  const won = events.some(({ at }) => outgoing.variants.some(({ hash }) => hash === at.transaction))
+  if (succeeded && hasFund(policy.parameters)) loop.countRace(won, yield* uptime)
+  const rival = events.findLast(({ from }) => outgoing.key.startsWith(from.hash))
+  if (won || rival === undefined || paid === 0n) return
+  const { newest: { hash: transaction }, subject } = outgoing
+  const facts = { subject, winner: rival.submitter, cost: exactEther(paid), transaction }
+  yield* logEvent("RaceLost", "race is lost: another prover's update came first", facts)
+})
+
+/** Uses the node's redundancy turns. Without an open turn, the loop sleeps until L1's next block. */
+const useTurns = Effect.fnUntraced(function*(parameters: ProtocolParameters, show: Show) {
+  const [rollup, tick, wakeup] = [yield* RollupView, yield* SettlerTick, new Wakeup()]
+  let shown: bigint | undefined
+  const look = yield* makeRedundancy(parameters, (activity, closesAt) => {
+    shown = closesAt
+    return show({ redundancy: { activity, closesAt } })
+  })
+  yield* (yield* RoleFibers).fork(wakeup.follow(rollup.changes))
+  return yield* wakeup.loop(Effect.gen(function*() {
+    const { block, own: { turns } } = yield* rollup.present
+    const isOpen = yield* look(turns, block.timestamp)
+    // A used turn leaves the list, and expired ones stay in it.
+    if (shown !== undefined && !turns.some(({ opened }) => opened.closesAt === shown)) {
+      shown = undefined
+      yield* show({ redundancy: null })
+    }
+    return isOpen ? tick : Duration.infinity
+  }))
+})
+
 export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRpcs>>()("lignum/Settler") {
   /** Client of the role through the transport, in this or another process. */
   static readonly layerRemote: Layer.Layer<Settler, never, RoleTransport> = connectRole("settler", SettlerRpcs, Settler)
@@ -145,193 +240,22 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
   static readonly layer = Layer.effect(
     Settler,
     Effect.gen(function*() {
-      const options = yield* SettlerOptions
-      const { parameters } = options
-      const l1 = yield* L1
-      const outbox = yield* Outbox
-      const store = yield* Store
-      const { id, maxHeaders, maxLeaves, updateWork, usualTimes = {} } = yield* ProofSystem
-      const rollup = yield* RollupView
-      const planner = yield* TreePlanner
-      const fibers = yield* RoleFibers
-      const tick = yield* SettlerTick
-      const status = yield* SubscriptionRef.make(
-        new SettlerStatus({ activity: { _tag: "Starting" }, redundancy: null, turn: null, balance: null, inFlight: null, lastSettled: null })
-      )
-      const patience = Duration.toMillis(options.patience) + completionTime(options.blocksPerUpdate, usualTimes)
-      const progress = yield* ProgressWatch.start({ patience, parameters, tick, usualTimes })
-      const change = (part: Partial<typeof SettlerStatus.Type>) =>
+      const [options, tick, l1, fibers] = [yield* SettlerOptions, yield* SettlerTick, yield* L1, yield* RoleFibers]
+      const policy = yield* policyOf(options)
+      const progress = yield* ProgressWatch.start({ ...policy, tick, usualTimes: (yield* ProofSystem).usualTimes ?? {} })
+      const unknown = { redundancy: null, turn: null, balance: null, inFlight: null, lastSettled: null }
+      const status = yield* SubscriptionRef.make(new SettlerStatus({ ...unknown, activity: { _tag: "Starting" } }))
+      const show: Show = (part) =>
         SubscriptionRef.update(status, (now) => {
           if (part.activity !== undefined) progress.hearActivity(part.activity)
           return new SettlerStatus({ ...now, ...part })
         })
-      const say = (activity: Activity) => change({ activity })
 
-      /** Counts an update that L1 has included. It has won if it moved the tip. */
-      const countRace = Effect.fnUntraced(function*(last: BlockNumber | null) {
-        const { updates } = yield* rollup.present
-        const won = updates.some(({ event: { submitter, to } }) => submitter === l1.account && to.number === last)
-        memory = { ...memory, lostRaces: afterRace(memory.lostRaces, won, yield* Clock.currentTimeMillis) }
-      })
-
-      /** Logs what an update has cost if a rival has continued its tip, and it has settled nothing itself. */
-      const tellLostRace = Effect.fnUntraced(function*({ key, newest, subject, variants }: Outgoing, paid: bigint) {
-        const events = (yield* rollup.present).updates.map(({ event }) => event)
-        const rival = events.findLast(({ from }) => key.startsWith(from.hash))
-        const hasSettled = events.some(({ at }) => variants.some(({ hash }) => hash === at.transaction))
-        if (rival === undefined || hasSettled) return
-        const facts = { subject, winner: rival.submitter, cost: exactEther(paid), transaction: newest.hash }
-        yield* logEvent("RaceLost", "race is lost: another prover's update came first", facts)
-      })
-
-      const trace = makeUpdateTrace()
-      const news: OutboxNews = {
-        balance: (balance) => change({ balance }),
-        waits: Effect.fnUntraced(function*(outgoing, transaction) {
-          const { kind, newest, subject } = outgoing
-          const { inFlight } = yield* SubscriptionRef.get(status)
-          yield* change({ activity: { _tag: "Sending", transaction }, inFlight: { kind, subject, hash: newest.hash } })
-          yield* trace.waits(outgoing, transaction)
-          if (inFlight === null) yield* logEvent("TransactionSent", "transaction is sent", { subject, transaction: newest.hash })
-        }),
-        ended: Effect.fnUntraced(function*(outgoing, succeeded, paid) {
-          const { block, kind, newest, subject } = outgoing
-          yield* change({ inFlight: null, ...(kind === "update" && succeeded ? { lastSettled: block } : {}) })
-          yield* trace.ended(outgoing, succeeded)
-          if (kind === "update" && succeeded && hasFund(parameters)) yield* countRace(block)
-          if (succeeded) yield* logEvent("TransactionConfirmed", "transaction is confirmed", { subject, transaction: newest.hash })
-          if (kind === "update" && paid > 0n) yield* tellLostRace(outgoing, paid)
-        })
-      }
-
-      const hasUsualHeadStart = options.headStart === undefined && options.scalesHeadStart === true
-      const policy: SettlingPolicy = {
-        me: l1.account,
-        parameters,
-        blocksPerUpdate: options.blocksPerUpdate,
-        maxBlocks: Math.min(options.maxBlocks, maxLeaves),
-        maxHeaders,
-        patience,
-        headStart: hasUsualHeadStart ? undefined : Duration.toMillis(options.headStart ?? 0),
-        scalesHeadStart: updateWork && options.scalesHeadStart === true,
-        statedAssembly: usualTimes.submission,
-        races: options.races ?? true,
-        revertsUnproven: options.revertUnproven ?? true
-      }
-
-      const turnAt = makeTurnReader(rollup.onceABlock(Effect.tap(l1.turn, (turn) => change({ turn: turnStatus(turn) }))))
-      const system = systemIdOf(l1, id)
-      const wantedRaise = yield* makeRaiseWatch(parameters, options.holdsForRaise ?? true)
-      const factsOf = Effect.fnUntraced(
-        function*(seen: Rollup, { completeTo, heaviest }: PlannerView) {
-          const { behind, block, checkpoints, provers, revertDueAt, switchedOff, tip, updatedAt } = seen
-          const facts: RollupFacts = {
-            timestamp: block.timestamp,
-            tip,
-            open: checkpoints,
-            settled: behind,
-            provers: new Set(provers),
-            turn: yield* turnAt(seen),
-            verifierOn: !switchedOff.includes(system),
-            updatedAt,
-            revertDueAt
-          }
-          return { now: yield* Clock.currentTimeMillis, rollup: facts, heaviest, completeTo, wantsRaiseOf: wantedRaise(seen) }
-        }
-      )
-
-      /** An update that the price of gas has held back waits for its head start once more. */
-      const mayGo = Effect.map(Clock.currentTimeMillis, (now) => {
-        const { ready } = memory
-        memory = { ...memory, ready: ready && released(ready, now) }
-        return ready?.isHeld !== true
-      })
-      const noteHold = ({ hold }: OutboxBusy) =>
-        Effect.sync(() => {
-          if (endsWithCheaperGas(hold)) memory = { ...memory, ready: memory.ready && heldBack(memory.ready) }
-        })
-      const submit = yield* makeUpdateSubmission(options, say, (assembly) => {
-        memory = afterAssembly(memory, assembly)
-      }, mayGo)
-
-      const revert = Effect.fnUntraced(function*(step: Extract<SettlingStep, { readonly oldest: Checkpoint }>, tip: BlockRef, office: number) {
-        const { oldest } = step
-        const announces = step._tag === "AnnounceRevert"
-        const subject = `the revert of checkpoint ${oldest.number} and those after it`
-        yield* outbox.offer({
-          call: announces ? { kind: "announce" } : { kind: "revert", fallback: step.fallback, oldest },
-          // An update cancels the revert, and may leave the same checkpoint open. So does a new state update.
-          key: `${oldest.id}/${tip.hash}${office === 0 ? "" : `/${office}`}`,
-          subject: announces ? `the announcement of ${subject}` : subject,
-          block: oldest.number,
-          worth: null,
-          expiresAt: null,
-          expected: []
-        })
-        yield* Effect.logWarning(`nothing was settled for ${parameters.proofDeadline} s: ${announces ? "announcing " : ""}${subject}`)
-      })
-
-      const alarms = yield* Alarms
-      const watchReach = ({ checkpoints: [next], tip }: Rollup) => {
-        const tooFar = beyondReach({ system: id, maxBlocks: policy.maxBlocks, maxHeaders }, (next?.checkpoint.number ?? 0) - tip.number)
-        return tooFar === undefined ? alarms.end("CheckpointTooFar") : alarms.raise(tooFar)
-      }
-
-      let memory: SettlingMemory = { provenAtStart: undefined }
-
-      const obstacleOf = makeObstacleOf()
-      /** Decides and performs the next step, given L1's state and the proofs. */
-      const settle = Effect.fnUntraced(function*(seen: Rollup, known: PlannerView) {
-        // 1. Decide.
-        yield* watchReach(seen)
-        const decision = decideSettling(memory, yield* factsOf(seen, known), policy)
-        const { atAnyPrice, goesLater, step } = decision
-        memory = decision.memory
-
-        // 2. First finish a pending transaction, or one that a reorganisation removed.
-        if (yield* outbox.advance(news, atAnyPrice)) return
-        // The outbox has no news of a transaction that it could not read.
-        if ((yield* SubscriptionRef.get(status)).inFlight !== null) yield* change({ inFlight: null })
-
-        // 3. Perform the decision, and send its transaction.
-        if (step._tag === "Wait") return yield* say(step.because)
-        if (step._tag === "Submit") yield* trace.begins(step.plan.pieces.flatMap(({ statement }) => statement.leaves.map(({ blockHash }) => blockHash)))
-        yield* step._tag === "Submit"
-          ? Effect.tapErrorTag(submit(step, atAnyPrice), "OutboxBusy", (busy) => goesLater ? noteHold(busy) : Effect.void)
-          : revert(step, seen.tip, seen.predecessors)
-        yield* outbox.advance(news, atAnyPrice)
-      }, Effect.catch((failure) => Effect.flatMap(obstacleOf(failure), say)))
-
-      yield* fibers.fork(Effect.gen(function*() {
-        const { tip } = yield* rollup.present
-        const [proof] = yield* store.proofPage(tip.number, undefined, 1, id)
-        if (proof !== undefined) memory = { provenAtStart: tip.hash }
-        // The tick makes time limits expire, and repeats requests that L1 did not answer.
-        const plans = Stream.tap(planner.changes(), (view) => Effect.sync(() => progress.hearPlanner(view)))
-        yield* Stream.zipLatest(rollup.changes, plans).pipe(
-          Stream.zipLatest(Stream.fromSchedule(Schedule.spaced(tick))),
-          Stream.buffer({ capacity: 1, strategy: "sliding" }),
-          Stream.runForEach(([[seen, known]]) => settle(seen, known))
-        )
-      }))
-
+      yield* fibers.fork((yield* Outbox).run(tick))
+      yield* fibers.fork(settle(policy, progress, show))
       yield* fibers.fork(watchOffice)
-
       // L1 takes a redundant proof only from its holder.
-      if ((options.redundancy ?? true) && l1.sender === l1.account) {
-        const useTurns = yield* makeRedundancy(parameters, (activity, closesAt) => change({ redundancy: { activity, closesAt } }))
-        yield* fibers.fork(
-          Effect.gen(function*() {
-            const { block, own: { turns } } = yield* rollup.present
-            yield* useTurns(turns, block.timestamp)
-            // A used turn leaves the list, and expired ones stay in it.
-            const { redundancy } = yield* SubscriptionRef.get(status)
-            const isGone = redundancy !== null && !turns.some(({ opened }) => opened.closesAt === redundancy.closesAt)
-            if (isGone) yield* change({ redundancy: null })
-          }).pipe(Effect.repeat(Schedule.spaced(tick)))
-        )
-      }
-
+      if ((options.redundancy ?? true) && l1.sender === l1.account) yield* fibers.fork(useTurns(policy.parameters, show))
       return Settler.of({ changes: () => SubscriptionRef.changes(status) })
     })
   )

@@ -5,6 +5,7 @@ import { Clock, Effect } from "effect"
 import type { BlockHash } from "../../../domain/Hash.ts"
 import type { OutboxActivity } from "../../../domain/outbox/Activity.ts"
 import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
+import type { UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
 import { reached } from "../../../platform/telemetry/Traces.ts"
 
 /** The stages of a transaction, in order. */
@@ -27,9 +28,10 @@ export const makeUpdateTrace = () => {
   })
 
   return {
-    /** The settler begins to build an update of these blocks. */
-    begins: (blocks: ReadonlyArray<BlockHash>) =>
+    /** The settler begins to build an update. */
+    begins: ({ pieces }: UpdatePlan) =>
       Effect.map(Clock.currentTimeMillis, (since) => {
+        const blocks = pieces.flatMap(({ statement }) => statement.leaves.map(({ blockHash }) => blockHash))
         update = { blocks, passed: 0, since }
       }),
     waits: (outgoing: Outgoing, { _tag }: OutboxActivity) =>

@@ -1,8 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { guessedGasOf } from "../../../src/domain/fees/CallGas.ts"
-import { smallerUpdates } from "../../../src/domain/settling/AffordableUpdate.ts"
-import { blocksAllowed, blocksIn, cutPlan, halve } from "../../../src/domain/settling/SmallerUpdate.ts"
+import { blocksAllowed, blocksIn, chooseUpdate, cutPlan, estimateFrom, halve } from "../../../src/domain/settling/UpdateChoice.ts"
 import { planUpdate } from "../../../src/domain/settling/UpdatePlan.ts"
 import { checkpoint, range, ref } from "../builders.ts"
 
@@ -31,9 +30,35 @@ describe("a smaller update", () => {
   })
 })
 
+describe("the choice of an update", () => {
+  const estimate = (plan) => ({ gas: BigInt(blocksIn(plan)), worth: 0n })
+  /** The operator pays for so many blocks. Beyond that, `hold` keeps an update back. */
+  const choose = (affordable, hold, limits = {}) => {
+    const bidFor = ({ gas }) => gas <= affordable ? Result.succeed({ gas }) : Result.fail(hold)
+    const { bid, plan, weight } = chooseUpdate(planOf([16]), { blocksPerUpdate: 4, bidFor, ...limits }, estimate)
+    return { blocks: blocksIn(plan), goes: Result.isSuccess(bid), mustPay: weight.mustPay }
+  }
+  const spent = { _tag: "BudgetSpent" }
+
+  it("is the largest one that L1 takes", () => {
+    assert.deepStrictEqual(choose(16n, spent), { blocks: 16, goes: true, mustPay: false })
+    assert.deepStrictEqual(choose(16n, spent, { mostBlocks: 6 }), { blocks: 6, goes: true, mustPay: false })
+  })
+
+  it("is smaller while money is short, and must pay for itself below the usual size", () => {
+    assert.deepStrictEqual(choose(7n, spent), { blocks: 4, goes: true, mustPay: false })
+    assert.deepStrictEqual(choose(3n, spent), { blocks: 2, goes: true, mustPay: true })
+    assert.deepStrictEqual(choose(0n, spent), { blocks: 16, goes: false, mustPay: false })
+  })
+
+  it("stays whole while it waits for something that a smaller one would wait for, too", () => {
+    assert.deepStrictEqual(choose(7n, { _tag: "RepeatedReverts" }), { blocks: 16, goes: false, mustPay: false })
+  })
+})
+
 it("the half of an update may take half of its gas, if the rollup has its own verifier", () => {
-  const largest = { plan: planOf([8, 16]), weight: { kind: "update", gas: 14_000_000n, worth: 0n } }
-  const halfOf = (system) => smallerUpdates(largest, { blocksPerUpdate: 8 }, guessedGasOf(system))[0].weight
-  assert.containSubset(halfOf("hashes"), { gas: 7_000_000n, mustPay: false })
+  const known = { plan: planOf([8, 16]), gas: 14_000_000n, worth: 0n }
+  const halfOf = (system) => estimateFrom(known, cutPlan(known.plan, 8), guessedGasOf(system))
+  assert.strictEqual(halfOf("hashes").gas, 7_000_000n)
   assert.isTrue(halfOf("groth16").gas > 13_000_000n)
 })

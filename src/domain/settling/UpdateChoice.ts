@@ -1,0 +1,133 @@
+/**
+ * Chooses the largest update that L1 and the operator allow (ST-1, ST-2, ND-3). Pure. The node and the market's
+ * simulator both call `chooseUpdate`.
+ *
+ * The largest update is the cheapest for each block. But a node that only ever tries the largest one stops for
+ * good once that is too much for L1 or for the budget, because the backlog only grows.
+ *
+ * Example: 64 blocks are proven, and what is left of the budget pays for 20. The choice tries 64, 32 and 16 blocks,
+ * and takes 16.
+ */
+import { Result } from "effect"
+import type { CallGas } from "../fees/CallGas.ts"
+import type { Hold } from "../outbox/Activity.ts"
+import type { Bid } from "../outbox/Bid.ts"
+import { isLossLimit } from "../outbox/GasPolicy.ts"
+import type { Weight } from "../outbox/NextStep.ts"
+import type { Proof } from "../Proof.ts"
+import type { UpdatePlan, UpdatePolicy } from "./UpdatePlan.ts"
+
+/** An update's gas, and its earnings in wei. */
+export interface Estimate {
+  readonly gas: bigint
+  readonly worth: bigint
+  readonly bytes?: number
+}
+
+export interface UpdateLimits extends Pick<UpdatePolicy, "blocksPerUpdate" | "maxHeaders"> {
+  /** The most blocks that L1 is expected to take: see `blocksAllowed`. */
+  readonly mostBlocks?: number
+  /** What the operator offers for a transaction, or why the transaction must wait. */
+  readonly bidFor: (weight: Weight) => Result.Result<Bid, Hold>
+}
+
+export interface UpdateChoice {
+  readonly plan: UpdatePlan
+  readonly weight: Weight
+  /** If no update passes, the plan is the largest one, and this is the reason why that one waits. */
+  readonly bid: Result.Result<Bid, Hold>
+  /** Whether the operator cannot afford the largest update. */
+  readonly isShort: boolean
+}
+
+export const chooseUpdate = (
+  proven: UpdatePlan,
+  limits: UpdateLimits,
+  estimate: (plan: UpdatePlan) => Estimate
+): UpdateChoice => {
+  const price = (plan: UpdatePlan, mustPay: boolean) => {
+    const weight: Weight = { ...estimate(plan), kind: "update", mustPay }
+    return { plan, weight, bid: limits.bidFor(weight) }
+  }
+  const largest = price(cutPlan(proven, limits.mostBlocks ?? Infinity, limits.maxHeaders), false)
+  if (Result.isSuccess(largest.bid) || !isUnaffordable(largest.bid.failure)) return { ...largest, isShort: false }
+  for (const plan of halvesOf(largest.plan, limits)) {
+    // The fixed gas of many tiny updates would burn the rest of the budget for a few blocks.
+    const smaller = price(plan, blocksIn(plan) < limits.blocksPerUpdate)
+    if (Result.isSuccess(smaller.bid)) return { ...smaller, isShort: true }
+  }
+  return { ...largest, isShort: true }
+}
+
+/** Whether a smaller update might pass where this hold keeps one back. */
+const isUnaffordable = (hold: Hold): boolean =>
+  hold._tag === "GasTooDear" ? isLossLimit(hold.bound) : hold._tag === "BudgetSpent" || hold._tag === "AccountEmpty"
+
+/** The half of a plan, the half of that, and so on. They keep to multiples of the usual size while they can. */
+const halvesOf = (whole: UpdatePlan, { blocksPerUpdate, maxHeaders }: UpdateLimits): ReadonlyArray<UpdatePlan> => {
+  const halves: Array<UpdatePlan> = []
+  for (let blocks = blocksIn(whole);;) {
+    const half = Math.floor(blocks / 2)
+    const wanted = blocks > blocksPerUpdate ? Math.max(half - half % blocksPerUpdate, blocksPerUpdate) : half
+    const plan = cutPlan(whole, wanted, maxHeaders)
+    if (blocksIn(plan) >= blocks) return halves
+    blocks = blocksIn(plan)
+    halves.push(plan)
+  }
+}
+
+/** Estimates an update from another one that L1 has estimated, because its proof for L1 can take minutes. */
+export const estimateFrom = (known: Estimate & { plan: UpdatePlan }, plan: UpdatePlan, gas: CallGas): Estimate => {
+  const [before, blocks] = [BigInt(blocksIn(known.plan)), BigInt(blocksIn(plan))]
+  const ancestryOf = ({ endIsCheckpoint }: UpdatePlan): bigint => endIsCheckpoint ? 0n : gas.ancestry
+  const estimate = known.gas + gas.block * (blocks - before) + ancestryOf(plan) - ancestryOf(known.plan)
+  // A rollup's own verifier may need less for a block than `gas` says.
+  const least = known.gas * (blocks < before ? blocks : before) / before
+  // It may also need far more. Then only L1's estimate of the smaller update tells whether that is affordable.
+  const mayBeLeast = gas.isGuess === true && blocks < before
+  return { gas: mayBeLeast || estimate < least ? least : estimate, worth: known.worth * blocks / before }
+}
+
+/** The most blocks that the next updates try after L1 has refused a larger one, and since when, in milliseconds. */
+export interface SizeLimit {
+  readonly blocks: number
+  readonly since: number
+}
+
+/** The limit doubles this often, in milliseconds, because its cause may have passed. */
+const doublingTime = 10 * 60_000
+
+export const blocksAllowed = (limit: SizeLimit | undefined, now: number): number =>
+  limit === undefined ? Infinity : limit.blocks * 2 ** Math.floor((now - limit.since) / doublingTime)
+
+/** The limit that halves a plan; `undefined` if no part of the plan is an update. */
+export const halve = (plan: UpdatePlan, now: number, maxHeaders?: number): SizeLimit | undefined => {
+  const blocks = Math.floor(blocksIn(plan) / 2)
+  return blocksIn(cutPlan(plan, blocks, maxHeaders)) < blocksIn(plan) ? { blocks, since: now } : undefined
+}
+
+export const blocksIn = ({ end, pieces }: UpdatePlan): number => end.number - pieces[0]!.statement.from.number
+
+/** The part of a plan that ends with one of its pieces. */
+const planUpTo = (plan: UpdatePlan, { statement: { to: end } }: Proof, index: number): UpdatePlan => {
+  const checkpoints = plan.checkpoints.slice(0, plan.checkpoints.findIndex(({ number }) => number >= end.number) + 1)
+  const continuedBy = checkpoints.at(-1)!
+  const endIsCheckpoint = continuedBy.blockHash === end.hash
+  return { pieces: plan.pieces.slice(0, index + 1), end, checkpoints, continuedBy, endIsCheckpoint }
+}
+
+/**
+ * The largest part of a plan with at most so many blocks, or else its smallest part. An end at a
+ * checkpoint is preferred, because it needs no ancestry proof.
+ *
+ * @param maxHeaders the most blocks from an update's last block to its checkpoint
+ */
+export const cutPlan = (plan: UpdatePlan, blocks: number, maxHeaders = Infinity): UpdatePlan => {
+  if (blocksIn(plan) <= blocks) return plan
+  const parts = plan.pieces
+    .map((piece, index) => planUpTo(plan, piece, index))
+    .filter(({ continuedBy, end }) => continuedBy.number - end.number <= maxHeaders)
+  const fitting = parts.filter((part) => blocksIn(part) <= blocks)
+  const atCheckpoint = fitting.findLast((part) => part.endIsCheckpoint && 2 * blocksIn(part) > blocks)
+  return atCheckpoint ?? fitting.at(-1) ?? parts[0] ?? plan
+}

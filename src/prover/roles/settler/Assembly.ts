@@ -1,0 +1,86 @@
+/**
+ * Builds a state update from a plan (ST-1, ST-2), and says what the update earns.
+ */
+import { Clock, Effect } from "effect"
+import { L1, systemIdOf, type Update } from "../../../chains/l1/L1.ts"
+import { assignmentOf } from "../../../chains/l1/RollupState.ts"
+import { RollupView } from "../../../chains/l1/RollupView.ts"
+import { BlockNumber, Wei } from "../../../domain/Amount.ts"
+import { available } from "../../../domain/contracts/Audit.ts"
+import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
+import { type CreditLine, updateCredits } from "../../../domain/contracts/UpdateRewards.ts"
+import { tooFewOf } from "../../../domain/settling/Overlap.ts"
+import type { Submit } from "../../../domain/settling/Settling.ts"
+import type { UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
+import { reached } from "../../../platform/telemetry/Traces.ts"
+import { ProofSystem } from "../../../proofs/ProofSystem.ts"
+import type { Intent } from "../outbox/Outbox.ts"
+import { ProverPool } from "../pool/ProverPool.ts"
+
+/** An update with its proof for L1. */
+export interface Draft {
+  readonly plan: UpdatePlan
+  readonly update: Update
+  /** The proofs from which the proof for L1 was made. */
+  readonly parts: Parameters<ProverPool["Service"]["refused"]>[0]
+}
+
+/** Makes the proof for L1, which can take minutes. It includes ancestry if the update ends between two checkpoints. */
+export const assemble = Effect.fnUntraced(function*(parameters: ProtocolParameters, plan: UpdatePlan) {
+  const [l1, pool, proofs, since] = [yield* L1, yield* ProverPool, yield* ProofSystem, yield* Clock.currentTimeMillis]
+  const { checkpoints, continuedBy, end, endIsCheckpoint, pieces } = plan
+  const proof = yield* pool.merge({ parts: [pieces[0]!, ...pieces.slice(1)] })
+  const ancestry = endIsCheckpoint ? undefined : yield* pool.proveAncestry({ end, checkpoint: continuedBy.block })
+  const inputs = { proof, ...(ancestry === undefined ? {} : { ancestry }) }
+  const { leaves } = proof.statement
+  const update: Update = {
+    statement: proof.statement,
+    submitter: l1.account,
+    system: systemIdOf(l1, proof.system),
+    tooFew: tooFewOf(parameters, leaves.length),
+    mergers: proofs.mergersOf(proof),
+    checkpoints,
+    ancestry: ancestry?.via ?? [],
+    proof: yield* pool.proveForL1(inputs)
+  }
+  yield* reached("assembled", leaves.map(({ blockHash }) => blockHash), since, { blocks: leaves.length })
+  return { plan, update, parts: { pieces, ...inputs } } satisfies Draft
+})
+
+/** All credits that an update would bring if L1 included it now, for all accounts. */
+export const creditsOf = Effect.fnUntraced(function*(parameters: ProtocolParameters, update: Update, step: Submit) {
+  const { mergers, statement: { from, leaves }, submitter } = update
+  const seen = yield* (yield* RollupView).present
+  const { baseFee } = yield* (yield* L1).gasMarket
+  const numberOf = (index: number) => BlockNumber.make(from.number + 1 + index)
+  return updateCredits(parameters, {
+    submitter,
+    terms: step.terms,
+    blocks: leaves.map(({ prover, proverFees }, i) => ({ number: numberOf(i), prover, proverFees })),
+    mergers,
+    settledAt: seen.block.timestamp,
+    baseFee,
+    checkpoints: step.open.map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })),
+    unallocated: available(seen.books),
+    protocolReserve: seen.books.protocolReserve,
+    settlementFund: seen.books.settlementFund,
+    updatedAt: seen.updatedAt,
+    assignment: assignmentOf(seen, parameters)
+  })
+})
+
+const zero = Wei.make(0n)
+
+/** What the auditor expects of an update. The leaf credits of other provers are part of the same update. */
+export const expectedOf = (update: Update, credits: ReadonlyArray<CreditLine>): Intent["expected"] => {
+  const { mergers, statement: { from, leaves, to } } = update
+  const ofLeaves = leaves.map(({ prover, proverFees }, i) => {
+    const block = BlockNumber.make(from.number + 1 + i)
+    const leaf = credits.find((credit) => credit.block === block && credit.kind === "leaf")
+    return { block, account: prover, kind: "leaf" as const, amount: leaf?.amount ?? zero, proverFees }
+  })
+  // The audit needs the mergers even if the pots are empty now: the fund may fill them before L1 includes the update.
+  const unpaid = credits.some(({ kind }) => kind === "merge") ? [] : mergers
+  const ofMergers = unpaid.map((account) => ({ block: to.number, account, kind: "merge" as const, amount: zero }))
+  return [...ofLeaves, ...credits.filter(({ kind }) => kind !== "leaf"), ...ofMergers]
+}

@@ -1,0 +1,82 @@
+/**
+ * Gathers the facts for `domain/settling/Settling.ts` from the view of L1, the planner and the fee controller.
+ */
+import { Clock, Effect, Option } from "effect"
+import type { L1Unavailable } from "../../../chains/l1/L1.ts"
+import type { Rollup } from "../../../chains/l1/RollupView.ts"
+import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
+import { epochOf, multiplierIn, quietSignal } from "../../../domain/fees/FeeSignal.ts"
+import { type Flagging, wantsRaise } from "../../../domain/fees/FlagPolicy.ts"
+import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
+import type { SettlingFacts } from "../../../domain/settling/Settling.ts"
+import type { Turn } from "../../../domain/settling/Turn.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
+
+/** In seconds of L1's time: how long L1's answer about the race is used, and how long before the race's end not. */
+const [lifetime, margin] = [120n, 60n]
+
+/** Everything in the view on which the end of the race depends. */
+const causesOf = ({ beyond, generation, predecessors, switchedOff, tip, updatedAt }: Rollup): string =>
+  [tip.hash, updatedAt, beyond[0]?.registeredAt, generation, predecessors, switchedOff.length].join()
+
+interface KnownTurn {
+  readonly turn: Turn
+  readonly causes: string
+  readonly askedAt: bigint
+}
+
+/** Providers count requests. The race ends at a known time, unless an event changes that (ST-5, ST-6). */
+const stillHolds = ({ askedAt, causes, turn }: KnownTurn, rollup: Rollup): boolean => {
+  const { timestamp } = rollup.block
+  const isRecent = timestamp >= askedAt && timestamp - askedAt < lifetime
+  if (turn.inFallback || !isRecent || causes !== causesOf(rollup)) return false
+  return Option.match(turn.endsAt, {
+    onNone: () => rollup.beyond.length === 0,
+    onSome: (endsAt) => timestamp + margin < endsAt
+  })
+}
+
+export class FactReader {
+  /** The state of this node's flag, if the node holds updates back for a higher price (FM-7). */
+  flagging: Flagging | undefined
+  readonly #parameters: ProtocolParameters
+  readonly #system: number
+  readonly #askTurn: Effect.Effect<Turn, L1Unavailable>
+  #known: KnownTurn | undefined
+
+  /** @param system L1's number of this node's proof system */
+  constructor(parameters: ProtocolParameters, system: number, askTurn: Effect.Effect<Turn, L1Unavailable>) {
+    this.#parameters = parameters
+    this.#system = system
+    this.#askTurn = askTurn
+  }
+
+  readonly read = Effect.fnUntraced(function*(
+    this: FactReader,
+    seen: Rollup,
+    { completeTo, heaviest }: PlannerView
+  ): Effect.fn.Return<SettlingFacts, L1Unavailable> {
+    const { behind, block: { timestamp }, checkpoints, provers, revertDueAt, switchedOff, tip, updatedAt } = seen
+    if (this.#known === undefined || !stillHolds(this.#known, seen)) {
+      const askTurn = this.#askTurn
+      this.#known = { turn: yield* askTurn, causes: causesOf(seen), askedAt: timestamp }
+    }
+    const chain = { timestamp, tip, open: checkpoints, settled: behind, updatedAt, revertDueAt }
+    const verifierOn = !switchedOff.includes(this.#system)
+    return {
+      now: yield* uptime,
+      timeOfDay: yield* Clock.currentTimeMillis,
+      rollup: { ...chain, provers: new Set(provers), turn: this.#known.turn, verifierOn },
+      heaviest,
+      completeTo,
+      wantsRaiseOf: this.flagging && this.#wantedRaise(seen)
+    }
+  })
+
+  /** The multiplier that this node wants raised, if it does. */
+  #wantedRaise({ block, provers, raise }: Rollup): bigint | undefined {
+    const signal = raise === null ? quietSignal : { ...quietSignal, ...raise, raised: true }
+    const multiplier = multiplierIn(this.#parameters, signal, epochOf(this.#parameters, block.timestamp))
+    return wantsRaise(this.flagging, { multiplier, provers: provers.length }, this.#parameters) ? multiplier : undefined
+  }
+}

@@ -1,0 +1,234 @@
+/**
+ * The settler's state machine, which takes an update from the planner's proofs to the outbox.
+ *
+ * The proof for L1 can take minutes. A loop that waits for that proof hears nothing meanwhile: not that a rival has
+ * settled the same blocks, and not that time has run out. So the assembly is a fiber, and the loop only starts it,
+ * cancels it, and takes its result.
+ *
+ *     Waiting -> Assembling -> Assembled -> Offered -> Waiting
+ *
+ * The invariant: the settler works on at most one update, and that update continues L1's present tip. Every state
+ * falls back to Waiting if its update cannot go on. None is stored: the pool keeps the proofs, and the outbox keeps
+ * the transaction, so a settler that restarts passes the same states again within a moment.
+ *
+ * Example: blocks 1 to 8 are proven, and the settler starts their assembly. A claim is pending when the proof is
+ * ready, so the update stays Assembled, although blocks 9 and 10 are proven by now. When the claim is confirmed,
+ * L1 estimates the update, `chooseUpdate` agrees, and the settler offers it.
+ */
+import { Duration, Effect, type Exit, Fiber, Result } from "effect"
+import type { Rollup } from "../../../chains/l1/RollupView.ts"
+import { BlockNumber } from "../../../domain/Amount.ts"
+import type { ProofSystemId } from "../../../domain/Proof.ts"
+import { explainHold, type OutboxBusy } from "../../../domain/outbox/Activity.ts"
+import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
+import type { Activity } from "../../../domain/settling/Activity.ts"
+import { afterRace } from "../../../domain/settling/LostRaces.ts"
+import { endsWithCheaperGas, heldBack, released } from "../../../domain/settling/RaceOrder.ts"
+import {
+  afterAssembly,
+  decideSettling,
+  type Revert,
+  type SettlingDecision,
+  type SettlingMemory,
+  type SettlingPolicy,
+  type Submit,
+  untilDeadline
+} from "../../../domain/settling/Settling.ts"
+import type { UpdateChoice } from "../../../domain/settling/UpdateChoice.ts"
+import { startOf, type UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import { Wakeup } from "../../../platform/time/Wakeup.ts"
+import { type Failure, makeObstacleOf } from "../outbox/obstacleOf.ts"
+import { Outbox, type OutboxState } from "../outbox/Outbox.ts"
+import { assemble, creditsOf, type Draft, expectedOf } from "./Assembly.ts"
+import { Estimates, subjectOf } from "./Estimates.ts"
+import type { FactReader } from "./FactReader.ts"
+import { makeUpdateTrace } from "./UpdateTrace.ts"
+
+/** `step` is the decision with which the assembly began. */
+type State =
+  | { readonly _tag: "Waiting" }
+  | { readonly _tag: "Assembling"; readonly step: Submit; readonly since: number; readonly fiber: Fiber.Fiber<void> }
+  | { readonly _tag: "Assembled"; readonly step: Submit; readonly draft: Exit.Exit<Draft, Failure> }
+  | { readonly _tag: "Offered"; readonly at: number }
+
+const waiting: State = { _tag: "Waiting" }
+
+/** The milliseconds in which the outbox shows an offered transaction, unless the store has lost it. */
+const offerShownWithin = 15_000
+
+/** The longest sleep in milliseconds. It matters only while L1 makes no blocks. */
+const longestSleep = 60_000
+
+const assembling = ({ continuedBy, end, endIsCheckpoint, pieces }: UpdatePlan): Activity => ({
+  _tag: "Assembling",
+  first: BlockNumber.make(pieces[0]!.statement.from.number + 1),
+  last: end.number,
+  ancestryOf: endIsCheckpoint ? null : continuedBy.number
+})
+
+export class SettlerLoop {
+  readonly wakeup = new Wakeup()
+  readonly trace = makeUpdateTrace()
+  readonly #policy: SettlingPolicy
+  readonly #facts: FactReader
+  readonly #estimates: Estimates
+  readonly #obstacleOf = makeObstacleOf()
+  #state: State = waiting
+  #memory: SettlingMemory
+  #outbox: OutboxState = { isKnown: false }
+  #activity: Activity = { _tag: "Starting" }
+
+  constructor(policy: SettlingPolicy, system: ProofSystemId, facts: FactReader, memory: SettlingMemory) {
+    this.#policy = policy
+    this.#facts = facts
+    this.#estimates = new Estimates(policy, system)
+    this.#memory = memory
+  }
+
+  /** What the operator sees (ND-5). Unless the settler assembles, the outbox's work is what it waits for. */
+  get activity(): Activity {
+    const { obstacle, pending } = this.#outbox
+    if (this.#state._tag === "Assembling") return this.#activity
+    return obstacle ?? (pending === undefined ? this.#activity : { _tag: "Sending", transaction: pending.activity })
+  }
+
+  hearOutbox(outbox: OutboxState): void {
+    if (this.#state._tag === "Offered" && outbox.lastEnded !== this.#outbox.lastEnded) this.#state = waiting
+    this.#outbox = outbox
+  }
+
+  /** Counts an update that L1 has included. It has won if it moved the tip. */
+  countRace(won: boolean, now: number): void {
+    this.#memory = { ...this.#memory, lostRaces: afterRace(this.#memory.lostRaces, won, now) }
+  }
+
+  /** Takes the next step. Returns the longest time until the next one: `tick` if something must be tried again. */
+  step(seen: Rollup, known: PlannerView, tick: Duration.Input) {
+    return Effect.catch(this.#step(seen, known, Duration.toMillis(tick)), (failure) =>
+      Effect.map(this.#obstacleOf(failure), (obstacle) => {
+        this.#activity = obstacle
+        return tick
+      }))
+  }
+
+  readonly #step = Effect.fnUntraced(function*(this: SettlerLoop, seen: Rollup, known: PlannerView, tick: number) {
+    yield* this.#dropOutdated(seen)
+    const facts = yield* this.#facts.read(seen, known)
+    const decision = decideSettling(this.#memory, facts, this.#policy)
+    const [{ step }, state, outbox] = [decision, this.#state, yield* Outbox]
+    this.#memory = decision.memory
+    outbox.setOverdue(decision.atAnyPrice)
+
+    const sleep = Math.min(untilDeadline(decision, this.#policy.patience, facts.now), longestSleep)
+    if (state._tag === "Assembling" || !this.#isOutboxFree) return sleep
+    if (state._tag === "Assembled") yield* this.#deliver(state, decision)
+    else if (state._tag === "Offered") return tick
+    else if (step._tag === "Submit") yield* this.#begin(step, decision)
+    else if (step._tag !== "Wait") yield* this.#revert(step, seen)
+    else {
+      this.#activity = step.because
+      return sleep
+    }
+    return tick
+  })
+
+  get #isOutboxFree(): boolean {
+    const { isKnown, obstacle, pending } = this.#outbox
+    return isKnown && obstacle === undefined && pending === undefined
+  }
+
+  /** Once a rival has settled the blocks, to go on would take minutes for nothing. */
+  readonly #dropOutdated = Effect.fnUntraced(function*(this: SettlerLoop, { tip }: Rollup) {
+    const [state, now] = [this.#state, yield* uptime]
+    if (state._tag === "Waiting") return
+    if (state._tag === "Offered" ? now - state.at < offerShownWithin : startOf(state.step.plan) === tip.hash) return
+    if (state._tag === "Assembling") {
+      yield* Fiber.interrupt(state.fiber)
+      this.#memory = afterAssembly(this.#memory, { since: state.since, until: now, wasOvertaken: true })
+    }
+    this.#state = waiting
+  })
+
+  readonly #begin = Effect.fnUntraced(function*(this: SettlerLoop, step: Submit, decision: SettlingDecision) {
+    const { plan, price } = yield* this.#estimates.choose(step, decision.atAnyPrice)
+    if (price !== undefined && !(yield* this.#mayGo(price, decision))) return
+    yield* this.trace.begins(plan)
+    const since = yield* uptime
+    const finish = (draft: Exit.Exit<Draft, Failure>, until: number): void => {
+      this.#state = { _tag: "Assembled", step, draft }
+      if (draft._tag === "Success") this.#memory = afterAssembly(this.#memory, { since, until, wasOvertaken: false })
+    }
+    const fiber = yield* Effect.exit(assemble(this.#policy.parameters, plan)).pipe(
+      Effect.flatMap((draft) => Effect.map(uptime, (until) => finish(draft, until))),
+      Effect.andThen(this.wakeup.ring),
+      Effect.forkChild
+    )
+    this.#state = { _tag: "Assembling", step, since, fiber }
+    this.#activity = assembling(plan)
+  })
+
+  /** Offers the draft, unless its real size or cost makes another update the better one. */
+  readonly #deliver = Effect.fnUntraced(function*(
+    this: SettlerLoop,
+    state: Extract<State, { readonly _tag: "Assembled" }>,
+    decision: SettlingDecision
+  ) {
+    this.#state = waiting
+    const draft = yield* state.draft
+    // Blocks that were proven meanwhile wait for the next update. Otherwise a slow proof for L1 would never be used.
+    const step = decision.step._tag === "Submit" ? { ...decision.step, plan: state.step.plan } : state.step
+    const credits = yield* creditsOf(this.#policy.parameters, draft.update, step)
+    if (!(yield* this.#estimates.measure(draft, step, credits))) return
+    const { plan, price } = yield* this.#estimates.choose(step, decision.atAnyPrice)
+    if (plan.end.hash !== draft.plan.end.hash || price === undefined || !(yield* this.#mayGo(price, decision))) return
+
+    const { update } = draft
+    const call = { kind: "update", update } as const
+    const names = { key: `${startOf(plan)}..${plan.end.hash}`, subject: subjectOf(plan), block: plan.end.number }
+    const intent = { ...price.weight, ...names, call, expiresAt: null, expected: expectedOf(update, credits) }
+    yield* Effect.tapErrorTag((yield* Outbox).offer(intent), "OutboxBusy", (busy) => {
+      if (busy.hold._tag === "AnotherFirst") this.#state = state
+      return this.#noteHold(busy, plan, decision)
+    })
+    this.#state = { _tag: "Offered", at: yield* uptime }
+  })
+
+  /** Fails if the update must wait. An update that the price of gas has held back waits for its head start again. */
+  readonly #mayGo = Effect.fnUntraced(function*(this: SettlerLoop, choice: UpdateChoice, decision: SettlingDecision) {
+    const { bid, plan, weight } = choice
+    if (Result.isFailure(bid)) {
+      const held = (yield* Outbox).weigh({ ...weight, subject: subjectOf(plan) })
+      yield* Effect.tapErrorTag(held, "OutboxBusy", (busy) => this.#noteHold(busy, plan, decision))
+    }
+    const { ready } = this.#memory
+    this.#memory = { ...this.#memory, ready: ready && released(ready, yield* uptime) }
+    return ready?.isHeld !== true
+  })
+
+  #noteHold({ hold }: OutboxBusy, plan: UpdatePlan, { goesAt }: SettlingDecision): Effect.Effect<unknown> {
+    const { ready } = this.#memory
+    if (ready && goesAt !== undefined && endsWithCheaperGas(hold)) this.#memory = { ...this.#memory, ready: heldBack(ready) }
+    // L1 has refused an update of this size. Its limits may be lower than the usual ones.
+    return hold._tag === "TransactionRefused" ? this.#estimates.shrink(plan, explainHold(hold)) : Effect.void
+  }
+
+  readonly #revert = Effect.fnUntraced(function*(this: SettlerLoop, step: Revert, { predecessors, tip }: Rollup) {
+    const { oldest } = step
+    const announces = step._tag === "AnnounceRevert"
+    const subject = `the revert of checkpoint ${oldest.number} and those after it`
+    yield* (yield* Outbox).offer({
+      call: announces ? { kind: "announce" } : { kind: "revert", fallback: step.fallback, oldest },
+      // An update cancels the revert, and may leave the same checkpoint open. So does a new state update.
+      key: `${oldest.id}/${tip.hash}${predecessors === 0 ? "" : `/${predecessors}`}`,
+      subject: announces ? `the announcement of ${subject}` : subject,
+      block: oldest.number,
+      worth: null,
+      expiresAt: null,
+      expected: []
+    })
+    this.#state = { _tag: "Offered", at: yield* uptime }
+    const { proofDeadline } = this.#policy.parameters
+    yield* Effect.logWarning(`nothing was settled for ${proofDeadline} s: ${announces ? "announcing " : ""}${subject}`)
+  })
+}
