@@ -2,23 +2,22 @@
  * Starts the node of a configuration: a single node, or the first host of a cluster. A single node has a SQLite file,
  * and runs all roles in its own process.
  */
-import { Context, Duration, Effect, FileSystem, Layer, Option, Schedule, Stream } from "effect"
+import { Context, Duration, Effect, FileSystem, Layer, Schedule } from "effect"
 import { join } from "node:path"
 import { openSigner } from "../chains/l1/account/Signer.ts"
 import { type Deployment, readDeployment } from "../chains/l1/contracts/Deployment.ts"
 import { readSecret } from "../platform/net/SecureSocket.ts"
 import { layerSqlite } from "../platform/sql/Sqlite.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
-import { type ApiPort, openApiPort } from "./api/ApiPort.ts"
+import type { ApiPort } from "./api/ApiPort.ts"
 import { expectFreePorts } from "./checks/NetworkChecks.ts"
 import { startFirstHost } from "./cluster/OperatorHost.ts"
-import { buildNode, type Control, type NodeOptions, operatorOf } from "./node/buildNode.ts"
+import { buildNode, type Control, type NodeOptions, openApi, operatorOf } from "./node/buildNode.ts"
 import { expectStoreOf } from "./node/EmbeddedStore.ts"
 import type { NodeConfig } from "./node/NodeConfig.ts"
-import { announceRpc, apiFile, makeDataFolder, storeFile } from "./node/NodeFiles.ts"
+import { makeDataFolder, storeFile } from "./node/NodeFiles.ts"
 import { NodeService, setCosts } from "./node/NodeService.ts"
 import { connectRoles, serveNode, startRoles } from "./node/ProverNode.ts"
-import { announceIn } from "./rpc/Announcement.ts"
 import * as MemoryTransport from "./rpc/MemoryTransport.ts"
 import { RoleTransport } from "./rpc/RoleTransport.ts"
 import * as SocketTransport from "./rpc/SocketTransport.ts"
@@ -50,12 +49,12 @@ const placeHere = (data: string, api: ApiPort, rpc: RpcEndpoint | undefined) =>
     const clients = Layer.provideMerge(connectRoles, MemoryTransport.layer)
     const roles = Context.merge(ports, yield* Layer.build(Layer.merge(gossip, clients)))
     const { changes } = yield* Effect.provideContext(startRoles(), roles)
-    const node = yield* Effect.provideContext(serve(api, { changes, reprice: setCosts(costs) }), roles)
+    const node = yield* Effect.provideContext(serve(api, changes, setCosts(costs)), roles)
     if (rpc === undefined) return
     const { address, transport } = yield* SocketTransport.listening(rpc)
     const served = roles.pipe(Context.add(NodeService, node), Context.add(RoleTransport, transport))
     yield* Effect.provideContext(Layer.build(serveNode), served)
-    yield* announceRpc(data, address)
+    return address
   })
 
 const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, options: NodeOptions<E>) {
@@ -67,11 +66,8 @@ const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, optio
   yield* expectFreePorts(config)
   const file = layerSqlite(join(data, storeFile), { exclusive: true, busyTimeout: "1 second" })
   const own = yield* Layer.build(Layer.merge(Alarms.layer, Layer.provide(SqliteDatabase.layer, file)))
-  // The port opens first, so that probes can tell what the start waits for.
-  const alarms = Effect.map(Stream.runHead(Context.get(own, Alarms).changes), Option.getOrThrow)
-  const api = yield* openApiPort(config.api, alarms)
   // The lock on the store shows that no other node has its address in this folder.
-  yield* announceIn(join(data, apiFile), api.url)
+  const api = yield* Effect.provideContext(openApi(config.api, data), own)
   const plan = { ...options, operator, contracts: l1.addressesFile, data, proving, signer, sharesAccount: false }
   return yield* Effect.provideContext(buildNode(plan, awaitDeployment(l1), placeHere(data, api, rpc)), own)
 })

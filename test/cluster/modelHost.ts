@@ -4,6 +4,7 @@ import type { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { type ControlPorts, type HostOptions, openHostDatabase, startHost } from "../../src/prover/cluster/startHost.ts"
 import { ProvingHost } from "../../src/prover/jobs/ProvingWorker.ts"
 import { openTables } from "../../src/prover/node/EmbeddedStore.ts"
+import { connectRoles } from "../../src/prover/node/ProverNode.ts"
 import type { Database } from "../../src/prover/store/Database.ts"
 
 export interface ModelHost<E = never> extends Omit<HostOptions, "control" | "proves"> {
@@ -19,7 +20,9 @@ export const startModelHost = Effect.fnUntraced(function*<E = never>({ control, 
   const database = yield* openHostDatabase(host.database, name)
   const context = Context.merge(database, yield* Effect.provideContext(openTables, database))
   const ports = control && (yield* Effect.provideContext(Layer.build(control.ports), context))
-  return yield* startHost({ ...host, control: ports && { ports }, proves: proving !== undefined }).pipe(
+  const options = { ...host, control: ports && { ports }, proves: proving !== undefined }
+  const { address, cluster } = yield* startHost(options).pipe(
     Effect.provideContext(Context.add(context, ProvingHost, { ...yield* ProvingHost, ...proving, name }))
   )
+  return { address, roles: yield* Effect.provideContext(Layer.build(connectRoles), cluster) }
 })

@@ -4,21 +4,18 @@
  */
 import { Effect, type FileSystem, Layer, Option, Redacted, Struct } from "effect"
 import { hostname } from "node:os"
-import { join } from "node:path"
 import { openSigner, type Signer } from "../../chains/l1/account/Signer.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { toAddress } from "../../domain/Hash.ts"
 import { maskDatabaseUrl } from "../../platform/errors/MaskedUrl.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
-import { openApiPort } from "../api/ApiPort.ts"
 import { databaseCheck } from "../checks/DatabaseCheck.ts"
 import { awaitSound } from "../checks/Watch.ts"
-import { buildNode, type Control, type NodeOptions, operatorOf } from "../node/buildNode.ts"
+import { buildNode, type Control, type NodeOptions, openApi, operatorOf } from "../node/buildNode.ts"
 import { type ClusterConfig, type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
-import { announceRpc, apiFile, checkDataFolder, makeDataFolder } from "../node/NodeFiles.ts"
-import { NodeRpcs, NodeService } from "../node/NodeService.ts"
-import { announceIn } from "../rpc/Announcement.ts"
+import { checkDataFolder, makeDataFolder } from "../node/NodeFiles.ts"
+import { NodeRpcs, NodeService, type Reprice } from "../node/NodeService.ts"
 import { serveRole } from "../rpc/RoleService.ts"
 import { Database } from "../store/Database.ts"
 import { type HostSettings, HostUnfit } from "./HostSettings.ts"
@@ -34,43 +31,33 @@ const nodeChild = ({ data }: HostSettings, { api }: Operator, { serve }: Control
   start: Effect.gen(function*() {
     const { changes } = yield* RoleStatus
     const database = yield* Database
-    const port = yield* openApiPort(api)
-    if (data !== undefined) yield* announceIn(join(data, apiFile), port.url)
-    const node = yield* serve(port, {
-      changes,
-      reprice: (price) => Effect.provideService(SharedConfig.reprice(price), Database, database)
-    })
+    const reprice: Reprice = (price) => Effect.provideService(SharedConfig.reprice(price), Database, database)
+    const node = yield* serve(yield* openApi(api, data), changes, reprice)
     yield* Effect.provideService(Layer.build(serveRole("node", NodeRpcs, NodeService)), NodeService, node)
     return Effect.never
   })
 })
 
 /** Joins the cluster, which decides where the roles run. */
-const placeInCluster = (settings: HostSettings, operator: Operator) =>
-  Effect.fnUntraced(function*(control: Control | undefined) {
-    if (control !== undefined) yield* superviseLoops({ "follower of the costs": SharedConfig.followCosts(control.costs) })
-    const { address } = yield* startHost({
-      ...settings,
-      secret: operator.clusterSecret,
-      proves: settings.roles.includes("prover"),
-      control: control && { ...control, beside: [nodeChild(settings, operator, control)] }
-    })
-    if (settings.data !== undefined) yield* announceRpc(settings.data, address)
-  })
-
 const start = <E>(settings: HostSettings, operator: Operator, signer: Signer | undefined, options: NodeOptions<E>) => {
   const { data, proving, roles } = settings
+  const proves = roles.includes("prover")
   const plan = {
     ...options,
     operator,
     contracts: "the operator's configuration",
     data,
-    proving: roles.includes("prover") ? proving : { ...proving, workers: 0 },
+    proving: proves ? proving : { ...proving, workers: 0 },
     host: Struct.pick(settings, ["name", "sizes", "cores", "memory"]),
     signer: roles.includes("control") ? signer : undefined,
     sharesAccount: true
   }
-  return buildNode(plan, Effect.succeed(operator.deployment), placeInCluster(settings, operator))
+  const place = Effect.fnUntraced(function*(given: Control | undefined) {
+    if (given !== undefined) yield* superviseLoops({ "follower of the costs": SharedConfig.followCosts(given.costs) })
+    const control = given && { ...given, beside: [nodeChild(settings, operator, given)] }
+    return (yield* startHost({ ...settings, secret: operator.clusterSecret, proves, control })).address
+  })
+  return buildNode(plan, Effect.succeed(operator.deployment), place)
 }
 
 /** Waits until the database answers, because a host may boot before its Postgres. Only the log can show that wait. */

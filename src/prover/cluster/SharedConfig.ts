@@ -5,7 +5,7 @@
  * Anyone who can read the database can read the secrets in it. That adds little risk, because anyone who can write to the database already
  * controls what the hosts do.
  */
-import { Effect, Option, Redacted, Runtime, Schema, Stream } from "effect"
+import { Effect, Redacted, Runtime, Schema, Stream } from "effect"
 import { randomBytes } from "node:crypto"
 import type { ProverPrice } from "../../domain/Amount.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
@@ -29,78 +29,62 @@ export class SharedConfig extends Schema.Class<SharedConfig>("lignum/SharedConfi
 }
 
 /** No host has published a configuration yet, or this version cannot read it. */
-export class ConfigMissing extends Schema.TaggedError<ConfigMissing>()("ConfigMissing", { reason: Schema.String }) {
+export class ConfigMissing extends Schema.TaggedError<ConfigMissing>()("ConfigMissing", {}) {
   // The first host may be starting at the same time, so a service manager should restart this one.
   override readonly [Runtime.errorExitCode] = 1
 
   override get message() {
-    return `${this.reason}: start the operator's first host with \`lignum node --config FILE\`, where \`cluster.database\` is this database`
+    return "the database has no configuration for an operator: start the operator's first host with " +
+      "`lignum node --config FILE`, where `cluster.database` is this database"
   }
 }
 
 const Body = Schema.fromJsonString(Schema.toCodecJson(SharedConfig))
 
-const table = Effect.fnUntraced(function*() {
+const table = Effect.gen(function*() {
   const { read, sql } = yield* Database
   yield* read(createTable(sql`CREATE TABLE IF NOT EXISTS operator_config (one BOOLEAN PRIMARY KEY CHECK (one), body TEXT NOT NULL)`))
   return sql
 })
 
-const present = Effect.gen(function*() {
-  const sql = yield* table()
-  const [row] = yield* sql<{ body: string }>`SELECT body FROM operator_config`
-  return row === undefined ? Option.none() : yield* Effect.option(Schema.decodeEffect(Body)(row.body))
-}).pipe(Effect.orDie)
+/** Reads the shared configuration. */
+export const read: Effect.Effect<SharedConfig, ConfigMissing, Database> = Effect.flatMap(
+  Effect.orDie(Effect.flatMap(table, (sql) => sql<{ body: string }>`SELECT body FROM operator_config`)),
+  ([row]) => Effect.mapError(Schema.decodeUnknownEffect(Body)(row?.body), () => new ConfigMissing())
+)
 
-/** Replaces the configuration, based on the current one. Concurrent changes run one after the other. */
-const change = (next: (before: Option.Option<SharedConfig>) => SharedConfig) =>
-  Effect.gen(function*() {
-    const { commit } = yield* Database
-    const sql = yield* table()
-    return yield* commit(Effect.gen(function*() {
-      yield* sql`LOCK TABLE operator_config IN EXCLUSIVE MODE`
-      const config = next(yield* present)
-      const body = yield* Schema.encodeEffect(Body)(config)
-      yield* sql`INSERT INTO operator_config (one, body) VALUES (TRUE, ${body}) ON CONFLICT (one) DO UPDATE SET body = excluded.body`
-      return { result: config, news: [["operator", ""]] }
-    }))
-  }).pipe(Effect.orDie)
+/** Stores the configuration that `next` returns. Concurrent changes run one after the other, so `next` may `read`. */
+const change = Effect.fnUntraced(function*(next: Effect.Effect<SharedConfig, ConfigMissing, Database>) {
+  const sql = yield* table
+  return yield* (yield* Database).commit(Effect.gen(function*() {
+    yield* sql`LOCK TABLE operator_config IN EXCLUSIVE MODE`
+    const config = yield* next
+    const body = yield* Schema.encodeEffect(Body)(config)
+    yield* sql`INSERT INTO operator_config (one, body) VALUES (TRUE, ${body})
+      ON CONFLICT (one) DO UPDATE SET body = excluded.body`
+    return { result: config, news: [["operator", ""]] }
+  }))
+}, Effect.orDie)
 
 /**
  * Publishes the operator's settings. The identity among peers and the cluster's secret do not change. Other hosts use the new settings
  * after a restart.
  */
-export const publish = Effect.fn("SharedConfig.publish")((decided: Omit<typeof SharedConfig.Type, "secret" | "clusterSecret" | "publications">) =>
-  change((before) => new SharedConfig({
-    ...decided,
-    secret: new Uint8Array(randomBytes(32)),
-    publications: 1,
-    ...Option.match(before, { onNone: () => ({}), onSome: ({ peerKey, publications, secret }) => ({ peerKey, secret, publications: publications + 1 }) })
+export const publish = (decided: OperatorSettings & Pick<SharedConfig, "deployment">) =>
+  change(Effect.gen(function*() {
+    const first = { peerKey: decided.peerKey, secret: new Uint8Array(randomBytes(32)), publications: 0 }
+    const { peerKey, publications, secret } = yield* Effect.orElseSucceed(read, () => first)
+    return new SharedConfig({ ...decided, peerKey, secret, publications: publications + 1 })
   }))
-)
-
-/** Reads the shared configuration. */
-export const read: Effect.Effect<SharedConfig, ConfigMissing, Database> = Effect.flatMap(
-  present,
-  Option.match({
-    onNone: () => Effect.fail(new ConfigMissing({ reason: "the database has no configuration for an operator" })),
-    onSome: Effect.succeed
-  })
-)
 
 /** Changes the prices. Control hosts apply them at once. */
 export const reprice = (price: ProverPrice): Effect.Effect<void, never, Database> =>
-  Effect.asVoid(change(Option.match({
-    onNone: () => {
-      throw new Error("the operator's configuration is missing from the database")
-    },
-    onSome: (config) =>
-      new SharedConfig({
-        ...config,
-        work: { ...config.work, reservationPrice: price },
-        ...(config.flagging === undefined ? {} : { flagging: { ...config.flagging, provingCost: price } })
-      })
-  })))
+  Effect.asVoid(change(Effect.map(read, (config) =>
+    new SharedConfig({
+      ...config,
+      work: { ...config.work, reservationPrice: price },
+      ...(config.flagging === undefined ? {} : { flagging: { ...config.flagging, provingCost: price } })
+    }))))
 
 /** Keeps a host's costs equal to those in the database, which `reprice` changes from any host. */
 export const followCosts = Effect.fnUntraced(function*(costs: Costs) {

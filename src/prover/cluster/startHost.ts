@@ -1,7 +1,7 @@
 /**
  * Runs a host: one process of an operator's cluster. A host can run control roles, prove, or both.
  */
-import { Context, type Duration, Effect, Fiber, Layer, type Redacted } from "effect"
+import { Context, type Duration, Effect, Layer, type Redacted } from "effect"
 import type { L1 } from "../../chains/l1/L1.ts"
 import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { alarmed } from "../../platform/process/Loops.ts"
@@ -10,7 +10,7 @@ import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { allSystems } from "../../proofs/ProofSystem.ts"
 import { ProvingHost, type ProvingWorker } from "../jobs/ProvingWorker.ts"
 import { watchDatabase } from "../node/Outages.ts"
-import { connectRoles, heedRestarts, type NodePorts, provingWorker, roleChildren, type RoleSurroundings, roleSurroundings } from "../node/ProverNode.ts"
+import { heedRestarts, type NodePorts, provingWorker, roleChildren, type RoleSurroundings, roleSurroundings } from "../node/ProverNode.ts"
 import type { FeeOptions } from "../roles/fees/FeeController.ts"
 import type { SettlerOptions } from "../roles/settler/Settler.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
@@ -60,30 +60,28 @@ const startWorker = Effect.fnUntraced(function*(drainWithin: Duration.Input) {
   return Effect.suspend(() => present?.drain(drainWithin) ?? Effect.void)
 })
 
-/** Builds the network of other provers together with the proof exchange. */
-const withGossip = (child: ControlChild, gossip: Layer.Layer<never, unknown>): ControlChild => ({
-  ...child,
-  start: Effect.flatMap(Layer.build(gossip), (built) => Effect.provideContext(child.start, built))
-})
-
 const startControl = Effect.fnUntraced(function*<R>({ beside = [], gossip = Layer.empty, ports }: HostControl<R>) {
   const surroundings = Context.merge(ports, yield* Effect.provideContext(roleSurroundings, ports))
-  const roles = roleChildren.map((child) => child.name === "proof-exchange" ? withGossip(child, gossip) : child)
+  const withGossip = ({ name, start }: ControlChild): ControlChild => ({
+    name,
+    start: Effect.flatMap(Layer.build(gossip), (built) => Effect.provideContext(start, built))
+  })
+  const roles = roleChildren.map((child) => child.name === "proof-exchange" ? withGossip(child) : child)
   const children: ReadonlyArray<ControlChild<R>> = [...roles, ...beside]
   for (const child of children) yield* Effect.provideContext(Layer.build(controlRole(child)), surroundings)
 })
 
 /**
  * Runs the host that `ProvingHost` names until the scope closes. Then it accepts no more jobs, hands its roles over to
- * other hosts, and finishes or returns its proofs. Returns its address, and clients of the roles.
+ * other hosts, and finishes or returns its proofs. Returns its address, and its place in the cluster.
  */
 export const startHost = Effect.fnUntraced(function*<R = never>(options: HostOptions<R>) {
   const { control, drainWithin, proves } = options
   const { name, sizes } = yield* ProvingHost
   yield* watchDatabase
-  const drain = proves ? yield* startWorker(drainWithin) : Effect.void
-  let draining: Fiber.Fiber<void> | undefined
-  yield* Effect.addFinalizer(() => draining === undefined ? Effect.void : Fiber.await(draining))
+  const drain = yield* Effect.cached(proves ? yield* startWorker(drainWithin) : Effect.void)
+  // Finalizers run backwards: the drain begins before the roles move, and the host waits for its end afterwards.
+  yield* Effect.addFinalizer(() => drain)
 
   const cluster = yield* joinCluster({
     ...options,
@@ -92,13 +90,10 @@ export const startHost = Effect.fnUntraced(function*<R = never>(options: HostOpt
     weight: Math.max(1, ...(yield* allSystems).map(({ capacity }) => capacity))
   })
   if (proves) yield* Effect.provideContext(Layer.build(ProvingJob.handlers), cluster)
-  const roles = yield* Effect.provideContext(Layer.build(connectRoles), cluster)
   if (control !== undefined) yield* Effect.provideContext(startControl(control), cluster)
-  yield* Effect.addFinalizer(() => Effect.map(Effect.forkDetach(drain, { startImmediately: true }), (fiber) => {
-    draining = fiber
-  }))
+  yield* Effect.addFinalizer(() => Effect.forkDetach(drain, { startImmediately: true }))
 
   const { address } = Context.get(cluster, ControlHost)
   yield* Effect.logInfo(`host ${name} is running, and other hosts reach it at ${address.host}:${address.port}`)
-  return { address, roles }
+  return { address, cluster }
 })

@@ -2,10 +2,8 @@
  * A node's data folder, and the names of the files in it.
  */
 import { Effect, FileSystem, Schema } from "effect"
-import { join } from "node:path"
 import { checkFolderFormat, markFolder } from "../../platform/formats/FolderFormat.ts"
 import { Address as SocketAddress } from "../../platform/net/SecureSocket.ts"
-import { announceIn } from "../rpc/Announcement.ts"
 
 /** Creates a data folder that only its owner can open, unless it exists. Checks its format, and marks it. */
 export const makeDataFolder = Effect.fnUntraced(function*(path: string) {
@@ -34,7 +32,3 @@ export const rpcFile = "rpc.json"
 
 /** The content of that file. */
 export const RpcFile = Schema.fromJsonString(Schema.Struct({ ...SocketAddress.fields, pid: Schema.Int }))
-
-/** Publishes the address at which this process serves its roles, until the scope closes. */
-export const announceRpc = (data: string, address: SocketAddress) =>
-  announceIn(join(data, rpcFile), Schema.encodeSync(RpcFile)({ ...address, pid: process.pid }))

@@ -69,10 +69,11 @@ export const costsOf = ({ flagging, work }: Pick<NodeConfig, "work" | "flagging"
 })
 
 /** Sets both costs to `price`. */
+export type Reprice = (price: ProverPrice) => Effect.Effect<void>
+
 export const setCosts = (costs: Costs) => (price: ProverPrice): Effect.Effect<void> =>
   Effect.sync(() => {
-    costs.reservationPrice = price
-    costs.provingCost = price
+    costs.reservationPrice = costs.provingCost = price
   })
 
 const doneTwice = ({ attempts }: Job): boolean => attempts.filter(({ outcome }) => outcome === "done").length > 1
@@ -89,7 +90,7 @@ export class NodeService extends Context.Service<NodeService, RoleShape<typeof N
   static readonly make = (
     { account, chainId }: Pick<L1["Service"], "account" | "chainId">,
     supervisor: Pick<Supervisor, "changes">,
-    reprice: (price: ProverPrice) => Effect.Effect<void>
+    reprice: Reprice
   ): Effect.Effect<NodeService["Service"], never, Store | Jobs | Alarms | Database> =>
     Effect.map(Effect.all([Store, Jobs, Alarms, Database, Clock.currentTimeMillis]), ([store, jobs, alarms, { commit }, startedAt]) => ({
       changes: () =>

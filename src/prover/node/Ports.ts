@@ -10,7 +10,6 @@ import { type HintDomain, HintSigner, isVouched, makeHintSigner, publicHintKey, 
 import { identityFrom } from "../gossip/libp2p/Identity.ts"
 import * as Libp2pGossip from "../gossip/Libp2pGossip.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
-import { makeL1GasPrice } from "../../chains/l1/L1GasPrice.ts"
 import { type Signer, signed } from "../../chains/l1/account/Signer.ts"
 import * as ViemL1 from "../../chains/l1/ViemL1.ts"
 import { loadKeys } from "../../proofs/keys/CircuitKeys.ts"
@@ -21,9 +20,7 @@ import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
 import { ConfigFlags } from "./ConfigFlags.ts"
 import { keyFolders, type L1Config, type ProvingConfig } from "./NodeConfig.ts"
-import type { Costs } from "./NodeService.ts"
 import type { MachineProving, OperatorSettings } from "./OperatorSettings.ts"
-import { type RoleDecisions, roleSettings } from "./RoleSettings.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
 import { withVerifyLimit } from "./VerifyLimit.ts"
 
@@ -56,18 +53,12 @@ export const expectKeysOf = Effect.fnUntraced(function*(
   }
 })
 
-/** Refuses a proof system that the deployed contracts do not verify. */
-const expectSystemOf = ({ proofSystems }: Deployment, contracts: string, { id, verifyingKeys }: ProofSystem["Service"]) =>
-  proofSystems[id]?.verifyingKeys === verifyingKeys
-    ? Effect.void
-    : unfit({ _tag: "KeysForeign", keys: `the verifying keys of the proof system ${id}`, contracts })
-
-/** Builds the proof system that a program brings, if it brings one. */
+/** Builds the proof system that a program brings, if it brings one. Refuses one that the contracts do not verify. */
 export const ownSystems = Effect.fnUntraced(function*<E>(layer: Layer.Layer<ProofSystem, E> | undefined, deployment: Deployment, contracts: string) {
   if (layer === undefined) return []
   const system = Context.get(yield* Layer.build(layer), ProofSystem)
-  yield* expectSystemOf(deployment, contracts, system)
-  return [system]
+  if (deployment.proofSystems[system.id]?.verifyingKeys === system.verifyingKeys) return [system]
+  return yield* unfit({ _tag: "KeysForeign", keys: `the verifying keys of the proof system ${system.id}`, contracts })
 })
 
 /** Builds the proof system of a key folder. */
@@ -177,12 +168,3 @@ export const peersPort = Effect.fnUntraced(function*(
     return Layer.merge(Libp2pGossip.layer({ domain, ...gossip, identity }), hintSigner)
   }))
 })
-
-/** The operator's settings for its roles, and where they ask for L1's gas price. */
-export interface Decisions extends RoleDecisions {
-  readonly l1: RoleDecisions["l1"] & Pick<typeof L1Config.Type, "url">
-}
-
-/** Converts the operator's settings into the options of the roles. */
-export const roleOptions = (decisions: Decisions, costs: Costs, chainId: number) =>
-  Effect.map(makeL1GasPrice(decisions.l1.url, chainId), (l1GasPrice) => roleSettings(decisions, costs, l1GasPrice))

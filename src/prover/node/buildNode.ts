@@ -16,20 +16,21 @@
  * An example: a new field of `l1` is added to `L1Config`, and used in `l1Port`. It then reaches every host, because
  * `OperatorSettings` has each field that it does not leave to a machine by name.
  */
-import { Context, Effect, Fiber, Layer, Redacted } from "effect"
+import { Context, Effect, Fiber, Layer, Option, Redacted, Schema, Stream } from "effect"
 import { join } from "node:path"
 import type { Signer } from "../../chains/l1/account/Signer.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { makeL1GasPrice } from "../../chains/l1/L1GasPrice.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
-import type { ProverPrice } from "../../domain/Amount.ts"
 import { toAddress } from "../../domain/Hash.ts"
-import { provideSecret } from "../../platform/net/SecureSocket.ts"
+import { type Address, provideSecret } from "../../platform/net/SecureSocket.ts"
 import type { Supervisor } from "../../platform/process/Supervisor.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { logEvent } from "../../platform/telemetry/Log.ts"
 import { exportTraces } from "../../platform/telemetry/TraceExport.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import type { ProofSystem } from "../../proofs/ProofSystem.ts"
-import type { ApiPort } from "../api/ApiPort.ts"
+import { type ApiAddress, type ApiPort, openApiPort } from "../api/ApiPort.ts"
 import { serveApi } from "../api/ApiServer.ts"
 import { diskCheck } from "../checks/FileChecks.ts"
 import { watchNode } from "../checks/NodeChecks.ts"
@@ -37,14 +38,16 @@ import { keepWatching } from "../checks/Watch.ts"
 import { identityBytes, loadIdentity } from "../gossip/libp2p/Identity.ts"
 import { ProvingHost } from "../jobs/ProvingWorker.ts"
 import { FeeController, FeeControllerRpcs } from "../roles/fees/FeeController.ts"
+import { announceIn } from "../rpc/Announcement.ts"
 import { serveOverHttp } from "../rpc/HttpRpc.ts"
 import { fetchPatiently, witnessFilesFrom } from "../witnesses/LedgerFiles.ts"
 import { openTables } from "./EmbeddedStore.ts"
 import type { NodeConfig } from "./NodeConfig.ts"
-import { apiTokenFile, identityFile } from "./NodeFiles.ts"
-import { costsOf, NodeService } from "./NodeService.ts"
+import { apiFile, apiTokenFile, identityFile, RpcFile, rpcFile } from "./NodeFiles.ts"
+import { costsOf, NodeService, type Reprice } from "./NodeService.ts"
 import type { MachineProving, OperatorSettings } from "./OperatorSettings.ts"
-import { expectKeysOf, inRollupsOrder, l1Port, ownSystems, peersPort, provingSystems, roleOptions } from "./Ports.ts"
+import { expectKeysOf, inRollupsOrder, l1Port, ownSystems, peersPort, provingSystems } from "./Ports.ts"
+import { roleSettings } from "./RoleSettings.ts"
 
 export interface NodeOptions<E = never> {
   /** A proof system of the rollup's own, beside those of the configured keys. */
@@ -75,6 +78,13 @@ export const operatorOf = Effect.fnUntraced(function*(config: NodeConfig, signer
     peerKey: identityBytes(yield* loadIdentity(join(config.data, identityFile)))
   }
   return operator
+})
+
+/** Opens the API's port, and publishes its address. Until the roles run, its probes tell what the start waits for. */
+export const openApi = Effect.fnUntraced(function*(address: ApiAddress, data: string | undefined) {
+  const port = yield* openApiPort(address, Effect.map(Stream.runHead((yield* Alarms).changes), Option.getOrThrow))
+  if (data !== undefined) yield* announceIn(join(data, apiFile), port.url)
+  return port
 })
 
 /** The account that is registered and paid. */
@@ -110,11 +120,6 @@ const openHost = Effect.fnUntraced(function*<E>({ data, host: given, operator }:
   )
 })
 
-/** The node's roles, wherever they run: their states, and the way to change their costs. */
-interface PlacedRoles extends Pick<Supervisor, "changes"> {
-  readonly reprice: (price: ProverPrice) => Effect.Effect<void>
-}
-
 /** Builds what the control roles need. */
 const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment: Deployment, signer: Signer) {
   const { operator, sharesAccount } = plan
@@ -125,10 +130,10 @@ const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment
   const gossip = yield* peersPort(operator, deployment, signer, sharesAccount ? "the proof exchange" : "the node")
   const ports = Context.merge(
     yield* Layer.build(Layer.merge(l1Port(l1, deployment, signer.account), RemoteLedger.layer(ledger.url))),
-    yield* roleOptions(operator, costs, deployment.chainId)
+    roleSettings(operator, costs, yield* makeL1GasPrice(l1.url, deployment.chainId))
   )
-  /** Serves the node as a whole: its page, its API and its quotes. */
-  const serve = Effect.fnUntraced(function*(port: ApiPort, { changes, reprice }: PlacedRoles) {
+  /** Serves the node's page, API and quotes. `changes` and `reprice` reach the roles wherever they run. */
+  const serve = Effect.fnUntraced(function*(port: ApiPort, changes: Supervisor["changes"], reprice: Reprice) {
     const node = yield* NodeService.make({ account: proverOf(operator), chainId }, { changes }, reprice)
     yield* Effect.provideService(serveApi(port, Redacted.make(api.token)), NodeService, node)
     yield* Effect.logInfo(`the node can be watched at ${port.url}`)
@@ -155,14 +160,14 @@ export type Control = Effect.Success<ReturnType<typeof openControl>>
  * cannot cure, such as an L1 provider of another chain that did not answer before.
  *
  * @param deployment may wait for the contracts
- * @param place starts the proving worker, and the control roles if the plan has a signer
+ * @param place starts the proving worker, and the control roles if the plan has a signer. Returns where it serves them.
  */
 export const buildNode = Effect.fnUntraced(function*<E, E2, R2, E3, R3>(
   plan: NodePlan<E>,
   deployment: Effect.Effect<Deployment, E2, R2>,
-  place: (control: Control | undefined, deployment: Deployment) => Effect.Effect<unknown, E3, R3>
+  place: (control: Control | undefined, deployment: Deployment) => Effect.Effect<Address | undefined, E3, R3>
 ) {
-  const { operator, signer } = plan
+  const { data, operator, signer } = plan
   const deploying = Fiber.join(yield* Effect.forkScoped(deployment))
   const unfit = Fiber.join(yield* Effect.forkScoped(Effect.flatMap(deploying, (known) => watch(plan, known))))
   const start = Effect.gen(function*() {
@@ -170,7 +175,9 @@ export const buildNode = Effect.fnUntraced(function*<E, E2, R2, E3, R3>(
     const known = yield* deploying
     const host = Context.merge(systems, yield* Effect.provideContext(openHost(plan), systems))
     const control = signer && (yield* openControl(plan, known, signer))
-    yield* Effect.provideContext(place(control, known), host)
+    const address = yield* Effect.provideContext(place(control, known), host)
+    if (address === undefined || data === undefined) return
+    yield* announceIn(join(data, rpcFile), Schema.encodeSync(RpcFile)({ ...address, pid: process.pid }))
   })
   yield* Effect.raceFirst(start, unfit)
   yield* logEvent("NodeRunning", `prover ${proverOf(operator)} is running`)

@@ -9,7 +9,10 @@ import { toHex32 } from "../../../src/domain/Hash.ts"
 import { Deployment, readDeployment } from "../../../src/chains/l1/contracts/Deployment.ts"
 import { DevnetLedgerConfig } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { NodeConfig, readNodeConfig } from "../../../src/prover/node/NodeConfig.ts"
-import { l1Port, roleOptions } from "../../../src/prover/node/Ports.ts"
+import { makeL1GasPrice } from "../../../src/chains/l1/L1GasPrice.ts"
+import { costsOf } from "../../../src/prover/node/NodeService.ts"
+import { l1Port } from "../../../src/prover/node/Ports.ts"
+import { roleSettings } from "../../../src/prover/node/RoleSettings.ts"
 import { roleSurroundings } from "../../../src/prover/node/ProverNode.ts"
 import { RoleFibers } from "../../../src/platform/process/RoleFibers.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
@@ -104,7 +107,7 @@ export const nodeConfig: Decoder = {
 
     const start = Effect.fnUntraced(function*(config: NodeConfig) {
       yield* Layer.build(Layer.provide(l1Port(config.l1, deployment, signer), Alarms.layer))
-      const options = yield* roleOptions(config, { reservationPrice: config.work.reservationPrice, provingCost: config.flagging?.provingCost ?? 0n }, 31_337)
+      const options = roleSettings(config, costsOf(config), yield* makeL1GasPrice(config.l1.url, 31_337))
       const { settlement, ...fees } = yield* Effect.provideContext(FeeOptions, options)
       return yield* Effect.gen(function*() {
         const { failure } = yield* RoleFibers
