@@ -1,12 +1,17 @@
 /**
  * Makes consensus certify the unproven blocks again after L1 has reverted their checkpoints (CP-4). It belongs to consensus, so it reads L1 directly
  * and not through a prover's node.
+ *
+ * A rebuild cannot be undone. If L1 dropped a revert that the ledger had followed, L1 would have live checkpoints of
+ * blocks that the ledger no longer has. No number of confirmations excludes that, so the follower waits for finality.
  */
-import { Effect, Queue, Stream } from "effect"
+import { Effect, Option, Queue, Stream } from "effect"
+import { untilAnswered } from "../chains/l1/EventReader.ts"
+import { L1 } from "../chains/l1/L1.ts"
 import type { SeenRevert } from "../chains/l1/RollupState.ts"
 import type { LedgerUnavailable } from "../chains/ledger/LedgerSource.ts"
 import type { Reverted } from "./ledger/LedgerTables.ts"
-import { RollupView } from "../chains/l1/RollupView.ts"
+import { type Rollup, RollupView } from "../chains/l1/RollupView.ts"
 import { retry } from "../platform/telemetry/Retry.ts"
 
 export interface RevertFollowerOptions {
@@ -17,11 +22,7 @@ export interface RevertFollowerOptions {
   readonly rebuild: (revert: Reverted) => Effect.Effect<boolean, LedgerUnavailable | RebuildRefused>
   /**
    * Confirmations that a revert needs before the ledger follows it; 1 means that it is in the newest L1 block.
-   *
-   * Choose a number above the depth of any L1 reorganisation, because a rebuild cannot be undone. If L1 dropped a revert that the ledger
-   * had followed, L1 would have live checkpoints of blocks that the ledger no longer has. It would refuse the ledger's new checkpoints
-   * until the old ones are reverted again, which any account can do. If the old blocks were proven instead, the ledger would have to be
-   * restored from a copy.
+   * Except on a development chain, the ledger also waits until L1 has finalized the revert's block.
    */
   readonly confirmations: number
 }
@@ -34,12 +35,33 @@ export interface RebuildRefused {
 
 const named = ({ event, tip }: SeenRevert): string => `${event.generation} ${event.head} ${tip.hash}`
 
-/** Makes the ledger follow every revert on L1, in order. The ledger remembers which ones it has followed, so a restart repeats none. */
+/** Picks the reverts that L1 can no longer drop. Asks L1 only while a revert waits. */
+const makeFinalReverts = (askFinalized: L1["Service"]["finalized"], confirmations: number) => {
+  let finalized = -1
+  return Effect.fnUntraced(function*({ block, reverts }: Rollup) {
+    const confirmed = reverts.filter(({ event }) => block.number - event.at.block + 1 >= confirmations)
+    if (askFinalized === undefined) return confirmed
+    const isFinal = ({ event }: SeenRevert): boolean => event.at.block <= finalized
+    if (!confirmed.every(isFinal)) {
+      const stated = yield* untilAnswered(askFinalized, "read L1's finalized block")
+      // A view that is behind the finalized block may be of a fork that has lost.
+      if (stated <= block.number) finalized = stated
+    }
+    return confirmed.filter(isFinal)
+  })
+}
+
+/**
+ * Makes the ledger follow every revert on L1, in order. The ledger remembers which ones it has followed, so a restart
+ * repeats none. Finality is read from the context's `L1`, which `layerView` provides with the view.
+ */
 export const followReverts = Effect.fnUntraced(function*(
   options: RevertFollowerOptions
 ): Effect.fn.Return<never, never, RollupView> {
   const { changes } = yield* RollupView
-  const confirmed = yield* Queue.sliding<ReadonlyArray<SeenRevert>>(1)
+  const l1 = Option.getOrUndefined(yield* Effect.serviceOption(L1))
+  const finalReverts = makeFinalReverts(l1?.finalized, options.confirmations)
+  const views = yield* Queue.sliding<Rollup>(1)
 
   const follow = ({ event, oldest, tip }: SeenRevert) =>
     options.rebuild({ generation: event.generation, tip, head: event.head, oldest }).pipe(
@@ -53,7 +75,7 @@ export const followReverts = Effect.fnUntraced(function*(
   const rebuilding = Effect.gen(function*() {
     let done = ""
     while (true) {
-      const reverts = yield* Queue.take(confirmed)
+      const reverts = yield* Effect.flatMap(Queue.take(views), finalReverts)
       const all = reverts.map(named).join()
       if (all === done) continue
       yield* Effect.forEach(reverts, follow, { discard: true })
@@ -61,10 +83,7 @@ export const followReverts = Effect.fnUntraced(function*(
     }
   })
 
-  const following = Stream.runForEach(
-    changes,
-    ({ block, reverts }) => Queue.offer(confirmed, reverts.filter(({ event }) => block.number - event.at.block + 1 >= options.confirmations))
-  )
+  const following = Stream.runForEach(changes, (view) => Queue.offer(views, view))
 
   yield* Effect.all([following, rebuilding], { concurrency: "unbounded" })
   return yield* Effect.never

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { TestClock } from "effect/testing"
+import { L1, L1Unavailable } from "../../src/chains/l1/L1.ts"
 import { followReverts } from "../../src/rollup/RevertFollower.ts"
 import type { BlockRef } from "../../src/domain/Block.ts"
 import type { CheckpointId } from "../../src/domain/Hash.ts"
@@ -68,6 +69,26 @@ describe("CP-4: consensus and reverts on L1", () => {
         yield* TestClock.adjust("3 seconds")
         assert.isAtLeast(yield* height, 8)
         assert.strictEqual((yield* blocks(8, 1))[0]!.header.hash, made[8]!.header.hash)
+      }),
+      registered
+    ))
+
+  it.effect("waits for L1's finality, however deep the revert is", () =>
+    withLedger(
+      Effect.gen(function*() {
+        const { chain, head, height, made } = yield* scene
+        let final
+        const unknown = new L1Unavailable({ operation: "eth_getBlockByNumber", reason: "unknown tag" })
+        const finalized = Effect.suspend(() => final === undefined ? Effect.fail(unknown) : Effect.succeed(final))
+        yield* Effect.provideService(following(chain, 3), L1, { ...chain.l1, finalized })
+        chain.add(revert(1, head, made[5]!.ref))
+        // The revert is in block 3. Block 1,000 is beyond the view, which may thus be of another fork.
+        for (const stated of [undefined, 2, 1_000, 3]) {
+          final = stated
+          for (let i = 0; i < 10; i++) chain.add()
+          yield* TestClock.adjust(stated === undefined ? "2 seconds" : "4 seconds")
+          assert.strictEqual((yield* height) < 8, stated === 3, `with block ${stated} finalized`)
+        }
       }),
       registered
     ))

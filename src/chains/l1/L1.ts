@@ -177,6 +177,8 @@ export class L1 extends Context.Service<L1, {
   /** Whether L1 makes a block in nearly every slot, also an empty one. Undefined for a development chain, which may or may not. */
   readonly fillsSlots?: boolean | undefined
   readonly latest: Effect.Effect<L1Block, L1Unavailable>
+  /** The number of L1's finalized block. Undefined for a development chain, which may never finalize one. */
+  readonly finalized?: Effect.Effect<number, L1Unavailable> | undefined
   /** The block with this number, or none if the chain is shorter. */
   readonly block: (number: number) => Effect.Effect<Option.Option<L1Block>, L1Unavailable>
   /** The contracts' events from block `from` to `to`, inclusive, in order. */

@@ -10,7 +10,7 @@ import { readRecentGas } from "./RecentGas.ts"
 import { makeOffice } from "./Office.ts"
 import { makeProviders, makeUpstream } from "./Providers.ts"
 import { ask, type Contracts, makeClients } from "./viem/Clients.ts"
-import { makeReading } from "./viem/Reading.ts"
+import { finalizedNumber, makeReading } from "./viem/Reading.ts"
 import { makeSending } from "./viem/Sending.ts"
 import { makeSnapshot } from "./viem/Snapshot.ts"
 import { makeStateUpdate } from "./viem/StateUpdate.ts"
@@ -52,6 +52,7 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
       proofSystems,
       deployedAt,
       fillsSlots: isDevelopmentChain(chainId) ? undefined : true,
+      finalized: isDevelopmentChain(chainId) ? undefined : finalizedNumber(clients.client),
       ...makeReading(clients.follower, office, [registry, provers, vault, feeSignal]),
       recentGas: Effect.promise(() => readRecentGas(clients.client, registry, deployedAt)),
       ...makeSending({ ...clients, signer, chainId, office, vault, feeSignal, relay }),

@@ -47,6 +47,9 @@ class BlockTimes {
 export const latestBlock = (client: PublicClient): Effect.Effect<L1Block, L1Unavailable> =>
   ask("eth_getBlockByNumber", () => client.getBlock({ blockTag: "latest" }).then(toBlock))
 
+export const finalizedNumber = (client: PublicClient): Effect.Effect<number, L1Unavailable> =>
+  ask("eth_getBlockByNumber", async () => toBlock(await client.getBlock({ blockTag: "finalized" })).number)
+
 const blockAt = (client: PublicClient, number: number): Effect.Effect<Option.Option<L1Block>, L1Unavailable> =>
   askOptional(
     "eth_getBlockByNumber",
