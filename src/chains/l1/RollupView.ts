@@ -1,8 +1,31 @@
 /**
  * The only reader of the rollup's state on L1 in a process. All roles use its view.
  *
- * It stores its state as of a final L1 block, so that a restart reads only newer blocks. Where the provider lacks events, or they are too
- * many, it starts from the contracts' state and the `LedgerSource` of its context (`ViewStart.ts`).
+ * The contracts store little, so the view is a fold of their events (`RollupState.ts`). But a list of logs does not
+ * show that it is complete: a provider may have pruned logs, may not have indexed them yet, or may serve a fork.
+ *
+ * Invariant: each published view is the fold of the known events up to one block, on the chain of that block. A view
+ * can lack an event for a while. So whoever pays or accuses first compares the view with the contracts' state.
+ *
+ * Each of these places catches a case that the others cannot:
+ *
+ * | logs are missing because                | who notices          | how, and what follows                         |
+ * | --------------------------------------- | -------------------- | --------------------------------------------- |
+ * | one of several providers omits them     | `LogReader.ts`       | compares providers; the fullest answer counts |
+ * | a provider prunes them without an error | `LogReader.ts`       | the header shows logs; the request fails      |
+ * | a provider has not indexed a new block  | `Follower.ts`        | reads new blocks again, and all when final    |
+ * | no provider reaches back far enough     | `LogDepth.ts`        | asks for an event that is known to exist      |
+ * | the same, at a start or after a pause   | `ViewStart.ts`       | starts from the contracts' state and ledger   |
+ * | they are late, and an audit differs     | `wasComplete`, below | waits three blocks, to spare a false alarm    |
+ * | all providers omit them, for a node     | `RewardAuditor.ts`   | the vault's balances differ; calls `doubt`    |
+ * | all providers omit them, for a poster   | `Standing.ts`        | the same, and posts nothing meanwhile         |
+ * | a stored state was made without them    | `doubt`, below       | reads again; the second time, from the start  |
+ *
+ * Example: the provider answers for block 100 before it has indexed a payment there. The view of block 100 lacks the
+ * payment, so the auditor finds the vault too full, and asks `wasComplete`. The request for block 101 also covers block
+ * 100, and has the payment. The follower folds both blocks again, and the auditor drops its finding.
+ *
+ * The view stores its state as of a final block (`view/ViewBase.ts`), so that a restart reads only newer blocks.
  */
 import { Context, Duration, Effect, Layer, Option, Queue, Result, Stream, SubscriptionRef } from "effect"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"

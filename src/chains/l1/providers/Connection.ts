@@ -1,6 +1,24 @@
 /**
- * The connection to a list of providers. It knows nothing of HTTP or viem, and takes its time from
- * the Clock, so it also runs in virtual time.
+ * The connection to a list of L1 providers, and the entry to this folder.
+ *
+ * Providers fail in ways that look like answers: a frozen one shows an old block, a pruned one shows no logs, and a
+ * spent plan sends an error where a revert would be. Trying the next provider after an error catches none of that.
+ *
+ * Invariant: a caller gets L1's answer or "no answer", and never takes a provider's fault for L1's "no". An answer
+ * about money is one on which all working providers agree.
+ *
+ * A request passes these parts from top to bottom:
+ * - `SlotCache.ts` answers from memory while no newer block can exist.
+ * - `Comparison.ts` asks all providers about money. `LogReader.ts` compares their logs.
+ * - `Pool.ts` asks one provider after the other, and gives a transaction to all. `Survey.ts` finds those that lag.
+ * - `Upstream.ts` is one provider. `Health.ts` keeps its faults by method, and `Pacer.ts` its limit per second.
+ * - `Replies.ts` and `ErrorWords.ts` tell L1's answers from the provider's failures.
+ *
+ * Example: a node with the providers A and B asks for its nonce. A refuses with HTTP status 429, so the pacer repeats
+ * the request a moment later. A then says 7, and B says 8, because B has one block more. The comparison asks both again
+ * as of the newest block that both have, and both say 7. Had they still differed, the node would sign nothing.
+ *
+ * Nothing here knows of HTTP or viem, except `HttpProvider.ts`. Time comes from the Clock, so tests use virtual time.
  */
 import { Duration } from "effect"
 import { Comparison } from "./Comparison.ts"
