@@ -21,18 +21,28 @@ const rollupOf = (seed: string): RollupOptions => ({
   blocksPerUpdate: 8
 })
 
-/** Counts requests by method, and notes when the node first saw each block. */
+/** What Infura charges for a request: most cost 80 credits (docs.metamask.io/services/get-started/pricing). */
+const creditsOf = (method: string): number => {
+  return ({ eth_chainId: 5, eth_estimateGas: 300, eth_getBlockReceipts: 1_000, eth_getLogs: 255 })[method] ?? 80
+}
+
+/** The daily credits of Infura's plans. The manual names the plan that each place in `l1.url` needs. */
+const plans = { free: 3_000_000, developer: 15_000_000 }
+
+/** Counts requests by method, and credits by provider. It notes when the node first saw each block. */
 class Meter {
   readonly byMethod = new Map<string, number>()
+  readonly credits = new Map<number, number>()
   readonly sightings = new Map<number, number>()
 
   get total(): number {
     return [...this.byMethod.values()].reduce((sum, count) => sum + count, 0)
   }
 
-  readonly around = (provider: Provider["request"]): Provider["request"] => (request) =>
+  readonly around = (provider: Provider["request"], place: number): Provider["request"] => (request) =>
     Effect.gen({ self: this }, function*() {
       this.byMethod.set(request.method, (this.byMethod.get(request.method) ?? 0) + 1)
+      this.credits.set(place, (this.credits.get(place) ?? 0) + creditsOf(request.method))
       const result = yield* provider(request)
       // The node reads a block's logs as soon as its follower has seen the block.
       const seen = request.method === "eth_getLogs"
@@ -53,10 +63,11 @@ const awaitTip = Effect.fnUntraced(function*({ tip }: VirtualRollup, beyond: num
 /** The requests of a node that runs, scaled to a day. */
 const measureDay = Effect.fnUntraced(function*(rollup: VirtualRollup, providers: number, span: number) {
   const meter = new Meter()
-  yield* rollup.startNode(Array.from({ length: providers }, () => meter.around(rollup.anvil)))
+  yield* rollup.startNode(Array.from({ length: providers }, (_, place) => meter.around(rollup.anvil, place)))
   yield* awaitTip(rollup, yield* rollup.tip)
   const [tip, firstBlock] = [yield* rollup.tip, Math.max(...rollup.arrivals.keys())]
   meter.byMethod.clear()
+  meter.credits.clear()
   yield* Effect.sleep(span)
   const delays = [...rollup.arrivals].filter(([number]) => number > firstBlock).flatMap(([number, arrivedAt]) => {
     const seenAt = Math.min(...[...meter.sightings].filter(([seen]) => seen >= number).map(([, at]) => at))
@@ -66,6 +77,7 @@ const measureDay = Effect.fnUntraced(function*(rollup: VirtualRollup, providers:
   return {
     requests: perDay(meter.total),
     byMethod: Object.fromEntries([...meter.byMethod].map(([method, count]) => [method, perDay(count)])),
+    credits: Array.from({ length: providers }, (_, place) => perDay(meter.credits.get(place) ?? 0)),
     blocksSettled: perDay((yield* rollup.tip) - tip),
     delay: delays.reduce((sum, delay) => sum + delay, 0) / delays.length / 1_000
   }
@@ -78,7 +90,7 @@ const measureFirstStart = Effect.fnUntraced(function*(rollup: VirtualRollup, pro
   // Enough checkpoints for an update must wait, so that the count does not include idle time.
   yield* Effect.sleep("6 minutes")
   const tip = yield* rollup.tip
-  yield* rollup.startNode(Array.from({ length: providers }, () => meter.around(old)), true)
+  yield* rollup.startNode(Array.from({ length: providers }, (_, place) => meter.around(old, place)), true)
   yield* awaitTip(rollup, tip)
   return meter.total
 }, Effect.scoped)
@@ -92,7 +104,10 @@ const measureRun = (seed: string, providers: number, span: number) =>
       const firstStart = yield* measureFirstStart(rollup, providers)
       const checks = yield* outside(countChecks(rollup.world, providers))
       const checksADay = checks.round * (day / Duration.toMillis("10 minutes"))
-      return { ...running, checksADay, requests: running.requests + checksADay, firstStart: firstStart + checks.start }
+      // The checks ask for no logs and no estimates. Each provider is charged for all of them, as an upper bound.
+      const credits = running.credits.map((each) => each + checksADay * creditsOf("eth_call"))
+      const requests = running.requests + checksADay
+      return { ...running, checksADay, credits, requests, firstStart: firstStart + checks.start }
     })
   )
 
@@ -125,7 +140,13 @@ export const bench: Bench = {
           atLeast: Math.floor(2_304 * (1 - 5 / minutes))
         },
         { id: `${name}-new-block-seen`, value: Number(of("delay").toFixed(2)), unit: "s later", atMost: 2 },
-        { id: `${name}-first-start`, value: of("firstStart"), unit: "requests", atMost: 200 }
+        { id: `${name}-first-start`, value: of("firstStart"), unit: "requests", atMost: 200 },
+        ...found[0]!.credits.map((_, place) => ({
+          id: `${name}-infura-credits-${place + 1}`,
+          value: median(found.map(({ credits }) => credits[place]!)),
+          unit: "a day",
+          atMost: place === 0 ? plans.developer : plans.free
+        }))
       ]
     })
     return { bars, details: { minutes, ...Object.fromEntries(measured.map(({ found, name }) => [name, found])) } }

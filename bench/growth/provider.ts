@@ -7,6 +7,7 @@ import { toAddress, toHex32, TransactionHash } from "../../src/domain/Hash.ts"
 import { Funded, L1Position } from "../../src/chains/l1/Events.ts"
 import { followL1 } from "../../src/chains/l1/view/Follower.ts"
 import { L1, L1Unavailable } from "../../src/chains/l1/L1.ts"
+import { Pacer } from "../../src/chains/l1/providers/Pacer.ts"
 import { seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 import { runVirtual } from "../../src/laboratory/VirtualTime.ts"
 import { l1Block } from "./History.ts"
@@ -58,10 +59,14 @@ export const readThrough = async ({ density, l1Blocks, provider }: LongRead, see
       }
       return failing !== undefined && draws.integer(failing) === 0 ? "internal error" : undefined
     }
-    const request = Effect.fnUntraced(function*<A>(operation: string, answer: () => A, refused?: string) {
+    const attempt = Effect.gen(function*() {
       requests++
       yield* Effect.sleep(latency)
-      const reason = refusal(yield* Clock.currentTimeMillis) ?? refused
+      return refusal(yield* Clock.currentTimeMillis)
+    })
+    const paced = new Pacer().run(attempt, { isTooSoon: (reason) => reason === "too many requests", patience: 10_000 })
+    const request = Effect.fnUntraced(function*<A>(operation: string, answer: () => A, refused?: string) {
+      const reason = (yield* paced) ?? refused
       return reason === undefined ? answer() : yield* new L1Unavailable({ operation, reason })
     })
     const l1 = {

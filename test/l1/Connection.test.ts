@@ -123,7 +123,7 @@ describe("a read", () => {
       const { any, asked, counts } = yield* scene(chain, chain)
       yield* any(balance)
       assert.deepStrictEqual(counts("eth_getBalance"), [1, 0])
-      asked[0] = but("eth_getBalance", () => refuses("Too Many Requests", 429, 429))
+      asked[0] = but("eth_getBalance", () => refuses("Service Unavailable", -32_603, 503))
       for (let second = 0; second < 600; second++) yield* Effect.andThen(pass(1), any(balance))
       assert.isAtMost(counts("eth_getBalance")[0]!, 12)
       yield* any(nonce)

@@ -1,11 +1,9 @@
 /**
- * Reads the contracts' events over any range of L1 blocks, in requests that the provider accepts, as fast as it accepts them.
+ * Reads the contracts' events over any range of L1 blocks, in requests that the provider accepts.
  *
- * Providers refuse requests with too many blocks, too many logs, or too many requests per second, and have no common error code for it. So
- * the reader finds the cause by retrying:
- * - If the same request succeeds a little later, it came too soon. The reader then waits longer between requests.
- * - If it fails again although L1 answers other requests, the range is too wide. The reader halves it, then widens it by an eighth after
- *   each success.
+ * Providers refuse requests with too many blocks or too many logs, and have no common error code for it. So the reader
+ * retries. If a request fails again although L1 answers other requests, the range is too wide. The reader halves the
+ * range, then widens it by an eighth after each success.
  */
 import { Duration, Effect, Result } from "effect"
 import type { Condition } from "../../domain/Condition.ts"
@@ -18,11 +16,8 @@ const widest = 2_000
 /** Number of full ranges that must succeed before the reader tries a wider one again after a refusal: initial and highest value. */
 const caution = { first: 4, most: 32 }
 
-/** Delay after a refusal. It is long enough for providers that count requests per second. */
+/** Delay after a refusal. */
 const rest = Duration.seconds(1)
-
-/** Delay between requests after one that came too soon, in milliseconds, and the factor by which each later success reduces it. */
-const pauses = { first: 50, most: 2_000, kept: 0.95 }
 
 /** The alarm for a request to L1 that keeps failing. */
 export const l1Alarm = ({ message }: L1Unavailable): Condition => ({ _tag: "L1Unavailable", reason: message })
@@ -49,7 +44,7 @@ export interface EventReader<A> {
   readonly readAll: (from: number, last: number) => Effect.Effect<ReadonlyArray<A>, L1Unavailable>
 }
 
-/** Makes a reader, which remembers the range and the rate that the provider accepts. */
+/** Makes a reader, which remembers the range that the provider accepts. */
 export const makeEventReader = <A>(l1: EventSource<A>): EventReader<A> => {
   const attempts = new Attempts({ what: "read the contracts' events", alarm: l1Alarm })
   let width = widest
@@ -58,11 +53,8 @@ export const makeEventReader = <A>(l1: EventSource<A>): EventReader<A> => {
   let refusals = 0
   let accepted = 0
   let acceptedBeforeTrying = 1
-  /** Delay before each request, in milliseconds. */
-  let pause = 0
 
   const answered = (full: boolean) => {
-    pause = refusals > 0 ? Math.min(Math.max(pauses.first, 2 * pause), pauses.most) : pause < 1 ? 0 : pause * pauses.kept
     refusals = 0
     if (proven !== undefined) acceptedBeforeTrying = 1
     proven = undefined
@@ -94,7 +86,7 @@ export const makeEventReader = <A>(l1: EventSource<A>): EventReader<A> => {
   const read: EventReader<A>["read"] = Effect.fnUntraced(function*(from, last) {
     while (true) {
       const upTo = Math.min(from + width - 1, last)
-      const found = yield* Effect.result(Effect.delay(l1.events(from, upTo), pause))
+      const found = yield* Effect.result(l1.events(from, upTo))
       if (Result.isSuccess(found)) {
         answered(upTo < last)
         return { events: found.success, upTo }

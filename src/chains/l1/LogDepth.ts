@@ -14,10 +14,10 @@ export type LogSource = Pick<L1["Service"], "deployedAt" | "events">
 type Found<A> = Effect.Effect<A, L1Unavailable>
 
 /** Ranges of blocks to ask for, until the provider accepts one. */
-export const widths = [2_000, 200, 10] as const
+export const widths = [2_000, 200, 10, 5, 2] as const
 
-/** The most ranges in which the genesis checkpoint is looked for. The first contracts have no events. */
-const deploymentRanges = 12
+/** How far the genesis checkpoint is looked for: in so many ranges, or blocks. The first contracts have no events. */
+const deployment = { ranges: 12, blocks: 120 }
 
 const firstCheckpoint = ({ events }: LogSource, from: number, to: number): Found<CheckpointRegistered | undefined> =>
   Effect.map(events(from, to), (found) => found.find((event) => event._tag === "CheckpointRegistered"))
@@ -38,7 +38,7 @@ const inAcceptedWidth = Effect.fnUntraced(function*<A>(
 /** The widest range of blocks in which the provider shows the genesis checkpoint. Undefined if it does not show it. */
 export const deploymentWidth = (source: LogSource, latest: number): Found<number | undefined> =>
   inAcceptedWidth(Effect.fnUntraced(function*(width) {
-    const last = Math.min(latest, source.deployedAt + deploymentRanges * width)
+    const last = Math.min(latest, source.deployedAt + Math.max(deployment.ranges * width, deployment.blocks))
     for (let from = source.deployedAt; from <= last; from += width) {
       const first = yield* firstCheckpoint(source, from, Math.min(from + width - 1, last))
       if (first !== undefined) return BigInt(first.checkpoint.parent) === 0n ? width : undefined

@@ -5,9 +5,13 @@ import { getAbiItem, type Hash, isAddressEqual, type PublicClient } from "viem"
 import { type GasSamples, noSamples, samplesWanted } from "../../domain/fees/MeasuredGas.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { checkpointRegistryAbi, stateUpdateAbi } from "./contracts/abi.ts"
+import { type LogRange, newestLogs } from "./NewestLogs.ts"
 
 /** The L1 blocks to search: an hour of Ethereum, and ten hours if that has nothing. */
-const spans = [300n, 3_000n]
+const spans = { first: 300, most: 3_000 }
+
+/** Where the provider limits ranges, the search covers fewer blocks, so that quotes do not use up a small plan. */
+const mostRequests = 16
 
 const updated = getAbiItem({ abi: stateUpdateAbi, name: "StateUpdated" })
 const registered = getAbiItem({ abi: checkpointRegistryAbi, name: "CheckpointRegistered" })
@@ -18,9 +22,12 @@ interface Logged {
 }
 
 /** The newest logs with the gas of their transactions. One that came through another contract may have done more. */
-const sample = async <Log extends Logged>(client: PublicClient, logsIn: (span: bigint) => Promise<Array<Log>>) => {
-  let logs: Array<Log> = []
-  for (const span of spans) if (logs.length === 0) logs = await logsIn(span)
+const sample = async <Log extends Logged>(
+  client: PublicClient,
+  { fromBlock: from, toBlock: to }: LogRange,
+  logsIn: (range: LogRange) => Promise<Array<Log>>
+) => {
+  const logs = await newestLogs(logsIn, { from, to, sample: { blocks: spans.first, mostRequests } })
   const samples = await Promise.all(
     logs.slice(-samplesWanted).map(async (log) => {
       const { gasUsed: gas, to } = await client.getTransactionReceipt({ hash: log.transactionHash })
@@ -35,10 +42,10 @@ const read = async (client: PublicClient, registry: Address, deployedAt: number)
     client.getBlockNumber(),
     client.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" })
   ])
-  const range = (span: bigint) => ({ fromBlock: BigInt(Math.max(Number(toBlock - span), deployedAt)), toBlock, strict: true } as const)
+  const span = { fromBlock: BigInt(Math.max(Number(toBlock) - spans.most, deployedAt)), toBlock }
   const [updates, checkpoints] = await Promise.all([
-    sample(client, (span) => client.getLogs({ address: stateUpdate, event: updated, ...range(span) })),
-    sample(client, (span) => client.getLogs({ address: registry, event: registered, ...range(span) }))
+    sample(client, span, (range) => client.getLogs({ address: stateUpdate, event: updated, strict: true, ...range })),
+    sample(client, span, (range) => client.getLogs({ address: registry, event: registered, strict: true, ...range }))
   ])
   return {
     updates: updates.map(({ gas, log: { args } }) => ({ blocks: Number(args.toNumber - args.fromNumber), gas })),

@@ -17,6 +17,7 @@ import { lacksOf, requirementsOf } from "../../chains/l1/contracts/DeploymentChe
 import { marketOf, readerOf } from "../../chains/l1/account/Inclusion.ts"
 import { firstHost, reasonOf, urlsOf } from "../../chains/l1/Providers.ts"
 import { httpProvider } from "../../chains/l1/providers/HttpProvider.ts"
+import { Upstream } from "../../chains/l1/providers/Upstream.ts"
 import { ConfigFlags } from "../node/ConfigFlags.ts"
 import { keyFolders, type NodeConfig } from "../node/NodeConfig.ts"
 import { takeMachineLock } from "../../platform/process/MachineLock.ts"
@@ -31,9 +32,12 @@ const unanswered = (reason: string): Condition => ({ _tag: "L1Unavailable", reas
 const timeAt = (url: string) =>
   Effect.gen(function*() {
     let date: string | null = null
-    yield* httpProvider(url, ({ headers }) => void (date = headers.get("date"))).request({ method: "eth_chainId" })
-    return Date.parse(date ?? "")
-  }).pipe(Effect.timeoutOrElse({ duration: answerWithin, orElse: () => Effect.fail({ reason: "the request timed out" }) }))
+    const provider = httpProvider(url, ({ headers }) => void (date = headers.get("date")))
+    const reply = yield* new Upstream(provider, provider.name, { chainId: 0, timeout: answerWithin }).send({
+      method: "eth_chainId"
+    })
+    return reply._tag === "Failure" ? yield* Effect.fail(reply) : Date.parse(date ?? "")
+  })
 
 /** Compares this machine's clock with that of the first L1 provider that answers. */
 export const clockCheck = (urls: Urls): Check => ({

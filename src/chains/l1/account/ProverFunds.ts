@@ -6,6 +6,7 @@ import { encodeFunctionData, getAbiItem } from "viem"
 import { ether } from "../../../domain/Ether.ts"
 import { type Address, toAddress, zeroAddress } from "../../../domain/Hash.ts"
 import { proverRegistryAbi, rewardVaultAbi } from "../contracts/abi.ts"
+import { type LogRange, newestLogs } from "../NewestLogs.ts"
 import { L1StepFailed, onL1Step } from "./AccountSteps.ts"
 import { marketOf, offerNext, readerOf } from "./Inclusion.ts"
 import { type PaidContracts, payerOf, type RollupContracts } from "./Registration.ts"
@@ -79,25 +80,21 @@ export const claimCredit = Effect.fnUntraced(function*(contracts: PaidContracts,
   const step = `claiming the credit of prover ${prover}`
   const rewards = { address: vault, abi: rewardVaultAbi, args: [prover] } as const
   const call = { to: vault, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "claim", args: [prover] }) }
+  const event = getAbiItem({ abi: rewardVaultAbi, name: "Claimed" })
+  const claimsIn = (range: LogRange) => {
+    return client.getLogs({ ...range, address: vault, event, args: { account: prover }, strict: true })
+  }
   const first = yield* onL1Step(step, () => client.getBlockNumber())
   for (let offers = 0;; offers++) {
-    const { claimed, credit, nonce, receiver } = yield* onL1Step(step, async () => {
-      const blockNumber = await client.getBlockNumber()
-      const [claims, credit, receiver, nonce] = await Promise.all([
-        blockNumber === first ? [] : client.getLogs({
-          address: vault,
-          event: getAbiItem({ abi: rewardVaultAbi, name: "Claimed" }),
-          args: { account: prover },
-          fromBlock: first + 1n,
-          toBlock: blockNumber,
-          strict: true
-        }),
+    const blockNumber = yield* onL1Step(step, () => client.getBlockNumber())
+    const [credit, receiver, nonce] = yield* onL1Step(step, () =>
+      Promise.all([
         client.readContract({ ...rewards, functionName: "creditOf", blockNumber }),
         client.readContract({ ...rewards, functionName: "payoutOf", blockNumber }),
         client.getTransactionCount({ address: payer.account.address, blockNumber })
-      ])
-      return { claimed: claims.reduce((sum, { args: { amount } }) => sum + amount, 0n), credit, nonce, receiver }
-    })
+      ]))
+    const claims = yield* onL1Step(step, () => newestLogs(claimsIn, { from: first + 1n, to: blockNumber }))
+    const claimed = claims.reduce((sum, { args: { amount } }) => sum + amount, 0n)
     if (claimed > 0n) return { claimed, receiver: receiver === zeroAddress ? prover : toAddress(receiver) }
     if (credit === 0n) return undefined
     if (offers === mostOffers) {

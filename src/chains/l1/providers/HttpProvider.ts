@@ -5,6 +5,7 @@ import { Context, Effect } from "effect"
 import { http, HttpRequestError, RpcRequestError, TimeoutError } from "viem"
 import { excerpt } from "../../../platform/errors/Excerpt.ts"
 import { withoutKeysOf } from "../../../platform/errors/MaskedUrl.ts"
+import { Pacer } from "./Pacer.ts"
 import { type Provider, ProviderError } from "./Provider.ts"
 
 /** An error and its causes, outermost first. */
@@ -42,11 +43,16 @@ export const providerErrorOf = (error: unknown): ProviderError => {
   return new ProviderError({ reason: "its answer is invalid" })
 }
 
+/** By URL. A plan's limit covers all connections of a process: those of its roles, its checks and its commands. */
+const pacers = new Map<string, Pacer>()
+
 /** @param onResponse sees each HTTP response before its body is read */
 export const httpProvider = (url: string, onResponse?: (response: Response) => void): Provider => {
   const { request } = http(url, { retryCount: 0, timeout: 0, onFetchResponse: onResponse })({})
+  if (!pacers.has(url)) pacers.set(url, new Pacer())
   return {
     name: new URL(url).host,
+    pacer: pacers.get(url)!,
     request: (body) => Effect.tryPromise({ try: (signal) => request(body, { signal }), catch: providerErrorOf })
   }
 }

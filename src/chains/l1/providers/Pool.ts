@@ -48,14 +48,16 @@ export class Pool {
     this.survey = new Survey(this.upstreams)
   }
 
-  /** The providers that are up, and do not back off from this kind of request. */
+  /** The providers that are up, and do not back off from this kind of request. Those at their limit come last. */
   readonly available = (request: RpcRequest): Effect.Effect<ReadonlyArray<Upstream>> =>
     Effect.gen({ self: this }, function*() {
       const began = yield* uptime
       yield* this.survey.refresh()
       if (!this.upstreams.some(({ isUp }) => isUp)) yield* this.survey.lastResort(began)
       const now = yield* uptime
-      return this.upstreams.filter((upstream) => upstream.isUp && !upstream.health.backsOff(upstream.kindOf(request), now))
+      return this.upstreams
+        .filter((upstream) => upstream.isUp && !upstream.health.backsOff(upstream.kindOf(request), now))
+        .toSorted((a, b) => Number(a.pacer.isSlow) - Number(b.pacer.isSlow))
     })
 
   /** Asks these providers at once, and leaves their health as it is. */

@@ -2,6 +2,7 @@
  * One JSON-RPC provider of L1, and the errors of requests to a list of them.
  */
 import { type Effect, Schema } from "effect"
+import type { Pacer } from "./Pacer.ts"
 
 export interface RpcRequest {
   readonly method: string
@@ -28,6 +29,8 @@ export interface Provider {
   readonly name: string
   /** Returns the result as it came. It needs no time limit. */
   readonly request: (request: RpcRequest) => Effect.Effect<unknown, ProviderError>
+  /** Paces all users of the provider together. Default: each user has its own pace. */
+  readonly pacer?: Pacer
 }
 
 /** L1's own answer: a call reverts, or a transaction is refused. */

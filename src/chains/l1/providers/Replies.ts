@@ -5,6 +5,7 @@
  * no error codes, so everything else is a failure, and the next provider is asked.
  */
 import { Array as Arrays, Effect, Schema } from "effect"
+import * as Says from "./ErrorWords.ts"
 import { L1Refuses, type ProviderError, type RpcRequest } from "./Provider.ts"
 
 /**
@@ -148,85 +149,33 @@ export const isEmpty = (reply: Reply): boolean => {
   return reply._tag === "Result" && (reply.value === null || reply.value === "0x")
 }
 
-const anyOf = (...phrases: ReadonlyArray<string>): RegExp => new RegExp(phrases.join("|"), "i")
-
-/** How providers say that the plan or the key is the problem. */
-const limited = anyOf(
-  "rate.?limit",
-  "too many requests",
-  "quota",
-  "credit",
-  "capacity",
-  "api.?key",
-  "unauthori",
-  "payment"
-)
-
-const reverted = anyOf("revert", "vm execution error")
-
-/** How clients say that a call fails without a revert. */
-const halted = anyOf(
-  "out.?of.?(gas|funds)",
-  "gas required exceeds",
-  "insufficient funds",
-  "intrinsic gas",
-  "gas (limit|cap)",
-  "invalid.{0,3}(opcode|jump)",
-  "evm error",
-  "code.?size",
-  "base.?fee"
-)
-
-const pruned = anyOf(
-  "prun",
-  "missing trie node",
-  "histor",
-  "archive",
-  "(state|receipts?|logs).*(not available|unavailable)",
-  "no state",
-  "BlockOutOfRange"
-)
-
-const tooLarge = anyOf(
-  "range",
-  "too (many|large|big|wide)",
-  "more than",
-  "response size",
-  "max(imum)? .*(results|logs)"
-)
-
-/** Whether an error is L1's refusal of a transaction. Each client has its own words for it. */
-const refusesTransaction = ({ code = 0, reason, status }: ProviderError): boolean =>
-  anyOf("nonce", "underpriced", "known", "replace", "funds", "gas", "fee", "oversized").test(reason) &&
-    !/unknown/i.test(reason) && (status === undefined || status === 400) ||
-  status === undefined && code <= -32_000 && code > -32_100 && code !== -32_005
-
 const isRefusal = ({ method }: RpcRequest, error: ProviderError): boolean => {
   const { code, reason } = error
-  if (method === "eth_sendRawTransaction") return !limited.test(reason) && refusesTransaction(error)
+  if (method === "eth_sendRawTransaction") return Says.refusesTransaction(error)
   if (method !== "eth_call" && method !== "eth_estimateGas") return false
   const hasRevertData = code === 3 && typeof error.data === "string"
-  return hasRevertData || reverted.test(reason) || (!limited.test(reason) && halted.test(reason))
+  return hasRevertData || Says.reverted.test(reason) || (!Says.isAboutProvider(error) && Says.halted.test(reason))
 }
 
 /** Providers keep the state of at least so many blocks. Requests for older ones are judged apart. */
 export const recentBlocks = 40
 
-const causeOf = (
-  request: RpcRequest,
-  { code, reason, status }: ProviderError,
-  head: number | undefined
-): FailureCause => {
-  if (limited.test(reason)) return "fault"
-  const { from = head ?? 0, to = 0 } = blocksOf(request) ?? {}
+const causeOf = (request: RpcRequest, error: ProviderError, head: number | undefined): FailureCause => {
+  if (Says.isAboutProvider(error)) return "fault"
+  const { code, reason, status } = error
+  const blocks = blocksOf(request)
+  const { from = head ?? 0, to = 0 } = blocks ?? {}
   const readsState = request.method in stateMethods
   const isOld = head !== undefined && from < head - recentBlocks
   // A plan without an archive forbids requests for old blocks.
-  if ((status === 402 || status === 403) && isOld && (readsState || pruned.test(reason))) return "history"
+  if ((status === 402 || status === 403) && isOld && (readsState || Says.pruned.test(reason))) return "history"
   if (status !== undefined && status !== 400 && status !== 413) return "fault"
   if (code !== undefined && readsState && head !== undefined && to > head) return "lag"
-  if (blocksOf(request) !== undefined && (code === 4_444 || pruned.test(reason))) return "history"
-  if (request.method === "eth_getLogs") return status === 413 || tooLarge.test(reason) ? "size" : "fault"
+  // Behind a load balancer, the client that answers can be behind the one that has shown the head.
+  const lacksNewest = Says.ahead.test(reason) || (!isOld && Says.unknownBlock.test(reason))
+  if (blocks !== undefined && lacksNewest) return to >= (head ?? 0) - recentBlocks ? "lag" : "fault"
+  if (blocks !== undefined && (code === 4_444 || Says.pruned.test(reason))) return "history"
+  if (request.method === "eth_getLogs") return status === 413 || Says.tooLarge.test(reason) ? "size" : "fault"
   return code === -32_000 && readsState && isOld ? "history" : "fault"
 }
 

@@ -4,6 +4,8 @@
 import { Clock, Duration, Effect, Option, Result } from "effect"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import { Health } from "./Health.ts"
+import { isTooSoon } from "./ErrorWords.ts"
+import { Pacer } from "./Pacer.ts"
 import type { Provider, RpcRequest } from "./Provider.ts"
 import { ProvidersWatch } from "./ProvidersWatch.ts"
 import { blocksOf, checkResult, type Failure, failure, isEmpty, paramsOf, recentBlocks, type Reply, replyToError, type RpcBlock } from "./Replies.ts"
@@ -64,6 +66,7 @@ const canFollow = ({ block, number }: Head, next: RpcBlock, elapsed: number): bo
 export class Upstream {
   readonly name: string
   readonly health = new Health()
+  readonly pacer: Pacer
   head: Head | undefined
   /** When it was last asked for its newest block, in monotonic time. */
   checkedAt = Number.NEGATIVE_INFINITY
@@ -83,6 +86,7 @@ export class Upstream {
   constructor(provider: Provider, name: string, expected: Expectations) {
     this.#provider = provider
     this.name = name
+    this.pacer = provider.pacer ?? new Pacer()
     this.#expected = expected
   }
 
@@ -121,13 +125,18 @@ export class Upstream {
     return this.health.failingFor(now, [headKind, this.kindOf(request)])
   }
 
-  /** Makes a request, and leaves the provider's health as it is. */
+  /** Makes a request at the provider's pace, and leaves the provider's health as it is. */
   readonly send = (request: RpcRequest): Effect.Effect<Reply> => {
     const { timeout = usualTimeout, callTimeout = timeout } = this.#expected
     const executes = request.method === "eth_call" || request.method === "eth_estimateGas"
-    return this.#provider.request(request).pipe(
+    const attempt = Effect.suspend(() => this.#provider.request(request)).pipe(
       Effect.result,
-      Effect.timeoutOption(executes ? callTimeout : timeout),
+      Effect.timeoutOption(executes ? callTimeout : timeout)
+    )
+    return this.pacer.run(attempt, {
+      isTooSoon: Option.exists((answer) => Result.isFailure(answer) && isTooSoon(answer.failure)),
+      patience: Duration.toMillis(timeout)
+    }).pipe(
       Effect.flatMap(Option.match({
         onNone: () => Effect.succeed<Reply>(timedOut),
         onSome: Result.match({

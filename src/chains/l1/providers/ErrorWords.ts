@@ -1,0 +1,129 @@
+/**
+ * What the errors of L1's clients and of providers mean. They share no codes, so the words decide.
+ *
+ * A wrong "L1 says no" stops a command, and a wrong "the provider fails" only costs another request. So an error
+ * counts as L1's word only if it names a property of the call or the transaction. Any unknown error is a fault.
+ */
+import type { ProviderError } from "./Provider.ts"
+
+const anyOf = (...phrases: ReadonlyArray<string>): RegExp => new RegExp(phrases.join("|"), "i")
+
+const tooFast = anyOf(
+  "rate.?limit",
+  "(request|call) rate",
+  "too many (concurrent )?(requests|calls)",
+  "too (fast|frequent)",
+  "(per |/ ?)(sec|min)",
+  "throttl",
+  "throughput",
+  "slow down"
+)
+
+const spent = anyOf("daily", "monthly", "(per |/ ?)(day|month)")
+
+/** Whether a provider refuses a request that it would take a moment later. */
+export const isTooSoon = ({ code, reason, status }: ProviderError): boolean => {
+  return (status === 429 || code === 429 || tooFast.test(reason)) && !spent.test(reason)
+}
+
+const plan = anyOf("quota", "credit", "capacity", "api.?key", "unauthori", "payment", "billing", "subscription")
+
+const unready = anyOf("syncing", "sync.*in progress", "not (yet |fully )?(in sync|synced|ready)", "indexing")
+
+/** Whether the plan, the key or the client's own state is the problem. Then other words of the error mean nothing. */
+export const isAboutProvider = (error: ProviderError): boolean => {
+  return isTooSoon(error) || [tooFast, spent, plan, unready].some((words) => words.test(error.reason))
+}
+
+export const reverted = anyOf("revert", "vm execution error")
+
+/** How clients say that a call fails without a revert. */
+export const halted = anyOf(
+  "out.?of.?(gas|funds)",
+  "gas required exceeds",
+  "insufficient funds",
+  "intrinsic gas",
+  "gas (limit|cap)",
+  "invalid.{0,3}(opcode|jump)",
+  "evm error",
+  "code.?size",
+  "base.?fee"
+)
+
+/** How clients say that a block is newer than their own newest one. */
+export const ahead = anyOf(
+  "(beyond|after|ahead of|exceeds|(greater|higher|newer|larger) than) (the )?" +
+    "(current |chain |node's )?(head|latest|last|best|tip|block (height|number))",
+  "future",
+  "not yet"
+)
+
+/** How clients say that they lack a block, without saying whether it is too new or too old. */
+export const unknownBlock = anyOf("(header|block).*not (be )?found", "unknown block", "(not|n't) find block")
+
+export const pruned = anyOf(
+  "prun",
+  "missing trie node",
+  "histor",
+  "archive",
+  "(state|receipts?|logs).*(not available|unavailable)",
+  "no state",
+  "BlockOutOfRange"
+)
+
+export const tooLarge = anyOf(
+  "range",
+  "too (many|large|big|wide)",
+  "more than",
+  "response size",
+  "max(imum)? .*(results|logs)"
+)
+
+/** What clients find wrong with a transaction, or with its place in their mempool. */
+const unacceptable = anyOf(
+  "nonce",
+  "price",
+  "fee",
+  "\\btip\\b",
+  "gas",
+  "funds",
+  "balance",
+  "(?<!un)known",
+  "already",
+  "same hash",
+  "replace",
+  "pool.*(full|overflow)",
+  "(in-flight|account|pending).*(limit|exceed)",
+  "oversized",
+  "(transaction|tx|code|data).?(size|type|too (big|large))",
+  "sender",
+  "signature",
+  "replay",
+  "chain.?id",
+  "rlp",
+  "decod",
+  "revert",
+  "invalid.?(transaction|tx)",
+  "(transaction|tx).*(invalid|rejected)"
+)
+
+/** How a client or a gateway says that a part of it does not work, such as the one that checks a nonce. */
+const broken = anyOf(
+  "disabled",
+  "not enabled",
+  "time.?out",
+  "timed out",
+  "unavailable",
+  "not available",
+  "failed to (get|fetch)"
+)
+
+/** The codes for a rejected transaction: of EIP-1474, and of Nethermind. */
+const rejectionCodes = [-32_003, -32_010]
+
+/** Whether an error is L1's refusal of a transaction. */
+export const refusesTransaction = (error: ProviderError): boolean => {
+  const { code = 0, reason, status = 400 } = error
+  if (status !== 400 || isAboutProvider(error) || broken.test(reason)) return false
+  return unacceptable.test(reason) || rejectionCodes.includes(code)
+}

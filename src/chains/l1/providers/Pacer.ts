@@ -1,0 +1,82 @@
+/**
+ * Keeps the requests to one provider within the provider's limit per second.
+ *
+ * A caller cannot do that by trying again: a step makes several requests back to back, so each new attempt uses up the
+ * limit before its last request. So the single request that was refused is repeated here, and callers only wait.
+ *
+ * Plans count requests, credits or compute units, and do not tell their limits. So the pacer starts without any delay.
+ * It widens the gap between requests after a refusal, and narrows the gap after each answer. Cheap requests could keep
+ * a dear one out for ever. So a request that is refused again gets a longer silence before it, up to a whole second.
+ */
+import { Effect, Semaphore } from "effect"
+import { uptime } from "../../../platform/time/Uptime.ts"
+
+// All in milliseconds.
+/** After so long a silence, every limit per second has room for a request. */
+const longestGap = 1_100
+/** The least silence before the first attempts of a request. Later attempts get the longest gap. */
+const silences = [0, 100, 250, 500]
+/** With these steps, about one request in eight is refused while the callers want more than the limit. */
+const widened = (gap: number): number => Math.min(1.25 * gap + 40, longestGap)
+const narrowed = (gap: number): number => gap < 10 ? 0 : 0.96 * gap
+/** With a wider gap, a caller is better served by another provider. */
+const slowGap = 250
+
+export interface Pacing<A> {
+  /** Whether the provider has refused an attempt because of its limit per second. */
+  readonly isTooSoon: (outcome: A) => boolean
+  /** For how many milliseconds to repeat a refused request. A spent plan can look like a limit per second. */
+  readonly patience: number
+}
+
+export class Pacer {
+  readonly #queue = Semaphore.makeUnsafe(1)
+  #gap = 0
+  #startedAt = Number.NEGATIVE_INFINITY
+  /** Since when the provider has refused every request. */
+  #refusingSince: number | undefined
+
+  get isSlow(): boolean {
+    return this.#gap > slowGap
+  }
+
+  /** Makes a request when its turn has come, and repeats it while it is too soon. Returns the last outcome. */
+  run<A>(attempt: Effect.Effect<A>, { isTooSoon, patience }: Pacing<A>): Effect.Effect<A> {
+    return Effect.gen({ self: this }, function*() {
+      // The time in the queue does not count, because a long queue is no fault of the provider.
+      for (let [refusals, waited] = [0, 0];; refusals++) {
+        const silence = silences[refusals] ?? longestGap
+        const gap = yield* this.#awaitTurn(silence, patience)
+        const outcome = yield* attempt
+        if (!isTooSoon(outcome)) {
+          this.#refusingSince = undefined
+          this.#gap = narrowed(this.#gap)
+          return outcome
+        }
+        const now = yield* uptime
+        this.#refusingSince ??= now
+        // Requests that were refused together widen the gap once.
+        // After the longest silence, the gap is not at fault.
+        if (silence < longestGap) this.#gap = Math.max(this.#gap, widened(gap))
+        waited += silence
+        if (waited >= patience || this.#isSpent(now, patience)) return outcome
+      }
+    })
+  }
+
+  /** Waiting does not help with such a provider. Its refusals are passed on at once, until it answers again. */
+  #isSpent(now: number, patience: number): boolean {
+    return now - (this.#refusingSince ?? now) >= patience
+  }
+
+  /** Returns the gap that was in force. */
+  #awaitTurn(silence: number, patience: number): Effect.Effect<number> {
+    return this.#queue.withPermit(Effect.gen({ self: this }, function*() {
+      const [gap, now] = [this.#gap, yield* uptime]
+      const wait = Math.max(gap, silence) - Math.max(0, now - this.#startedAt)
+      if (wait > 0 && !this.#isSpent(now, patience)) yield* Effect.sleep(Math.ceil(wait))
+      this.#startedAt = yield* uptime
+      return gap
+    }))
+  }
+}
