@@ -1,9 +1,10 @@
 /**
  * Finds the state update in office. The validators can replace it (ST-10), and the node follows without a new configuration.
  */
-import { Clock, Duration, Effect } from "effect"
+import { Duration, Effect } from "effect"
 import type { PublicClient } from "viem"
 import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
 import { checkpointRegistryAbi } from "./contracts/abi.ts"
 import type { L1Event } from "./Events.ts"
 import type { L1Unavailable } from "./L1.ts"
@@ -53,8 +54,8 @@ export const makeOffice = <E>(
 
   /** The state update in office. */
   const present = Effect.gen(function*() {
-    const now = yield* Clock.currentTimeMillis
-    if (Math.abs(now - askedAt) >= lifetime) {
+    const now = yield* uptime
+    if (now - askedAt >= lifetime) {
       current = yield* find
       askedAt = now
     }

@@ -1,9 +1,10 @@
 /**
  * `lignum jobs replay`: runs a job again on this machine and reports the result. It changes nothing.
  */
-import { Array, Clock, Console, Context, Effect, Layer, Option, Runtime, Schema } from "effect"
+import { Array, Console, Context, Effect, Layer, Option, Runtime, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import type { ProofId } from "../../domain/Hash.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
 import { JobId, OutputCheck } from "../../prover/jobs/Jobs.ts"
 import { perform, proofCheck, proofSystemOf } from "../../prover/jobs/ProofJobs.ts"
 import { keyFolders } from "../../prover/node/NodeConfig.ts"
@@ -66,9 +67,9 @@ export const jobsReplay = Command.make(
         return yield* impossible(`it needs the proof system ${spec.requires.proofSystem}, but the keys in ${folders.join(" and ")} are for ${found}`)
       }
       const check = yield* OutputCheck
-      const begun = yield* Clock.currentTimeMillis
+      const begun = yield* uptime
       const result = yield* Effect.result(Effect.flatMap(perform(systems, spec, () => Effect.void), (output) => Effect.as(check(spec, output), output)))
-      const milliseconds = (yield* Clock.currentTimeMillis) - begun
+      const milliseconds = (yield* uptime) - begun
       const { succeeds, ...facts } = result._tag === "Success"
         ? { succeeds: true, outputBytes: result.success.length }
         : { succeeds: false, reason: result.failure.reason }

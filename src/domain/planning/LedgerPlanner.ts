@@ -123,13 +123,15 @@ export class LedgerPlanner {
   #fund: bigint | undefined
   /** L1 time of the last decision in seconds. */
   #second = 0n
+  /** The milliseconds by which the time of day is ahead of the `now` that the planner is given. L1's times need it. */
+  skew = 0
 
   /** Has neither tip nor blocks until {@link startOver} is called. */
   constructor(settings: LedgerPlannerSettings, now: number) {
     this.#settings = settings
     const sharing = this.#sharing = new Sharing(settings.me, settings.sharing ?? usualSharing, (number) => {
       const since = this.#registeredAt(number)
-      return since === undefined ? undefined : 1_000 * (Number(since) + settings.pay.bonus.targetLag)
+      return since === undefined ? undefined : 1_000 * (Number(since) + settings.pay.bonus.targetLag) - this.skew
     })
     this.#planner = new Planner<KnownProof>(
       {
@@ -334,7 +336,7 @@ export class LedgerPlanner {
 
   /** Decides what to stop and to start now. Price changes do not stop running work (OC-3, OC-4). */
   decide(now: number, reservationPrice: ProverPrice): LedgerPlan {
-    this.#second = BigInt(Math.floor(now / 1_000))
+    this.#second = BigInt(Math.floor((now + this.skew) / 1_000))
     this.#reservationPrice = reservationPrice
     for (const proof of this.#sharing.release(this.#planner.usualTime, now)) this.#admit(proof, makerOf(proof), now)
     const { start, stop } = this.#planner.decide(now)

@@ -1,9 +1,10 @@
 /**
  * One process of a command that speaks protocol 2, from its start to its end.
  */
-import { Clock, Deferred, Duration, Effect, Exit, Queue, Result, Schema, type Scope } from "effect"
+import { Deferred, Duration, Effect, Exit, Queue, Result, Schema, type Scope } from "effect"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { startProgram } from "../../platform/process/ResidentProgram.ts"
+import { SteadyTime } from "../../platform/time/SteadyTime.ts"
 import type { OnProgress } from "../ProofSystem.ts"
 import type { CommandSettings } from "./CommandProver.ts"
 import { Conversation } from "./Conversation.ts"
@@ -53,8 +54,7 @@ const shown = ({ progress, stage = "proving" }: Progress): Parameters<OnProgress
 export const startProcess = Effect.fnUntraced(function*(
   { command, keys, niceness, recycleAfter = Infinity, role, system, timeouts, workers }: ProcessOptions
 ): Effect.fn.Return<CommandProcess, ProcessLost, Scope.Scope> {
-  const clock = yield* Clock.Clock
-  const now = (): number => clock.currentTimeMillisUnsafe()
+  const { now } = yield* SteadyTime.make
   const conversation = new Conversation(timeouts, now())
   const changed = yield* Queue.sliding<void>(1)
   const ready = yield* Deferred.make<void>()

@@ -1,10 +1,11 @@
 /**
  * Follows a node through the clients of its roles, wherever they run.
  */
-import { Clock, Effect, Equal, Queue, Schedule, Stream } from "effect"
+import { Effect, Equal, Queue, Schedule, Stream } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { awaitGenesis, followBlocks } from "../../chains/ledger/Follower.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
 import { NodeService } from "../node/NodeService.ts"
 import type { Roles } from "../node/ProverNode.ts"
 import { CheckpointWatcher } from "../roles/watcher/CheckpointWatcher.ts"
@@ -79,9 +80,9 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
   let next = 0
   return Stream.fromEffectRepeat(Effect.gen(function*() {
     yield* Queue.take(heard)
-    const wait = next - (yield* Clock.currentTimeMillis)
+    const wait = next - (yield* uptime)
     if (wait > 0) yield* Effect.sleep(wait)
-    next = (yield* Clock.currentTimeMillis) + pause
+    next = (yield* uptime) + pause
     return look()
   })).pipe(Stream.flattenIterable)
 }))

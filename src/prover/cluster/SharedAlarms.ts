@@ -39,7 +39,7 @@ export const layer = (host: string, interval: Duration.Duration = Duration.secon
 
       const all = Effect.gen(function*() {
         const rows = yield* Effect.orDie(read(sql<{ body: string }>`SELECT body FROM host_alarms
-          WHERE said_at > ${yield* now} - ${3 * Duration.toMillis(interval)} ORDER BY host`))
+          WHERE abs(${yield* now} - said_at) < ${3 * Duration.toMillis(interval)} ORDER BY host`))
         // The same alarm from several hosts counts as one, which began with the earliest.
         const alarms = rows.flatMap(({ body }) => Option.getOrElse(decode(body), () => [])).sort((left, right) => left.since - right.since)
         return [...new Map(alarms.toReversed().map((alarm) => [alarm.message, alarm])).values()].reverse()

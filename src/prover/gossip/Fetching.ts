@@ -1,8 +1,9 @@
 /**
  * Fetches missed proofs from peers, page by page, and builds the answers to such requests. This part does not depend on the network.
  */
-import { Clock, Effect, Option, Random, Result, Schema } from "effect"
+import { Effect, Option, Random, Result, Schema } from "effect"
 import type { Proof } from "../../domain/Proof.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
 import { answers, fetchAfter, type FetchRequest, maxMessageBytes, messageCodec, proofMessage } from "./Messages.ts"
 import type { Fault } from "./PeerScores.ts"
 import type { Judge, PeerStatus } from "./ProofGossip.ts"
@@ -86,7 +87,7 @@ export const fetchFrom = Effect.fnUntraced(function*<P extends Pick<PeerStatus, 
   let accepted = 0
   const askAll = Effect.fnUntraced(function*(peer: P) {
     let place = request
-    const until = (yield* Clock.currentTimeMillis) + peerTime
+    const until = (yield* uptime) + peerTime
     while (!scores.refuses(peer.id)) {
       const proofs = yield* Effect.flatMap(ask(peer, place), (messages) => Effect.fromResult(readAnswer(place, messages)))
       const verdicts = yield* Effect.forEach(
@@ -98,7 +99,7 @@ export const fetchFrom = Effect.fnUntraced(function*<P extends Pick<PeerStatus, 
       if (last === undefined) return
       place = fetchAfter(last)
       // Its answers may never end. So others are asked now, and first in the next round.
-      if ((yield* Clock.currentTimeMillis) >= until) return yield* new AnswerFailed({ reason: "it has more proofs than there is time for" })
+      if ((yield* uptime) >= until) return yield* new AnswerFailed({ reason: "it has more proofs than there is time for" })
     }
   })
   for (const peer of asked) {

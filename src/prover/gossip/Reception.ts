@@ -2,7 +2,9 @@
  * Handles incoming messages for every kind of network: checks the sender's allowance, decodes the message, waits for its validation, and
  * updates scores and counters (OC-1).
  */
-import { Clock, Effect, Option, Queue, Result, type Scope, Stream, SubscriptionRef } from "effect"
+import { Effect, Option, Queue, Result, type Scope, Stream, SubscriptionRef } from "effect"
+import { SteadyTime } from "../../platform/time/SteadyTime.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
 import { Download, type FileSources } from "./Downloading.ts"
 import { defaultInbox, type InboxOptions } from "./Inbox.ts"
 import { Lane } from "./Lane.ts"
@@ -92,10 +94,8 @@ export class Reception {
     options: ReceptionOptions,
     surroundings: Surroundings
   ): Effect.fn.Return<Reception, never, Scope.Scope> {
-    const clock = yield* Clock.Clock
-    const uptime = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
     // Allowances and refusals depend on passed time. When the operator sets the machine's clock, peers must not pay for it.
-    const start = clock.currentTimeMillisUnsafe() - uptime()
+    const { now } = yield* SteadyTime.make
     const tokens = [yield* Queue.unbounded<void>(), yield* Queue.unbounded<void>()] as const
     const changed = yield* Queue.sliding<void>(1)
     const { addresses, peers, self } = surroundings
@@ -115,7 +115,7 @@ export class Reception {
     )
     // New subscribers first get the current status.
     const changes = Stream.unwrap(Effect.as(tell, SubscriptionRef.changes(status)))
-    const reception = new Reception(options, surroundings, () => start + uptime(), tokens, changed, changes)
+    const reception = new Reception(options, surroundings, now, tokens, changed, changes)
     yield* Effect.forkScoped(Effect.forever(Queue.take(changed).pipe(Effect.andThen(tell), Effect.andThen(Effect.sleep(pause)))))
     return reception
   })
@@ -198,7 +198,7 @@ export class Reception {
 
   /** Logs a defect that a peer's message triggered, at a limited rate, because peers control how often it happens. */
   #report({ kind }: GossipMessage, from: PeerId, defect: unknown): Effect.Effect<void> {
-    return Effect.flatMap(Clock.currentTimeMillis, (now) => {
+    return Effect.flatMap(uptime, (now) => {
       if (now < this.#reportedAt + reportPause) return Effect.void
       this.#reportedAt = now
       return Effect.logError(`validating a ${kind} from peer ${from} failed, and it counts as invalid: please report this defect`, defect)

@@ -5,6 +5,7 @@
 import { Clock, Context, type Duration, Effect, FiberHandle, FiberMap, FiberSet, Layer, Option, Queue, Stream, SubscriptionRef } from "effect"
 import os from "node:os"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
 import { allSystems, ProvingFailed } from "../../proofs/ProofSystem.ts"
 import { logEvent } from "../../platform/telemetry/Log.ts"
 import { measureProof } from "../../platform/telemetry/Measures.ts"
@@ -92,7 +93,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       const work = Effect.fnUntraced(
         function*(lease: Lease) {
           const { attempt, job, spec } = lease
-          const since = yield* Clock.currentTimeMillis
+          const [since, began] = [yield* Clock.currentTimeMillis, yield* uptime]
           const onProgress = (at: { readonly fraction: number; readonly stage: string }) => host.progress({ job, attempt, since, ...at })
           yield* onProgress({ fraction: 0, stage: "starting" })
           const system = systems.find((each) => proofSystemOf(each) === spec.requires.proofSystem)
@@ -103,7 +104,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
             measureProof(spec.kind)
           )
           yield* host.done(lease, output)
-          const seconds = ((yield* Clock.currentTimeMillis) - since) / 1_000
+          const seconds = ((yield* uptime) - began) / 1_000
           const { subject } = spec
           yield* logEvent("ProofMade", "job is done", { subject, seconds, attempt })
           yield* reached("proven", Option.toArray(aboutOf(job)).map(({ block }) => block.hash), since, { subject, attempt })

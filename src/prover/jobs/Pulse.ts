@@ -1,18 +1,18 @@
 /**
  * Sends the heartbeats of this process's hosts, and detects dead hosts.
  */
-import { Clock, Effect, Latch, type Scope, Stream } from "effect"
+import { Effect, Latch, type Scope, Stream } from "effect"
+import { superviseLoops } from "../../platform/process/Loops.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
 import type { Database } from "../store/Database.ts"
 import type { HostSession } from "./HostSession.ts"
 import type { Terms } from "./Jobs.ts"
 import { sweep } from "./Sessions.ts"
 
-const monotonicMillis = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos / 1_000_000n))
-
 /**
  * Sends heartbeats until the scope closes. Dead hosts are detected to the millisecond. A process that lost contact with the database within
  * the last expiry time does not declare any host dead. After an outage all hosts have been silent, but that does not mean that they are
- * dead.
+ * dead. All hosts also seem silent after the database's clock has been set forward.
  *
  * An embedded database is always reachable, and its hosts live in the same process. So heartbeats are sent only while a job runs.
  */
@@ -24,23 +24,31 @@ export const makePulse = Effect.fnUntraced(function*(
   const { dialect, read, sql } = database
   const shared = dialect === "postgres"
   const running = yield* Latch.make(true)
-  let inTouchSince = yield* monotonicMillis
+  let inTouchSince = yield* uptime
   let touched = inTouchSince
   let nextBeat = inTouchSince
+  /** The most by which the database's clock was ahead of `uptime` at the last sweep. */
+  let offset = Infinity
+  let steppedAt = Number.NEGATIVE_INFINITY
 
   const anythingRuns = read(sql`SELECT 1 FROM jobs WHERE state = 'running' LIMIT 1`).pipe(Effect.orDie, Effect.map((rows) => rows.length > 0))
 
   const pulse = Effect.gen(function*() {
-    if ((yield* monotonicMillis) >= nextBeat) {
+    if ((yield* uptime) >= nextBeat) {
       yield* Effect.forEach(hosts, (host) => host.beat, { concurrency: "unbounded", discard: true })
-      nextBeat = (yield* monotonicMillis) + heartbeat
+      nextBeat = (yield* uptime) + heartbeat
     }
-    const now = yield* monotonicMillis
+    const now = yield* uptime
     if (now - touched > 2 * heartbeat) inTouchSince = now
     touched = now
-    const untrusted = shared ? inTouchSince + expiry - now : 0
-    const mayExpire = Effect.map(monotonicMillis, (at) => !shared || (at <= now + 2 * heartbeat && at >= inTouchSince + expiry))
+    const mayExpire = (databaseTime: number) =>
+      Effect.map(uptime, (at) => {
+        if (databaseTime - at > offset + heartbeat) steppedAt = at
+        offset = databaseTime - now
+        return at >= steppedAt + expiry && (!shared || (at <= now + 2 * heartbeat && at >= inTouchSince + expiry))
+      })
     const next = yield* sweep(database, mayExpire)
+    const untrusted = Math.max(steppedAt, shared ? inTouchSince : steppedAt) + expiry - now
     const beatIn = nextBeat - now
     yield* Effect.sleep(Math.min(beatIn, Math.max(next ?? beatIn, untrusted, 1)))
     if (shared) return
@@ -52,7 +60,7 @@ export const makePulse = Effect.fnUntraced(function*(
   const heard = yield* database.news("hosts")
   yield* heard.pipe(
     Stream.filter((payload) => payload === undefined),
-    Stream.runForEach(() => Effect.map(monotonicMillis, (now) => void (inTouchSince = now))),
+    Stream.runForEach(() => Effect.map(uptime, (now) => void (inTouchSince = now))),
     Effect.forkScoped({ startImmediately: true })
   )
   if (!shared) {
@@ -60,6 +68,6 @@ export const makePulse = Effect.fnUntraced(function*(
     const ready = yield* database.news("jobs-ready")
     yield* ready.pipe(Stream.runForEach(() => running.open), Effect.forkScoped({ startImmediately: true }))
   }
-  yield* Effect.forkScoped(Effect.forever(Effect.andThen(running.await, pulse)))
+  yield* superviseLoops({ "hosts' heartbeat": Effect.forever(Effect.andThen(running.await, pulse)) })
   return { noteRunning: Effect.asVoid(running.open) }
 })

@@ -89,16 +89,22 @@ class OutOfTouch extends Data.TaggedError("OutOfTouch") {}
  * @param mayExpire is asked again after the query. If the query had to wait for the server, or the process was frozen, all hosts seem to be
  * silent.
  */
-export const sweep = (database: Database["Service"], mayExpire: Effect.Effect<boolean>): Effect.Effect<number | undefined> =>
+export const sweep = (
+  database: Database["Service"],
+  mayExpire: (databaseTime: number) => Effect.Effect<boolean>
+): Effect.Effect<number | undefined> =>
   database.commit(Effect.gen(function*() {
     const { now, sql } = database
-    const dead = (yield* mayExpire)
-      ? yield* sql<{ name: string; session: string }>`DELETE FROM job_hosts WHERE seen_at + expiry <= ${yield* now} RETURNING name, session`
+    const { time } = (yield* sql<{ time: number }>`SELECT CAST(${yield* now} AS float8) AS "time"`)[0]!
+    const dead = (yield* mayExpire(time))
+      ? yield* sql<{ name: string; session: string }>`DELETE FROM job_hosts WHERE seen_at + expiry <= ${time} RETURNING name, session`
       : []
-    if (dead.length > 0 && !(yield* mayExpire)) return yield* new OutOfTouch()
+    if (dead.length > 0 && !(yield* mayExpire(time))) return yield* new OutOfTouch()
     const news = dead.length === 0 ? [] : yield* loseLeases(database, dead.map(({ session }) => session), "its host was silent for too long")
     // A host that died within a transaction may have locked jobs, so other hosts must look again.
     const told: ReadonlyArray<News> = dead.length === 0 ? [] : [...news, ["jobs-ready", ""], ...dead.map(({ name }) => ["hosts", name] as const)]
+    // The clock has been set back. A dead host would keep its jobs until the time of its last heartbeat comes again.
+    yield* sql`UPDATE job_hosts SET seen_at = ${yield* now} WHERE seen_at - expiry > ${yield* now}`
     const [next] = yield* sql<{ left: number | null }>`SELECT CAST(min(seen_at + expiry) - ${yield* now} AS float8) AS "left" FROM job_hosts`
     return { result: next?.left ?? undefined, news: told }
   })).pipe(Effect.catchTag("OutOfTouch", () => Effect.succeed(undefined)), Effect.orDie)

@@ -38,7 +38,8 @@ export const layer: Layer.Layer<Store, never, Database> = Layer.effect(
       keepProofsOf: Effect.fn("Store.keepProofsOf")(function*(system: ProofSystemId, verifyingKeys: Bytes32) {
         const before = yield* note(keysNote(system))
         if (Option.contains(before, verifyingKeys)) return
-        const later = sql`(${yield* now} + 1)`
+        // A proof may have been stored while the clock was ahead.
+        const later = sql`${Number.MAX_SAFE_INTEGER}`
         const dropSome = commit(withoutNews(pruneProofs(sql`system = ${system}`, later, prunedAtOnce)))
         while (Option.isSome(before) && (yield* dropSome) === prunedAtOnce);
         yield* putNote(keysNote(system), verifyingKeys)

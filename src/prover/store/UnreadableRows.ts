@@ -2,7 +2,8 @@
  * Rows that cannot be read, because the disk damaged them or another version or program wrote them. Readers skip them and record them here
  * for the operator.
  */
-import { Clock, Effect } from "effect"
+import { Effect } from "effect"
+import { uptime } from "../../platform/time/Uptime.ts"
 
 export interface UnreadableRow {
   readonly table: string
@@ -23,10 +24,10 @@ export const makeUnreadableRows = (): UnreadableRows => {
   const byTable = new Map<string, { readonly row: UnreadableRow; readonly at: number }>()
   return {
     leaveOut: Effect.fnUntraced(function*(row) {
-      const at = yield* Clock.currentTimeMillis
+      const at = yield* uptime
       const known = byTable.get(row.table)
       if (known === undefined || known.row.key === row.key || at - known.at > remembered) byTable.set(row.table, { row, at })
     }),
-    leftOut: Effect.map(Clock.currentTimeMillis, (now) => [...byTable.values()].flatMap(({ at, row }) => now - at > remembered ? [] : [row]))
+    leftOut: Effect.map(uptime, (now) => [...byTable.values()].flatMap(({ at, row }) => now - at > remembered ? [] : [row]))
   }
 }

@@ -2,7 +2,7 @@
  * Asks a source's validators for their signatures, on behalf of `lignum post`, and names those that
  * give none. Each validator has a loop of its own, so a slow one holds up no other.
  */
-import { Clock, Duration, Effect, type FileSystem, Latch, Result, type Schema, Stream, SubscriptionRef } from "effect"
+import { Duration, Effect, type FileSystem, Latch, Result, type Schema, Stream, SubscriptionRef } from "effect"
 import type { HttpClient } from "effect/http"
 import { type JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
 import { certificateDomainOf } from "../../chains/l1/contracts/Deployment.ts"
@@ -15,6 +15,7 @@ import { Gathering } from "../../domain/source/Gathering.ts"
 import { Offer, Signed } from "../../domain/source/Offer.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
 import { headOf, roundOf } from "../Head.ts"
 
 /** Why a validator gives no signature, and for how many milliseconds that is normal. */
@@ -157,7 +158,7 @@ export class Gatherer {
     fault: Fault | undefined
   ): Effect.fn.Return<void> {
     const { alarms } = this.#parts
-    const now = yield* Clock.currentTimeMillis
+    const now = yield* uptime
     seat.failingSince = fault && (seat.failingSince ?? now)
     if (fault !== undefined && now < seat.failingSince! + fault.grace) return
     seat.isNamed = fault !== undefined

@@ -5,7 +5,8 @@
  * the fee limit within seconds. So a sender leaves a foreign transaction alone until that is overdue, outbids it once,
  * and from then on raises only its own last offer, at the pace of a sole sender.
  */
-import { Array, Clock, Effect } from "effect"
+import { Array, Effect } from "effect"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import { type L1StepFailed, onL1Step } from "./AccountSteps.ts"
 import { bid, type Bidding, countReceipt, findReceipt, hasNonce, type NumberedTransaction } from "./Bidding.ts"
 import { longestPause, patienceOf, type Payer, readerOf, shortestPause, withAccount } from "./Inclusion.ts"
@@ -49,10 +50,10 @@ const offerUntilUsed = Effect.fnUntraced(function*(by: Payer, burst: Burst): Eff
     onL1Step(step, () => client.getTransactionCount({ address: by.account.address, blockTag }))
   const patience = yield* patienceOf(by)
   if ((yield* count("latest")) === first && (yield* count("pending")) <= first) yield* offerAll(burst, false)
-  let dueAt = (yield* Clock.currentTimeMillis) + patience
+  let dueAt = (yield* uptime) + patience
   for (let pause = shortestPause;; pause = Math.min(1.5 * pause, longestPause)) {
     yield* Effect.sleep(pause)
-    const [next, now] = [yield* count("latest"), yield* Clock.currentTimeMillis]
+    const [next, now] = [yield* count("latest"), yield* uptime]
     if (next !== first) {
       const isPartlyIn = (burst[next - first]?.offers.length ?? 0) > 0
       if (!isPartlyIn || now >= dueAt || (yield* count("pending")) <= next) return next

@@ -4,9 +4,10 @@
  * L1 includes only one transaction with each nonce. So a transaction can be offered again and again, also by a process that knows nothing of
  * earlier offers, and is executed only once.
  */
-import { Clock, Context, Duration, Effect } from "effect"
+import { Context, Duration, Effect } from "effect"
 import { createPublicClient, defineChain, type PublicClient } from "viem"
 import { withMachineLock } from "../../../platform/process/MachineLock.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import { firstHost, type ProviderUrls, sharedTransport } from "../Providers.ts"
 import { onL1Step } from "./AccountSteps.ts"
 import { bid, type Bidder, type Bidding, countReceipt, findReceipt, hasNonce, type NumberedTransaction } from "./Bidding.ts"
@@ -33,8 +34,8 @@ export const withAccount =
     Effect.gen(function*() {
       const notice = Effect.logInfo(`waiting until another program on this machine has finished its transactions from ${account.address}`)
       const noticeOnce = yield* Effect.cached(notice)
-      const since = yield* Clock.currentTimeMillis
-      const onBusy = Effect.flatMap(Clock.currentTimeMillis, (now) => now - since >= 2_000 ? noticeOnce : Effect.void)
+      const since = yield* uptime
+      const onBusy = Effect.flatMap(uptime, (now) => now - since >= 2_000 ? noticeOnce : Effect.void)
       return yield* withMachineLock(`account-${account.address}-${firstHost(url)}`, urgent, onBusy)(work)
     })
 
@@ -72,9 +73,9 @@ export const offerUntil = Effect.fnUntraced(function*<E>(by: Payer, step: string
   const patience = yield* patienceOf(by)
   // An earlier process may have sent it.
   const wasSent = by.shared !== true && (yield* hasNonce(bidding, "pending"))
-  let dueAt = (yield* Clock.currentTimeMillis) + (wasSent ? patience : 0)
+  let dueAt = (yield* uptime) + (wasSent ? patience : 0)
   for (let pause = shortestPause; !(yield* done); pause = Math.min(1.5 * pause, longestPause)) {
-    const now = yield* Clock.currentTimeMillis
+    const now = yield* uptime
     if (now >= dueAt && !(yield* hasNonce(bidding, "latest")) && (yield* bid(bidding)) === "wait") dueAt = now + patience
     yield* Effect.sleep(pause)
   }

@@ -3,7 +3,8 @@
  * lie. A provider that fails does not disagree: it cannot know.
  */
 import { Effect } from "effect"
-import { type Upstream, uptime } from "./Upstream.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import type { Upstream } from "./Upstream.ts"
 import { includes, isAnswer, outageGrace, type Pool, resultOf, type UpstreamReply } from "./Pool.ts"
 import { type Ask, ProvidersDisagree, type RpcRequest, SecondProviderMissing, type Unanswered } from "./Provider.ts"
 import { ProvidersWatch } from "./ProvidersWatch.ts"

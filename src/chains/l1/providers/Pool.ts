@@ -3,7 +3,8 @@
  * transaction to all.
  */
 import { Effect } from "effect"
-import { type Expectations, latestBlock, Upstream, uptime } from "./Upstream.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import { type Expectations, latestBlock, Upstream } from "./Upstream.ts"
 import { type Ask, HistoryMissing, type L1Refuses, type Provider, ProvidersFail, type RpcRequest } from "./Provider.ts"
 import { type Answer, failure, isEmpty, paramsOf, type Reply, type RpcPlace, type RpcBlock } from "./Replies.ts"
 import { Survey } from "./Survey.ts"

@@ -5,8 +5,9 @@
  * after it. On a chain without that rhythm, nothing is cached.
  */
 import { Effect } from "effect"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import type { Connection } from "./Connection.ts"
-import { latestBlock, uptime } from "./Upstream.ts"
+import { latestBlock } from "./Upstream.ts"
 import type { Ask, RpcRequest } from "./Provider.ts"
 import { paramsOf, type RpcBlock } from "./Replies.ts"
 

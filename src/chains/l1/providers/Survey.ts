@@ -2,7 +2,8 @@
  * Finds out which providers follow the chain, by comparing their newest blocks.
  */
 import { Effect, Latch, Semaphore } from "effect"
-import { type Upstream, uptime } from "./Upstream.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import type { Upstream } from "./Upstream.ts"
 import { type Failure, failure } from "./Replies.ts"
 
 /** A provider that lacks a block for longer than this is not used, in milliseconds. It is over three slots. */

@@ -3,15 +3,13 @@
  */
 import { Clock, Duration, Effect, Option, Result } from "effect"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import { Health } from "./Health.ts"
 import { isTooSoon } from "./ErrorWords.ts"
 import { Pacer } from "./Pacer.ts"
 import type { Provider, RpcRequest } from "./Provider.ts"
 import { ProvidersWatch } from "./ProvidersWatch.ts"
 import { blocksOf, checkResult, type Failure, failure, isEmpty, paramsOf, recentBlocks, type Reply, replyToError, type RpcBlock } from "./Replies.ts"
-
-/** Milliseconds of monotonic time. The machine's clock may be set. */
-export const uptime: Effect.Effect<number> = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1e6)
 
 /** What a provider must serve, and how fast. */
 export interface Expectations {

@@ -1,7 +1,7 @@
 /**
  * Reads the contracts' events continuously, and rolls back to the fork when L1 reorganises.
  */
-import { Array, Clock, Context, type Duration, Effect, Option } from "effect"
+import { Array, Context, type Duration, Effect, Option } from "effect"
 import { Attempts } from "../../../platform/telemetry/Retry.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { type EventReader, l1Alarm, makeEventReader, untilAnswered } from "../EventReader.ts"
@@ -296,11 +296,11 @@ export const followL1 = Effect.fnUntraced(function*<S>(options: FollowerOptions<
   const attempts = new Attempts({ what: "follow L1", alarm: l1Alarm })
 
   const poll = Effect.gen(function*() {
-    const began = yield* Clock.currentTimeMillis
+    const began = yield* uptime
     const latest = yield* untilAnswered(l1.latest, "read L1's newest block")
     yield* Effect.matchEffect(follower.follow(latest), { onFailure: attempts.failed, onSuccess: () => attempts.ended })
     if (interval !== undefined) return yield* Effect.sleep(interval)
-    const taken = Math.max(0, (yield* Clock.currentTimeMillis) - began)
+    const taken = (yield* uptime) - began
     yield* Effect.sleep(Math.max(0, pace.after(follower.published, began) - taken))
   })
   return yield* Effect.ensuring(Effect.forever(poll), Effect.andThen(attempts.ended, follower.close))

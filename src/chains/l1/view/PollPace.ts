@@ -24,7 +24,7 @@ const evidence = 2
 export class PollPace {
   #last: { readonly block: L1Block; readonly seenAt: number } | undefined
   #inRhythm = 0
-  /** The expected time from a block's timestamp until the provider has it. It includes the error of the clock. */
+  /** The expected time from a block's timestamp until the provider has it. It includes the offset between the two clocks. */
   #delay = 0
   #cameEarly = false
 
@@ -32,7 +32,7 @@ export class PollPace {
    * Returns the pause before the next request.
    *
    * @param block the newest block that has been read
-   * @param now the time at which it was asked for, since 1970
+   * @param now the `uptime` at which it was asked for
    */
   after(block: L1Block | undefined, now: number): number {
     if (block === undefined || block.hash === this.#last?.block.hash) {

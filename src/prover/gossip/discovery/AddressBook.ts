@@ -38,7 +38,7 @@ export type StoredEntry = typeof StoredEntry.Type
 /** When to dial again. */
 export interface Backoff {
   failures: number
-  /** In milliseconds since 1970. */
+  /** By `uptime`. */
   nextTry: number
 }
 

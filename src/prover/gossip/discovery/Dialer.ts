@@ -4,9 +4,10 @@
  */
 import type { Connection } from "@libp2p/interface"
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr"
-import { Clock, type Duration, Effect, Option, Random } from "effect"
+import { type Duration, Effect, Option, Random } from "effect"
 import { isIPv4 } from "node:net"
 import { pauseAfter } from "../../../platform/telemetry/Retry.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import { PeerId } from "../ProofGossip.ts"
 import type { AddressBook, Backoff, Entry, Listing } from "./AddressBook.ts"
 import { endpointOf, isNamed, mayDial, privateZones, rangeOf, type Zone, zoneOf } from "./AddressRule.ts"
@@ -71,6 +72,8 @@ export class Dialer {
   readonly #openZones = new Set<Zone>()
   /** The outgoing connections beside those to bootstrap peers. A long list of these leaves half of them. */
   readonly #places: number
+  /** By `uptime`. libp2p dates a connection by `Date.now`. */
+  readonly #firstSeen = new WeakMap<Connection, number>()
 
   constructor(options: DialerOptions, ports: DialerPorts) {
     this.#options = options
@@ -99,7 +102,7 @@ export class Dialer {
   /** Dials missing peers for as long as it runs. */
   run(): Effect.Effect<never> {
     const round = Effect.gen({ self: this }, function*() {
-      const now = yield* Clock.currentTimeMillis
+      const now = yield* uptime
       this.#closeUnjoined(now)
       const kept = this.#closeSurplus()
       const bootstrap = this.#bootstrap.filter((each) => this.#isDue(each, now))
@@ -133,9 +136,10 @@ export class Dialer {
     for (const connection of connections()) {
       const peer = peerOf(connection)
       const target = this.#bootstrap.find((each) => each.peer === peer) ?? book.get(peer)
+      if (!this.#firstSeen.has(connection)) this.#firstSeen.set(connection, now)
       if (hasJoined(peer)) {
         if (target !== undefined) target.failures = 0
-      } else if (Math.abs(now - connection.timeline.open) > this.#options.joinTime) {
+      } else if (now - this.#firstSeen.get(connection)! >= this.#options.joinTime) {
         connection.abort(new Error("it did not join the gossip in time"))
         if (target === undefined) continue
         target.failures++
@@ -206,7 +210,7 @@ export class Dialer {
         ? undefined
         : yield* Effect.orElseSucceed(Effect.timeout(dial, dialTime), () => undefined)
       if (connection === undefined) target.failures++
-      postpone(target, yield* Clock.currentTimeMillis)
+      postpone(target, yield* uptime)
       return connection
     })
   }

@@ -8,6 +8,7 @@
 import type { Connection, Stream } from "@libp2p/interface"
 import { Clock, Duration, Effect, Option, Random, Schema } from "effect"
 import { pauseAfter } from "../../../platform/telemetry/Retry.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import { AnswerFailed } from "../Fetching.ts"
 import type { Libp2pGossipOptions } from "../libp2p/Options.ts"
 import { messageVersion, PeerClaim } from "../Messages.ts"
@@ -110,7 +111,7 @@ export class PeerExchange {
   /** Strangers can open any number of incoming connections, so those are not asked. */
   #askAll(): Effect.Effect<void> {
     const { connections, dialer } = this.#ports
-    return Effect.flatMap(Clock.currentTimeMillis, (now) => {
+    return Effect.flatMap(uptime, (now) => {
       const due = connections().filter((it) => it.direction === "outbound" || dialer.isBootstrap(peerOf(it)))
         .filter((it) => (this.#asked.get(it)?.next ?? 0) <= now)
       return Effect.forEach(due, (it) => this.#ask(it, now), { concurrency: "unbounded", discard: true })
@@ -125,7 +126,7 @@ export class PeerExchange {
     this.#asked.set(connection, { times, next: now + pause })
     const request = { version: messageVersion, claim: this.#running?.claim } as const
     return askForPeers(connection, request, this.#options.fetch, (bytes) => reception.answered(peer, bytes)).pipe(
-      Effect.flatMap((answer) => this.#learn(answer, peer, now)),
+      Effect.flatMap((answer) => this.#learn(answer, peer)),
       Effect.catch(({ fault, reason }) =>
         Effect.sync(() => {
           if (fault !== undefined) reception.scores.blame(peer, fault, `its list of peers: ${reason}`)
@@ -134,7 +135,7 @@ export class PeerExchange {
     )
   }
 
-  #learn({ claims, records }: PeersAnswer, from: PeerId, now: number): Effect.Effect<void, AnswerFailed> {
+  #learn({ claims, records }: PeersAnswer, from: PeerId): Effect.Effect<void, AnswerFailed> {
     const { book, dialer, provers } = this.#ports
     return Effect.gen(function*() {
       if (!claims.every((claim) => provers.add(claim))) return yield* forged("a claim")
@@ -142,7 +143,7 @@ export class PeerExchange {
       for (const record of records) {
         const listing = yield* openRecord(record)
         if (listing === undefined) return yield* forged("a record")
-        dialer.learn(listing, source, now)
+        dialer.learn(listing, source, yield* Clock.currentTimeMillis)
       }
     })
   }

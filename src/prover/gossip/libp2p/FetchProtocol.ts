@@ -3,8 +3,9 @@
  * proof messages, each preceded by its length in four bytes. Both sides have a size limit and must keep up a minimum rate.
  */
 import type { Stream } from "@libp2p/interface"
-import { Clock, Duration, Effect, Result } from "effect"
+import { Duration, Effect, Result } from "effect"
 import type { Proof } from "../../../domain/Proof.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import { AnswerFailed, boundedAnswer, frameHeader, maxAnswerBytes } from "../Fetching.ts"
 import { type FetchRequest, type MalformedMessage, requestCodec, type UnknownVersion } from "../Messages.ts"
 
@@ -36,7 +37,7 @@ const readToEnd = (stream: Stream, most: number, { bytesPerSecond, grace }: Fetc
     })
     const chunks = stream[Symbol.asyncIterator]()
     const read: Array<Uint8Array> = []
-    const begun = yield* Clock.currentTimeMillis
+    const begun = yield* uptime
     const graceMillis = Duration.toMillis(Duration.fromInputUnsafe(grace))
     for (let bytes = 0;;) {
       const due = begun + graceMillis + (bytes / bytesPerSecond) * 1_000
@@ -45,7 +46,7 @@ const readToEnd = (stream: Stream, most: number, { bytesPerSecond, grace }: Fetc
         catch: (cause) => arrived > most ? new AnswerFailed({ reason: `received more than ${most} bytes`, fault: "oversize" }) : failedStream(cause)
       }).pipe(
         Effect.timeoutOrElse({
-          duration: Duration.millis(Math.max(due - (yield* Clock.currentTimeMillis), 0)),
+          duration: Duration.millis(Math.max(due - (yield* uptime), 0)),
           // If no data arrived at all, the peer may be busy or under attack.
           orElse: () =>
             Effect.fail(

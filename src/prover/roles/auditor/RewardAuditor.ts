@@ -2,7 +2,7 @@
  * The reward auditor: compares the vault's balances with its events, and this node's credits with the rules (RW-5, RW-7). It also claims
  * this node's credit when that is worth the gas.
  */
-import { Context, Duration, Effect, Equal, Layer, Option, Schedule, Schema, Stream, SubscriptionRef } from "effect"
+import { Context, Duration, Effect, Equal, Layer, Option, Schema, Stream, SubscriptionRef } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
 import { BlockNumber, Wei } from "../../../domain/Amount.ts"
 import { Books, Difference, unallocated } from "../../../domain/contracts/Audit.ts"
@@ -14,6 +14,7 @@ import { replaceable } from "../../../chains/l1/view/Follower.ts"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { compareVault } from "../../../chains/l1/view/VaultAudit.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
+import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
 import type { RoleTransport } from "../../rpc/RoleTransport.ts"
 import { type ExpectedCredit, Store } from "../../store/Store.ts"
@@ -41,7 +42,7 @@ export const AuditorOptions = Context.Reference<AuditorOptions>("lignum/AuditorO
   defaultValue: () => ({ claimAtLeast: usualClaim, claimGasShare: 20n })
 })
 
-/** How often to check whether a claim is worth sending. Gas prices fall, and other transactions finish. */
+/** How often a claim that is due is offered again. Gas prices fall, and other transactions finish. */
 const claimInterval = Duration.seconds(2)
 
 const WeiSum = Schema.BigIntFromString
@@ -244,20 +245,20 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       // Settled and audited data is no longer needed.
       yield* fibers.fork(pruneBehind(parameters.redundancyWindow))
 
-      yield* fibers.fork(
-        Effect.gen(function*() {
-          const state = yield* claim(yield* rollup.present)
-          if (Equal.equals(state, claiming)) return
+      const wakeup = new Wakeup()
+      const credits = Stream.map(rollup.changes, ({ own }) => own.credited - own.claimed)
+      yield* fibers.fork(wakeup.follow(Stream.changes(credits)))
+      yield* fibers.fork(wakeup.loop(Effect.gen(function*() {
+        const state = yield* claim(yield* rollup.present)
+        if (!Equal.equals(state, claiming)) {
           claiming = state
           yield* SubscriptionRef.update(report, (found) => found && new AuditReport({ ...found, claiming }))
-        }).pipe(Effect.repeat(Schedule.spaced(claimInterval)))
-      )
+        }
+        return state._tag === "TooLittle" ? Duration.infinity : claimInterval
+      })))
 
       return RewardAuditor.of({
-        claim: () =>
-          Effect.sync(() => {
-            isAsked = true
-          }),
+        claim: () => Effect.andThen(Effect.sync(() => isAsked = true), wakeup.ring),
         changes: () => SubscriptionRef.changes(report).pipe(Stream.filter((one) => one !== undefined))
       })
     })

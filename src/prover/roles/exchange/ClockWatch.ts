@@ -5,6 +5,8 @@ import { Clock, Effect, Stream } from "effect"
 import { clockError } from "../../../domain/ClockError.ts"
 import type { Address } from "../../../domain/Hash.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import type { L1Block } from "../../../chains/l1/L1.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
 
 /** Number of recent L1 blocks to compare with. The one that arrived with the least delay counts, because a single block may be late. */
@@ -19,15 +21,19 @@ const step = 10
 export const makeClockWatch = Effect.gen(function*() {
   const alarms = yield* Alarms
   const rollup = yield* RollupView
-  const provers = new Map<Address, { readonly difference: number; readonly at: number }>()
+  // The others' clocks are kept as offsets from `uptime`, which stay true when this machine's clock is set.
+  const provers = new Map<Address, { readonly offset: number; readonly at: number }>()
   let blocks: ReadonlyArray<number> = []
 
-  const compare = Effect.gen(function*() {
-    const now = yield* Clock.currentTimeMillis
-    for (const [prover, { at }] of provers) if (Math.abs(now - at) > timeLifetime) provers.delete(prover)
+  const compare = Effect.fnUntraced(function*({ timestamp }: L1Block) {
+    const now = yield* uptime
+    const own = (yield* Clock.currentTimeMillis) - now
+    blocks = [...blocks, Number(timestamp) * 1_000 - now].slice(-blocksCompared)
+    if (blocks.length < fewestBlocks) return
+    for (const [prover, { at }] of provers) if (now - at > timeLifetime) provers.delete(prover)
     const error = clockError({
-      l1: blocks.length === 0 ? undefined : Math.max(...blocks),
-      provers: [...provers.values()].map(({ difference }) => difference)
+      l1: Math.max(...blocks) - own,
+      provers: [...provers.values()].map(({ offset }) => offset - own)
     })
     if (error === undefined) yield* alarms.observe("the clock", undefined)
     else yield* alarms.observe("the clock", { _tag: "ClockOff", behind: step * Math.round(error / 1_000 / step) })
@@ -36,20 +42,13 @@ export const makeClockWatch = Effect.gen(function*() {
   return {
     /** Takes note of a time that a registered prover signed, in milliseconds since 1970. Call it on arrival. */
     hear: (prover: Address, time: number): Effect.Effect<void> =>
-      Effect.map(Clock.currentTimeMillis, (now) => {
-        provers.set(prover, { difference: time - now, at: now })
-      }),
+      Effect.map(uptime, (now) => void provers.set(prover, { offset: time - now, at: now })),
     /** Compares the clocks at every new L1 block. The first one is skipped, because it may be old. */
     follow: rollup.changes.pipe(
       Stream.map(({ block }) => block),
       Stream.changesWith((left, right) => left.hash === right.hash),
       Stream.drop(1),
-      Stream.runForEach(({ timestamp }) =>
-        Effect.flatMap(Clock.currentTimeMillis, (now) => {
-          blocks = [...blocks, Number(timestamp) * 1_000 - now].slice(-blocksCompared)
-          return blocks.length < fewestBlocks ? Effect.void : compare
-        })
-      )
+      Stream.runForEach(compare)
     )
   }
 })

@@ -26,8 +26,9 @@ const hintsInRow = 3
 export const hintPace = {
   /** The earliest time at which the next hint is allowed. */
   next: (usedUntil: number): number => usedUntil - (hintsInRow - 1) * hintPause,
-  /** The new `usedUntil` after a hint. */
-  after: (usedUntil: number, issuedAt: number): number => Math.max(usedUntil, issuedAt) + hintPause
+  /** The new `usedUntil` after a hint. The limit matters to a sender whose clock has been set back. */
+  after: (usedUntil: number, issuedAt: number): number =>
+    Math.min(Math.max(usedUntil, issuedAt) + hintPause, issuedAt + hintsInRow * hintPause)
 }
 
 interface Heard {
@@ -53,12 +54,14 @@ export const makeHintJudge = (
     if (atoms.length > capacity || expiresAt <= issuedAt || expiresAt - issuedAt > maxHintTime) return "reject"
     // The registration may not have reached this node's L1 provider yet.
     if (!isRegistered(prover)) return "useless"
+    const now = yield* Clock.currentTimeMillis
+    // This node's clock has been set back. The hints from before would silence the prover until their time comes again.
+    if ((heard.get(prover)?.issuedAt ?? now) > now + maxSkew) heard.delete(prover)
     const last = heard.get(prover) ?? { issuedAt: Number.NEGATIVE_INFINITY, usedUntil: Number.NEGATIVE_INFINITY }
     // Hints may arrive out of order. Of two hints with the same time, only the first counts.
     if (issuedAt <= last.issuedAt || issuedAt < hintPace.next(last.usedUntil)) return "ignore"
     if (!isSigned(hint)) return "reject"
     yield* hearTime(prover, issuedAt)
-    const now = yield* Clock.currentTimeMillis
     // One hint does not show whose clock is wrong. The peer that forwarded it is not at fault in either case. A hint from the future must not
     // silence the prover until then.
     if (Math.abs(now - issuedAt) > maxSkew) return "ignore"

@@ -8,6 +8,7 @@ import { BlockNumber } from "../../../domain/Amount.ts"
 import { Address } from "../../../domain/Hash.ts"
 import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import type { Proof } from "../../../domain/Proof.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import { maxAnswerProofs } from "../../gossip/Fetching.ts"
 import { HintSigner } from "../../gossip/HintSignature.ts"
 import { fetchBeyond, type GossipMessage, type HintedAtom, maxCapacity, maxMessageBytes, messageCodec, proofMessage } from "../../gossip/Messages.ts"
@@ -133,7 +134,7 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
       /** Blocks up to here need no more proofs, and blocks up to `provenTo` need merges at most. */
       let completeTo = BlockNumber.make(0)
       let provenTo = BlockNumber.make(0)
-      /** When merges were last fetched, in milliseconds since 1970. Strangers can signal a gap at any time. */
+      /** When merges were last fetched, by `uptime`. Strangers can signal a gap at any time. */
       let mergesFetchedAt = Number.NEGATIVE_INFINITY
       const followPlanner = Effect.gen(function*() {
         let tip: number | undefined
@@ -181,7 +182,7 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
         yield* Effect.timeoutOption(Queue.take(missing), options.fetchEvery)
         // Random delay, so that peers that start together do not all ask at the same time.
         yield* Effect.sleep(Duration.millis(yield* Random.nextIntBetween(fetchPause / 2, (3 * fetchPause) / 2)))
-        const now = yield* Clock.currentTimeMillis
+        const now = yield* uptime
         const withMerges = now - mergesFetchedAt >= Duration.toMillis(Duration.fromInputUnsafe(options.fetchEvery))
         if (withMerges) mergesFetchedAt = now
         const accepted = yield* gossip.fetch(fetchBeyond(withMerges ? completeTo : provenTo), judge(true))

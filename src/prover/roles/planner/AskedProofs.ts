@@ -2,12 +2,13 @@
  * Tracks the proofs that a planner has requested. They keep running when the planner stops: the next planner, here or on another host,
  * adopts or cancels proofs of blocks. It requests the same merges again, and finds them as they are.
  */
-import { Clock, Effect, FiberMap, type Scope } from "effect"
+import { Effect, FiberMap, type Scope } from "effect"
 import { BlockRef } from "../../../domain/Block.ts"
 import type { BlockHash } from "../../../domain/Hash.ts"
 import { type Atom, type AtomKey, atomKey, type BlockAtom, type Range } from "../../../domain/planning/Atom.ts"
 import type { PlannedWork } from "../../../domain/planning/LedgerPlanner.ts"
 import type { Stopped } from "../../../domain/planning/Planner.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import { mergeRef } from "../../jobs/ProofJobs.ts"
 import type { ProverPool } from "../pool/ProverPool.ts"
 
@@ -47,7 +48,7 @@ export class AskedProofs {
   }
 
   static readonly make = Effect.fnUntraced(function*(pool: ProverPool["Service"]): Effect.fn.Return<AskedProofs, never, Scope.Scope> {
-    return new AskedProofs(pool, yield* FiberMap.make<AtomKey, void, never>(), yield* Clock.currentTimeMillis)
+    return new AskedProofs(pool, yield* FiberMap.make<AtomKey, void, never>(), yield* uptime)
   })
 
   /** @param proving runs until the proof exists or has been given up */
@@ -96,7 +97,7 @@ export class AskedProofs {
 
   /** Resumes earlier requests if the ledger still has the block and it is unproven. Cancels the others (OC-4). */
   readonly takeOver = Effect.fnUntraced(function*(this: AskedProofs, { adopt, hashAt, prove, tip }: RequestContext) {
-    const now = yield* Clock.currentTimeMillis
+    const now = yield* uptime
     const useless: Array<BlockRef> = []
     const later: Array<BlockRef> = []
     for (const block of this.#leftOver) {

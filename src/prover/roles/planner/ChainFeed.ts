@@ -1,7 +1,7 @@
 /**
  * Feeds the planner with the ledger's blocks, and with L1's tip and checkpoints.
  */
-import { Clock, Effect, type Scope, Semaphore } from "effect"
+import { Effect, type Scope, Semaphore } from "effect"
 import { CheckedReader } from "../../../chains/ledger/CheckedReader.ts"
 import type { LedgerSource } from "../../../chains/ledger/LedgerSource.ts"
 import { BlockNumber } from "../../../domain/Amount.ts"
@@ -21,13 +21,13 @@ interface Sources {
 }
 
 const applyChange = Effect.fnUntraced(function*(
-  { asked, pace, planner }: Planning["parts"],
+  { asked, pace, planner, time }: Planning["parts"],
   { blocks, dropAfter, mismatch }: ChainChange,
   chain: Pick<CheckedChain, "doubts">
 ): Effect.fn.Return<void> {
   if (dropAfter !== undefined) planner.dropAfter(dropAfter)
   for (const block of blocks) {
-    planner.grow(block, yield* Clock.currentTimeMillis)
+    planner.grow(block, time.now())
     yield* measureLedgerDelay(block.timestamp)
     yield* reached("seen", [block.hash], 1_000 * Number(block.timestamp))
   }
@@ -93,8 +93,8 @@ export class ChainFeed {
   readonly #applyL1 = Effect.fnUntraced(function*(this: ChainFeed, view: L1View) {
     this.#view = view
     const { assignment = noAssignment, checkpoints, payments = [], protocolReserve, settlementFund, tip } = view
-    const now = yield* Clock.currentTimeMillis
-    const { pace, planner } = this.#planning
+    const { pace, planner, time } = this.#planning
+    const now = time.now()
     planner.setReserve(protocolReserve, settlementFund)
     planner.register(checkpoints.map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })))
     yield* this.#sources.reader.hear(certifiedBlocks(view))

@@ -2,7 +2,7 @@
  * Performs the planner's decisions: asks the pool for proofs, cancels them, keeps the results, and
  * publishes the view.
  */
-import { Clock, Effect, FiberMap, PubSub, Schema, type Scope, SubscriptionRef } from "effect"
+import { Effect, FiberMap, PubSub, Schema, type Scope, SubscriptionRef } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
 import type { BlockRef } from "../../../domain/Block.ts"
 import { type Atom, type AtomKey, atomKey, describeRange } from "../../../domain/planning/Atom.ts"
@@ -15,6 +15,7 @@ import type { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { describeError } from "../../../platform/errors/InnermostReason.ts"
 import { pauseAfter } from "../../../platform/telemetry/Retry.ts"
 import { reached } from "../../../platform/telemetry/Traces.ts"
+import { SteadyTime } from "../../../platform/time/SteadyTime.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { type PoolStatus, ProverPool } from "../pool/ProverPool.ts"
 import { AskedProofs } from "./AskedProofs.ts"
@@ -38,6 +39,8 @@ const isSameView = Schema.toEquivalence(PlannerView)
 
 interface Parts {
   readonly planner: LedgerPlanner
+  /** The planner's time. Its waits and estimates must outlast a step of the wall clock. */
+  readonly time: SteadyTime
   readonly pace: Effect.Success<typeof makePlanPace>
   readonly asked: AskedProofs
   /** The pauses of quarantined work. */
@@ -62,9 +65,10 @@ export class Planning {
 
   static readonly make: Effect.Effect<Planning, never, Alarms | L1 | ProofSystem | ProverPool | Scope.Scope> = Effect.gen(function*() {
     const [options, proofs, pool] = [yield* PlannerOptions, yield* ProofSystem, yield* ProverPool]
-    const { account } = yield* L1
+    const [{ account }, time] = [yield* L1, yield* SteadyTime.make]
     return new Planning({
-      planner: new LedgerPlanner(settingsOf(options, account, proofs), yield* Clock.currentTimeMillis),
+      planner: new LedgerPlanner(settingsOf(options, account, proofs), time.now()),
+      time,
       pace: yield* makePlanPace,
       asked: yield* AskedProofs.make(pool),
       pauses: yield* FiberMap.make<AtomKey, void, never>(),
@@ -79,17 +83,18 @@ export class Planning {
 
   /** Adds a verified and stored proof to the forest. Returns whether it is new. */
   readonly keep = Effect.fnUntraced(function*(this: Planning, proof: Proof, own: boolean) {
-    const { kept, pace, planner } = this.parts
-    if (!planner.add(proof, yield* Clock.currentTimeMillis, own)) return false
+    const { kept, pace, planner, time } = this.parts
+    if (!planner.add(proof, time.now(), own)) return false
     yield* PubSub.publish(kept, { proof, own })
     yield* own ? pace.now : pace.soon
     return true
   })
 
   hearHint(hint: Hint): Effect.Effect<void> {
-    return Effect.flatMap(Clock.currentTimeMillis, (now) => {
-      this.parts.planner.hear(hint, now)
-      return this.parts.pace.hinted
+    return Effect.suspend(() => {
+      const { pace, planner, time: { now, skew } } = this.parts
+      planner.hear({ ...hint, issuedAt: hint.issuedAt - skew, expiresAt: hint.expiresAt - skew }, now())
+      return pace.hinted
     })
   }
 
@@ -99,9 +104,9 @@ export class Planning {
 
   /** Proves a settled block for a redundancy turn (RW-4). The planner leaves a worker to it meanwhile. */
   proveAgain(block: BlockRef, system: ProofSystemId): ReturnType<ProverPool["Service"]["proveBlock"]> {
-    const { asked, pace, planner, pool } = this.parts
-    const begin = Effect.flatMap(Clock.currentTimeMillis, (now) => {
-      planner.beginTurn(block.number, now)
+    const { asked, pace, planner, pool, time } = this.parts
+    const begin = Effect.suspend(() => {
+      planner.beginTurn(block.number, time.now())
       asked.leave(block)
       return pace.now
     })
@@ -118,8 +123,9 @@ export class Planning {
 
   /** Returns the milliseconds until the next plan, unless something happens. */
   readonly #plan = Effect.fnUntraced(function*(this: Planning) {
-    const { asked, options, pace, planner, tell } = this.parts
-    const now = yield* Clock.currentTimeMillis
+    const { asked, options, pace, planner, tell, time } = this.parts
+    const now = time.now()
+    planner.skew = time.skew
     yield* asked.takeOver({
       tip: planner.tip.number,
       hashAt: (number) => planner.hashAt(number),
