@@ -10,6 +10,7 @@ import { untilAnswered } from "../chains/l1/EventReader.ts"
 import { L1 } from "../chains/l1/L1.ts"
 import type { SeenRevert } from "../chains/l1/RollupState.ts"
 import type { LedgerUnavailable } from "../chains/ledger/LedgerSource.ts"
+import { observeIfWatched } from "../platform/telemetry/Alarms.ts"
 import type { Reverted } from "./ledger/LedgerTables.ts"
 import { type Rollup, RollupView } from "../chains/l1/RollupView.ts"
 import { retry } from "../platform/telemetry/Retry.ts"
@@ -69,7 +70,14 @@ export const followReverts = Effect.fnUntraced(function*(
         rebuilt ? Effect.logWarning(`L1 reverted the checkpoints after ${event.headNumber}: the blocks after ${tip.number} get new ones`) : Effect.void
       ),
       retry({ what: "follow a revert", pause: "1 second", reportAfter: 0, while: ({ _tag }) => _tag === "LedgerUnavailable" }),
-      Effect.catch((error) => Effect.logError(error.message))
+      Effect.matchEffect({
+        onSuccess: () => observeIfWatched("the last revert", undefined),
+        onFailure: ({ message: failure }) =>
+          Effect.andThen(
+            Effect.logError(failure),
+            observeIfWatched("the last revert", { _tag: "StepFailing", step: "follow a revert", failure }, { after: 0 })
+          )
+      })
     )
 
   const rebuilding = Effect.gen(function*() {

@@ -12,6 +12,7 @@ import { proverFee } from "../domain/fees/ProverPrice.ts"
 import { type Bytes32, InboxHash, StateRoot, toHex32, TransactionsRoot } from "../domain/Hash.ts"
 import { certifyDigest, quorumOf, type ValidatorKeyPair } from "../domain/QuorumCertificate.ts"
 import { LedgerSource, type LedgerUnavailable } from "../chains/ledger/LedgerSource.ts"
+import { Attempts } from "../platform/telemetry/Retry.ts"
 import { headerTime, inEverySlot } from "./ledger/Slots.ts"
 import { layerLedgerFile, openLedger } from "./ledger/StoredLedger.ts"
 import type { WitnessBytes } from "./ledger/WitnessFolder.ts"
@@ -197,12 +198,13 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
     Effect.provideService(RollupMemory, yield* viewFile(rollup.at("l1-view.json"))),
     Effect.map(Context.get(RollupView))
   )
+  const pruning = new Attempts({ what: "delete old states" })
   const prune = view.changes.pipe(
     Stream.runForEach(({ tip }) =>
-      Effect.catch(
-        stored.forgetBefore(tip.number - kept),
-        ({ message }) => Effect.logWarning(`cannot delete old states, the next L1 block tries again: ${message}`)
-      ).pipe(Effect.andThen(forgetFilesBefore(tip.number + 1 - (options.keptFiles ?? kept))))
+      stored.forgetBefore(tip.number - kept).pipe(
+        Effect.matchEffect({ onFailure: pruning.failed, onSuccess: () => pruning.ended }),
+        Effect.andThen(forgetFilesBefore(tip.number + 1 - (options.keptFiles ?? kept)))
+      )
     )
   )
 

@@ -1,6 +1,6 @@
 /** A command that stays running. Its processes are real, and the time is virtual. */
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Exit, Fiber, Layer, Logger } from "effect"
+import { Clock, Context, Effect, Exit, Fiber, Layer, Logger } from "effect"
 import { TestClock } from "effect/testing"
 import { spawn } from "node:child_process"
 import fs from "node:fs"
@@ -12,6 +12,7 @@ import { toHex32 } from "../../src/domain/Hash.ts"
 import * as CommandProofs from "../../src/proofs/command/CommandProofs.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
 import { isRunning } from "../process/isRunning.ts"
+import { MachineTime } from "../universe/MachineTime.ts"
 import { alice, bob, headers, quiet, withBytes } from "./fixture.ts"
 
 const witness = (data = "good", number = 1) => new BlockWitness({ parent: headers[number - 1]!, header: headers[number]!, data })
@@ -65,6 +66,21 @@ describe("a command that stays running", () => {
       for (let i = 1; i < 100; i++) yield* prove()
       assert.deepStrictEqual([starts("prove").length, starts("verify").length, events("prove").length], [1, 1, 100])
       assert.deepStrictEqual(fs.readdirSync(path.resolve(events("prove")[0].output, "../..")), [])
+    }))
+
+  it.effect("keeps its proofs when the wall clock is set forward", () =>
+    Effect.gen(function*() {
+      const time = new MachineTime(yield* Clock.Clock)
+      yield* Effect.gen(function*() {
+        const { prove, seen, starts } = yield* start({}, 2)
+        const long = yield* Effect.forkChild(prove("hang"))
+        yield* seen("prove")
+        time.error = 86_400_000
+        yield* prove("good", 2)
+        assert.deepStrictEqual([long.pollUnsafe(), starts("prove").length], [undefined, 1])
+        yield* Effect.forkChild(Fiber.interrupt(long))
+        yield* seen("cancel")
+      }).pipe(Effect.provideService(Clock.Clock, time.clock))
     }))
 
   it.effect("says what it waits for while the command is not ready", () =>

@@ -56,7 +56,7 @@ const slowly = { proofs: { blockTime: () => Duration.minutes(30) } }
 const test = (name, body) => virtual(name, () => Effect.provide(Effect.gen(body), worldOf(name, { ledger: { blockTime: Duration.minutes(2) } })))
 
 describe("the only ledger", () => {
-  for (const what of ["stands still", "gives no witnesses"]) {
+  for (const what of ["stands still", "gives no witnesses", "has the witnesses of other blocks"]) {
     test(what, function*() {
       const node = yield* startNode([strays[what]])
       yield* checkpoint

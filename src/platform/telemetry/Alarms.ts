@@ -23,6 +23,8 @@ export type Seen = Condition | ReadonlyArray<Condition> | undefined
 export interface Observation {
   /** Replaces the table's time, for a source that knows more: at a program's start, no fault is a short outage. */
   readonly after?: Duration.Input | undefined
+  /** Replaces the table's expiry, for a source that may give up without a last report. */
+  readonly expires?: Duration.Input
   /** The `uptime` at which the condition began, if that was before this report. */
   readonly since?: number
   /** Set after a failed attempt. The next attempt may succeed, so only a later report begins the alarm. */
@@ -82,7 +84,7 @@ class Board {
     this: Board,
     source: Source,
     conditions: ReadonlyArray<Condition>,
-    { after, isSample = false, since }: Observation
+    { after, expires, isSample = false, since }: Observation
   ): Effect.fn.Return<void> {
     const now = yield* uptime
     const [before, seen] = [this.#sightings.get(source), new Map<string, Sighting>()]
@@ -99,13 +101,14 @@ class Board {
       const left = sighting.since + Duration.toMillis(times.after) - now
       const isSure = ++sighting.reports >= times.attempts || !isSample
       sighting.hasLasted ||= left <= 0 && isSure
-      yield* FiberMap.run(this.#timers, sighting, this.#follow(source, sighting, isSample ? Infinity : left))
+      const life = expires ?? timesOf(sighting.condition).expires
+      yield* FiberMap.run(this.#timers, sighting, this.#follow(source, sighting, isSample ? Infinity : left, life))
     }
     yield* this.#publish
   })
 
   /** What becomes of a sighting unless its source reports again: it has lasted after `left` ms, and it expires. */
-  #follow(source: Source, sighting: Sighting, left: number): Effect.Effect<void> {
+  #follow(source: Source, sighting: Sighting, left: number, life: Duration.Input): Effect.Effect<void> {
     const changeTo = (change: () => void) => Effect.uninterruptible(Effect.andThen(Effect.sync(change), this.#publish))
     const lasting = sighting.hasLasted ? Effect.void : Effect.delay(changeTo(() => sighting.hasLasted = true), left)
     const expire = changeTo(() => {
@@ -116,7 +119,7 @@ class Board {
     return Effect.andThen(lasting, Effect.never).pipe(
       Effect.raceFirst(PartStopped.use((stopped) => stopped)),
       Effect.andThen(Effect.sleep(restartTime)),
-      Effect.timeoutOption(timesOf(sighting.condition).expires),
+      Effect.timeoutOption(life),
       Effect.andThen(expire)
     )
   }

@@ -3,6 +3,7 @@
  * take no more memory than one. Each continues after the last event that it has received.
  */
 import { Clock, Effect, Option, Schema, type Scope, Stream, SubscriptionRef } from "effect"
+import { superviseLoops } from "../../platform/process/Loops.ts"
 import { afterChange } from "./afterChange.ts"
 import { NodeState, StateChange } from "./NodeState.ts"
 
@@ -42,7 +43,7 @@ export const makeEventLog = Effect.fnUntraced(function*<R>(
   let events: ReadonlyArray<LoggedEvent> = []
   let length = 0
 
-  yield* Effect.forkScoped(Stream.runForEach(changes, (change) => {
+  const record = Stream.runForEach(changes, (change) => {
     const number = SubscriptionRef.getUnsafe(newest) + 1
     const { data } = encodeChange(change) as { readonly data: unknown }
     const bytes = encode(`${headOf(number, change.event)}${JSON.stringify(data)}\n\n`)
@@ -55,7 +56,8 @@ export const makeEventLog = Effect.fnUntraced(function*<R>(
       events = events.slice(1)
     }
     return SubscriptionRef.set(newest, number)
-  }))
+  })
+  yield* superviseLoops({ "recorder of the node's state": record })
 
   const stateJson = () => json ??= state === undefined ? undefined : encode(JSON.stringify(encodeState(state)))
 

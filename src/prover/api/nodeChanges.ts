@@ -1,7 +1,7 @@
 /**
  * Follows a node through the clients of its roles, wherever they run.
  */
-import { Effect, Equal, Queue, Schedule, Stream } from "effect"
+import { Cause, Effect, Equal, Queue, Schedule, Stream } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { awaitGenesis, followBlocks } from "../../chains/ledger/Follower.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
@@ -35,8 +35,10 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
   let state: NodeState | undefined
   const tipNow = () => views.l1?.tip.number ?? 0
 
+  /** A defect in a forked loop fails the whole stream. Otherwise one section would stand still without a word. */
+  const fork = <R>(loop: Effect.Effect<void, never, R>) => Effect.forkScoped(Effect.catchDefect(loop, (defect) => Queue.failCause(heard, Cause.die(defect))))
   const follow = <A>(news: Stream.Stream<A>, take: (news: A) => void) =>
-    Effect.forkScoped(Stream.runForEach(news, (item) => {
+    fork(Stream.runForEach(news, (item) => {
       take(item)
       return Queue.offer(heard, undefined)
     }))
@@ -53,7 +55,7 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
   yield* see("settler", (yield* Settler).changes())
   yield* see("audit", (yield* RewardAuditor).changes())
 
-  yield* Effect.forkScoped(Effect.gen(function*() {
+  yield* fork(Effect.gen(function*() {
     const { tip } = yield* Effect.orDie(Effect.flatMap(Stream.runHead(watcher.changes()), Effect.fromOption))
     const before = BlockNumber.make(Math.max(tip.number - shown.settled, 0))
     yield* follow(planner.forest({ beyond: before }), (proofs) => forest.add(proofs))

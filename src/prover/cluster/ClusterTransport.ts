@@ -3,6 +3,7 @@
  * a role moves, its connections are closed, and new ones go to the new host.
  */
 import { Context, Effect, Layer, Option, Stream, SubscriptionRef } from "effect"
+import { superviseLoops } from "../../platform/process/Loops.ts"
 import { RoleTransport, type ServiceName, serviceNames } from "../rpc/RoleTransport.ts"
 import type { Address, Located, Secret } from "../../platform/net/SecureSocket.ts"
 import * as SocketTransport from "../rpc/SocketTransport.ts"
@@ -35,10 +36,8 @@ export class RoleHolders extends Context.Service<RoleHolders, {
       })
 
       const heard = yield* news("roles")
-      yield* heard.pipe(
-        Stream.runForEach((service) => service === undefined ? Effect.forEach(serviceNames, look, { discard: true }) : look(service)),
-        Effect.forkScoped
-      )
+      const lookAt = (service: string | undefined) => Effect.forEach(service === undefined ? serviceNames : [service], look)
+      yield* superviseLoops({ "listener for moved roles": Stream.runForEach(heard, lookAt) })
 
       const next = (service: string, differs: (holder: Holder | undefined) => boolean) =>
         SubscriptionRef.changes(holders).pipe(

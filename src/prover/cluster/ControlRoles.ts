@@ -8,6 +8,7 @@
 import { Context, Duration, Effect, FiberHandle, Layer, Stream } from "effect"
 import { EntityId, Sharding } from "effect/cluster"
 import { alarmed } from "../../platform/process/Loops.ts"
+import { superviseLoops } from "../../platform/process/Loops.ts"
 import { heedRestarts } from "../node/ProverNode.ts"
 import { type Child, supervise, type SupervisorOptions } from "../../platform/process/Supervisor.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
@@ -94,10 +95,10 @@ export const controlRole = <R>(child: Child<R>) =>
         return yield* Effect.forever(Effect.andThen(hold(child, place), Effect.sleep(retakeDelay)))
       })
     const present = yield* FiberHandle.make()
-    yield* places(child.name).pipe(
+    const follow = places(child.name).pipe(
       Stream.runForEach((place) =>
         FiberHandle.run(present, Effect.scoped(Effect.andThen(registerSingleton(nameAt(child.name, place), run(place), { shardGroup: group }), Effect.never)))
-      ),
-      Effect.forkScoped
+      )
     )
+    yield* superviseLoops({ [`placement of the ${child.name}`]: follow })
   }))

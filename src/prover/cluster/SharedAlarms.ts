@@ -4,6 +4,7 @@
  */
 import { Context, Duration, Effect, Layer, Option, Schedule, Schema, Stream } from "effect"
 import { Alarm } from "../../domain/Alarm.ts"
+import { superviseLoops } from "../../platform/process/Loops.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { Database } from "../store/Database.ts"
 import { createTable } from "./createTable.ts"
@@ -32,10 +33,9 @@ export const layer = (host: string, interval: Duration.Duration = Duration.secon
           { result: undefined, news: [["alarms", host]] as const }
         )))
       })
-      yield* Stream.zipLatest(own.changes, Stream.fromSchedule(Schedule.spaced(interval))).pipe(
-        Stream.runForEach(([alarms]) => say(alarms)),
-        Effect.forkScoped
-      )
+      const due = Stream.zipLatest(own.changes, Stream.fromSchedule(Schedule.spaced(interval)))
+      const sharing = Stream.runForEach(due, ([alarms]) => say(alarms))
+      yield* Effect.provideService(superviseLoops({ "sharing of alarms": sharing }), Alarms, own)
 
       const all = Effect.gen(function*() {
         const rows = yield* Effect.orDie(read(sql<{ body: string }>`SELECT body FROM host_alarms

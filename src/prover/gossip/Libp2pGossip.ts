@@ -8,6 +8,7 @@ import { TopicValidatorResult } from "@libp2p/gossipsub"
 import type { Connection, Stream } from "@libp2p/interface"
 import { peerIdFromPrivateKey } from "@libp2p/peer-id"
 import { Clock, Effect, FiberSet, Layer, Schema, type Scope, Semaphore } from "effect"
+import { superviseLoops } from "../../platform/process/Loops.ts"
 import { AddressBook } from "./discovery/AddressBook.ts"
 import { Dialer } from "./discovery/Dialer.ts"
 import { PeerExchange } from "./discovery/PeerExchange.ts"
@@ -184,7 +185,7 @@ export const make = Effect.fnUntraced(function*(
   )
   yield* handle(peersProtocol, { maxInboundStreams: 2, maxOutboundStreams: 2 }, (stream, id, onBytes) => exchange.answerOn(stream, id, onBytes))
 
-  yield* Effect.forkScoped(dialer.run())
+  yield* superviseLoops({ "dialer of peers": dialer.run() })
 
   const askPeer = ({ connection, id }: ReturnType<typeof peers>[number], request: FetchRequest) =>
     ask((signal) => connection.newStream(fetchProtocol, { signal }), request, times, (bytes) => reception.answered(id, bytes))

@@ -3,6 +3,7 @@
  * updates scores and counters (OC-1).
  */
 import { Effect, Option, Queue, Result, type Scope, Stream, SubscriptionRef } from "effect"
+import { superviseLoops } from "../../platform/process/Loops.ts"
 import { SteadyTime } from "../../platform/time/SteadyTime.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { Download, type FileSources } from "./Downloading.ts"
@@ -116,7 +117,8 @@ export class Reception {
     // New subscribers first get the current status.
     const changes = Stream.unwrap(Effect.as(tell, SubscriptionRef.changes(status)))
     const reception = new Reception(options, surroundings, now, tokens, changed, changes)
-    yield* Effect.forkScoped(Effect.forever(Queue.take(changed).pipe(Effect.andThen(tell), Effect.andThen(Effect.sleep(pause)))))
+    const report = Effect.forever(Queue.take(changed).pipe(Effect.andThen(tell), Effect.andThen(Effect.sleep(pause))))
+    yield* superviseLoops({ "report of the gossip": report })
     return reception
   })
 

@@ -4,6 +4,7 @@
  */
 import { Effect, Layer, Option, PubSub, Queue, Stream } from "effect"
 import { randomUUID } from "node:crypto"
+import { superviseLoops } from "../../platform/process/Loops.ts"
 import { Database } from "../store/Database.ts"
 import { makeBatches } from "./Batches.ts"
 import { cancel, forget, retry, retryOnce } from "./Dismissals.ts"
@@ -52,18 +53,15 @@ export const layer: Layer.Layer<Jobs, never, Database | OutputCheck> = Layer.eff
     const pulse = yield* makePulse(database, hosts, terms)
 
     const becameReady = yield* database.news("jobs-ready")
-    yield* becameReady.pipe(
-      Stream.runForEachArray((told) => (told.every((each) => each === by) ? Effect.void : again)),
-      Effect.forkScoped({ startImmediately: true })
-    )
-
     const revoked = yield* database.news("jobs-revoked")
-    yield* revoked.pipe(
-      Stream.runForEach((session) =>
-        Effect.forEach(hosts, (host) => (session === undefined || session === host.session ? host.review : Effect.void), { discard: true })
+    const review = (session: string | undefined) => Effect.forEach(hosts, (host) => (session ?? host.session) === host.session ? host.review : Effect.void)
+    yield* superviseLoops({
+      "listener for ready jobs": Stream.runForEachArray(
+        becameReady,
+        (told) => told.every((each) => each === by) ? Effect.void : again
       ),
-      Effect.forkScoped({ startImmediately: true })
-    )
+      "listener for revoked jobs": Stream.runForEach(revoked, review)
+    })
 
     const host = Effect.fn("Jobs.host")(function*({ can, name, session }: Parameters<Jobs["Service"]["host"]>[0]) {
       const needs = {

@@ -2,6 +2,7 @@
  * Lets callers wait for the end of jobs. One query serves all callers that a piece of news concerns.
  */
 import { Deferred, Effect, type Scope, Stream } from "effect"
+import { superviseLoops } from "../../platform/process/Loops.ts"
 import type { Database } from "../store/Database.ts"
 import { jsonRows } from "../../platform/sql/JsonRows.ts"
 import { makeBatches } from "./Batches.ts"
@@ -85,16 +86,15 @@ export const makeWaiting = (database: Database["Service"]): Effect.Effect<Waitin
     )
 
     const ended = yield* database.news("jobs-ended")
-    yield* ended.pipe(
-      Stream.runForEachArray((payloads) => {
+    yield* superviseLoops({
+      "listener for ended jobs": Stream.runForEachArray(ended, (payloads) => {
         const all = payloads.some((payload) => payload === undefined || payload === "")
         const ids = all ? [...waiting.keys()] : payloads.flatMap((payload) => payload!.split("\n"))
         if (all) unended.clear()
         else for (const id of ids) unended.delete(id)
         return lookFor(ids)
-      }),
-      Effect.forkScoped({ startImmediately: true })
-    )
+      })
+    })
 
     return {
       outcome: (job) =>

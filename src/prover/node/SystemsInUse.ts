@@ -4,6 +4,7 @@
  */
 import { Context, Effect, Layer, Schema, Stream, SubscriptionRef } from "effect"
 import { L1, systemIdOf } from "../../chains/l1/L1.ts"
+import { superviseLoops } from "../../platform/process/Loops.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { allSystems, type ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
 import { followOffice, type Office } from "../roles/settler/OfficeWatch.ts"
@@ -50,7 +51,7 @@ export class SystemsInUse extends Context.Service<SystemsInUse, {
         }
         yield* SubscriptionRef.set(inUse, next)
       })
-      if (all.length > 1) yield* Effect.forkScoped(followOffice(choose))
+      if (all.length > 1) yield* superviseLoops({ "choice of proof systems": followOffice(choose) })
       return SystemsInUse.of({ changes: SubscriptionRef.changes(inUse) })
     })
   )

@@ -2,6 +2,7 @@
  * The pace of a rollup's blocks.
  */
 import { Cause, Clock, Duration, Effect } from "effect"
+import { Attempts } from "../../platform/telemetry/Retry.ts"
 
 /** The time for a new header, in seconds since 1970. */
 export const headerTime = Effect.map(Clock.currentTimeMillis, (now) => BigInt(Math.floor(now / 1_000)))
@@ -14,6 +15,11 @@ export const inEverySlot = Effect.fnUntraced(
   function*<E, R>(blockTime: Duration.Duration, makeBlock: Effect.Effect<void, E, R>): Effect.fn.Return<never, never, R> {
     const length = Duration.toMillis(blockTime)
     const slotAt = (millis: number) => Math.floor(millis / length)
+    const attempts = new Attempts<Cause.Cause<E>>({ what: "make a block" })
+    const onFailure = (cause: Cause.Cause<E>) =>
+      Cause.hasInterruptsOnly(cause)
+        ? Effect.interrupt
+        : Effect.andThen(Effect.logWarning("no block in this slot, the next one tries again", cause), attempts.failed(cause))
     let slot = slotAt(yield* Clock.currentTimeMillis)
     while (true) {
       const now = yield* Clock.currentTimeMillis
@@ -22,10 +28,7 @@ export const inEverySlot = Effect.fnUntraced(
       // A timer may fire a millisecond early: the slot has its block already, and the rest is slept.
       if (reached === slot) continue
       slot = reached
-      yield* Effect.catchCause(
-        makeBlock,
-        (cause) => Cause.hasInterruptsOnly(cause) ? Effect.interrupt : Effect.logWarning("no block in this slot, the next one tries again", cause)
-      )
+      yield* Effect.matchCauseEffect(makeBlock, { onSuccess: () => attempts.ended, onFailure })
     }
   }
 )

@@ -27,8 +27,7 @@ export const hintPace = {
   /** The earliest time at which the next hint is allowed. */
   next: (usedUntil: number): number => usedUntil - (hintsInRow - 1) * hintPause,
   /** The new `usedUntil` after a hint. The limit matters to a sender whose clock has been set back. */
-  after: (usedUntil: number, issuedAt: number): number =>
-    Math.min(Math.max(usedUntil, issuedAt) + hintPause, issuedAt + hintsInRow * hintPause)
+  after: (usedUntil: number, issuedAt: number): number => Math.min(Math.max(usedUntil, issuedAt) + hintPause, issuedAt + hintsInRow * hintPause)
 }
 
 interface Heard {

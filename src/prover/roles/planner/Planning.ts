@@ -5,13 +5,14 @@
 import { Effect, FiberMap, PubSub, Schema, type Scope, SubscriptionRef } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
 import type { BlockRef } from "../../../domain/Block.ts"
+import type { Condition } from "../../../domain/Condition.ts"
 import { type Atom, type AtomKey, atomKey, describeRange } from "../../../domain/planning/Atom.ts"
 import { type LedgerPlan, LedgerPlanner, type PlannedWork } from "../../../domain/planning/LedgerPlanner.ts"
 import type { Hint } from "../../../domain/planning/Hint.ts"
 import { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import { describeDecision } from "../../../domain/planning/Strategy.ts"
 import type { Proof, ProofSystemId } from "../../../domain/Proof.ts"
-import type { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { describeError } from "../../../platform/errors/InnermostReason.ts"
 import { pauseAfter } from "../../../platform/telemetry/Retry.ts"
 import { reached } from "../../../platform/telemetry/Traces.ts"
@@ -32,8 +33,16 @@ const afterFailure = { first: "1 second", longest: "1 minute" } as const
 /** The pause before the pool is asked again for quarantined work. Each request reads the witness again. */
 const afterQuarantine = { first: "15 seconds", longest: "2 minutes" } as const
 
-/** In milliseconds. A deadline is a time of day, and the clock may be set while the planner sleeps. */
+/** In milliseconds. Some deadlines come from L1's times, and the clock may be set while the planner sleeps. */
 const longestSleep = 60_000
+
+const steps = { block: "prove a block", merge: "merge proofs" } as const
+
+const witnessDiffers = ({ hash, number }: BlockRef): Condition => ({
+  _tag: "LedgerUnavailable",
+  reason: `its block ${number} has the hash ${hash}, and its witness of that block has another header`,
+  invalid: true
+})
 
 const isSameView = Schema.toEquivalence(PlannerView)
 
@@ -48,6 +57,7 @@ interface Parts {
   readonly pool: ProverPool["Service"]
   readonly system: ProofSystemId
   readonly options: PlannerOptions
+  readonly alarms: Alarms["Service"]
   readonly tell: SharingAlarms
   /** Undefined until the first plan. */
   readonly view: SubscriptionRef.SubscriptionRef<PlannerView | undefined>
@@ -75,6 +85,7 @@ export class Planning {
       pool,
       system: proofs.id,
       options,
+      alarms: yield* Alarms,
       tell: yield* makeSharingAlarms(account),
       view: yield* SubscriptionRef.make<PlannerView | undefined>(undefined),
       kept: yield* PubSub.sliding<{ readonly proof: Proof; readonly own: boolean }>(keptAhead)
@@ -172,9 +183,16 @@ export class Planning {
     yield* FiberMap.run(pauses, atomKey(atom), Effect.asVoid(Effect.delay(askAgain, pauseAfter(afterQuarantine, answers))))
   })
 
-  #backOff(message: string): Effect.Effect<void> {
-    return Effect.andThen(Effect.logWarning(message), Effect.sleep(pauseAfter(afterFailure, ++this.#failuresInRow)))
+  /** The report expires, because the planner does not try again what a rival has proven meanwhile. */
+  #report(atom: Atom, condition: Condition | undefined): Effect.Effect<void> {
+    return this.parts.alarms.observe(`the work on ${atomKey(atom)}`, condition, { isSample: true, expires: "2 minutes" })
   }
+
+  readonly #backOff = Effect.fnUntraced(function*(this: Planning, atom: Atom, failure: string) {
+    yield* Effect.logWarning(failure)
+    yield* this.#report(atom, { _tag: "StepFailing", step: steps[atom.kind], failure })
+    yield* Effect.sleep(pauseAfter(afterFailure, ++this.#failuresInRow))
+  })
 
   /** Waits until the proof exists or has been given up. After a failure, the next plan starts the work again. */
   readonly #prove = Effect.fnUntraced(function*(this: Planning, atom: Atom, work: PlannedWork) {
@@ -182,14 +200,14 @@ export class Planning {
     yield* (work.kind === "block" ? pool.proveBlock({ block: work.block, system }) : pool.merge(work)).pipe(
       Effect.flatMap((proof) => {
         this.#failuresInRow = 0
-        return this.keep(proof, true)
+        return Effect.andThen(this.keep(proof, true), this.#report(atom, undefined))
       }),
       // Nothing joins this fiber. If a defect ended it, its work would count as running for ever.
-      Effect.catchDefect((defect) => this.#backOff(`proving ${describeRange(atom)} failed: ${describeError(defect)}`)),
+      Effect.catchDefect((defect) => this.#backOff(atom, `proving ${describeRange(atom)} failed: ${describeError(defect)}`)),
       Effect.catchTags({
-        ProvingFailed: ({ message }) => this.#backOff(message),
-        // The ledger is about to deliver the new block. Until then there is nothing to do.
-        BlockReplaced: () => Effect.sleep("1 second"),
+        ProvingFailed: ({ message }) => this.#backOff(atom, message),
+        // The ledger is about to deliver the new block. If it never does, its witness and its header disagree.
+        BlockReplaced: ({ block }) => Effect.andThen(this.#report(atom, witnessDiffers(block)), Effect.sleep("1 second")),
         Quarantined: ({ message }) => this.#setAside(atom, message)
       })
     )
