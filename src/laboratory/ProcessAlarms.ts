@@ -12,8 +12,6 @@ export const makeProcessAlarms = Effect.gen(function*() {
   const present = () => ScopedRef.getUnsafe(held)
   const processes = yield* SubscriptionRef.make(present())
   const alarms = Alarms.of({
-    raise: (...args) => Effect.suspend(() => present().raise(...args)),
-    end: (...args) => Effect.suspend(() => present().end(...args)),
     observe: (...args) => Effect.suspend(() => present().observe(...args)),
     changes: Stream.switchMap(SubscriptionRef.changes(processes), ({ changes }) => changes)
   })

@@ -11,7 +11,7 @@
  */
 import { Array, Clock, Context, Duration, Effect, FiberMap, Layer, Option, Stream, SubscriptionRef } from "effect"
 import { Alarm } from "../../domain/Alarm.ts"
-import { type Condition, type ConditionCode, subjectOf, timesOf } from "../../domain/Condition.ts"
+import { type Condition, subjectOf, timesOf } from "../../domain/Condition.ts"
 import { PartStopped } from "../process/Part.ts"
 import { uptime } from "../time/Uptime.ts"
 
@@ -153,8 +153,6 @@ class Board {
 export class Alarms extends Context.Service<Alarms, {
   /** Reports what a source sees now: a condition, several, or none. The report replaces the source's last one. */
   readonly observe: (source: Source, seen: Seen, observation?: Observation) => Effect.Effect<void>
-  readonly raise: (cause: Condition, finder?: string) => Effect.Effect<void>
-  readonly end: (code: ConditionCode, subject?: string, finder?: string) => Effect.Effect<void>
   /** The active alarms, oldest first: the current ones at once, then every change. */
   readonly changes: Stream.Stream<ReadonlyArray<Alarm>>
 }>()("lignum/Alarms") {
@@ -164,12 +162,7 @@ export class Alarms extends Context.Service<Alarms, {
       const shown = yield* SubscriptionRef.make<ReadonlyArray<Alarm>>([])
       const { observe, remind } = new Board(yield* FiberMap.make<Sighting>(), shown)
       yield* Effect.forkScoped(Effect.forever(Effect.delay(remind, reminderInterval)))
-      return Alarms.of({
-        observe,
-        raise: (cause, finder = "") => observe(`${keyOf(cause)} ${finder}`, cause, { after: 0 }),
-        end: (code, subject = "", finder = "") => observe(`${code} ${subject} ${finder}`, undefined),
-        changes: SubscriptionRef.changes(shown)
-      })
+      return Alarms.of({ observe, changes: SubscriptionRef.changes(shown) })
     })
   )
 }

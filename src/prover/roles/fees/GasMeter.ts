@@ -1,10 +1,11 @@
 /**
  * Keeps the settlement gas of quotes in step with L1 (FM-5). It asks L1 only when quotes are wanted.
  */
-import { Clock, Effect, Fiber } from "effect"
+import { Effect, Fiber } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { measuredGas, noSamples } from "../../../domain/fees/MeasuredGas.ts"
 import type { SettlementGas } from "../../../domain/fees/Quote.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
 
 /** How long a measurement is used, in milliseconds. The time doubles, because a new rollup soon has its first samples. */
 const [firstAge, longestAge] = [5_000, 10 * 60_000]
@@ -21,8 +22,8 @@ export const makeGasMeter = Effect.fnUntraced(function*(configured: SettlementGa
     meter.gas = measuredGas(meter.gas, samples)
   })
   return Effect.gen(function*() {
-    const now = yield* Clock.currentTimeMillis
-    if (Math.abs(now - meter.measuredAt) >= meter.usedFor) {
+    const now = yield* uptime
+    if (now - meter.measuredAt >= meter.usedFor) {
       meter.measuredAt = now
       meter.usedFor = Math.min(2 * meter.usedFor, longestAge)
       yield* Effect.timeoutOption(Fiber.await(yield* Effect.forkIn(measure, scope)), quoteWaits)
