@@ -42,6 +42,8 @@ export interface ModelChainOptions {
   readonly visibleAfter: Duration.Duration
   /** Wei per gas that a transaction must offer, at first. */
   readonly gasPrice: bigint
+  /** Builders take no transaction with a lower tip, in wei per gas. It stays in the pending block. */
+  readonly leastTip: bigint
   /** The base fee in a price of gas. The rest is the tip. */
   readonly baseFeeOf: (gasPrice: bigint) => bigint
   readonly gas: typeof modelGas
@@ -60,6 +62,7 @@ export const defaultModelChain = {
   // Many providers answer for the pending block from the latest one, and builders keep much of what they are sent private.
   visibleAfter: Duration.seconds(12),
   gasPrice: 10n ** 9n,
+  leastTip: 0n,
   baseFeeOf,
   gas: modelGas,
   proofSystems: ["groth16"],
@@ -262,6 +265,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
       const parent = yield* head
       const price = yield* Ref.get(gasPrice)
       const chosen = pool.candidates(noncesAfter(parent), price, now - Duration.toMillis(options.inclusionDelay))
+        .filter(({ transaction }) => transaction.maxPriorityFeePerGas >= options.leastTip)
       if (chosen.length === 0 && !evenIfEmpty) return
       const timestamp = later(BigInt(Math.floor(now / 1_000)), parent.timestamp + 1n)
       const block = build({ parent, timestamp, gasPrice: price, hash: nameOf(parent.number + 1) }, chosen)

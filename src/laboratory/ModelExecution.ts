@@ -7,7 +7,7 @@ import { Leaf } from "../domain/Proof.ts"
 import { type Event, type State, step } from "../domain/contracts/Settlement.ts"
 import type { Emission } from "../domain/contracts/Emission.ts"
 import type { Refusal } from "../domain/contracts/Refusal.ts"
-import { modelProofHolds } from "./ModelProofs.ts"
+import { keysOnL1, modelProofOf } from "./ModelProofs.ts"
 import type { ModelCall } from "./ModelTransaction.ts"
 
 /** The base fee in a price of gas. The block's builder gets the rest: a tip of a tenth of the base fee. */
@@ -22,7 +22,7 @@ interface Surroundings {
 
 type CallOf<Kind extends ModelCall["kind"]> = Extract<ModelCall, { readonly kind: Kind }>
 
-const updateEvent = ({ update }: CallOf<"update">, baseFee: bigint) => {
+const updateEvent = ({ systems }: State, { update }: CallOf<"update">, baseFee: bigint) => {
   const { ancestry, checkpoints, mergers, proof, statement: { from, leaves }, submitter, system, tooFew } = update
   const [end, continued] = [leaves[leaves.length - 1]!.blockHash, checkpoints[checkpoints.length - 1]?.blockHash]
   // Without ancestry the path is empty, and END is the checkpoint's own block.
@@ -30,15 +30,16 @@ const updateEvent = ({ update }: CallOf<"update">, baseFee: bigint) => {
   return {
     _tag: "SubmitUpdate",
     update: { system, submitter, tooFew, from: from.hash, leaves, mergers, checkpoints },
-    proofHolds: modelProofHolds({ system, from: from.hash, leaves, mergers, path }, proof),
+    proofHolds: proof === modelProofOf({ system, keys: keysOnL1(systems, system), from: from.hash, leaves, mergers, path }),
     baseFee
   } as const
 }
 
-const redundantEvent = ({ redundant }: CallOf<"redundant">) => {
+const redundantEvent = ({ systems }: State, { redundant }: CallOf<"redundant">) => {
   const { mergers, proof, provers, system, transition } = redundant
   const { from, leaves } = transition
   const own = leaves.map((leaf, i) => new Leaf({ ...leaf, prover: provers[i] ?? leaf.prover }))
+  const keys = keysOnL1(systems, system)
   return {
     _tag: "SubmitRedundant",
     redundancy: {
@@ -47,7 +48,7 @@ const redundantEvent = ({ redundant }: CallOf<"redundant">) => {
       provers,
       mergers
     },
-    proofHolds: modelProofHolds({ system, from: from.hash, leaves: own, mergers, path: [] }, proof)
+    proofHolds: proof === modelProofOf({ system, keys, from: from.hash, leaves: own, mergers, path: [] })
   } as const
 }
 
@@ -56,15 +57,15 @@ const eventFor = (
   call: ModelCall,
   sender: Address,
   { baseFee, timestamp }: Surroundings,
-  bond: bigint,
+  state: State,
   signatureHolds: (call: CallOf<"checkpoint">) => boolean
 ): Event | undefined => {
   const by = { sender, at: timestamp }
   switch (call.kind) {
     case "update":
-      return { ...by, ...updateEvent(call, baseFee) }
+      return { ...by, ...updateEvent(state, call, baseFee) }
     case "redundant":
-      return { ...by, ...redundantEvent(call) }
+      return { ...by, ...redundantEvent(state, call) }
     case "announce":
       return { ...by, _tag: "AnnounceRevert" }
     case "revert":
@@ -76,7 +77,7 @@ const eventFor = (
     case "checkpoint":
       return { ...by, _tag: "RegisterCheckpoint", checkpoint: call.checkpoint, certificate: call.certificate, signatureHolds: signatureHolds(call) }
     case "join":
-      return { ...by, _tag: "RegisterProver", value: bond }
+      return { ...by, _tag: "RegisterProver", value: state.parameters.bond }
     case "leave":
       return { ...by, _tag: "Deregister" }
     case "fund":
@@ -100,7 +101,7 @@ export const execute = (
   block: Surroundings,
   signatureHolds: (call: CallOf<"checkpoint">) => boolean
 ): Result.Result<{ readonly state: State; readonly effects: ReadonlyArray<Emission> }, Refusal> => {
-  const event = eventFor(call, sender, block, state.parameters.bond, signatureHolds)
+  const event = eventFor(call, sender, block, state, signatureHolds)
   return event === undefined ? Result.succeed({ state, effects: [] }) : step(state, event)
 }
 

@@ -10,7 +10,7 @@ import { observe } from "../domain/contracts/Settlement.ts"
 import { CallRefused, L1, type L1Block, L1Unavailable, mapRequests, type SignedTransaction, TransactionForeign, TransactionRefused } from "../chains/l1/L1.ts"
 import { type BlockTag, DryRuns, nextTurn } from "../chains/l1/PendingBlock.ts"
 import { deploymentBlock, type ModelBlock, ModelChain, modelContracts, nonceIn } from "./ModelChain.ts"
-import { modelProofSystems } from "./ModelProofs.ts"
+import { keysOnL1, modelProofSystems, modelSystemOf, modelVerifyingKeys } from "./ModelProofs.ts"
 import { modelSnapshot } from "./ModelSnapshot.ts"
 import { errorOf } from "./ModelExecution.ts"
 import { hashOf, type ModelCall, modelGas, ModelTransaction, rawOf, transactionOf } from "./ModelTransaction.ts"
@@ -179,7 +179,13 @@ const make = Effect.fnUntraced(function*(account: Address) {
         return Effect.succeed({ credit: own!.credit, unallocated, redundancyReserve, protocolReserve, settlementFund, balance })
       }),
     ...modelSnapshot(chain.blocks, account),
-    takesProofs: (system) => Effect.map(chain.head, ({ state }) => state.systems.has(system)),
+    takesProofs: (system, verifyingKeys, stateUpdate) =>
+      Effect.map(chain.head, ({ state: { office: { named }, systems: inOffice } }) => {
+        const systems = named !== undefined && named.stateUpdate === stateUpdate ? named.systems : inOffice
+        const keys = keysOnL1(systems, system)
+        // Tests bring proof systems of their own, whose first keys the model does not know.
+        return systems.has(system) && (keys === "" || verifyingKeys === modelVerifyingKeys(modelSystemOf(system), keys))
+      }),
     turn: nextTurn(turnAt, chain.fillsSlots),
     redundancyClaim: (to) => Effect.map(chain.head, ({ state }) => state.boundaries.get(to)?.claim ?? 0n),
     reputationOf: (owner) => Effect.map(view(owner), ({ account: { reputation, updates } }) => ({ reputation, updates: BigInt(updates) })),

@@ -12,23 +12,31 @@ import { Context, Duration, Effect, Layer, Ref, Semaphore } from "effect"
 import { concatHex, encodeAbiParameters, keccak256, size, slice, stringToHex } from "viem/utils"
 import { BlockRef, type Header } from "../domain/Block.ts"
 import type { BlockWitness } from "../domain/BlockWitness.ts"
-import { type Address, type BlockHash, type HexBytes, type ProofId, toAddress } from "../domain/Hash.ts"
+import type { AllowedSystem } from "../domain/contracts/Update.ts"
+import { type Address, type BlockHash, type Bytes32, type HexBytes, type ProofId, toAddress } from "../domain/Hash.ts"
 import { AncestryProof, blockStatement, concatStatements, Leaf, Proof, Statement } from "../domain/Proof.ts"
 import type { ProofTimes } from "../domain/ProofTimes.ts"
 import { remembered } from "../domain/Remembered.ts"
 import { seededRandom } from "../devnet/ledger/SeededRandom.ts"
-import { ProofInvalid, ProofSystem, type ProvingFailed, type Submission } from "../proofs/ProofSystem.ts"
+import { ProofInvalid, ProofSystem, type ProvingFailed, type Submission, type SystemPart } from "../proofs/ProofSystem.ts"
 import { circuitMemory, recursiveCircuitMemory } from "../proofs/ProofMemory.ts"
 
 /** The model's proof systems, by name, with their ids on L1. Each accepts only its own proofs. */
 export const modelProofSystems = { groth16: { id: 1 }, ultrahonk: { id: 2 } } as const
 type ModelSystem = keyof typeof modelProofSystems
 
+/** A system with one set of its keys. A proof that was made with other keys is not valid. The first keys have no name. */
+type KeyedSystem = `${ModelSystem}${string}`
+
 const leafTag = remembered((system: string) => keccak256(stringToHex(`lignum.model.leaf ${system}`)), String)
+
+/** What a verifier names a system's keys by. */
+export const modelVerifyingKeys = (system: ModelSystem, keys: string): Bytes32 => leafTag(system + keys) as Bytes32
+
 const linkTag = keccak256(stringToHex("lignum.model.link"))
 
 const hashLeaf = (
-  system: ModelSystem,
+  system: KeyedSystem,
   parent: BlockHash,
   { blockHash, prover, proverFees, proverGas }: Leaf
 ): HexBytes =>
@@ -43,7 +51,7 @@ const leafProof = remembered(
   (system, parent, leaf) => [system, parent, leaf.blockHash, leaf.prover, leaf.proverFees, leaf.proverGas].join()
 )
 
-const leavesProof = (system: ModelSystem, from: BlockHash, leaves: ReadonlyArray<Leaf>): HexBytes =>
+const leavesProof = (system: KeyedSystem, from: BlockHash, leaves: ReadonlyArray<Leaf>): HexBytes =>
   concatHex(leaves.map((leaf, i) => leafProof(system, leaves[i - 1]?.blockHash ?? from, leaf)))
 
 /** The proof of a chain of links; each is from one of the hashes to the next. */
@@ -60,10 +68,25 @@ const mergersOf = ({ bytes, statement: { leaves } }: Proof): ReadonlyArray<Addre
     return toAddress(slice(bytes, start, start + mergerLength))
   })
 
+/** Whether a proof's leaves were proven with these keys. */
+export const isProvenWith = ({ bytes, statement }: Proof, system: ModelSystem, keys: string): boolean =>
+  bytes.startsWith(leavesProof(`${system}${keys}`, statement.from.hash, statement.leaves))
+
+/** A verifier on the model's L1. A successor of the state update may have one with other keys (ST-10). */
+export interface ModelVerifier extends AllowedSystem {
+  readonly keys?: string
+}
+
+/** The keys with which L1 verifies a system's proofs. */
+export const keysOnL1 = (systems: ReadonlyMap<number, ModelVerifier>, id: number): string => systems.get(id)?.keys ?? ""
+
+export const modelSystemOf = (id: number): ModelSystem => id === modelProofSystems.ultrahonk.id ? "ultrahonk" : "groth16"
+
 /** What L1 holds a proof against. */
 export interface ModelClaim {
   /** Id of the proof system. */
   readonly system: number
+  readonly keys: string
   readonly from: BlockHash
   readonly leaves: ReadonlyArray<Leaf>
   readonly mergers: ReadonlyArray<Address>
@@ -71,26 +94,33 @@ export interface ModelClaim {
   readonly path: ReadonlyArray<BlockHash>
 }
 
-/** What the model's verifier on L1 answers (ST-3). */
-export const modelProofHolds = ({ from, leaves, mergers, path, system: id }: ModelClaim, proof: HexBytes): boolean => {
-  const system = id === modelProofSystems.ultrahonk.id ? "ultrahonk" : "groth16"
-  return proof === concatHex([leavesProof(system, from, leaves), mergersProof(mergers), linksProof(path)])
-}
+/** The only proof of a claim that the model's verifier on L1 accepts (ST-3). */
+export const modelProofOf = ({ from, keys, leaves, mergers, path, system }: ModelClaim): HexBytes =>
+  concatHex([leavesProof(`${modelSystemOf(system)}${keys}`, from, leaves), mergersProof(mergers), linksProof(path)])
 
 /** The `proof` bytes of an update, where one link leads from its end to the checkpoint's block. */
 export const modelProofOnL1 = ({ from, leaves, to }: Statement, checkpoint: BlockRef): HexBytes =>
   concatHex([leavesProof("groth16", from.hash, leaves), to.hash === checkpoint.hash ? "0x" : linksProof([to.hash, checkpoint.hash])])
 
 /** A proof of a block by another prover, for proofs that come from outside the simulation. */
-export const modelBlockProof = (parent: BlockRef, header: Header, prover: Address, system: ModelSystem = "groth16"): Proof => {
+export const modelBlockProof = (
+  parent: BlockRef,
+  header: Header,
+  prover: Address,
+  system: ModelSystem = "groth16",
+  keys: string = ""
+): Proof => {
   const leaf = new Leaf({ blockHash: header.hash, prover, proverFees: header.proverFees, proverGas: header.proverGasUsed })
-  return new Proof({ statement: new Statement({ from: parent, leaves: [leaf] }), system, bytes: leafProof(system, parent.hash, leaf) })
+  const bytes = leafProof(`${system}${keys}`, parent.hash, leaf)
+  return new Proof({ statement: new Statement({ from: parent, leaves: [leaf] }), system, bytes })
 }
 
 /** A prover's machines. */
 export interface ModelProofsOptions {
   readonly seed: string
   readonly system: ModelSystem
+  /** The keys that its prover and its verifier use at this moment. */
+  readonly keysOf: (part: SystemPart) => string
   /** How many proofs run at once. */
   readonly capacity: number
   /** How long a block takes by itself. */
@@ -116,6 +146,7 @@ export interface ModelProofsOptions {
 export const defaultModelProofs: ModelProofsOptions = {
   seed: "model",
   system: "groth16",
+  keysOf: () => "",
   capacity: 2,
   blockTime: () => Duration.seconds(4),
   linkTime: Duration.seconds(1),
@@ -141,7 +172,7 @@ export class ModelProver extends Context.Service<ModelProver, {
 }>()("lignum/simulation/ModelProver") {}
 
 const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
-  const { mergeTime, system: id } = options
+  const { keysOf, mergeTime, system: id } = options
   // The planner leaves one machine to proofs for L1, if these take time.
   const capacity = options.capacity + (mergeTime === undefined ? 0 : 1)
   const machines = yield* Semaphore.make(capacity)
@@ -174,7 +205,9 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
     const statement = yield* Effect.orDie(Effect.fromOption(concatStatements(...statements)))
     const mergers = mergeTime === undefined ? [] : [...parts.flatMap(mergersOf), ...statements.slice(1).map(() => merger)]
     yield* recursively(...statements.map(({ to }) => to.hash))
-    return new Proof({ statement, system: id, bytes: concatHex([leavesProof(id, statement.from.hash, statement.leaves), mergersProof(mergers)]) })
+    const keys = keysOf(mergeTime === undefined ? "verifier" : "prover")
+    const bytes = concatHex([leavesProof(`${id}${keys}`, statement.from.hash, statement.leaves), mergersProof(mergers)])
+    return new Proof({ statement, system: id, bytes })
   })
 
   const system = ProofSystem.of({
@@ -198,7 +231,7 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
       )
       const failed = (yield* Ref.get(prover.failure))(header.number)
       if (failed !== undefined) return yield* failed
-      return modelBlockProof(new BlockRef({ number: parent.number, hash: parent.hash }), header, account, id)
+      return modelBlockProof(new BlockRef({ number: parent.number, hash: parent.hash }), header, account, id, keysOf("prover"))
     }, machines.withPermits(1)),
     proveAncestry: Effect.fnUntraced(function*(headers, onProgress) {
       yield* onProgress({ fraction: 0, stage: "proving" })
@@ -215,14 +248,13 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
           merged([before], [before.statement, ...blocks.map(({ prover, witness: { header, parent } }) => blockStatement(parent, header, prover))], merger)
       }
     }),
-    verify: ({ bytes, id: proof, statement }) =>
-      Effect.andThen(
-        Ref.update(prover.verified, (all) => [...all, proof]),
-        bytes.startsWith(leavesProof(id, statement.from.hash, statement.leaves)) &&
-          size(bytes) === leafLength * statement.leaves.length + (mergeTime === undefined ? 0 : mergerLength * (statement.leaves.length - 1))
-          ? Effect.void
-          : Effect.fail(new ProofInvalid({ reason: "its bytes are not those of its statement" }))
-      ),
+    verify: Effect.fnUntraced(function*(proof) {
+      yield* Ref.update(prover.verified, (all) => [...all, proof.id])
+      const { length } = proof.statement.leaves
+      const dueSize = leafLength * length + (mergeTime === undefined ? 0 : mergerLength * (length - 1))
+      if (isProvenWith(proof, id, keysOf("verifier")) && size(proof.bytes) === dueSize) return
+      return yield* new ProofInvalid({ reason: "its bytes are not those of its statement" })
+    }),
     verifyAncestry: ({ bytes, checkpointBlock, end, via }) =>
       bytes === linksProof([end, ...via, checkpointBlock])
         ? Effect.void

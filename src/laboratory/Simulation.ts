@@ -12,7 +12,7 @@
  * await runVirtual(Effect.scoped(program.pipe(Effect.provide(layer({ seed: "a day" })))), { seed: "a day" })
  * ```
  */
-import { Context, Duration, Effect, Exit, Layer, Option, PubSub, Scope, Stream } from "effect"
+import { Context, Duration, Effect, Exit, Layer, Option, Scope } from "effect"
 import { Wei } from "../domain/Amount.ts"
 import { overdueUpTo } from "../domain/fees/Backlog.ts"
 import { signalOne } from "../domain/Block.ts"
@@ -28,7 +28,7 @@ import { Jobs, type OutputCheck } from "../prover/jobs/Jobs.ts"
 import { ProvingHost } from "../prover/jobs/ProvingWorker.ts"
 import { embeddedStore } from "../prover/node/EmbeddedStore.ts"
 import { supervision } from "../platform/process/Loops.ts"
-import { connectRoles, type NodeChild, type NodePorts, type Roles, startRoles } from "../prover/node/ProverNode.ts"
+import { connectRoles, type NodePorts, type Roles, startRoles } from "../prover/node/ProverNode.ts"
 import type { Supervisor } from "../platform/process/Supervisor.ts"
 import { OtherSystems, ProofSystem } from "../proofs/ProofSystem.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
@@ -47,6 +47,7 @@ import { defaultModelLedger, layer as ledgerLayer, ModelLedger, type ModelLedger
 import { layer as proofsLayer, ModelProver, type ModelProofsOptions } from "./ModelProofs.ts"
 import { type OperatorSettings, settingsLayer } from "./OperatorSettings.ts"
 import { makeProcessAlarms } from "./ProcessAlarms.ts"
+import { makeCrashes } from "./RoleCrashes.ts"
 
 /** The account of the operator with a number, from 1 on. */
 export const simulatedAccount = (number: number): Address => toAddress(`0x${number.toString(16).padStart(40, "0")}`)
@@ -124,6 +125,8 @@ export interface OperatorOptions extends OperatorSettings {
   readonly proofs?: Partial<ModelProofsOptions>
   /** A second proof system, UltraHonk unless told. Without it, the node has one. */
   readonly secondProofs?: Partial<ModelProofsOptions>
+  /** Its first proof system, made of the model's. */
+  readonly programs?: (model: ProofSystem["Service"]) => ProofSystem["Service"]
   /** Its provider of L1, made of an honest one. */
   readonly provider?: (l1: L1["Service"]) => L1["Service"]
 }
@@ -154,8 +157,9 @@ export interface Operator {
 export const operatorPorts = (account: Address, settings: OperatorSettings = {}) => Layer.merge(l1Layer(account), settingsLayer(settings))
 
 /** An operator's proof systems. `ModelProver` is that of the first. */
-const proofsOf = Effect.fnUntraced(function*({ name, proofs, secondProofs }: OperatorOptions) {
-  const first = yield* Layer.build(proofsLayer({ seed: name, ...proofs }))
+export const proofsOf = Effect.fnUntraced(function*({ name, programs, proofs, secondProofs }: OperatorOptions) {
+  const model = yield* Layer.build(proofsLayer({ seed: name, ...proofs }))
+  const first = programs === undefined ? model : Context.add(model, ProofSystem, programs(Context.get(model, ProofSystem)))
   if (secondProofs === undefined) return first
   const second = yield* Layer.build(proofsLayer({ seed: name, system: "ultrahonk", ...secondProofs }))
   return Context.add(first, OtherSystems, [Context.get(second, ProofSystem)])
@@ -187,19 +191,7 @@ export const makeOperator = Effect.fnUntraced(function*(
   })
   yield* Effect.addFinalizer(() => stop)
 
-  const crashes = yield* PubSub.unbounded<string>()
-  const crashable = (child: NodeChild): NodeChild => ({
-    ...child,
-    start: Effect.map(child.start, (run) =>
-      Effect.raceFirst(
-        run,
-        Stream.fromPubSub(crashes).pipe(
-          Stream.filter((name) => name === child.name),
-          Stream.runHead,
-          Effect.andThen(Effect.die(new Error("it was made to fail")))
-        )
-      ))
-  })
+  const { crash, crashable } = yield* makeCrashes
 
   const start = Effect.gen(function*() {
     if (running !== undefined) return
@@ -225,7 +217,7 @@ export const makeOperator = Effect.fnUntraced(function*(
     roles,
     start,
     stop,
-    crash: (role) => Effect.asVoid(PubSub.publish(crashes, role)),
+    crash,
     alarms,
     supervisor: Effect.sync(() => Option.map(Option.fromUndefinedOr(running), ({ supervisor }) => supervisor))
   }

@@ -16,7 +16,7 @@ import { Settler } from "../../src/prover/roles/settler/Settler.ts"
 import { TreePlanner } from "../../src/prover/roles/planner/TreePlanner.ts"
 import { eventsIn } from "./ChainChecks.ts"
 import { duties } from "./Duties.ts"
-import type { Plan } from "./Plan.ts"
+import { disagreesOnProofs, type Plan } from "./Plan.ts"
 import { storeChecks } from "./StoreChecks.ts"
 import { hasMet, ownTransactions, type Part, present } from "./Truth.ts"
 import { usualGasPrice } from "./World.ts"
@@ -54,19 +54,21 @@ const planner: Part = Effect.fnUntraced(function*({ head, node, plan, rollup }) 
 const pool: Part = Effect.fnUntraced(function*({ node }) {
   const status = yield* present(Context.get(node.operator.roles, ProverPool).changes())
   return {
-    hosts: [status.hosts.length, 1],
+    hosts: [status.hosts.length, node.hosts.length],
     "running jobs": [status.running.length, 0],
     "waiting jobs": [status.waiting, 0],
     "reason to be idle": [status.idle?._tag, "NothingWaits"]
   } as const
 })
 
-const exchange: Part = Effect.fnUntraced(function*({ node, nodes, plan: { provers } }) {
+const exchange: Part = Effect.fnUntraced(function*({ node, nodes, plan }) {
   const { gossip, registered } = yield* present(Context.get(node.operator.roles, ProofExchange).changes())
   return {
-    peers: [gossip.peers.length, nodes.length - 1],
-    "honest peers that it cut off": [gossip.cutOff.filter(({ id }) => id !== "stranger").length, 0],
-    "registered provers": [registered.length, provers.length]
+    ...!disagreesOnProofs(plan) && {
+      peers: [gossip.peers.length, nodes.length - 1],
+      "honest peers that it cut off": [gossip.cutOff.filter(({ id }) => id !== "stranger").length, 0]
+    },
+    "registered provers": [registered.length, plan.provers.length]
   } as const
 })
 

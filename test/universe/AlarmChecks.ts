@@ -4,7 +4,7 @@
  */
 import type { Alarm } from "../../src/domain/Alarm.ts"
 import type { ConditionCode } from "../../src/domain/Condition.ts"
-import { endOf, type Fault, faultsOf, hits, type Plan, type ProviderFault } from "./Plan.ts"
+import { endOf, type Fault, faultsOf, hits, type LedgerFault, type Plan, type ProverFault, type ProviderFault } from "./Plan.ts"
 
 /** A node and its surroundings at one moment. Times are in seconds. */
 export interface Moment {
@@ -27,18 +27,22 @@ const minute = 60
 
 /** The faults that explain an alarm, and how long it may outlast them. */
 export interface Explanation {
-  readonly by: ReadonlyArray<Fault["_tag"] | ProviderFault>
+  readonly by: ReadonlyArray<Fault["_tag"] | ProviderFault | ProverFault | LedgerFault>
   readonly lingers: number
 }
+
+const provingFaults = ["ProverFails", "ProverHangs", "ProverWrong", "UnprovableBlock"] as const
 
 /** Every other alarm is false in all plans. */
 const explanations: Readonly<Partial<Record<ConditionCode, Explanation>>> = {
   // The supervisor wants five minutes without a failure.
   RoleFailing: { by: ["Crash", "LedgerBreaks"], lingers: 6 * minute },
   // Only the next proof can show that the prover works again.
-  ProverFailing: { by: ["ProverFails", "ProverHangs", "UnprovableBlock"], lingers: Infinity },
-  JobQuarantined: { by: ["ProverFails", "ProverHangs", "UnprovableBlock"], lingers: Infinity },
-  LedgerUnavailable: { by: ["LedgerOutage"], lingers: 3 * minute },
+  ProverFailing: { by: [...provingFaults, "crashingData"], lingers: Infinity },
+  JobQuarantined: { by: [...provingFaults, "LedgerWrong"], lingers: Infinity },
+  ProofRefused: { by: ["wrongBuild", "KeyUpgrade"], lingers: 15 * minute },
+  ProofsNotTaken: { by: ["KeyUpgrade"], lingers: minute },
+  LedgerUnavailable: { by: ["LedgerOutage", "wrongParent"], lingers: 3 * minute },
   DatabaseUnavailable: { by: ["DiskFull"], lingers: minute },
   L1Unavailable: { by: ["Provider"], lingers: 6 * minute },
   L1Unreadable: { by: ["Provider"], lingers: 6 * minute },
@@ -52,14 +56,14 @@ const explanations: Readonly<Partial<Record<ConditionCode, Explanation>>> = {
   // A provider that is behind hides that the nonce is used.
   TransactionRefused: { by: ["dropsTransactions", "frozen", "syncing"], lingers: 3 * minute },
   // Its cure names this cause. A node alone cannot tell old blocks from a fast clock.
-  ClockOff: { by: ["syncing"], lingers: 3 * minute }
+  ClockOff: { by: ["ClockJump", "syncing"], lingers: 3 * minute }
 }
 
 /** A node has no reason to ask a spare provider for logs or estimates again. It forgets the failure instead. */
 export const spareRefusal: Explanation = { by: ["refusesLogs", "refusesCalls"], lingers: 16 * minute }
 
 const isOfKind = (fault: Fault, kind: Explanation["by"][number]): boolean => {
-  return fault._tag === kind || (fault._tag === "Provider" && fault.how === kind)
+  return fault._tag === kind || ("how" in fault && fault.how === kind)
 }
 
 const hasCause = ({ now, plan, prover, stalledUntil, stallsSince }: Moment, { cause }: Alarm): boolean => {
@@ -125,4 +129,44 @@ export const silentStall = (moment: Moment): string | undefined => {
   const places = Array.from({ length: plan.provers[prover]!.providers }, (_, place) => place)
   const areAllAway = places.every((place) => away.some(({ providers }) => providers.includes(place)))
   return areAllAway ? "all L1 providers have been away for two minutes" : undefined
+}
+
+/** The alarms that name the part at fault. The first row that fits a fault counts. */
+const blame: ReadonlyArray<readonly [Explanation["by"][number], ReadonlyArray<ConditionCode>]> = [
+  ["wrongBuild", ["ProofRefused", "ProverFailing", "JobQuarantined"]],
+  // A node cannot tell a prover that refuses a right witness from a ledger that serves a wrong one.
+  ["refusesWitnesses", ["ProverFailing", "JobQuarantined"]],
+  ["ProverWrong", ["ProverFailing"]],
+  ["ProverFails", ["ProverFailing"]],
+  ["wrongParent", ["LedgerUnavailable"]],
+  ["LedgerWrong", ["JobQuarantined"]],
+  ["DiskFull", ["DatabaseUnavailable"]],
+  ["KeyUpgrade", ["ProofsNotTaken"]]
+]
+
+/** The faults that have lasted for some seconds, while the node has run and the world has had no other fault. */
+const soleFaults = ({ now, plan: { faults }, prover, runsSince }: Moment, seconds: number): ReadonlyArray<Fault> => {
+  const recent = faults.filter((fault) => fault.at <= now && endOf(fault) > now - seconds)
+  const hasLasted = (fault: Fault) => Math.max(fault.at, runsSince) <= now - seconds && now < endOf(fault)
+  return recent.length === 1 ? recent.filter((fault) => hits(fault, prover) && hasLasted(fault)) : []
+}
+
+/** Finds a lasting fault of the prover, the ledger, the disk or the clock that no alarm names. */
+export const unnamedFault = (moment: Moment): string | undefined => {
+  const { alarms, now, stallsSince } = moment
+  const lacks = (codes: ReadonlyArray<ConditionCode>) => !alarms.some(({ cause }) => codes.includes(cause._tag))
+  const isClockOff = soleFaults(moment, 3 * minute).some((fault) => fault._tag === "ClockJump" && Math.abs(fault.by) >= minute)
+  if (isClockOff && lacks(["ClockOff"])) return "its clock has been wrong for three minutes, and it has no alarm ClockOff"
+  // A node need not notice a fault of a part that it has no work for.
+  const [fault] = now - stallsSince > 10 * minute ? soleFaults(moment, 10 * minute) : []
+  const [kind, codes] = blame.find(([kind]) => fault !== undefined && isOfKind(fault, kind)) ?? []
+  return codes && lacks(codes) ? `${kind} has lasted ten minutes, and it has no alarm ${codes.join(" or ")}` : undefined
+}
+
+/** Finds a stall during a fault that must not stop a node. */
+export const needlessStall = (moment: Moment): string | undefined => {
+  const { now, plan, stallsSince } = moment
+  const [fault] = now - stallsSince > 15 * minute ? soleFaults(moment, 15 * minute) : []
+  const isHarmless = fault?._tag === "ParkedUpdate" || fault?._tag === "HostDown" || fault?._tag === "ClockJump"
+  return isHarmless && faultsOf(plan, "UnprovableBlock").length === 0 ? `${fault._tag} stops the tip` : undefined
 }

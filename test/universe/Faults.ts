@@ -12,7 +12,9 @@ import { ModelChain } from "../../src/laboratory/ModelChain.ts"
 import { sendAs } from "../../src/laboratory/ModelConsensus.ts"
 import { ModelLedger } from "../../src/laboratory/ModelLedger.ts"
 import type { Node, Run } from "./Node.ts"
+import { parkUpdates } from "./ParkedUpdate.ts"
 import { endOf, type Fault, type FaultOf, faultsOf, hits, isActive, suffers } from "./Plan.ts"
+import { upgradeKeys } from "./Upgrade.ts"
 import { usualGasPrice, type World } from "./World.ts"
 
 const sleepUntil = ({ journal }: Run, second: number): Effect.Effect<void> =>
@@ -33,7 +35,7 @@ const adjustWorld = Effect.fnUntraced(function*({ journal, plan }: Run, nodes: R
   yield* Ref.set((yield* ModelLedger).sick, active("LedgerOutage").length > 0)
   const partitions = active("Partition")
   const sides = new Map(nodes.map(({ name, prover }) => [name, partitions.map((each) => hits(each, prover)).join()]))
-  const sideOf = (name: string) => sides.get(name) ?? ""
+  const sideOf = (name: string) => sides.get(name.split("/")[0]!) ?? ""
   yield* (yield* MemoryNetwork).connect((left, right) => sideOf(left) === sideOf(right))
 })
 
@@ -44,15 +46,31 @@ const adjustDisk = Effect.fnUntraced(function*({ journal, plan }: Run, { operato
   yield* sql.unsafe(`PRAGMA max_page_count = ${pages}`)
 }, Effect.orDie)
 
-const adjustProcess = ({ journal, plan }: Run, node: Node) => {
-  return Effect.suspend(() => suffers(plan, "Kill", node.prover, journal.now) ? node.stop : node.start)
-}
+const adjustClock = ({ journal, plan }: Run, { prover, time }: Node) =>
+  Effect.sync(() => {
+    const active = faultsOf(plan, "ClockJump").filter((fault) => hits(fault, prover) && isActive(fault, journal.now))
+    time.error = 1_000 * (active.at(-1)?.by ?? 0)
+  })
+
+const adjustProcess = Effect.fnUntraced(function*({ journal, plan }: Run, node: Node, host: number) {
+  const isDown = suffers(plan, "Kill", node.prover, journal.now) ||
+    faultsOf(plan, "HostDown").some((fault) => fault.host === host && hits(fault, node.prover) && isActive(fault, journal.now))
+  yield* isDown ? node.stopHost(host) : node.startHost(host)
+})
+
+/** An operator stops its node, installs the new keys, and starts the node again. */
+const installKeys = Effect.fnUntraced(function*(run: Run, node: Node, fault: FaultOf<"KeyUpgrade">) {
+  yield* sleepUntil(run, endOf(fault) + seededRandom(run.plan.seed, "keys", node.prover).integer(1_000) / 1_000)
+  yield* node.stop
+  yield* Effect.forEach(node.hosts, (host) => adjustProcess(run, node, host))
+})
 
 const reorganise = Effect.fnUntraced(function*({ plan }: Run, { at, depth, keptPercent }: FaultOf<"Reorg">) {
   const chain = yield* ModelChain
   // A ledger follows a revert only once it is final, and this one follows it at once.
   const events = (yield* chain.blocks).slice(-depth).flatMap(({ events }) => events)
-  if (events.some(({ _tag }) => _tag === "CheckpointsReverted")) return
+  // A successor takes office here without a transaction, so no new block could repeat that.
+  if (events.some(({ _tag }) => _tag === "CheckpointsReverted" || _tag === "SuccessorInstalled")) return
   const random = seededRandom(plan.seed, "reorg", at)
   yield* chain.reorg(depth, () => random.chance(keptPercent, 100))
 })
@@ -66,7 +84,14 @@ const strike = (run: Run, nodes: ReadonlyArray<Node>, fault: Fault): Effect.Effe
   const hit = nodes.filter(({ prover }) => hits(fault, prover))
   switch (fault._tag) {
     case "Crash":
-      return Effect.forEach(hit, ({ operator }) => operator.crash(fault.role))
+      return Effect.forEach(hit, (node) => node.crash(fault.role))
+    case "KeyUpgrade":
+      return Effect.andThen(
+        upgradeKeys(fault),
+        Effect.forEach(hit, (node) => installKeys(run, node, fault), { concurrency: "unbounded" })
+      )
+    case "ParkedUpdate":
+      return parkUpdates(run, fault)
     case "LedgerBreaks":
       return Effect.flatMap(ModelLedger, ({ breaks }) => Ref.set(breaks, 1))
     case "Reorg":
@@ -104,10 +129,14 @@ export const injectFaults = Effect.fnUntraced(function*(
   yield* fork(atEachEdge(run, shared, adjustWorld(run, nodes)))
   for (const node of nodes) {
     const own = (tag: Fault["_tag"]) => faultsOf(plan, tag).filter((fault) => hits(fault, node.prover))
-    const adjust = adjustProcess(run, node)
-    // Processes do not start in step.
-    const delay = Duration.millis(seededRandom(plan.seed, "start", node.prover).integer(2_000))
-    yield* fork(Effect.andThen(Effect.delay(adjust, delay), atEachEdge(run, own("Kill"), adjust)))
+    for (const host of node.hosts) {
+      const adjust = adjustProcess(run, node, host)
+      // Processes do not start in step.
+      const delay = Duration.millis(seededRandom(plan.seed, "start", node.prover + 100 * host).integer(2_000))
+      const outages = [...own("Kill"), ...own("HostDown")]
+      yield* fork(Effect.andThen(Effect.delay(adjust, delay), atEachEdge(run, outages, adjust)))
+    }
+    yield* fork(atEachEdge(run, own("ClockJump"), adjustClock(run, node)))
     yield* fork(atEachEdge(run, own("DiskFull"), adjustDisk(run, node)))
   }
 })

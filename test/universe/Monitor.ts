@@ -7,7 +7,7 @@ import { sumOf } from "../../src/domain/Amount.ts"
 import { isLive } from "../../src/domain/contracts/Registry.ts"
 import { type ModelBlock, ModelChain } from "../../src/laboratory/ModelChain.ts"
 import type { ModelLedger } from "../../src/laboratory/ModelLedger.ts"
-import { alarmWithoutCause, silentStall } from "./AlarmChecks.ts"
+import { alarmWithoutCause, needlessStall, silentStall, unnamedFault } from "./AlarmChecks.ts"
 import { workInProgress } from "./Calm.ts"
 import { beyondLimits, budgetOf, doneTwice, lostMoney } from "./ChainChecks.ts"
 import type { Invariant } from "./Journal.ts"
@@ -65,6 +65,8 @@ class Monitor {
       this.#report("alarm without cause", alarmWithoutCause({ ...moment, alarms: unexplained }), name)
       // A scenario has exact times of its own.
       if (plan.scenario === undefined) this.#report("silent stall", silentStall(moment), name)
+      this.#report("silent stall", unnamedFault(moment), name)
+      this.#report("progress", needlessStall(moment), name)
       this.#report("defect", (yield* roleFailures).find(isDefect), name)
     }
   })

@@ -2,27 +2,33 @@
  * One prover of a plan: a whole node with the default configuration, its proving machines, its L1
  * providers and its place in the gossip network.
  */
-import { Clock, Context, Duration, Effect, Exit, Option, Redacted, Ref, Scope, Stream } from "effect"
+import { Clock, Context, Duration, Effect, Exit, Option, Redacted, Ref, Scope, Semaphore, Stream } from "effect"
 import type { L1 } from "../../src/chains/l1/L1.ts"
+import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import type { Alarm } from "../../src/domain/Alarm.ts"
 import type { ConditionCode } from "../../src/domain/Condition.ts"
 import { remembered } from "../../src/domain/Remembered.ts"
 import { HintSigner, makeHintSigner } from "../../src/prover/gossip/HintSignature.ts"
 import { ProofGossip } from "../../src/prover/gossip/ProofGossip.ts"
+import type { RoleName } from "../../src/prover/rpc/RoleTransport.ts"
+import type { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { SettlerOptions } from "../../src/prover/roles/settler/Settler.ts"
 import { MemoryNetwork } from "../../src/laboratory/MemoryGossip.ts"
 import { ModelChain, modelContracts } from "../../src/laboratory/ModelChain.ts"
 import type { ModelProofsOptions } from "../../src/laboratory/ModelProofs.ts"
 import { makeOperator, type Operator, type OperatorOptions } from "../../src/laboratory/Simulation.ts"
 import { checkedL1 } from "./Conduct.ts"
+import { type Host, makeHost } from "./Hosts.ts"
 import type { Journal } from "./Journal.ts"
 import { Machines } from "./Machines.ts"
 import { MachineTime } from "./MachineTime.ts"
+import { Placement } from "./Placement.ts"
 import type { Plan } from "./Plan.ts"
 import { viewOf } from "./providers/ChainView.ts"
 import { makeProviders } from "./providers/Providers.ts"
 import { Records } from "./Records.ts"
 import { accountOf, keyOf, type World } from "./World.ts"
+import { ledgerOf } from "./WrongLedger.ts"
 
 /** What all parts of a run share. */
 export interface Run {
@@ -69,26 +75,48 @@ const optionsOf = (plan: Plan, prover: number, machines: Machines): OperatorOpti
     jitter: 0.5,
     // As for Groth16 with small keys.
     timeLimit: Duration.minutes(5),
-    blockTime: machines.begin
+    blockTime: machines.begin,
+    keysOf: machines.keysOf
   },
+  programs: machines.programs,
   ...plan.secondSystem && { secondProofs: { seed: plan.seed } },
   settling: { blocksPerUpdate: plan.blocksPerUpdate },
   ...plan.provers[prover]!.flags && { fees: { flagging } }
 })
 
+/** A node on one machine. */
+const singleHost = (operator: Operator): Host => ({
+  alarms: operator.alarms,
+  run: Effect.gen(function*() {
+    const gossip = yield* (yield* MemoryNetwork).join(operator.name)
+    yield* Effect.addFinalizer(() => operator.stop)
+    yield* Effect.provideService(operator.start, ProofGossip, gossip)
+  }),
+  crash: operator.crash,
+  roles: Effect.flatMap(operator.supervisor, Option.match({ onNone: () => Effect.succeed([]), onSome: ({ status }) => status }))
+})
+
+/** A host with its programs and its present process. */
+interface Slot {
+  readonly host: Host
+  readonly machines: Machines
+  /** A start waits until the last process has ended. */
+  readonly turn: Semaphore.Semaphore
+  alarms: ReadonlyArray<Alarm>
+  process: { readonly scope: Scope.Closeable; readonly since: number } | undefined
+}
+
 export class Node {
   /** Its place in the plan's provers. */
   readonly prover: number
   readonly operator: Operator
-  /** The alarms that are on. */
-  alarms: ReadonlyArray<Alarm> = []
   /** The second at which an alarm last ended. */
   alarmedUntil = -Infinity
   readonly time: MachineTime
   script: Script | undefined
   readonly records: Records
   readonly #journal: Journal
-  #process: { readonly scope: Scope.Closeable; readonly since: number } | undefined
+  readonly #slots: Array<Slot> = []
 
   constructor(prover: number, operator: Operator, journal: Journal, records: Records, time: MachineTime) {
     this.time = time
@@ -105,28 +133,30 @@ export class Node {
     const chain = yield* ModelChain
     const [records, clock] = [new Records(), yield* Clock.Clock]
     const machines = new Machines(run, prover, records)
-    const connect = makeProviders(run, chain, prover, records, clock)
+    const toProviders = makeProviders(run, chain, prover, records, clock)
+    const connect = (model: L1["Service"], alarms: Alarms["Service"]) => {
+      const port = toProviders(model, alarms)
+      return checkedL1(run, node, node.script?.overlay(port) ?? port)
+    }
     const options = optionsOf(run.plan, prover, machines)
     const time = new MachineTime(clock)
-    const operator: Operator = yield* makeOperator({
-      ...options,
-      provider: (model) => {
-        const port = connect(model, operator.alarms)
-        return checkedL1(run, node, node.script?.overlay(port) ?? port)
-      }
-    }).pipe(
+    const operator: Operator = yield* makeOperator({ ...options, provider: (model) => connect(model, operator.alarms) }).pipe(
       Effect.provideService(ModelChain, viewOf(chain)),
+      Effect.provideService(LedgerSource, ledgerOf(run, prover, yield* LedgerSource)),
       Effect.provideService(Clock.Clock, time.clock),
       Effect.provideContext(records.context),
       Effect.annotateLogs({ node: options.name })
     )
     yield* Ref.set(operator.prover.failure, machines.end)
     const node: Node = new Node(prover, operator, run.journal, records, time)
-    yield* Effect.forkScoped(Stream.runForEach(operator.alarms.changes, (alarms) =>
-      Effect.sync(() => {
-        if (node.alarms.length > 0) node.alarmedUntil = run.journal.now
-        node.alarms = alarms
-      })))
+    if (run.plan.provers[prover]!.twoHosts) {
+      const placement = yield* Placement.make(run.plan.seed)
+      for (const place of [0, 1]) {
+        const machines = new Machines(run, prover, records)
+        const options = optionsOf(run.plan, prover, machines)
+        yield* node.#add(yield* makeHost({ operator, options, machines, placement, place, connect }), machines)
+      }
+    } else yield* node.#add(singleHost(operator), machines)
     yield* Effect.addFinalizer(() => node.stop)
     return node
   })
@@ -139,36 +169,71 @@ export class Node {
     return Context.get(this.operator.ports, SettlerOptions)
   }
 
-  /** The second at which its process started. Infinite while none runs. */
-  get runsSince(): number {
-    return this.#process?.since ?? Infinity
+  /** The places of its hosts. */
+  get hosts(): ReadonlyArray<number> {
+    return this.#slots.map((_, place) => place)
   }
 
-  /** Starts its process, unless one runs. */
-  readonly start: Effect.Effect<void, never, MemoryNetwork> = Effect.gen({ self: this }, function*() {
-    if (this.#process !== undefined) return
-    const scope = yield* Scope.make()
-    const gossip = yield* Scope.provide((yield* MemoryNetwork).join(this.name), scope)
-    yield* Scope.addFinalizer(scope, this.operator.stop)
-    this.#journal.write(this.name, "starts")
-    this.#process = { scope, since: this.#journal.now }
-    yield* this.operator.start.pipe(
-      Effect.provideService(ProofGossip, gossip),
-      Effect.provideService(HintSigner, hintSignerOf(this.prover)),
-      Effect.annotateLogs({ node: this.name })
-    )
-  })
+  /** The alarms that are on, on any host. */
+  get alarms(): ReadonlyArray<Alarm> {
+    return this.#slots.flatMap(({ alarms }) => alarms)
+  }
 
-  readonly stop: Effect.Effect<void> = Effect.suspend(() => {
-    const scope = this.#process?.scope
-    this.#process = undefined
-    return scope === undefined ? Effect.void : Scope.close(scope, Exit.void)
-  })
+  /** The second at which its newest process started. Infinite while none runs. */
+  get runsSince(): number {
+    const starts = this.#slots.flatMap(({ process }) => process?.since ?? [])
+    return starts.length === 0 ? Infinity : Math.max(...starts)
+  }
 
-  /** The last failure of each role of the present process that has failed. */
+  /** Starts a host's process, unless one runs. */
+  startHost(place: number): Effect.Effect<void, never, MemoryNetwork> {
+    const slot = this.#slots[place]!
+    return slot.turn.withPermit(Effect.gen({ self: this }, function*() {
+      if (slot.process !== undefined) return
+      this.#journal.write(this.name, `starts host ${place}`)
+      slot.machines.boot()
+      slot.process = { scope: yield* Scope.make(), since: this.#journal.now }
+      yield* slot.host.run.pipe(
+        Scope.provide(slot.process.scope),
+        Effect.provideService(HintSigner, hintSignerOf(this.prover)),
+        Effect.annotateLogs({ node: this.name })
+      )
+    }))
+  }
+
+  stopHost(place: number): Effect.Effect<void> {
+    const slot = this.#slots[place]!
+    return slot.turn.withPermit(Effect.suspend(() => {
+      const scope = slot.process?.scope
+      slot.process = undefined
+      return scope === undefined ? Effect.void : Scope.close(scope, Exit.void)
+    }))
+  }
+
+  readonly start: Effect.Effect<void, never, MemoryNetwork> = Effect.suspend(() =>
+    Effect.forEach(this.hosts, (place) => this.startHost(place), { discard: true })
+  )
+
+  readonly stop: Effect.Effect<void> = Effect.suspend(() => Effect.forEach(this.hosts, (place) => this.stopHost(place), { discard: true }))
+
+  /** Makes a role fail, wherever it runs. */
+  crash(role: RoleName): Effect.Effect<void> {
+    return Effect.forEach(this.#slots, ({ host }) => host.crash(role), { discard: true })
+  }
+
+  /** The last failure of each role of the present processes that has failed. */
   readonly roleFailures: Effect.Effect<ReadonlyArray<string>> = Effect.gen({ self: this }, function*() {
-    const supervisor = yield* this.operator.supervisor
-    const roles = Option.isSome(supervisor) ? yield* supervisor.value.status : []
+    const roles = (yield* Effect.forEach(this.#slots, ({ host }) => host.roles)).flat()
     return roles.flatMap(({ lastFailure, name }) => lastFailure === null ? [] : [`${name}: ${lastFailure}`])
   })
+
+  #add(host: Host, machines: Machines): Effect.Effect<unknown, never, Scope.Scope> {
+    const slot: Slot = { host, machines, turn: Semaphore.makeUnsafe(1), alarms: [], process: undefined }
+    this.#slots.push(slot)
+    return Effect.forkScoped(Stream.runForEach(host.alarms.changes, (alarms) =>
+      Effect.sync(() => {
+        if (slot.alarms.length > 0) this.alarmedUntil = this.#journal.now
+        slot.alarms = alarms
+      })))
+  }
 }

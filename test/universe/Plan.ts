@@ -34,6 +34,14 @@ export const providerFaults = [
 ] as const
 export type ProviderFault = typeof providerFaults[number]
 
+/** What is wrong with a prover's programs. `Machines.ts` has each of them. */
+export const proverFaults = ["wrongBuild", "wrongProofs", "wrongVerifier", "refusesWitnesses", "crashes"] as const
+export type ProverFault = typeof proverFaults[number]
+
+/** What is wrong with a ledger's witnesses. */
+export const ledgerFaults = ["invalidData", "crashingData", "wrongParent"] as const
+export type LedgerFault = typeof ledgerFaults[number]
+
 const instant = { at: Seconds }
 const lasting = { at: Seconds, lasts: Seconds }
 /** The provers that a fault hits. */
@@ -42,6 +50,10 @@ const some = { provers: Places }
 export const Fault = Schema.TaggedUnion({
   /** Nodes stop, and start again from their stores. */
   Kill: { ...lasting, ...some },
+  /** One host of an operator with two stops, and starts again. */
+  HostDown: { ...lasting, ...some, host: between(0, 1) },
+  /** The wall clock is ahead by so many seconds, or behind. It jumps at both ends of the fault. */
+  ClockJump: { ...lasting, ...some, by: Schema.Int },
   /** One role fails. */
   Crash: { ...instant, ...some, role: Schema.Literals(roleNames) },
   /** These provers cannot gossip with the others. */
@@ -50,15 +62,22 @@ export const Fault = Schema.TaggedUnion({
   /** A proof that starts in this time hangs until its end, or for ever. */
   ProverHangs: { ...lasting, ...some, forEver: Schema.Boolean },
   ProverFails: { ...lasting, ...some },
+  /** A resident program stays wrong after the fault's end, until the node starts it again. */
+  ProverWrong: { ...lasting, ...some, how: Schema.Literals(proverFaults), resident: Schema.Boolean },
+  /** L1 takes only proofs of new keys. At the fault's end, all operators install them and restart. */
+  KeyUpgrade: lasting,
   /** No node can prove the block that is made at this time. Only a revert gets past it (CP-4). */
   UnprovableBlock: instant,
   LedgerOutage: lasting,
+  LedgerWrong: { ...lasting, ...some, how: Schema.Literals(ledgerFaults) },
   /** A stream of the ledger's blocks ends with a defect. */
   LedgerBreaks: instant,
   /** L1 replaces its newest blocks. The new ones have this share of their transactions. */
   Reorg: { ...instant, depth: between(1, 32), keptPercent: between(0, 100) },
   /** L1's mempool loses all transactions. */
   MempoolLost: instant,
+  /** A rival keeps an update in L1's mempool that no builder takes. */
+  ParkedUpdate: lasting,
   FeeSpike: { ...lasting, factor: between(1, 1_000_000) },
   /** The operator sends a transaction from the node's account with a wallet. */
   WalletSends: { ...instant, ...some },
@@ -76,7 +95,9 @@ export const ProverPlan = Schema.Struct({
   /** Proofs at once. */
   workers: between(1, 8),
   /** Whether its costs are so high that it flags (FM-3). */
-  flags: Schema.Boolean
+  flags: Schema.Boolean,
+  /** Whether it runs on two hosts, each with so many workers. */
+  twoHosts: Schema.optionalKey(Schema.Boolean)
 })
 export type ProverPlan = typeof ProverPlan.Type
 
@@ -132,6 +153,10 @@ export const faultsOf = <Tag extends Fault["_tag"]>(
   { faults }: Plan,
   tag: Tag
 ): ReadonlyArray<FaultOf<Tag>> => faults.filter((fault): fault is FaultOf<Tag> => fault._tag === tag)
+
+/** Whether a node's verifier differs from its peers'. They then disconnect each other for ten minutes or more (OC-1). */
+export const disagreesOnProofs = (plan: Plan): boolean =>
+  plan.provers.length > 1 && faultsOf(plan, "ProverWrong").some(({ how }) => how === "wrongBuild" || how === "wrongVerifier")
 
 /** Whether a prover has a fault of one kind at a time. */
 export const suffers = (plan: Plan, tag: Fault["_tag"], prover: number, second: number): boolean =>

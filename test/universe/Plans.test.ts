@@ -3,7 +3,7 @@ import { assert, describe, test } from "@effect/vitest"
 import { Schema } from "effect"
 import { Alarm } from "../../src/domain/Alarm.ts"
 import { alarmWithoutCause, silentStall } from "./AlarmChecks.ts"
-import { Fault, Plan, providerFaults } from "./Plan.ts"
+import { Fault, ledgerFaults, Plan, proverFaults, providerFaults } from "./Plan.ts"
 import { planOf } from "./RandomPlan.ts"
 import { plansOf } from "./scenarios/ScenarioPlans.ts"
 import { scenarioNames } from "./scenarios/Scenarios.ts"
@@ -18,7 +18,7 @@ describe("plans", () => {
     const plans = Array.from({ length: 200 }, (_, seed) => Schema.decodeUnknownSync(Plan)(planOf(seed)))
     const faults = plans.flatMap(({ faults }) => faults)
     assert.hasAllKeys(new Set(faults.map(({ _tag }) => _tag)), Object.keys(Fault.cases))
-    assert.hasAllKeys(new Set(faults.flatMap((fault) => fault.how ?? [])), [...providerFaults])
+    assert.hasAllKeys(new Set(faults.flatMap((fault) => fault.how ?? [])), [...providerFaults, ...proverFaults, ...ledgerFaults])
   })
 
   test("any 100 seeds in a row have a valid plan for every scenario, runs without faults, and runs with a fund", () => {

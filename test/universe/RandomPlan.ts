@@ -7,7 +7,7 @@
 import { Array, Struct } from "effect"
 import { roleNames } from "../../src/prover/rpc/RoleTransport.ts"
 import { type SeededRandom, seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
-import { endOf, type Fault, hits, type Plan, type ProverPlan, providerFaults } from "./Plan.ts"
+import { endOf, type Fault, hits, ledgerFaults, type Plan, proverFaults, type ProverPlan, providerFaults } from "./Plan.ts"
 
 /** All faults but a long one are over after so many seconds. */
 const faultyTime = 480
@@ -35,11 +35,20 @@ const weights: Readonly<Record<Fault["_tag"], number>> = {
   FeeSpike: 2,
   WalletSends: 1,
   ClaimAsked: 1,
-  Provider: 5
+  Provider: 5,
+  HostDown: 3,
+  ClockJump: 2,
+  ProverWrong: 2,
+  LedgerWrong: 2,
+  KeyUpgrade: 1,
+  ParkedUpdate: 1
 }
 
 /** In how many of four seeds a kind occurs. Default: two. */
-const quarters: Partial<typeof weights> = { Provider: 3, UnprovableBlock: 1 }
+const quarters: Partial<typeof weights> = { Provider: 3, HostDown: 3, UnprovableBlock: 1, KeyUpgrade: 1 }
+
+/** In seconds: from what NTP corrects to a machine that boots with a wrong date. */
+const clockErrors = [5, 120, 3_600, 2 * 86_400, 400 * 86_400]
 
 const providerFault = (
   random: SeededRandom,
@@ -75,6 +84,14 @@ const randomFault = (
       return { _tag, ...time, provers }
     case "ProverHangs":
       return { _tag, ...time, provers, forEver: false }
+    case "ProverWrong":
+      return { _tag, ...time, provers, how: pick(random, proverFaults), resident: random.chance(1, 2) }
+    case "LedgerWrong":
+      return { _tag, ...time, provers, how: pick(random, ledgerFaults) }
+    case "ClockJump":
+      return { _tag, ...time, provers, by: pick(random, [1, -1]) * pick(random, clockErrors) }
+    case "HostDown":
+      return { _tag, ...time, provers: provers.filter((at) => plans[at]!.twoHosts), host: random.integer(2) }
     case "Crash":
       return { _tag, at, provers, role: pick(random, roleNames) }
     case "WalletSends":
@@ -86,6 +103,8 @@ const randomFault = (
     case "MempoolLost":
       return { _tag, at }
     case "LedgerOutage":
+    case "KeyUpgrade":
+    case "ParkedUpdate":
       return { _tag, ...time }
     case "Reorg":
       return {
@@ -108,10 +127,13 @@ const randomFaults = (random: SeededRandom, provers: ReadonlyArray<ProverPlan>):
   if (kinds.length === 0) return []
   const count = pick(random, [2, 6, 12, 24, 36])
   const faults = Array.makeBy(count, () => randomFault(random, pick(random, kinds), provers))
-  return faults.sort((a, b) => a.at - b.at)
+  const upgrade = faults.find(({ _tag }) => _tag === "KeyUpgrade")
+  return faults.filter((fault) => fault._tag !== "KeyUpgrade" || fault === upgrade)
+    .filter((fault) => !("provers" in fault) || fault.provers.length > 0)
+    .sort((a, b) => a.at - b.at)
 }
 
-/** One fault that stops all provers for longer than any stall may stay without an alarm. */
+/** One fault that hits all provers for longer than any stall may stay without an alarm. */
 const longFault = (random: SeededRandom, plans: ReadonlyArray<ProverPlan>): Fault => {
   const time = { at: 150 + random.integer(120), lasts: 26 * 60 }
   const provers = plans.map((_, at) => at)
@@ -120,7 +142,10 @@ const longFault = (random: SeededRandom, plans: ReadonlyArray<ProverPlan>): Faul
   return pick<Fault>(random, [
     provider,
     provider,
-    provider,
+    ...(["ProverWrong", "ProverWrong", "LedgerWrong", "ClockJump", "ParkedUpdate"] as const).map((kind) => {
+      const fault = randomFault(random, kind, plans)
+      return { ...fault, ...time, ..."provers" in fault && { provers } }
+    }),
     { _tag: pick(random, ["DiskFull", "ProverFails"] as const), ...time, provers },
     { _tag: "ProverHangs", at: time.at, lasts: 90, provers, forEver: true },
     { _tag: "FeeSpike", ...time, factor: 10_000 }
@@ -141,11 +166,12 @@ const isUnopposedLie = (lie: Fault, faults: ReadonlyArray<Fault>): boolean =>
 
 export const planOf = (seed: number): Plan => {
   const random = seededRandom("universe", seed)
-  const isLong = random.chance(1, 8)
+  const isLong = random.chance(1, 6)
   const provers = Array.makeBy(pick(random, isLong ? [1, 1, 2] : [1, 1, 2, 2, 2, 3, 3, 4]), () => ({
     providers: pick(random, [1, 2, 3]),
     workers: pick(random, [1, 2]),
-    flags: random.chance(1, 3)
+    flags: random.chance(1, 3),
+    twoHosts: random.chance(1, 5) && seed % 7 !== 0
   }))
   const plan: Plan = {
     seed: String(seed),

@@ -22,6 +22,10 @@ export class Records {
   readonly sent = new Set<TransactionHash>()
   /** The block proofs that its machines have begun. */
   readonly proofsBegun: Array<{ readonly second: number; readonly block: number }> = []
+  /** The blocks of which it has made a valid proof: each hash, with the name of the keys. */
+  readonly proven = new Set<string>()
+  /** The seconds at which it has asked L1 to simulate a call. */
+  readonly estimates: Array<number> = []
   /** Requests to all of its L1 providers. */
   requests = 0
 

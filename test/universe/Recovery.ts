@@ -3,7 +3,6 @@
  */
 import { Duration, Effect, Ref } from "effect"
 import { replaceable } from "../../src/chains/l1/view/Follower.ts"
-import { JobId } from "../../src/prover/jobs/Jobs.ts"
 import { ModelChain } from "../../src/laboratory/ModelChain.ts"
 import { ModelLedger } from "../../src/laboratory/ModelLedger.ts"
 import { atRest } from "./Agreement.ts"
@@ -24,26 +23,14 @@ const shortestRun = 4 * minute
 /** After so long, the ledger makes no blocks until the faults are over. */
 const longestBusyRun = 8 * minute
 
-/** The time to prove and settle what the faults have left. */
+/** The time to prove and settle what the faults have left. No operator helps. */
 const catchUpTime = 15 * minute
-
-/** The time until a node ends a proof that hangs. */
-const hangTime = 15 * minute
 
 /** The time for one revert: the deadline, the announcement's turn, and the nodes' patience (CP-4). */
 const revertTime = parameters.proofDeadline + parameters.turnLength + 4 * minute
 
 /** The time for the last confirmations, redundancy turns and alarms to end. */
 const restTime = 8 * minute
-
-/** Does what the alarm about a quarantined job tells its operator, if that can help. */
-const retryQuarantined = ({ journal, unprovable }: Run, { alarms, name, operator }: Node) =>
-  Effect.forEach(alarms, ({ cause }) => {
-    if (cause._tag !== "JobQuarantined") return Effect.void
-    if ([...unprovable].some((number) => cause.job.startsWith(`block:${number}:`))) return Effect.void
-    journal.write(name, `its operator retries ${cause.job}`)
-    return Effect.ignore(operator.jobs.retry(JobId.make(cause.job)))
-  })
 
 /** Waits until nothing is amiss. What still is after some seconds violates an invariant. */
 export const expectWithin = Effect.fnUntraced(function*(
@@ -105,23 +92,16 @@ const differing = Effect.fnUntraced(
   }
 )
 
-const helpAll = (run: Run, nodes: ReadonlyArray<Node>) => Effect.forEach(nodes, (node) => retryQuarantined(run, node))
-
-const hangTimeOf = ({ plan }: Run): number => {
-  return faultsOf(plan, "ProverHangs").some(({ forEver }) => forEver) ? hangTime : 0
-}
-
 /** Checks that nodes settle all checkpoints of a halted ledger, and then come to rest. */
 const expectRest = Effect.fnUntraced(function*(
   run: Run,
   nodes: ReadonlyArray<Node>
 ): Effect.fn.Return<void, never, World> {
-  const [help, hanging] = [helpAll(run, nodes), hangTimeOf(run)]
-  yield* expectWithin(run, catchUpTime + hanging, "progress", Effect.andThen(help, unsettled))
+  yield* expectWithin(run, catchUpTime, "progress", unsettled)
   run.journal.write("RUN", "all checkpoints are settled")
   const mayLinger = faultsOf(run.plan, "Provider").some(({ how }) => spareRefusal.by.includes(how))
-  const limit = (mayLinger ? spareRefusal.lingers : restTime) + hanging
-  yield* expectWithin(run, limit, "agreement", Effect.andThen(help, differing(run, nodes, atRest)))
+  const limit = mayLinger ? spareRefusal.lingers : restTime
+  yield* expectWithin(run, limit, "agreement", differing(run, nodes, atRest))
   run.journal.write("RUN", "all nodes are at rest")
 })
 
@@ -133,8 +113,7 @@ export const expectRecovery = Effect.fnUntraced(function*(
   yield* awaitEndOfFaults(run)
   yield* finishLedger(run)
   if (run.unprovable.size > 0) {
-    const limit = catchUpTime + hangTimeOf(run) + revertTime
-    yield* expectWithin(run, limit, "progress", Effect.andThen(helpAll(run, nodes), unreplaced(run)))
+    yield* expectWithin(run, catchUpTime + revertTime, "progress", unreplaced(run))
     yield* finishLedger(run)
   }
   yield* expectRest(run, nodes)

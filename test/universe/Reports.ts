@@ -10,6 +10,7 @@ import { sumOf } from "../../src/domain/Amount.ts"
 import type { Mined } from "../../src/laboratory/ModelChain.ts"
 import { eventsIn } from "./ChainChecks.ts"
 import type { LogEntry } from "./Journal.ts"
+import { disagreesOnProofs } from "./Plan.ts"
 import { hasMet, isCalm, outcomeOf, ownTransactions, type Part, timeOfBlock, type Truth } from "./Truth.ts"
 
 /** A role that restarts reports only what is new to it, and L1 may take back what was reported. */
@@ -50,8 +51,10 @@ const events: Part = Effect.fnUntraced(function*(truth) {
       logged(truth, "RewardFinal").length > 0 || (yield* node.operator.store.earnings(1)).length === 0,
       true
     ],
-    "PeersFound less PeersLost": [found - lost, plan.provers.length > 1 ? 1 : 0],
-    PeerCutOff: [told("PeerCutOff", "id"), ""],
+    ...!disagreesOnProofs(plan) && {
+      "PeersFound less PeersLost": [found - lost, plan.provers.length > 1 ? 1 : 0],
+      PeerCutOff: [told("PeerCutOff", "id"), ""]
+    },
     // A node that is behind hears of several blocks at once, and may miss a checkpoint that is settled by then.
     ...isCalm(plan) && {
       "blocks of CheckpointRegistered": [told("CheckpointRegistered", "block"), checkpoints.join()],

@@ -49,7 +49,7 @@ export const differencesOf = Effect.fnUntraced(function*(
 })
 
 /** Whether nothing disturbs a run. */
-export const isCalm = ({ faults, gossipLoss }: Plan): boolean => faults.length === 0 && gossipLoss === 0
+export const isCalm = ({ faults, gossipLoss, provers }: Plan): boolean => faults.length === 0 && gossipLoss === 0 && !provers.some(({ twoHosts }) => twoHosts)
 
 /** The time of an L1 block in milliseconds. Infinite if it is not made yet. */
 export const timeOfBlock = ({ blocks }: Truth, number: number): number => {
@@ -64,9 +64,12 @@ export const present = <A, E>(changes: Stream.Stream<A, E>) => {
   return Effect.flatMap(Stream.runHead(changes), Effect.fromOption)
 }
 
+/** These faults restart a process, too. */
+const kindsOf = ({ _tag }: Fault): ReadonlyArray<Fault["_tag"]> => _tag === "HostDown" || _tag === "KeyUpgrade" ? [_tag, "Kill"] : [_tag]
+
 /** Whether the node has met one of these kinds of faults. */
 export const hasMet = ({ node, plan }: Truth, ...kinds: ReadonlyArray<Fault["_tag"]>): boolean =>
-  plan.faults.some((fault) => kinds.includes(fault._tag) && hits(fault, node.prover))
+  plan.faults.some((fault) => kindsOf(fault).some((kind) => kinds.includes(kind)) && hits(fault, node.prover))
 
 /** The transactions on L1 that the node has sent, with their blocks. Only wallets fund the vault. */
 export const ownTransactions = (

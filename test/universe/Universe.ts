@@ -28,6 +28,9 @@ export interface Outcome {
 /** Steps of fibers at one instant, beyond which a loop counts as one that never waits. */
 const mostStepsAtOnce = 200_000
 
+/** A date in 2027, in milliseconds. A clock that jumps back must not reach the time before 1970. */
+const start = 1_800_000_000_000
+
 const live = Effect.fnUntraced(function*(run: Run) {
   yield* Effect.andThen(ageL1, run.journal.open)
   const nodes = yield* Effect.forEach(run.plan.provers, (_, prover) => Node.make(run, prover))
@@ -58,7 +61,7 @@ export const runPlan = async (plan: Plan): Promise<Outcome> => {
     Effect.withTracerEnabled(false)
   )
   const step = guardSteps(() => journal.now)
-  const exit = await runVirtual(program, { seed: plan.seed, step }).catch(Exit.die)
+  const exit = await runVirtual(program, { seed: plan.seed, start, step }).catch(Exit.die)
   if (Exit.isFailure(exit)) journal.violate("defect", oneLine(exit.cause))
   const { first: violation, lines: log, now: seconds } = journal
   return { violation, seconds, log, hash: createHash("sha256").update(log.join("\n")).digest("hex") }

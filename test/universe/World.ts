@@ -86,6 +86,7 @@ export const worldOf = (plan: Plan, unprovable: Set<number>) => {
     },
     chain: {
       gasPrice: usualGasPrice,
+      leastTip: 1n,
       proofSystems: plan.secondSystem ? ["groth16", "ultrahonk"] : [firstSystemOf(plan)],
       inclusionDelay: Duration.seconds(plan.inclusionDelay)
     }

@@ -18,6 +18,7 @@ const counted = ({ name, request }: Provider, records: Records, clock: Clock.Clo
   request: (asked) =>
     Effect.suspend(() => {
       records.requests++
+      if (asked.method === "eth_estimateGas") records.estimates.push(clock.currentTimeMillisUnsafe() / 1_000)
       return Effect.provideService(request(asked), Clock.Clock, clock)
     })
 })

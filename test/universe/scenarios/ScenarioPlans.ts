@@ -1,14 +1,17 @@
 /**
  * The rollup and the provers that each scenario needs. The seed decides the rest.
  */
+import { Record } from "effect"
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 import type { Plan } from "../Plan.ts"
 import { planOf } from "../RandomPlan.ts"
+import { stories } from "./FaultScenarios.ts"
 import { generalScenarios, type ScenarioName, scenarioNames } from "./Scenarios.ts"
 
 interface Needs extends Partial<Omit<Plan, "provers">> {
   /** The number of registered provers. Default: 1. */
   readonly provers?: number
+  readonly twoHosts?: boolean
 }
 
 /** Updates earn far more than their gas, and their credit is worth a claim. */
@@ -17,6 +20,7 @@ const singleBlocks = { blocksPerUpdate: 1, checkpointInterval: 1 }
 const longUpdates = { blocksPerUpdate: 8, checkpointInterval: 8 }
 
 const needs: Readonly<Partial<Record<ScenarioName, Needs>>> = {
+  ...Record.map(stories, ({ faults, ...story }) => ({ faults, twoHosts: "twoHosts" in story })),
   watchedUpdate: { blocksPerUpdate: 2, checkpointInterval: 3 },
   stuckUpdate: rich,
   claimGivesWay: rich,
@@ -51,9 +55,10 @@ const plainPlanOf = (seed: number): Plan => ({
 })
 
 export const scenarioPlanOf = (scenario: ScenarioName, seed: number): Plan => {
-  const { provers = 1, ...rest } = needs[scenario] ?? {}
-  const plan = scenario in generalScenarios ? { ...planOf(seed), faults: [], gossipLoss: 0 } : plainPlanOf(seed)
-  const [prover] = plan.provers
+  const { provers = 1, twoHosts = false, ...rest } = needs[scenario] ?? {}
+  const isGeneral = scenario in generalScenarios || scenario in stories
+  const plan = isGeneral ? { ...planOf(seed), faults: [], gossipLoss: 0 } : plainPlanOf(seed)
+  const prover = { ...plan.provers[0], twoHosts }
   return { ...plan, provers: [prover, ...Array.from({ length: provers - 1 }, () => prover)], ...rest, scenario }
 }
 

@@ -6,6 +6,7 @@ import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
 import type { Node, Run } from "../Node.ts"
 import type { World } from "../World.ts"
+import { faultScenarios } from "./FaultScenarios.ts"
 import { gossipScenarios } from "./GossipScenarios.ts"
 import { machineScenarios } from "./MachineScenarios.ts"
 import { nonceScenarios } from "./NonceScenarios.ts"
@@ -29,6 +30,7 @@ const scenarios = {
   ...provingScenarios,
   ...stallScenarios,
   ...gossipScenarios,
+  ...faultScenarios,
   ...generalScenarios
 } satisfies Record<string, Scenario>
 

@@ -26,6 +26,7 @@ import { reached } from "../../../platform/telemetry/Traces.ts"
 import { hintPace, makeHintJudge } from "./HintJudge.ts"
 import { makeClockWatch } from "./ClockWatch.ts"
 import { makeProofJudge } from "./ProofJudge.ts"
+import { ServedProofs } from "./ServedProofs.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
 import { TreePlanner } from "../planner/TreePlanner.ts"
 
@@ -96,9 +97,13 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
       const missing = yield* Queue.sliding<void>(1)
       const miss = Effect.asVoid(Queue.offer(missing, undefined))
       const proofs = yield* makeProofJudge(miss)
+      const served = new ServedProofs(yield* ProofSystem)
       // A peer's valid proof can take the place of one that this node has deleted.
       const revisions = Stream.filter(yield* (yield* Database).news("revisions"), (what) => what === "proofs")
-      const forgetAll = Effect.sync(() => proofs.forget(BlockNumber.make(Number.MAX_SAFE_INTEGER)))
+      const forgetAll = Effect.sync(() => {
+        proofs.forget(BlockNumber.make(Number.MAX_SAFE_INTEGER))
+        served.forget()
+      })
       yield* fibers.fork(Stream.runForEach(revisions, () => Effect.andThen(forgetAll, miss)))
       const clock = yield* makeClockWatch
       const isRegistered = (prover: Address) => SubscriptionRef.getUnsafe(registered).has(prover)
@@ -128,6 +133,7 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
 
       const publishOwn = Stream.runForEach(planner.kept(), ({ own, proof }) => {
         proofs.know(proof)
+        served.note(proof.id, true)
         return own ? publish(proof) : Effect.void
       })
 
@@ -223,7 +229,7 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
       yield* fibers.fork(
         gossip.serve(({ after, afterId }) =>
           Effect.tap(
-            store.proofPage(after, afterId, maxAnswerProofs, id),
+            Effect.flatMap(store.proofPage(after, afterId, maxAnswerProofs, id), (page) => served.validAmong(page)),
             ({ length }) => SubscriptionRef.update(counts, (all) => ({ ...all, given: all.given + length }))
           )
         )

@@ -1,0 +1,46 @@
+/**
+ * Keeps a node from serving stored proofs that its own verifier refuses.
+ *
+ * The store may have proofs of earlier keys, or of a wrong build. The prover pool deletes them soon after a start, but
+ * peers ask at once, and disconnect a node for three invalid proofs. After an upgrade of the keys, all honest provers
+ * would disconnect each other. So the exchange verifies each proof of an earlier process before it serves the proof.
+ */
+import { Effect } from "effect"
+import type { ProofId } from "../../../domain/Hash.ts"
+import type { Proof } from "../../../domain/Proof.ts"
+import type { ProofSystem } from "../../../proofs/ProofSystem.ts"
+
+/** Exceeds the number of proofs that peers ask for. */
+const remembered = 16_384
+
+export class ServedProofs {
+  readonly #system: ProofSystem["Service"]
+  readonly #isValid = new Map<ProofId, boolean>()
+
+  constructor(system: ProofSystem["Service"]) {
+    this.#system = system
+  }
+
+  /** Notes a verdict of this process, so that serving the proof costs no verification. */
+  note(id: ProofId, isValid: boolean): void {
+    this.#isValid.set(id, isValid)
+    if (this.#isValid.size > remembered) this.#isValid.delete(this.#isValid.keys().next().value!)
+  }
+
+  /** Call it when the verifier may have changed its mind. */
+  forget(): void {
+    this.#isValid.clear()
+  }
+
+  /** Leaves out a proof without a verdict, too. A later request asks the verifier again. */
+  validAmong(stored: ReadonlyArray<Proof>): Effect.Effect<ReadonlyArray<Proof>> {
+    return Effect.filter(stored, (proof) => {
+      const known = this.#isValid.get(proof.id)
+      if (known !== undefined) return Effect.succeed(known)
+      return Effect.isSuccess(this.#system.verify(proof)).pipe(
+        Effect.tap((isValid) => Effect.sync(() => this.note(proof.id, isValid))),
+        Effect.catchDefect(() => Effect.succeed(false))
+      )
+    })
+  }
+}
