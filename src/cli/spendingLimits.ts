@@ -2,6 +2,7 @@
  * The limits of spending that `lignum init` writes, and what it says about them.
  */
 import { Duration } from "effect"
+import { max } from "effect/BigInt"
 import type { JoinFile } from "../chains/JoinFile.ts"
 import { confirmsEarnings } from "../chains/l1/EarningsSources.ts"
 import { hasFund, rulesOf } from "../domain/contracts/MarketRules.ts"
@@ -23,8 +24,6 @@ const roundedUp = (wei: bigint): bigint => {
   return (wei + step - 1n) / step * step
 }
 
-const atLeast = (least: bigint, wei: bigint): bigint => wei > least ? wei : least
-
 /** The base fee that the limits are for: the operator's choice, or the highest that the rollup's fund refunds. */
 export const highestBaseFeeOf = ({ rollup: { parameters } }: JoinFile, chosen: bigint | undefined): bigint | undefined =>
   chosen ?? (hasFund(parameters) ? rulesOf(parameters).refundMaxBaseFee : undefined)
@@ -37,8 +36,8 @@ export const settlingSection = (join: JoinFile, highestBaseFee: bigint | undefin
   const limits = limitsFor(highestBaseFee, settlementGas, join.settling, Math.max(Duration.toMillis(blockTime), 1))
   return {
     maxFeePerGas: `${inUnit(roundedUp(limits.maxFeePerGas), "gwei")} gwei`,
-    dailyBudget: exactEther(atLeast(least, roundedUp(limits.dailyBudget))),
-    grossDailyBudget: exactEther(atLeast(grossBudgetOf({ dailyBudget: least }), roundedUp(limits.grossDailyBudget))),
+    dailyBudget: exactEther(max(least, roundedUp(limits.dailyBudget))),
+    grossDailyBudget: exactEther(max(grossBudgetOf({ dailyBudget: least }), roundedUp(limits.grossDailyBudget))),
     claimAtLeast: exactEther(roundedUp(limits.claimAtLeast))
   }
 }

@@ -15,11 +15,11 @@
  */
 import { Array, Effect, Queue, Stream } from "effect"
 import { encodeFunctionData } from "viem"
+import { type Allowance, startAllowance, withProgress, withSigned } from "../domain/Allowance.ts"
 import type { CertifiedCheckpoint, Checkpoint } from "../domain/Checkpoint.ts"
 import { checkpointsAtOnce } from "../domain/CheckpointPace.ts"
 import { ether } from "../domain/Ether.ts"
 import type { CheckpointId } from "../domain/Hash.ts"
-import { exceedsCap, feesDue, type Payments, withPayment } from "../domain/outbox/PaymentCap.ts"
 import { L1StepFailed } from "../chains/l1/account/AccountSteps.ts"
 import { type Call, offerBurst } from "../chains/l1/account/Burst.ts"
 import { patienceOf } from "../chains/l1/account/Inclusion.ts"
@@ -66,9 +66,12 @@ const affordablePart = ([first, ...later]: Chain, { balance, baseFee, paid }: St
   return [first, ...Array.takeWhile(later, isCovered)]
 }
 
-const explainCap = (payments: Payments): string =>
-  `the vault does not show earlier payments: this one would make ${ether(payments.offered)} ` +
-  `for fees of ${ether(feesDue(payments))}. Look up the account in a block explorer. ` +
+/** A payment may be lost once, so a poster may sign twice the fees that became due while it ran. */
+const paymentGrant = { perUnit: 2n }
+
+const explainCap = ({ granted, signed }: Allowance): string =>
+  `the vault does not show earlier payments: this one would make ${ether(signed)} ` +
+  `for fees of ${ether(granted / paymentGrant.perUnit)}. Look up the account in a block explorer. ` +
   "If it has paid, replace the L1 provider. If it has not, later checkpoints or a restart make up for it"
 
 class Poster {
@@ -76,7 +79,7 @@ class Poster {
   readonly #read: Step<Standing>
   readonly #judge: CertificateJudge
   readonly #fund: FundKeeper
-  #payments: Payments | undefined
+  #payments: Allowance | undefined
   /** The last block whose payment the cap has held back. */
   #cappedAt: number | undefined
   /** The validators' epoch, if the last burst lost a race. A loss to a hand-over shows no rival. */
@@ -171,8 +174,9 @@ class Poster {
   #paymentUpTo({ number, totalProverFees: due }: Checkpoint, { nonce, paid }: Standing): Step<ReadonlyArray<Call>> {
     if (due <= paid) return Effect.succeed([])
     const step = `paying the prover fees up to block ${number}`
-    const payments = withPayment(this.#payments, { nonce, paid, due })
-    if (exceedsCap(payments)) {
+    const allowance = withProgress(this.#payments ?? startAllowance(paid), due, paymentGrant)
+    const payments = withSigned(allowance, nonce, due - paid)
+    if (payments.signed > payments.granted) {
       const isNew = this.#cappedAt !== number
       this.#cappedAt = number
       return Effect.as(isNew ? Effect.logWarning(`${step} waits: ${explainCap(payments)}`) : Effect.void, [])

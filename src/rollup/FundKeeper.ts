@@ -4,20 +4,11 @@
  */
 import { Effect, Equal } from "effect"
 import { encodeFunctionData, type PublicClient } from "viem"
+import { type Allowance, allowedFor, startAllowance, withProgress, withSigned } from "../domain/Allowance.ts"
 import type { Checkpoint } from "../domain/Checkpoint.ts"
 import { hasFund, type MarketRules, type WithMarket } from "../domain/contracts/MarketRules.ts"
 import { ether } from "../domain/Ether.ts"
-import {
-  type Allowance,
-  type Deposit,
-  firstAllowance,
-  type FundTerms,
-  keptCheckpoints,
-  limitDeposit,
-  withBlocksUpTo,
-  withDeposit
-} from "../domain/fees/DepositCap.ts"
-import { depositDue } from "../domain/fees/FundDeposit.ts"
+import { type Deposit, depositDue, depositGrant, keptCheckpoints, limitDeposit } from "../domain/fees/FundDeposit.ts"
 import { advanceFor } from "../domain/fees/MarketSizing.ts"
 import { L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.ts"
 import { offerBurst } from "../chains/l1/account/Burst.ts"
@@ -67,7 +58,8 @@ const lastPaidBlock = ({ paid, seen }: Standing): number => {
 }
 
 interface Fund {
-  readonly terms: FundTerms
+  readonly rules: MarketRules
+  readonly advance: bigint
   allowance: Allowance
 }
 
@@ -104,7 +96,7 @@ export class FundKeeper {
       const value = yield* this.#plan(fund, checkpoint, standing)
       if (value === 0n) return false
       const data = encodeFunctionData({ abi: rewardVaultAbi, functionName: "fundSettlement" })
-      const onSigned = (): void => void (fund.allowance = withDeposit(fund.allowance, standing.nonce, value))
+      const onSigned = (): void => void (fund.allowance = withSigned(fund.allowance, standing.nonce, value))
       const call = { step, transaction: { to: this.#contracts.deployment.vault, value, data }, onSigned }
       if ((yield* offerBurst(payerOf(this.#contracts), standing.nonce, [call])) !== "unsent") this.#served = occasion
       return true
@@ -121,8 +113,8 @@ export class FundKeeper {
     return Effect.map(readRules(this.#client, this.#contracts), (rules) => {
       this.#warned = undefined
       if (rules === undefined) return "none"
-      const terms = { rules, advance: this.#contracts.advance ?? advanceFor(rules) }
-      return { terms, allowance: firstAllowance(terms, this.#firstBlock) }
+      const advance = this.#contracts.advance ?? advanceFor(rules)
+      return { rules, advance, allowance: startAllowance(BigInt(this.#firstBlock), depositGrant(rules, advance).once) }
     })
   }
 
@@ -130,13 +122,13 @@ export class FundKeeper {
     return Effect.gen({ self: this }, function*() {
       const { account, deployment } = this.#contracts
       const { baseFee, seen: { block, tip } } = standing
-      const { advance, rules } = fund.terms
-      fund.allowance = withBlocksUpTo(fund.allowance, fund.terms, checkpoint.number)
+      const { advance, rules } = fund
+      fund.allowance = withProgress(fund.allowance, BigInt(checkpoint.number), depositGrant(rules, advance))
       const vault = { address: deployment.vault, abi: rewardVaultAbi, blockNumber: BigInt(block.number) } as const
       const held = yield* onL1Step(step, () => this.#client.readContract({ ...vault, functionName: "settlementFund" }))
       const due = depositDue(rules, { fund: held, advance, waitingBlocks: checkpoint.number - tip.number, baseFee })
       const checkpointCost = checkpointGas * baseFee + this.#fees
-      const deposit = limitDeposit(due, fund.allowance, { ...standing, checkpointCost })
+      const deposit = limitDeposit(due, allowedFor(fund.allowance, standing.nonce), standing.balance, checkpointCost)
       if (due === 0n) this.#warned = undefined
       if (deposit.limitedBy !== undefined) yield* this.#warn(checkpoint, explainLimit(deposit, due, account.address))
       return deposit.amount

@@ -1,6 +1,7 @@
 /**
  * What the vault pays for an update and for a redundant proof (RW-1 to RW-4, RW-6, RW-10 to RW-13). Amounts are in wei.
  */
+import { min } from "effect/BigInt"
 import { BlockNumber, Wei } from "../Amount.ts"
 import type { Address } from "../Hash.ts"
 import type { Leaf } from "../Proof.ts"
@@ -11,8 +12,6 @@ import type { ProtocolParameters } from "./ProtocolParameters.ts"
 import { addWork, type TotalReputation, work } from "./Reputation.ts"
 import { type CreditKind, type Reserve, splitPot, submissionCover } from "./Rewards.ts"
 import { type Account, type Debts, lapse, newAccount, type Vault } from "./Vault.ts"
-
-const least = (a: bigint, b: bigint): bigint => a < b ? a : b
 
 /** Credits and reputations that change within one call, and what is said of them. */
 class Posting {
@@ -84,7 +83,7 @@ export const refund = (vault: Vault, parameters: ProtocolParameters, update: Ref
   const { baseFee, blocks, elapsed, firstNumber, submitter } = update
   const due = refundDue(rulesOf(parameters), blocks, baseFee, elapsed)
   if (due === 0n) return { state: vault, effects: [] }
-  const paid = least(due, vault.settlementFund)
+  const paid = min(due, vault.settlementFund)
   const number = BlockNumber.make(firstNumber + blocks - 1)
   const effects: ReadonlyArray<Emission> = paid < due ? [{ _tag: "RefundShort", number, due, paid }] : []
   const posting = new Posting({ state: vault, effects }, parameters, 0n)
@@ -127,7 +126,7 @@ class Pots {
     const { shares, submissionGas } = this.#parameters
     const [leaf, number] = [leaves[index]!, BlockNumber.make(firstNumber + index)]
     const fees = this.#feesOf(leaf, number)
-    const bonus = least(bonuses[index]!, this.#vault.protocolReserve - this.bonuses)
+    const bonus = min(bonuses[index]!, this.#vault.protocolReserve - this.bonuses)
     const cover = submitter === undefined ? 0n : submissionCover(submissionGas, baseFee, fees + bonus)
     const parts = splitPot(Wei.make(fees), shares, mergers.length > 0, Wei.make(bonus), cover)
     this.bonuses += bonus
@@ -145,7 +144,7 @@ class Pots {
   /** A block's pot without its bonus. A substitute gets none of it, and is owed nothing (RW-13). */
   #feesOf({ prover, proverFees }: Payment["leaves"][number], number: BlockNumber): bigint {
     const { assignees: among, settlementFund, unallocated } = this.#vault
-    const fees = least(proverFees, unallocated - this.fees)
+    const fees = min(proverFees, unallocated - this.fees)
     this.fees += fees
     const assignee = assigneeOf({ order: this.#payment.order ?? [], among }, number)
     if (assignee !== undefined && assignee !== prover) {
@@ -157,7 +156,7 @@ class Pots {
       this.#posting.effects.push({ _tag: "PotShort", number, proverFees, pot: fees })
       this.#owe(number, prover, proverFees - fees)
     }
-    const topUp = least(topUpDue(rulesOf(this.#parameters), proverFees), settlementFund - this.topUps)
+    const topUp = min(topUpDue(rulesOf(this.#parameters), proverFees), settlementFund - this.topUps)
     this.topUps += topUp
     return fees + topUp
   }
@@ -199,7 +198,7 @@ export const reward = (
   posting.move("Reserved", "protocol", firstNumber, lastNumber, reserve)
   let protocolReserve = vault.protocolReserve - pots.bonuses + reserve
   if (submitter !== undefined) {
-    const paid = least(bounty, protocolReserve)
+    const paid = min(bounty, protocolReserve)
     protocolReserve -= paid
     posting.move("Released", "protocol", lastNumber, lastNumber, paid)
     posting.credit(lastNumber, submitter, "bounty", paid)

@@ -2,6 +2,7 @@
  * Provers that take part in turns (ST-6): the pure `ProverRegistry`.
  */
 import { Result } from "effect"
+import { max } from "effect/BigInt"
 import type { Address } from "../Hash.ts"
 import { zeroAddress } from "../Hash.ts"
 import type { ProtocolParameters } from "./ProtocolParameters.ts"
@@ -84,8 +85,6 @@ export const withdraw = (
 /** The place in an empty order. */
 export const noPlace: Place = { prover: zeroAddress, since: 0n }
 
-const latest = (a: bigint, b: bigint) => a > b ? a : b
-
 /**
  * Whose turn it is at a place in the order, which goes round, and since when that is so; the zero address if no prover is registered.
  *
@@ -95,5 +94,5 @@ export const proverAt = ({ countSince, order }: Provers, position: bigint, among
   if (order.length === 0 || among === 0) return noPlace
   const index = Number(position % BigInt(among))
   const place = order[index % order.length]!
-  return index < order.length ? place : { ...place, since: latest(place.since, countSince) }
+  return index < order.length ? place : { ...place, since: max(place.since, countSince) }
 }

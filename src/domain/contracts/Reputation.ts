@@ -1,6 +1,7 @@
 /**
  * Reputation (FM-3): prover gas credited on L1, decaying exponentially. The same integers as in the reward vault on L1.
  */
+import { min } from "effect/BigInt"
 import { integerExponential } from "../fees/ProverPrice.ts"
 
 /** A prover's reputation as L1 stores it: as of when it last grew. Never worked: all zero. */
@@ -35,8 +36,6 @@ const one = 10n ** 12n
 /** ln 2 in that unit. */
 const ln2 = 693_147_180_559n
 
-const least = (a: bigint, b: bigint) => a < b ? a : b
-
 /** What is left of an amount of prover gas as a fraction: whole half-lives double what it is divided by, the rest is e^x. */
 const decay = (amount: bigint, elapsed: bigint, halfLife: bigint): readonly [numerator: bigint, denominator: bigint] => {
   const halves = elapsed / halfLife
@@ -67,14 +66,14 @@ export const totalAt = (total: TotalReputation, now: bigint, halfLife: bigint): 
 
 /** A prover's reputation after paid work of some prover gas, above 0. All work within one second is one update. */
 export const work = (reputation: Reputation, gas: bigint, now: bigint, halfLife: bigint): Reputation => ({
-  amount: least(highestReputation, reputationAt(reputation, now, halfLife) + gas),
+  amount: min(highestReputation, reputationAt(reputation, now, halfLife) + gas),
   workedAt: now,
   updates: reputation.updates + (reputation.workedAt === now ? 0 : 1)
 })
 
 /** The total after a prover's paid work. */
 export const addWork = (total: TotalReputation, gas: bigint, now: bigint, halfLife: bigint): TotalReputation => ({
-  amount: least(highestTotal, totalAt(total, now, halfLife) + gas),
+  amount: min(highestTotal, totalAt(total, now, halfLife) + gas),
   at: now
 })
 
@@ -87,5 +86,5 @@ export const forfeit = (reputation: Reputation): Reputation => ({ ...reputation,
 /** The total after a prover lost a part of its reputation. */
 export const takeLoss = (total: TotalReputation, lost: bigint, now: bigint, halfLife: bigint): TotalReputation => {
   const amount = totalAt(total, now, halfLife)
-  return { amount: amount - least(lost, amount), at: now }
+  return { amount: amount - min(lost, amount), at: now }
 }

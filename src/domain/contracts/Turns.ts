@@ -1,6 +1,7 @@
 /**
  * The idle clock, the race, and whose turn it is (ST-4 to ST-6): the pure `Turns`.
  */
+import { max } from "effect/BigInt"
 import type { BlockNumber } from "../Amount.ts"
 import { type Address, type BlockHash, type CheckpointId, zeroAddress } from "../Hash.ts"
 import type { ProtocolParameters } from "./ProtocolParameters.ts"
@@ -55,8 +56,6 @@ export interface RunningTurn extends Turn {
   readonly bountyOpen: boolean
 }
 
-const latest = (a: bigint, b: bigint) => a > b ? a : b
-
 /** The facts that determine the turns. */
 export interface TurnSources {
   readonly parameters: ProtocolParameters
@@ -84,7 +83,7 @@ export const turnAt = (sources: TurnSources, now: bigint): Turn => {
   const { since } = idleClock(sources)
   if (since === 0n) return { inFallback: false, index: 0, holder: zeroAddress, endsAt: 0n }
   // Turns do not overlap.
-  const begin = latest(since + BigInt(parameters.idleFallback), tip.running?.endsAt ?? 0n)
+  const begin = max(since + BigInt(parameters.idleFallback), tip.running?.endsAt ?? 0n)
   if (now < begin) return { inFallback: false, index: 0, holder: zeroAddress, endsAt: begin }
   const length = BigInt(parameters.turnLength)
   const index = (now - begin) / length

@@ -3,6 +3,7 @@
  * Amounts are in wei, prover gas in its own unit.
  */
 import { Result } from "effect"
+import { min } from "effect/BigInt"
 import { BlockNumber } from "../Amount.ts"
 import { type Address, zeroAddress } from "../Hash.ts"
 import { hasFund, rulesOf } from "./MarketRules.ts"
@@ -79,8 +80,6 @@ export const accountOf = ({ accounts }: Vault, account: Address): Account => acc
 /** Redundancy shares set aside for turn-holders. */
 export const redundancyReserve = ({ old, rolled, young }: Vault): bigint => young + old + rolled
 
-const least = (a: bigint, b: bigint) => a < b ? a : b
-
 /** The vault holds less than 2^80 wei beside credits. */
 const capacity = (1n << 80n) - 1n
 
@@ -96,7 +95,7 @@ const debtsPerFund = 16
 export const fund = (vault: Vault, parameters: ProtocolParameters, by: Address, amount: bigint): Result.Result<Outcome<Vault>, Refusal> =>
   Result.map(takeIn(vault, amount), (paid) => {
     const { debts } = vault
-    const backing = least(amount, debts.owed - debts.backed)
+    const backing = min(amount, debts.owed - debts.backed)
     const { effects, state } = payDebts({ ...paid, debts: { ...debts, backed: debts.backed + backing } }, parameters, debtsPerFund)
     return {
       state: { ...state, unallocated: vault.unallocated + amount - backing },
@@ -120,7 +119,7 @@ export const payDebts = (vault: Vault, { shares }: ProtocolParameters, blocks: n
   for (let left = blocks; left > 0 && backed > 0n; left--) {
     const number = BlockNumber.make(oldest)
     const debt = of.get(number)
-    const paid = least(debt?.amount ?? 0n, backed)
+    const paid = min(debt?.amount ?? 0n, backed)
     if (paid === (debt?.amount ?? 0n)) oldest++
     if (debt === undefined || paid === 0n) continue
     of.set(number, { ...debt, amount: debt.amount - paid })

@@ -1,6 +1,8 @@
 /**
  * What a rollup pays into its settlement fund (RW-11). Amounts are in wei, and base fees in wei per gas.
  */
+import { max, min } from "effect/BigInt"
+import type { GrantRule } from "../Allowance.ts"
 import { type MarketRules, refundDue, topUpDue } from "../contracts/MarketRules.ts"
 
 /** The fund, and what it will have to pay. */
@@ -27,8 +29,8 @@ export const blockCost = (rules: MarketRules, baseFee: bigint, proverFees: bigin
 /** What a deposit pays ahead: a full update, and so much that the deposit's own gas is at most 2 % of it. */
 export const depositBatch = (rules: MarketRules, baseFee: bigint): bigint => {
   const update = BigInt(rules.updateBlocks) * blockCost(rules, baseFee)
-  const worthItsGas = 50n * depositGas * (baseFee < rules.refundMaxBaseFee ? baseFee : rules.refundMaxBaseFee)
-  return update > worthItsGas ? update : worthItsGas
+  const worthItsGas = 50n * depositGas * min(baseFee, rules.refundMaxBaseFee)
+  return max(update, worthItsGas)
 }
 
 /**
@@ -39,4 +41,37 @@ export const depositDue = (rules: MarketRules, { advance, baseFee, fund, waiting
   if (rules.refundMaxBaseFee === 0n) return 0n
   const needed = advance + BigInt(Math.max(waitingBlocks, 0)) * blockCost(rules, baseFee)
   return fund >= needed ? 0n : needed - fund + depositBatch(rules, baseFee)
+}
+
+/** The grant of older blocks expires, so that a lying provider cannot take that of months at once. */
+const rememberedBlocks = 2_048n
+
+/**
+ * How a process's allowance for deposits grows. Each block that it checkpoints grants twice what a block can cost the
+ * fund. The advance and two batches are granted `once`, at the start.
+ */
+export const depositGrant = (rules: MarketRules, advance: bigint): GrantRule & { readonly once: bigint } => {
+  const once = advance + 2n * depositBatch(rules, rules.refundMaxBaseFee)
+  const perUnit = 2n * blockCost(rules, rules.refundMaxBaseFee)
+  return { once, perUnit, mostSaved: once + perUnit * rememberedBlocks }
+}
+
+/** An account that runs low stops its deposits while it can still pay for so many checkpoints. */
+export const keptCheckpoints = 20n
+
+export interface Deposit {
+  readonly amount: bigint
+  /** Why it is less than what is due. */
+  readonly limitedBy?: "balance" | "cap"
+}
+
+/**
+ * The part of a due deposit that may be paid.
+ *
+ * @param checkpointCost about what one checkpoint costs the account, with its prover fees
+ */
+export const limitDeposit = (due: bigint, allowed: bigint, balance: bigint, checkpointCost: bigint): Deposit => {
+  const spare = balance - keptCheckpoints * checkpointCost
+  if (due === 0n || due <= min(allowed, spare)) return { amount: due }
+  return spare < allowed ? { amount: max(spare, 0n), limitedBy: "balance" } : { amount: allowed, limitedBy: "cap" }
 }

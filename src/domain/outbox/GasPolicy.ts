@@ -2,6 +2,7 @@
  * Decides which fees to offer for a transaction, and when it is not worth its gas. Pure: settler and outbox act on the result.
  */
 import { Result, Schema } from "effect"
+import { max, min } from "effect/BigInt"
 import { gwei, shortAmount } from "../Ether.ts"
 
 /** The fees that a transaction offers, in wei per gas. */
@@ -113,9 +114,6 @@ export const worthLimit = ({ maxFeePerGas }: Pick<GasPolicy, "maxFeePerGas">, wo
 /** The highest price of gas for transactions that need not pay for themselves. Only the stop-loss limits them. */
 export const stopLoss = (maxFeePerGas: bigint): PriceBound => ({ _tag: "StopLoss", price: maxFeePerGas })
 
-const larger = (a: bigint, b: bigint): bigint => a > b ? a : b
-const smaller = (a: bigint, b: bigint): bigint => a < b ? a : b
-
 const tooDear = (price: bigint, bound: PriceBound) => Result.fail<TooDear>({ price, bound })
 
 /**
@@ -124,7 +122,7 @@ const tooDear = (price: bigint, bound: PriceBound) => Result.fail<TooDear>({ pri
  */
 export const withTipLimit = ({ baseFee, priorityFee }: GasMarket, highest: bigint, lowest = 0n): GasMarket => ({
   baseFee,
-  priorityFee: larger(smaller(priorityFee, highest / 2n), smaller(lowest, highest))
+  priorityFee: max(min(priorityFee, highest / 2n), min(lowest, highest))
 })
 
 /** The first offer. It leaves room for the base fee to double, up to the limit. L1 charges only the block's base fee. */
@@ -132,7 +130,7 @@ export const offer = ({ baseFee, priorityFee }: GasMarket, limit: PriceBound): R
   const needed = baseFee + priorityFee
   if (needed > limit.price) return tooDear(needed, limit)
   const wanted = 2n * baseFee + priorityFee
-  return Result.succeed({ maxFeePerGas: smaller(wanted, limit.price), maxPriorityFeePerGas: priorityFee })
+  return Result.succeed({ maxFeePerGas: min(wanted, limit.price), maxPriorityFeePerGas: priorityFee })
 }
 
 /** An eighth more, rounded up: nodes refuse a replacement that offers less than a tenth more. */
@@ -155,6 +153,7 @@ export const replacementOffer = (
   if (leastTip > maxPriorityFeePerGas) return tooDear(leastTip, { _tag: "Tip", price: maxPriorityFeePerGas })
   const fresh = offer(withTipLimit(market, maxPriorityFeePerGas), limit)
   if (Result.isFailure(fresh)) return fresh
-  const maxFeePerGas = larger(least, fresh.success.maxFeePerGas)
-  return Result.succeed({ maxFeePerGas, maxPriorityFeePerGas: smaller(larger(leastTip, fresh.success.maxPriorityFeePerGas), maxFeePerGas) })
+  const maxFeePerGas = max(least, fresh.success.maxFeePerGas)
+  const tip = max(leastTip, fresh.success.maxPriorityFeePerGas)
+  return Result.succeed({ maxFeePerGas, maxPriorityFeePerGas: min(tip, maxFeePerGas) })
 }

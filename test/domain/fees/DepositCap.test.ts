@@ -1,23 +1,24 @@
 import { describe, expect, it } from "vitest"
 import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
-import { firstAllowance, limitDeposit, withBlocksUpTo, withDeposit } from "../../../src/domain/fees/DepositCap.ts"
-import { depositDue } from "../../../src/domain/fees/FundDeposit.ts"
+import { allowedFor, startAllowance, withProgress, withSigned } from "../../../src/domain/Allowance.ts"
+import { depositDue, depositGrant, limitDeposit } from "../../../src/domain/fees/FundDeposit.ts"
 
 /** At the highest base fee, a block costs 1,000,000 wei, and a batch 20,000,000. */
 const rules = { ...noMarketRules, refundMaxBaseFee: 10n, refundBlockGas: 100_000, updateBlocks: 20 }
-const terms = { rules, advance: 40_000_000n }
-const rich = { nonce: 0, balance: 10n ** 30n, checkpointCost: 0n }
+const advance = 40_000_000n
+const grant = depositGrant(rules, advance)
+const first = startAllowance(0n, grant.once)
 
 /** Posts a checkpoint of every fourth block. Returns the deposits. */
 const post = (checkpoints, factsAt) => {
-  let allowance = firstAllowance(terms, 0)
+  let allowance = first
   let paid = 0n
   return Array.from({ length: checkpoints }, (_, nonce) => {
     const block = 4 * (nonce + 1)
-    allowance = withBlocksUpTo(allowance, terms, block)
-    const due = depositDue(rules, { advance: terms.advance, baseFee: 10n, ...factsAt(block, paid) })
-    const deposit = limitDeposit(due, allowance, { ...rich, nonce })
-    allowance = withDeposit(allowance, nonce, deposit.amount)
+    allowance = withProgress(allowance, BigInt(block), grant)
+    const due = depositDue(rules, { advance, baseFee: 10n, ...factsAt(block, paid) })
+    const deposit = limitDeposit(due, allowedFor(allowance, nonce), 10n ** 30n, 0n)
+    allowance = withSigned(allowance, nonce, deposit.amount)
     paid += deposit.amount
     return { ...deposit, paid }
   })
@@ -35,18 +36,18 @@ describe("RW-11: the cap on deposits", () => {
   })
 
   it("does not save up the allowance of months", () => {
-    expect(withBlocksUpTo(firstAllowance(terms, 0), terms, 1e6).left).toBe(80_000_000n + 2_048n * 2_000_000n)
+    expect(allowedFor(withProgress(first, 1_000_000n, grant), 0)).toBe(80_000_000n + 2_048n * 2_000_000n)
   })
 
   it("allows nothing for the blocks that replace reverted ones", () => {
-    const before = withBlocksUpTo(firstAllowance(terms, 0), terms, 40)
-    expect(withBlocksUpTo(withBlocksUpTo(before, terms, 4), terms, 40)).toEqual(before)
+    const before = withProgress(first, 40n, grant)
+    expect(withProgress(withProgress(before, 4n, grant), 40n, grant)).toEqual(before)
   })
 
   it("counts the highest deposit of a nonce once", () => {
-    const twice = withDeposit(withDeposit({ left: 100n, block: 0 }, 7, 60n), 7, 80n)
-    expect([twice.left, withDeposit(twice, 7, 10n).left]).toEqual([20n, 20n])
-    expect([7, 8].map((nonce) => limitDeposit(500n, twice, { ...rich, nonce }).amount)).toEqual([100n, 20n])
+    const twice = withSigned(withSigned(startAllowance(0n, 100n), 7, 60n), 7, 80n)
+    expect([twice.signed, withSigned(twice, 7, 10n).signed]).toEqual([80n, 80n])
+    expect([7, 8].map((nonce) => allowedFor(twice, nonce))).toEqual([100n, 20n])
   })
 
   it.each([
@@ -55,6 +56,6 @@ describe("RW-11: the cap on deposits", () => {
     [50n, 5n, { amount: 0n, limitedBy: "balance" }],
     [0n, 5n, { amount: 0n }]
   ])("keeps the ether for 20 checkpoints: %i due, and a balance of %i", (due, balance, deposit) => {
-    expect(limitDeposit(due, { left: 100n, block: 0 }, { nonce: 0, balance, checkpointCost: 10n })).toEqual(deposit)
+    expect(limitDeposit(due, 100n, balance, 10n)).toEqual(deposit)
   })
 })

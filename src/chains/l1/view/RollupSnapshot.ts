@@ -2,6 +2,7 @@
  * Makes the rollup's state from what the contracts store at one L1 block, without older events.
  */
 import { Array, Effect, Option } from "effect"
+import { max } from "effect/BigInt"
 import { signalOne } from "../../../domain/Block.ts"
 import type { Checkpoint } from "../../../domain/Checkpoint.ts"
 import type { Books, VaultBalances } from "../../../domain/contracts/Audit.ts"
@@ -18,8 +19,6 @@ export interface SnapshotSources {
   readonly l1: Required<Pick<L1["Service"], "account" | "deployedAt" | "events" | "stateAt" | "recordsAt">>
   readonly ledger: LedgerSource["Service"]
 }
-
-const max = (one: bigint, other: bigint): bigint => one > other ? one : other
 
 /** The seconds of an L1 block, and the fewest and most blocks whose events a snapshot looks at. */
 const recent = { slot: 12, fewest: 128, most: 2_000 }

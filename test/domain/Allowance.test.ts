@@ -1,12 +1,15 @@
 import { assert, describe, it } from "@effect/vitest"
-import { exceedsCap, withPayment } from "../../../src/domain/outbox/PaymentCap.ts"
+import { allowedFor, startAllowance, withProgress, withSigned } from "../../src/domain/Allowance.ts"
 
 /** The position of the first payment that is refused, or -1. Each one is its nonce, what is paid, and what is due. */
 const firstRefused = (payments: ReadonlyArray<ReadonlyArray<number>>) => {
   let known
   return payments.findIndex(([nonce, paid, due]) => {
-    known = withPayment(known, { nonce, paid: BigInt(paid), due: BigInt(due) })
-    return exceedsCap(known)
+    known = withProgress(known ?? startAllowance(BigInt(paid)), BigInt(due), { perUnit: 2n })
+    const isRefused = BigInt(due - paid) > allowedFor(known, nonce)
+    known = withSigned(known, nonce, BigInt(due - paid))
+    assert.strictEqual(known.signed > known.granted, isRefused)
+    return isRefused
   })
 }
 
