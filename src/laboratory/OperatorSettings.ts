@@ -25,7 +25,7 @@ export interface OperatorSettings {
   readonly auditing?: Partial<AuditorOptions>
   /** How often the node asks for L1's newest block. */
   readonly l1Poll?: Duration.Input
-  /** How often its settler looks again. */
+  /** How soon its settler and outbox look again while something is pending or held back. */
   readonly tick?: Duration.Input
 }
 

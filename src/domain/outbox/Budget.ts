@@ -85,8 +85,9 @@ export const restOf = (kind: OutgoingKind, spendings: ReadonlyArray<Spending>, n
   const done = own.findIndex(({ outcome }) => outcome === "done")
   const reverts = done < 0 ? own.length : done
   if (reverts < mostReverts) return undefined
-  const resumesAt = own[0]!.at + Math.min(firstRest * 2 ** (reverts - mostReverts), day)
-  return resumesAt <= now || own[0]!.at > now + day ? undefined : { _tag: "RepeatedReverts", kind, reverts, resumesAt }
+  const [{ at }, rest] = [own[0]!, Math.min(firstRest * 2 ** (reverts - mostReverts), day)]
+  // A time in the future was stored while the clock was ahead, and must not prolong the rest by that much.
+  return Math.abs(now - at) >= rest ? undefined : { _tag: "RepeatedReverts", kind, reverts, resumesAt: at + rest }
 }
 
 /** The number of updates below which a balance is low. */

@@ -53,7 +53,7 @@ describe("a kind of transaction that L1 reverts", () => {
 
   it("rests no longer, and no less, because the machine's clock was a year ahead", () => {
     const year = 365 * day
-    assert.isUndefined(restOf("update", reverts(3, year), 1))
+    for (const ahead of [60 * minute, year]) assert.isUndefined(restOf("update", reverts(3, ahead), 1))
     assert.strictEqual(resumesAt(restOf("update", [spent(9, year), ...reverts(3, 0)], 1)), 10 * minute)
   })
 

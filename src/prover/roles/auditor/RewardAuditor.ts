@@ -22,7 +22,7 @@ import { logEvent } from "../../../platform/telemetry/Log.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { auditDeed, paidBlocks } from "./DeedAudit.ts"
 import { watchFund } from "./FundWatch.ts"
-import { makeObstacleOf } from "../outbox/obstacleOf.ts"
+import { type Failure, makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 import { pruneBehind } from "./Retention.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
@@ -211,16 +211,16 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
         )
       })
 
-      const obstacleOf = makeObstacleOf()
+      const orObstacle = makeOrObstacle("claim its credit")
       /** Whether the operator has asked for a claim that is not sent yet. */
       let isAsked = false
       /** Claims this node's credit if it is worth the gas or the operator asked for it, and returns the state of the claim. */
-      const claim = Effect.fnUntraced(function*({ block, own }: Rollup): Effect.fn.Return<Claiming> {
+      const claim = Effect.fnUntraced(function*({ block, own }: Rollup): Effect.fn.Return<Claiming, Failure> {
         const claimable = own.credited - own.claimed
         if (claimable === 0n) isAsked = false
         if (claimable < claimAtLeast && !isAsked) return { _tag: "TooLittle", claimable, claimAtLeast }
         const subject = `the claim of ${ether(claimable)}`
-        return yield* outbox.offer({
+        yield* outbox.offer({
           call: { kind: "claim", account: l1.account },
           key: `${l1.account} ${block.number}`,
           subject,
@@ -228,14 +228,10 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
           worth: isAsked ? null : claimable / claimGasShare,
           expiresAt: null,
           expected: []
-        }).pipe(
-          Effect.map((): Claiming => {
-            isAsked = false
-            return { _tag: "Drawing", claimable }
-          }),
-          Effect.catch(obstacleOf)
-        )
-      })
+        })
+        isAsked = false
+        return { _tag: "Drawing", claimable }
+      }, (attempt) => orObstacle(attempt))
 
       // An audit waits for L1, which may make many blocks meanwhile. Skip to the newest.
       yield* fibers.fork(Stream.runForEach(Stream.buffer(rollup.changes, { capacity: 1, strategy: "sliding" }), audit))

@@ -8,8 +8,9 @@ import { type Flagging, type FlagPolicy, lateFlagIn, type LowMargin, wantsFlag }
 import { idleSince } from "../../../domain/settling/Settling.ts"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
+import type { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { Store } from "../../store/Store.ts"
-import { makeObstacleOf } from "../outbox/obstacleOf.ts"
+import { makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 import { shortAmount } from "../../../domain/Ether.ts"
 
@@ -37,7 +38,7 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
   // The step runs with every block of the rollup, and providers count requests.
   const signal = rollup.onceABlock(l1.signal)
 
-  const obstacleOf = makeObstacleOf()
+  const orObstacle = makeOrObstacle("flag the price")
   const look = Effect.fnUntraced(function*(low: LowMargin | undefined, header: Header) {
     // 1. Does the operator's policy want a flag?
     const wanted = wantsFlag(low, options)
@@ -66,5 +67,5 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
     return { _tag: "FlagSent", epoch: epoch.success, again: false } satisfies Flagging
   })
 
-  return (low: LowMargin | undefined, newest: Header): Effect.Effect<Flagging> => Effect.catch(look(low, newest), obstacleOf)
+  return (low: LowMargin | undefined, newest: Header): Effect.Effect<Flagging, never, Alarms> => orObstacle(look(low, newest))
 })

@@ -7,10 +7,11 @@ import type { Rollup } from "../../../chains/l1/RollupView.ts"
 import { fewUpdates, updatesAt, updatesLeft, usualUpdateGas } from "../../../domain/outbox/Budget.ts"
 import type { AccountFacts } from "../../../domain/outbox/NextStep.ts"
 import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
+import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { readAccount, readFlight } from "./Facts.ts"
-import { makeObstacleOf } from "./obstacleOf.ts"
+import { makeOrObstacle } from "./OrObstacle.ts"
 import { type Look, publish, type Sender } from "./Sender.ts"
 import { performNextStep } from "./Steps.ts"
 import { storedPending, storedRemoved } from "./Stored.ts"
@@ -87,7 +88,8 @@ const look = Effect.fnUntraced(function*(sender: Sender, pending: Outgoing | und
   const removed = yield* storedRemoved(sender, known?.nextNonce ?? (yield* l1.nextNonce))
   const outgoing = removed ?? pending
   const includedIn = outgoing && (yield* bringForward(sender, outgoing, known ?? (yield* readAccount(sender))))
-  memory.lastLook = removed === undefined ? { at, block, tip, reorganisations, pending: pending?.newest.hash, includedIn } : undefined
+  const seen = { at, block, tip, reorganisations, pending: pending?.newest.hash, includedIn }
+  memory.lastLook = removed === undefined ? seen : undefined
   return outgoing !== undefined
 })
 
@@ -121,12 +123,10 @@ export const advance = Effect.fn("Outbox.advance")(function*(sender: Sender) {
 export const run = (sender: Sender, tick: Duration.Input): Effect.Effect<never> =>
   Effect.suspend(() => {
     const wakeup = new Wakeup()
-    const obstacleOf = makeObstacleOf()
+    const orObstacle = makeOrObstacle("send its transactions")
     const round = Effect.gen(function*() {
-      const { isBusy, obstacle } = yield* Effect.matchEffect(advance(sender), {
-        onSuccess: (isBusy) => Effect.succeed({ isBusy, obstacle: undefined }),
-        onFailure: (failure) => Effect.map(obstacleOf(failure), (obstacle) => ({ isBusy: true, obstacle }))
-      })
+      const outcome = yield* orObstacle(advance(sender))
+      const [isBusy, obstacle] = typeof outcome === "boolean" ? [outcome, undefined] : [true, outcome]
       const before = yield* SubscriptionRef.get(sender.state)
       // A transaction that cannot be read, or that another host has concluded, is gone without an end.
       const pending = isBusy ? before.pending : undefined
@@ -136,4 +136,4 @@ export const run = (sender: Sender, tick: Duration.Input): Effect.Effect<never> 
     })
     const changes = Stream.merge(sender.view.changes, sender.store.offers)
     return Effect.raceFirst(wakeup.loop(round), Effect.andThen(wakeup.follow(changes), Effect.never))
-  }).pipe(Effect.ensuring(publish(sender, { isKnown: false })))
+  }).pipe(Effect.provideService(Alarms, sender.alarms), Effect.ensuring(publish(sender, { isKnown: false })))

@@ -74,6 +74,9 @@ export class ProgressWatch {
   #quarantine: { readonly jobs: ReadonlyArray<Job>; readonly count: number; readonly readAt: number } | undefined
   #isExplained = false
   #lookedAt: number | undefined
+  /** By `uptime`: when the last view of the jobs came, and before when each running job had not begun. */
+  #heardAt = -Infinity
+  #begunAfter: ReadonlyMap<string, number> = new Map()
 
   constructor(options: ProgressOptions, services: Context.Context<Alarms | Jobs | ProgressMemory>) {
     this.#options = options
@@ -118,14 +121,19 @@ export class ProgressWatch {
   readonly #hearJobs = Effect.fnUntraced(function*(this: ProgressWatch, view: JobsView) {
     const doneBefore = this.#pool?.counts.done ?? 0
     this.#pool = view
-    if (view.counts.done > doneBefore) this.#measure(yield* this.#jobs.list({ states: ["done"], most: mostMeasured }))
+    const now = yield* uptime
+    if (view.counts.done > doneBefore) this.#measure(yield* this.#jobs.list({ states: ["done"], most: mostMeasured }), now)
+    const running = view.hosts.flatMap((host) => host.running)
+    this.#begunAfter = new Map(running.map(({ job }) => [job, this.#begunAfter.get(job) ?? this.#heardAt]))
+    this.#heardAt = now
   })
 
-  #measure(jobs: ReadonlyArray<Job>): void {
-    for (const { attempts, kind } of jobs) {
+  /** The stored times are the wall clock's. A jump during a job would otherwise excuse a silence of days. */
+  #measure(jobs: ReadonlyArray<Job>, now: number): void {
+    for (const { attempts, id, kind } of jobs) {
       const made = attempts.find(({ outcome }) => outcome === "done")
       if (made?.endedAt == null) continue
-      this.#noteTime(kind, made.endedAt - made.startedAt)
+      this.#noteTime(kind, Math.min(made.endedAt - made.startedAt, now - (this.#begunAfter.get(id) ?? this.#heardAt)))
     }
   }
 

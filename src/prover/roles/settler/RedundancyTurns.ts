@@ -17,7 +17,7 @@ import { type Ledger, LedgerSource, LedgerUnavailable } from "../../../chains/le
 import { allSystems, type ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { Store } from "../../store/Store.ts"
 import { FeeOptions } from "../fees/FeeController.ts"
-import { type Failure, makeObstacleOf } from "../outbox/obstacleOf.ts"
+import { type Failure, makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 import { ProverPool } from "../pool/ProverPool.ts"
 import { PlannerOptions, TreePlanner } from "../planner/TreePlanner.ts"
@@ -96,7 +96,6 @@ export const makeRedundancy = Effect.fnUntraced(function*(
   /** The operator's cost of proving, in wei per prover gas, as far as the configuration names it. */
   const provingCost = Effect.map(reservationPrice, (price) => Option.getOrUndefined(fees)?.flagging?.costPerGas ?? price)
 
-  const obstacleOf = makeObstacleOf()
   /** A proof of one block: this node's existing one, a new one if it earns something, or else the winner's. */
   const proofOf = Effect.fnUntraced(
     function*({ holder, leaves, shares }: Transition, system: ProofSystemId, number: BlockNumber, i: number, patience: Duration.Duration) {
@@ -107,7 +106,7 @@ export const makeRedundancy = Effect.fnUntraced(function*(
       const prove = planner.proveAgain({ block, system }).pipe(
         Effect.timeoutOption(patience),
         Effect.tap((made) => Option.isSome(made) ? Effect.void : pool.cancel({ blocks: [block], merges: [], reason: "its redundancy turn has ended" })),
-        Effect.catch((failure) => Effect.as(obstacleOf(failure), Option.none<Proof>()))
+        Effect.catch(({ message }) => Effect.as(Effect.logWarning(message), Option.none<Proof>()))
       )
       if (prover === holder || shares[i] === 0n) {
         const known = yield* store.blockProof(blockHash, prover, system)
@@ -200,6 +199,7 @@ export const makeRedundancy = Effect.fnUntraced(function*(
 
   /** By the last block and the L1 block that opened the turn. If L1 drops an update and includes it again, that opens a new turn. */
   const all = new Map<string, Notes>()
+  const orObstacle = makeOrObstacle("use its redundancy turn")
   const keyOf = ({ opened, to }: RedundancyTurn) => `${to.hash} ${opened.at.blockHash}`
 
   return Effect.fnUntraced(function*(turns: ReadonlyArray<RedundancyTurn>, timestamp: bigint) {
@@ -210,10 +210,13 @@ export const makeRedundancy = Effect.fnUntraced(function*(
       all.set(keyOf(turn), notes)
       if (notes.over === true) continue
       const blocks = { first: BlockNumber.make(turn.from.number + 1), last: turn.to.number }
-      const activity = yield* Effect.catch(look(turn, timestamp, blocks, notes), obstacleOf)
+      const activity = yield* orObstacle(look(turn, timestamp, blocks, notes))
       notes.over = isOver(activity)
       yield* say(activity, turn.opened.closesAt)
     }
-    return [...all.values()].some(({ over }) => over !== true)
+    const isOpen = [...all.values()].some(({ over }) => over !== true)
+    // Without an open turn, no failure lasts.
+    if (!isOpen) yield* orObstacle(Effect.void)
+    return isOpen
   })
 })

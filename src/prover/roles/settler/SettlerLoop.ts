@@ -38,7 +38,7 @@ import type { UpdateChoice } from "../../../domain/settling/UpdateChoice.ts"
 import { startOf, type UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
-import { type Failure, makeObstacleOf } from "../outbox/obstacleOf.ts"
+import { type Failure, makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox, type OutboxState } from "../outbox/Outbox.ts"
 import { assemble, creditsOf, type Draft, expectedOf } from "./Assembly.ts"
 import { Estimates, subjectOf } from "./Estimates.ts"
@@ -73,7 +73,7 @@ export class SettlerLoop {
   readonly #policy: SettlingPolicy
   readonly #facts: FactReader
   readonly #estimates: Estimates
-  readonly #obstacleOf = makeObstacleOf()
+  readonly #orObstacle = makeOrObstacle("settle")
   #state: State = waiting
   #memory: SettlingMemory
   #outbox: OutboxState = { isKnown: false }
@@ -105,11 +105,11 @@ export class SettlerLoop {
 
   /** Takes the next step. Returns the longest time until the next one: `tick` if something must be tried again. */
   step(seen: Rollup, known: PlannerView, tick: Duration.Input) {
-    return Effect.catch(this.#step(seen, known, Duration.toMillis(tick)), (failure) =>
-      Effect.map(this.#obstacleOf(failure), (obstacle) => {
-        this.#activity = obstacle
-        return tick
-      }))
+    return Effect.map(this.#orObstacle(this.#step(seen, known, Duration.toMillis(tick))), (outcome) => {
+      if (typeof outcome === "number") return outcome
+      this.#activity = outcome
+      return tick
+    })
   }
 
   readonly #step = Effect.fnUntraced(function*(this: SettlerLoop, seen: Rollup, known: PlannerView, tick: number) {
