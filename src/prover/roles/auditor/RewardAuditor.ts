@@ -42,7 +42,7 @@ export const AuditorOptions = Context.Reference<AuditorOptions>("lignum/AuditorO
   defaultValue: () => ({ claimAtLeast: usualClaim, claimGasShare: 20n })
 })
 
-/** How often a claim that is due is offered again. Gas prices fall, and other transactions finish. */
+/** How often a claim that is due is offered again. The price of gas may have fallen. */
 const claimInterval = Duration.seconds(2)
 
 const WeiSum = Schema.BigIntFromString
@@ -250,6 +250,8 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
           claiming = state
           yield* SubscriptionRef.update(report, (found) => found && new AuditReport({ ...found, claiming }))
         }
+        // The settler leaves the outbox free only for a moment between two updates.
+        if (state._tag === "Held" && state.hold._tag === "AnotherFirst") return Duration.seconds(1)
         return state._tag === "TooLittle" ? Duration.infinity : claimInterval
       })))
 

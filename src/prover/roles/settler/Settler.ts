@@ -184,7 +184,7 @@ const followOutbox = Effect.fnUntraced(function*(loop: SettlerLoop, policy: Sett
       // The first state's transaction has ended before this settler began.
       if (lastEnded !== undefined && lastEnded !== heard && index > 0) yield* hearEnd(loop, policy, lastEnded, show)
       heard = lastEnded
-      loop.hearOutbox(state)
+      loop.hearOutbox(state, yield* uptime)
       const { outgoing } = pending ?? {}
       const inFlight = outgoing && { kind: outgoing.kind, subject: outgoing.subject, hash: outgoing.newest.hash }
       // Once the outbox is free, the loop's next step tells what the settler does.

@@ -78,6 +78,7 @@ export class SettlerLoop {
   #memory: SettlingMemory
   #outbox: OutboxState = { isKnown: false }
   #activity: Activity = { _tag: "Starting" }
+  #updateEndedAt = -Infinity
 
   constructor(policy: SettlingPolicy, system: ProofSystemId, facts: FactReader, memory: SettlingMemory) {
     this.#policy = policy
@@ -93,8 +94,10 @@ export class SettlerLoop {
     return obstacle ?? (pending === undefined ? this.#activity : { _tag: "Sending", transaction: pending.activity })
   }
 
-  hearOutbox(outbox: OutboxState): void {
-    if (this.#state._tag === "Offered" && outbox.lastEnded !== this.#outbox.lastEnded) this.#state = waiting
+  hearOutbox(outbox: OutboxState, now: number): void {
+    const hasEnded = outbox.lastEnded !== this.#outbox.lastEnded
+    if (hasEnded && outbox.lastEnded?.outgoing.kind === "update") this.#updateEndedAt = now
+    if (hasEnded && this.#state._tag === "Offered") this.#state = waiting
     this.#outbox = outbox
   }
 
@@ -122,8 +125,10 @@ export class SettlerLoop {
 
     const sleep = Math.min(untilDeadline(decision, this.#policy.patience, facts.now), longestSleep)
     if (state._tag === "Assembling" || !this.#isOutboxFree) return sleep
+    // Other roles offer once in a tick. With a backlog, updates would otherwise never let a claim or a flag pass.
+    const isOthersTurn = facts.now - this.#updateEndedAt < 2 * tick
+    if (state._tag === "Offered" || (state._tag === "Assembled" && isOthersTurn)) return tick
     if (state._tag === "Assembled") yield* this.#deliver(state, decision)
-    else if (state._tag === "Offered") return tick
     else if (step._tag === "Submit") yield* this.#begin(step, decision)
     else if (step._tag !== "Wait") yield* this.#revert(step, seen)
     else {

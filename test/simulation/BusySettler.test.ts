@@ -1,4 +1,4 @@
-/** While the settler waits five minutes for a proof for L1, the node goes on sending (ND-3). */
+/** The settler keeps no other transaction waiting: not while it waits for a proof, and not with a backlog (ND-3). */
 import { assert, describe } from "@effect/vitest"
 import { Clock, Context, Effect, Option, Ref, Stream } from "effect"
 import { noReputation } from "../../src/domain/contracts/Reputation.ts"
@@ -82,3 +82,15 @@ describe("during a proof for L1 of five minutes", () => {
       assert.isTrue(yield* assembles(node))
     }).pipe(Effect.provide(world)))
 })
+
+virtual("a claim passes between the updates of a backlog", () =>
+  Effect.gen(function*() {
+    yield* Effect.sleep("25 minutes")
+    const settling = { blocksPerUpdate: 1, maxBlocks: 1, redundancy: false, profitableOnly: false }
+    const node = yield* makeOperator({ name: "a", account, settling, auditing: { claimAtLeast: 10n ** 24n } })
+    yield* node.start
+    yield* until("three updates", Effect.map(deedsOf(account), ({ length }) => length === 3))
+    yield* Context.get(node.roles, RewardAuditor).claim()
+    yield* until("two more transactions", Effect.map(deedsOf(account), ({ length }) => length === 5))
+    assert.deepStrictEqual((yield* deedsOf(account)).slice(3), ["claim", "update to 4"])
+  }).pipe(Effect.provide(world)))
