@@ -2,8 +2,8 @@
  * Paths as people type them where no shell expands them.
  */
 import { existsSync } from "node:fs"
-import { homedir } from "node:os"
 import { resolve } from "node:path"
+import { homeFolder } from "../process/Folders.ts"
 
 const home = /^(~|\$HOME|\$\{HOME\})(?=\/|$)/
 
@@ -17,7 +17,7 @@ const shellWord = /^(~[a-z_][\w-]*\/|\$\{?[a-z_]|%\w+%)/i
  * @param folder at which a relative path starts
  */
 export const expandPath = (text: string, folder: string): string => {
-  const expanded = text.trim().replace(home, () => homedir())
+  const expanded = text.trim().replace(home, homeFolder)
   return expanded === text || existsSync(resolve(folder, text)) ? text : expanded
 }
 

@@ -1,7 +1,7 @@
 /**
  * Where this package is, and where it keeps what it builds.
  */
-import { homedir } from "node:os"
+import { homedir, tmpdir } from "node:os"
 import { join, sep } from "node:path"
 import { fileURLToPath } from "node:url"
 
@@ -11,5 +11,19 @@ export const packageRoot = fileURLToPath(new URL("../../..", import.meta.url))
 /** Whether another project has installed this package. Its folder may then be read-only, and the next installation replaces it. */
 export const isInstalled = packageRoot.includes(`${sep}node_modules${sep}`)
 
+/** The user's home folder. Node throws if neither `HOME` nor `/etc/passwd` names one. Docker then takes the root. */
+export const homeFolder = (): string => {
+  try {
+    return homedir()
+  } catch {
+    return "/"
+  }
+}
+
+/** A temporary path that all of a user's processes share. It has the user's id, because a user may have no name. */
+export const usersTemporary = (name: string): string => join(tmpdir(), `lignum-${process.geteuid!()}-${name}`)
+
 /** The folder for compiled code, circuits and keys that are built when they are first needed. It can be deleted at any time. */
-export const buildFolder = isInstalled ? join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "lignum") : join(packageRoot, "build")
+export const buildFolder = isInstalled
+  ? join(process.env["XDG_CACHE_HOME"] ?? join(homeFolder(), ".cache"), "lignum")
+  : join(packageRoot, "build")

@@ -4,18 +4,18 @@
  */
 import { Effect, Scope } from "effect"
 import { existsSync, mkdirSync } from "node:fs"
-import { tmpdir, userInfo } from "node:os"
-import { join } from "node:path"
+import { tmpdir } from "node:os"
 import { type FileLock, tryLockFile } from "../files/FileLock.ts"
 import { type WriteFailed, writeFailed } from "../files/HashedFile.ts"
 import { retryForever } from "../telemetry/Retry.ts"
+import { usersTemporary } from "./Folders.ts"
 
 /** Returns the lock, or undefined while another holder has it. */
 export type TryLock = Effect.Effect<FileLock | undefined, WriteFailed>
 
 const tryLock = (name: string): TryLock =>
   Effect.suspend(() => {
-    const file = join(tmpdir(), `lignum-${userInfo().uid}-${name}.lock`)
+    const file = usersTemporary(`${name}.lock`)
     const lock = () => {
       mkdirSync(tmpdir(), { recursive: true, mode: 0o700 })
       return tryLockFile(file)

@@ -6,10 +6,11 @@
  */
 import { Effect, type Scope } from "effect"
 import { mkdirSync, readdirSync, rmSync } from "node:fs"
-import { tmpdir, totalmem, userInfo } from "node:os"
+import { totalmem } from "node:os"
 import { join } from "node:path"
 import { type FileLock, tryLockFile } from "../files/FileLock.ts"
 import { writeFailed } from "../files/HashedFile.ts"
+import { usersTemporary } from "./Folders.ts"
 import { awaitLock, type TryLock, withMachineLock } from "./MachineLock.ts"
 
 export interface MemoryNeed {
@@ -47,7 +48,7 @@ const reserve = (folder: string, mebibytes: number): FileLock | undefined => {
 export const reserveMemory = Effect.fnUntraced(function*(
   { mebibytes, onBusy, urgent }: MemoryNeed
 ): Effect.fn.Return<void, never, Scope.Scope> {
-  const folder = join(tmpdir(), `lignum-${userInfo().uid}-memory`)
+  const folder = usersTemporary("memory")
   const attempt: TryLock = Effect.try({ try: () => reserve(folder, mebibytes), catch: writeFailed(folder) })
   // The first in line keeps this lock while it waits, so that small work cannot starve large work.
   yield* withMachineLock("memory", urgent, onBusy)(awaitLock(attempt, onBusy))
