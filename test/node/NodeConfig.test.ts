@@ -117,6 +117,27 @@ describe("the configuration of a node", () => {
       })
     ))
 
+  it.effect.each(["LIGNUM", "LIGNUM_API", "LIGNUM_QUOTE"])(
+    "ignores Kubernetes' variables for a Service %s",
+    (service) =>
+      inFolder((_, write) =>
+        Effect.gen(function*() {
+          yield* Effect.addFinalizer(() => Effect.sync(() => vi.unstubAllEnvs()))
+          const file = write(least)
+          const without = yield* readNodeConfig(file)
+          const [host, port, url] = ["127.0.0.1", "7", "tcp://127.0.0.1:7"]
+          const links = { SERVICE_HOST: host, SERVICE_PORT: port, SERVICE_PORT_WEB_PAGE: port, PORT: url, PORT_7_TCP: url }
+          const parts = { PORT_7_TCP_PROTO: "tcp", PORT_7_TCP_PORT: port, PORT_7_UDP_ADDR: host }
+          for (const [name, value] of Object.entries({ ...links, ...parts })) vi.stubEnv(`${service}_${name}`, value)
+          assert.deepStrictEqual(yield* readNodeConfig(file), without)
+          vi.stubEnv("LIGNUM_API_PORT", "8")
+          assert.strictEqual((yield* readNodeConfig(file)).api.port, 8)
+          vi.stubEnv("LIGNUM_PORT", "8")
+          assert.match((yield* Effect.flip(readNodeConfig(file))).message, /LIGNUM_PORT: there is no such variable/)
+        })
+      )
+  )
+
   it.effect("neither asks a provider nor starts a program that only the rollup's join.json names", () =>
     inFolder((folder, write) =>
       Effect.gen(function*() {

@@ -34,6 +34,7 @@ import { nearest } from "../../platform/config/Nearest.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import { isNamedLikeKey } from "../../platform/config/PrivateFile.ts"
 import { rewriteJson } from "../../platform/config/TypedJson.ts"
+import { ownVariables } from "../../platform/config/Variables.ts"
 import { Address as SocketAddress } from "../../platform/net/SecureSocket.ts"
 import { endpointOf } from "../gossip/discovery/AddressRule.ts"
 import { isDatabaseUrl, readDatabaseFile } from "../store/DatabaseUrl.ts"
@@ -268,9 +269,9 @@ export const lacksSecretFile = ({ isSecretFile, name }: Field, value: string): b
 /** Variables of lignum that are no fields: the devnet's anvil, and settings of tests. */
 const otherVariables = /^LIGNUM_(ANVIL$|TEST_)/
 
-const refuseUnknownVariables = Effect.fnUntraced(function*() {
+const refuseUnknownVariables = Effect.fnUntraced(function*(given: NodeJS.ProcessEnv) {
   const variables = nodeFields.map(({ variable }) => variable)
-  for (const name of Object.keys(process.env)) {
+  for (const name of Object.keys(given)) {
     if (!name.startsWith("LIGNUM_") || otherVariables.test(name) || variables.includes(name)) continue
     const meant = nearest(name, variables)
     const hint = variables.includes(`${name}_FILE`)
@@ -312,13 +313,14 @@ export const readSources = Effect.fnUntraced(function*(
   path: string | undefined,
   flags: Texts = {}
 ): Effect.fn.Return<ReadonlyArray<Source>, ConfigurationUnusable, FileSystem.FileSystem> {
-  yield* refuseUnknownVariables()
+  const variables = ownVariables()
+  yield* refuseUnknownVariables(variables)
   const texts = Effect.fnUntraced(function*(given: (field: Field) => string | undefined, nameOf: (field: Field) => string) {
     return { nameOf, json: withPathsFrom(process.cwd(), nodeFields, yield* readTexts(nodeFields, given, nameOf)) }
   })
   const own: ReadonlyArray<Source> = [
     yield* texts(({ name }) => flags[name], ({ flag }) => `--${flag}`),
-    yield* texts(({ variable }) => process.env[variable], ({ variable }) => variable),
+    yield* texts(({ variable }) => variables[variable], ({ variable }) => variable),
     ...(path === undefined ? [] : [yield* readOwnFile(path)])
   ]
   const join = valueAt(merged(own), "join")

@@ -1,0 +1,16 @@
+/**
+ * The environment variables that a person has set.
+ *
+ * Kubernetes gives each pod variables for every Service of its namespace, which begin with the Service's name. A
+ * Service that is called after lignum would so cause unknown variables, and `lignum-api` would even set
+ * `LIGNUM_API_PORT` to `tcp://…`.
+ */
+const serviceLink = /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?$/
+
+const isServiceLink = ([name, value = ""]: readonly [string, string | undefined]): boolean =>
+  serviceLink.test(name) || (name.endsWith("_PORT") && /^(tcp|udp|sctp):\/\//.test(value))
+
+/** This process's variables, without those of Kubernetes' Services. */
+export const ownVariables = (): NodeJS.ProcessEnv => {
+  return Object.fromEntries(Object.entries(process.env).filter((variable) => !isServiceLink(variable)))
+}
