@@ -5,7 +5,9 @@
 import module from "node:module"
 import { join } from "node:path"
 import { buildFolder } from "../platform/process/Folders.ts"
+import { restartBelowInit } from "../platform/process/Init.ts"
 
+restartBelowInit()
 // Worker threads use the cache only if this variable names it.
 module.enableCompileCache(process.env["NODE_COMPILE_CACHE"] ||= join(buildFolder, "node"))
 await import("./run.ts")
