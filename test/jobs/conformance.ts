@@ -385,6 +385,32 @@ export const conformance = (name: string, place: Place) => {
         assert.deepStrictEqual(yield* jobs.outcome(JobId.make("two")), { _tag: "Quarantined", attempts: 25, reason: "it failed too often" })
       }))
 
+    test("a request with another input or other keys replaces the job, but only other keys undo work", ({ process }) =>
+      Effect.gen(function*() {
+        const jobs = yield* process()
+        const host = yield* jobs.host({ name: "a", can: { ...can, proofSystems: ["model", "new keys"] } })
+        const revoked = yield* hearRevocations(host)
+        const withInput = (text) => spec("one", { input: bytesOf(text) })
+        yield* jobs.submit([withInput("wrong")])
+        const first = yield* takeOne(host)
+        yield* jobs.submit([withInput("encoded differently")])
+        assert.isTrue(yield* host.failed(first, "invalid", false))
+
+        yield* jobs.retryOnce(first.job)
+        assert.strictEqual(textOf((yield* takeOne(host)).spec.input), "wrong")
+        yield* jobs.submit([withInput("right")])
+        assert.deepStrictEqual(yield* revoked, ["one", 2, "cancelled"])
+        const third = yield* takeOne(host)
+        assert.strictEqual(textOf(third.spec.input), "right")
+        yield* host.done(third, output)
+        yield* jobs.submit([withInput("wrong")])
+        assert.deepStrictEqual(yield* standing(jobs, "one"), ["done", "failed", "cancelled", "done"])
+
+        yield* jobs.submit([spec("one", { requires: { proofSystem: "new keys", cores: 1, memory: 16 } })])
+        assert.isTrue(Option.isNone(yield* jobs.output(first.job)))
+        assert.strictEqual((yield* takeOne(host)).spec.requires.proofSystem, "new keys")
+      }))
+
     test("an operator's retry forgives what was, and only that", ({ process }) =>
       Effect.gen(function*() {
         const jobs = yield* process()

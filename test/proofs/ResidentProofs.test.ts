@@ -209,6 +209,21 @@ describe("a command that stays running", () => {
       }
     }))
 
+  it.effect("is replaced after three answers `failed` in a row, and when the node suspects it", () =>
+    Effect.gen(function*() {
+      const { events, prove, restart, starts, verify } = yield* start()
+      for (const data of ["fail", "fail", "good", "fail", "fail", "fail"]) yield* Effect.exit(prove(data))
+      const proof = yield* prove()
+      yield* restart("prover")
+      yield* prove()
+      const requests = starts("prove").map(({ pid }) => events("prove").filter((event) => event.pid === pid).length)
+      assert.deepStrictEqual(requests, [6, 1, 1])
+
+      const verified = events("verify").length
+      yield* Effect.andThen(restart("verifier"), verify(proof))
+      assert.deepStrictEqual([starts("verify").length, events("verify").length], [2, verified + 1])
+    }))
+
   it.effect("is replaced after `recycleAfter` proofs, once the open ones are done", () =>
     Effect.gen(function*() {
       const { events, prove, seen, starts, write } = yield* start({ recycleAfter: 2 }, 2)

@@ -34,13 +34,13 @@ const lasts = Effect.fnUntraced(function*(node, minutes, alarm, upTo = 0) {
 
 const recovers = Effect.fnUntraced(function*(node, minutes = promised) {
   yield* settles(6, minutes)
-  yield* pass(10)
+  for (let seconds = 0; seconds < 120 && (yield* node.alarms) !== ""; seconds += 5) yield* pass(5)
   assert.strictEqual(yield* node.alarms, "")
 })
 
 describe("new keys", () => {
   for (const system of [bundles, merges]) {
-    withNode(`replace proofs and jobs of the old ones, ${system.merges ? "with" : "without"} merges`, system, function*(node) {
+    withNode(`replace old proofs and jobs, ${system.merges ? "with" : "without"} merges`, system, function*(node) {
       Object.assign(node, { keys: 1, build: 1 })
       node.answer = when("prove", (_, { block }) => block === 5 ? Effect.never : undefined)
       yield* node.start
@@ -61,8 +61,10 @@ describe("new keys", () => {
 })
 
 describe("a wrong witness", () => {
-  const wrongFor = (block) => (witness) => witness.header.number === block ? new BlockWitness({ ...witness, data: "incomplete" }) : witness
-  const onWrong = (answer) => when("prove", (usual, { witness }) => witness.data === "incomplete" ? answer(usual) : undefined)
+  const wrongFor = (block) => (witness) => {
+    return witness.header.number === block ? new BlockWitness({ ...witness, data: "wrong" }) : witness
+  }
+  const onWrong = (answer) => when("prove", (usual, { witness }) => witness.data === "wrong" ? answer(usual) : undefined)
 
   for (
     const [name, answer, alarm] of [
@@ -98,6 +100,20 @@ describe("a wrong witness", () => {
     yield* recovers(node, 2)
     assert.strictEqual(node.count("prove", 3), 2)
   })
+
+  for (const retry of [false, true]) {
+    withNode(`gives way to another ledger's throughout a slow proof, with retry: ${retry}`, bundles, function*(node) {
+      const refuse = onWrong(() => failed("a node is missing", retry))
+      Object.assign(node, { witness: wrongFor(1), hasRightLedgerToo: true })
+      const slowly = when("prove", (usual, { block }) => block === 1 ? Effect.delay(usual, "3 minutes") : usual)
+      node.answer = (request, usual) => refuse(request, usual) ?? slowly(request, usual)
+      yield* node.start
+      yield* pass("150 seconds")
+      // The planner starts over, and asks for the running proof again.
+      yield* (yield* Store).dropProofs([])
+      yield* recovers(node, 3)
+    })
+  }
 
   withNode("costs no proof that is running or made", bundles, function*(node) {
     node.answer = when("prove", (usual, { block }) => block === 2 ? Effect.delay(usual, "3 minutes") : undefined)
@@ -151,11 +167,12 @@ describe("a wrong build", () => {
 })
 
 describe("a prover that is broken for a while", () => {
+  const slowly = Effect.delay("20 seconds")
   const faulty = /(ProverFailing|JobQuarantined)/
   for (
     const [name, system, minutes, answer, alarm] of [
       ["crashes at every block", bundles, 30, when("prove", () => failed("exit code 139", true)), /exit code 139/],
-      ["calls every block invalid", bundles, 12, when("prove", () => failed("no such opcode", false)), /no such opcode/],
+      ["calls every block invalid", bundles, 10, when("prove", () => slowly(failed("no opcode", false))), /no opcode/],
       ["makes garbage", bundles, 4, when("prove", Effect.map((proof) => inBuild(9, proof))), faulty],
       ["calls every merge invalid", merges, 4, when("merge", () => failed("no recursion", false)), /no recursion/],
       ["calls every update invalid", bundles, 2, when("encode", () => failed("no wrap", false)), /no wrap/],
@@ -174,8 +191,8 @@ describe("a prover that is broken for a while", () => {
   withNode("is replaced, if only a new process works", bundles, function*(node) {
     node.answer = when("prove", () => node.restarts.includes("prover") ? undefined : failed("poisoned", false))
     yield* node.start
-    // The jobs leave quarantine after less than seven minutes, and the host must take each of them at once.
-    yield* recovers(node, 7)
+    // The jobs leave quarantine after less than four minutes, and the host must take each of them at once.
+    yield* recovers(node, 5)
   })
 
   withNode("hangs", bundles, function*(node) {
@@ -191,7 +208,7 @@ describe("a prover that is broken for a while", () => {
   for (const defect of ["no verdict", new VerificationHung({ system: "groth16", after: "10m" })]) {
     withNode(`keeps a finished job's proof while the verifier gives no answer: ${defect}`, bundles, function*(node) {
       // The host's check passes. Then the verifier forgets that, as after a restart, and breaks before the pool asks.
-      node.answer = when("verify", (usual, { block }) => block === 1 && node.count("verify", 1) > 1 ? Effect.die(defect) : usual)
+      node.answer = when("verify", (usual) => node.count("verify") > 1 ? Effect.die(defect) : usual)
       node.remembers = false
       yield* node.start
       yield* lasts(node, 4, /no verdict|gave no answer/)
@@ -258,7 +275,7 @@ describe("no proof is made twice", () => {
 })
 
 describe("the operator's commands on a running node", () => {
-  const deskOf = (node) => JobsDesk.use(Effect.succeed).pipe(Effect.provide(JobsDesk.layer), Effect.provideContext(node.services))
+  const deskOf = ({ services }) => JobsDesk.pipe(Effect.provide(JobsDesk.layer), Effect.provideContext(services))
 
   withNode("`retry` reads the witness again at once", bundles, function*(node) {
     node.witness = (witness) => new BlockWitness({ ...witness, data: witness.header.number === 1 ? "wrong" : "right" })

@@ -4,6 +4,7 @@
  */
 import { assert } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Ref, Scope, Stream } from "effect"
+import { failover } from "../../src/chains/ledger/Failover.ts"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { toHex32 } from "../../src/domain/Hash.ts"
 import { Proof } from "../../src/domain/Proof.ts"
@@ -57,7 +58,7 @@ const proofSystem = (model, node) => {
       return yield* request("merge", { block: right.statement.to.number }, made(merge))
     }),
     verify,
-    proveForL1: (update, onProgress) => request("encode", { block: update.proof.statement.to.number }, model.proveForL1(update, onProgress)),
+    proveForL1: (update, onProgress) => request("encode", {}, model.proveForL1(update, onProgress)),
     verifyForL1: () => Effect.void,
     restart: (part) =>
       Effect.sync(() => {
@@ -68,7 +69,7 @@ const proofSystem = (model, node) => {
   })
 }
 
-/** A test sets the first five fields. `keys` counts from the node's next start, and `build` from the prover's. */
+/** A test sets the first six fields. `keys` counts from the node's next start, and `build` from the prover's. */
 class FaultyNode {
   keys = 0
   build = 0
@@ -76,6 +77,7 @@ class FaultyNode {
   answer: (request, usual) => Effect.Effect<any, any> | undefined = () => undefined
   /** Changes what the ledger serves. */
   witness = (witness) => witness
+  hasRightLedgerToo = false
   /** Without its memory, the verifier is asked by the host and again by the pool, as on two hosts. */
   remembers = true
   readonly requests: Array<{ kind: string; block: number }> = []
@@ -99,9 +101,10 @@ class FaultyNode {
     const scope = this.#running = yield* Scope.fork(this.#scope)
     const ledger = yield* LedgerSource
     const witness = (number) => Effect.map(ledger.witness(number), (right) => this.witness(right))
+    const first = { ...ledger, witness }
     const ports = Layer.mergeAll(Layer.effectContext(openTables), Alarms.layer, connectRoles).pipe(
       Layer.provideMerge([MemoryTransport.layer, Layer.succeed(ProofSystem, proofSystem(this.#model, this))]),
-      Layer.merge(Layer.succeed(LedgerSource, { ...ledger, witness }))
+      Layer.merge(Layer.succeed(LedgerSource, this.hasRightLedgerToo ? failover([first, ledger]) : first))
     )
     const fresh = Effect.provideService(Layer.CurrentMemoMap, Layer.makeMemoMapUnsafe())
     const services = yield* Layer.build(ports).pipe(Scope.provide(scope), fresh)
@@ -128,7 +131,7 @@ export const settles = Effect.fnUntraced(function*(block, minutes) {
   assert.isAtLeast(yield* tip, block, `the tip after ${minutes} minutes`)
 })
 
-/** A test with a node that has not started yet. With `merges`, its prover merges proofs as a zkVM with recursion does. */
+/** A test with a node that has not started yet. With `merges`, merging proofs is work for its prover. */
 export const withNode = (name, { merges = false }, test: (node: FaultyNode) => Generator<any, void, any>) =>
   virtual(name, () =>
     Effect.gen(function*() {

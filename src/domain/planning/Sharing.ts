@@ -197,7 +197,8 @@ export class Sharing {
   nextOpening(now: number): number {
     let next = Infinity
     for (const block of this.assignees.assignment.among === 0 ? [] : this.#blocks.values()) {
-      const times = [this.assignees.opensAt(block), this.assignees.lateAt(block), this.#lateOnL1(block.number) ?? Infinity]
+      const lateOnL1 = this.#lateOnL1(block.number) ?? Infinity
+      const times = [this.assignees.opensAt(block), this.assignees.lateAt(block), lateOnL1]
       next = Math.min(next, ...times.filter((time) => time > now))
     }
     return Math.ceil(next)

@@ -49,8 +49,12 @@ export const connectApi = (url: string, token?: Redacted.Redacted<string>) =>
     const { origin } = new URL(url)
     const unanswered = (error: unknown) =>
       error instanceof NotReady ? new NodeStarting({ url: origin }) : new NodeSilent({ url: origin, reason: innermostReason(error) })
-    const refused = (error: unknown) => error instanceof TokenMissing ? new TokenRefused({ url: origin }) : unanswered(error)
-    const aboutJob = (job: JobId) => Effect.mapError((error: unknown) => error instanceof Unknown ? new JobUnknown({ job }) : refused(error))
+    const refused = (error: unknown) => {
+      return error instanceof TokenMissing ? new TokenRefused({ url: origin }) : unanswered(error)
+    }
+    const aboutJob = (job: JobId) => {
+      return Effect.mapError((error: unknown) => error instanceof Unknown ? new JobUnknown({ job }) : refused(error))
+    }
     return {
       /** The newest jobs, in one state or in all. */
       jobs: (state: JobState | undefined, most: number) => Effect.mapError(api.jobs({ query: { state, most } }), unanswered),

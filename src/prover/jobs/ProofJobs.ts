@@ -249,6 +249,10 @@ const check = Effect.fnUntraced(function*(systems: ReadonlyArray<ProofSystem["Se
   return yield* Effect.mapError(system.verify(proof), invalid)
 })
 
+const withoutVerdict = (job: JobId, defect: unknown): OutputInvalid => {
+  return new OutputInvalid({ job, reason: describeError(defect), noVerdict: true })
+}
+
 /** Verifies outputs with this process's proof systems. */
 export const proofCheck: Layer.Layer<OutputCheck, never, ProofSystem> = Layer.effect(
   OutputCheck,
@@ -258,7 +262,7 @@ export const proofCheck: Layer.Layer<OutputCheck, never, ProofSystem> = Layer.ef
       check(systems, spec, output).pipe(
         Effect.provideService(ProofFiles, files),
         // A defect would end the host's other jobs, too.
-        Effect.catchDefect((defect) => Effect.fail(new OutputInvalid({ job: spec.id, reason: describeError(defect), noVerdict: true })))
+        Effect.catchDefect((defect) => Effect.fail(withoutVerdict(spec.id, defect)))
       )
     )
   })

@@ -9,10 +9,9 @@
  * block, stays in quarantine and costs nothing.
  */
 import { Duration, Effect, Option, Result } from "effect"
-import type { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { ProvingFailed } from "../../../proofs/ProofSystem.ts"
-import type { JobId, Jobs, JobSpec, Outcome, OutputCheck } from "../../jobs/Jobs.ts"
+import type { Attempt, Job, JobId, Jobs, JobSpec, Outcome, OutputCheck } from "../../jobs/Jobs.ts"
 import { type ProofFailure, Quarantined } from "./ProofFailure.ts"
 
 /** Builds a job from its sources. After a failure, it trusts nothing that it has read or verified before. */
@@ -22,25 +21,24 @@ export type BuildJob = (hasFailed: boolean) => Effect.Effect<JobSpec, ProofFailu
 const lookAgain = Duration.minutes(1)
 
 /** The time in quarantine before the next attempt, in milliseconds. */
-const quarantineTime = 5 * 60_000
+const quarantineTime = 3 * 60_000
 
 /** After so many milliseconds without a request, no caller needs a quarantined job. */
 const remembered = 7 * 24 * 3_600_000
 
-const alarmSource = "the outputs of jobs"
+const isFailure = ({ outcome }: Attempt): boolean => outcome === "failed" || outcome === "lost"
+const failuresOf = ({ attempts }: Job): number => attempts.filter(isFailure).length
 
 export class JobRequests {
   readonly #jobs: Jobs["Service"]
   readonly #check: OutputCheck["Service"]
-  readonly #alarms: Alarms["Service"]
   readonly #awaited = new Set<JobId>()
   /** The uptime at which a request first found each job in quarantine, after the job's last attempt. */
   readonly #quarantined = new Map<JobId, number>()
 
-  constructor(jobs: Jobs["Service"], check: OutputCheck["Service"], alarms: Alarms["Service"]) {
+  constructor(jobs: Jobs["Service"], check: OutputCheck["Service"]) {
     this.#jobs = jobs
     this.#check = check
-    this.#alarms = alarms
   }
 
   /** Whether a caller waits for the job. */
@@ -55,7 +53,9 @@ export class JobRequests {
     build: BuildJob
   ): Effect.fn.Return<Uint8Array, ProofFailure> {
     const since = this.#quarantined.get(job)
-    const spec = yield* build(since !== undefined)
+    // An earlier request may have replaced the quarantined job, and then have been interrupted.
+    const stored = since === undefined ? Option.none() : yield* this.#jobs.get(job)
+    const spec = yield* build(Option.exists(stored, ({ state }) => state !== "running"))
     const again = (reason: string) => new ProvingFailed({ subject: spec.subject, reason, retry: true })
     yield* this.#jobs.submit([spec])
     if (since !== undefined && (yield* uptime) - since >= quarantineTime) {
@@ -69,23 +69,19 @@ export class JobRequests {
     }
     this.#quarantined.delete(job)
     if (outcome._tag === "Cancelled") return yield* again(`it was cancelled: ${outcome.reason}`)
-    yield* Effect.mapError(this.#accept(spec, outcome.output), ({ message }) => again(message))
-    return outcome.output
+    const refusal = yield* this.#whyRefused(spec, outcome.output)
+    return refusal === undefined ? outcome.output : yield* again(refusal)
   })
 
-  /** The host has accepted the output, so only the pool can raise the alarm. It deletes nothing without a verdict. */
-  readonly #accept = Effect.fnUntraced(function*(this: JobRequests, spec: JobSpec, output: Uint8Array) {
+  /** Deletes a job whose output is invalid. The reason names the job's host, because that host has seen no fault. */
+  readonly #whyRefused = Effect.fnUntraced(function*(this: JobRequests, spec: JobSpec, output: Uint8Array) {
     const checked = yield* Effect.result(this.#check(spec, output))
-    if (Result.isSuccess(checked)) return yield* this.#alarms.observe(alarmSource, undefined)
+    if (Result.isSuccess(checked)) return undefined
     const { noVerdict, reason } = checked.failure
+    if (noVerdict) return `the verifier gives no verdict on its proof: ${reason}`
     const host = Option.getOrUndefined(yield* this.#jobs.get(spec.id))?.attempts.at(-1)?.host
-    const failure = noVerdict
-      ? `the verifier fails at ${spec.subject}: ${reason}`
-      : `the host ${host} has made ${spec.subject}, and it is not valid: ${reason}`
-    const condition = { _tag: "StepFailing", step: "accept the proofs of its hosts", failure } as const
-    yield* this.#alarms.observe(alarmSource, condition, { isSample: true })
-    if (!noVerdict) yield* this.#jobs.forget([spec.id])
-    return yield* checked.failure
+    yield* this.#jobs.forget([spec.id])
+    return `the result of the host ${host} is not valid: ${reason}`
   })
 
   #noteQuarantine(job: JobId, now: number): void {
@@ -103,19 +99,21 @@ export class JobRequests {
     )
   }
 
-  /** A prover may crash on a wrong input, and not call it invalid. Such a job takes long to reach quarantine. */
+  /**
+   * A prover may crash on a wrong input, and not call it invalid. Such a job takes long to reach quarantine.
+   * Only failures of the present input count. An older one would replace a right witness while it is being proven.
+   */
   readonly #rebuildAfterFailures = Effect.fnUntraced(function*(
     this: JobRequests,
     job: JobId,
     build: BuildJob
   ): Effect.fn.Return<never, ProofFailure> {
-    let seen = 0
+    const failures = Effect.map(this.#jobs.get(job), Option.match({ onNone: () => 0, onSome: failuresOf }))
     while (true) {
-      yield* Effect.sleep(lookAgain)
-      const { attempts = [] } = Option.getOrUndefined(yield* this.#jobs.get(job)) ?? {}
-      const failures = attempts.filter(({ outcome }) => outcome === "failed" || outcome === "lost").length
-      if (failures > seen) yield* this.#jobs.submit([yield* build(true)])
-      seen = failures
+      const before = yield* failures
+      do yield* Effect.sleep(lookAgain)
+      while ((yield* failures) <= before)
+      yield* this.#jobs.submit([yield* build(true)])
     }
   })
 }

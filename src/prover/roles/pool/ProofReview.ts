@@ -48,7 +48,9 @@ const objectionTo = (
 ): Effect.Effect<string | undefined, NoVerdict> =>
   verify.pipe(
     Effect.match({ onSuccess: () => undefined, onFailure: ({ reason }) => reason }),
-    Effect.catchDefect((defect) => Effect.fail(new NoVerdict({ message: `the verifier fails at ${subject}: ${describeError(defect)}` })))
+    Effect.catchDefect((defect) => {
+      return Effect.fail(new NoVerdict({ message: `the verifier fails at ${subject}: ${describeError(defect)}` }))
+    })
   )
 
 const isWithin = ({ statement: inner }: Proof, { statement: outer }: Proof): boolean =>

@@ -163,7 +163,7 @@ export class ProverPool extends Context.Service<ProverPool, RoleShape<typeof Pro
     Effect.gen(function*() {
       const [jobs, systems, l1, alarms, fibers] = [yield* Jobs, yield* allSystems, yield* L1, yield* Alarms, yield* RoleFibers]
       const parts: ReviewParts = { jobs, systems, account: l1.account, store: yield* Store }
-      const requests = new JobRequests(jobs, yield* OutputCheck, alarms)
+      const requests = new JobRequests(jobs, yield* OutputCheck)
       const review = new ProofReview(parts)
       const refusals = new Refusals(parts, review, l1)
       const proofs = new ProofRequests({ ...parts, requests, review, ledger: yield* LedgerSource, readWitness: yield* makeWitnessReader })

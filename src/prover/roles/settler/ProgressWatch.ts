@@ -72,6 +72,8 @@ export class ProgressWatch {
   #planner: PlannerView | undefined
   #pool: JobsView | undefined
   #quarantine: { readonly jobs: ReadonlyArray<Job>; readonly count: number; readonly readAt: number } | undefined
+  /** The job that `JobQuarantined` is about. */
+  #blocking: Job | undefined
   #isExplained = false
   #lookedAt: number | undefined
   /** By `uptime`: when the last view of the jobs came, and before when each running job had not begun. */
@@ -101,7 +103,7 @@ export class ProgressWatch {
       const { checkpoints, tip } = yield* rollup.present
       yield* watch.#lookAtQuarantine()
       yield* watch.#lookAtProgress(tip, checkpoints.length > 0)
-      const isIdle = checkpoints.length === 0 && (watch.#pool?.counts.quarantined ?? 0) === 0
+      const isIdle = checkpoints.length === 0 && !watch.#blocking && (watch.#pool?.counts.quarantined ?? 0) === 0
       return isIdle ? Duration.infinity : Duration.max(Duration.fromInputUnsafe(options.tick), lookInterval)
     })
     yield* fibers.fork(wakeup.follow(rollup.changes))
@@ -154,7 +156,11 @@ export class ProgressWatch {
   readonly #lookAtQuarantine = Effect.fnUntraced(function*(this: ProgressWatch) {
     const planner = this.#planner
     if (planner === undefined || this.#pool === undefined) return
-    const job = (yield* this.#readQuarantine(this.#pool.counts.quarantined)).find(({ id }) =>
+    // The pool tries a quarantined job again every few minutes. The alarm must not end with each of these attempts.
+    const last = this.#blocking === undefined ? [] : Option.toArray(yield* this.#jobs.get(this.#blocking.id))
+    const retried = last.filter(({ state }) => state !== "done" && state !== "cancelled")
+    const quarantined = yield* this.#readQuarantine(this.#pool.counts.quarantined)
+    const job = this.#blocking = [...retried, ...quarantined].find(({ id }) =>
       Option.exists(aboutOf(id), ({ block, kind }) => blocksTheTip({ kind, block: block.number }, planner))
     )
     const about = job && { job: job.id, subject: job.subject, failure: lastFailureOf(job) }
