@@ -3,8 +3,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, type Duration, Effect, Exit, Fiber, Layer, Schema, Scope, Stream } from "effect"
 import { HttpClient, HttpClientResponse, HttpRouter, type HttpServerRequest, HttpServerResponse } from "effect/http"
 import { TestClock } from "effect/testing"
+import { execFile } from "node:child_process"
 import { once } from "node:events"
 import { createServer } from "node:net"
+import { promisify } from "node:util"
 import { gzipSync } from "node:zlib"
 import { Header } from "../../src/domain/Block.ts"
 import { followBlocks } from "../../src/chains/ledger/Follower.ts"
@@ -12,6 +14,7 @@ import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../src/chains/ledger/RemoteLedger.ts"
 import { serveLedger } from "../../src/rollup/ledger/LedgerServer.ts"
 import { listenHttp } from "../../src/platform/net/HttpListener.ts"
+import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { blocks, hasty, n, withLedger } from "./devnet.ts"
 
 const bytes = (text: string) => new TextEncoder().encode(text)
@@ -37,7 +40,28 @@ const fileFrom = Effect.fnUntraced(function*(answer) {
   return Context.get(services, LedgerSource).witnessFile(n(1))
 })
 
+/** The first line that a server gets from a process which asks it for the genesis. The server is its proxy, too. */
+const requestWith = async (variables: object) => {
+  let line = ""
+  const server = createServer((socket) => socket.once("data", (bytes) => socket.end(void (line = String(bytes)))))
+  await once(server.listen(0, "127.0.0.1").unref(), "listening")
+  const url = `http://127.0.0.1:${server.address().port}`
+  const code = `
+    import { Effect } from "effect"
+    import { layerHttp, make } from "./src/chains/ledger/RemoteLedger.ts"
+    await Effect.runPromiseExit(Effect.provide(Effect.flatMap(make("${url}"), ({ genesis }) => genesis), layerHttp))`
+  const options = { cwd: packageRoot, env: { HTTP_PROXY: url, ...variables } }
+  await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", code], options)
+  server.close()
+  return line.split("\r")[0]
+}
+
 describe("RemoteLedger", () => {
+  it("uses the proxy of HTTP_PROXY, but only if Node is told to", async () => {
+    assert.match(await requestWith({ NODE_USE_ENV_PROXY: "1" }), /^GET http:\/\/127\.0\.0\.1:\d+\/\S*genesis /)
+    assert.match(await requestWith({}), /^GET \/\S*genesis /)
+  })
+
   for (const size of [65_536, 100_000, 131_072, 300_000]) {
     it.live(`slowly reads ${size} bytes from a server that closes each connection, as Python's does`, () =>
       Effect.gen(function*() {

@@ -9,6 +9,7 @@ import * as NodeHttpClient from "@effect/platform-node/NodeHttpClient"
 import * as NodeStream from "@effect/platform-node/NodeStream"
 import { Duration, Effect, Layer, Option, Schema, Stream, Struct } from "effect"
 import { HttpClient, HttpClientRequest, type HttpClientResponse } from "effect/http"
+import { type AgentOptions, globalAgent } from "node:http"
 import { createGunzip } from "node:zlib"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { Header } from "../../domain/Block.ts"
@@ -166,11 +167,14 @@ export const make = (url: string): Effect.Effect<Ledger, never, HttpClient.HttpC
   return Effect.map(Effect.forEach(urls, (each) => makeServer(each, silence)), failover)
 }
 
+/** Node gives only its global agent the proxy, if `NODE_USE_ENV_PROXY` or `--use-env-proxy` asks for one. */
+const { proxyEnv } = (globalAgent as { readonly options?: AgentOptions }).options ?? {}
+
 /**
  * Follows no redirects. Otherwise a ledger could make the node send requests to services in the operator's own network.
  * It avoids `fetch`, which ends the process by an assertion if a server closes the connection while the reader is busy.
  */
-export const layerHttp: Layer.Layer<HttpClient.HttpClient> = NodeHttpClient.layerNodeHttp
+export const layerHttp: Layer.Layer<HttpClient.HttpClient> = NodeHttpClient.layerNodeHttpOptions({ proxyEnv })
 
 /** The ledger behind one URL or several, over the network. */
 export const layer = (url: string): Layer.Layer<LedgerSource> => Layer.provide(Layer.effect(LedgerSource, make(url)), layerHttp)
