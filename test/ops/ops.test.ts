@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
@@ -50,5 +50,23 @@ describe("ops/", () => {
     const units = ["lignum", "lignum-watch", "lignum-post", "lignum-validator"].map((name) => at(`${name}.service`))
     const { status, stderr } = spawnSync("systemd-analyze", ["verify", ...units], { encoding: "utf8" })
     assert.deepStrictEqual([status, stderr], [0, ""])
+  })
+
+  it.skipIf(!hasSystemd)("stops the node before its provers, and gives them devices only with the drop-in", (test) => {
+    const folder = mkdtempSync(join(tmpdir(), "lignum-ops-"))
+    test.onTestFinished(() => rmSync(folder, { recursive: true }))
+    const unit = join(folder, "lignum.service")
+    /** The settings as systemd has understood them. */
+    const settings = () => {
+      const env = { ...process.env, SYSTEMD_LOG_LEVEL: "debug" }
+      const { status, stdout } = spawnSync("systemd-analyze", ["verify", unit], { encoding: "utf8", env })
+      assert.strictEqual(status, 0)
+      return stdout.match(/\b(KillMode|OOMPolicy|PrivateDevices|ProtectClock|DeviceAllow): .*/g)?.sort()
+    }
+    cpSync(at("lignum.service"), unit)
+    const stopping = ["KillMode: mixed", "OOMPolicy: continue"]
+    assert.includeMembers(settings(), [...stopping, "PrivateDevices: yes"])
+    cpSync(at("gpu.conf"), join(`${unit}.d`, "gpu.conf"))
+    assert.deepStrictEqual(settings(), [...stopping, "PrivateDevices: no", "ProtectClock: no"])
   })
 })
