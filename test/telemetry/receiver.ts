@@ -1,5 +1,5 @@
 /** A receiver of OpenTelemetry's traces, as small as one can be. */
-import { Effect, Schema, type Scope } from "effect"
+import { Effect, Schema } from "effect"
 import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
 
@@ -29,13 +29,15 @@ const Request = Schema.Struct({
 /** A span with the host that sent it. */
 export type ReceivedSpan = (typeof Request.Type)["resourceSpans"][number]["scopeSpans"][number]["spans"][number] & { readonly host: string | undefined }
 
-/** Listens until the scope closes. `spans` grows with each request. */
-export const startReceiver: Effect.Effect<{ readonly url: string; readonly spans: ReadonlyArray<ReceivedSpan> }, never, Scope.Scope> = Effect.gen(function*() {
+/** Listens until the scope closes. `spans` and `authorizations` grow with each request. */
+export const startReceiver = Effect.gen(function*() {
   const spans: Array<ReceivedSpan> = []
+  const authorizations: Array<string | undefined> = []
   const server = createServer((request, response) => {
     let text = ""
     request.setEncoding("utf8").on("data", (part: string) => (text += part)).on("end", () => {
       if (request.method !== "POST" || request.url !== "/v1/traces") return response.writeHead(404).end()
+      authorizations.push(request.headers.authorization)
       for (const { resource, scopeSpans } of Schema.decodeUnknownSync(Schema.fromJsonString(Request))(text).resourceSpans) {
         const host = resource.attributes.find(({ key }) => key === "host.name")?.value.stringValue
         spans.push(...scopeSpans.flatMap((scope) => scope.spans.map((span) => ({ ...span, host }))))
@@ -47,5 +49,5 @@ export const startReceiver: Effect.Effect<{ readonly url: string; readonly spans
     Effect.callback<void>((resume) => void server.listen(0, "127.0.0.1", () => resume(Effect.void))),
     () => Effect.callback<void>((resume) => void server.close(() => resume(Effect.void)).closeAllConnections())
   )
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, spans }
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, spans, authorizations }
 })

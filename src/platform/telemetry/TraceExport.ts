@@ -41,12 +41,20 @@ const encode = (operator: Address, host: string) => ({ block, end, facts, stage,
   }
 }
 
-/** The standard variables of OpenTelemetry. */
+/** OpenTelemetry's words ignore case, and one that is unknown must not stop a program. */
+const says = (name: string, words: RegExp): Config.Config<boolean> =>
+  Config.map(Config.withDefault(Config.String(name), ""), (word) => words.test(word.trim().toLowerCase()))
+
+const headersIn = (name: string): Config.Config<Option.Option<Readonly<Record<string, string>>>> =>
+  Config.option(Config.Record(Schema.String, Schema.StringFromUriComponent, name, { trim: true }))
+
+/** The standard variables of OpenTelemetry. Those for traces take precedence over those for all signals. */
 const environment = Config.all({
-  disabled: Config.withDefault(Config.Boolean("OTEL_SDK_DISABLED"), false),
+  disabled: says("OTEL_SDK_DISABLED", /^(true|yes|y|on|1)$/),
+  exportsNone: says("OTEL_TRACES_EXPORTER", /^none$/),
   base: Config.option(Config.String("OTEL_EXPORTER_OTLP_ENDPOINT")),
   traces: Config.option(Config.String("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT")),
-  headers: Config.withDefault(Config.Record(Schema.String, Schema.StringFromUriComponent, "OTEL_EXPORTER_OTLP_HEADERS", { trim: true }), {}),
+  headers: Config.all([headersIn("OTEL_EXPORTER_OTLP_TRACES_HEADERS"), headersIn("OTEL_EXPORTER_OTLP_HEADERS")]),
   serviceName: Config.withDefault(Config.String("OTEL_SERVICE_NAME"), "lignum")
 })
 
@@ -72,18 +80,18 @@ export interface TraceOptions {
 /** Starts to export, if it is configured. The spans that are left are sent when the scope closes. */
 export const exportTraces = Effect.fnUntraced(
   function*({ host, operator, url }: TraceOptions) {
-    const { base, disabled, headers, serviceName, traces } = yield* Effect.mapError(
+    const { base, disabled, exportsNone, headers, serviceName, traces } = yield* Effect.mapError(
       environment,
       ({ message }) => new ConfigurationUnusable({ path: "of OpenTelemetry's variables", reason: message })
     )
     const configured = url === undefined ? Option.orElse(traces, () => Option.map(base, tracesBelow)) : Option.some(tracesBelow(url))
-    if (disabled || Option.isNone(configured)) return Context.make(SpanSink, undefined)
+    if (disabled || exportsNone || Option.isNone(configured)) return Context.make(SpanSink, undefined)
     const resource = yield* OtlpResource.fromConfig({ serviceName, attributes: { "host.name": host, "lignum.operator": operator } })
     const { traces: bodyOf } = yield* OtlpSerialization.OtlpSerialization
     const { push } = yield* OtlpExporter.make({
       label: "lignum",
       url: configured.value,
-      headers,
+      headers: Option.getOrUndefined(Option.firstSomeOf(headers)),
       exportInterval: "5 seconds",
       maxBatchSize: 1_000,
       shutdownTimeout: "3 seconds",
