@@ -1,19 +1,19 @@
 /**
  * The Postgres that an operator's hosts share. It may restart, and connections may break, at any time.
  */
-import { type Cause, Context, type Duration, Effect, Layer, Queue, Redacted, Result, Runtime, Schema, type Scope, Stream } from "effect"
+import { type Cause, Context, type Duration, Effect, Layer, Option, Queue, Redacted, type Result, Runtime, Schema, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { SqlClient, SqlError } from "effect/sql"
 import { maskDatabaseUrl } from "../../platform/errors/MaskedUrl.ts"
 import { retryStream } from "../../platform/telemetry/Retry.ts"
 import { Database, type News, type Topic, topics } from "./Database.ts"
-import { isDatabaseUrl } from "./DatabaseUrl.ts"
 import { makeNewsDesk } from "./NewsDesk.ts"
 import { errorIn, makePersistence } from "./Persistence.ts"
 import { diagnose, type Diagnosis, explanationOf, isForbidden } from "./postgres/Failures.ts"
+import { readLibpqUrl, withScramPassword } from "./postgres/LibpqUrl.ts"
 import { type Client, unmetRequirement } from "./postgres/Requirements.ts"
 import { clientOf, Sessions } from "./postgres/Sessions.ts"
-import { readTransports, type Transports } from "./postgres/TlsSettings.ts"
+import { readTransports } from "./postgres/TlsSettings.ts"
 import { makeUnreadableRows } from "./UnreadableRows.ts"
 
 /** The hosts' Postgres cannot be used: it does not answer, refuses the user, or has no room. Nothing was changed. */
@@ -60,21 +60,24 @@ const silent = new SqlError.SqlError({ reason: new SqlError.ConnectionError({ me
 
 const timedOut: Diagnosis = { reason: "connecting timed out; check the address and the network, and that a pooler has free connections", isTransient: true }
 
-const transportsOf = (text: string): Result.Result<Transports, string> => {
-  const url = isDatabaseUrl(text) ? URL.parse(text) : null
-  return url === null || url.hostname.includes(",")
-    ? Result.fail("it must be a URL like postgres://user:password@host:5432/name")
-    : readTransports(url, process.env)
-}
-
-const connect = (url: Redacted.Redacted<string>, client: Client, within: Duration.Input): Effect.Effect<Sessions, DatabaseUnusable, Scope.Scope> =>
-  Effect.gen(function*() {
-    const transports = transportsOf(Redacted.value(url))
-    if (Result.isFailure(transports)) return yield* unusable(url, { reason: transports.failure, isTransient: false })
-    const sessions = yield* Sessions.make(url, transports.success)
-    const unmet = yield* Effect.timeoutOrElse(unmetRequirement(sessions, client), { duration: within, orElse: () => Effect.succeed(timedOut) })
-    return unmet === undefined ? sessions : yield* unusable(url, unmet)
-  }).pipe(Effect.catchTag("SqlError", (error) => Effect.fail(unusable(url, diagnose(error)))))
+/** Connects, and checks what the client needs. */
+const connect = Effect.fnUntraced(function*(given: Redacted.Redacted<string>, client: Client, within: Duration.Input) {
+  const orRefuse = <A>(result: Result.Result<A, string>) =>
+    Effect.mapError(Effect.fromResult(result), (reason) => unusable(given, { reason, isTransient: false }))
+  const { ignored, url } = yield* orRefuse(readLibpqUrl(Redacted.value(given)))
+  const transports = yield* orRefuse(readTransports(url, process.env))
+  const attempt = Effect.fnUntraced(function*({ href }: URL) {
+    const sessions = yield* Sessions.make(Redacted.make(href), transports)
+    const unmet = yield* Effect.timeoutOption(unmetRequirement(sessions, client), within)
+    return { sessions, unmet: Option.getOrElse(unmet, () => timedOut) }
+  })
+  const second = withScramPassword(url)
+  const { sessions, unmet } = yield* attempt(url).pipe(
+    Effect.catchReason("SqlError", "AuthenticationError", (_, error) => second ? attempt(second) : Effect.fail(error)),
+    Effect.mapError((error) => unusable(given, diagnose(error)))
+  )
+  return unmet === undefined ? { ignored, sessions } : yield* unusable(given, unmet)
+})
 
 /** Connects once, checks what a host needs, and disconnects again. */
 export const tryConnecting = (url: Redacted.Redacted<string>, within: Duration.Duration): Effect.Effect<void, DatabaseUnusable> =>
@@ -86,7 +89,7 @@ export const queryUntouched = (
   queries: ReadonlyArray<string>
 ): Effect.Effect<ReadonlyArray<unknown>, DatabaseUnusable> =>
   Effect.gen(function*() {
-    const session = yield* (yield* connect(url, "reader", patience)).takeUnchanged
+    const session = yield* (yield* connect(url, "reader", patience)).sessions.takeUnchanged
     return yield* Effect.forEach(queries, (query) => Effect.map(session.query(query, [], false), ({ rows }) => rows))
   }).pipe(Effect.catchTag("SqlError", (error) => Effect.fail(unusable(url, diagnose(error)))), Effect.scoped)
 
@@ -124,7 +127,8 @@ const explainForbidden = (url: Redacted.Redacted<string>) => <E>(cause: Cause.Ca
  */
 export const layer = (url: Redacted.Redacted<string>): Layer.Layer<Database | SqlClient.SqlClient, DatabaseUnusable> =>
   Layer.effectContext(Effect.gen(function*() {
-    const sessions = yield* connect(url, "command", patience)
+    const { ignored, sessions } = yield* connect(url, "command", patience)
+    for (const name of ignored) yield* Effect.logWarning(`the parameter ${name} of the database's URL has no effect`)
     const client = yield* clientOf(sessions)
     const desk = yield* makeNewsDesk
     const persistence = makePersistence(whyNow, longestPause)

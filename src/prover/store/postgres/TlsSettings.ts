@@ -34,8 +34,7 @@ class Parameters {
   readonly #variables: Variables
 
   constructor(url: URL, variables: Variables) {
-    // libpq does not take a plus for a space.
-    this.#query = new URLSearchParams(url.search.replaceAll("+", "%2B"))
+    this.#query = url.searchParams
     this.#variables = variables
   }
 
