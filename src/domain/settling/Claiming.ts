@@ -10,6 +10,9 @@ const amount = Schema.BigIntFromString
 /** The credit from which a node claims, unless its operator has chosen another. */
 export const usualClaim = 5n * 10n ** 16n
 
+/** A node claims only a credit of so many times the cost of the claim. */
+export const usualClaimGasShare = 20n
+
 /** Amounts are in wei. */
 export const Claiming = Schema.Union([
   Obstacle,

@@ -219,10 +219,11 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   const ready: Readiness = firstSeen(before.ready, tip.hash, now)
   const starts = startsBehind(me, tip.hash, provers) + startsYielded(parameters, before.lostRaces, provers.size, now)
   const until = Math.ceil(ready.at + starts * headStartOf(before, policy, atAnyPrice))
+  const shownUntil = until - now + (facts.timeOfDay ?? now)
   const decision = decided(
     urgent || until <= now
       ? { _tag: "Submit", plan, open, terms: terms.success }
-      : { _tag: "Wait", because: { _tag: "OthersGoFirst", first, last, until: until + (facts.timeOfDay ?? now) - now } },
+      : { _tag: "Wait", because: { _tag: "OthersGoFirst", first, last, until: shownUntil } },
     { hold, ready }
   )
   return !urgent && until > Math.ceil(ready.at) ? { ...decision, goesAt: until } : decision

@@ -76,8 +76,8 @@ const halvesOf = (whole: UpdatePlan, { blocksPerUpdate, maxHeaders }: UpdateLimi
   }
 }
 
-/** Estimates an update from another one that L1 has estimated, because its proof for L1 can take minutes. */
-export const estimateFrom = (known: Estimate & { plan: UpdatePlan }, plan: UpdatePlan, gas: CallGas): Estimate => {
+/** An update's gas, from another update that L1 has estimated, because its proof for L1 can take minutes. */
+export const gasFrom = (known: { plan: UpdatePlan; gas: bigint }, plan: UpdatePlan, gas: CallGas): bigint => {
   const [before, blocks] = [BigInt(blocksIn(known.plan)), BigInt(blocksIn(plan))]
   const ancestryOf = ({ endIsCheckpoint }: UpdatePlan): bigint => endIsCheckpoint ? 0n : gas.ancestry
   const estimate = known.gas + gas.block * (blocks - before) + ancestryOf(plan) - ancestryOf(known.plan)
@@ -85,7 +85,7 @@ export const estimateFrom = (known: Estimate & { plan: UpdatePlan }, plan: Updat
   const least = known.gas * (blocks < before ? blocks : before) / before
   // It may also need far more. Then only L1's estimate of the smaller update tells whether that is affordable.
   const mayBeLeast = gas.isGuess === true && blocks < before
-  return { gas: mayBeLeast || estimate < least ? least : estimate, worth: known.worth * blocks / before }
+  return mayBeLeast || estimate < least ? least : estimate
 }
 
 /** The most blocks that the next updates try after L1 has refused a larger one, and since when, in milliseconds. */

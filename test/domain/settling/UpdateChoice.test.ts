@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { guessedGasOf } from "../../../src/domain/fees/CallGas.ts"
-import { blocksAllowed, blocksIn, chooseUpdate, cutPlan, estimateFrom, halve } from "../../../src/domain/settling/UpdateChoice.ts"
+import { blocksAllowed, blocksIn, chooseUpdate, cutPlan, gasFrom, halve } from "../../../src/domain/settling/UpdateChoice.ts"
 import { planUpdate } from "../../../src/domain/settling/UpdatePlan.ts"
 import { checkpoint, range, ref } from "../builders.ts"
 
@@ -57,8 +57,8 @@ describe("the choice of an update", () => {
 })
 
 it("the half of an update may take half of its gas, if the rollup has its own verifier", () => {
-  const known = { plan: planOf([8, 16]), gas: 14_000_000n, worth: 0n }
-  const halfOf = (system) => estimateFrom(known, cutPlan(known.plan, 8), guessedGasOf(system))
-  assert.strictEqual(halfOf("hashes").gas, 7_000_000n)
-  assert.isTrue(halfOf("groth16").gas > 13_000_000n)
+  const known = { plan: planOf([8, 16]), gas: 14_000_000n }
+  const halfOf = (system) => gasFrom(known, cutPlan(known.plan, 8), guessedGasOf(system))
+  assert.strictEqual(halfOf("hashes"), 7_000_000n)
+  assert.isTrue(halfOf("groth16") > 13_000_000n)
 })

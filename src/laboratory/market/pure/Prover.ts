@@ -9,7 +9,7 @@ import type { Hold } from "../../../domain/outbox/Activity.ts"
 import type { Bid } from "../../../domain/outbox/Bid.ts"
 import { countedCost, day, type Spending } from "../../../domain/outbox/Budget.ts"
 import { type AccountFacts, firstOffer, type OutboxPolicy, type Weight } from "../../../domain/outbox/NextStep.ts"
-import { usualClaim } from "../../../domain/settling/Claiming.ts"
+import { usualClaim, usualClaimGasShare } from "../../../domain/settling/Claiming.ts"
 import type { LostRaces } from "../../../domain/settling/LostRaces.ts"
 import type { Readiness } from "../../../domain/settling/RaceOrder.ts"
 import { defaultConfirmations } from "../../../chains/JoinFile.ts"
@@ -100,7 +100,7 @@ export class Prover {
     const { second, state: { vault } } = this.#chain
     const { claimAtLeast = usualClaim } = this.group.settling
     const [{ credit }, cost] = [accountOf(vault, this.address), this.#chain.costOf(claimGas)]
-    if (credit < claimAtLeast || 20n * cost > credit) return
+    if (credit < claimAtLeast || usualClaimGasShare * cost > credit) return
     this.#chain.call({ _tag: "Claim", sender: this.address, at: this.#chain.at, account: this.address, refused: false })
     this.#books.post(this.address, "gas", second, cost)
   }

@@ -9,7 +9,7 @@ import { Books, Difference, unallocated } from "../../../domain/contracts/Audit.
 import { hasFund, rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import { ether, exactEther } from "../../../domain/Ether.ts"
 import { Address } from "../../../domain/Hash.ts"
-import { Claiming, usualClaim } from "../../../domain/settling/Claiming.ts"
+import { Claiming, usualClaim, usualClaimGasShare } from "../../../domain/settling/Claiming.ts"
 import { replaceable } from "../../../chains/l1/view/Follower.ts"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { compareVault } from "../../../chains/l1/view/VaultAudit.ts"
@@ -39,7 +39,7 @@ export interface AuditorOptions {
 }
 
 export const AuditorOptions = Context.Reference<AuditorOptions>("lignum/AuditorOptions", {
-  defaultValue: () => ({ claimAtLeast: usualClaim, claimGasShare: 20n })
+  defaultValue: () => ({ claimAtLeast: usualClaim, claimGasShare: usualClaimGasShare })
 })
 
 /** How often a claim that is due is offered again. The price of gas may have fallen. */

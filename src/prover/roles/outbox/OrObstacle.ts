@@ -47,5 +47,5 @@ export const makeOrObstacle = (step: string): OrObstacle => {
     if (levels[error] !== undefined && message !== logged) yield* Effect.logWithLevel(levels[error])(logged = message)
     return { _tag: "Failed", error, message }
   })
-  return (attempt) => Effect.matchEffect(attempt, { onFailure, onSuccess: (result) => Effect.as(attempts.ended, result) })
+  return (attempt) => Effect.matchEffect(attempt, { onFailure, onSuccess: (done) => Effect.as(attempts.ended, done) })
 }

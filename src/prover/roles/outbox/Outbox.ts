@@ -28,6 +28,7 @@ import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { Store } from "../../store/Store.ts"
 import { advance, run } from "./Advance.ts"
 import { ConfirmedEarnings } from "./Earnings.ts"
+import { recentAccount } from "./Facts.ts"
 import { bidding, type Intent, type NamedWeight, offer, weigh } from "./Offer.ts"
 import type { Ended, OutboxState, Sender } from "./Sender.ts"
 
@@ -50,6 +51,8 @@ export class Outbox extends Context.Service<Outbox, {
   readonly weigh: (weight: NamedWeight) => Effect.Effect<void, OutboxBusy | L1Unavailable>
   /** The present terms as a pure function, for a role that chooses among transactions of at most this weight. */
   readonly bidding: (most: Weight) => Effect.Effect<(weight: Weight) => Result.Result<Bid, Hold>, L1Unavailable>
+  /** The base fee of L1's newest block, in wei. Asking for it costs at most one request in each block. */
+  readonly baseFee: Effect.Effect<bigint, L1Unavailable>
   /** Sets whether updates may cost more than they earn. That can begin while one is pending. */
   readonly setOverdue: (overdue: boolean) => void
   /** The loop. One fiber of an operator runs it. While a transaction is pending, it looks once in each `tick`. */
@@ -77,6 +80,7 @@ export class Outbox extends Context.Service<Outbox, {
         offer: (intent) => offer(sender, intent),
         weigh: (weight) => weigh(sender, weight),
         bidding: (most) => bidding(sender, most),
+        baseFee: Effect.map(recentAccount(sender), ({ market }) => market.baseFee),
         setOverdue: (overdue) => void (sender.memory.overdue = overdue),
         run: (tick) => run(sender, tick),
         advance: advance(sender),

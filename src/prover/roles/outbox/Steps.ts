@@ -90,7 +90,7 @@ const conclude = Effect.fnUntraced(function*(
   { cost, outcome, paid }: StepOf<"Conclude">
 ) {
   const { memory, store } = sender
-  const { id, kind, newest, subject } = outgoing
+  const { id, kind, newest: { hash: transaction }, subject } = outgoing
   yield* store.settleOutgoing(id, outcome === "done" ? "confirmed" : "abandoned", { outcome, cost })
   memory.account = undefined
   memory.balanceCheckedAt = undefined
@@ -99,7 +99,7 @@ const conclude = Effect.fnUntraced(function*(
   yield* countTransaction(kind, outcome, paid)
   const succeeded = outcome === "done"
   yield* publish(sender, { pending: undefined, lastEnded: { outgoing, succeeded, paid } })
-  if (succeeded) yield* logEvent("TransactionConfirmed", "transaction is confirmed", { subject, transaction: newest.hash })
+  if (succeeded) yield* logEvent("TransactionConfirmed", "transaction is confirmed", { subject, transaction })
   if (outcome === "undone") yield* Effect.logInfo(`${subject} was cancelled at a cost of ${shortAmount(paid)}`)
   if (outcome === "reverted") yield* Effect.logWarning(`${subject} was reverted on L1`)
   if (outcome === "foreign") {

@@ -10,11 +10,11 @@ import { available } from "../../../domain/contracts/Audit.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import { type CreditLine, updateCredits } from "../../../domain/contracts/UpdateRewards.ts"
 import { tooFewOf } from "../../../domain/settling/Overlap.ts"
-import type { Submit } from "../../../domain/settling/Settling.ts"
+import type { SettlingPolicy, Submit } from "../../../domain/settling/Settling.ts"
 import type { UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
 import { reached } from "../../../platform/telemetry/Traces.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
-import type { Intent } from "../outbox/Outbox.ts"
+import { type Intent, Outbox } from "../outbox/Outbox.ts"
 import { ProverPool } from "../pool/ProverPool.ts"
 
 /** An update with its proof for L1. */
@@ -47,26 +47,27 @@ export const assemble = Effect.fnUntraced(function*(parameters: ProtocolParamete
   return { plan, update, parts: { pieces, ...inputs } } satisfies Draft
 })
 
-/** All credits that an update would bring if L1 included it now, for all accounts. */
-export const creditsOf = Effect.fnUntraced(function*(parameters: ProtocolParameters, update: Update, step: Submit) {
-  const { mergers, statement: { from, leaves }, submitter } = update
+/** A function that gives all credits of an update from the tip, for all accounts, if L1 included the update now. */
+export const valuation = Effect.fnUntraced(function*({ me, parameters }: SettlingPolicy, { open, terms }: Submit) {
   const seen = yield* (yield* RollupView).present
-  const { baseFee } = yield* (yield* L1).gasMarket
-  const numberOf = (index: number) => BlockNumber.make(from.number + 1 + index)
-  return updateCredits(parameters, {
-    submitter,
-    terms: step.terms,
-    blocks: leaves.map(({ prover, proverFees }, i) => ({ number: numberOf(i), prover, proverFees })),
-    mergers,
+  const facts = {
+    submitter: me,
+    terms,
     settledAt: seen.block.timestamp,
-    baseFee,
-    checkpoints: step.open.map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })),
+    baseFee: yield* (yield* Outbox).baseFee,
+    checkpoints: open.map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })),
     unallocated: available(seen.books),
     protocolReserve: seen.books.protocolReserve,
     settlementFund: seen.books.settlementFund,
     updatedAt: seen.updatedAt,
     assignment: assignmentOf(seen, parameters)
-  })
+  }
+  return ({ pieces }: UpdatePlan, mergers: Update["mergers"]): ReadonlyArray<CreditLine> => {
+    const blocks = pieces.flatMap(({ statement: { from, leaves } }) =>
+      leaves.map(({ prover, proverFees }, i) => ({ number: BlockNumber.make(from.number + 1 + i), prover, proverFees }))
+    )
+    return updateCredits(parameters, { ...facts, blocks, mergers })
+  }
 })
 
 const zero = Wei.make(0n)

@@ -49,9 +49,6 @@ export interface ProgressOptions {
 /** The most quarantined jobs to look at, the newest first. */
 const mostQuarantined = 1_000
 
-/** How long that list is used, in milliseconds. One job may leave as another enters, so the count does not tell. */
-const quarantineKept = 30_000
-
 /** The number of finished jobs to measure at once, the newest first. */
 const mostMeasured = 8
 
@@ -71,7 +68,6 @@ export class ProgressWatch {
   #activity: Activity = { _tag: "Starting" }
   #planner: PlannerView | undefined
   #pool: JobsView | undefined
-  #quarantine: { readonly jobs: ReadonlyArray<Job>; readonly count: number; readonly readAt: number } | undefined
   /** The job that `JobQuarantined` is about. */
   #blocking: Job | undefined
   #isExplained = false
@@ -124,7 +120,8 @@ export class ProgressWatch {
     const doneBefore = this.#pool?.counts.done ?? 0
     this.#pool = view
     const now = yield* uptime
-    if (view.counts.done > doneBefore) this.#measure(yield* this.#jobs.list({ states: ["done"], most: mostMeasured }), now)
+    const done = view.counts.done > doneBefore ? yield* this.#jobs.list({ states: ["done"], most: mostMeasured }) : []
+    this.#measure(done, now)
     const running = view.hosts.flatMap((host) => host.running)
     this.#begunAfter = new Map(running.map(({ job }) => [job, this.#begunAfter.get(job) ?? this.#heardAt]))
     this.#heardAt = now
@@ -144,22 +141,14 @@ export class ProgressWatch {
     longestJobs.set(kind, Math.max(longestJobs.get(kind) ?? 0, time))
   }
 
-  readonly #readQuarantine = Effect.fnUntraced(function*(this: ProgressWatch, count: number) {
-    const now = yield* uptime
-    const known = this.#quarantine
-    if (known?.count === count && now < known.readAt + quarantineKept) return known.jobs
-    const jobs = count === 0 ? [] : yield* this.#jobs.list({ states: ["quarantined"], most: mostQuarantined })
-    this.#quarantine = { jobs, count, readAt: now }
-    return jobs
-  })
-
   readonly #lookAtQuarantine = Effect.fnUntraced(function*(this: ProgressWatch) {
     const planner = this.#planner
     if (planner === undefined || this.#pool === undefined) return
     // The pool tries a quarantined job again every few minutes. The alarm must not end with each of these attempts.
     const last = this.#blocking === undefined ? [] : Option.toArray(yield* this.#jobs.get(this.#blocking.id))
     const retried = last.filter(({ state }) => state !== "done" && state !== "cancelled")
-    const quarantined = yield* this.#readQuarantine(this.#pool.counts.quarantined)
+    const query = { states: ["quarantined"], most: mostQuarantined } as const
+    const quarantined = this.#pool.counts.quarantined === 0 ? [] : yield* this.#jobs.list(query)
     const job = this.#blocking = [...retried, ...quarantined].find(({ id }) =>
       Option.exists(aboutOf(id), ({ block, kind }) => blocksTheTip({ kind, block: block.number }, planner))
     )

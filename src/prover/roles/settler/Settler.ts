@@ -27,7 +27,6 @@ import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { logEvent } from "../../../platform/telemetry/Log.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
-import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
 import type { RoleTransport } from "../../rpc/RoleTransport.ts"
@@ -38,7 +37,7 @@ import { TreePlanner } from "../planner/TreePlanner.ts"
 import { FactReader } from "./FactReader.ts"
 import { watchOffice } from "./OfficeWatch.ts"
 import { ProgressWatch } from "./ProgressWatch.ts"
-import { makeRedundancy } from "./RedundancyTurns.ts"
+import { RedundancyTurns } from "./RedundancyTurns.ts"
 import { SettlerLoop } from "./SettlerLoop.ts"
 
 /** The operator's settings for settling: the section `settling` of `prover/node/NodeConfig.ts`. */
@@ -212,27 +211,6 @@ const hearEnd = Effect.fnUntraced(function*(loop: SettlerLoop, policy: SettlingP
   yield* logEvent("RaceLost", "race is lost: another prover's update came first", facts)
 })
 
-/** Uses the node's redundancy turns. Without an open turn, the loop sleeps until L1's next block. */
-const useTurns = Effect.fnUntraced(function*(parameters: ProtocolParameters, show: Show) {
-  const [rollup, tick, wakeup] = [yield* RollupView, yield* SettlerTick, new Wakeup()]
-  let shown: bigint | undefined
-  const look = yield* makeRedundancy(parameters, (activity, closesAt) => {
-    shown = closesAt
-    return show({ redundancy: { activity, closesAt } })
-  })
-  yield* (yield* RoleFibers).fork(wakeup.follow(rollup.changes))
-  return yield* wakeup.loop(Effect.gen(function*() {
-    const { block, own: { turns } } = yield* rollup.present
-    const isOpen = yield* look(turns, block.timestamp)
-    // A used turn leaves the list, and expired ones stay in it.
-    if (shown !== undefined && !turns.some(({ opened }) => opened.closesAt === shown)) {
-      shown = undefined
-      yield* show({ redundancy: null })
-    }
-    return isOpen ? tick : Duration.infinity
-  }))
-})
-
 export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRpcs>>()("lignum/Settler") {
   /** Client of the role through the transport, in this or another process. */
   static readonly layerRemote: Layer.Layer<Settler, never, RoleTransport> = connectRole("settler", SettlerRpcs, Settler)
@@ -242,7 +220,8 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
     Effect.gen(function*() {
       const [options, tick, l1, fibers] = [yield* SettlerOptions, yield* SettlerTick, yield* L1, yield* RoleFibers]
       const policy = yield* policyOf(options)
-      const progress = yield* ProgressWatch.start({ ...policy, tick, usualTimes: (yield* ProofSystem).usualTimes ?? {} })
+      const { usualTimes = {} } = yield* ProofSystem
+      const progress = yield* ProgressWatch.start({ ...policy, tick, usualTimes })
       const unknown = { redundancy: null, turn: null, balance: null, inFlight: null, lastSettled: null }
       const status = yield* SubscriptionRef.make(new SettlerStatus({ ...unknown, activity: { _tag: "Starting" } }))
       const show: Show = (part) =>
@@ -254,8 +233,9 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
       yield* fibers.fork((yield* Outbox).run(tick))
       yield* fibers.fork(settle(policy, progress, show))
       yield* fibers.fork(watchOffice)
+      const turns = new RedundancyTurns(policy.parameters, (redundancy) => show({ redundancy }))
       // L1 takes a redundant proof only from its holder.
-      if ((options.redundancy ?? true) && l1.sender === l1.account) yield* fibers.fork(useTurns(policy.parameters, show))
+      if ((options.redundancy ?? true) && l1.sender === l1.account) yield* fibers.fork(turns.run(tick))
       return Settler.of({ changes: () => SubscriptionRef.changes(status) })
     })
   )

@@ -40,7 +40,7 @@ import { uptime } from "../../../platform/time/Uptime.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { type Failure, makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox, type OutboxState } from "../outbox/Outbox.ts"
-import { assemble, creditsOf, type Draft, expectedOf } from "./Assembly.ts"
+import { assemble, type Draft, expectedOf, valuation } from "./Assembly.ts"
 import { Estimates, subjectOf } from "./Estimates.ts"
 import type { FactReader } from "./FactReader.ts"
 import { makeUpdateTrace } from "./UpdateTrace.ts"
@@ -156,7 +156,7 @@ export class SettlerLoop {
   })
 
   readonly #begin = Effect.fnUntraced(function*(this: SettlerLoop, step: Submit, decision: SettlingDecision) {
-    const { plan, price } = yield* this.#estimates.choose(step, decision.atAnyPrice)
+    const { plan, price } = yield* this.#estimates.choose(step)
     if (price !== undefined && !(yield* this.#mayGo(price, decision))) return
     yield* this.trace.begins(plan)
     const since = yield* uptime
@@ -183,12 +183,12 @@ export class SettlerLoop {
     const draft = yield* state.draft
     // Blocks that were proven meanwhile wait for the next update. Otherwise a slow proof for L1 would never be used.
     const step = decision.step._tag === "Submit" ? { ...decision.step, plan: state.step.plan } : state.step
-    const credits = yield* creditsOf(this.#policy.parameters, draft.update, step)
-    if (!(yield* this.#estimates.measure(draft, step, credits))) return
-    const { plan, price } = yield* this.#estimates.choose(step, decision.atAnyPrice)
+    if (!(yield* this.#estimates.measure(draft))) return
+    const { plan, price } = yield* this.#estimates.choose(step)
     if (plan.end.hash !== draft.plan.end.hash || price === undefined || !(yield* this.#mayGo(price, decision))) return
 
     const { update } = draft
+    const credits = (yield* valuation(this.#policy, step))(plan, update.mergers)
     const call = { kind: "update", update } as const
     const names = { key: `${startOf(plan)}..${plan.end.hash}`, subject: subjectOf(plan), block: plan.end.number }
     const intent = { ...price.weight, ...names, call, expiresAt: null, expected: expectedOf(update, credits) }
@@ -213,7 +213,8 @@ export class SettlerLoop {
 
   #noteHold({ hold }: OutboxBusy, plan: UpdatePlan, { goesAt }: SettlingDecision): Effect.Effect<unknown> {
     const { ready } = this.#memory
-    if (ready && goesAt !== undefined && endsWithCheaperGas(hold)) this.#memory = { ...this.#memory, ready: heldBack(ready) }
+    const waitsAgain = ready !== undefined && goesAt !== undefined && endsWithCheaperGas(hold)
+    if (waitsAgain) this.#memory = { ...this.#memory, ready: heldBack(ready) }
     // L1 has refused an update of this size. Its limits may be lower than the usual ones.
     return hold._tag === "TransactionRefused" ? this.#estimates.shrink(plan, explainHold(hold)) : Effect.void
   }
