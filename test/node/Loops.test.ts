@@ -1,7 +1,8 @@
 import { assert } from "@effect/vitest"
-import { Effect, Option, Stream } from "effect"
+import { Duration, Effect, Option, Stream } from "effect"
 import { superviseLoops } from "../../src/platform/process/Loops.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
+import { inEverySlot } from "../../src/rollup/ledger/Slots.ts"
 import { pass, virtual } from "../simulation/virtual.ts"
 
 const messages = Effect.flatMap(Alarms, ({ changes }) => Stream.runHead(changes)).pipe(
@@ -26,3 +27,14 @@ for (const [what, end] of Object.entries(ends)) {
       assert.deepStrictEqual([counts, yield* messages], [{ sick: 5, released: 4, sound: 1 }, []])
     }).pipe(Effect.provide(Alarms.layer)))
 }
+
+virtual("a sequencer that makes no block for a minute has an alarm, until it makes one", () =>
+  Effect.gen(function*() {
+    let makeBlock = Effect.fail("the disk is full")
+    yield* Effect.forkScoped(inEverySlot(Duration.seconds(10), Effect.suspend(() => makeBlock)))
+    yield* pass(70)
+    assert.match((yield* messages).join(), /cannot make a block: the disk is full$/)
+    makeBlock = Effect.void
+    yield* pass(10)
+    assert.deepStrictEqual(yield* messages, [])
+  }).pipe(Effect.provide(Alarms.layer)))

@@ -68,7 +68,7 @@ describe("Alarms", () => {
     yield* observe("logs", outage, { isSample: true })
     assert.deepStrictEqual(yield* codesAfter("2 minutes"), [])
     yield* observe("logs", outage, { isSample: true })
-    assert.deepStrictEqual(yield* codesAfter("299 seconds"), ["L1Unavailable"])
+    assert.deepStrictEqual(yield* codesAfter("329 seconds"), ["L1Unavailable"])
     assert.deepStrictEqual(yield* codesAfter("1 second"), [])
   })
 

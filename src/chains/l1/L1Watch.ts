@@ -24,8 +24,10 @@ export const watchedL1: Layer.Layer<L1, never, L1 | Alarms> = Layer.effect(
     /** The highest block, since when it is known, and how many came steadily before it. */
     let highest: { readonly number: number; readonly since: number; readonly run: number } | undefined
 
-    const heard = (name: string, reason: string | undefined, since: number) =>
-      alarms.observe(`L1's ${name}`, reason === undefined ? undefined : { _tag: "L1Unavailable", reason }, { since, isSample: true })
+    const heard = (name: string, reason: string | undefined, since: number) => {
+      const seen = reason === undefined ? undefined : { _tag: "L1Unavailable" as const, reason }
+      return alarms.observe(`L1's ${name}`, seen, { since, isSample: true })
+    }
 
     const heardOf = Effect.fnUntraced(function*({ number }: L1Block) {
       const now = yield* uptime

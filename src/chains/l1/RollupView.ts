@@ -124,7 +124,8 @@ export class RollupView extends Context.Service<RollupView, {
         const oldest = beyond.slice(0, checkedAhead)
         const checkpoints = yield* Effect.filter(oldest, (live) => isCertified(state, live))
         const refused = oldest.filter((live) => !checkpoints.includes(live)).map(({ checkpoint }) => checkpoint.number)
-        yield* alarms.observe("the certificates", refused.length === 0 ? undefined : { _tag: "CertificateInvalid", checkpoints: refused })
+        const invalid = { _tag: "CertificateInvalid", checkpoints: refused } as const
+        yield* alarms.observe("the certificates", refused.length === 0 ? undefined : invalid)
         yield* measureL1Delay(block.timestamp)
         base.reached(block)
         yield* SubscriptionRef.set(view, { ...state, tip, behind, block, checkpoints, disbelieved, corrections, reorganisations })
@@ -158,9 +159,10 @@ export class RollupView extends Context.Service<RollupView, {
       ).pipe(
         Effect.raceFirst(Queue.take(doubts)),
         // An unreadable event is a defect. The roles continue with the last view until L1 or the node is fixed.
-        Effect.catchCause((cause) =>
-          Effect.andThen(alarms.observe("the events", { _tag: "L1Unreadable", failure: oneLine(cause) }), Effect.sleep("15 seconds"))
-        ),
+        Effect.catchCause(Effect.fnUntraced(function*(cause) {
+          yield* alarms.observe("the events", { _tag: "L1Unreadable", failure: oneLine(cause) })
+          yield* Effect.sleep("15 seconds")
+        })),
         Effect.forever,
         Effect.forkScoped
       )

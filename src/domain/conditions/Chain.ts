@@ -13,7 +13,8 @@ export const chainConditions = {
     severity: "blocking",
     after: "1 minute",
     attempts: 3,
-    expires: "5 minutes",
+    // Some requests are repeated only every five minutes. The report must hold until the next one.
+    expires: "330 seconds",
     meaning: "L1 does not answer, refuses some kind of request, or shows no new block for 90 seconds " +
       "(ten minutes on a development chain without steady blocks). " +
       "The node proves the blocks that it knows, and settles nothing.",

@@ -64,8 +64,8 @@ export class Attempts<E> {
       const condition = alarm === undefined ? step : alarm(error)
       yield* observeIfWatched(this, condition, { after, since, isSample: true })
       if (condition !== undefined && Option.isSome(yield* Effect.serviceOption(Alarms))) return
-      const due = loggedAt === undefined ? since + millis(after ?? timesOf(condition ?? step).after) : loggedAt + logAgainAfter
-      if (now < due) return
+      const firstDue = since + millis(after ?? timesOf(condition ?? step).after)
+      if (now < (loggedAt === undefined ? firstDue : loggedAt + logAgainAfter)) return
       this.#failing = { since, loggedAt: now }
       yield* Effect.logWarning(`cannot ${what}, and keeps trying: ${step.failure}`)
     })
@@ -75,8 +75,8 @@ export class Attempts<E> {
     const failing = this.#failing
     this.#failing = undefined
     if (failing === undefined) return Effect.void
-    const line = failing.loggedAt === undefined ? Effect.void : Effect.logInfo(`no longer waits to ${this.#report.what}`)
-    return Effect.andThen(observeIfWatched(this, undefined), line)
+    const line = Effect.logInfo(`no longer waits to ${this.#report.what}`)
+    return Effect.andThen(observeIfWatched(this, undefined), failing.loggedAt === undefined ? Effect.void : line)
   })
 }
 

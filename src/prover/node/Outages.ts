@@ -14,7 +14,8 @@ const look: Effect.Effect<void, never, Alarms | Database> = Effect.gen(function*
   const rows = yield* unreadable.leftOut
   yield* observe("the database's rows", rows.map((row): Condition => ({ _tag: "RowUnreadable", ...row })))
   const reason = yield* trouble
-  yield* observe("the database", reason === undefined ? undefined : { _tag: "DatabaseUnavailable", reason }, { isSample: true })
+  const outage = reason === undefined ? undefined : { _tag: "DatabaseUnavailable" as const, reason }
+  yield* observe("the database", outage, { isSample: true })
 })
 
 /** Looks every ten seconds whether the database works, and which rows its readers left out, until the scope closes. */

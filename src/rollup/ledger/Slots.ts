@@ -16,10 +16,10 @@ export const inEverySlot = Effect.fnUntraced(
     const length = Duration.toMillis(blockTime)
     const slotAt = (millis: number) => Math.floor(millis / length)
     const attempts = new Attempts<Cause.Cause<E>>({ what: "make a block" })
-    const onFailure = (cause: Cause.Cause<E>) =>
-      Cause.hasInterruptsOnly(cause)
-        ? Effect.interrupt
-        : Effect.andThen(Effect.logWarning("no block in this slot, the next one tries again", cause), attempts.failed(cause))
+    const onFailure = (cause: Cause.Cause<E>) => {
+      const warn = Effect.logWarning("no block in this slot, the next one tries again", cause)
+      return Cause.hasInterruptsOnly(cause) ? Effect.interrupt : Effect.andThen(warn, attempts.failed(cause))
+    }
     let slot = slotAt(yield* Clock.currentTimeMillis)
     while (true) {
       const now = yield* Clock.currentTimeMillis

@@ -55,7 +55,9 @@ const conditionOf = (fault: Fault): Condition =>
     : { _tag: "StepFailing", step: "make the next batch", failure: describeError(fault) }
 
 /** Each condition has a source of its own, because each ends with another success. */
-const see = (condition: Condition): Effect.Effect<void> => observeIfWatched(`batches: ${condition._tag}`, condition, { isSample: true })
+const see = (condition: Condition): Effect.Effect<void> => {
+  return observeIfWatched(`batches: ${condition._tag}`, condition, { isSample: true })
+}
 
 const isOver = (...codes: ReadonlyArray<ConditionCode>): Effect.Effect<void> =>
   Effect.forEach(codes, (code) => observeIfWatched(`batches: ${code}`, undefined), { discard: true })

@@ -163,7 +163,8 @@ export class Gatherer {
     if (fault !== undefined && now < seat.failingSince! + fault.grace) return
     seat.isNamed = fault !== undefined
     const validator = nameOf(seat)
-    yield* alarms.observe(`the validator ${validator}`, fault && { _tag: "ValidatorFailing", validator, reason: fault.reason })
+    const seen = fault && { _tag: "ValidatorFailing" as const, validator, reason: fault.reason }
+    yield* alarms.observe(`the validator ${validator}`, seen)
     const [needed, failing] = [quorumOf(seats.length), seats.filter(({ isNamed }) => isNamed).map(nameOf)]
     const isMissing = seats.length - failing.length < needed
     yield* alarms.observe("the quorum", isMissing ? { _tag: "QuorumMissing", needed, failing } : undefined)

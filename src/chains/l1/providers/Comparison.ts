@@ -173,7 +173,8 @@ export class Comparison {
   #disagreed(request: RpcRequest, answers: ReadonlyArray<UpstreamReply>): Effect.Effect<never, ProvidersDisagree> {
     this.#disputes.set(request.method, { request })
     const facts = { question: request.method, providers: answers.map(({ upstream }) => upstream.name) }
-    const report = ProvidersWatch.use((observe) => observe(`the answers to ${request.method}`, { _tag: "ProvidersDisagree", ...facts }))
+    const seen = { _tag: "ProvidersDisagree", ...facts } as const
+    const report = ProvidersWatch.use((observe) => observe(`the answers to ${request.method}`, seen))
     return Effect.andThen(report, Effect.fail(new ProvidersDisagree(facts)))
   }
 }

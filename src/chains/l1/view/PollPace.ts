@@ -24,7 +24,7 @@ const evidence = 2
 export class PollPace {
   #last: { readonly block: L1Block; readonly seenAt: number } | undefined
   #inRhythm = 0
-  /** The expected time from a block's timestamp until the provider has it. It includes the offset between the two clocks. */
+  /** The expected time from a block's timestamp until the provider has it. It includes the clocks' offset. */
   #delay = 0
   #cameEarly = false
 

@@ -41,7 +41,10 @@ export const makeClockWatch = Effect.gen(function*() {
 
   return {
     /** Takes note of a time that a registered prover signed, in milliseconds since 1970. Call it on arrival. */
-    hear: (prover: Address, time: number): Effect.Effect<void> => Effect.map(uptime, (now) => void provers.set(prover, { offset: time - now, at: now })),
+    hear: (prover: Address, time: number): Effect.Effect<void> =>
+      Effect.map(uptime, (now) => {
+        provers.set(prover, { offset: time - now, at: now })
+      }),
     /** Compares the clocks at every new L1 block. The first one is skipped, because it may be old. */
     follow: rollup.changes.pipe(
       Stream.map(({ block }) => block),

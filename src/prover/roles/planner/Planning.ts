@@ -185,7 +185,8 @@ export class Planning {
 
   /** The report expires, because the planner does not try again what a rival has proven meanwhile. */
   #report(atom: Atom, condition: Condition | undefined): Effect.Effect<void> {
-    return this.parts.alarms.observe(`the work on ${atomKey(atom)}`, condition, { isSample: true, expires: "2 minutes" })
+    const { observe } = this.parts.alarms
+    return observe(`the work on ${atomKey(atom)}`, condition, { isSample: true, expires: "2 minutes" })
   }
 
   readonly #backOff = Effect.fnUntraced(function*(this: Planning, atom: Atom, failure: string) {
@@ -207,7 +208,7 @@ export class Planning {
       Effect.catchTags({
         ProvingFailed: ({ message }) => this.#backOff(atom, message),
         // The ledger is about to deliver the new block. If it never does, its witness and its header disagree.
-        BlockReplaced: ({ block }) => Effect.andThen(this.#report(atom, witnessDiffers(block)), Effect.sleep("1 second")),
+        BlockReplaced: ({ block }) => Effect.delay(this.#report(atom, witnessDiffers(block)), "1 second"),
         Quarantined: ({ message }) => this.#setAside(atom, message)
       })
     )
