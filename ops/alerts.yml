@@ -48,7 +48,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A job has failed for good or too often, and the tip cannot pass its block without it."
-          description: "Fix what the failure names. The node tries again every few minutes. To try at once, run `lignum jobs retry JOB`."
+          description: "Fix what the failure names: the prover, or the ledger that served the witness. The node tries again every few minutes. To try at once, run `lignum jobs retry JOB`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRoleFailing
         expr: "lignum_condition{code=\"RoleFailing\"} == 1"
@@ -72,7 +72,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A host fails at every proof. It gets jobs less and less often."
-          description: "Check this host's memory and disk, its proving keys, and the external prover if it has one. The host keeps trying."
+          description: "Check this host's memory and disk, its proving keys, and the external prover if it has one. A ledger that serves wrong witnesses can have the same effect. The host keeps trying."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointTooFar
         expr: "lignum_condition{code=\"CheckpointTooFar\"} == 1"

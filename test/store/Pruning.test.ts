@@ -82,6 +82,9 @@ for (const { fresh, name, tags } of databases()) {
         assert.deepStrictEqual(yield* counts(opened), { proofs: 0, ancestry_proofs: 0, outgoing: 2, variants: 2, expected_credits: 9, earnings: 3 })
         yield* age(opened, 8)
         yield* pruneAll(opened, 32)
+        assert.strictEqual((yield* counts(opened)).outgoing, 2, "age alone may come from a wrong clock")
+        yield* opened.sql`UPDATE outgoing SET nonce = 100 WHERE nonce = 6`
+        yield* pruneAll(opened, 32)
         assert.deepStrictEqual(yield* counts(opened), { proofs: 0, ancestry_proofs: 0, outgoing: 1, variants: 1, expected_credits: 1, earnings: 4 })
         const [unaudited] = yield* store.earnings(1)
         assert.deepStrictEqual([unaudited!.nonce, unaudited!.lastBlock, unaudited!.earned], [3, 3, null] as never)

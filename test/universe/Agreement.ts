@@ -53,9 +53,11 @@ const planner: Part = Effect.fnUntraced(function*({ head, node, plan, rollup }) 
 
 const pool: Part = Effect.fnUntraced(function*({ node }) {
   const status = yield* present(Context.get(node.operator.roles, ProverPool).changes())
+  // Over SQLite, a host sends no heartbeat after its last job, so the other host would show that job for ever.
+  const running = node.hosts.length > 1 ? yield* node.operator.jobs.list({ states: ["running"], most: 9 }) : status.running
   return {
     hosts: [status.hosts.length, node.hosts.length],
-    "running jobs": [status.running.length, 0],
+    "running jobs": [running.length, 0],
     "waiting jobs": [status.waiting, 0],
     "reason to be idle": [status.idle?._tag, "NothingWaits"]
   } as const
@@ -151,7 +153,7 @@ const auditor: Part = Effect.fnUntraced(function*({ blocks, head, node }) {
 })
 
 const alarms: Part = ({ node }) => {
-  const on = node.alarms.filter(({ cause }) => !node.script?.leaves.includes(cause._tag))
+  const on = node.staleAlarms.filter(({ cause }) => !node.script?.leaves.includes(cause._tag))
     .map(({ cause, message }) => `${cause._tag}: ${message}`)
   return Effect.succeed({ on: [on.join("; "), ""] })
 }

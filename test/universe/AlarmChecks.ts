@@ -4,7 +4,7 @@
  */
 import type { Alarm } from "../../src/domain/Alarm.ts"
 import type { ConditionCode } from "../../src/domain/Condition.ts"
-import { endOf, type Fault, faultsOf, hits, type LedgerFault, type Plan, type ProverFault, type ProviderFault } from "./Plan.ts"
+import { endOf, type Fault, type FaultOf, faultsOf, hits, type LedgerFault, type Plan, type ProverFault, type ProviderFault } from "./Plan.ts"
 
 /** A node and its surroundings at one moment. Times are in seconds. */
 export interface Moment {
@@ -40,7 +40,8 @@ const explanations: Readonly<Partial<Record<ConditionCode, Explanation>>> = {
   // Only the next proof can show that the prover works again.
   ProverFailing: { by: [...provingFaults, "crashingData"], lingers: Infinity },
   JobQuarantined: { by: [...provingFaults, "LedgerWrong"], lingers: Infinity },
-  ProofRefused: { by: ["wrongBuild", "KeyUpgrade"], lingers: 15 * minute },
+  // The same holds for the next update. `Agreement.ts` checks that a success ends these alarms.
+  ProofRefused: { by: ["wrongBuild", "KeyUpgrade"], lingers: Infinity },
   ProofsNotTaken: { by: ["KeyUpgrade"], lingers: minute },
   LedgerUnavailable: { by: ["LedgerOutage", "wrongParent"], lingers: 3 * minute },
   DatabaseUnavailable: { by: ["DiskFull"], lingers: minute },
@@ -87,6 +88,9 @@ const hasCause = ({ now, plan, prover, stalledUntil, stallsSince }: Moment, { ca
   const mayMissRevert = () => recently({ by: ["UnprovableBlock"], lingers: Infinity }) && recently({ by: ["Provider"], lingers: 6 * minute })
   if (missesCheckpoint && mayMissRevert()) return true
   if (cause._tag === "ProviderFailing" && cause.provider !== "provider-0" && recently(spareRefusal)) return true
+  // The pool finds that a proof is invalid which its host has accepted. A resident program may outlast its fault.
+  const blamesProver = cause._tag === "StepFailing" && /prove|proof/.test(cause.step)
+  if (blamesProver && recently({ by: ["ProverWrong"], lingers: 15 * minute })) return true
   const explanation = explanations[cause._tag]
   return explanation !== undefined && recently(explanation)
 }
@@ -134,10 +138,11 @@ export const silentStall = (moment: Moment): string | undefined => {
 /** The alarms that name the part at fault. The first row that fits a fault counts. */
 const blame: ReadonlyArray<readonly [Explanation["by"][number], ReadonlyArray<ConditionCode>]> = [
   ["wrongBuild", ["ProofRefused", "ProverFailing", "JobQuarantined"]],
-  // A node cannot tell a prover that refuses a right witness from a ledger that serves a wrong one.
+  // A node cannot tell a prover that fails on a right witness from a ledger that serves a wrong one.
   ["refusesWitnesses", ["ProverFailing", "JobQuarantined"]],
   ["ProverWrong", ["ProverFailing"]],
   ["ProverFails", ["ProverFailing"]],
+  ["crashingData", ["ProverFailing", "JobQuarantined"]],
   ["wrongParent", ["LedgerUnavailable"]],
   ["LedgerWrong", ["JobQuarantined"]],
   ["DiskFull", ["DatabaseUnavailable"]],
@@ -153,9 +158,12 @@ const soleFaults = ({ now, plan: { faults }, prover, runsSince }: Moment, second
 
 /** Finds a lasting fault of the prover, the ledger, the disk or the clock that no alarm names. */
 export const unnamedFault = (moment: Moment): string | undefined => {
-  const { alarms, now, stallsSince } = moment
+  const { alarms, now, plan, stallsSince } = moment
   const lacks = (codes: ReadonlyArray<ConditionCode>) => !alarms.some(({ cause }) => codes.includes(cause._tag))
-  const isClockOff = soleFaults(moment, 3 * minute).some((fault) => fault._tag === "ClockJump" && Math.abs(fault.by) >= minute)
+  // A node trusts its clock while most of its peers have the same time.
+  const isOutvoted = ({ provers }: FaultOf<"ClockJump">) => 2 * (provers.length - 1) <= plan.provers.length - 1
+  const isClockOff = soleFaults(moment, 3 * minute)
+    .some((fault) => fault._tag === "ClockJump" && Math.abs(fault.by) >= minute && isOutvoted(fault))
   if (isClockOff && lacks(["ClockOff"])) return "its clock has been wrong for three minutes, and it has no alarm ClockOff"
   // A node need not notice a fault of a part that it has no work for.
   const [fault] = now - stallsSince > 10 * minute ? soleFaults(moment, 10 * minute) : []

@@ -11,8 +11,8 @@ import { atMost, type Comparison, isCalm, ownTransactions, type Part, present, t
 
 const slowest = (seconds: ReadonlyArray<number>): number => Math.max(0, ...seconds)
 
-const mostWithinSlot = (seconds: ReadonlyArray<number>): number =>
-  Math.max(0, ...seconds.map((first) => seconds.filter((each) => each >= first && each < first + 12).length))
+/** A node has no reason to simulate a call again before L1 has a new block. One transaction takes a few estimates. */
+export const mostEstimates = 8
 
 /** All times are in seconds. */
 const pace: Part = Effect.fnUntraced(function*(truth) {
@@ -61,7 +61,6 @@ const thrift: Part = Effect.fnUntraced(function*(truth) {
   })
   return {
     "L1 requests": atMost(records.requests, Math.round(allowed)),
-    "estimates of gas within one slot": atMost(mostWithinSlot(records.estimates), 8),
     replacements: [replacements.length, 0],
     // Each provider gets each transaction once.
     "transactions that it sent": atMost(

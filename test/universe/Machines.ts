@@ -8,7 +8,7 @@ import type { Proof } from "../../src/domain/Proof.ts"
 import { isProvenWith, modelVerifyingKeys } from "../../src/laboratory/ModelProofs.ts"
 import { type ProofSystem, ProvingFailed, type SystemPart } from "../../src/proofs/ProofSystem.ts"
 import type { Run } from "./Node.ts"
-import { endOf, faultsOf, hits, isActive, type ProverFault, suffers } from "./Plan.ts"
+import { endOf, faultsOf, hadWrongVerifier, hits, isActive, type ProverFault, suffers } from "./Plan.ts"
 import type { Records } from "./Records.ts"
 import { keysAfter } from "./Upgrade.ts"
 import { firstSystemOf } from "./World.ts"
@@ -24,6 +24,8 @@ const wrongKeys: Readonly<Record<SystemPart, ReadonlyArray<ProverFault>>> = {
 }
 
 export class Machines {
+  /** The second at which its last valid proof ended. */
+  provedAt = -Infinity
   readonly #run: Run
   readonly #prover: number
   readonly #records: Records
@@ -47,17 +49,18 @@ export class Machines {
     this.#installedKeys = upgrade === undefined ? "" : keysAfter(upgrade)
   }
 
-  readonly keysOf = (part: SystemPart): string => this.#installedKeys + (this.#isWrong(part, wrongKeys[part]) ? " of a wrong build" : "")
+  readonly keysOf = (part: SystemPart): string => {
+    if (this.#isWrong(part, ["wrongBuild"])) return `${this.#installedKeys} of a wrong build`
+    return this.#installedKeys + (this.#isWrong(part, wrongKeys[part]) ? ` of a wrong ${part}` : "")
+  }
 
   /** Is called when a proof begins. Returns how long it takes. */
   readonly begin = (witness: BlockWitness): Duration.Duration => {
     const { journal, plan } = this.#run
     const { hash, number } = witness.header
     // A proof that a full disk kept in memory is lost with its process, and a wrong verifier condemns a valid one.
-    const mayBeLost = plan.faults.some((fault) =>
-      hits(fault, this.#prover) && fault.at <= journal.now &&
-      (fault._tag === "DiskFull" || (fault._tag === "ProverWrong" && wrongKeys.verifier.includes(fault.how)))
-    )
+    const hadFullDisk = faultsOf(plan, "DiskFull").some((fault) => hits(fault, this.#prover))
+    const mayBeLost = hadFullDisk || hadWrongVerifier(plan, this.#prover)
     if (this.#records.proven.has(hash + this.#installedKeys) && !mayBeLost) {
       journal.violate("once", `prover-${this.#prover} proves block ${number} twice`)
     }
@@ -79,7 +82,9 @@ export class Machines {
     const witness = this.#begun.get(number)!
     const refusal = this.#refusalOf(witness)
     if (refusal !== undefined) return failure(...refusal)
-    if (this.keysOf("prover") === this.#installedKeys) this.#records.proven.add(witness.header.hash + this.#installedKeys)
+    if (this.keysOf("prover") !== this.#installedKeys) return undefined
+    this.#records.proven.add(witness.header.hash + this.#installedKeys)
+    this.provedAt = journal.now
     return undefined
   }
 

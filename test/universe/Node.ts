@@ -103,6 +103,8 @@ interface Slot {
   /** A start waits until the last process has ended. */
   readonly turn: Semaphore.Semaphore
   alarms: ReadonlyArray<Alarm>
+  /** The second at which each kind of alarm was last raised, or changed its words. */
+  readonly changedAt: Map<ConditionCode, number>
   process: { readonly scope: Scope.Closeable; readonly since: number } | undefined
 }
 
@@ -179,6 +181,17 @@ export class Node {
     return this.#slots.flatMap(({ alarms }) => alarms)
   }
 
+  /** The same without those that only a success can end, if rivals have left the node no work to succeed at. */
+  get staleAlarms(): ReadonlyArray<Alarm> {
+    const signedAt = this.records.signatures.findLast(({ kind, replaces }) => kind === "update" && !replaces)?.second ?? 0
+    return this.#slots.flatMap(({ alarms, changedAt, machines }) =>
+      alarms.filter(({ cause: { _tag } }) => {
+        const succeededAt = _tag === "ProverFailing" ? machines.provedAt : _tag === "ProofRefused" ? signedAt : Infinity
+        return succeededAt > changedAt.get(_tag)!
+      })
+    )
+  }
+
   /** The second at which its newest process started. Infinite while none runs. */
   get runsSince(): number {
     const starts = this.#slots.flatMap(({ process }) => process?.since ?? [])
@@ -228,11 +241,13 @@ export class Node {
   })
 
   #add(host: Host, machines: Machines): Effect.Effect<unknown, never, Scope.Scope> {
-    const slot: Slot = { host, machines, turn: Semaphore.makeUnsafe(1), alarms: [], process: undefined }
+    const slot: Slot = { host, machines, turn: Semaphore.makeUnsafe(1), alarms: [], changedAt: new Map(), process: undefined }
     this.#slots.push(slot)
     return Effect.forkScoped(Stream.runForEach(host.alarms.changes, (alarms) =>
       Effect.sync(() => {
         if (slot.alarms.length > 0) this.alarmedUntil = this.#journal.now
+        const news = alarms.filter(({ message }) => !slot.alarms.some((known) => known.message === message))
+        for (const { cause } of news) slot.changedAt.set(cause._tag, this.#journal.now)
         slot.alarms = alarms
       })))
   }

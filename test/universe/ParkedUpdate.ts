@@ -5,6 +5,7 @@
 import { Effect, Ref, Schedule } from "effect"
 import type { Checkpoint } from "../../src/domain/Checkpoint.ts"
 import { isLive } from "../../src/domain/contracts/Registry.ts"
+import type { Address } from "../../src/domain/Hash.ts"
 import { Statement } from "../../src/domain/Proof.ts"
 import { type ModelBlock, ModelChain, nonceIn } from "../../src/laboratory/ModelChain.ts"
 import { ModelLedger, type ModelRollup } from "../../src/laboratory/ModelLedger.ts"
@@ -22,11 +23,11 @@ const waitingCheckpoints = (blocks: ReadonlyArray<ModelBlock>): ReadonlyArray<Ch
     .filter(({ id, number }) => number > tip.number && isLive(registry, id))
 }
 
-/** The update from the tip to the newest checkpoint, if one waits. */
-const updateOf = ({ plan }: Run, blocks: ReadonlyArray<ModelBlock>, rollup: ModelRollup, fault: FaultOf<"ParkedUpdate">) => {
+/** A rival's update from the tip to the newest checkpoint, if one waits. */
+export const rivalUpdate = ({ plan }: Run, blocks: ReadonlyArray<ModelBlock>, rollup: ModelRollup, submitter: Address) => {
   const [{ systems, tip }, checkpoints] = [blocks.at(-1)!.state, waitingCheckpoints(blocks)]
-  const [parent, ...headers] = rollup.blocks.slice(tip.number, (checkpoints.at(-1)?.number ?? 0) + 1).map(({ header }) => header)
-  const submitter = simulatedAccount(100_000 + fault.at)
+  const end = checkpoints.at(-1)?.number ?? 0
+  const [parent, ...headers] = rollup.blocks.slice(tip.number, end + 1).map(({ header }) => header)
   const [first, ...rest] = headers.map((header) => modelBlockProof(parent!.ref, header, submitter).statement.leaves[0])
   if (first === undefined) return undefined
   const statement = new Statement({ from: parent!.ref, leaves: [first, ...rest] })
@@ -46,7 +47,7 @@ export const parkUpdates = Effect.fnUntraced(function*(run: Run, fault: FaultOf<
     yield* Effect.orDie(chain.send(rawOf(new ModelTransaction({ ...fields, maxFeePerGas, maxPriorityFeePerGas }))))
   })
   const park = Effect.gen(function*() {
-    const update = updateOf(run, yield* chain.blocks, yield* ledger.rollup, fault)
+    const update = rivalUpdate(run, yield* chain.blocks, yield* ledger.rollup, sender)
     if (update === undefined || update.proof === parked) return
     parked = update.proof
     run.journal.write("RIVAL", `parks an update to block ${update.statement.to.number}`)

@@ -154,9 +154,12 @@ export const faultsOf = <Tag extends Fault["_tag"]>(
   tag: Tag
 ): ReadonlyArray<FaultOf<Tag>> => faults.filter((fault): fault is FaultOf<Tag> => fault._tag === tag)
 
+/** Such a verifier calls valid proofs invalid, and the node then deletes them. */
+export const hadWrongVerifier = (plan: Plan, prover: number): boolean =>
+  faultsOf(plan, "ProverWrong").some((fault) => hits(fault, prover) && ["wrongBuild", "wrongVerifier"].includes(fault.how))
+
 /** Whether a node's verifier differs from its peers'. They then disconnect each other for ten minutes or more (OC-1). */
-export const disagreesOnProofs = (plan: Plan): boolean =>
-  plan.provers.length > 1 && faultsOf(plan, "ProverWrong").some(({ how }) => how === "wrongBuild" || how === "wrongVerifier")
+export const disagreesOnProofs = (plan: Plan): boolean => plan.provers.length > 1 && plan.provers.some((_, prover) => hadWrongVerifier(plan, prover))
 
 /** Whether a prover has a fault of one kind at a time. */
 export const suffers = (plan: Plan, tag: Fault["_tag"], prover: number, second: number): boolean =>

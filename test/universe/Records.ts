@@ -34,6 +34,11 @@ export class Records {
     Context.add(SpanSink, (span) => void this.spans.push(span))
   )
 
+  get mostEstimatesInSlot(): number {
+    const inSlotFrom = (first: number) => this.estimates.filter((each) => each >= first && each < first + 12).length
+    return Math.max(0, ...this.estimates.map(inSlotFrom))
+  }
+
   /** Reads one of the node's metrics. */
   measured<State>(metric: Metric.Metric<never, State>, labels: Metric.Metric.AttributeSet = {}): Effect.Effect<State> {
     return Effect.provideContext(Metric.value(Metric.withAttributes(metric, labels)), this.context)

@@ -9,6 +9,7 @@ import { Database } from "../../src/prover/store/Database.ts"
 import type { Earning } from "../../src/prover/store/Store.ts"
 import type { Mined } from "../../src/laboratory/ModelChain.ts"
 import { eventsIn } from "./ChainChecks.ts"
+import { hadWrongVerifier } from "./Plan.ts"
 import { hasMet, isCalm, outcomeOf, ownTransactions, type Part, timeOfBlock, type Truth } from "./Truth.ts"
 
 /** The budget counts every transaction that L1 has charged for, once it has its confirmations (ND-3). */
@@ -18,6 +19,8 @@ const books: Part = Effect.fnUntraced(function*(truth) {
   const spendings = yield* store.spendings(0)
   // A transaction may end otherwise once L1 has replaced its confirmed block.
   const isExact = !hasMet(truth, "Reorg")
+  // A spending has the time of the node's clock.
+  const hasTrueTimes = truth.node.script === undefined && !hasMet(truth, "ClockJump")
   const spendingsOf = (mined: Mined) => spendings.filter(({ nonce }) => nonce === mined.transaction.nonce)
   const isCounted = (mined: Mined) => {
     return spendingsOf(mined)
@@ -36,7 +39,7 @@ const books: Part = Effect.fnUntraced(function*(truth) {
   return {
     "pending transaction": [pending?.kind === "flag" ? undefined : pending?.subject, undefined],
     "nonces that the budget does not count": noncesOf(ended.filter((mined) => !isCounted(mined))),
-    ...isExact && truth.node.script === undefined && { "nonces that lacked confirmations": noncesOf(hasty) },
+    ...isExact && hasTrueTimes && { "nonces that lacked confirmations": noncesOf(hasty) },
     ...isCalm(truth.plan) && { "nonces that count for more than they cost": noncesOf(inflated) }
   } as const
 })
@@ -76,7 +79,7 @@ const retention: Part = Effect.fnUntraced(function*(truth) {
   const lost = recent.filter(({ block }) => !stored.some(({ statement }) => statement.to.number === block))
   return {
     "proofs of final blocks": [stored.filter(({ statement }) => statement.to.number <= settled).length, 0],
-    "its proofs of other blocks that are gone": [lost.length, 0],
+    ...!hadWrongVerifier(truth.plan, truth.node.prover) && { "its proofs of other blocks that are gone": [lost.length, 0] },
     "final transactions without an audit": [unaudited.length, 0],
     "audits of transactions that are not final": [early.length, 0],
     "audited transactions that it keeps": [left.length, 0],

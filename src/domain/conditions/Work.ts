@@ -23,7 +23,8 @@ export const workConditions = {
     facts: { job: Schema.String, subject: Schema.String, failure: Schema.String },
     message: ({ failure, subject }) => `${subject} is quarantined, and the tip cannot pass it: ${failure}`,
     cure: ({ job }) =>
-      "Fix what the failure names. The node tries again every few minutes. " +
+      "Fix what the failure names: the prover, or the ledger that served the witness. " +
+      "The node tries again every few minutes. " +
       `To try at once, run ${shellCommand("lignum", "jobs", "retry", job)}.`
   }),
   RoleFailing: kind({
@@ -48,7 +49,9 @@ export const workConditions = {
     meaning: "A host fails at every proof. It gets jobs less and less often.",
     facts: { failures: Schema.Int, failure: Schema.String },
     message: ({ failure, failures }) => `this host failed to prove ${failures} times in a row: ${failure}`,
-    cure: () => "Check this host's memory and disk, its proving keys, and the external prover if it has one. The host keeps trying."
+    cure: () =>
+      "Check this host's memory and disk, its proving keys, and the external prover if it has one. " +
+      "A ledger that serves wrong witnesses can have the same effect. The host keeps trying."
   }),
   CheckpointTooFar: kind({
     severity: "blocking",

@@ -97,7 +97,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           const onProgress = (at: { readonly fraction: number; readonly stage: string }) => host.progress({ job, attempt, since, ...at })
           yield* onProgress({ fraction: 0, stage: "starting" })
           const system = systems.find((each) => proofSystemOf(each) === spec.requires.proofSystem)
-          if (attempt > 1 && system !== undefined) yield* restarts.restartIfFailing(system)
+          if (system !== undefined) yield* restarts.restartIfFailing(system, attempt)
           const limit = timeLimitOf(timeLimit, system, attempt)
           const output = yield* withTimeLimit({ subject: spec.subject, limit }, onProgress, (hear) => perform(systems, spec, hear)).pipe(
             Effect.catchDefect((defect) => Effect.fail(new ProvingFailed({ subject: spec.subject, reason: String(defect), retry: true }))),

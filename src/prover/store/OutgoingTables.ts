@@ -175,9 +175,11 @@ export const outgoingTables = Effect.gen(function*() {
    */
   const pruneOutgoing = Effect.fnUntraced(function*(before: Statement.Fragment, unauditedBefore: Statement.Fragment, most: number) {
     const passed = sql`nonce < (SELECT max(nonce) FROM outgoing)`
+    // A wrong clock makes a transaction look old whose audit only waits for L1's finality. A count of later ones does not.
+    const longPassed = sql`nonce < (SELECT max(nonce) FROM outgoing) - 64`
     const over = yield* sql<Id>`SELECT hash AS id FROM outgoing WHERE ended_at < ${before} AND ${passed} AND state <> 'pending'
       AND (state = 'abandoned' OR NOT EXISTS (SELECT 1 FROM expected_credits e WHERE e.hash = outgoing.hash)) ORDER BY ended_at LIMIT ${most}`
-    const unaudited = yield* sql<Id>`SELECT hash AS id FROM outgoing WHERE ended_at < ${unauditedBefore} AND ${passed} AND state = 'confirmed'
+    const unaudited = yield* sql<Id>`SELECT hash AS id FROM outgoing WHERE ended_at < ${unauditedBefore} AND ${longPassed} AND state = 'confirmed'
       AND EXISTS (SELECT 1 FROM expected_credits e WHERE e.hash = outgoing.hash) ORDER BY ended_at LIMIT ${most}`
     for (const row of yield* confirmed(unaudited)) yield* putEarning(row, { transaction: row.id, earned: null, includedAt: null })
     yield* forget([...over, ...unaudited].map(({ id }) => id))

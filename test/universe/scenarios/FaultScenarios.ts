@@ -48,6 +48,12 @@ export const stories = {
   fullDisk: { faults: [{ _tag: "DiskFull", ...lastingFor(8) }], alarm: "DatabaseUnavailable" },
   clockAhead: clockJump(2 * 86_400),
   clockBehind: clockJump(-2 * 86_400),
+  // The prover pool restarts only the verifier of its own host. The other host must find out by itself.
+  staleHost: {
+    faults: [{ _tag: "ProverWrong", ...lastingFor(8), how: "wrongBuild", resident: true }],
+    alarm: "ProofRefused",
+    twoHosts: true
+  },
   parkedUpdate: { faults: [{ _tag: "ParkedUpdate", at, lasts: 10 * 60 }] },
   twoHosts: { faults: [hostDown(0, at, 60), hostDown(1, 150, 4 * 60)], twoHosts: true }
 } satisfies Readonly<Record<string, Story>>

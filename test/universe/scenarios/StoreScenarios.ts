@@ -110,15 +110,15 @@ const oldRows: Scenario = Effect.fnUntraced(function*(stage) {
   yield* node.stop
 
   const now = Math.floor(yield* Clock.currentTimeMillis)
-  const old = [["abandoned", 2], ["confirmed", 8], ["confirmed", 2], ["abandoned", 0]] as const
-  for (const [nonce, [state, days]] of old.entries()) {
+  const old = [[0, "abandoned", 2], [1, "confirmed", 8], [2, "confirmed", 2], [100, "abandoned", 0]] as const
+  for (const [nonce, state, days] of old) {
     yield* store.putOutgoing(transaction(nonce, `key ${nonce}`, nonce), [credit])
     yield* sql`UPDATE outgoing SET state = ${state}, ended_at = ${now - days * day} WHERE nonce = ${nonce}`
   }
   yield* addProofs("another")
   const prune = store.prune(BlockNumber.make(0))
   stage.same("whether there is more to delete", yield* Effect.replicateEffect(prune, 3), [true, true, false])
-  stage.same("the nonces that it keeps", yield* column(stage, "SELECT nonce FROM outgoing ORDER BY nonce"), [2, 3])
+  stage.same("the nonces that it keeps", yield* column(stage, "SELECT nonce FROM outgoing ORDER BY nonce"), [2, 100])
   stage.same("its earnings", (yield* store.earnings(9)).map(({ earned, nonce }) => [nonce, earned]), [[1, null]])
 })
 
