@@ -6,6 +6,7 @@
  * goes back to any block and replays from there.
  */
 import { Clock, Context, Duration, Effect, Layer, Queue, Ref, Result, Semaphore, Stream, SubscriptionRef } from "effect"
+import { max } from "effect/BigInt"
 import { keccak256, stringToHex } from "viem/utils"
 import { type Checkpoint, QuorumCertificate } from "../domain/Checkpoint.ts"
 import { type Address, Bytes32, type HexBytes, toAddress, toHex32, TransactionHash } from "../domain/Hash.ts"
@@ -256,8 +257,6 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
     return { number, hash, timestamp, gasPrice, baseFee, transactions, events, state, nonces, paid }
   }
 
-  const later = (a: bigint, b: bigint) => a > b ? a : b
-
   /** Makes a block now, if it would hold anything or is to be made all the same. */
   const produce = (evenIfEmpty: boolean) =>
     writer.withPermit(Effect.gen(function*() {
@@ -267,7 +266,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
       const chosen = pool.candidates(noncesAfter(parent), price, now - Duration.toMillis(options.inclusionDelay))
         .filter(({ transaction }) => transaction.maxPriorityFeePerGas >= options.leastTip)
       if (chosen.length === 0 && !evenIfEmpty) return
-      const timestamp = later(BigInt(Math.floor(now / 1_000)), parent.timestamp + 1n)
+      const timestamp = max(BigInt(Math.floor(now / 1_000)), parent.timestamp + 1n)
       const block = build({ parent, timestamp, gasPrice: price, hash: nameOf(parent.number + 1) }, chosen)
       pool.dropUsed(noncesAfter(block))
       for (const { hash } of block.transactions) places.set(hash, block.number)
@@ -298,7 +297,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
   const being = (held: ReadonlyArray<Waiting>) =>
     Effect.gen(function*() {
       const parent = yield* head
-      const timestamp = later(BigInt(nextSlot(yield* Clock.currentTimeMillis) / 1_000), parent.timestamp + 1n)
+      const timestamp = max(BigInt(nextSlot(yield* Clock.currentTimeMillis) / 1_000), parent.timestamp + 1n)
       const price = yield* Ref.get(gasPrice)
       return build({ parent, timestamp, gasPrice: price, hash: nameOf(parent.number + 1) }, held)
     })
@@ -362,7 +361,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
     amend: (change) =>
       writer.withPermit(Effect.gen(function*() {
         const parent = yield* head
-        const block = build({ parent, timestamp: later(yield* seconds, parent.timestamp + 1n), gasPrice: parent.gasPrice, hash: nameOf(parent.number + 1) }, [])
+        const block = build({ parent, timestamp: max(yield* seconds, parent.timestamp + 1n), gasPrice: parent.gasPrice, hash: nameOf(parent.number + 1) }, [])
         const { effects, state } = change(block.state)
         const position = new L1Position({
           block: block.number,
