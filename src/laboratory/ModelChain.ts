@@ -163,7 +163,7 @@ export class ModelChain extends Context.Service<ModelChain, {
   /** Forgets what waits in the mempool. */
   readonly forget: Effect.Effect<void>
   /** Makes a block in which the contracts do what no call makes them do: for what would take weeks to come about. */
-  readonly amend: (change: (state: State) => Outcome<State>) => Effect.Effect<void>
+  readonly amend: (change: (state: State, timestamp: bigint) => Outcome<State>) => Effect.Effect<void>
 }>()("lignum/simulation/ModelChain") {}
 
 const hashOfName = remembered((name: string) => Bytes32.make(keccak256(stringToHex(name))), String)
@@ -362,7 +362,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
       writer.withPermit(Effect.gen(function*() {
         const parent = yield* head
         const block = build({ parent, timestamp: max(yield* seconds, parent.timestamp + 1n), gasPrice: parent.gasPrice, hash: nameOf(parent.number + 1) }, [])
-        const { effects, state } = change(block.state)
+        const { effects, state } = change(block.state, block.timestamp)
         const position = new L1Position({
           block: block.number,
           blockHash: block.hash,

@@ -61,6 +61,7 @@ const thrift: Part = Effect.fnUntraced(function*(truth) {
   })
   return {
     "L1 requests": atMost(records.requests, Math.round(allowed)),
+    "estimates of gas within one slot": atMost(records.mostEstimatesInSlot, mostEstimates),
     replacements: [replacements.length, 0],
     // Each provider gets each transaction once.
     "transactions that it sent": atMost(

@@ -13,8 +13,8 @@ export const keysAfter = ({ at }: FaultOf<"KeyUpgrade">): string => ` of second 
 /** Names the successor and installs it, without the week between the two. */
 export const upgradeKeys = Effect.fnUntraced(function*(fault: FaultOf<"KeyUpgrade">) {
   const chain = yield* ModelChain
-  const [successor, { timestamp: dueAt }] = [simulatedAccount(1_000 + fault.at), yield* chain.head]
-  yield* chain.amend((state: State) => {
+  const successor = simulatedAccount(1_000 + fault.at)
+  yield* chain.amend((state: State, dueAt: bigint) => {
     const systems = new Map([...state.systems].map(([id, system]) => [id, { ...system, keys: keysAfter(fault) }]))
     const office = { ...state.office, named: { stateUpdate: successor, systems, dueAt } }
     const installed = Result.getOrThrow(installSuccessor({ ...state, office }, dueAt))

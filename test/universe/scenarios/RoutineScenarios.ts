@@ -8,7 +8,11 @@ import { FeeController } from "../../../src/prover/roles/fees/FeeController.ts"
 import { ProverPool } from "../../../src/prover/roles/pool/ProverPool.ts"
 import { RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.ts"
 import { Settler } from "../../../src/prover/roles/settler/Settler.ts"
+import { sendAs } from "../../../src/laboratory/ModelConsensus.ts"
+import { simulatedAccount } from "../../../src/laboratory/Simulation.ts"
+import { mostEstimates } from "../Calm.ts"
 import { eventsIn } from "../ChainChecks.ts"
+import { rivalUpdate } from "../ParkedUpdate.ts"
 import { present } from "../Truth.ts"
 import { usualGasPrice } from "../World.ts"
 import { record, statusOf, steps } from "./Observe.ts"
@@ -54,6 +58,23 @@ const watchedUpdate: Scenario = Effect.fnUntraced(function*(stage) {
 
   // The last block waits alone, so the race ends. The node must know that at once.
   yield* stage.during(200, "it knows whether the race is on", knowsTurn(stage))
+})
+
+/** A rival overtakes the node's pending update. The next update is ready, and waits until that one is cancelled. */
+const overtakenUpdate: Scenario = Effect.fnUntraced(function*(stage) {
+  const { chain, ledger, node, run } = stage
+  stage.allow()
+  stage.quirks = () => ({ send: () => Effect.void })
+  yield* node.start
+  yield* stage.makeBlocks(2)
+  yield* stage.within(60, "it signs an update", () => stage.signed("update").length > 0)
+  const rival = simulatedAccount(1)
+  const update = rivalUpdate(run, yield* chain.blocks, yield* ledger.rollup, rival)!
+  yield* Effect.andThen(stage.makeBlocks(2), wait(30))
+  yield* Effect.andThen(sendAs(rival, { kind: "update", update }), wait(24))
+  stage.quirks = () => ({})
+  yield* stage.settles(4, 240)
+  stage.between("the most estimates of gas within one slot", node.records.mostEstimatesInSlot, 0, mostEstimates)
 })
 
 const knowsTurn = Effect.fnUntraced(function*(stage: Stage) {
@@ -116,4 +137,4 @@ const wrongBalances: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.ends("MoneyDiffers", 60)
 })
 
-export const routineScenarios = { restingNode, watchedUpdate, usedTurn, wrongBalances }
+export const routineScenarios = { restingNode, watchedUpdate, overtakenUpdate, usedTurn, wrongBalances }

@@ -17,6 +17,7 @@ import { redundantEarnings, Transition } from "../../../domain/contracts/Transit
 import { shortAmount } from "../../../domain/Ether.ts"
 import { expectedRedundantGas, type WeighedProof } from "../../../domain/fees/CallGas.ts"
 import { Leaf, type Proof, type ProofSystemId } from "../../../domain/Proof.ts"
+import { OutboxBusy } from "../../../domain/outbox/Activity.ts"
 import * as Redundant from "../../../domain/settling/RedundantProof.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
@@ -82,6 +83,13 @@ const proofOf = Effect.fnUntraced(function*(update: Transition, i: number, syste
 const provingCost = Effect.gen(function*() {
   const fees = Option.getOrUndefined(yield* Effect.serviceOption(FeeOptions))
   return fees?.flagging?.costPerGas ?? (yield* (yield* PlannerOptions).reservationPrice)
+})
+
+/** Fails while another transaction is pending. An offer would fail, too, but only after L1 has estimated its gas. */
+const expectFreeOutbox = Effect.fnUntraced(function*(subject: string) {
+  const pending = Option.getOrUndefined(yield* Effect.orElseSucceed((yield* Store).inFlight, Option.none))
+  if (pending === undefined) return
+  return yield* new OutboxBusy({ subject, hold: { _tag: "AnotherFirst", subject: pending.subject } })
 })
 
 export class RedundancyTurns {
@@ -153,7 +161,9 @@ export class RedundancyTurns {
       worth: Redundant.worthBeforeProving(transition, most, yield* provingCost),
       gas: expectedRedundantGas(system.id, transition.leaves.length, this.#lastWeighed.get(system.id))
     }
-    yield* (yield* Outbox).weigh({ kind: "redundant", subject: Redundant.redundantSubject(blocks), ...expected })
+    const subject = Redundant.redundantSubject(blocks)
+    yield* (yield* Outbox).weigh({ kind: "redundant", subject, ...expected })
+    if (turn.weighed !== undefined) yield* expectFreeOutbox(subject)
 
     // 3. Get the proofs, and offer them.
     yield* this.#show({ activity: { _tag: "Gathering", ...blocks }, closesAt })
