@@ -7,7 +7,7 @@ import { ProverPool } from "../../src/prover/roles/pool/ProverPool.ts"
 import { RewardAuditor } from "../../src/prover/roles/auditor/RewardAuditor.ts"
 import { Settler } from "../../src/prover/roles/settler/Settler.ts"
 import { eventsIn } from "./ChainChecks.ts"
-import { atMost, type Comparison, isCalm, ownTransactions, type Part, present, timeOfBlock } from "./Truth.ts"
+import { atMost, type Comparison, isCalm, ownTransactions, type Part, present, timeOfBlock, type Truth } from "./Truth.ts"
 
 const slowest = (seconds: ReadonlyArray<number>): number => Math.max(0, ...seconds)
 
@@ -46,6 +46,12 @@ const pace: Part = Effect.fnUntraced(function*(truth) {
   }
 })
 
+const slotsWithUnusedTurn = ({ blocks, node }: Truth): number => {
+  const used = new Set(eventsIn(blocks, "RedundancyProven").map(({ to }) => to))
+  const turns = eventsIn(blocks, "RedundancyOpened").filter(({ holder, to }) => holder === node.operator.account && !used.has(to))
+  return blocks.filter(({ timestamp }) => turns.some(({ at, closesAt }) => at.timestamp <= timestamp && timestamp < closesAt)).length
+}
+
 const thrift: Part = Effect.fnUntraced(function*(truth) {
   const { blocks, journal, node: { operator, prover, records }, plan } = truth
   if (!isCalm(plan)) return {}
@@ -54,7 +60,9 @@ const thrift: Part = Effect.fnUntraced(function*(truth) {
   const transactions = ownTransactions(truth).length
   const updates = eventsIn(blocks, "StateUpdated").length
   // A node needs about two thirds of this.
-  const allowed = 20 + slots * (3 + providers + Number(flags)) + 18 * (1 + providers) * transactions + 20 * updates
+  const usual = 20 + slots * (3 + providers + Number(flags)) + 18 * (1 + providers) * transactions + 20 * updates
+  // While a turn does not pay, the node reads its account and the price of gas once in each slot.
+  const allowed = usual + slotsWithUnusedTurn(truth) * (2 + 2 * providers)
   const replacements = records.signatures.filter(({ kind, replaces }) => {
     // An update is cancelled if a rival's comes first.
     return replaces && (kind !== "nothing" || plan.provers.length === 1)
