@@ -58,7 +58,7 @@ virtual("requests do not wait without a limit, nor long after one", () =>
     asked[0] = withCredits(sound)
     yield* burst
     asked[0] = sound
-    yield* Effect.repeat(burst, { times: 2 })
+    yield* Effect.repeat(burst, { times: 3 })
     assert.strictEqual(yield* secondsOf(burst), 0.05)
   }))
 

@@ -16,9 +16,11 @@ import { uptime } from "../../../platform/time/Uptime.ts"
 const longestGap = 1_100
 /** The least silence before the first attempts of a request. Later attempts get the longest gap. */
 const silences = [0, 100, 250, 500]
-/** With these steps, about one request in eight is refused while the callers want more than the limit. */
-const widened = (gap: number): number => Math.min(1.25 * gap + 40, longestGap)
-const narrowed = (gap: number): number => gap < 10 ? 0 : 0.96 * gap
+/** With these steps, fewer than one request in ten is refused while the callers want more than the limit. */
+const widened = (gap: number): number => Math.min(1.25 * gap + 100, longestGap)
+const narrowed = (gap: number): number => gap < 10 ? 0 : 0.98 * gap
+/** Refusals within this time have one cause, and widen the gap once. */
+const sameOverflow = 500
 /** With a wider gap, a caller is better served by another provider. */
 const slowGap = 250
 
@@ -32,6 +34,7 @@ export interface Pacing<A> {
 export class Pacer {
   readonly #queue = Semaphore.makeUnsafe(1)
   #gap = 0
+  #widenedAt = Number.NEGATIVE_INFINITY
   #startedAt = Number.NEGATIVE_INFINITY
   /** Since when the provider has refused every request. */
   #refusingSince: number | undefined
@@ -46,7 +49,7 @@ export class Pacer {
       // The time in the queue does not count, because a long queue is no fault of the provider.
       for (let [refusals, waited] = [0, 0];; refusals++) {
         const silence = silences[refusals] ?? longestGap
-        const gap = yield* this.#awaitTurn(silence, patience)
+        yield* this.#awaitTurn(silence, patience)
         const outcome = yield* attempt
         if (!isTooSoon(outcome)) {
           this.#refusingSince = undefined
@@ -55,13 +58,18 @@ export class Pacer {
         }
         const now = yield* uptime
         this.#refusingSince ??= now
-        // Requests that were refused together widen the gap once.
         // After the longest silence, the gap is not at fault.
-        if (silence < longestGap) this.#gap = Math.max(this.#gap, widened(gap))
+        if (silence < longestGap) this.#widen(now)
         waited += silence
         if (waited >= patience || this.#isSpent(now, patience)) return outcome
       }
     })
+  }
+
+  #widen(now: number): void {
+    if (now - this.#widenedAt < sameOverflow) return
+    this.#gap = widened(this.#gap)
+    this.#widenedAt = now
   }
 
   /** Waiting does not help with such a provider. Its refusals are passed on at once, until it answers again. */
@@ -69,14 +77,12 @@ export class Pacer {
     return now - (this.#refusingSince ?? now) >= patience
   }
 
-  /** Returns the gap that was in force. */
-  #awaitTurn(silence: number, patience: number): Effect.Effect<number> {
+  #awaitTurn(silence: number, patience: number): Effect.Effect<void> {
     return this.#queue.withPermit(Effect.gen({ self: this }, function*() {
-      const [gap, now] = [this.#gap, yield* uptime]
-      const wait = Math.max(gap, silence) - Math.max(0, now - this.#startedAt)
+      const now = yield* uptime
+      const wait = Math.max(this.#gap, silence) - Math.max(0, now - this.#startedAt)
       if (wait > 0 && !this.#isSpent(now, patience)) yield* Effect.sleep(Math.ceil(wait))
       this.#startedAt = yield* uptime
-      return gap
     }))
   }
 }
