@@ -45,17 +45,22 @@ import { Estimates, subjectOf } from "./Estimates.ts"
 import type { FactReader } from "./FactReader.ts"
 import { makeUpdateTrace } from "./UpdateTrace.ts"
 
+type Outcome = Exit.Exit<Draft, Failure>
+
 /** `step` is the decision with which the assembly began. */
 type State =
   | { readonly _tag: "Waiting" }
   | { readonly _tag: "Assembling"; readonly step: Submit; readonly since: number; readonly fiber: Fiber.Fiber<void> }
-  | { readonly _tag: "Assembled"; readonly step: Submit; readonly draft: Exit.Exit<Draft, Failure> }
+  | { readonly _tag: "Assembled"; readonly step: Submit; readonly since: number; readonly draft: Outcome }
   | { readonly _tag: "Offered"; readonly at: number }
 
 const waiting: State = { _tag: "Waiting" }
 
 /** The milliseconds in which the outbox shows an offered transaction, unless the store has lost it. */
 const offerShownWithin = 15_000
+
+/** The milliseconds between a failed assembly and the next one, which verifies all parts again. */
+const assembleAgainAfter = 10_000
 
 /** The longest sleep in milliseconds. It matters only while L1 makes no blocks. */
 const longestSleep = 60_000
@@ -160,8 +165,8 @@ export class SettlerLoop {
     if (price !== undefined && !(yield* this.#mayGo(price, decision))) return
     yield* this.trace.begins(plan)
     const since = yield* uptime
-    const finish = (draft: Exit.Exit<Draft, Failure>, until: number): void => {
-      this.#state = { _tag: "Assembled", step, draft }
+    const finish = (draft: Outcome, until: number): void => {
+      this.#state = { _tag: "Assembled", step, since: until, draft }
       if (draft._tag === "Success") this.#memory = afterAssembly(this.#memory, { since, until, wasOvertaken: false })
     }
     const fiber = yield* Effect.exit(assemble(this.#policy.parameters, plan)).pipe(
@@ -179,7 +184,7 @@ export class SettlerLoop {
     state: Extract<State, { readonly _tag: "Assembled" }>,
     decision: SettlingDecision
   ) {
-    this.#state = waiting
+    if (state.draft._tag === "Success" || (yield* uptime) - state.since >= assembleAgainAfter) this.#state = waiting
     const draft = yield* state.draft
     // Blocks that were proven meanwhile wait for the next update. Otherwise a slow proof for L1 would never be used.
     const step = decision.step._tag === "Submit" ? { ...decision.step, plan: state.step.plan } : state.step
