@@ -11,6 +11,7 @@ import { scratchFolder } from "../../src/platform/files/ScratchFolder.ts"
 import { reserveMemory } from "../../src/platform/process/MachineMemory.ts"
 import * as CommandProofs from "../../src/proofs/command/CommandProofs.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
+import { ProvingHost } from "../../src/prover/jobs/ProvingWorker.ts"
 import { counterBlocks } from "../proofs/counter.ts"
 import { alice } from "../proofs/fixture.ts"
 
@@ -73,3 +74,10 @@ it.live.each([1, 2])("two commands of protocol %i take turns if their proofs do 
     assert.isAtLeast(second.since, first.until)
     assert.include([...stages], "waiting for memory")
   }).pipe(Effect.scoped))
+
+it("a host in a container offers the memory of its limit", ({ onTestFinished }) => {
+  // A stand-in for the limit of a cgroup, which a test cannot set without rights.
+  const limit = vi.spyOn(process, "constrainedMemory").mockReturnValue(2 ** 29)
+  onTestFinished(() => limit.mockRestore())
+  assert.strictEqual(Context.get(Context.empty(), ProvingHost).memory, 512)
+})

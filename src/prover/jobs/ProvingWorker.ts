@@ -4,6 +4,7 @@
  */
 import { Clock, Context, type Duration, Effect, FiberHandle, FiberMap, FiberSet, Layer, Option, Queue, Stream, SubscriptionRef } from "effect"
 import os from "node:os"
+import { machineMebibytes } from "../../platform/process/MachineMemory.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { allSystems, ProvingFailed } from "../../proofs/ProofSystem.ts"
@@ -24,13 +25,13 @@ export interface ProvingHost extends Pick<Capabilities, "sizes" | "cores" | "mem
   readonly timeLimit?: Duration.Duration | undefined
 }
 
-/** By default, a host accepts jobs of any size and may use the whole machine. */
+/** By default, a host accepts jobs of any size and may use the whole machine, or all of its container. */
 export const ProvingHost = Context.Reference<ProvingHost>("lignum/ProvingHost", {
   defaultValue: () => ({
     name: os.hostname(),
     sizes: ["small", "big"],
     cores: os.availableParallelism(),
-    memory: Math.floor(os.totalmem() / 2 ** 20)
+    memory: machineMebibytes()
   })
 })
 
