@@ -99,7 +99,8 @@ describe.each([day, -day])("a step of the database's clock by %i ms", (error) =>
         const [lease] = yield* host.take(1)
         yield* pass(10)
         yield* register(database, { can, draining: false, expiry: terms.expiry, name: "dead", session: "s" })
-        yield* pass(0.2)
+        // The other process is the next to look for silent hosts.
+        yield* pass(0.7)
         time.error = error
         yield* pass(10)
         assert.deepStrictEqual((yield* hostViews(database)).map(({ view }) => view.name), ["one", "other"])
