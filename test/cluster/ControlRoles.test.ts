@@ -1,5 +1,6 @@
 // @module-tag postgres
 /** Roles that move between hosts: real sockets, real processes, a real Postgres. */
+import { PgClient } from "@effect/sql-pg"
 import { assert, layer } from "@effect/vitest"
 import { Effect, Fiber, Layer, Option, Redacted, Stream } from "effect"
 import { Runners } from "effect/cluster"
@@ -101,6 +102,21 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("cont
       processes.get(third)!.kill("SIGKILL")
       const last = yield* until(holder, (host) => host !== "" && host !== third)
       yield* writes(last)
+    }))
+
+  it.effect("the role of a host that died before Postgres' clock was set back moves, too", () =>
+    Effect.gen(function*() {
+      const url = yield* freshDatabase
+      const { writers } = yield* lookOn(url)
+      const dead = yield* placeProcess(url, "a")
+      yield* until(writers, (all) => all.length === 1)
+      dead.kill("SIGKILL")
+      yield* until(Effect.sync(() => dead.signalCode), (signal) => signal !== null)
+      // Stand-in for the step. With this weight, the dead host also keeps the cluster's health check.
+      yield* Effect.flatMap(PgClient.PgClient, (sql) => sql`UPDATE cluster_runners SET last_heartbeat = NOW() + INTERVAL '1 day',
+          runner = jsonb_set(runner::jsonb, '{weight}', '1000')::text`).pipe(Effect.provide(PgClient.layer({ url })))
+      yield* placeHost(url, "b")
+      yield* until(writers, (all) => all.at(-1) === "b")
     }))
 
   it.effect("a host that does not know the cluster's secret gets no answer from a host, and who knows it does", () =>

@@ -20,6 +20,7 @@ import {
 } from "effect/cluster"
 import { RpcSerialization, RpcServer } from "effect/rpc"
 import { SqlClient } from "effect/sql"
+import { superviseLoops } from "../../platform/process/Loops.ts"
 import type { JobSize } from "../jobs/Jobs.ts"
 import { RoleTransport } from "../rpc/RoleTransport.ts"
 import type { Address, Secret } from "../../platform/net/SecureSocket.ts"
@@ -81,6 +82,16 @@ const tables = Layer.effectDiscard(Effect.gen(function*() {
   yield* read(Effect.scoped(Layer.build(Layer.provide(migrations, Layer.succeed(SqlClient.SqlClient, sql)))))
 }))
 
+/**
+ * effect/cluster dates heartbeats by Postgres' clock. After that clock has been set back, a dead host's last heartbeat
+ * lies in the future, and the host would keep its roles until then. So such heartbeats are dated to the present.
+ */
+const redating = Layer.effectDiscard(Effect.gen(function*() {
+  const { read, sql } = yield* Database
+  const redate = sql`UPDATE cluster_runners SET last_heartbeat = NOW() WHERE last_heartbeat > NOW() + INTERVAL '5 seconds'`
+  yield* superviseLoops({ "watch of Postgres' clock": Effect.forever(Effect.delay(read(redate), "5 seconds")) })
+}))
+
 const storage = Layer.mergeAll(
   SqlMessageStorage.layerStorage({}).pipe(Layer.provide(NodeCrypto.layerDigest)),
   SqlRunnerStorage.layerStorage({})
@@ -94,6 +105,7 @@ export const layer = (
     Layer.provide(Layer.effect(RpcServer.Protocol, Effect.flatMap(RoleTransport, (transport) => transport.serve("cluster")))),
     Layer.provide(RunnerHealth.layerPing.pipe(Layer.provide(Runners.layerRpc))),
     Layer.provide(clients(secret)),
+    Layer.provide(redating),
     Layer.provideMerge(storage),
     Layer.provide(ShardingConfig.layer({
       ...knobs,
