@@ -8,6 +8,12 @@ import { aboutOf, firstBlockOf } from "./ProofJobs.ts"
 /** Exceeds the number of jobs that are ever kept. */
 export const noLimit = 100_000
 
+/**
+ * How long jobs of settled blocks survive a restart, in milliseconds. By then, a redundancy turn that needs one has
+ * requested it again.
+ */
+export const turnGrace = 60_000
+
 interface Blocks {
   readonly first: number
   readonly last: number

@@ -9,14 +9,9 @@ import { type Atom, type AtomKey, atomKey, type BlockAtom, type Range } from "..
 import type { PlannedWork } from "../../../domain/planning/LedgerPlanner.ts"
 import type { Stopped } from "../../../domain/planning/Planner.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
+import { turnGrace } from "../../jobs/BlockJobs.ts"
 import { mergeRef } from "../../jobs/ProofJobs.ts"
 import type { ProverPool } from "../pool/ProverPool.ts"
-
-/**
- * How long requests for settled blocks survive a planner's restart, in milliseconds. By then, a redundancy turn that needs one has
- * requested it again.
- */
-const turnGrace = 60_000
 
 /** The reason that a cancelled job gives. */
 const uselessBy: Record<Stopped, string> = { superseded: "its proof is no longer needed", yielded: "another prover works on it" }

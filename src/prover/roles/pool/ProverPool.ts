@@ -18,7 +18,7 @@ import { AncestryProof, Proof, ProofSystemId } from "../../../domain/Proof.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { allSystems } from "../../../proofs/ProofSystem.ts"
-import { noLimit } from "../../jobs/BlockJobs.ts"
+import { noLimit, turnGrace } from "../../jobs/BlockJobs.ts"
 import { Jobs, type JobSpec, type JobState, type JobsView, OutputCheck } from "../../jobs/Jobs.ts"
 import { aboutOf, blockJobId, mergeJobId, MergeRef, Neighbours, ProofJobKind, proofSystemOf } from "../../jobs/ProofJobs.ts"
 import { Deadline } from "../../rpc/Deadline.ts"
@@ -26,6 +26,7 @@ import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
 import type { RoleTransport } from "../../rpc/RoleTransport.ts"
 import { Store } from "../../store/Store.ts"
 import { makeWitnessReader } from "../../witnesses/WitnessReader.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import { JobRequests } from "./JobRequests.ts"
 import { ProofFailure } from "./ProofFailure.ts"
 import { ProofRequests } from "./ProofRequests.ts"
@@ -135,13 +136,20 @@ const askedBlocks = Effect.fnUntraced(function*({ account, jobs, store, systems 
   return open.map(({ block }) => block)
 })
 
-const forgetSettled = Effect.fnUntraced(function*(jobs: Jobs["Service"], requests: JobRequests, upTo: BlockNumber) {
+/** @param spared blocks whose jobs stay, because an earlier process has not stored their proofs and a turn may ask for them */
+const forgetSettled = Effect.fnUntraced(function*(
+  jobs: Jobs["Service"],
+  requests: JobRequests,
+  upTo: BlockNumber,
+  spared: ReadonlyArray<BlockRef>
+) {
+  const isSpared = ({ hash }: BlockRef) => spared.some((block) => block.hash === hash)
   const overIn = (states: ReadonlyArray<JobState>) =>
     Effect.map(jobsIn(jobs, states), (all) => all.filter(({ block, id }) => block.number <= upTo && !requests.isAwaited(id)))
   // An earlier planner may have left merges behind, which run before all blocks.
   const left = (yield* overIn(["ready", "running"])).filter(({ kind }) => kind === "merge")
   if (left.length > 0) yield* jobs.cancel(left.map(({ id }) => id), "its blocks are settled")
-  yield* jobs.forget((yield* overIn(["done", "cancelled"])).map(({ id }) => id))
+  yield* jobs.forget((yield* overIn(["done", "cancelled"])).filter(({ block }) => !isSpared(block)).map(({ id }) => id))
 })
 
 /** Another proof system took over, the keys are new, or an earlier version named its jobs differently. */
@@ -168,6 +176,7 @@ export class ProverPool extends Context.Service<ProverPool, RoleShape<typeof Pro
       const refusals = new Refusals(parts, review, l1)
       const proofs = new ProofRequests({ ...parts, requests, review, ledger: yield* LedgerSource, readWitness: yield* makeWitnessReader })
 
+      const startedAt = yield* uptime
       yield* cancelUseless(parts)
       yield* fibers.fork(review.sweepForever())
       yield* fibers.fork(Stream.runForEach(jobs.changes, (view) => alarms.observe("the pool's jobs", stuckIn(view))))
@@ -184,7 +193,8 @@ export class ProverPool extends Context.Service<ProverPool, RoleShape<typeof Pro
         asked: Effect.fn("ProverPool.asked")(() => askedBlocks(parts)),
         settled: Effect.fn("ProverPool.settled")(function*({ upTo }) {
           review.hearTip(upTo)
-          yield* forgetSettled(jobs, requests, upTo)
+          const isYoung = (yield* uptime) < startedAt + turnGrace
+          yield* forgetSettled(jobs, requests, upTo, isYoung ? yield* askedBlocks(parts) : [])
         }),
         changes: () => Stream.map(jobs.changes, statusOf)
       })
