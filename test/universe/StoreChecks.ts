@@ -73,7 +73,9 @@ const retention: Part = Effect.fnUntraced(function*(truth) {
   const isRecent = (number: number) => {
     return number > (eventsIn(blocks.slice(0, final + 3), "StateUpdated").at(-1)?.to.number ?? 0)
   }
-  const recent = eventsIn(blocks, "Credited").filter(({ account, block, kind }) => {
+  // A node deletes its proofs of earlier keys.
+  const upgradedIn = eventsIn(blocks, "SuccessorInstalled").at(-1)?.at.block ?? 0
+  const recent = eventsIn(blocks.slice(upgradedIn), "Credited").filter(({ account, block, kind }) => {
     return kind === "leaf" && account === truth.node.operator.account && isRecent(block)
   })
   const lost = recent.filter(({ block }) => !stored.some(({ statement }) => statement.to.number === block))
