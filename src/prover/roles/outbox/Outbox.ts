@@ -51,7 +51,7 @@ export class Outbox extends Context.Service<Outbox, {
   readonly weigh: (weight: NamedWeight) => Effect.Effect<void, OutboxBusy | L1Unavailable>
   /** The present terms as a pure function, for a role that chooses among transactions of at most this weight. */
   readonly bidding: (most: Weight) => Effect.Effect<(weight: Weight) => Result.Result<Bid, Hold>, L1Unavailable>
-  /** The base fee of L1's newest block, in wei. Asking for it costs at most one request in each block. */
+  /** The base fee of L1's newest block, in wei. It is read with the account, so it adds no request to an offer. */
   readonly baseFee: Effect.Effect<bigint, L1Unavailable>
   /** Sets whether updates may cost more than they earn. That can begin while one is pending. */
   readonly setOverdue: (overdue: boolean) => void
