@@ -159,6 +159,14 @@ const headStartOf = ({ assembly }: SettlingMemory, policy: SettlingPolicy, isImp
   return Math.max(scaledHeadStart(least, assembly?.took ?? 0, policy.patience), least + (policy.statedAssembly ?? 0))
 }
 
+/** Since when the tip could be continued. Proofs from before the node's start count as old as L1's idle time. */
+const settlableSince = (before: SettlingMemory, { heaviest, now, rollup }: SettlingFacts): FirstSeen | undefined => {
+  if (rollup.open.length === 0 || heaviest.length === 0) return undefined
+  const idle = idleSince(rollup)
+  const waited = rollup.tip.hash === before.provenAtStart && idle !== undefined ? Number(rollup.timestamp - idle) : 0
+  return firstSeen(before.settlable, rollup.tip.hash, now - 1_000 * Math.max(waited, 0))
+}
+
 /** The next step, by what L1, the proofs and the operator say. */
 export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, policy: SettlingPolicy): SettlingDecision => {
   const { completeTo, heaviest, now, rollup, wantsRaiseOf } = facts
@@ -171,10 +179,7 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   const holder = Option.getOrUndefined(turn.holder)
   const revert = revertOf(rollup, parameters)
   const urgent = holder === me || revert !== undefined
-  const idle = idleSince(rollup)
-  const waited = tip.hash === before.provenAtStart && idle !== undefined ? Number(rollup.timestamp - idle) : 0
-  const since = now - 1_000 * Math.max(waited, 0)
-  const settlable = open.length > 0 && heaviest.length > 0 ? firstSeen(before.settlable, tip.hash, since) : undefined
+  const settlable = settlableSince(before, facts)
   const atAnyPrice = urgent || (settlable !== undefined && now - settlable.at > patience)
   const decided = (step: SettlingStep, seen: Partial<SettlingMemory> = {}): SettlingDecision => ({
     step,
@@ -192,12 +197,8 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
     // A node that has just started may find that it can prove the blocks after all.
     const { isDue, step } = revert
     const revertible = firstSeen(before.revertible, step.oldest.id, now)
-    return decided(
-      isDue && now - revertible.at > patience
-        ? step
-        : { _tag: "Wait", because: { _tag: "RevertAhead", checkpoint: step.oldest.number, because } },
-      { revertible }
-    )
+    const ahead = { _tag: "Wait", because: { _tag: "RevertAhead", checkpoint: step.oldest.number, because } } as const
+    return decided(isDue && now - revertible.at > patience ? step : ahead, { revertible })
   }
   const plan = planned.success
 
@@ -219,13 +220,9 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   const ready: Readiness = firstSeen(before.ready, tip.hash, now)
   const starts = startsBehind(me, tip.hash, provers) + startsYielded(parameters, before.lostRaces, provers.size, now)
   const until = Math.ceil(ready.at + starts * headStartOf(before, policy, atAnyPrice))
-  const shownUntil = until - now + (facts.timeOfDay ?? now)
-  const decision = decided(
-    urgent || until <= now
-      ? { _tag: "Submit", plan, open, terms: terms.success }
-      : { _tag: "Wait", because: { _tag: "OthersGoFirst", first, last, until: shownUntil } },
-    { hold, ready }
-  )
+  const because = { _tag: "OthersGoFirst", first, last, until: until - now + (facts.timeOfDay ?? now) } as const
+  const submit = { _tag: "Submit", plan, open, terms: terms.success } as const
+  const decision = decided(urgent || until <= now ? submit : { _tag: "Wait", because }, { hold, ready })
   return !urgent && until > Math.ceil(ready.at) ? { ...decision, goesAt: until } : decision
 }
 
