@@ -53,6 +53,7 @@ const unusual = Effect.gen(function*() {
   const authorisation = yield* Effect.promise(() => prover.signTypedData(voucherData(hintDomain(deployment), hintKey)))
   const l1 = {
     url: [url("one"), url("two")],
+    sendUrl: url("relay"),
     addressesFile,
     signer: { url: url("signer"), account },
     earnings: leastJoin.vault,
