@@ -55,7 +55,7 @@ const until = Effect.fnUntraced(function*(what, slots, holds) {
 
 it(
   "a node sends through the relay, cancels in public, and outlasts a relay that fails",
-  { timeout: 120_000 },
+  { timeout: 300_000 },
   () =>
     withVirtualRollup(
       options,
@@ -98,7 +98,14 @@ it(
         assert.isAtMost(relayed.length, 6, "one request a minute")
         assert.match((yield* blamed).join(), /no block has included/)
 
+        const held = yield* begin("holds")
+        yield* until("the next update reaches the relay", 10, Effect.sync(() => relayed.length > 0))
+        assert.match((yield* blamed).join(), /no block has included/, "an acceptance does not end the alarm")
+        yield* settles("sooner, beside the same relay", 12, held)
+
         yield* settles("through the relay again", 10, yield* begin("includes"))
+        assert.isEmpty(published)
+        yield* settles("once more", 10, yield* begin("includes"))
         assert.deepStrictEqual([published, yield* blamed], [[], []])
       })
     )

@@ -10,7 +10,7 @@
  *
  * Invariant: the relay can delay a nonce, but cannot hold it for ever. A missed turn costs more than a copied update.
  * So a transaction goes to the public providers if the relay has failed for three slots, or if no block has used the
- * nonce for 25 slots. The next nonce is offered to the relay again.
+ * nonce for 25 slots. The next nonce is offered to the relay again, but only for five slots, until one gets through.
  *
  * Example: the relay accepts an update with nonce 7, and a rival settles the same blocks. The cancellation goes to the
  * public providers and uses nonce 7, while the relay withdraws the update. Nonce 8 goes to the relay alone.
@@ -37,6 +37,8 @@ const believedFor = Duration.toMillis("1 minute")
 const mayFailFor = Duration.toMillis("36 seconds")
 /** How long a nonce is left to the relay alone. Flashbots Protect gives up after the same 25 blocks. */
 const privateFor = Duration.toMillis("5 minutes")
+/** The same for a relay that has got the last transaction into no block. */
+const onTrialFor = Duration.toMillis("1 minute")
 /** A failure after so long a pause does not continue the failure before it. */
 const forgottenAfter = Duration.toMillis("15 minutes")
 
@@ -57,6 +59,8 @@ export class Relay {
   readonly #mempool: Mempool
   #flight: Flight | undefined
   #failing: { readonly since: number; readonly last: number } | undefined
+  /** Whether the relay has accepted a transaction in vain. Only an inclusion ends that, and no further acceptance. */
+  #isOnTrial = false
 
   constructor(relay: Pick<Upstream, "name" | "send">, mempool: Mempool) {
     this.#relay = relay
@@ -76,14 +80,22 @@ export class Relay {
   readonly send: Mempool["send"] = (transaction) =>
     Effect.flatMap(uptime, (now) => {
       const { nonce } = transaction
-      if (this.#flight?.nonce !== nonce) this.#flight = { nonce, since: now, acceptedAt: new Map(), isPublic: false }
-      const flight = this.#flight
+      if (this.#flight?.nonce !== nonce) this.#begin(nonce, now)
+      const flight = this.#flight!
       if (this.#mempool.isCancellation(transaction)) return this.#cancel(transaction, flight)
       if (flight.isPublic) return this.#mempool.send(transaction)
-      if (now - flight.since < privateFor) return this.#sendPrivately(transaction, flight, now)
-      const minutes = privateFor / 60_000
-      return this.#sendPublicly(transaction, flight, `no block has included its transaction in ${minutes} minutes`)
+      const [limit, time] = this.#isOnTrial ? [onTrialFor, "a minute"] : [privateFor, "5 minutes"]
+      if (now - flight.since < limit) return this.#sendPrivately(transaction, flight, now)
+      this.#isOnTrial = true
+      return this.#sendPublicly(transaction, flight, `no block has included its transaction in ${time}`)
     })
+
+  /** If the nonce before was used although only the relay had its transaction, the relay works. */
+  #begin(nonce: number, now: number): void {
+    const last = this.#flight
+    if (last?.nonce === nonce - 1 && !last.isPublic && last.acceptedAt.size > 0) this.#isOnTrial = false
+    this.#flight = { nonce, since: now, acceptedAt: new Map(), isPublic: false }
+  }
 
   #offer({ raw }: SignedTransaction): Effect.Effect<Reply> {
     return this.#relay.send({ method: "eth_sendRawTransaction", params: [raw] })
@@ -104,13 +116,13 @@ export class Relay {
       if (reason === undefined || saysKnown.test(reason)) {
         flight.acceptedAt.set(transaction.hash, now)
         this.#failing = undefined
-        return observeIfWatched(this, undefined)
+        return this.#isOnTrial ? Effect.void : observeIfWatched(this, undefined)
       }
       const before = this.#failing
       const since = before !== undefined && now - before.last < forgottenAfter ? before.since : now
       this.#failing = { since, last: now }
       if (now - since >= mayFailFor) return this.#sendPublicly(transaction, flight, reason)
-      const failure = { reason: `the relay ${this.#relay.name} says: ${reason}` }
+      const failure = { reason: `the relay ${this.#relay.name} ${reply._tag === "Refusal" ? "says" : "fails"}: ${reason}` }
       return reply._tag === "Refusal"
         ? Effect.fail(new TransactionRefused(failure))
         : Effect.fail(new L1Unavailable({ operation: "eth_sendRawTransaction", ...failure }))
