@@ -11,6 +11,7 @@ import { TreePlanner } from "../../src/prover/roles/planner/TreePlanner.ts"
 import { Database } from "../../src/prover/store/Database.ts"
 import { Store } from "../../src/prover/store/Store.ts"
 import { pass } from "../simulation/virtual.ts"
+import { said } from "../simulation/world.ts"
 import { failed, inBuild, settles, tip, withNode } from "./faultyNode.ts"
 import { Knobs, strangersProof } from "./model.ts"
 
@@ -142,6 +143,16 @@ describe("a wrong build", () => {
       })
     }
   }
+
+  withNode("leaves no limit on the size of updates behind", bundles, function*(node) {
+    node.build = 1
+    yield* node.start
+    yield* lasts(node, 2, /ProofRefused/)
+    node.build = 0
+    yield* recovers(node)
+    const sizes = (yield* said("StateUpdated")).map(({ from, to }) => to.number - from.number)
+    assert.isAtMost(sizes.filter((size) => size === 1).length, 1, sizes.join())
+  })
 
   withNode("loses its wrong merge, and keeps the right parts", merges, function*(node) {
     const garbage = Effect.map((proof) => inBuild(9, proof))

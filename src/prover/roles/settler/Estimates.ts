@@ -42,6 +42,8 @@ export class Estimates {
   /** Whether the last choice was short of money. Only then is an update judged before it is built. */
   #isShort = false
   #sizeLimit: SizeLimit | undefined
+  /** Whether L1 has called even the smallest update invalid. Then a wrong proof was the cause, and not the size. */
+  #wasInvalid = false
 
   constructor(policy: SettlingPolicy, system: ProofSystemId) {
     this.#policy = policy
@@ -95,10 +97,14 @@ export class Estimates {
   readonly #dryRun = Effect.fnUntraced(function*(this: Estimates, { parts, plan, update }: Draft) {
     const alarms = yield* Alarms
     const gas = yield* Effect.catchTag((yield* L1).dryRun({ kind: "update", update }), "CallRefused", Effect.succeed)
-    if (typeof gas === "bigint") return yield* Effect.as(alarms.observe("settler's proof", undefined), gas)
+    if (typeof gas === "bigint") {
+      if (this.#wasInvalid) [this.#sizeLimit, this.#wasInvalid] = [undefined, false]
+      return yield* Effect.as(alarms.observe("settler's proof", undefined), gas)
+    }
     const mayLackGas = lacksOfGas.includes(gas.error) || isProofInvalid(gas.error)
     if (mayLackGas && (yield* this.shrink(plan, gas.message))) return undefined
     if (isProofInvalid(gas.error)) {
+      this.#wasInvalid = true
       yield* alarms.observe("settler's proof", { _tag: "ProofRefused", system: this.#system, subject: subjectOf(plan) })
       yield* (yield* ProverPool).refused(parts)
     }
