@@ -232,7 +232,7 @@ groups:
           severity: blocking
         annotations:
           summary: "L1 refuses the proof of an update that consists of proofs which this node accepts. The node tries again with further blocks."
-          description: "Compare the rollup's own proof system with its verifier on L1: docs/proof-systems.md says what both must agree on. Until then, this node settles nothing."
+          description: "Check the build and the keys of this node's prover. If they are right, compare the rollup's own proof system with its verifier on L1: docs/proof-systems.md says what both must agree on. Until then, this node settles nothing."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProviderFailing
         expr: "lignum_condition{code=\"ProviderFailing\"} == 1"

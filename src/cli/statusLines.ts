@@ -8,6 +8,7 @@ import { alarmLines, bold, dim, marked, section, yellow } from "../platform/moni
 import { chainLine, childMark, provingLine } from "../prover/api/TerminalParts.ts"
 import { ether, shortAmount } from "../domain/Ether.ts"
 import { idleReason, verdictOf } from "../prover/api/Verdict.ts"
+import { countOf } from "./jobs/lines.ts"
 import { countWorkers } from "../prover/api/Workers.ts"
 
 const starting = [dim("starting")]
@@ -41,7 +42,7 @@ const provingLines = ({ node, work }: NodeState, now: number): ReadonlyArray<str
   return section("proving", [
     ...running.map((proof) => provingLine(proof, hosts.length > 1, now)),
     ...idle === null ? [] : [dim(`${all - busy} of ${all} workers idle: ${idleReason(node, idle)}`)],
-    ...quarantined === 0 ? [] : [yellow(`${quarantined} jobs failed and wait for you: lignum jobs list --state quarantined`)]
+    ...quarantined === 0 ? [] : [yellow(`${countOf(quarantined, "job")} failed: lignum jobs list --state quarantined`)]
   ])
 }
 

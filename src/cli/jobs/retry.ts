@@ -13,7 +13,8 @@ import { countOf } from "./lines.ts"
 /** The job is neither quarantined nor cancelled, so there is nothing to retry. */
 export class NothingToRetry extends Schema.TaggedError<NothingToRetry>()("NothingToRetry", { job: JobId, state: JobState }) {
   override get message() {
-    return `${this.job} is ${this.state}: only quarantined or cancelled jobs can be retried`
+    const next = this.state === "ready" ? ". A host that has failed begins the next attempt within a minute" : ""
+    return `${this.job} is ${this.state}: only quarantined or cancelled jobs can be retried${next}`
   }
 }
 

@@ -88,7 +88,9 @@ export const chainConditions = {
     facts: { system: Schema.String, subject: Schema.String },
     message: ({ subject, system }) => `L1 refuses the ${system} proof of ${subject}, although this node accepts the proof of each block`,
     cure: () =>
-      "Compare the rollup's own proof system with its verifier on L1: docs/proof-systems.md says what both must agree on. Until then, this node settles nothing."
+      "Check the build and the keys of this node's prover. If they are right, compare the rollup's own proof system " +
+      "with its verifier on L1: docs/proof-systems.md says what both must agree on. " +
+      "Until then, this node settles nothing."
   }),
   ProviderFailing: kind({
     severity: "warning",

@@ -24,14 +24,16 @@ export const idleBeside = ([first, ...others]: ReadonlyArray<Decision>): Idle =>
     ? { _tag: "NothingWaits" }
     : { _tag: "PassedOver", from: BlockNumber.make(first.atom.from), to: BlockNumber.make(first.atom.to), reason: first.reason, others: others.length }
 
-export const explainIdle = (idle: Idle): string => {
+/** @param waiting the jobs that no host has begun */
+export const explainIdle = (idle: Idle, waiting = 0): string => {
   switch (idle._tag) {
     case "NoHost":
       return "no host proves at the moment"
     case "HostsStopping":
       return "every host is about to stop"
     case "NothingWaits":
-      return "no block waits for a proof"
+      if (waiting === 0) return "no block waits for a proof"
+      return "jobs wait, but each host pauses after a failure or cannot do them"
     case "PassedOver":
       return `${describeRange(idle)}: ${explain(idle.reason)}` + (idle.others === 0 ? "" : `; ${idle.others} more are skipped`)
   }

@@ -74,7 +74,7 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
       waiting,
       quarantined,
       // The planner knows why it requests no work, and the pool only that nothing was requested.
-      idle: idle === null ? null : explainIdle(planner.idle ?? idle)
+      idle: idle === null ? null : explainIdle(planner.idle ?? idle, waiting)
     }
   },
 

@@ -46,7 +46,7 @@ export const L1Config = Schema.Struct({
   /** Most questions go to the first provider that works, questions about money to all of them. */
   url: field("Use these JSON-RPC providers over HTTP: one address or a list", Schema.Union([HttpUrl, Schema.NonEmptyArray(HttpUrl)])),
   /** Cancellations, and the transactions of commands, go to the providers. */
-  sendUrl: field("Send the node's transactions through this private relay", Schema.optionalKey(HttpUrl)),
+  sendUrl: field("Send the node's transactions through this private relay: one address", Schema.optionalKey(HttpUrl)),
   addressesFile: file("Read the chain id and the contracts from this output of the deployment", Schema.String),
   deployedWithin: field("Wait this long for that file, if the node starts first", defaulting(FiniteDuration, Duration.zero)),
   keyFile: secretFile("Send transactions with the private key in this file of mode 600", Schema.optionalKey(Schema.String)),

@@ -11,6 +11,7 @@ describe("ND-5: an idle worker", () => {
   })
 
   it("tells the most urgent block that is passed over, and how many more are", () => {
+    assert.match(explainIdle(idleBeside([]), 1), /^jobs wait, but each host pauses/)
     assert.match(explainIdle(idleBeside([left(7)])), new RegExp(`^block 7: it is left to ${prover(2)} for now$`))
     assert.match(explainIdle(idleBeside([left(7), left(8), left(9)])), new RegExp(`^block 7: it is left to ${prover(2)} for now; 2 more`))
   })
