@@ -54,7 +54,10 @@ export const chooseUpdate = (
   for (const plan of halvesOf(largest.plan, limits)) {
     // The fixed gas of many tiny updates would burn the rest of the budget for a few blocks.
     const smaller = price(plan, blocksIn(plan) < limits.blocksPerUpdate)
-    if (Result.isSuccess(smaller.bid)) return { ...smaller, isShort: true }
+    // Judged by its own earnings alone, a single block would take a turn's whole bounty, and leave the backlog.
+    const share = largest.weight.worth! * BigInt(blocksIn(plan)) / BigInt(blocksIn(largest.plan))
+    const passes = Result.isSuccess(smaller.bid) && Result.isSuccess(limits.bidFor({ ...smaller.weight, worth: share }))
+    if (passes) return { ...smaller, isShort: true }
   }
   return { ...largest, isShort: true }
 }

@@ -51,6 +51,12 @@ describe("the choice of an update", () => {
     assert.deepStrictEqual(choose(0n, spent), { blocks: 16, goes: false, mustPay: false })
   })
 
+  it("does not shrink to the size that only a turn's bounty pays for", () => {
+    const withBounty = (plan) => ({ gas: BigInt(100 + 10 * blocksIn(plan)), worth: 120n })
+    const bidFor = ({ gas, worth }) => gas <= worth ? Result.succeed({ gas }) : Result.fail(spent)
+    assert.isTrue(Result.isFailure(chooseUpdate(planOf([16]), { blocksPerUpdate: 4, bidFor }, withBounty).bid))
+  })
+
   it("stays whole while it waits for something that a smaller one would wait for, too", () => {
     assert.deepStrictEqual(choose(7n, { _tag: "RepeatedReverts" }), { blocks: 16, goes: false, mustPay: false })
   })
