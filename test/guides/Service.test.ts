@@ -3,7 +3,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { cpSync } from "node:fs"
+import { execFileSync } from "node:child_process"
 import { join } from "node:path"
 import { freePorts } from "../../src/platform/net/FreePorts.ts"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
@@ -34,7 +34,8 @@ it.live.skipIf(missing !== undefined)("by ops/README.md, systemd runs a node who
     const rollup = yield* startDevnet
     const sent = yield* temporaryFolder
     rollup.sendFiles(sent)
-    cpSync(sent, join(files, "sent"), { recursive: true, dereference: true })
+    // Node's `cpSync` leaves a link inside a folder as it is, and the machine may not see where the link leads.
+    execFileSync("cp", ["-rL", sent, join(files, "sent")])
     const { run, start } = yield* startMachine([files, join(packageRoot, "node_modules")])
     const [port, watchPort] = yield* freePorts(2)
     yield* run(
