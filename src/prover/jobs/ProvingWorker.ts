@@ -99,7 +99,8 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           yield* onProgress({ fraction: 0, stage: "starting" })
           const system = systems.find((each) => proofSystemOf(each) === spec.requires.proofSystem)
           if (system !== undefined) yield* restarts.restartIfFailing(system, attempt)
-          const limit = timeLimitOf(timeLimit, system, attempt)
+          const stored = attempt === 1 ? undefined : Option.getOrUndefined(yield* jobs.get(job))
+          const limit = timeLimitOf(timeLimit, system, stored?.attempts ?? [])
           const output = yield* withTimeLimit({ subject: spec.subject, limit }, onProgress, (hear) => perform(systems, spec, hear)).pipe(
             Effect.catchDefect((defect) => Effect.fail(new ProvingFailed({ subject: spec.subject, reason: String(defect), retry: true }))),
             measureProof(spec.kind)

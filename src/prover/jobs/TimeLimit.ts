@@ -5,20 +5,28 @@
 import { Duration, Effect, Option, Queue } from "effect"
 import { type OnProgress, type ProofSystem, ProvingFailed, usualTimeLimit } from "../../proofs/ProofSystem.ts"
 import { WitnessFiles } from "../../proofs/WitnessFile.ts"
+import type { Attempt } from "./Jobs.ts"
 
 /** The most times that a default limit doubles. */
 const mostDoublings = 3
 
+/** Marks the stored reason of an attempt that the limit has ended, for all hosts. */
+const ranOut = "without progress; `proving.timeLimit` can allow more"
+
 /**
- * The limit of an attempt. A default doubles with each further attempt, in case the proof was only slow.
+ * The limit of an attempt. A default doubles with each attempt that it has ended, in case the proof was only slow.
+ * Other failures do not count: after a few crashes, a hang would otherwise hold up the job eight times as long.
  *
  * @param configured the setting `proving.timeLimit`
  */
 export const timeLimitOf = (
   configured: Duration.Duration | undefined,
   system: ProofSystem["Service"] | undefined,
-  attempt: number
-): Duration.Duration => configured ?? Duration.times(system?.timeLimit ?? usualTimeLimit, 2 ** Math.min(attempt - 1, mostDoublings))
+  earlier: ReadonlyArray<Attempt>
+): Duration.Duration => {
+  const doublings = Math.min(earlier.filter(({ reason }) => reason.includes(ranOut)).length, mostDoublings)
+  return configured ?? Duration.times(system?.timeLimit ?? usualTimeLimit, 2 ** doublings)
+}
 
 /** Runs a job's work, and interrupts it when it has reported no progress for `limit`. */
 export const withTimeLimit = Effect.fnUntraced(function*<A>(
@@ -39,7 +47,7 @@ export const withTimeLimit = Effect.fnUntraced(function*<A>(
       if (Option.isNone(next)) break
       allowed = next.value
     }
-    const reason = `it was ended after ${Duration.format(allowed)} without progress; \`proving.timeLimit\` can allow more`
+    const reason = `it was ended after ${Duration.format(allowed)} ${ranOut}`
     return yield* new ProvingFailed({ subject, reason, retry: true })
   })
 
