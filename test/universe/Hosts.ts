@@ -21,6 +21,7 @@ import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { RoleHolders } from "../../src/prover/cluster/ClusterTransport.ts"
 import { ControlHost, controlRole } from "../../src/prover/cluster/ControlRoles.ts"
 import { RoleStatus } from "../../src/prover/cluster/RoleStatus.ts"
+import { LeaseTerms } from "../../src/prover/jobs/Jobs.ts"
 import { ProvingHost } from "../../src/prover/jobs/ProvingWorker.ts"
 import { openTables } from "../../src/prover/node/EmbeddedStore.ts"
 import { watchDatabase } from "../../src/prover/node/Outages.ts"
@@ -28,6 +29,9 @@ import { type NodeChild, provingWorker, roleChildren, roleSurroundings } from ".
 import { RoleLeases } from "../../src/prover/store/RoleLeases.ts"
 import type { Machines } from "./Machines.ts"
 import type { Placement } from "./Placement.ts"
+
+/** As on Postgres, an idle host sends heartbeats. Otherwise the other host would take it for dead. */
+const terms = { heartbeat: 30_000, expiry: 180_000, isShared: true }
 
 /** One process of an operator. */
 export interface Host {
@@ -89,6 +93,7 @@ export const makeHost = Effect.fnUntraced(function*(
       Context.add(ProvingHost, { name, sizes: ["small", "big"], cores: 2, memory: 1_000_000 }),
       Context.add(ControlHost, { name, address: { host: name, port: 1 }, supervision }),
       Context.add(RoleStatus, status),
+      Context.add(LeaseTerms, { sqlite: terms, postgres: terms }),
       Context.add(Sharding.Sharding, yield* placement.join(place))
     )
     const tables = yield* Effect.provideContext(openTables, ports)

@@ -158,8 +158,13 @@ export const faultsOf = <Tag extends Fault["_tag"]>(
 export const hadWrongVerifier = (plan: Plan, prover: number): boolean =>
   faultsOf(plan, "ProverWrong").some((fault) => hits(fault, prover) && ["wrongBuild", "wrongVerifier"].includes(fault.how))
 
+/** A host with a full disk takes seconds to stop, and meanwhile meets peers that already have the new keys. */
+const upgradesLate = (plan: Plan): boolean =>
+  faultsOf(plan, "KeyUpgrade").some((upgrade) => faultsOf(plan, "DiskFull").some((full) => isActive(full, endOf(upgrade))))
+
 /** Whether a node's verifier differs from its peers'. They then disconnect each other for ten minutes or more (OC-1). */
-export const disagreesOnProofs = (plan: Plan): boolean => plan.provers.length > 1 && plan.provers.some((_, prover) => hadWrongVerifier(plan, prover))
+export const disagreesOnProofs = (plan: Plan): boolean =>
+  plan.provers.length > 1 && (upgradesLate(plan) || plan.provers.some((_, prover) => hadWrongVerifier(plan, prover)))
 
 /** Whether a prover has a fault of one kind at a time. */
 export const suffers = (plan: Plan, tag: Fault["_tag"], prover: number, second: number): boolean =>

@@ -30,7 +30,7 @@ export interface HostNeeds {
 }
 
 /** How long a stopping host may take to sign off. After that, its leases expire. */
-const farewell = "5 seconds"
+export const farewell = "5 seconds"
 
 const why = ({ outcome, reason }: { readonly outcome: string; readonly reason: string }): Revocation["why"] | undefined => {
   if (outcome === "lost") return "expired"

@@ -139,6 +139,8 @@ export interface Terms {
   readonly heartbeat: number
   /** Silence after which a host counts as dead. It must be longer than any pause of a living host. */
   readonly expiry: number
+  /** Whether other processes judge a host by its heartbeats, so that an idle one sends them. Default: on Postgres. */
+  readonly isShared?: boolean
 }
 
 /** Lease times by database. With SQLite, all hosts live in the same process as the database, so silence hardly matters. */

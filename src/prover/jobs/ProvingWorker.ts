@@ -11,6 +11,7 @@ import { allSystems, ProvingFailed } from "../../proofs/ProofSystem.ts"
 import { logEvent } from "../../platform/telemetry/Log.ts"
 import { measureProof } from "../../platform/telemetry/Measures.ts"
 import { reached } from "../../platform/telemetry/Traces.ts"
+import { farewell } from "./HostSession.ts"
 import { type Capabilities, Jobs, type Lease } from "./Jobs.ts"
 import { aboutOf, perform, proofSystemOf } from "./ProofJobs.ts"
 import { timeLimitOf, withTimeLimit } from "./TimeLimit.ts"
@@ -123,7 +124,8 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
                 ),
               OutputInvalid: ({ message }) => Effect.andThen(Effect.logWarning(message), countFailure(message))
             }),
-            Effect.onInterrupt(() => host.giveBack([lease])),
+            // A database that takes no writes must not keep the host from stopping. The lease then expires.
+            Effect.onInterrupt(() => Effect.timeoutOption(host.giveBack([lease]), farewell)),
             Effect.ensuring(change(({ running }) => ({ running: running - 1 })))
           )
       )

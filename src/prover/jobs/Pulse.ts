@@ -19,10 +19,10 @@ import { sweep } from "./Sessions.ts"
 export const makePulse = Effect.fnUntraced(function*(
   database: Database["Service"],
   hosts: ReadonlySet<HostSession>,
-  { expiry, heartbeat }: Terms
+  { expiry, heartbeat, isShared }: Terms
 ): Effect.fn.Return<{ readonly noteRunning: Effect.Effect<void> }, never, Scope.Scope> {
   const { dialect, read, sql } = database
-  const shared = dialect === "postgres"
+  const shared = isShared ?? dialect === "postgres"
   const running = yield* Latch.make(true)
   let inTouchSince = yield* uptime
   let touched = inTouchSince
