@@ -76,7 +76,9 @@ const explanations: Part = Effect.fnUntraced(function*(truth) {
     (replaces || (kind !== "update" && kind !== "claim")) && ended.some((mined) => mined.hash === hash) &&
     !hasLine(second)
   )
-  const failed = ended.filter(({ endedAt, outcome }) => outcome !== "done" && !hasLine(journal.secondOf(endedAt)))
+  // `endedAt` is by the node's clock, and the log's times are the true ones.
+  const timed = hasMet(truth, "ClockJump") ? [] : ended
+  const failed = timed.filter(({ endedAt, outcome }) => outcome !== "done" && !hasLine(journal.secondOf(endedAt)))
   return {
     "signatures without a line": [unexplained.map(({ kind }) => kind).join(), ""],
     "failed transactions without a line": [failed.length, 0]

@@ -116,7 +116,8 @@ export class SettlerLoop {
     return Effect.map(this.#orObstacle(this.#step(seen, known, Duration.toMillis(tick))), (outcome) => {
       if (typeof outcome === "number") return outcome
       this.#activity = outcome
-      return tick
+      // L1's refusal seldom ends before the next block, which wakes the loop. Providers count each estimate.
+      return outcome._tag === "Failed" && outcome.error === "CallRefused" ? 3 * Duration.toMillis(tick) : tick
     })
   }
 
