@@ -79,5 +79,5 @@ it("a host in a container offers the memory of its limit", ({ onTestFinished }) 
   // A stand-in for the limit of a cgroup, which a test cannot set without rights.
   const limit = vi.spyOn(process, "constrainedMemory").mockReturnValue(2 ** 29)
   onTestFinished(() => limit.mockRestore())
-  assert.strictEqual(Context.get(Context.empty(), ProvingHost).memory, 512)
+  assert.strictEqual(ProvingHost.defaultValue().memory, 512)
 })
