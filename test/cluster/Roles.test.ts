@@ -2,6 +2,7 @@
 /** All roles of an operator on two hosts, over models of L1 and the ledger; and what hosts that join are told. */
 import { assert, layer } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Option, Redacted, Schema, Scope, Stream } from "effect"
+import { vi } from "vitest"
 import * as ClusterClient from "../../src/prover/cluster/ClusterClient.ts"
 import * as SharedConfig from "../../src/prover/cluster/SharedConfig.ts"
 import { devnetParameters } from "../../src/devnet/DevnetConfig.ts"
@@ -31,6 +32,9 @@ import { freshDatabase, Postgres } from "../postgres.ts"
 import { startReceiver } from "../telemetry/receiver.ts"
 import { loopback, quietly, secret } from "./hosts.ts"
 import { type ModelHost, startModelHost } from "./modelHost.ts"
+
+// Each test takes seconds. A hang must not cost the usual quarter of an hour.
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 })
 
 const ports = operatorPorts(simulatedAccount(1), eager()).pipe(
   Layer.provideMerge(modelRollup({ seed: "hosts", ledger: { length: 2, blockTime: Duration.millis(200) } }))
