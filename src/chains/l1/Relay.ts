@@ -3,7 +3,7 @@
  *
  * A relay cannot simply be one more provider, because a relay is no mempool:
  * - No provider shows what the relay holds. So the node remembers what the relay has accepted.
- * - The relay drops a transaction after 25 blocks, and tells nobody. It ignores a transaction that it still has.
+ * - The relay drops a transaction after 25 blocks, without notice. It ignores a transaction that it still has.
  *   So the node believes an acceptance for a minute only, and then the outbox sends the transaction again.
  * - The relay takes a cancellation as a request to withdraw, and never passes it on. The nonce would stay unused.
  *   So a cancellation goes to the public providers, and the relay gets a copy.

@@ -26,7 +26,7 @@ const extend = (streaks: Map<string, Streak>, key: string, now: number): void =>
   streaks.set(key, { since, count: count + 1 })
 }
 
-/** A host gives up on its programs after so many failures in a row, or repeated jobs, whatever the next job is. */
+/** A host gives up on its programs after so many failures in a row, or repeated jobs, even if the next job is new. */
 const tolerated = 3
 
 /** The number of finished jobs to remember. */

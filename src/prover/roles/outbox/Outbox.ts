@@ -6,8 +6,8 @@
  * the same nonce, and a role that crashed would forget a transaction that L1 can still include.
  *
  * So a role only offers a transaction. The outbox signs it and stores it. From then on the outbox's own loop
- * sends it, replaces it at a higher fee, sends it again after a reorganisation, and concludes it, whatever
- * the role does meanwhile. The loop publishes its state, and calls no role.
+ * sends it, replaces it at a higher fee, sends it again after a reorganisation, and concludes it, even while
+ * the role waits or restarts. The loop publishes its state, and calls no role.
  *
  * The invariant: nothing is sent that is not stored, and at most one nonce is pending. All state is in the store
  * and on L1, so after a crash the loop repeats a step. Two processes may even perform the same step at once.
