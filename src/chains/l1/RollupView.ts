@@ -5,7 +5,7 @@
  * show that it is complete: a provider may have pruned logs, may not have indexed them yet, or may serve a fork.
  *
  * Invariant: each published view is the fold of the known events up to one block, on the chain of that block. A view
- * can lack an event for a while. So before a payment or an alarm, the caller compares the view with the contracts' state.
+ * can lack an event for a while. So before a payment or an alarm, the caller compares the view with the contracts.
  *
  * Each of these places catches a case that the others cannot:
  *
