@@ -19,7 +19,7 @@ import { price } from "./market/price.ts"
 import { sharing } from "./market/sharing.ts"
 import { BadInput, type Bar, type Bench } from "./Report.ts"
 
-/** A pot of 0.000225 ETH at the target, as in the example of `docs/deployment.md`. */
+/** A pot of 0.000225 ETH at the target, as in the example of `docs/rollup/deployment.md`. */
 const file = {
   blockGas: 45_000_000,
   blockTime: "12 seconds",

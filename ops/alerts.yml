@@ -128,7 +128,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The ledger's answer with a block's witness has more than 16 MiB. The node cannot prove that block, and asks again every five minutes."
-          description: "Ask the rollup's team to serve the large part of the witness as a file, at `GET /witness-file`: docs/ledger.md shows how."
+          description: "Ask the rollup's team to serve the large part of the witness as a file, at `GET /witness-file`: docs/rollup/ledger.md shows how."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessFileTooLarge
         expr: "lignum_condition{code=\"WitnessFileTooLarge\"} == 1"
@@ -232,7 +232,7 @@ groups:
           severity: blocking
         annotations:
           summary: "L1 refuses the proof of an update that consists of proofs which this node accepts. The node tries again with further blocks."
-          description: "Check the build and the keys of this node's prover. If they are right, compare the rollup's own proof system with its verifier on L1: docs/proof-systems.md says what both must agree on. Until then, this node settles nothing."
+          description: "Check the build and the keys of this node's prover. If they are right, compare the rollup's own proof system with its verifier on L1: docs/rollup/proof-systems.md says what both must agree on. Until then, this node settles nothing."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProviderFailing
         expr: "lignum_condition{code=\"ProviderFailing\"} == 1"
@@ -448,7 +448,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The validators have switched off all verifiers. L1 settles nothing and reverts nothing."
-          description: "The validators must install a successor with a working verifier: see docs/decisions.md."
+          description: "The validators must install a successor with a working verifier: see docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSuccessorPending
         expr: "lignum_condition{code=\"SuccessorPending\"} == 1"
@@ -456,7 +456,7 @@ groups:
           severity: warning
         annotations:
           summary: "The validators have named a contract that replaces the state update, and it is not installed yet."
-          description: "If that is planned, give the provers the new `join.json`. If not, the validators must withdraw it: see docs/decisions.md."
+          description: "If that is planned, give the provers the new `join.json`. If not, the validators must withdraw it: see docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointsStalled
         expr: "lignum_condition{code=\"CheckpointsStalled\"} == 1"

@@ -1,5 +1,5 @@
 /**
- * Fails when a rule of `docs/protocol.md` has no test, or no section in `docs/protocol/`. With `--list`, it prints each rule's tests.
+ * Fails when a rule of `docs/spec/README.md` has no test, or no section in `docs/spec/`. With `--list`, it prints each rule's tests.
  */
 import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
@@ -13,8 +13,8 @@ const filesBelow = (folder: string, suffix: RegExp): ReadonlyArray<string> =>
 const idsIn = (file: string, pattern: RegExp): ReadonlyArray<string> => Array.from(readFileSync(join(root, file), "utf8").matchAll(pattern), ([, id]) => id!)
 
 /** Rule IDs in the order of the document's table. */
-const rules = idsIn("docs/protocol.md", /^\| ([A-Z]{2}-\d+) \|/gm)
-const sections = filesBelow("docs/protocol", /\.md$/).flatMap((file) => idsIn(file, /^#+ ([A-Z]{2}-\d+): /gm))
+const rules = idsIn("docs/spec/README.md", /^\| ([A-Z]{2}-\d+) \|/gm)
+const sections = filesBelow("docs/spec", /\.md$/).flatMap((file) => idsIn(file, /^#+ ([A-Z]{2}-\d+): /gm))
 
 /**
  * Names of tests by file: the texts of `describe`, `it` and their like, names in tables, and forge's test functions, whose names spell
@@ -42,12 +42,12 @@ for (const id of rules) {
   if (citing.length === 0) uncited++
   if (citing.length === 0 || process.argv.includes("--list")) console.log(`${id}  ${citing.length > 0 ? citing.join(", ") : "NO TEST CITES IT"}`)
 }
-if (rules.length === 0) throw new Error("docs/protocol.md lists no rules")
+if (rules.length === 0) throw new Error("docs/spec/README.md lists no rules")
 if (uncited > 0) console.log(`${uncited} rules are cited by no test`)
 
 const faults = [
-  ...rules.filter((id) => !sections.includes(id)).map((id) => `${id} has no section in docs/protocol/`),
-  ...sections.filter((id) => !rules.includes(id)).map((id) => `${id} is not in the table of docs/protocol.md`)
+  ...rules.filter((id) => !sections.includes(id)).map((id) => `${id} has no section in docs/spec/`),
+  ...sections.filter((id) => !rules.includes(id)).map((id) => `${id} is not in the table of docs/spec/README.md`)
 ]
 for (const line of faults) console.log(line)
 process.exitCode = uncited + faults.length > 0 ? 1 : 0

@@ -232,7 +232,7 @@ if (size === "--heavy" || size === "--all") console.log("\nThe long tests were s
 if (size !== "--quick" && postgresPrograms() === undefined) console.log(`\nThe tests on Postgres were skipped. ${new PostgresMissing().message}`)
 if (size !== "--quick" && pgbouncerProgram() === undefined) console.log("\nThe tests of a pooler were skipped. They need PgBouncer.")
 if (size !== "--quick" && chromiumProgram() === undefined) console.log(`\nThe tests of the node's page were skipped. ${chromiumMissing}`)
-if (skipped.length > 0) console.log(`\nThese tests were skipped. docs/testing.md says what they need:\n${skipped.join("\n")}`)
+if (skipped.length > 0) console.log(`\nThese tests were skipped. docs/contributor/testing.md says what they need:\n${skipped.join("\n")}`)
 if (retried.length > 0) console.log(`\nThese tests passed only at their second try:\n${retried.join("\n")}`)
 if (failures.length > 0) console.log(`\nThese tests failed:\n${failures.join("\n")}`)
 if (stages === usualStages) {

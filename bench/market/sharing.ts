@@ -37,7 +37,7 @@ export const sharing: Part = Effect.fnUntraced(function*(usual) {
       const [race, ruled] = [yield* deviation(open, player, given), yield* deviation(assigned, player, given)]
       const honest = { id: `${name}: honest profit`, value: dollars(race.honestProfit), unit: "$ a day" }
       rows.push(
-        // This one needs a changed node that watches its rivals. `docs/mechanism.md` has what it costs them.
+        // This one needs a changed node that watches its rivals. `docs/spec/mechanism.md` has what it costs them.
         player === "withholds" ? honest : { ...honest, atLeast: 0 },
         { id: `${name}: gain in the open race`, value: race.gain, unit: "%" },
         { id: `${name}: gain with assigned blocks`, value: ruled.gain, unit: "%", atMost: 10 }

@@ -59,7 +59,7 @@ contract ReputationTest is Base {
         vm.assertEq(vault.totalReputation(), 0);
     }
 
-    /// @dev Values of the rule computed apart from this code, by the formula in `docs/protocol.md`.
+    /// @dev Values of the rule computed apart from this code, by the formula in `docs/spec/README.md`.
     function test_FM3_decaysToTheUnit() public {
         uint256[2][8] memory short = [
             [uint256(0), 1_000_000_007],

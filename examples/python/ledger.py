@@ -1,4 +1,4 @@
-"""The sequencer of a counter rollup. It makes blocks, serves them to provers (docs/ledger.md) and follows L1 (docs/sequencer.md).
+"""The sequencer of a counter rollup. It makes blocks, serves them to provers (docs/rollup/ledger.md) and follows L1 (docs/rollup/sequencer.md).
 
 Each of these requests increments the counter in the next block: curl -X POST http://127.0.0.1:4600/increment
 """

@@ -1,4 +1,4 @@
-"""Poseidon2 over the BN254 scalar field, the hash of lignum's block headers (docs/protocol/encodings.md)."""
+"""Poseidon2 over the BN254 scalar field, the hash of lignum's block headers (docs/spec/encodings.md)."""
 
 ORDER = 21888242871839275222246405745257275088548364400416034343698204186575808495617
 

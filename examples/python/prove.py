@@ -1,4 +1,4 @@
-"""The proof system of a counter rollup, as a command that lignum runs (docs/proof-systems.md).
+"""The proof system of a counter rollup, as a command that lignum runs (docs/rollup/proof-systems.md).
 
 The rollup's state is a number. A block increments it once for each unit of prover gas. The proof of a block consists of the counter before
 it, the header before it, and its own header. Verifiers execute the block again: this program does, and on L1 the contract

@@ -51,7 +51,7 @@ const tellRisks = Effect.fnUntraced(function*(config: string) {
 export const deploy = Command.make(
   "deploy",
   {
-    config: Flag.String("config").pipe(Flag.withDescription("Description of the rollup, a JSON file; see docs/deployment.md")),
+    config: Flag.String("config").pipe(Flag.withDescription("Description of the rollup, a JSON file; see docs/rollup/deployment.md")),
     source: Flag.String("source").pipe(Flag.withDescription("URL or command of a node of the chain, if the file has a `source`"), Flag.optional),
     dryRun: Flag.Boolean("dry-run").pipe(Flag.withDescription("Check everything and print the cost, but send nothing"), Flag.withDefault(false)),
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print the content of join.json as the last line"), Flag.withDefault(false))

@@ -21,7 +21,7 @@ export const doctor = Command.make(
   },
   Effect.fn(function*({ json, ...flags }) {
     const checks = yield* allChecks(yield* readConfiguration(flags))
-    yield* report("docs/conditions.md", checks.map(finding), json).pipe(nameConfiguration(flags))
+    yield* report("docs/reference/conditions.md", checks.map(finding), json).pipe(nameConfiguration(flags))
   })
 ).pipe(
   Command.withDescription("Find what keeps a prover's node from working, and how to fix it"),

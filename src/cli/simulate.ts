@@ -23,7 +23,7 @@ const optional = (name: string, description: string) => {
 
 /** The flags that describe the market, by their names. */
 const inputs = {
-  "scenario": optional("scenario", "Provers, costs, demand and shocks; see docs/simulate.md"),
+  "scenario": optional("scenario", "Provers, costs, demand and shocks; see docs/rollup/simulate.md"),
   "base-fee": optional("base-fee", "Constant base fee of L1, like \"2 gwei\" (default: 0.1, 1, 10)"),
   "fees": optional("fees", "CSV file of L1's base fees, or \"fitted\" for those of 2024"),
   "from": optional("from", "First day of those fees to use, like 2024-03-02"),
@@ -112,7 +112,7 @@ export const simulate = Command.make(
   "simulate",
   {
     config: Flag.String("config").pipe(
-      Flag.withDescription("Description of the rollup, a JSON file; see docs/deployment.md")
+      Flag.withDescription("Description of the rollup, a JSON file; see docs/rollup/deployment.md")
     ),
     inputs,
     engine: Flag.Literals("engine", ["pure", "nodes"]).pipe(

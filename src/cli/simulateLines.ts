@@ -55,7 +55,7 @@ const adviceLines = (money: Money) => (answer: CaseAnswer): ReadonlyArray<string
   const { changed, changes, isLate, losesMoney, name } = answer
   if (changed === null) {
     return isLate || losesMoney
-      ? ["", `${name}: no parameter helps. See the limits in docs/mechanism.md.`]
+      ? ["", `${name}: no parameter helps. See the limits in docs/spec/mechanism.md.`]
       : []
   }
   const { longestWait, perBlock, provers } = changed

@@ -39,7 +39,7 @@ const run = Command.make(
   "run",
   {
     join: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json")),
-    source: Flag.String("source").pipe(Flag.withDescription("URL or command of your own node of the chain; see docs/sources.md")),
+    source: Flag.String("source").pipe(Flag.withDescription("URL or command of your node of the chain; see docs/rollup/sources.md")),
     l1: typedFlag("l1", ProviderList).pipe(Flag.withDescription("JSON-RPC URL of L1. Repeat it for further providers"), Flag.atLeast(1)),
     keyFile: Flag.String("key-file").pipe(Flag.withDescription("File with the validator's key; without it, only serve the ledger"), Flag.optional),
     data: Flag.String("data").pipe(
@@ -59,7 +59,7 @@ const run = Command.make(
   Command.withDescription("Follow an existing chain, serve its ledger, and sign its checkpoints"),
   Command.withExamples([{
     command: "lignum validator run --join join.json --key-file validator.key --source http://127.0.0.1:26657 --l1 http://127.0.0.1:8545",
-    description: "Run beside your node of the chain; see docs/validators.md"
+    description: "Run beside your node of the chain; see docs/rollup/validators.md"
   }])
 )
 

@@ -1,6 +1,6 @@
 /**
  * The table of conditions that an operator must know of. The node's start, its alarms, `lignum doctor`, `/readyz`, the metrics, the alert rules
- * and `docs/conditions.md` take code, severity, wording and cure from here.
+ * and `docs/reference/conditions.md` take code, severity, wording and cure from here.
  */
 import { type Duration, Record, Schema } from "effect"
 import { chainConditions } from "./conditions/Chain.ts"

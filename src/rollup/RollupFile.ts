@@ -72,7 +72,7 @@ const Shares = Schema.Struct({
   reserve: percentage(RewardShares.fields.reserve)
 }).pipe(Schema.decodeTo(RewardShares))
 
-/** The protocol's parameters with units. Each has a default ("Parameters" in `docs/protocol.md`). */
+/** The protocol's parameters with units. Each has a default ("Parameters" in `docs/spec/README.md`). */
 const Parameters = Schema.Struct({
   idleFallback: defaulting(Time, defaultParameters.idleFallback),
   turnLength: defaulting(Time, defaultParameters.turnLength),

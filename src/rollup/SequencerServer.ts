@@ -20,7 +20,7 @@ export interface SequencerAnswers extends HeaderRules {
 const NextHeaderFields = Schema.Struct(Struct.pick(Header.fields, ["number", "parentHash", "proverPrice", "signalMultiplier", "timestamp", "hashing"]))
 const encodeNext = encoderOf(NextHeaderFields)
 
-/** The routes of `docs/sequencer.md`. */
+/** The routes of `docs/rollup/sequencer.md`. */
 export const sequencerRoutes = ({ cost, reverts, signals, ...rules }: SequencerAnswers) =>
   Layer.mergeAll(
     HttpRouter.add(

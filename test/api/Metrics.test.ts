@@ -70,8 +70,8 @@ describe("the metrics of a node", () => {
       assert.strictEqual(promtool(["check", "metrics"], yield* metricsOf(state)), "")
     }).pipe(fresh))
 
-  it("are all in docs/metrics.md, with their types", () => {
-    const page = readFileSync(new URL("../../docs/metrics.md", import.meta.url), "utf8")
+  it("are all in docs/reference/metrics.md, with their types", () => {
+    const page = readFileSync(new URL("../../docs/reference/metrics.md", import.meta.url), "utf8")
     const described = [...page.matchAll(/^\| `(\w+)` \| (\w+) \|/gm)].map(([, name, type]) => `${name} ${type}`)
     assert.deepStrictEqual(described.toSorted(), [...metrics].map(([name, { type }]) => `${name} ${type}`).toSorted())
   })

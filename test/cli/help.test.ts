@@ -35,7 +35,7 @@ describe("lignum --help", () => {
 describe("what operators read", () => {
   it.effect("has none of the project's private words", () =>
     Effect.gen(function*() {
-      const generated = ["docs/conditions.md", "docs/errors.md", "ops/alerts.yml"]
+      const generated = ["docs/reference/conditions.md", "docs/reference/errors.md", "ops/alerts.yml"]
       const texts = [JSON.stringify(yield* helpOf([])), ...generated.map((file) => readFileSync(join(packageRoot, file), "utf8"))]
       assert.isNull(texts.join("\n").match(/\b(mend(s|ed)?|cure[sd]?|draws?|office|dear(er)?|heeds?)\b/gi))
     }).pipe(Effect.provide(NodeServices.layer)))

@@ -82,7 +82,7 @@ describe("lignum node", () => {
       }
       const addresses = join(folder, "addresses.json")
       amend(addresses, (json) => json.chainId = sepolia.id)
-      await refused(/for development only/, /docs\/ceremony\.md/, /deploy with `developmentKeys`/)
+      await refused(/for development only/, /docs\/rollup\/ceremony\.md/, /deploy with `developmentKeys`/)
       amend(config, (json) => json.proving.developmentKeys = true)
       await refused(/deploy with `developmentKeys`/)
       amend(addresses, (json) => json.developmentKeys = true)

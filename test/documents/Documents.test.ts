@@ -9,10 +9,11 @@ import { configurationPage } from "./fields.ts"
 import { gasPage } from "./gas.ts"
 
 describe("documents that are made from the code are current", () => {
-  it("docs/conditions.md", () => expect(conditionsPage()).toMatchFileSnapshot("../../docs/conditions.md"))
-  it("docs/configuration.md", () => expect(configurationPage()).toMatchFileSnapshot("../../docs/configuration.md"))
-  it("docs/errors.md", () => expect(errorsPage()).toMatchFileSnapshot("../../docs/errors.md"))
-  it("docs/gas.md", () => expect(gasPage()).toMatchFileSnapshot("../../docs/gas.md"))
-  it("docs/api.openapi.json", () => expect(`${JSON.stringify(OpenApi.fromApi(Api), undefined, 2)}\n`).toMatchFileSnapshot("../../docs/api.openapi.json"))
+  it("docs/reference/conditions.md", () => expect(conditionsPage()).toMatchFileSnapshot("../../docs/reference/conditions.md"))
+  it("docs/reference/configuration.md", () => expect(configurationPage()).toMatchFileSnapshot("../../docs/reference/configuration.md"))
+  it("docs/reference/errors.md", () => expect(errorsPage()).toMatchFileSnapshot("../../docs/reference/errors.md"))
+  it("docs/reference/gas.md", () => expect(gasPage()).toMatchFileSnapshot("../../docs/reference/gas.md"))
+  it("docs/reference/api.openapi.json", () =>
+    expect(`${JSON.stringify(OpenApi.fromApi(Api), undefined, 2)}\n`).toMatchFileSnapshot("../../docs/reference/api.openapi.json"))
   it("ops/alerts.yml", () => expect(alertRules()).toMatchFileSnapshot("../../ops/alerts.yml"))
 })

@@ -5,19 +5,20 @@ import { blocksIn, commandsOf, pages, textOf } from "./pages.ts"
 
 /** These tests read a guide's `sh` blocks, and fail if they leave out a command. */
 const followed = {
-  "docs/api.md": "test/guides/Operator.test.ts",
-  "docs/ceremony.md": "test/guides/Ceremony.test.ts",
-  "docs/deployment.md": "test/guides/Team.test.ts",
-  "docs/devnet.md": "test/examples/Guides.test.ts",
-  "docs/history.md": "test/guides/Operator.test.ts",
-  "docs/hosts.md": "test/guides/Operator.test.ts",
-  "docs/operating.md": "test/examples/Guides.test.ts",
-  "docs/postgres.md": "test/guides/Operator.test.ts",
-  "docs/providers.md": "test/guides/Operator.test.ts",
-  "docs/sequencer.md": "test/guides/Team.test.ts",
-  "docs/simulate.md": "test/examples/Guides.test.ts",
-  "docs/validators.md": "test/guides/Validators.test.ts",
-  "docs/your-own-rollup.md": "test/e2e/package.test.ts",
+  "docs/reference/api.md": "test/guides/Operator.test.ts",
+  "docs/rollup/ceremony.md": "test/guides/Ceremony.test.ts",
+  "docs/rollup/deployment.md": "test/guides/Team.test.ts",
+  "docs/start/devnet.md": "test/examples/Guides.test.ts",
+  "docs/spec/l1.md": "test/guides/Operator.test.ts",
+  "docs/prover/hosts.md": "test/guides/Operator.test.ts",
+  "docs/prover/join.md": "test/examples/Guides.test.ts",
+  "docs/prover/maintenance.md": "test/examples/Guides.test.ts",
+  "docs/prover/postgres.md": "test/guides/Operator.test.ts",
+  "docs/prover/providers.md": "test/guides/Operator.test.ts",
+  "docs/rollup/sequencer.md": "test/guides/Team.test.ts",
+  "docs/rollup/simulate.md": "test/examples/Guides.test.ts",
+  "docs/rollup/validators.md": "test/guides/Validators.test.ts",
+  "docs/rollup/your-own-rollup.md": "test/e2e/package.test.ts",
   "examples/bridge/README.md": "test/examples/Bridge.test.ts",
   "examples/cometbft/README.md": "test/examples/CometBft.test.ts",
   "examples/evm/README.md": "test/examples/Evm.test.ts",
@@ -33,7 +34,7 @@ const listed = {
     "run by .ci/run": ["npm ci", "npm test"],
     "run by test/examples/Guides.test.ts": ["npm start"]
   },
-  "docs/install.md": {
+  "docs/start/install.md": {
     "run by test/install/npm.test.ts": [
       "npm init --yes",
       "npm install git+REPOSITORY",
@@ -45,18 +46,18 @@ const listed = {
       "lignum --version"
     ]
   },
-  "docs/decisions.md": {
+  "docs/rollup/decisions.md": {
     "run by test/rollup/Decisions.test.ts and bench chain, with other file names": [
       "lignum propose hand-over --config rollup.json --out proposal.json",
       "lignum validator approve proposal.json --key-file validator.key --join join.json --l1 https://l1.example > alice.approval.json",
       "lignum decide alice.approval.json bob.approval.json carol.approval.json --config rollup.json"
     ]
   },
-  "docs/watch.md": {
+  "docs/rollup/watch.md": {
     "run by test/watch/Watch.test.ts": ["lignum watch --join join.json --l1 https://l1.example --once"],
     "run by test/guides/Service.test.ts": ["lignum watch --join join.json --l1 https://l1.example --port 4700"]
   },
-  "docs/node.md": {
+  "docs/prover/proving.md": {
     "NOT RUN: they download and build another project": [
       "sudo apt install git build-essential cmake nasm m4 xz-utils wget",
       "git clone --recurse-submodules https://github.com/iden3/rapidsnark",
@@ -65,7 +66,7 @@ const listed = {
       "make host"
     ]
   },
-  "docs/proof-systems.md": {
+  "docs/rollup/proof-systems.md": {
     "run by test/e2e/package.test.ts": ["lignum keys build --circuit counter.circom --directory keys"],
     "run by test/guides/Operator.test.ts": ["lignum check prover keys --ledger http://127.0.0.1:4600"],
     "run by test/proofs/OwnRulesMerged.test.ts, with a setup for development": [
@@ -78,7 +79,7 @@ const listed = {
 }
 
 /** Their commands start the tests themselves. `Commands.test.ts` checks that the scripts exist. */
-const aboutTests = ["CONTRIBUTING.md", "docs/universe.md", "examples/sp1/README.md"]
+const aboutTests = ["CONTRIBUTING.md", "docs/contributor/universe.md", "examples/sp1/README.md"]
 
 const shellBlocksOf = (page) => blocksIn(textOf(page)).filter(({ language }) => ["", "bash", "console", "sh", "shell"].includes(language))
 const commandsIn = (page) => shellBlocksOf(page).flatMap(({ text }) => commandsOf(text))

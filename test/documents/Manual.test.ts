@@ -7,7 +7,7 @@ import { pages, textOf, withoutBlocks } from "./pages.ts"
 
 const exists = (path) => existsSync(join(packageRoot, path))
 
-const references = ["docs/conditions.md", "docs/configuration.md", "docs/errors.md"]
+const references = ["docs/reference/conditions.md", "docs/reference/configuration.md", "docs/reference/errors.md"]
 /** The changelog grows with every version, and speaks of things that are gone. */
 const manual = pages.filter((page) => page !== "CHANGELOG.md")
 
@@ -35,12 +35,12 @@ it("no page but the generated references has more than 2,500 words", () => {
 
 it("every relative link leads to a file, and to a heading if it names one", () => {
   const sample = "[a](glossary.md#glossary) [b](gone.md) [c](glossary.md#gone) <img src=\"gone.png\">"
-  expect(linksOf("docs/gas.md", sample).map(isBroken)).toEqual([false, true, true, true])
+  expect(linksOf("docs/reference/gas.md", sample).map(isBroken)).toEqual([false, true, true, true])
   expect(pages.flatMap((page) => linksOf(page).filter(isBroken).map((link) => ({ page, ...link })))).toEqual([])
 })
 
 it("the README or the protocol's first page lists every page in docs", () => {
-  const listed = ["README.md", "docs/protocol.md"].flatMap((page) => linksOf(page).map(({ target }) => target))
+  const listed = ["README.md", "docs/spec/README.md"].flatMap((page) => linksOf(page).map(({ target }) => target))
   expect(pages.filter((page) => page.startsWith("docs/") && !listed.includes(page))).toEqual([])
 })
 

@@ -1,5 +1,5 @@
 /**
- * Makes `docs/conditions.md` from the table of conditions.
+ * Makes `docs/reference/conditions.md` from the table of conditions.
  */
 import { conditionCodes, conditions, type Severity, usualCureOf } from "../../src/domain/Condition.ts"
 import { postingConditions } from "../../src/domain/conditions/Posting.ts"
@@ -51,7 +51,7 @@ The node works, but you should act.
 ${table("warning")}
 ## A rollup's conditions
 
-\`lignum watch\`, \`lignum post\` and the validators log their alarms as a node does, and [serve them](watch.md#routes). For L1, its providers and
+\`lignum watch\`, \`lignum post\` and the validators log their alarms as a node does, and [serve them](../rollup/watch.md#routes). For L1, its providers and
 failing steps, they use a node's codes.
 
 ### The rollup as a whole

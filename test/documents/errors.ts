@@ -1,5 +1,5 @@
 /**
- * Makes `docs/errors.md` from the errors of the contracts and their notices.
+ * Makes `docs/reference/errors.md` from the errors of the contracts and their notices.
  */
 import { globSync, readFileSync } from "node:fs"
 import { join } from "node:path"
@@ -41,7 +41,7 @@ A running node does not exit when L1, the ledger or its database fails. It raise
 ## Errors of the contracts
 
 When a contract refuses a call, the message names one of these errors. Its name begins with the
-[rule](protocol.md) that the call breaks: \`ST6\` is ST-6.
+[rule](../spec/README.md) that the call breaks: \`ST6\` is ST-6.
 
 | error | means |
 | --- | --- |

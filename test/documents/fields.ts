@@ -1,5 +1,5 @@
 /**
- * Makes the table of a node's fields in `docs/configuration.md` from their schema.
+ * Makes the table of a node's fields in `docs/reference/configuration.md` from their schema.
  */
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
@@ -15,6 +15,6 @@ export const configurationPage = (): string => {
     const fallback = textOf(defaultOf(field))
     return `| \`${field.name}\` | ${field.description} |${fallback === "" ? "" : ` \`${fallback}\``} |\n`
   })
-  const [before, after] = readFileSync(join(packageRoot, "docs", "configuration.md"), "utf8").split(header)
+  const [before, after] = readFileSync(join(packageRoot, "docs/reference/configuration.md"), "utf8").split(header)
   return `${before}${header}${rows.join("")}${after!.replace(/^(\|.*\n)+/, "")}`
 }

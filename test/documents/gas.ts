@@ -1,5 +1,5 @@
 /**
- * Makes `docs/gas.md` from the gas snapshots of the contracts' tests.
+ * Makes `docs/reference/gas.md` from the gas snapshots of the contracts' tests.
  */
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
@@ -72,7 +72,7 @@ const rollups = () => ({
 export const gasPage = (): string => `# Gas
 
 This page is generated from \`contracts/snapshots\`, which \`npm run -s contracts\` measures under the rules of Osaka.
-[performance.md](performance.md#proving) has the gas of merged proofs.
+[performance.md](../contributor/performance.md#proving) has the gas of merged proofs.
 
 ## State updates
 
@@ -80,7 +80,7 @@ These are whole transactions with Groth16 proofs, including their calldata.
 
 ${table("update", updates())}
 
-The [rules for expensive gas](protocol/rewards.md#rw-11-the-settlement-fund) are off there. With them:
+The [rules for expensive gas](../spec/rewards.md#rw-11-the-settlement-fund) are off there. With them:
 
 ${table("update", marketUpdates())}
 

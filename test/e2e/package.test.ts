@@ -104,7 +104,7 @@ console.log(header, typeof entry1.runNode, typeof entry2.serveLedger)
     })))
   })
 
-  it("docs/your-own-rollup.md leads from an empty folder to a settled rollup", async () => {
+  it("docs/rollup/your-own-rollup.md leads from an empty folder to a settled rollup", async () => {
     const guide = join(folder, "guide")
     mkdirSync(guide)
     symlinkSync(join(project, "node_modules"), join(guide, "node_modules"))
@@ -115,7 +115,7 @@ console.log(header, typeof entry1.runNode, typeof entry2.serveLedger)
     writeFileSync(example, move(readFileSync(example, "utf8")))
 
     let shown = ""
-    await followGuide(join(installed, "docs", "your-own-rollup.md"), {
+    await followGuide(join(installed, "docs/rollup/your-own-rollup.md"), {
       folder: guide,
       amend: (text) =>
         move(text)

@@ -23,7 +23,8 @@ const operate = Effect.fnUntraced(function*(joinFile) {
   copyFileSync(joinFile, join(folder, "join.json"))
   const deployment = yield* readJoinFile(joinFile)
   const { url } = deployment.l1
-  const guide = textOf("docs/operating.md").replaceAll("https://l1.example", url)
+  const guide = ["docs/prover/join.md", "docs/prover/maintenance.md"].map(textOf).join("\n")
+    .replaceAll("https://l1.example", url)
   const { commands: [init, register, node, watch, money, jobs, backUp, leave, withdraw], run, said, start } = yield* guideShell(guide, folder)
   const prints = (commands, expected) => Effect.map(run(commands), ({ stdout }) => assert.match(stdout, expected))
 
@@ -49,10 +50,10 @@ const operate = Effect.fnUntraced(function*(joinFile) {
   yield* prints(withdraw, /got 1 ETH back/)
 })
 
-it.live("by docs/devnet.md and docs/operating.md, an operator joins a devnet, earns and leaves", () =>
+it.live("by docs/start/devnet.md and docs/prover/join.md, an operator joins a devnet, earns and leaves", () =>
   Effect.gen(function*() {
     const folder = yield* temporaryFolder
-    const { commands: [devnet, report], run, start } = yield* guideShell(textOf("docs/devnet.md"), folder)
+    const { commands: [devnet, report], run, start } = yield* guideShell(textOf("docs/start/devnet.md"), folder)
     const joinFile = join(folder, "devnet", "join.json")
     yield* Effect.scoped(Effect.gen(function*() {
       yield* start(`${devnet} ${pace}`)
@@ -67,10 +68,10 @@ it.live("by docs/devnet.md and docs/operating.md, an operator joins a devnet, ea
     assert.isAtLeast(updatesOf(yield* run(`cd "${packageRoot}" && npm start -- ${again}`)), 2)
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
-it.live("the command of docs/simulate.md prints the figures that the page shows", () =>
+it.live("the command of docs/rollup/simulate.md prints the figures that the page shows", () =>
   Effect.gen(function*() {
     const folder = yield* temporaryFolder
-    const guide = textOf("docs/simulate.md")
+    const guide = textOf("docs/rollup/simulate.md")
     const [rollup, , answer] = blocksIn(guide)
     writeFileSync(join(folder, "rollup.json"), rollup.text)
     const { commands: [simulate], run } = yield* guideShell(guide, folder)

@@ -1,6 +1,6 @@
 // @module-tag heavy
 /**
- * The commands of docs/ceremony.md. Circuits of one constraint stand in for the real ones, whose steps take hours, and
+ * The commands of docs/rollup/ceremony.md. Circuits of one constraint stand in for the real ones, whose steps take hours, and
  * powers of tau from this machine for the public ones.
  */
 import { assert, it } from "@effect/vitest"
@@ -12,10 +12,10 @@ import { lignumHere } from "../cli/lignum.ts"
 import { blocksIn, commandsOf, textOf } from "../documents/pages.ts"
 import { temporaryFolder } from "../examples/guideShell.ts"
 
-it.live("by docs/ceremony.md, three people make keys, and one of them verifies them", () =>
+it.live("by docs/rollup/ceremony.md, three people make keys, and one of them verifies them", () =>
   Effect.gen(function*() {
     const folder = yield* temporaryFolder
-    const commands = blocksIn(textOf("docs/ceremony.md")).flatMap(({ text }) => commandsOf(text))
+    const commands = blocksIn(textOf("docs/rollup/ceremony.md")).flatMap(({ text }) => commandsOf(text))
     const [start, ada, ben, beacon, finish, verify, ...more] = commands
     assert.isEmpty(more)
     const run = Effect.fnUntraced(function*(command) {

@@ -9,23 +9,23 @@ import { guideShell } from "../examples/guideShell.ts"
 import { live } from "../rollup/deploying.ts"
 import { until } from "./devnet.ts"
 
-live("by docs/deployment.md and docs/sequencer.md, a team deploys and asks for its next header", (its) =>
+live("by docs/rollup/deployment.md and docs/rollup/sequencer.md, a team deploys and asks for its next header", (its) =>
   Effect.gen(function*() {
     const { at, configuration: { genesis }, configure, url } = its
     // No ledger runs yet: `post` answers the sequencer all the same.
     const [port, ledgerPort] = yield* freePorts(2)
     const ledger = { url: `http://127.0.0.1:${ledgerPort}` }
     configure({ validators: ["alice.json"], market: { highestBaseFee: "100 gwei" }, ledger })
-    const deployment = textOf("docs/deployment.md").replaceAll("https://l1.example", url)
+    const deployment = textOf("docs/rollup/deployment.md").replaceAll("https://l1.example", url)
     const { commands: [create, certify, deploy, check], run } = yield* guideShell(deployment, at("."))
     yield* run(create)
     yield* run(deploy)
     yield* run(check)
-    const { checkpoint } = JSON.parse(blocksIn(textOf("docs/ledger.md")).find(({ text }) => text.includes("\"certificate\"")).text)
+    const { checkpoint } = JSON.parse(blocksIn(textOf("docs/rollup/ledger.md")).find(({ text }) => text.includes("\"certificate\"")).text)
     writeFileSync(at("checkpoint.json"), JSON.stringify({ checkpoint }))
     assert.strictEqual(JSON.parse((yield* run(certify)).stdout).certificate.signers, "1")
 
-    const guide = textOf("docs/sequencer.md").replaceAll("8081", port).replace(/(?<=--json ').*(?=')/, JSON.stringify(genesis))
+    const guide = textOf("docs/rollup/sequencer.md").replaceAll("8081", port).replace(/(?<=--json ').*(?=')/, JSON.stringify(genesis))
     const sequencer = yield* guideShell(guide, at("."))
     const [post, ask] = sequencer.commands
     yield* sequencer.start(post)

@@ -14,11 +14,11 @@ import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
 import { until } from "../examples/until.ts"
 import { account } from "../rollup/deploying.ts"
 
-it.live("docs/validators.md leads to a checkpoint of a chain's finalized blocks", () =>
+it.live("docs/rollup/validators.md leads to a checkpoint of a chain's finalized blocks", () =>
   Effect.gen(function*() {
     const [l1, chain] = yield* Effect.forEach([31_337, 7], (chainId) => Anvil.start({ port: 0, chainId }))
     const [[port], folder] = [yield* freePorts(1), yield* temporaryFolder]
-    const guide = textOf("docs/validators.md").replaceAll("4600", port)
+    const guide = textOf("docs/rollup/validators.md").replaceAll("4600", port)
       .replaceAll("http://127.0.0.1:8545", l1.url).replaceAll("http://127.0.0.1:9545", chain.url)
     writeFileSync(join(folder, "rollup.json"), blocksIn(guide).find(({ language }) => language === "json").text)
     writeFileSync(join(folder, "l1.key"), toHex(account.getHdKey().privateKey), { mode: 0o600 })

@@ -1,5 +1,5 @@
 /**
- * The commands of `docs/install.md`, in empty folders and with the npm registry. `npm run installs` runs them on every
+ * The commands of `docs/start/install.md`, in empty folders and with the npm registry. `npm run installs` runs them on every
  * version of Node below. `npm run heavy` runs those for a tarball, on the newest.
  */
 // @module-tag heavy
@@ -20,7 +20,7 @@ const releases = [
   { node: "20.20.2", npm: "10.8.2" }
 ].slice(0, isLongForm ? undefined : 1)
 
-const page = readFileSync(join(packageRoot, "docs", "install.md"), "utf8")
+const page = readFileSync(join(packageRoot, "docs/start/install.md"), "utf8")
 
 /** The last block of commands in a section. */
 const commandsOf = (heading) => [...page.split(`### ${heading}\n`)[1].split("\n#")[0].matchAll(/```sh\n([^]*?)```/g)].at(-1)[1]

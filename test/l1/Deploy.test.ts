@@ -241,7 +241,7 @@ describe("deployment on a real chain", () => {
       const here = yield* chain(validators(1), sepolia.id)
       const refusal = yield* Effect.flip(deploy(here.options))
       assert.strictEqual(refusal.step, "checking the proving keys")
-      assert.match(refusal.reason, /for development only.*docs\/ceremony\.md.*`developmentKeys` if chain 11155111 is a testnet/)
+      assert.match(refusal.reason, /for development only.*docs\/rollup\/ceremony\.md.*`developmentKeys` if chain 11155111 is a testnet/)
       const real = yield* Effect.flip(deploy({ ...here.options, chainId: mainnet.id, developmentKeys: true }))
       assert.match(real.reason, /Ethereum is no testnet/)
 

@@ -139,11 +139,11 @@ const settleAll = Effect.fnUntraced(
 it.live("ST-3: settles with a proof system in TypeScript", () =>
   settleAll(fileURLToPath(new URL("../../examples/python/keys", import.meta.url)), {}, ({ verifyingKeys }) => ({ proofSystem: counterProofs(verifyingKeys) })))
 
-it.live.skipIf(!hasPython)("ST-3: settles with the command that docs/proof-systems.md shows", () =>
+it.live.skipIf(!hasPython)("ST-3: settles with the command that docs/rollup/proof-systems.md shows", () =>
   Effect.gen(function*() {
     const fs = yield* FileSystem.FileSystem
     const keys = yield* fs.makeTempDirectoryScoped()
-    const text = yield* fs.readFileString(fileURLToPath(new URL("../../docs/proof-systems.md", import.meta.url)))
+    const text = yield* fs.readFileString(fileURLToPath(new URL("../../docs/rollup/proof-systems.md", import.meta.url)))
     const files = [...text.matchAll(/^`([\w.]+)`:\n\n```\w+\n(.*?)^```$/gms)]
     assert.deepStrictEqual(files.map(([, name]) => name), ["manifest.json", "prove.py", "HashVerifier.sol"])
     for (const [, name, content] of files) yield* fs.writeFileString(join(keys, name!), content!)

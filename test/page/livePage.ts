@@ -66,7 +66,7 @@ const checkPanels = async (page: Page, folder: string) => {
 
 /**
  * Opens the page of a race's winner in a browser. Checks the race, every panel, and a role that restarts. With `LIGNUM_TEST_PICTURES` set,
- * it replaces the picture in docs/operating.md.
+ * it replaces the picture in docs/prover/join.md.
  *
  * @param folders the nodes' data folders
  */

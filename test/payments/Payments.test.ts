@@ -128,8 +128,8 @@ describe("hashes of the ledger's data", () => {
   })
 })
 
-it("the test vectors of docs/protocol/encodings.md are those of the code", () => {
-  const documented = readFileSync(new URL("../../docs/protocol/encodings.md", import.meta.url), "utf8")
+it("the test vectors of docs/spec/encodings.md are those of the code", () => {
+  const documented = readFileSync(new URL("../../docs/spec/encodings.md", import.meta.url), "utf8")
   const table = documented.slice(documented.indexOf("## Test vectors"))
   const [two, nine] = [poseidon2(1n, 2n), poseidon2(1n, 2n, 3n, 4n, 5n, 6n, 7n, 8n, 9n)].map(toHex32)
   const example = new Transfer({

@@ -34,6 +34,6 @@ for (
   it.live(`says "${fault}", and what to do`, () =>
     Effect.map(Effect.flip(read(text)), ({ message }) => {
       assert.include(message, fault)
-      assert.include(message, "Correct it as docs/proof-systems.md says")
+      assert.include(message, "Correct it as docs/rollup/proof-systems.md says")
     }))
 }

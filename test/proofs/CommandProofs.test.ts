@@ -89,7 +89,7 @@ layer(shellProofs(), { excludeTestServices: true })("a proof system by command",
           ["wrong", /shell does not accept its own proof: it is 0x01/, true],
           ["crash", /shell failed to prove: exit code 1, last words: out of luck/, true],
           ["killed", /shell failed to prove: it was killed, maybe because memory ran out/, true],
-          ["garbage", /shell failed to prove: its answer is not as docs\/proof-systems.md describes: "Proof generated.\\n"/, true],
+          ["garbage", /shell failed to prove: its answer is not as docs\/rollup\/proof-systems.md describes: "Proof generated.\\n"/, true],
           ["endless", /shell failed to prove: it wrote more than/, false]
         ] as const
       ) {

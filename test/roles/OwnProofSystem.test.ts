@@ -35,7 +35,7 @@ describe("a proof system of the rollup's own", () => {
       yield* pass(40)
       const [alarm] = yield* alarms
       assert.match(alarm!.message, /L1 refuses the groth16 proof of the update to block \d+, although this node accepts the proof of each block/)
-      assert.match(alarm!.cure, /docs\/proof-systems.md/)
+      assert.match(alarm!.cure, /docs\/rollup\/proof-systems.md/)
       assert.strictEqual(yield* updates, 0)
       wrong = false
       yield* pass(10)

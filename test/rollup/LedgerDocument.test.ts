@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Ajv2020 } from "ajv/dist/2020.js"
 import { Effect, Stream } from "effect"
 import type { HttpServerResponse } from "effect/http"
-import document from "../../docs/ledger.openapi.json" with { type: "json" }
+import document from "../../docs/reference/ledger.openapi.json" with { type: "json" }
 import { Header } from "../../src/domain/Block.ts"
 import { inMemory } from "../ledger/inMemory.ts"
 import { produce, registered, withLedger } from "../ledger/devnet.ts"
@@ -40,7 +40,7 @@ const requests = Object.entries(document.paths).map(([path, { get }]) => {
   }
 })
 
-describe("docs/ledger.openapi.json", () => {
+describe("docs/reference/ledger.openapi.json", () => {
   it.effect("describes every answer of the server", () =>
     withLedger(
       Effect.scoped(Effect.gen(function*() {

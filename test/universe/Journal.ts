@@ -3,7 +3,7 @@
  */
 import { Clock, Deferred, Effect, Logger, References } from "effect"
 
-/** The promises of the product that every run checks. `docs/universe.md` explains each. */
+/** The promises of the product that every run checks. `docs/contributor/universe.md` explains each. */
 export type Invariant =
   | "money"
   | "once"

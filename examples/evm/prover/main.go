@@ -1,4 +1,4 @@
-// The rollup's prover: it speaks command protocol 2 (docs/prover-protocol.md) and answers one request
+// The rollup's prover: it speaks command protocol 2 (docs/rollup/prover-protocol.md) and answers one request
 // after another. Its argument names the chain whose rules it follows.
 package main
 

@@ -1,5 +1,5 @@
 /**
- * The ledger of a rollup behind a URL, by the protocol of `docs/ledger.md`. The server may be written in any language, so every answer is
+ * The ledger of a rollup behind a URL, by the protocol of `docs/rollup/ledger.md`. The server may be written in any language, so every answer is
  * decoded, and its length and time are limited.
  *
  * A stream fails when its connection breaks. The blocks that were replaced meanwhile (CP-4) are found by reading again from a block that

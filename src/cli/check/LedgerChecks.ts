@@ -1,5 +1,5 @@
 /**
- * Checks a ledger's HTTP server for its implementer, in the order of `docs/ledger.md`. Most questions go through the client that nodes use,
+ * Checks a ledger's HTTP server for its implementer, in the order of `docs/rollup/ledger.md`. Most questions go through the client that nodes use,
  * so the answers are judged as nodes judge them.
  */
 import { Duration, Effect, Fiber, Option, Result, Schema, type Scope, Stream, SubscriptionRef } from "effect"
@@ -15,7 +15,7 @@ import { faultOfFile } from "./WitnessFileCheck.ts"
 import { type Check, Finding, Unchecked } from "./Findings.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
 
-/** The sentences of `docs/ledger.md` that a server can break. */
+/** The sentences of `docs/rollup/ledger.md` that a server can break. */
 export const ledgerRules = {
   genesis: "`GET /genesis` answers with the header of the first block, whose parent hash, prover gas and prover fees are 0.",
   blocks: "`GET /blocks?from=N` sends the header of each block from number N on, and goes on with each new block without an end.",

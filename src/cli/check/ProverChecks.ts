@@ -20,7 +20,7 @@ import { readCreationCode } from "../../rollup/deploy/VerifierCode.ts"
 import { type Check, Finding, Unchecked } from "./Findings.ts"
 import { type VerifierCall, verifierOnAnvil, verifierOnL1 } from "./Verifier.ts"
 
-/** Sentences of `docs/proof-systems.md` and `docs/prover-protocol.md`. */
+/** Sentences of `docs/rollup/proof-systems.md` and `docs/rollup/prover-protocol.md`. */
 export const proverRules = {
   start: "The command answers `start` when it is ready for requests.",
   cancel: "The command answers a cancelled request within `timeouts.cancel`.",

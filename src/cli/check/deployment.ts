@@ -86,7 +86,7 @@ export const checkDeployment = Command.make(
     const checks = requirements.map((each) => ({ ...checkOf(each), remark: remarks[each.name] }))
     const funds = fundsOf(client, deployment)
     const money = asProver ? yield* asRemark(funds) : checkOf(funds)
-    yield* report("docs/deployment.md", [...checks, money, ...uncheckedIn(expected)], json)
+    yield* report("docs/rollup/deployment.md", [...checks, money, ...uncheckedIn(expected)], json)
   })
 ).pipe(
   Command.withDescription("Compare a rollup's contracts on L1 with its files"),

@@ -37,7 +37,7 @@ export const checkLedger = Command.make(
       const urls = urlsOf(url)
       const all = yield* Effect.forEach(urls, (each) => ledgerChecks(each, { blocks, deployed }))
       const checks = urls.length === 1 ? all.flat() : urls.flatMap((each, i) => all[i]!.map((check) => checkAt(each, check)))
-      yield* report("docs/ledger.md", checks, json)
+      yield* report("docs/rollup/ledger.md", checks, json)
     },
     Effect.scoped,
     Effect.provide(RemoteLedger.layerHttp)

@@ -104,7 +104,7 @@ export const checkProver = Command.make(
         ? yield* fetchWitnesses(ledger.value)
         : yield* new WitnessesMissing({ reason: "give --ledger URL or --witnesses FILE" })
       const files = yield* downloadFiles(witnesses, Option.getOrUndefined(ledger))
-      const document = command.manifest.protocol === 1 ? "docs/proof-systems.md" : "docs/prover-protocol.md"
+      const document = command.manifest.protocol === 1 ? "docs/rollup/proof-systems.md" : "docs/rollup/prover-protocol.md"
       yield* Effect.provideContext(report(document, yield* proverChecks(command, { witnesses, unbound, l1: Option.getOrUndefined(l1) }), json), files)
     },
     Effect.scoped,

@@ -89,7 +89,7 @@ export const chainConditions = {
     message: ({ subject, system }) => `L1 refuses the ${system} proof of ${subject}, although this node accepts the proof of each block`,
     cure: () =>
       "Check the build and the keys of this node's prover. If they are right, compare the rollup's own proof system " +
-      "with its verifier on L1: docs/proof-systems.md says what both must agree on. " +
+      "with its verifier on L1: docs/rollup/proof-systems.md says what both must agree on. " +
       "Until then, this node settles nothing."
   }),
   ProviderFailing: kind({

@@ -34,14 +34,14 @@ export const watchingConditions = {
     meaning: "The validators have switched off all verifiers. L1 settles nothing and reverts nothing.",
     facts: {},
     message: () => "all verifiers are switched off, so no block can be settled",
-    cure: () => "The validators must install a successor with a working verifier: see docs/decisions.md."
+    cure: () => "The validators must install a successor with a working verifier: see docs/rollup/decisions.md."
   }),
   SuccessorPending: kind({
     severity: "warning",
     meaning: "The validators have named a contract that replaces the state update, and it is not installed yet.",
     facts: { contract: Address, left: Schema.Finite },
     message: ({ contract, left }) => `the validators named ${contract} as the next state update: anyone can install it ${when(left)}`,
-    cure: () => "If that is planned, give the provers the new `join.json`. If not, the validators must withdraw it: see docs/decisions.md."
+    cure: () => "If that is planned, give the provers the new `join.json`. If not, the validators must withdraw it: see docs/rollup/decisions.md."
   }),
   CheckpointsStalled: kind({
     severity: "warning",

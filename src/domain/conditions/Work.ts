@@ -113,7 +113,7 @@ export const workConditions = {
     /** `limit` is in bytes. */
     facts: { block: BlockNumber, limit: Schema.Int },
     message: ({ block, limit }) => `the ledger's answer with the witness of block ${block} has more than ${limit} bytes`,
-    cure: () => "Ask the rollup's team to serve the large part of the witness as a file, at `GET /witness-file`: docs/ledger.md shows how."
+    cure: () => "Ask the rollup's team to serve the large part of the witness as a file, at `GET /witness-file`: docs/rollup/ledger.md shows how."
   }),
   WitnessFileTooLarge: kind({
     severity: "blocking",

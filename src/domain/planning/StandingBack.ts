@@ -1,6 +1,6 @@
 /**
  * Decides when a node stands back: it stops proving because another prover replaces nearly all of its proofs with its
- * own. `docs/sharing.md` has the reasons. Times are in milliseconds, by the node's own clock.
+ * own. `docs/spec/sharing.md` has the reasons. Times are in milliseconds, by the node's own clock.
  */
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 

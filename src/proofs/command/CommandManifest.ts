@@ -1,5 +1,5 @@
 /**
- * The key folder of a proof system that is a command (`docs/proof-systems.md`).
+ * The key folder of a proof system that is a command (`docs/rollup/proof-systems.md`).
  */
 import { Duration, Effect, Schema } from "effect"
 import fs from "node:fs/promises"

@@ -78,7 +78,7 @@ export class Conversation {
   hear(line: string, now: number): Result.Result<void, string> {
     const message = Option.getOrUndefined(decodeLine(line))
     if (message === undefined) {
-      return Result.fail(`it wrote a line that is no message of docs/prover-protocol.md (logs belong on standard error): ${excerpt(line)}`)
+      return Result.fail(`it wrote a line that is no message of docs/rollup/prover-protocol.md (logs belong on standard error): ${excerpt(line)}`)
     }
     if ("ready" in message) {
       this.#ready = true

@@ -1,5 +1,5 @@
 /**
- * The lines of command protocol 2 (`docs/prover-protocol.md`).
+ * The lines of command protocol 2 (`docs/rollup/prover-protocol.md`).
  */
 import { Schema } from "effect"
 import { Header } from "../../domain/Block.ts"

@@ -1,5 +1,5 @@
 /**
- * Protocol 1: the command runs once for each request. `docs/proof-systems.md` describes the requests and answers.
+ * Protocol 1: the command runs once for each request. `docs/rollup/proof-systems.md` describes the requests and answers.
  */
 import { Duration, Effect, Schema, Semaphore } from "effect"
 import os from "node:os"
@@ -67,7 +67,7 @@ export const oneShotProver = Effect.fnUntraced(
           Schema.decodeEffect(answer)(output),
           () =>
             new ProgramFailed({
-              reason: `its answer is not as docs/proof-systems.md describes: ${output === "" ? "nothing" : JSON.stringify(output.slice(0, shownOutput))}`
+              reason: `its answer is not as docs/rollup/proof-systems.md describes: ${output === "" ? "nothing" : JSON.stringify(output.slice(0, shownOutput))}`
             })
         )
       },

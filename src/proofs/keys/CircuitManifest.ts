@@ -202,7 +202,7 @@ export class ManifestInvalid extends Schema.TaggedError<ManifestInvalid>()("Mani
   reason: Schema.String
 }) {
   get cure() {
-    return "Correct it as docs/proof-systems.md says, or copy it again from where this rollup publishes its keys."
+    return "Correct it as docs/rollup/proof-systems.md says, or copy it again from where this rollup publishes its keys."
   }
 
   override get message() {

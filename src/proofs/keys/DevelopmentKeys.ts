@@ -21,7 +21,7 @@ export const unfitKeys = Effect.fnUntraced(function*(
 ): Effect.fn.Return<string | undefined> {
   if (!developmentOnly || isDevelopmentChain(chainId)) return undefined
   const danger = "they are for development only, and their maker can forge proofs"
-  const remedy = "make keys in a ceremony (docs/ceremony.md)"
+  const remedy = "make keys in a ceremony (docs/rollup/ceremony.md)"
   if (!allowed) return `${danger}: ${remedy}, or ${option} if chain ${chainId} is a testnet`
   const real = yield* Effect.promise(() => realChain(chainId))
   return real && `${danger}, and ${real} is no testnet: ${remedy}`

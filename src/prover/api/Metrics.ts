@@ -1,7 +1,7 @@
 /**
  * The node's metrics in Prometheus' text format. Most are read from the node's state, and `platform/telemetry/Measures.ts` has the rest.
  *
- * Names that begin with `prover_` mean the same for every prover of every project: docs/metrics.md defines them.
+ * Names that begin with `prover_` mean the same for every prover of every project: docs/reference/metrics.md defines them.
  */
 import { Effect } from "effect"
 import { conditionFamily, counter, type Families, formatMetrics, gauge, type Labels, processFamilies } from "../../platform/monitor/Metrics.ts"

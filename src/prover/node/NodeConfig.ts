@@ -1,5 +1,5 @@
 /**
- * The configuration of a prover node: the file behind `lignum node --config FILE`. `docs/configuration.md` has the forms of its values.
+ * The configuration of a prover node: the file behind `lignum node --config FILE`. `docs/reference/configuration.md` has the forms of its values.
  */
 import { Duration, Effect, type FileSystem, Predicate, Redacted, Schema } from "effect"
 import { existsSync } from "node:fs"

@@ -102,7 +102,7 @@ const openSystems = Effect.fnUntraced(function*<E, E2, R>(
   if (isSlow && !isDevelopmentChain(deployment.chainId)) {
     yield* Effect.logInfo(
       "Groth16 proofs would take about half of the CPU time with rapidsnark: " +
-        "docs/node.md shows how to build it (proving.command)"
+        "docs/prover/proving.md shows how to build it (proving.command)"
     )
   }
   const own = yield* ownSystems(proofSystem, deployment, contracts)

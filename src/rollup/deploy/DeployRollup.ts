@@ -62,7 +62,7 @@ export class DeploymentDiffers extends Schema.TaggedError<DeploymentDiffers>()("
     const cure = this.decision === undefined
       ? "Deployed contracts cannot be changed. Correct"
       : `The validators decide on this change: \`lignum propose ${this.decision}\` begins it, and \`lignum decide\` ` +
-        "completes it (docs/decisions.md). Otherwise correct"
+        "completes it (docs/rollup/decisions.md). Otherwise correct"
     return `the contracts in ${this.path} are not those of this configuration: ${this.reason}. ` +
       `${cure} the configuration, or move this file away to deploy another rollup.`
   }

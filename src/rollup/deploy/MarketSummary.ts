@@ -12,7 +12,7 @@ import { advanceOf, rollupConfigOf, type RollupTerms } from "../RollupTerms.ts"
 
 export const withoutMarket: string = "this rollup has no settlement fund: provers pay L1's gas from the blocks' " +
   `fees, and stop when it costs more. The section "market": { "highestBaseFee": "100 gwei" } adds one, but only ` +
-  "before the deployment: see docs/deployment.md"
+  "before the deployment: see docs/rollup/deployment.md"
 
 const inMinutes = (seconds: number): string => `${Number((seconds / 60).toFixed(1))} min`
 

@@ -1,5 +1,5 @@
 /**
- * Serves a rollup's ledger to provers' nodes, by the protocol of `docs/ledger.md`.
+ * Serves a rollup's ledger to provers' nodes, by the protocol of `docs/rollup/ledger.md`.
  */
 import { Effect, Layer } from "effect"
 import { HttpRouter } from "effect/http"

@@ -1,6 +1,6 @@
 /**
  * Any other chain as the source, behind a program in any language. The program stays running, and
- * answers each line of JSON with one line (`docs/sources.md`).
+ * answers each line of JSON with one line (`docs/rollup/sources.md`).
  */
 import { Duration, Effect, FileSystem, Queue, RcRef, Schema, type Scope, Semaphore, Stream } from "effect"
 import { join } from "node:path"

@@ -1,5 +1,5 @@
 /**
- * What a validator answers beside the ledger's routes (`docs/validators.md`).
+ * What a validator answers beside the ledger's routes (`docs/rollup/validators.md`).
  */
 import { Effect, Layer, Option, Schema, Stream } from "effect"
 import { HttpRouter, HttpServerRequest } from "effect/http"

@@ -200,8 +200,8 @@ describe("lignum check ledger", () => {
     }))
 })
 
-describe("docs/ledger.md", () => {
-  const text = readFileSync(new URL("../../../docs/ledger.md", import.meta.url), "utf8")
+describe("docs/rollup/ledger.md", () => {
+  const text = readFileSync(new URL("../../../docs/rollup/ledger.md", import.meta.url), "utf8")
 
   it("has each sentence that the check quotes", () => {
     const flat = text.replaceAll("**", "").replace(/\s+/g, " ")

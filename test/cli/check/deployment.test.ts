@@ -20,8 +20,8 @@ interface Report {
   readonly checks: ReadonlyArray<{ readonly subject: string; readonly result: string; readonly reason?: string; readonly rule?: string }>
 }
 
-describe("docs/deployment.md", () => {
-  const document = readFileSync(new URL("../../../docs/deployment.md", import.meta.url), "utf8")
+describe("docs/rollup/deployment.md", () => {
+  const document = readFileSync(new URL("../../../docs/rollup/deployment.md", import.meta.url), "utf8")
 
   it("has the rules that the check quotes", () => {
     for (const rule of Object.values(deploymentRules)) assert.include(document.replace(/\s+/g, " "), rule)

@@ -129,7 +129,7 @@ describe("lignum check prover", () => {
   })
 
   it("quotes the documents", () => {
-    const text = ["proof-systems.md", "prover-protocol.md"].map((name) => fs.readFileSync(join(root, "docs", name), "utf8")).join().replace(/\s+/g, " ")
+    const text = ["proof-systems.md", "prover-protocol.md"].map((name) => fs.readFileSync(join(root, "docs/rollup", name), "utf8")).join().replace(/\s+/g, " ")
     for (const rule of Object.values(proverRules)) assert.include(text, rule)
   })
 })

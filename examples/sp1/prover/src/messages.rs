@@ -1,4 +1,4 @@
-//! The lines of lignum's command protocol 2 (`docs/prover-protocol.md`).
+//! The lines of lignum's command protocol 2 (`docs/rollup/prover-protocol.md`).
 
 use anyhow::{Result, ensure};
 use serde::de::Error;

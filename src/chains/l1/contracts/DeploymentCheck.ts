@@ -36,7 +36,7 @@ export interface Expected {
   readonly office?: Address | undefined
 }
 
-/** The sentences of `docs/deployment.md` that a deployment can break. */
+/** The sentences of `docs/rollup/deployment.md` that a deployment can break. */
 export const deploymentRules = {
   chain: "The chain id of L1 is the one in the file.",
   contracts: "Each address in the file has a contract.",

@@ -7,7 +7,7 @@ import type { ContractName } from "./ContractBuild.ts"
 /** What a state update of the first revision lacks, and what to do. */
 export const firstRevisionLacks = "the state update is of lignum's first revision. Nodes work with it, but it lacks two fixes: " +
   "a broken verifier alone can make a bridge open an invented block (ST-9), and an update that overlaps proven blocks " +
-  "pays their merges again (RW-3). A successor has both fixes: see docs/deployment.md"
+  "pays their merges again (RW-3). A successor has both fixes: see docs/rollup/deployment.md"
 
 interface Creation {
   readonly size: number
