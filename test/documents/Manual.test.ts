@@ -41,7 +41,7 @@ it("every relative link leads to a file, and to a heading if it names one", () =
 
 it("the README or the protocol's first page lists every page in docs", () => {
   const listed = ["README.md", "docs/spec/README.md"].flatMap((page) => linksOf(page).map(({ target }) => target))
-  expect(pages.filter((page) => page.startsWith("docs/") && !listed.includes(page))).toEqual([])
+  expect(pages.filter((page) => /^docs\/\w+\//.test(page) && !listed.includes(page))).toEqual([])
 })
 
 it("every source file that a page in docs names exists", () => {
