@@ -40,7 +40,6 @@ export const authorise = Command.make(
     yield* Console.log(JSON.stringify(typed, null, 2))
   })
 ).pipe(
-  Command.withDescription("Let a prover's account vouch for the hints of its node"),
   Command.withExamples([
     { command: "lignum authorise --config prover.json", description: "Print the typed data (EIP-712) to sign with the account's wallet" },
     { command: "lignum authorise --config prover.json --key-file account.key", description: "Sign with a key file, and print the signature" }

@@ -67,6 +67,5 @@ export const balance = Command.make(
     ])
   })
 ).pipe(
-  Command.withDescription("Show a prover's ether, bond and credit on L1"),
   Command.withExamples([{ command: "lignum balance --config prover.json", description: "Show the money of the node's account, and what to do next" }])
 )

@@ -41,6 +41,5 @@ export const claim = Command.make(
     ])
   }, withPlainLog)
 ).pipe(
-  Command.withDescription("Pay out the credit that a prover has earned"),
   Command.withExamples([{ command: "lignum claim --config prover.json", description: "Pay out the rewards, also while the node runs" }])
 )

@@ -45,7 +45,6 @@ export const decide = Command.make(
     yield* Decide.decide({ ...team, maxFeePerGas: maxFeePerGas ?? team.maxFeePerGas }, approvals)
   }, withSentences)
 ).pipe(
-  Command.withDescription("Send the validators' approvals to L1, and install a successor that is due"),
   Command.withExamples([
     {
       command: "lignum decide alice.json bob.json carol.json --config rollup.json",

@@ -66,7 +66,6 @@ export const deploy = Command.make(
     if (json && joinFile !== undefined) yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(JoinFile))(joinFile))
   })
 ).pipe(
-  Command.withDescription("Deploy a rollup's contracts to L1, and write what its provers need"),
   Command.withExamples([
     { command: "lignum deploy --config rollup.json --dry-run", description: "Check the configuration and print the cost" },
     { command: "lignum deploy --config rollup.json", description: "Deploy, or go on after a crash; write addresses.json and join.json" }

@@ -141,7 +141,6 @@ export const devnet = Command.make(
     return yield* runDevnet(given)
   })
 ).pipe(
-  Command.withDescription("Run a rollup, its L1 and prover nodes on this machine, until Ctrl-C"),
   Command.withExamples([
     { command: "lignum devnet", description: "Prove and settle, live in the terminal" },
     { command: "lignum devnet --until-updates 2 --json", description: "Stop after two state updates and print what happened" },

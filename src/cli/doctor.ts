@@ -24,7 +24,6 @@ export const doctor = Command.make(
     yield* report("docs/reference/conditions.md", checks.map(finding), json).pipe(nameConfiguration(flags))
   })
 ).pipe(
-  Command.withDescription("Find what keeps a prover's node from working, and how to fix it"),
   Command.withExamples([
     { command: "lignum doctor --config prover.json", description: "Check a node that runs or not; exit with 2 if something is wrong" }
   ])

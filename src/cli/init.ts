@@ -161,6 +161,5 @@ export const init = Command.make(
     )
   })
 ).pipe(
-  Command.withDescription("Write a prover's configuration from a rollup's join.json"),
   Command.withExamples([{ command: "lignum init --join join.json", description: "Write prover.json and l1.key, and say what to do next" }])
 )

@@ -22,6 +22,5 @@ export const leave = Command.make(
     ])
   }, withPlainLog)
 ).pipe(
-  Command.withDescription("End a prover's registration on L1, which unlocks its bond later"),
   Command.withExamples([{ command: "lignum leave --config prover.json", description: "Give up the node's turns; it can still prove and settle" }])
 )

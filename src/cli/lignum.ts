@@ -1,112 +1,183 @@
 /**
- * The command tree, `lignum <noun> [<verb>]`. Each command has its own file, which is loaded on demand.
+ * The command tree, `lignum <noun> [<verb>]`. Loading all commands takes seconds, so each command has its own file,
+ * which is loaded on demand. The nouns' descriptions are here, so that `lignum --help` needs none of those files.
  */
 import { Command } from "effect/cli"
 
-const jobs = async () => {
-  const [{ jobsList }, { jobsShow }, { jobsRetry }, { jobsForget }, { jobsReplay }] = await Promise.all([
-    import("./jobs/list.ts"),
-    import("./jobs/show.ts"),
-    import("./jobs/retry.ts"),
-    import("./jobs/forget.ts"),
-    import("./jobs/replay.ts")
-  ])
-  return Command.make("jobs").pipe(
-    Command.withDescription("Inspect and repair proof jobs: list, show, retry, forget, replay"),
-    Command.withSubcommands([jobsList, jobsShow, jobsRetry, jobsForget, jobsReplay])
-  )
-}
+type Subcommand = Command.Command<any, never, {}, unknown, Command.Environment>
+type Load = () => Promise<Subcommand>
 
-const updates = async () =>
-  Command.make("updates").pipe(
-    Command.withDescription("Explain a rollup's state updates on L1"),
-    Command.withSubcommands([(await import("./updates/explain.ts")).updatesExplain])
-  )
-
-const keys = async () => {
-  const [{ keysBuild }, { keysVerify }, { keysStart }, { keysContribute }, { keysCheck }, { keysBeacon }, { keysFinish }] = await Promise.all([
-    import("./keys/build.ts"),
-    import("./keys/verify.ts"),
-    import("./keys/start.ts"),
-    import("./keys/contribute.ts"),
-    import("./keys/check.ts"),
-    import("./keys/beacon.ts"),
-    import("./keys/finish.ts")
-  ])
-  return Command.make("keys").pipe(
-    Command.withDescription("Build and check Groth16 keys, alone for development or in a ceremony"),
-    Command.withSubcommands([keysBuild, keysVerify, keysStart, keysContribute, keysCheck, keysBeacon, keysFinish])
-  )
-}
-
-const proverGas = async () =>
-  Command.make("prover-gas").pipe(
-    Command.withDescription("Measure the prover gas of transactions"),
-    Command.withSubcommands([(await import("./prover-gas/calibrate.ts")).proverGasCalibrate])
-  )
-
-const crs = async () =>
-  Command.make("crs").pipe(
-    Command.withDescription("Get the setup that merged proofs need"),
-    Command.withSubcommands([(await import("./crs/fetch.ts")).crsFetch])
-  )
-
-const check = async () =>
-  Command.make("check").pipe(
-    Command.withDescription("Say what a rollup still lacks, with the rule that requires it"),
-    Command.withSubcommands([
-      (await import("./check/ledger.ts")).checkLedger,
-      (await import("./check/prover.ts")).checkProver,
-      (await import("./check/deployment.ts")).checkDeployment
-    ])
-  )
-
-const config = async () =>
-  Command.make("config").pipe(
-    Command.withDescription("Explain a node's configuration: show, fields"),
-    Command.withSubcommands([(await import("./config/show.ts")).configShow, (await import("./config/fields.ts")).configFields])
-  )
+type Noun =
+  | { readonly description: string; readonly load: Load }
+  | { readonly description: string; readonly verbs: Readonly<Record<string, Load>> }
 
 /** In the order of an operator's day, then of a rollup's. */
-const nouns = {
-  devnet: async () => (await import("./devnet.ts")).devnet,
-  init: async () => (await import("./init.ts")).init,
-  config,
-  register: async () => (await import("./register.ts")).register,
-  node: async () => (await import("./node.ts")).node,
-  status: async () => (await import("./status.ts")).status,
-  doctor: async () => (await import("./doctor.ts")).doctor,
-  balance: async () => (await import("./balance.ts")).balance,
-  rewards: async () => (await import("./rewards.ts")).rewards,
-  claim: async () => (await import("./claim.ts")).claim,
-  price: async () => (await import("./price.ts")).price,
-  updates,
-  jobs,
-  leave: async () => (await import("./leave.ts")).leave,
-  withdraw: async () => (await import("./withdraw.ts")).withdraw,
-  authorise: async () => (await import("./authorise.ts")).authorise,
-  simulate: async () => (await import("./simulate.ts")).simulate,
-  deploy: async () => (await import("./deploy.ts")).deploy,
-  check,
-  validator: async () => (await import("./validator.ts")).validator,
-  post: async () => (await import("./post.ts")).post,
-  watch: async () => (await import("./watch.ts")).watch,
-  propose: async () => (await import("./propose.ts")).propose,
-  decide: async () => (await import("./decide.ts")).decide,
-  quote: async () => (await import("./quote.ts")).quote,
-  keys,
-  crs,
-  "prover-gas": proverGas
+const nouns: Readonly<Record<string, Noun>> = {
+  devnet: {
+    description: "Run a rollup, its L1 and prover nodes on this machine, until Ctrl-C",
+    load: async () => (await import("./devnet.ts")).devnet
+  },
+  init: {
+    description: "Write a prover's configuration from a rollup's join.json",
+    load: async () => (await import("./init.ts")).init
+  },
+  config: {
+    description: "Explain a node's configuration: show, fields",
+    verbs: {
+      show: async () => (await import("./config/show.ts")).configShow,
+      fields: async () => (await import("./config/fields.ts")).configFields
+    }
+  },
+  register: {
+    description: "Register a prover on L1 with its bond, for turns and hints",
+    load: async () => (await import("./register.ts")).register
+  },
+  node: {
+    description: "Run a prover node, or one host of an operator, until it is stopped",
+    load: async () => (await import("./node.ts")).node
+  },
+  status: {
+    description: "Show whether a running node is well, and what it does",
+    load: async () => (await import("./status.ts")).status
+  },
+  doctor: {
+    description: "Find what keeps a prover's node from working, and how to fix it",
+    load: async () => (await import("./doctor.ts")).doctor
+  },
+  balance: {
+    description: "Show a prover's ether, bond and credit on L1",
+    load: async () => (await import("./balance.ts")).balance
+  },
+  rewards: {
+    description: "List what L1 has credited to a prover",
+    load: async () => (await import("./rewards.ts")).rewards
+  },
+  claim: {
+    description: "Pay out the credit that a prover has earned",
+    load: async () => (await import("./claim.ts")).claim
+  },
+  price: {
+    description: "Measure a proof, and derive the lowest price that pays for it",
+    load: async () => (await import("./price.ts")).price
+  },
+  updates: {
+    description: "Explain a rollup's state updates on L1",
+    verbs: {
+      explain: async () => (await import("./updates/explain.ts")).updatesExplain
+    }
+  },
+  jobs: {
+    description: "Inspect and repair proof jobs: list, show, retry, forget, replay",
+    verbs: {
+      list: async () => (await import("./jobs/list.ts")).jobsList,
+      show: async () => (await import("./jobs/show.ts")).jobsShow,
+      retry: async () => (await import("./jobs/retry.ts")).jobsRetry,
+      forget: async () => (await import("./jobs/forget.ts")).jobsForget,
+      replay: async () => (await import("./jobs/replay.ts")).jobsReplay
+    }
+  },
+  leave: {
+    description: "End a prover's registration on L1, which unlocks its bond later",
+    load: async () => (await import("./leave.ts")).leave
+  },
+  withdraw: {
+    description: "Return the bond of a prover that has left to its account",
+    load: async () => (await import("./withdraw.ts")).withdraw
+  },
+  authorise: {
+    description: "Let a prover's account vouch for the hints of its node",
+    load: async () => (await import("./authorise.ts")).authorise
+  },
+  simulate: {
+    description: "Find up to which gas price a rollup is live, and what it costs",
+    load: async () => (await import("./simulate.ts")).simulate
+  },
+  deploy: {
+    description: "Deploy a rollup's contracts to L1, and write what its provers need",
+    load: async () => (await import("./deploy.ts")).deploy
+  },
+  check: {
+    description: "Say what a rollup still lacks, with the rule that requires it",
+    verbs: {
+      ledger: async () => (await import("./check/ledger.ts")).checkLedger,
+      prover: async () => (await import("./check/prover.ts")).checkProver,
+      deployment: async () => (await import("./check/deployment.ts")).checkDeployment
+    }
+  },
+  validator: {
+    description: "Make a validator's key, and sign checkpoints with it",
+    load: async () => (await import("./validator.ts")).validator
+  },
+  post: {
+    description: "Post a rollup's checkpoints to L1, and pay for their blocks",
+    load: async () => (await import("./post.ts")).post
+  },
+  watch: {
+    description: "Show a rollup's lag, deadlines, provers and money, without any key",
+    load: async () => (await import("./watch.ts")).watch
+  },
+  propose: {
+    description: "Propose a decision to the validators: hand-over, switch-off, upgrade, wind-down",
+    load: async () => (await import("./propose.ts")).propose
+  },
+  decide: {
+    description: "Send the validators' approvals to L1, and install a successor that is due",
+    load: async () => (await import("./decide.ts")).decide
+  },
+  quote: {
+    description: "Ask a running node for a transaction's fee and the maxProverFee to sign",
+    load: async () => (await import("./quote.ts")).quote
+  },
+  keys: {
+    description: "Build and check Groth16 keys, alone for development or in a ceremony",
+    verbs: {
+      build: async () => (await import("./keys/build.ts")).keysBuild,
+      verify: async () => (await import("./keys/verify.ts")).keysVerify,
+      start: async () => (await import("./keys/start.ts")).keysStart,
+      contribute: async () => (await import("./keys/contribute.ts")).keysContribute,
+      check: async () => (await import("./keys/check.ts")).keysCheck,
+      beacon: async () => (await import("./keys/beacon.ts")).keysBeacon,
+      finish: async () => (await import("./keys/finish.ts")).keysFinish
+    }
+  },
+  crs: {
+    description: "Get the setup that merged proofs need",
+    verbs: {
+      fetch: async () => (await import("./crs/fetch.ts")).crsFetch
+    }
+  },
+  "prover-gas": {
+    description: "Measure the prover gas of transactions",
+    verbs: {
+      calibrate: async () => (await import("./prover-gas/calibrate.ts")).proverGasCalibrate
+    }
+  }
 }
 
-const isNoun = (word: string): word is keyof typeof nouns => Object.hasOwn(nouns, word)
+/** Loads a noun with the verb that follows it on the command line, or else with all of its verbs. */
+const loadNoun = async (name: string, noun: Noun, nextWord = ""): Promise<Subcommand> => {
+  if ("load" in noun) return noun.load()
+  const verbs = Object.hasOwn(noun.verbs, nextWord) ? [noun.verbs[nextWord]!] : Object.values(noun.verbs)
+  return Command.make(name).pipe(Command.withSubcommands(await Promise.all(verbs.map((load) => load()))))
+}
 
-/** Loads the part of the tree that a command line needs: the noun that it names, or all nouns if it names none. */
-export const lignum = async (words: ReadonlyArray<string>) => {
-  const named = words.find(isNoun)
-  const wanted = named === undefined ? Object.values(nouns) : [nouns[named]]
+/** Shell completion and the wizard offer the flags of all commands. */
+const needsAllNouns = (word: string): boolean => /^--(completions|wizard)\b/.test(word)
+
+/** Builds the tree for a command line. The nouns that the line does not name have only their descriptions. */
+export const lignum = async (words: ReadonlyArray<string>): Promise<Subcommand> => {
+  const position = words.findIndex((word) => Object.hasOwn(nouns, word))
+  const commandOf = async (name: string, noun: Noun): Promise<Subcommand> => {
+    if (words.some(needsAllNouns)) return loadNoun(name, noun)
+    return name === words[position] ? loadNoun(name, noun, words[position + 1]) : Command.make(name)
+  }
+  const commands = await Promise.all(
+    Object.entries(nouns).map(async ([name, noun]) => {
+      return Command.withDescription(await commandOf(name, noun), noun.description)
+    })
+  )
   return Command.make("lignum").pipe(
     Command.withDescription("Prove a rollup's blocks and settle them on L1"),
-    Command.withSubcommands(await Promise.all(wanted.map((load) => load())))
+    Command.withSubcommands(commands)
   )
 }

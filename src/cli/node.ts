@@ -82,7 +82,6 @@ export const node = Command.make(
     yield* (attached ? Effect.raceFirst(inputClosed, run) : run).pipe(Effect.scoped, withLog("Info", write ?? ((line) => toStderr(plainLine(line)))))
   })
 ).pipe(
-  Command.withDescription("Run a prover node, or one host of an operator, until it is stopped"),
   Command.withExamples([
     { command: "lignum node --config prover.json", description: "Log as text to standard error" },
     { command: "lignum node --config prover.json --json", description: "Log as JSON to standard output" },

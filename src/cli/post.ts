@@ -30,7 +30,6 @@ export const post = Command.make(
     }).pipe(Effect.scoped, withServerLog(json))
   })
 ).pipe(
-  Command.withDescription("Post a rollup's checkpoints to L1, and pay for their blocks"),
   Command.withExamples([
     { command: "lignum post --config rollup.json --port 8081", description: "Run beside the validators or the sequencer; a restart posts nothing twice" }
   ])

@@ -14,7 +14,7 @@ import { readerOf } from "../chains/l1/account/Inclusion.ts"
 import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../chains/ledger/RemoteLedger.ts"
-import { inRollupsOrder, provingSystems } from "../prover/node/Ports.ts"
+import { inRollupsOrder, provingSystems } from "../prover/node/ProofPorts.ts"
 import { fetchOnce, witnessFilesFrom } from "../prover/witnesses/LedgerFiles.ts"
 import { ProofSystem } from "../proofs/ProofSystem.ts"
 import type { RollupContracts } from "../chains/l1/account/Registration.ts"
@@ -156,7 +156,6 @@ export const price = Command.make(
     }).pipe(Effect.provide(RemoteLedger.layer(node.ledger.url)), Effect.provideContext(yield* witnessFilesFrom({ ledger: node.ledger }, fetchOnce)))
   }, Effect.scoped)
 ).pipe(
-  Command.withDescription("Measure a proof, and derive the lowest price that pays for it"),
   Command.withExamples([
     { command: "lignum price --config prover.json --cost-per-hour \"0.00002 ETH\"", description: "Name the machine's cost in ether" },
     { command: "lignum price --config prover.json --cost-per-hour 0.05 --ether-price 3000", description: "Name it in your currency" }

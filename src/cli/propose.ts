@@ -134,6 +134,5 @@ const windDown = Command.make(
 )
 
 export const propose = Command.make("propose").pipe(
-  Command.withDescription("Propose a decision to the validators: hand-over, switch-off, upgrade, wind-down"),
   Command.withSubcommands([handOver, switchOff, upgrade, windDown])
 )

@@ -99,7 +99,6 @@ export const quote = Command.make(
     for (const line of lines(answer, blocks)) yield* Console.log(line)
   })
 ).pipe(
-  Command.withDescription("Ask a running node for a transaction's fee and the maxProverFee to sign"),
   Command.withExamples([
     { command: "lignum quote --rpc http://127.0.0.1:8645 --prover-gas 11000", description: "Price a transfer that stays valid for ten blocks" },
     {

@@ -58,6 +58,5 @@ export const register = Command.make(
     ])
   }, withPlainLog)
 ).pipe(
-  Command.withDescription("Register a prover on L1 with its bond, for turns and hints"),
   Command.withExamples([{ command: "lignum register --config prover.json", description: "Register the node's account, unless it is registered" }])
 )

@@ -77,7 +77,6 @@ export const rewards = Command.make(
     )
   })
 ).pipe(
-  Command.withDescription("List what L1 has credited to a prover"),
   Command.withExamples([
     { command: "lignum rewards --config prover.json", description: "Add up each day of the last month" },
     { command: "lignum rewards --config prover.json --days 365 --csv", description: "Export a year, for bookkeeping" }

@@ -169,7 +169,6 @@ export const simulate = Command.make(
     process.stderr.write(`wrote ${report.value}\n`)
   })
 ).pipe(
-  Command.withDescription("Find up to which gas price a rollup is live, and what it costs"),
   Command.withExamples([
     {
       command: "lignum simulate --config rollup.json",

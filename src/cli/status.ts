@@ -53,7 +53,6 @@ export const status = Command.make(
     if (check && codes.length > 0) return yield* new NodeBlocked({ codes })
   }, Effect.scoped)
 ).pipe(
-  Command.withDescription("Show whether a running node is well, and what it does"),
   Command.withExamples([
     { command: "lignum status", description: "Watch the node on this machine" },
     { command: "lignum status --config prover.json --json", description: "Print its state once, for programs" }

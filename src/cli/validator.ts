@@ -93,6 +93,5 @@ const certify = Command.make(
 )
 
 export const validator = Command.make("validator").pipe(
-  Command.withDescription("Make a validator's key, and sign checkpoints with it"),
   Command.withSubcommands([create, run, certify, approve])
 )

@@ -99,7 +99,6 @@ export const watch = Command.make(
     yield* run.pipe(Effect.scoped, Effect.provide(Alarms.layer), logged)
   })
 ).pipe(
-  Command.withDescription("Show a rollup's lag, deadlines, provers and money, without any key"),
   Command.withExamples([
     { command: "lignum watch --join join.json --l1 https://l1.example --once", description: "See how a rollup is" },
     { command: "lignum watch --join join.json --l1 https://l1.example --port 4700", description: "Also serve a page and metrics" }

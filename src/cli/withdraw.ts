@@ -21,6 +21,5 @@ export const withdraw = Command.make(
     ])
   }, withPlainLog)
 ).pipe(
-  Command.withDescription("Return the bond of a prover that has left to its account"),
   Command.withExamples([{ command: "lignum withdraw --config prover.json", description: "Get the bond back, a day after `lignum leave`" }])
 )

@@ -9,6 +9,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { freePorts } from "../../src/platform/net/FreePorts.ts"
+import { libp2p, provers, recordModules, viem } from "../cli/loadedModules.ts"
 import { followGuide } from "./guide.ts"
 import { BlockWitness } from "../../src/domain/BlockWitness.ts"
 import { blockInput } from "../../src/proofs/circom/CircuitInputs.ts"
@@ -75,6 +76,13 @@ describe("the npm package", () => {
     )
     assert.isNotEmpty(sharing)
     assert.deepStrictEqual(sharing.filter((name) => manifest["dependencies"]?.[name] === undefined), [])
+  })
+
+  it.each(["--version", "--help"])("loads neither viem, libp2p nor a prover for %s", (flag) => {
+    const { loaded, status } = recordModules(join(installed, "dist", "main.js"), [flag])
+    assert.strictEqual(status, 0)
+    assert.lengthOf(loaded(/cli\/lignum\.js$/), 1)
+    assert.deepStrictEqual(loaded(viem, libp2p, provers), [])
   })
 
   it("has entry points that type-check under strict, and that run", () => {

@@ -12,7 +12,7 @@ import { BlockWitness } from "../../src/domain/BlockWitness.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
 import { stateUpdateAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { readVerifierCode } from "../../src/rollup/deploy/VerifierCode.ts"
-import { provingSystem } from "../../src/prover/node/Ports.ts"
+import { provingSystem } from "../../src/prover/node/ProofPorts.ts"
 import { counterBlocks } from "../proofs/counter.ts"
 import { hasPython } from "./python.ts"
 

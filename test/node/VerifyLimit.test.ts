@@ -5,7 +5,7 @@ import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
 import { OutputCheck } from "../../src/prover/jobs/Jobs.ts"
 import { blockJob, perform, proofCheck } from "../../src/prover/jobs/ProofJobs.ts"
-import { inRollupsOrder } from "../../src/prover/node/Ports.ts"
+import { inRollupsOrder } from "../../src/prover/node/ProofPorts.ts"
 import { account, modelPorts } from "../roles/model.ts"
 import { pass, virtual } from "../simulation/virtual.ts"
 

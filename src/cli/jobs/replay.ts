@@ -55,7 +55,7 @@ export const jobsReplay = Command.make(
     if (folders === undefined || !Array.isReadonlyArrayNonEmpty(folders)) return yield* impossible("give the folder of the proving keys with --keys DIR")
     const settings = { niceness: 0, ...node?.proving, workers: 1 }
     // The other commands of `jobs` load this module, too, and need neither provers nor gossip.
-    const { provingSystem } = yield* Effect.promise(() => import("../../prover/node/Ports.ts"))
+    const { provingSystem } = yield* Effect.promise(() => import("../../prover/node/ProofPorts.ts"))
     const systems = yield* Effect.forEach(folders, (folder) => provingSystem(folder, settings))
     const files = yield* Option.match(yield* ledger, {
       onNone: () => Effect.succeed(Context.empty()),

@@ -5,7 +5,6 @@ import { Effect, Schema, type Scope } from "effect"
 import fs from "node:fs/promises"
 import { createRequire } from "node:module"
 import path from "node:path"
-import { zKey } from "snarkjs"
 import type { CompiledCircuit } from "../circom/CircuitCompiler.ts"
 import { type Contribution, encodeManifest, type KeyManifest, writeKeyFile } from "./CircuitManifest.ts"
 import { type CircuitName, circuitOptions, type KeyParameters, withoutFolder } from "../circom/CircuitParameters.ts"
@@ -77,7 +76,7 @@ export const writeKeyFolder = Effect.fn("writeKeyFolder")(function*(
     const { name } = compiled
     const step = `${name}: writing`
     onStage?.(step)
-    const verifyingKey = yield* setupStep(step, (logger) => zKey.exportVerificationKey(provingKey, logger))
+    const verifyingKey = yield* setupStep(step, (logger, { zKey }) => zKey.exportVerificationKey(provingKey, logger))
     return yield* fileStep(step, async () => ({
       constraints: compiled.constraints,
       publicInputs: compiled.publicInputs,

@@ -6,7 +6,6 @@
 import { Effect, Schema } from "effect"
 import path from "node:path"
 import { isDeepStrictEqual } from "node:util"
-import { zKey } from "snarkjs"
 import type { CompiledCircuit } from "../circom/CircuitCompiler.ts"
 import {
   type CircuitEntry,
@@ -256,7 +255,11 @@ export const verifyKeys = Effect.fn("verifyKeys")(function*(
       const entry = keys.manifest.circuits[name]
 
       begin(`comparing the keys of the ${name} circuit`)
-      const exported = yield* setupStep(`reading the ${name} circuit's proving key`, (logger) => zKey.exportVerificationKey(key.provingKey, logger), tell)
+      const exported = yield* setupStep(
+        `reading the ${name} circuit's proving key`,
+        (logger, { zKey }) => zKey.exportVerificationKey(key.provingKey, logger),
+        tell
+      )
       const { vk_alphabeta_12: _, ...found } = exported as typeof exported & { readonly vk_alphabeta_12?: unknown }
       if (!isDeepStrictEqual(found, key.verifyingKey)) {
         return yield* new KeysDoNotMatch({

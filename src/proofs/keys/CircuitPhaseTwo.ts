@@ -5,7 +5,6 @@
  */
 import { Effect } from "effect"
 import { randomBytes } from "node:crypto"
-import { zKey } from "snarkjs"
 import type { Beacon, Contribution } from "./CircuitManifest.ts"
 import { type KeySetupFailed, setupStep, sourceOf } from "./CircuitPowersOfTau.ts"
 
@@ -21,7 +20,7 @@ const toHex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex")
 export const makeInitialKey = (
   { onMessage, step, ...files }: StepOptions & { readonly r1cs: string; readonly ptau: string; readonly to: string }
 ): Effect.Effect<void, KeySetupFailed> =>
-  Effect.asVoid(setupStep(step, async (logger) => zKey.newZKey(await sourceOf(files.r1cs), await sourceOf(files.ptau), files.to, logger), onMessage))
+  Effect.asVoid(setupStep(step, async (logger, { zKey }) => zKey.newZKey(await sourceOf(files.r1cs), await sourceOf(files.ptau), files.to, logger), onMessage))
 
 /** Adds a contribution with a fresh secret, and answers its hash. */
 export const contribute = (
@@ -33,7 +32,7 @@ export const contribute = (
     readonly entropy?: string | undefined
   }
 ): Effect.Effect<string, KeySetupFailed> =>
-  Effect.map(setupStep(step, (logger) => zKey.contribute(from, to, name, `${entropy}${toHex(randomBytes(64))}`, logger), onMessage), toHex)
+  Effect.map(setupStep(step, (logger, { zKey }) => zKey.contribute(from, to, name, `${entropy}${toHex(randomBytes(64))}`, logger), onMessage), toHex)
 
 /** Name of the beacon among the contributions. */
 export const beaconName = "beacon"
@@ -42,7 +41,7 @@ export const beaconName = "beacon"
 export const applyBeacon = (
   { beacon, from, onMessage, step, to }: StepOptions & { readonly from: string; readonly to: string; readonly beacon: Beacon }
 ): Effect.Effect<string, KeySetupFailed> =>
-  Effect.map(setupStep(step, (logger) => zKey.beacon(from, to, beaconName, beacon.hash, beacon.iterationsExponent, logger), onMessage), toHex)
+  Effect.map(setupStep(step, (logger, { zKey }) => zKey.beacon(from, to, beaconName, beacon.hash, beacon.iterationsExponent, logger), onMessage), toHex)
 
 /** A contribution that a key contains. */
 export interface VerifiedContribution extends Contribution {
@@ -80,7 +79,7 @@ export const verifyPhaseTwo = Effect.fnUntraced(function*(
   }
 ): Effect.fn.Return<ReadonlyArray<VerifiedContribution>, KeySetupFailed> {
   const { contributions, hear } = listener()
-  yield* setupStep(step, async (logger) => {
+  yield* setupStep(step, async (logger, { zKey }) => {
     const [tau, key] = [await sourceOf(ptau), typeof provingKey === "string" ? await sourceOf(provingKey) : provingKey]
     const listening = { ...logger, info: (message: string) => (hear(message), logger.info(message)) }
     return "initial" in start

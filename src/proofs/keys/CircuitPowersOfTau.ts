@@ -31,7 +31,7 @@ export class KeySetupFailed extends Schema.TaggedError<KeySetupFailed>()("KeySet
 /** Runs one step of snarkjs, which reports some faults only to its logger and by answering `false` or -1. */
 export const setupStep = <A>(
   step: string,
-  run: (logger: Logger) => Promise<A>,
+  run: (logger: Logger, snarkjs: typeof import("snarkjs")) => Promise<A>,
   onMessage?: (message: string) => void
 ): Effect.Effect<Exclude<A, false | -1>, KeySetupFailed> => {
   let fault: string | undefined
@@ -46,7 +46,8 @@ export const setupStep = <A>(
     }
   }
   return Effect.tryPromise({
-    try: () => run(logger),
+    // Most commands that read keys run no such step, and should not wait for snarkjs to load.
+    try: async () => run(logger, await import("snarkjs")),
     catch: (error) => new KeySetupFailed({ step, reason: error instanceof Error ? error.message : String(error) })
   }).pipe(
     Effect.flatMap((result) =>

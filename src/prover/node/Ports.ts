@@ -1,10 +1,10 @@
 /**
- * Builds the ports below a node's roles from its configuration. A single node and a host of a cluster use the same ones.
+ * Builds a node's ports to L1 and to its peers. A single node and a host of a cluster use the same ones.
  */
 import type { PrivateKey } from "@libp2p/interface"
-import { Array, Context, Effect, Layer, Order, Redacted } from "effect"
+import { Effect, Layer, Redacted } from "effect"
 import { type LocalAccount, toHex } from "viem"
-import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
+import { NodeUnfit } from "../../domain/Condition.ts"
 import { HexBytes, toAddress } from "../../domain/Hash.ts"
 import { type HintDomain, HintSigner, isVouched, makeHintSigner, publicHintKey, voucherData } from "../gossip/HintSignature.ts"
 import { identityFrom } from "../gossip/libp2p/Identity.ts"
@@ -12,83 +12,10 @@ import * as Libp2pGossip from "../gossip/Libp2pGossip.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { type Signer, signed } from "../../chains/l1/account/Signer.ts"
 import * as ViemL1 from "../../chains/l1/ViemL1.ts"
-import { loadKeys } from "../../proofs/keys/CircuitKeys.ts"
-import * as CommandProofs from "../../proofs/command/CommandProofs.ts"
-import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
-import * as Groth16 from "../../proofs/groth16/Groth16.ts"
-import { readKeyFolder } from "../../proofs/KeyFolder.ts"
-import { ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
 import { ConfigFlags } from "./ConfigFlags.ts"
-import { keyFolders, type L1Config, type ProvingConfig } from "./NodeConfig.ts"
-import type { MachineProving, OperatorSettings } from "./OperatorSettings.ts"
+import type { L1Config } from "./NodeConfig.ts"
+import type { OperatorSettings } from "./OperatorSettings.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
-import { withVerifyLimit } from "./VerifyLimit.ts"
-
-const unfit = (condition: Condition) => new NodeUnfit({ condition })
-
-/**
- * Refuses keys that the deployed contracts do not verify, and development keys unless deployment and node both allow them.
- *
- * @param contracts where the deployment comes from
- */
-export const expectKeysOf = Effect.fnUntraced(function*(
-  { chainId, developmentKeys, proofSystems }: Deployment,
-  contracts: string,
-  proving: Pick<typeof ProvingConfig.Type, "keys" | "developmentKeys">
-) {
-  for (const keys of keyFolders(proving)) {
-    const { developmentOnly, system, verifyingKeys } = yield* readKeyFolder(keys)
-    if (proofSystems[system]?.verifyingKeys !== verifyingKeys) return yield* unfit({ _tag: "KeysForeign", keys: `the keys in ${keys}`, contracts })
-    const reason = yield* unfitKeys(
-      { developmentOnly },
-      {
-        chainId,
-        allowed: developmentKeys && proving.developmentKeys,
-        option: developmentKeys
-          ? "set `proving.developmentKeys` in the node's configuration"
-          : "deploy with `developmentKeys` and set `proving.developmentKeys`"
-      }
-    )
-    if (reason !== undefined) return yield* unfit({ _tag: "KeysUnfit", keys, reason })
-  }
-})
-
-/** Builds the proof system that a program brings, if it brings one. Refuses one that the contracts do not verify. */
-export const ownSystems = Effect.fnUntraced(function*<E>(layer: Layer.Layer<ProofSystem, E> | undefined, deployment: Deployment, contracts: string) {
-  if (layer === undefined) return []
-  const system = Context.get(yield* Layer.build(layer), ProofSystem)
-  if (deployment.proofSystems[system.id]?.verifyingKeys === system.verifyingKeys) return [system]
-  return yield* unfit({ _tag: "KeysForeign", keys: `the verifying keys of the proof system ${system.id}`, contracts })
-})
-
-/** Builds the proof system of a key folder. */
-export const provingSystem = Effect.fnUntraced(function*(
-  folder: string,
-  { command, niceness, setup = process.env["CRS_PATH"], workers }: Omit<MachineProving, "keys">
-) {
-  const build = <E>(layer: Layer.Layer<ProofSystem, E>) => Effect.map(Layer.build(layer), Context.get(ProofSystem))
-  switch ((yield* readKeyFolder(folder)).system) {
-    case "groth16": {
-      const keys = yield* loadKeys(folder)
-      return yield* build(Groth16.layer({ keys, workers, niceness, ...(command === undefined ? {} : { externalProver: { command } }) }))
-    }
-    case "ultrahonk": {
-      const UltraHonk = yield* Effect.promise(() => import("../../proofs/honk/UltraHonk.ts"))
-      return yield* build(UltraHonk.layer({ keys: folder, workers, niceness, ...(setup === undefined ? {} : { setup }) }))
-    }
-    default:
-      return yield* build(CommandProofs.layer({ keys: folder, workers, niceness }))
-  }
-})
-
-/** Builds the node's proof systems. `expectKeysOf` compares their keys with the contracts'. */
-export const provingSystems = (settings: MachineProving) => Effect.forEach(keyFolders(settings), (folder) => provingSystem(folder, settings))
-
-/** Sorts proof systems in the order in which the rollup prefers them, which is that of their ids on L1 (ST-3). Limits their verifications. */
-export const inRollupsOrder = Effect.fnUntraced(function*(systems: ReadonlyArray<ProofSystem["Service"]>, { proofSystems }: Deployment) {
-  const sorted = Array.sortWith(systems.map(withVerifyLimit), ({ id }) => proofSystems[id]?.id ?? Number.POSITIVE_INFINITY, Order.Number)
-  return Array.isReadonlyArrayNonEmpty(sorted) ? systemsContext(sorted) : yield* unfit({ _tag: "KeysMissing" })
-})
 
 /** L1, as the operator's account. */
 export const l1Port = (
@@ -143,7 +70,7 @@ export const authorisationOf = Effect.fnUntraced(function*(
 ) {
   const vouched = { prover: account, voucher: authorisation }
   if (secret !== undefined && isVouched(domain, secret, vouched)) return vouched
-  return yield* unfit({ _tag: "HintsNotAuthorised", account, flags: yield* ConfigFlags })
+  return yield* new NodeUnfit({ condition: { _tag: "HintsNotAuthorised", account, flags: yield* ConfigFlags } })
 })
 
 /**

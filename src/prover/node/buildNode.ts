@@ -46,7 +46,8 @@ import type { NodeConfig } from "./NodeConfig.ts"
 import { apiFile, apiTokenFile, identityFile, RpcFile, rpcFile } from "./NodeFiles.ts"
 import { costsOf, NodeService, type Reprice } from "./NodeService.ts"
 import type { MachineProving, OperatorSettings } from "./OperatorSettings.ts"
-import { expectKeysOf, inRollupsOrder, l1Port, ownSystems, peersPort, provingSystems } from "./Ports.ts"
+import { l1Port, peersPort } from "./Ports.ts"
+import { expectKeysOf, inRollupsOrder, ownSystems, provingSystems } from "./ProofPorts.ts"
 import { roleSettings } from "./RoleSettings.ts"
 
 export interface NodeOptions<E = never> {
