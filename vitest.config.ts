@@ -3,6 +3,7 @@ import { defineConfig } from "vitest/config"
 import { BaseSequencer, type TestSpecification } from "vitest/node"
 import { postgresPrograms } from "./src/devnet/PostgresServer.ts"
 import { buildFolder, packageRoot } from "./src/platform/process/Folders.ts"
+import { whyNoInternet } from "./test/internet/needs.ts"
 import { chromiumProgram } from "./test/page/Chromium.ts"
 import { opensslProgram, pgbouncerProgram } from "./test/store/programs.ts"
 
@@ -52,6 +53,7 @@ export default defineConfig({
       { name: "openssl", description: "needs the program openssl", skip: opensslProgram() === undefined },
       { name: "pgbouncer", description: "needs PgBouncer", skip: pgbouncerProgram() === undefined },
       { name: "browser", description: "needs Chromium", skip: chromiumProgram() === undefined },
+      { name: "internet", description: "needs network namespaces", skip: whyNoInternet() !== undefined },
       { name: "heavy", description: "runs only by `npm run heavy`", timeout: 1_800_000 },
       { name: "long", description: "is too heavy for CI, and runs only by `npm run long`" }
     ],

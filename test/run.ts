@@ -9,6 +9,7 @@ import { join, relative } from "node:path"
 import { fileURLToPath } from "node:url"
 import type { JsonTestResults } from "vitest/node"
 import { PostgresMissing, postgresPrograms } from "../src/devnet/PostgresServer.ts"
+import { whyNoInternet } from "./internet/needs.ts"
 import { chromiumMissing, chromiumProgram } from "./page/Chromium.ts"
 import { pgbouncerProgram } from "./store/programs.ts"
 
@@ -232,6 +233,8 @@ if (size === "--heavy" || size === "--all") console.log("\nThe long tests were s
 if (size !== "--quick" && postgresPrograms() === undefined) console.log(`\nThe tests on Postgres were skipped. ${new PostgresMissing().message}`)
 if (size !== "--quick" && pgbouncerProgram() === undefined) console.log("\nThe tests of a pooler were skipped. They need PgBouncer.")
 if (size !== "--quick" && chromiumProgram() === undefined) console.log(`\nThe tests of the node's page were skipped. ${chromiumMissing}`)
+const noInternet = size === "--quick" ? undefined : whyNoInternet()
+if (noInternet !== undefined) console.log(`\nThe tests behind NAT and on slow lines were skipped. ${noInternet}`)
 if (skipped.length > 0) console.log(`\nThese tests were skipped. docs/contributor/testing.md says what they need:\n${skipped.join("\n")}`)
 if (retried.length > 0) console.log(`\nThese tests passed only at their second try:\n${retried.join("\n")}`)
 if (failures.length > 0) console.log(`\nThese tests failed:\n${failures.join("\n")}`)

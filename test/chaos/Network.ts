@@ -3,8 +3,9 @@
  * its own, with a cable that can be pulled out; everywhere, a proxy in this process stands between it and the database.
  */
 import { Effect, type Scope } from "effect"
-import { execFileSync } from "node:child_process"
 import { type AddressInfo, connect, createServer, type Socket } from "node:net"
+import { openInternet } from "../internet/Internet.ts"
+import { whyNoInternet } from "../internet/needs.ts"
 
 /** A host's way to the database. */
 export interface Line {
@@ -25,10 +26,10 @@ export interface Line {
 export interface Network {
   /** How hosts are kept apart, for people. */
   readonly kind: "network namespaces" | "loopback"
-  readonly line: (index: number) => Effect.Effect<Line, never, Scope.Scope>
+  readonly line: Effect.Effect<Line, never, Scope.Scope>
 }
 
-const openProxy = Effect.fnUntraced(function*(host: string, databasePort: number) {
+const openProxy = Effect.fnUntraced(function*(databasePort: number) {
   const pairs = new Set<readonly [Socket, Socket]>()
   let silent = false
   const server = createServer({ allowHalfOpen: true }, (near) => {
@@ -45,7 +46,7 @@ const openProxy = Effect.fnUntraced(function*(host: string, databasePort: number
     }
   })
   yield* Effect.acquireRelease(
-    Effect.callback<void>((resume) => void server.listen(0, host, () => resume(Effect.void))),
+    Effect.callback<void>((resume) => void server.listen(0, "127.0.0.1", () => resume(Effect.void))),
     () =>
       Effect.sync(() => {
         server.close()
@@ -67,71 +68,25 @@ const openProxy = Effect.fnUntraced(function*(host: string, databasePort: number
   }
 })
 
-const ip = (...args: ReadonlyArray<string>) => execFileSync("ip", args, { stdio: "pipe" })
-
-const tryIp = (...args: ReadonlyArray<string>): boolean => {
-  try {
-    ip(...args)
-    return true
-  } catch {
-    return false
-  }
-}
-
-/** A bridge that the cables of all namespaces end at, with this process's end of the network; nothing where the machine refuses. */
-const openBridge = Effect.gen(function*() {
-  const bridge = `lignum${process.pid % 100_000}`
-  const subnet = `10.231.${process.pid % 256}`
-  if (!tryIp("link", "add", bridge, "type", "bridge")) return undefined
-  yield* Effect.addFinalizer(() => Effect.sync(() => tryIp("link", "del", bridge)))
-  if (!tryIp("addr", "add", `${subnet}.254/24`, "dev", bridge) || !tryIp("link", "set", bridge, "up")) return undefined
-  const namespace = `${bridge}-probe`
-  if (!tryIp("netns", "add", namespace)) return undefined
-  tryIp("netns", "del", namespace)
-  return { bridge, subnet }
-})
-
-const plugIn = Effect.fnUntraced(function*({ bridge, subnet }: { readonly bridge: string; readonly subnet: string }, index: number) {
-  const namespace = `${bridge}-${index}`
-  const [here, there] = [`lv${process.pid % 100_000}h${index}`, `lv${process.pid % 100_000}n${index}`]
-  const at = `${subnet}.${index + 1}`
-  yield* Effect.acquireRelease(
-    Effect.sync(() => {
-      ip("netns", "add", namespace)
-      ip("link", "add", here, "type", "veth", "peer", "name", there)
-      ip("link", "set", there, "netns", namespace)
-      ip("link", "set", here, "master", bridge, "up")
-      ip("-n", namespace, "addr", "add", `${at}/24`, "dev", there)
-      ip("-n", namespace, "link", "set", there, "up")
-      ip("-n", namespace, "link", "set", "lo", "up")
-    }),
-    () => Effect.sync(() => (tryIp("link", "del", here), tryIp("netns", "del", namespace)))
-  )
-  return {
-    at,
-    prefix: ["ip", "netns", "exec", namespace],
-    silence: Effect.sync(() => void tryIp("link", "set", here, "down")),
-    heal: Effect.sync(() => void tryIp("link", "set", here, "up"))
-  }
-})
-
 /** Opened until the scope closes. */
 export const openNetwork = Effect.fnUntraced(function*(databasePort: number): Effect.fn.Return<Network, never, Scope.Scope> {
-  const bridge = yield* openBridge
-  if (bridge === undefined) {
+  if (whyNoInternet() !== undefined) {
     return {
       kind: "loopback",
-      line: Effect.fnUntraced(function*() {
-        return { ...(yield* openProxy("127.0.0.1", databasePort)), host: "127.0.0.1", at: "127.0.0.1", prefix: [] }
+      line: Effect.gen(function*() {
+        return { ...(yield* openProxy(databasePort)), host: "127.0.0.1", at: "127.0.0.1", prefix: [] }
       })
     }
   }
-  const here = `${bridge.subnet}.254`
+  const { addHost } = yield* openInternet
+  const database = yield* addHost({ kind: "private" })
   return {
     kind: "network namespaces",
-    line: Effect.fnUntraced(function*(index) {
-      const { cut, port } = yield* openProxy(here, databasePort)
-      return { cut, port, host: here, ...(yield* plugIn(bridge, index)) }
+    line: Effect.gen(function*() {
+      const { cut, port } = yield* openProxy(databasePort)
+      yield* database.serve(port)
+      const { address, heal, prefix, silence } = yield* addHost({ kind: "private" })
+      return { cut, port, host: database.address, at: address, prefix, silence, heal }
     })
   }
 })

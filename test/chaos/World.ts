@@ -132,7 +132,7 @@ export const openWorld = Effect.fnUntraced(
     const hosts = yield* Effect.forEach(
       options.clockOffsets,
       Effect.fnUntraced(function*(clockOffset, index) {
-        const line = yield* network.line(index)
+        const line = yield* network.line
         const disk = yield* openDisk(join(folder, `disk-${index}`))
         const url = new URL(Redacted.value(postgres.url))
         url.hostname = line.host
