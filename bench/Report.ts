@@ -42,6 +42,14 @@ export interface Bench {
 /** A bench cannot use a flag's value, or a file that it names. The command prints the message and ends with 2. */
 export class BadInput extends Error {}
 
+/** Reads a flag's value. */
+export const wholeNumber = (flag: string, text: string | undefined, otherwise: number, minimum: number): number => {
+  if (text === undefined) return otherwise
+  const value = Number(text)
+  if (Number.isSafeInteger(value) && value >= minimum) return value
+  throw new BadInput(`--${flag} takes a whole number from ${minimum} on, not "${text}"`)
+}
+
 /** The middle value; of two middle ones, their mean. */
 export const median = (values: ReadonlyArray<number>): number => {
   const sorted = [...values].sort((a, b) => a - b)

@@ -41,6 +41,10 @@ export const benches: Readonly<Record<string, Entry>> = {
   },
   market: { summary: "the market at real gas prices: liveness, profits, cost shocks and provers that deviate", load: () => import("./market.ts") },
   rigs: { summary: "six node processes replay mainnet's proving times: wasted proving, and lag against a central queue", load: () => import("./rigs.ts") },
+  home: {
+    summary: "30 provers, 27 of them behind NAT on slow lines, share stand-in proofs of 1.3 MB",
+    load: () => import("./home.ts")
+  },
   soak: { summary: "three nodes through a virtual day of failing roles, refused requests and reorganisations", load: () => import("./soak.ts") },
   growth: {
     summary: "a node over 1,000 to 100,000 updates: its first reading of L1, a restart, quiet L1 blocks, and providers with limits",

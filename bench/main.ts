@@ -6,7 +6,7 @@
  */
 import { parseArgs } from "node:util"
 import { benches } from "./benches.ts"
-import { BadInput, type Bench, holds, machine, toJson, toTable } from "./Report.ts"
+import { BadInput, type Bench, holds, machine, toJson, toTable, wholeNumber } from "./Report.ts"
 
 const usage = (complaint: string, list: ReadonlyArray<string>): never => {
   process.stderr.write(`${complaint}\n\nnpm run -s bench -- <name> [--json] [--seed N] [--runs N]\n\n${list.join("\n")}\n`)
@@ -16,13 +16,6 @@ const usage = (complaint: string, list: ReadonlyArray<string>): never => {
 const benchList = Object.entries(benches).map(([name, { summary }]) => `  ${name.padEnd(14)}${summary}`)
 
 const flagList = ({ flags = {} }: Bench) => Object.entries(flags).map(([flag, help]) => `  --${flag.padEnd(12)}${help}`)
-
-const wholeNumber = (flag: string, text: string | undefined, otherwise: number, minimum: number): number => {
-  if (text === undefined) return otherwise
-  const value = Number(text)
-  if (Number.isSafeInteger(value) && value >= minimum) return value
-  throw new BadInput(`--${flag} takes a whole number from ${minimum} on, not "${text}"`)
-}
 
 const commonFlags = { json: { type: "boolean", default: false }, seed: { type: "string" }, runs: { type: "string" } } as const
 

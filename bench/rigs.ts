@@ -11,7 +11,7 @@
  */
 import { Clock, Effect, References } from "effect"
 import { quantile } from "./BlockStream.ts"
-import { BadInput, type Bench, type BenchOptions, type Measurements, median } from "./Report.ts"
+import { type Bench, type BenchOptions, type Measurements, median, wholeNumber } from "./Report.ts"
 import { type Rig, startRig } from "./rig/Rig.ts"
 import type { RigNode } from "./rig/RigNode.ts"
 import { centralLags, wastedPart } from "./rigs/Score.ts"
@@ -105,17 +105,11 @@ const runOnce = Effect.fnUntraced(function*(trace: ReadonlyArray<TracedBlock>, f
   }
 }, Effect.scoped)
 
-const atLeastOne = (flag: string, text: string | undefined, otherwise: number): number => {
-  if (text === undefined) return otherwise
-  if (/^[1-9]\d*$/.test(text)) return Number(text)
-  throw new BadInput(`--${flag} takes a whole number from 1 on, not "${text}"`)
-}
-
 const measure = async ({ flags, progress, runs, seed }: BenchOptions): Promise<Measurements> => {
   const { blocks, client, trace: file } = flags
-  const factor = atLeastOne("factor", flags["factor"], 10)
+  const factor = wholeNumber("factor", flags["factor"], 10, 1)
   const whole = file === undefined ? fittedTrace(seed) : await readTrace(file, client)
-  const trace = whole.slice(0, atLeastOne("blocks", blocks, whole.length))
+  const trace = whole.slice(0, wholeNumber("blocks", blocks, whole.length, 1))
   const results = []
   for (let run = 1; run <= runs; run++) {
     progress(`run ${run} of ${runs}: ${trace.length} blocks in ${Math.round(trace.length * blockTime / factor / 1_000)} s`)
