@@ -11,59 +11,11 @@ import type { Setting } from "../laboratory/market/Market.ts"
 import { needsPureEngine, players } from "../laboratory/market/Players.ts"
 import { pureEngine } from "../laboratory/market/PureEngine.ts"
 import { reportPage } from "../laboratory/market/ReportPage.ts"
-import { Scenario } from "../laboratory/market/Scenario.ts"
-import { readStudy, withPathsOf } from "../laboratory/market/Study.ts"
-import { ConfigurationUnusable, decodeConfiguration, readConfigurationFile } from "../platform/config/ConfigurationFile.ts"
+import { readStudy } from "../laboratory/market/Study.ts"
+import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { json, print } from "./output.ts"
+import { confirmInputs, type Inputs, inputs, optional, scenarioOf } from "./simulateInputs.ts"
 import { answerLines, figureLines } from "./simulateLines.ts"
-
-const optional = (name: string, description: string) => {
-  return Flag.String(name).pipe(Flag.withDescription(description), Flag.optional)
-}
-
-/** The flags that describe the market, by their names. */
-const inputs = {
-  "scenario": optional("scenario", "Provers, costs, demand and shocks; see docs/rollup/simulate.md"),
-  "base-fee": optional("base-fee", "Constant base fee of L1, like \"2 gwei\" (default: 0.1, 1, 10)"),
-  "fees": optional("fees", "CSV file of L1's base fees, or \"fitted\" for those of 2024"),
-  "from": optional("from", "First day of those fees to use, like 2024-03-02"),
-  "proving-times": optional("proving-times", "CSV file of the times of block proofs"),
-  "duration": optional("duration", "Simulated time (default: 2 days)"),
-  "seed": optional("seed", "Seed of all chance (default: 1)")
-}
-type Inputs = Partial<Record<keyof typeof inputs, string>>
-
-/** The scenario of the file, with the values of the flags in their places. */
-const scenarioOf = Effect.fnUntraced(function*(given: Inputs) {
-  const { fees, scenario: path } = given
-  if (fees !== undefined && given["base-fee"] !== undefined) {
-    return yield* new ConfigurationUnusable({
-      path: "--base-fee",
-      reason: "--fees names the base fees already: omit one of them"
-    })
-  }
-  const file = path === undefined
-    ? Scenario.make({})
-    : withPathsOf(path, yield* readConfigurationFile(Scenario, path))
-  const flag = Effect.fnUntraced(function*(name: keyof Inputs, json: (text: string) => unknown) {
-    const text = given[name]
-    return text === undefined ? undefined : yield* decodeConfiguration(Scenario, `--${name}`)(json(text))
-  })
-  const constant = yield* flag("base-fee", (fee) => ({ l1: { baseFees: [fee] } }))
-  const from = (yield* flag("from", (from) => ({ l1: { from } })))?.l1.from
-  const times = given["proving-times"]
-  const l1 = constant === undefined
-    ? file.l1
-    : { baseFees: constant.l1.baseFees, seesPending: file.l1.seesPending }
-  const scenario: Scenario = {
-    ...file,
-    duration: (yield* flag("duration", (duration) => ({ duration })))?.duration ?? file.duration,
-    seed: (yield* flag("seed", (seed) => ({ seed })))?.seed ?? file.seed,
-    l1: { ...l1, ...fees === undefined ? {} : { fees }, ...from === undefined ? {} : { from } },
-    proving: { ...file.proving, ...times === undefined ? {} : { times } }
-  }
-  return scenario
-})
 
 /** Prints each stage on standard error. On a terminal, one line shows the stage and its percentage. */
 const makeProgress = (): OnProgress => {
@@ -138,6 +90,7 @@ export const simulate = Command.make(
     const study = yield* readStudy(config, yield* scenarioOf(given))
     if (engine === "nodes") yield* checkPlayers(study.cases[0]!.setting)
     if (Option.isSome(report)) yield* checkReport(report.value)
+    yield* confirmInputs(study, !json)
     const [{ setting }, onProgress] = [study.cases[0]!, makeProgress()]
     if (Option.isSome(figure)) {
       const made = yield* Effect.ensuring(figureOf(figure.value, setting, onProgress), clearProgress)

@@ -5,16 +5,12 @@ import { gwei } from "../domain/Ether.ts"
 import type { Answer, CaseAnswer, Verdict } from "../laboratory/market/Answer.ts"
 import { usersPay } from "../laboratory/market/Books.ts"
 import type { Figure } from "../laboratory/market/Chart.ts"
-import { rowsOf, threeDigits } from "../laboratory/market/ReportPage.ts"
+import { rowsOf } from "../laboratory/market/ReportPage.ts"
+import { readRows } from "../laboratory/market/Summary.ts"
+import { threeDigits, timeOf } from "../laboratory/market/Wording.ts"
 import { table } from "./output.ts"
 
 type Money = (wei: bigint) => string
-
-const timeOf = (seconds: number | null): string => {
-  if (seconds === null) return "-"
-  if (seconds < 120) return `${threeDigits(seconds)} s`
-  return seconds < 7_200 ? `${threeDigits(seconds / 60)} min` : `${threeDigits(seconds / 3_600)} h`
-}
 
 const settledOf = ({ blocks, settledBlocks }: Verdict): string => {
   return `${(100 * settledBlocks / Math.max(blocks, 1)).toFixed(1)} %`
@@ -77,6 +73,7 @@ export const answerLines = (answer: Answer): ReadonlyArray<string> => {
   return [
     `${timeOf(seconds)} with ${system}. Amounts are in your currency, at ${threeDigits(etherPrice)} for an ether.`,
     `Proving a block takes ${timeOf(provingTime)} and costs ${money(provingCost)}.`,
+    ...table(readRows(answer.read)),
     ...notes,
     "",
     liveUpTo.limitedBy === "maxBlocks"

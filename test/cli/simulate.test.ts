@@ -52,6 +52,16 @@ describe("lignum simulate", () => {
     expect(answer.cases[0].perBlock.proverFees).toBe("225000000000000")
   })
 
+  it("reads the columns that the flags name, and shows what it has read", async () => {
+    const fees = written("own.csv", "Tag,Uhr,Preis\n01/02/2024,10:00,3\n01/02/2024,11:00,5\n")
+    const format = ["--time-column", "Tag,Uhr", "--fee-column", "Preis", "--date-order", "day-first"]
+    const inUnit = (unit) => simulate("--fees", fees, ...format, "--fee-unit", unit, "--duration", "10 minutes")
+    const { stdout } = await inUnit("gwei")
+    expect(stdout).toContain(`2 rows of "Tag", "Uhr", "Preis"`)
+    expect(stdout).toContain("2024-02-01 10:00 to 2024-02-01 11:00 UTC: lowest 3 gwei, median 3 gwei, highest 5 gwei")
+    expect(await inUnit("wei")).toMatchObject({ code: 0, stderr: expect.stringMatching(/WARN .* median fee of 3 wei/) })
+  })
+
   it("refuses sizes of updates that deploy refuses", async () => {
     const sizes = written("sizes.json", { ...rollup, settling: { blocksPerUpdate: 32, maxBlocks: 8 } })
     const { code, stderr } = await lignumHere(["simulate", "--config", sizes])

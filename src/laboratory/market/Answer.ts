@@ -22,7 +22,7 @@ export interface CaseAnswer extends Verdict {
 }
 
 /** Amounts are in wei, and times in seconds. */
-export interface Answer {
+export interface Answer extends Pick<Study, "notes" | "read" | "warnings"> {
   readonly system: string
   readonly seconds: number
   readonly seed: number
@@ -34,7 +34,6 @@ export interface Answer {
   /** The base fee up to which provers earn more than they pay at the floor. */
   readonly paysUpTo: bigint
   readonly cases: ReadonlyArray<CaseAnswer>
-  readonly notes: ReadonlyArray<string>
 }
 
 /** Hears which run goes on, and the part of it that is done. */
@@ -62,7 +61,7 @@ const answerCase = Effect.fnUntraced(
 )
 
 export const answer = Effect.fnUntraced(function*(
-  { cases, notes }: Study,
+  { cases, notes, read, warnings }: Study,
   engine: Engine,
   onProgress: OnProgress
 ): Effect.fn.Return<Answer> {
@@ -80,6 +79,8 @@ export const answer = Effect.fnUntraced(function*(
     liveUpTo: liveUpTo(terms, racers),
     paysUpTo: paysUpTo(terms, racers, provingCost),
     cases: yield* Effect.forEach(cases, (each) => answerCase(each, engine, onProgress)),
-    notes
+    read,
+    notes,
+    warnings
   }
 })

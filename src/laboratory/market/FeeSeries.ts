@@ -32,3 +32,29 @@ export const startOf = (day: string): number => Date.parse(day) / 1_000
 /** Whether a series has fees for a whole run. It may begin and end within a day of it. */
 export const covers = (series: FeeSeries, start: number, seconds: number): boolean =>
   series[0]!.at < start + 86_400 && series.at(-1)!.at > start + seconds - 86_400 && series.at(-1)!.at >= start
+
+/** In seconds since 1970. */
+export interface Period {
+  readonly from: number
+  readonly to: number
+}
+
+/** The samples whose fees hold in a period. */
+export const samplesIn = (series: FeeSeries, { from, to }: Period): FeeSeries => {
+  const first = Math.max(series.findLastIndex(({ at }) => at <= from), 0)
+  return series.slice(first, Math.max(series.findLastIndex(({ at }) => at < to), first) + 1)
+}
+
+export const peakOf = (series: FeeSeries): FeeSample => series.reduce((a, b) => b.baseFee > a.baseFee ? b : a)
+
+export interface Spread<Value> {
+  readonly lowest: Value
+  readonly median: Value
+  readonly highest: Value
+}
+
+/** @param values at least one */
+export const spreadOf = <Value extends bigint | number>(values: ReadonlyArray<Value>): Spread<Value> => {
+  const sorted = values.toSorted((a, b) => Number(a) - Number(b))
+  return { lowest: sorted[0]!, median: sorted[(sorted.length - 1) >> 1]!, highest: sorted.at(-1)! }
+}

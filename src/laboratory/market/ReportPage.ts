@@ -4,6 +4,7 @@
 import { readFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import type { Chart, Figure } from "./Chart.ts"
+import { threeDigits } from "./Wording.ts"
 
 export interface Report {
   /** The command that made the summary, and its output. */
@@ -11,13 +12,6 @@ export interface Report {
   readonly summary: ReadonlyArray<string>
   readonly figures: ReadonlyArray<Figure & { readonly command: string }>
 }
-
-/** A number with three digits. */
-export const threeDigits = (value: number): string =>
-  value.toLocaleString(
-    "en",
-    Math.abs(value) >= 100 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 }
-  )
 
 const cellOf = (value: number | null | undefined): string => value == null ? "-" : threeDigits(value)
 

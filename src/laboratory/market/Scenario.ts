@@ -33,12 +33,30 @@ export const Day = Schema.String.check(
   Schema.makeFilter((text: string) => isDay(text) || "a date like 2024-03-02")
 )
 
+const Name = Schema.optionalKey(Schema.NonEmptyString)
+
+/** What a file of base fees does not show by itself. */
+const FeeFormat = Schema.Struct({
+  timeColumn: Name,
+  feeColumn: Name,
+  feeUnit: Schema.optionalKey(Schema.Literals(["gwei", "wei"])),
+  dateOrder: Schema.optionalKey(Schema.Literals(["day-first", "month-first"])),
+  /** The chain whose rows count. Default: Ethereum, if the file names it. */
+  chain: Name
+})
+export type FeeFormat = typeof FeeFormat.Type
+
+/** What a file of proving times does not show by itself. */
+const TimesFormat = Schema.Struct({ column: Name, unit: Schema.optionalKey(Schema.Literals(["ms", "s", "min"])) })
+export type TimesFormat = typeof TimesFormat.Type
+
 const L1 = Schema.Struct({
   /** One run for each constant base fee. */
   baseFees: defaulting(Schema.NonEmptyArray(BaseFee), [10n ** 8n, 10n ** 9n, 10n ** 10n]),
   /** A CSV file of base fees, or "fitted". It replaces `baseFees`. */
   fees: Schema.optionalKey(Schema.NonEmptyString),
-  /** The day of those fees on which the run starts. Default: at the first fee. */
+  ...FeeFormat.fields,
+  /** The day on which the run starts. Default: at the first fee, or near the end of a file of over a year. */
   from: Schema.optionalKey(Day),
   /** Whether a node sees its rivals' pending updates. If not, it may pay for an update that comes too late. */
   seesPending: defaulting(Schema.Boolean, false)
@@ -63,6 +81,7 @@ const Proving = Schema.Struct({
   emptyPart: defaulting(between(0, 1), 0.21),
   /** A CSV file of such times, which replaces `time`. */
   times: Schema.optionalKey(Schema.NonEmptyString),
+  ...TimesFormat.fields,
   /** Takes only the rows of that file whose column `client` begins so. */
   client: Schema.optionalKey(Schema.NonEmptyString),
   /** The time of a merge, and of the proof for L1, in a system that merges. */

@@ -3,7 +3,6 @@
  */
 import { Duration, Effect, Option, Record, Schema } from "effect"
 import { dirname, resolve } from "node:path"
-import { formatGwei } from "viem/utils"
 import { builtInSystems } from "../../domain/BuiltInSystems.ts"
 import { defaulting } from "../../domain/Defaulting.ts"
 import { isMeasured } from "../../domain/fees/CallGas.ts"
@@ -14,10 +13,8 @@ import { defaultsBeside, withDefaults } from "../../rollup/Defaults.ts"
 import { refuseDoubleRefund } from "../../rollup/MarketChecks.ts"
 import { RollupFile, statedIn, UpdateSize, usualUpdateSize } from "../../rollup/RollupFile.ts"
 import { RollupTerms } from "../../rollup/RollupTerms.ts"
-import { covers, feesFrom, startOf } from "./FeeSeries.ts"
-import { fittedFees } from "./FittedFees.ts"
+import { type FeesRead, type FileRead, loadFees, loadTimes } from "./Inputs.ts"
 import type { Setting, SystemTraits } from "./Market.ts"
-import { readFees, readProvingTimes } from "./Recordings.ts"
 import type { Scenario } from "./Scenario.ts"
 
 export interface Case {
@@ -27,8 +24,11 @@ export interface Case {
 
 export interface Study {
   readonly cases: ReadonlyArray<Case>
-  /** What the user should know about the inputs. */
+  readonly read: { readonly fees: FeesRead | null; readonly provingTimes: FileRead<number> | null }
+  /** What the user should know about the inputs, including the warnings. */
   readonly notes: ReadonlyArray<string>
+  /** Signs that a file does not hold what the user means. */
+  readonly warnings: ReadonlyArray<string>
 }
 
 export { builtInSystems }
@@ -53,43 +53,6 @@ export const readTerms = Effect.fnUntraced(function*(path: string) {
   const folders = draft.proofSystems?.map(({ keys }) => resolve(document.folder, expandPath(keys, document.folder))) ?? []
   const system: Option.Option<SystemTraits> = folders[0] === undefined ? Option.none() : yield* Effect.option(readSystem(folders[0]))
   return { terms, system, folders }
-})
-
-const dayOf = (second: number): string => new Date(1_000 * second).toISOString().slice(0, 10)
-
-/** The base fees of each case. */
-const feeCasesOf = Effect.fnUntraced(function*({ duration, l1: { baseFees, fees, from }, seed }: Scenario) {
-  if (fees === undefined) {
-    if (from === undefined)
-      return baseFees.map((fee) => ({ name: `${formatGwei(fee)} gwei`, baseFees: () => fee }))
-    return yield* new ConfigurationUnusable({
-      path: `the start ${from}`,
-      reason: "constant fees have no dates: name a file with --fees, or \"fitted\""
-    })
-  }
-  const series = fees === "fitted" ? fittedFees(seed) : yield* readFees(fees)
-  const start = from === undefined ? series[0]!.at : startOf(from)
-  if (!covers(series, start, Duration.toSeconds(duration))) {
-    const reason = `its fees are from ${dayOf(series[0]!.at)} to ${dayOf(series.at(-1)!.at)}, ` +
-      `and the run is from ${dayOf(start)} to ${dayOf(start + Duration.toSeconds(duration))}: ` +
-      `change --from or --duration`
-    return yield* new ConfigurationUnusable({ path: fees === "fitted" ? "the fitted series" : fees, reason })
-  }
-  return [{ name: `from ${dayOf(start)}`, baseFees: feesFrom(series, start) }]
-})
-
-const timesOf = Effect.fnUntraced(function*({ proving: { client, times } }: Scenario) {
-  if (times === undefined) return { seconds: undefined, notes: [] }
-  const { clients, failed, seconds } = yield* readProvingTimes(times, client)
-  const notes = [
-    ...failed > 0
-      ? [`${times} has ${failed === 1 ? "1 row" : `${failed} rows`} without a time, which the run leaves out.`]
-      : [],
-    ...clients.length > 1
-      ? [`${times} mixes the clients ${clients.slice(0, 5).join(", ")}: \`proving.client\` chooses one.`]
-      : []
-  ]
-  return { seconds, notes }
 })
 
 /** Makes a scenario's paths start at its file's folder. */
@@ -129,20 +92,25 @@ export const readStudy = Effect.fnUntraced(function*(config: string, scenario: S
   const system = named === undefined
     ? Option.getOrElse(ofKeys, () => builtInSystems.groth16)
     : builtInSystems[named]
-  const times = yield* timesOf(scenario)
-  const fees = yield* feeCasesOf(scenario)
+  const times = yield* loadTimes(scenario)
+  const fees = yield* loadFees(scenario)
+  const warnings = [...fees.warnings, ...times.warnings]
   const study: Study = {
-    cases: fees.map(({ baseFees, name }) => ({
+    cases: fees.cases.map(({ baseFees, name }) => ({
       name,
       setting: { terms, system, scenario, baseFees, provingTimes: times.seconds }
     })),
+    read: { fees: fees.read, provingTimes: times.read },
+    warnings,
     notes: [
+      ...warnings,
       ...named === undefined && Option.isNone(ofKeys)
         ? ["No proving keys were read, so the run assumes Groth16: `proving.system` changes that."]
         : [],
       ...!isMeasured(system.id) && scenario.proving.gas === undefined
         ? [`${system.id} counts with the gas of Groth16: \`proving.gas\` states its own.`]
         : [],
+      ...fees.notes,
       ...times.notes,
       ...afterTheEnd(scenario)
     ]

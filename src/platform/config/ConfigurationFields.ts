@@ -77,7 +77,7 @@ export const valueAt = (json: unknown, name: string): unknown =>
   name.split(".").reduce((within, key) => isObject(within) && Object.hasOwn(within, key) ? within[key] : undefined, json)
 
 /** A JSON object with only this field. */
-const objectWith = (name: string, value: unknown): unknown => name.split(".").reduceRight((within, key) => ({ [key]: within }), value)
+export const objectWith = (name: string, value: unknown): unknown => name.split(".").reduceRight((within, key) => ({ [key]: within }), value)
 
 const readsList = (schema: SchemaAST.AST): boolean => {
   const ast = encodedOf(schema)

@@ -4,12 +4,13 @@
  */
 import { CsvError, type Options, parse } from "csv-parse"
 import { parse as parseAll } from "csv-parse/sync"
-import { Effect, Iterable, Option, Result, Schema } from "effect"
+import { Effect, Iterable, Option, Record, Result, Schema } from "effect"
 import { createReadStream } from "node:fs"
 import { pipeline, Readable } from "node:stream"
 import { encodingOf } from "../config/SmallFile.ts"
 import { systemFault } from "../errors/SystemFault.ts"
-import { type CsvStyle, readNumber, readTime, styleOf } from "./CsvValues.ts"
+import { finestTime, type Places, textAt } from "./CsvTimes.ts"
+import { type CsvStyle, needsOrder, ordersIn, readNumber, readTime, styleOf } from "./CsvValues.ts"
 
 /** A CSV file cannot be read, or has a mistake. The message names its line. */
 export class CsvUnusable extends Schema.TaggedError<CsvUnusable>()("CsvUnusable", {
@@ -24,9 +25,15 @@ export class CsvUnusable extends Schema.TaggedError<CsvUnusable>()("CsvUnusable"
 export interface Column {
   /** Its usual heading. */
   readonly name: string
+  /** Its name in messages, if the usual heading would suggest a wrong unit. */
+  readonly shownAs?: string
   /** Other headings, the best first. They are matched in lower case, with `_` between words. */
   readonly alsoNamed?: ReadonlyArray<RegExp>
   readonly isOptional?: boolean
+  /** Whether it holds times. Then the finest of the fitting columns counts, and not the first. */
+  readonly isTime?: boolean
+  /** The flag by which a user names the column, and the flag's value. A comma separates a date and a time of day. */
+  readonly choice?: { readonly flag: string; readonly heading: string | undefined }
 }
 
 type Columns<Key extends string> = Readonly<Record<Key, Column>>
@@ -35,8 +42,31 @@ interface Header<Key extends string> {
   readonly line: number
   readonly delimiter: string
   readonly cells: ReadonlyArray<string>
-  /** The place of each column, or -1. */
-  readonly places: Readonly<Record<Key, number>>
+  /** For each column, the places of the headings that fit, the best first. */
+  readonly fitting: Readonly<Record<Key, ReadonlyArray<number>>>
+}
+
+interface Line {
+  readonly line: number
+  readonly cells: ReadonlyArray<string>
+}
+
+/** How to read the rows of one file. */
+interface Layout<Key extends string> {
+  readonly path: string
+  readonly style: CsvStyle
+  /** The number of columns, and how many of them a row needs. */
+  readonly width: number
+  readonly leastWidth: number
+  readonly places: Readonly<Record<Key, Places>>
+  readonly headings: CsvRead<Key>["headings"]
+}
+
+export interface CsvRead<Key extends string> {
+  /** The headings that were taken for each column, as the file spells them. */
+  readonly headings: Readonly<Record<Key, ReadonlyArray<string>>>
+  /** The first line of a text below the table, such as "Source: …". */
+  readonly footer: number | undefined
 }
 
 /** "Base fee (Gwei)" and "baseFeeGwei" both become "base_fee_gwei". */
@@ -46,15 +76,15 @@ const wordsOf = (heading: string): string => {
 
 /** One row. Its readers throw {@link CsvUnusable}. */
 export class CsvRow<Key extends string> {
-  readonly #file: { readonly path: string; readonly header: Header<Key>; readonly style: CsvStyle }
+  readonly #file: Layout<Key>
   readonly #cells: ReadonlyArray<string>
   readonly line: number
 
-  constructor(
-    file: { path: string; header: Header<Key>; style: CsvStyle },
-    line: number,
-    cells: ReadonlyArray<string>
-  ) {
+  constructor(file: Layout<Key>, { cells, line }: Line) {
+    if (cells.length < file.leastWidth || cells.slice(file.width).some((cell) => cell !== "")) {
+      const reason = `line ${line} has ${cells.length} fields, and the header has ${file.width}: correct the line`
+      throw new CsvUnusable({ path: file.path, reason })
+    }
     this.#file = file
     this.#cells = cells
     this.line = line
@@ -62,12 +92,11 @@ export class CsvRow<Key extends string> {
 
   /** A column's heading in lower case, with `_` between words. Empty if the file lacks the column. */
   heading(key: Key): string {
-    const { cells, places } = this.#file.header
-    return wordsOf(cells[places[key]] ?? "")
+    return wordsOf(this.#file.headings[key][0] ?? "")
   }
 
   text(key: Key): string {
-    return this.#cells[this.#file.header.places[key]] ?? ""
+    return textAt(this.#cells, this.#file.places[key])
   }
 
   /** @param text the part of the cell to read */
@@ -85,19 +114,22 @@ export class CsvRow<Key extends string> {
 
   /** The error for a cell that does not have a form. */
   expected(key: Key, form: string): CsvUnusable {
-    const { header: { cells, places }, path } = this.#file
+    const { headings, path } = this.#file
     const found = this.text(key) === ""
       ? "but it is empty"
       : `not ${JSON.stringify(this.text(key).slice(0, 60))}`
     return new CsvUnusable({
       path,
-      reason: `line ${this.line}, field ${cells[places[key]]}: expected ${form}, ${found}`
+      reason: `line ${this.line}, field ${headings[key].join(" and ")}: expected ${form}, ${found}`
     })
   }
 }
 
 /** The header is looked for in so many characters, and the file's conventions in so many rows. */
 const [headLength, sampledRows] = [65_536, 2_000]
+
+/** Only a 13th day shows the order of day and month. With a row for each of Ethereum's blocks, it comes this late. */
+const mostRowsForOrder = 100_000
 
 const dialect = (delimiter: string): Options => ({
   delimiter,
@@ -121,31 +153,40 @@ async function* textOf(path: string): AsyncGenerator<string> {
   }
 }
 
-const placeOf = (headings: ReadonlyArray<string>, { alsoNamed = [], name }: Column): number =>
-  [
-    headings.indexOf(name),
-    ...alsoNamed.map((pattern) => headings.findIndex((heading) => pattern.test(heading)))
-  ]
-    .find((place) => place >= 0) ?? -1
+const fittingIn = (headings: Line["cells"], { alsoNamed = [], choice, name }: Column): ReadonlyArray<number> => {
+  const where = (fits: (heading: string) => boolean) => headings.flatMap((heading, i) => fits(heading) ? [i] : [])
+  const named = (wanted: string) => where((heading) => heading === wordsOf(wanted))
+  if (choice?.heading === undefined) {
+    return [...new Set([...named(name), ...alsoNamed.flatMap((pattern) => where((heading) => pattern.test(heading)))])]
+  }
+  const parts = choice.heading.split(",").map(named)
+  return parts.every(({ length }) => length > 0) ? parts.flat() : named(choice.heading)
+}
 
 /** Reads each of the first lines as a header, with each delimiter. */
 function* candidatesIn<Key extends string>(head: string, columns: Columns<Key>): Generator<Header<Key>, undefined> {
-  const wanted = Object.entries<Column>(columns)
   for (const [index, text] of head.split(/\r\n|\r|\n/, 100).entries()) {
     for (const delimiter of [",", ";", "\t", "|"]) {
       const cells = Result.getOrElse(Result.try(() => parseAll(text, dialect(delimiter))[0] ?? []), () => [])
         .map(cleaned)
-      const places = wanted.map(([key, column]) => [key, placeOf(cells.map(wordsOf), column)] as const)
+      const headings = cells.map(wordsOf)
       // With a single column, nothing shows the delimiter, and a comma may be a decimal mark.
       const header = { line: index + 1, delimiter: cells.length === 1 ? ";" : delimiter, cells }
-      yield { ...header, places: Object.fromEntries(places) as Record<Key, number> }
+      yield { ...header, fitting: Record.map(columns, (column) => fittingIn(headings, column)) }
     }
   }
 }
 
-/** The names of the needed columns that a header lacks. */
-const missingIn = ({ places }: Header<string>, columns: Columns<string>): ReadonlyArray<string> =>
-  Object.entries(columns).flatMap(([key, { isOptional, name }]) => isOptional || places[key]! >= 0 ? [] : [name])
+/** The needed columns that a header lacks. */
+const missingIn = ({ fitting }: Header<string>, columns: Columns<string>): ReadonlyArray<Column> =>
+  Object.entries(columns).flatMap(([key, column]) => column.isOptional || fitting[key]!.length > 0 ? [] : [column])
+
+const nameOf = ({ choice, name, shownAs }: Column): string => choice?.heading ?? shownAs ?? name
+
+const orChoose = (missing: ReadonlyArray<Column>): string => {
+  const flags = missing.flatMap(({ choice }) => choice?.flag ?? [])
+  return flags.length === 0 ? "" : `, or name the file's own with ${flags.join(" and ")}`
+}
 
 /** Finds the first line that names all needed columns. */
 const findHeader = <Key extends string>(head: string, columns: Columns<Key>): Header<Key> | undefined =>
@@ -154,44 +195,38 @@ const findHeader = <Key extends string>(head: string, columns: Columns<Key>): He
   )
 
 const incomplete = (header: Header<string>, columns: Columns<string>): string => {
-  const known = Object.values(header.places)
+  const [known, missing] = [Object.values(header.fitting).flat(), missingIn(header, columns)]
   const others = header.cells.filter((cell, place) => cell !== "" && !known.includes(place))
-  const lack = `line ${header.line}: the header lacks the column ${missingIn(header, columns).join(" and ")}`
+  const lack = `line ${header.line}: the header lacks the column ${missing.map(nameOf).join(" and ")}`
   if (others.length === 0) return `${lack}: add it`
   const shown = others.slice(0, 8).map((cell) => JSON.stringify(cell.slice(0, 60)))
-  return `${lack}: add it, or correct the name of ${shown.join(" or ")}`
+  return `${lack}: add it${orChoose(missing)}. The other columns are ${shown.join(", ")}`
 }
 
 const noHeader = (head: string, columns: Columns<string>): string => {
   if (head.trim() === "") return "the file is empty"
   if (head.includes("\0")) return "it is not text: unpack it, or save the sheet as CSV"
-  const names = Object.values(columns).flatMap(({ isOptional, name }) => isOptional ? [] : [name])
+  const needed = Object.values(columns).filter(({ isOptional }) => !isOptional)
+  const names = needed.map(nameOf)
   const partial = [...candidatesIn(head, columns)].find((header) => missingIn(header, columns).length < names.length)
   if (partial !== undefined) return incomplete(partial, columns)
-  return `line 1: expected a header that names the columns ${names.join(", ")}, and no line does: add it`
+  return `line 1: expected a header that names the columns ${names.join(", ")}, and no line does: add it` +
+    orChoose(needed)
 }
 
 /** The first cell of a comment, or of a row that sums up the others. */
 const remark = /^(#(?!N\/A|\S+[!?]$)|```|((grand |sub)?totals?|sum|summe|gesamt|average|mean|median)\s*(:|$))/i
 
 /** The lines below the header that have values. Remarks, rules and repeated headers are left out. */
-async function* recordsOf(path: string, header: Header<string>, text: AsyncIterable<string>) {
+async function* recordsOf(header: Header<string>, text: AsyncIterable<string>): AsyncGenerator<Line> {
   const parser = parse({ ...dialect(header.delimiter), from_line: header.line + 1, info: true })
   pipeline(Readable.from(text), parser, () => undefined)
-  const width = header.cells.findLastIndex((cell) => cell !== "") + 1
   for await (
     const { info, record } of parser as AsyncIterable<{ info: { lines: number }; record: Array<string> }>
   ) {
     const cells = record.map(cleaned)
     const isBlank = cells.every((cell) => /^[-: ]*$/.test(cell.replace("\u001a", "")))
     if (isBlank || remark.test(cells.find((cell) => cell !== "")!) || cells.join() === header.cells.join()) continue
-    if (
-      cells.length <= Math.max(...Object.values(header.places)) ||
-      cells.slice(width).some((cell) => cell !== "")
-    ) {
-      const reason = `line ${info.lines} has ${cells.length} fields, and the header has ${width}: correct the line`
-      throw new CsvUnusable({ path, reason })
-    }
     yield { line: info.lines, cells }
   }
 }
@@ -211,6 +246,64 @@ const peek = async <A>(items: AsyncGenerator<A>, isEnough: (taken: ReadonlyArray
   return { taken, all: all() }
 }
 
+/** Reads ahead until the rows show a file's conventions, and returns those with all rows. */
+const sample = async (header: Header<string>, records: AsyncGenerator<Line>, dayFirst: boolean | undefined) => {
+  const first = await peek(records, ({ length }) => length >= sampledRows)
+  const rows = first.taken.map(({ cells }) => cells)
+  const style = styleOf(rows, header.delimiter)
+  const isOpen = dayFirst === undefined && rows[0]?.some(needsOrder) === true && ordersIn(rows.flat()).length === 0
+  const orderOfLast = (lines: ReadonlyArray<Line>): boolean | undefined => ordersIn(lines.at(-1)?.cells ?? [])[0]
+  const { all, taken } = await peek(first.all, (lines) => {
+    return !isOpen || lines.length >= mostRowsForOrder || orderOfLast(lines) !== undefined
+  })
+  return { all, rows, style: { ...style, dayFirst: dayFirst ?? style.dayFirst ?? orderOfLast(taken) } }
+}
+
+const layoutOf = <Key extends string>(
+  path: string,
+  { cells, fitting }: Header<Key>,
+  columns: Columns<Key>,
+  { rows, style }: { readonly rows: ReadonlyArray<Line["cells"]>; readonly style: CsvStyle }
+): Layout<Key> => {
+  const places = Record.map(fitting, (found, key): Places => {
+    return columns[key].isTime && found.length > 1 ? finestTime(found, rows, style) : [found[0] ?? -1]
+  })
+  return {
+    path,
+    style,
+    places,
+    headings: Record.map(places, (each) => each.flatMap((place) => cells[place ?? -1] ?? [])),
+    width: cells.findLastIndex((cell) => cell !== "") + 1,
+    leastWidth: 1 + Math.max(...Record.collect(places, (key, [place]) => columns[key].isOptional ? 0 : place))
+  }
+}
+
+const isProse = ({ cells: [first = ""] }: Line, style: CsvStyle): boolean => {
+  return /\p{L}{4}/u.test(first) && /[\s:]/.test(first) && Result.isFailure(readTime(first, style))
+}
+
+/**
+ * Passes the rows on, and returns the first line of the footer. A footer has no fixed words. So a line of prose that
+ * fails as a row counts as one, unless a row follows it, or the text is too long for a footer.
+ */
+const passRows = async <Key extends string>(
+  layout: Layout<Key>,
+  lines: AsyncIterable<Line>,
+  onRow: (row: CsvRow<Key>) => void
+): Promise<number | undefined> => {
+  let footer: { readonly line: number; readonly error: unknown } | undefined
+  let hasRows = false
+  for await (const each of lines) {
+    const passed = Result.try(() => onRow(new CsvRow(layout, each)))
+    if (Result.isFailure(passed)) footer ??= { line: each.line, error: passed.failure }
+    if (footer === undefined) hasRows = true
+    else if (!hasRows || Result.isSuccess(passed) || each.line > footer.line + 10 || !isProse(each, layout.style)) {
+      throw footer.error
+    }
+  }
+  return footer?.line
+}
+
 const unusable = (path: string, error: unknown): CsvUnusable | undefined => {
   if (error instanceof CsvUnusable) return error
   const reason = error instanceof CsvError
@@ -219,12 +312,17 @@ const unusable = (path: string, error: unknown): CsvUnusable | undefined => {
   return reason === undefined ? undefined : new CsvUnusable({ path, reason })
 }
 
-/** Passes each row of a file to a function. The file is read once, so it may be a pipe. */
+/**
+ * Passes each row of a file to a function. The file is read once, so it may be a pipe.
+ *
+ * @param dayFirst the order in dates like 01/02/2024. Default: what the rows show.
+ */
 export const readCsv = <Key extends string>(
   path: string,
   columns: Columns<Key>,
-  onRow: (row: CsvRow<Key>) => void
-): Effect.Effect<void, CsvUnusable> =>
+  onRow: (row: CsvRow<Key>) => void,
+  dayFirst?: boolean
+): Effect.Effect<CsvRead<Key>, CsvUnusable> =>
   Effect.tryPromise({
     try: async (signal) => {
       const source = textOf(path)
@@ -233,16 +331,13 @@ export const readCsv = <Key extends string>(
         const head = text.taken.join("")
         const header = findHeader(head, columns)
         if (header === undefined) throw new CsvUnusable({ path, reason: noHeader(head, columns) })
-        const records = await peek(recordsOf(path, header, text.all), ({ length }) => length >= sampledRows)
-        const file = {
-          path,
-          header,
-          style: styleOf(records.taken.flatMap(({ cells }) => cells), header.delimiter)
-        }
-        for await (const { cells, line } of records.all) {
+        const records = await sample(header, recordsOf(header, text.all), dayFirst)
+        const layout = layoutOf(path, header, columns, records)
+        const footer = await passRows(layout, records.all, (row) => {
           signal.throwIfAborted()
-          onRow(new CsvRow(file, line, cells))
-        }
+          onRow(row)
+        })
+        return { headings: layout.headings, footer }
       } finally {
         await source.return(undefined)
       }

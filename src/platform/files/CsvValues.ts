@@ -8,7 +8,8 @@ import { Result } from "effect"
 export interface CsvStyle {
   readonly decimalMark: "." | "," | undefined
   readonly dayFirst: boolean | undefined
-  readonly delimiter: string
+  /** The decimal mark that the file suggests, if no cell proves one. */
+  readonly likelyMark: "." | "," | undefined
 }
 
 /** Spaces, apostrophes and underscores between digits can only group them. */
@@ -31,19 +32,35 @@ const dayAndMonth = /^(\d{1,2})([/.-])(\d{1,2})\2(\d{4}|\d\d)(?!\d)(.*)$/
 /** The only one of two things that the cells show. */
 const agreed = <A>(found: ReadonlyArray<A>): A | undefined => new Set(found).size === 1 ? found[0] : undefined
 
-export const styleOf = (cells: ReadonlyArray<string>, delimiter: string): CsvStyle => ({
-  delimiter,
+/** Whether a cell is a date like 01/02/2024, which needs the order of day and month. */
+export const needsOrder = (cell: string): boolean => dayAndMonth.test(cell)
+
+/** Whether the day comes first, for each cell that shows it. */
+export const ordersIn = (cells: ReadonlyArray<string>): ReadonlyArray<boolean> =>
+  cells.flatMap((cell) => {
+    const [, first, , second] = dayAndMonth.exec(cell) ?? []
+    return Number(first) > 12 ? [true] : Number(second) > 12 ? [false] : []
+  })
+
+type Rows = ReadonlyArray<ReadonlyArray<string>>
+
+const likelyMarkOf = (rows: Rows, delimiter: string): CsvStyle["likelyMark"] => {
+  const hasThreeDecimals = (_: string, place: number) => rows.every((cells) => /^\d+\.\d{3}$/.test(cells[place] ?? ""))
+  if (delimiter === "," || (rows.length >= 10 && rows[0]!.some(hasThreeDecimals))) return "."
+  // Spreadsheets separate cells by semicolons in the countries where the comma is the decimal mark.
+  return delimiter === ";" && rows[0]?.length !== 1 ? "," : undefined
+}
+
+export const styleOf = (rows: Rows, delimiter: string): CsvStyle => ({
+  likelyMark: likelyMarkOf(rows, delimiter),
   decimalMark: agreed(
-    cells.map(readingsOf).flatMap((readings) =>
+    rows.flat().map(readingsOf).flatMap((readings) =>
       (readings["."] === undefined) === (readings[","] === undefined)
         ? []
         : [readings["."] === undefined ? "," : "."] as const
     )
   ),
-  dayFirst: agreed(cells.flatMap((cell) => {
-    const [, first, , second] = dayAndMonth.exec(cell) ?? []
-    return Number(first) > 12 ? [true] : Number(second) > 12 ? [false] : []
-  }))
+  dayFirst: agreed(ordersIn(rows.flat()))
 })
 
 /**
@@ -62,8 +79,8 @@ export const readNumber = (
   if (values[0] === undefined || !Number.isFinite(values[0]))
     return Result.fail("a number that is not negative")
   if (values.length === 1) return Result.succeed(values[0])
-  const mark = style.decimalMark ??
-    (style.delimiter === "," && text.includes(".") && !isUsuallyWhole ? "." : undefined)
+  const { decimalMark, likelyMark } = style
+  const mark = decimalMark ?? (likelyMark && text.includes(likelyMark) && !isUsuallyWhole ? likelyMark : undefined)
   return mark === undefined
     ? Result.fail(`a number without separators of thousands, as this may be ${values.join(" or ")}`)
     : Result.succeed(readings[mark]!)
@@ -94,7 +111,6 @@ const monthOf = (name: string): number => months.indexOf(name.slice(0, 3).toLowe
 const clearDates = [
   /^(?<year>\d{4})([/.-])(?<month>\d{1,2})\2(?<day>\d{1,2})(?<time>.*)$/,
   /^(?<year>20\d\d)(?<month>\d\d)(?<day>\d\d)(?<time>([T ].*)?)$/,
-  /^(?<day>\d{1,2})\.(?<month>\d{1,2})\.(?<year>\d{4}|\d\d)(?<time>([T ,].*)?)$/,
   /^(?:[a-z]+,? )?(?<day>\d{1,2})\.?[ -](?<month>[a-z]{3,})\.?[ -](?<year>\d{4}|\d\d)(?<time>.*)$/i,
   /^(?:[a-z]+,? )?(?<month>[a-z]{3,})\.? (?<day>\d{1,2}),? (?<year>\d{4})(?<time>.*)$/i
 ]
@@ -108,17 +124,21 @@ const countedTime = (count: number): number | undefined => {
 /** Reads a time, in seconds since 1970. */
 export const readTime = (text: string, style: CsvStyle): Result.Result<number, string> => {
   const found = (seconds: number | undefined) => Result.fromNullishOr(seconds, () => timeForm)
+  // The patterns take quadratic time on long runs of spaces.
+  if (text.length > 100) return found(undefined)
   for (const pattern of clearDates) {
     const { day, month, time, year } = pattern.exec(text)?.groups ?? {}
     if (month !== undefined)
       return found(secondsOf(Number(year), Number(month) || monthOf(month), Number(day), time!))
   }
-  const [, first, , second, year, time] = dayAndMonth.exec(text) ?? []
+  const [, first, separator, second, year, time] = dayAndMonth.exec(text) ?? []
   if (time === undefined) {
     return found(countedTime(Result.getOrElse(readNumber(text, style, true), () => 0)))
   }
-  if (style.dayFirst === undefined)
-    return Result.fail("a date like 2024-03-02, as the order of day and month is not clear")
-  const [day, month] = style.dayFirst ? [first, second] : [second, first]
+  const dayFirst = style.dayFirst ?? (separator === "." ? true : undefined)
+  if (dayFirst === undefined) {
+    return Result.fail("--date-order or a date like 2024-03-02, as no row shows the order of day and month")
+  }
+  const [day, month] = dayFirst ? [first, second] : [second, first]
   return found(secondsOf(Number(year), Number(month), Number(day), time))
 }
