@@ -81,7 +81,7 @@ export const checkLivePage = async (folders: ReadonlyArray<string>) => {
     await page.goto(address)
     assert.match(await storyOf(page, update.to), new RegExp(`in L1 block ${update.l1Block}, by\\s+this node`))
     await checkPanels(page, folder)
-    if (process.env.LIGNUM_TEST_PICTURES) await page.screenshot({ path: join(packageRoot, "docs", "images", "page-devnet.png"), fullPage: true })
+    if (process.env.LIGNUM_TEST_PICTURES) await page.screenshot({ path: join(packageRoot, "docs/images/page-devnet.webp"), quality: 80, fullPage: true })
 
     await fetch(`${address}/api/v1/roles/settler/restart`, { method: "POST", headers: { authorization: `Bearer ${read(folder, apiTokenFile)}` } })
     await page.getByText(/^Settler restarted .*: the operator asked for it$/).waitFor()

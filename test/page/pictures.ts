@@ -17,7 +17,7 @@ for (const colorScheme of ["light", "dark"] as const) {
   await page.getByRole("slider").waitFor()
   // The fonts and the first frame.
   await page.waitForTimeout(500)
-  await page.screenshot({ path: join(packageRoot, "docs", "images", `page-${colorScheme}.png`) })
+  await page.screenshot({ path: join(packageRoot, "docs", "images", `page-${colorScheme}.webp`), quality: 80 })
 }
 await browser.close()
 await server.close()
