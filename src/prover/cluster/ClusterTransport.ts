@@ -2,7 +2,7 @@
  * Connects to roles that move between an operator's hosts. The lease on a role (`prover/store/RoleLeases.ts`) names the host that serves it. When
  * a role moves, its connections are closed, and new ones go to the new host.
  */
-import { Context, Effect, Layer, Option, Stream, SubscriptionRef } from "effect"
+import { Context, Effect, Layer, Option, Semaphore, Stream, SubscriptionRef } from "effect"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { RoleTransport, type ServiceName, serviceNames } from "../rpc/RoleTransport.ts"
 import type { Address, Located, Secret } from "../../platform/net/SecureSocket.ts"
@@ -14,8 +14,11 @@ import { type Holder, RoleLeases } from "../store/RoleLeases.ts"
 export class RoleHolders extends Context.Service<RoleHolders, {
   /** Returns a role's address. Waits while no host has the role. */
   readonly locate: (service: ServiceName) => Effect.Effect<Located>
-  /** Completes when a host has taken the role in an epoch later than `after`. */
-  readonly taken: (service: ServiceName, after: number) => Effect.Effect<Holder>
+  /**
+   * Completes when a lease has ended, and returns the role's holder, if it has one. To wait for the next holder would
+   * not do: another host may take the role and release it between two looks, and then no host would run the role.
+   */
+  readonly lost: (service: ServiceName, epoch: number) => Effect.Effect<Holder | undefined>
 }>()("lignum/RoleHolders") {
   static readonly layer: Layer.Layer<RoleHolders, never, Database | RoleLeases> = Layer.effect(
     RoleHolders,
@@ -24,6 +27,8 @@ export class RoleHolders extends Context.Service<RoleHolders, {
       const leases = yield* RoleLeases
       const holders = yield* SubscriptionRef.make<ReadonlyMap<string, Holder>>(new Map())
 
+      // Answers can overtake each other. The older one would then stay, because no further news corrects it.
+      const inTurn = yield* Semaphore.make(1)
       const look = Effect.fnUntraced(function*(service: string) {
         const holder = yield* leases.holder(service)
         yield* SubscriptionRef.update(holders, (known) => {
@@ -32,8 +37,7 @@ export class RoleHolders extends Context.Service<RoleHolders, {
           else now.delete(service)
           return now
         })
-        return holder
-      })
+      }, (looking) => inTurn.withPermit(looking))
 
       const heard = yield* news("roles")
       const lookAt = (service: string | undefined) => Effect.forEach(service === undefined ? serviceNames : [service], look)
@@ -47,15 +51,15 @@ export class RoleHolders extends Context.Service<RoleHolders, {
           Effect.map(Option.getOrUndefined)
         )
 
-      const taken = (service: ServiceName, after: number) =>
-        Effect.map(next(service, (present) => present !== undefined && present.epoch > after), (holder) => holder!)
+      const after = (service: ServiceName, epoch: number) => next(service, (present) => present?.epoch !== epoch)
 
       return RoleHolders.of({
         locate: Effect.fnUntraced(function*(service) {
-          const { address, epoch } = Option.getOrUndefined(yield* look(service)) ?? (yield* taken(service, 0))
-          return { ...address, left: Effect.asVoid(next(service, (present) => present?.epoch !== epoch)) }
+          yield* look(service)
+          const { address, epoch } = (yield* next(service, (present) => present !== undefined))!
+          return { ...address, left: Effect.asVoid(after(service, epoch)) }
         }),
-        taken
+        lost: (service, epoch) => Effect.andThen(look(service), after(service, epoch))
       })
     })
   )

@@ -61,7 +61,7 @@ const handOver = Effect.fnUntraced(function*(role: string, place: number) {
 const hold = Effect.fnUntraced(function*<R>(child: Child<R>, place: number) {
   const alarms = yield* Alarms
   const leases = yield* RoleLeases
-  const { taken } = yield* RoleHolders
+  const { lost } = yield* RoleHolders
   const { address, name, supervision } = yield* ControlHost
   const { show } = yield* RoleStatus
   const surroundings = yield* Effect.context<RoleLeases | Sharding.Sharding>()
@@ -80,8 +80,8 @@ const hold = Effect.fnUntraced(function*<R>(child: Child<R>, place: number) {
   }).pipe(Effect.provideService(Fence, lease.fence))
   yield* heedRestarts(supervisor)
   yield* Effect.forkScoped(Stream.runForEach(supervisor.changes, ([present]) => show(lease.epoch, present!)))
-  const holder = yield* taken(role, lease.epoch)
-  yield* Effect.logWarning(`${holder.host} took the ${role} over (epoch ${holder.epoch}): stopping it here`)
+  const holder = yield* lost(role, lease.epoch)
+  yield* Effect.logWarning(`${holder?.host ?? "another host"} took the ${role} over: stopping it here`)
 }, Effect.scoped)
 
 /** Registers a role as a singleton among the control hosts. */
