@@ -139,7 +139,7 @@ export const workConditions = {
     after: "30 seconds",
     meaning: "The database does not work: its disk is full, or Postgres is down. The node sends nothing that it could not record first.",
     facts: { reason: Schema.String },
-    message: ({ reason }) => `the database does not work: ${reason}`,
+    message: ({ reason }) => `the database does not work: ${reason.replace(/\.$/, "")}`,
     cure: () => "Fix what the reason names. Nothing is lost, and the node goes on by itself."
   }),
   RowUnreadable: kind({

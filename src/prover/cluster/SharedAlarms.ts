@@ -1,8 +1,10 @@
 /**
  * Shares the alarms of an operator's hosts. Each host raises its own alarms and sees those of all. The alarms of a host that stays silent
  * for a while are dropped.
+ *
+ * A host's own alarms do not pass through the database. Otherwise no host could show that the database is down.
  */
-import { Context, Duration, Effect, Layer, Option, Schedule, Schema, Stream } from "effect"
+import { Array, Context, Duration, Effect, Layer, Option, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 import { Alarm } from "../../domain/Alarm.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
@@ -14,6 +16,12 @@ const decode = Schema.decodeUnknownOption(Body)
 
 const sameAlarms = (left: ReadonlyArray<Alarm>, right: ReadonlyArray<Alarm>): boolean =>
   left.length === right.length && left.every(({ message }, i) => message === right[i]!.message)
+
+/** The same alarm from several hosts counts as one, which began with the earliest. */
+const united = (own: ReadonlyArray<Alarm>, others: ReadonlyArray<Alarm>): ReadonlyArray<Alarm> => {
+  const oldestFirst = [...own, ...others].sort((left, right) => left.since - right.since)
+  return Array.dedupeWith(oldestFirst, (left, right) => left.message === right.message)
+}
 
 /** @param interval how often a host repeats its alarms. They are dropped after three intervals of silence. */
 export const layer = (host: string, interval: Duration.Duration = Duration.seconds(10)): Layer.Layer<Alarms, never, Database> =>
@@ -35,16 +43,22 @@ export const layer = (host: string, interval: Duration.Duration = Duration.secon
       })
       const due = Stream.zipLatest(own.changes, Stream.fromSchedule(Schedule.spaced(interval)))
       const sharing = Stream.runForEach(due, ([alarms]) => say(alarms))
-      yield* Effect.provideService(superviseLoops({ "sharing of alarms": sharing }), Alarms, own)
 
-      const all = Effect.gen(function*() {
+      const readOthers = Effect.gen(function*() {
         const rows = yield* Effect.orDie(read(sql<{ body: string }>`SELECT body FROM host_alarms
-          WHERE abs(${yield* now} - said_at) < ${3 * Duration.toMillis(interval)} ORDER BY host`))
-        // The same alarm from several hosts counts as one, which began with the earliest.
-        const alarms = rows.flatMap(({ body }) => Option.getOrElse(decode(body), () => [])).sort((left, right) => left.since - right.since)
-        return [...new Map(alarms.toReversed().map((alarm) => [alarm.message, alarm])).values()].reverse()
+          WHERE host <> ${host} AND abs(${yield* now} - said_at) < ${3 * Duration.toMillis(interval)} ORDER BY host`))
+        return rows.flatMap(({ body }) => Option.getOrElse(decode(body), () => []))
       })
-      const changes = Stream.unwrap(Effect.map(news("alarms"), (heard) => Stream.mapEffect(heard, () => all))).pipe(Stream.changesWith(sameAlarms))
+      const others = yield* SubscriptionRef.make(yield* readOthers)
+      const listening = Stream.unwrap(news("alarms")).pipe(
+        Stream.mapEffect(() => readOthers),
+        Stream.runForEach((alarms) => SubscriptionRef.set(others, alarms))
+      )
+      const loops = { "sharing of alarms": sharing, "listener for alarms": listening }
+      yield* Effect.provideService(superviseLoops(loops), Alarms, own)
+
+      const all = Stream.zipLatestWith(own.changes, SubscriptionRef.changes(others), united)
+      const changes = Stream.changesWith(all, sameAlarms)
       return Alarms.of({ ...own, changes })
     })
   )
