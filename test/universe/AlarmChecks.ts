@@ -14,6 +14,8 @@ export interface Moment {
   readonly runsSince: number
   /** Whether its present process has finished a proof. */
   readonly hasProven: boolean
+  /** When it last stored an audit or a transaction. */
+  readonly storedAt: number
   readonly alarms: ReadonlyArray<Alarm>
   /** When it last had an alarm. */
   readonly alarmedUntil: number
@@ -158,7 +160,7 @@ const soleFaults = ({ now, plan: { faults }, prover, runsSince }: Moment, second
 
 /** Finds a lasting fault of the prover, the ledger, the disk or the clock that no alarm names. */
 export const unnamedFault = (moment: Moment): string | undefined => {
-  const { alarms, now, plan, stallsSince } = moment
+  const { alarms, now, plan, stallsSince, storedAt } = moment
   const lacks = (codes: ReadonlyArray<ConditionCode>) => !alarms.some(({ cause }) => codes.includes(cause._tag))
   // A node trusts its clock while most of its peers have the same time.
   const isOutvoted = ({ provers }: FaultOf<"ClockJump">) => 2 * (provers.length - 1) <= plan.provers.length - 1
@@ -167,6 +169,8 @@ export const unnamedFault = (moment: Moment): string | undefined => {
   if (isClockOff && lacks(["ClockOff"])) return "its clock has been wrong for three minutes, and it has no alarm ClockOff"
   // A node need not notice a fault of a part that it has no work for.
   const [fault] = now - stallsSince > 10 * minute ? soleFaults(moment, 10 * minute) : []
+  // Rows that a node deletes make room in its database, which then works for a while on a full disk.
+  if (fault?._tag === "DiskFull" && now - storedAt < 3 * minute) return undefined
   const [kind, codes] = blame.find(([kind]) => fault !== undefined && isOfKind(fault, kind)) ?? []
   return codes && lacks(codes) ? `${kind} has lasted ten minutes, and it has no alarm ${codes.join(" or ")}` : undefined
 }

@@ -24,6 +24,9 @@ const injectedDefect = /it was made to fail|the stream of blocks broke/
 /** Roles start again when another proof system takes over. */
 const takeOver = /L1 took proofs of groth16 and ultrahonk/
 
+/** The events that a node logs only after its database has taken a write. */
+const afterWrites: ReadonlyArray<unknown> = ["RewardFinal", "TransactionSent"]
+
 class Monitor {
   readonly #run: Run
   readonly #nodes: ReadonlyArray<Node>
@@ -59,7 +62,9 @@ class Monitor {
       const hasProven = entries.some(({ facts, node, second }) => {
         return second > runsSince && node === name && facts["code"] === "ProofMade"
       })
-      const moment = { plan, now, prover, runsSince, hasProven, alarms, alarmedUntil, ...stall }
+      const stored = entries.findLast(({ facts, node }) => node === name && afterWrites.includes(facts["code"]))
+      const storedAt = stored?.second ?? -Infinity
+      const moment = { plan, now, prover, runsSince, hasProven, storedAt, alarms, alarmedUntil, ...stall }
       const unexplained = alarms.filter(({ cause }) => !script?.explains.includes(cause._tag))
       const isDefect = (failure: string) => !injectedDefect.test(failure) && !(plan.secondSystem && takeOver.test(failure))
       this.#report("alarm without cause", alarmWithoutCause({ ...moment, alarms: unexplained }), name)
