@@ -10,7 +10,8 @@ import { approvalOf, reviewProposal } from "../rollup/decisions/Review.ts"
 import { type FileStep, openJoin } from "../rollup/decisions/RollupFiles.ts"
 import { readVerifierCode } from "../rollup/deploy/VerifierCode.ts"
 import { readValidatorKey } from "../rollup/ValidatorKeyFile.ts"
-import { join, l1, say, withSentences } from "./deciding.ts"
+import { join, l1 } from "./deciding.ts"
+import { toStderr, withSentences } from "./log.ts"
 
 /** Effect's prompts write to standard output, which is the approval's file here. */
 const askForConsent = Effect.callback<void, DecisionRefused>((resume) => {
@@ -44,7 +45,7 @@ export const approve = Command.make(
     const pair = yield* readValidatorKey(keyFile)
     const rollup = yield* openJoin(join, l1.join(","))
     const built = yield* Effect.forEach(keys, (folder) => readVerifierCode(folder))
-    say((yield* reviewProposal({ ...rollup, built, validator: pair.publicKey }, proposal)).join("\n"))
+    for (const line of yield* reviewProposal({ ...rollup, built, validator: pair.publicKey }, proposal)) toStderr(line)
     if (!yes) yield* askForConsent
     yield* Console.log(JSON.stringify(approvalOf(proposal, pair)))
   }, withSentences)

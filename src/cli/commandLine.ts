@@ -14,6 +14,9 @@ import { exitCode as exitCodeOf, reportFailure } from "../platform/process/RunMa
 import { lignum } from "./lignum.ts"
 import { withPlainLog } from "./log.ts"
 import { askPassword } from "./passwords.ts"
+import { plainText } from "../platform/errors/PlainText.ts"
+import { withPlainConsole } from "../platform/process/PlainOutput.ts"
+import { withoutTypedSecrets } from "./typedSecrets.ts"
 
 /** The exit code of the process. Help and a wrong command line end the command with the same kind of error. */
 export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {
@@ -29,26 +32,29 @@ const meantField = Effect.fnUntraced(function*(error: CliError.NonShowHelpErrors
   return meant === undefined ? "" : ` Did you mean this? --${meant}`
 })
 
+type Mask = ReturnType<typeof withoutTypedSecrets>
+
 /** An error's message on one line, without the schema library's words. */
-const messageOf = (error: CliError.NonShowHelpErrors): string =>
-  error.message.replace(/\s*\n\s*/g, " ").trim().replace(
+const messageOf = (error: CliError.NonShowHelpErrors, mask: Mask): string =>
+  mask(error.message).replace(/\s*\n\s*/g, " ").trim().replace(
     /Expected:? (?:Schema validation failed: )?(?:Expected )?(.*)$/,
     (_, expected: string) => `Expected ${inPlainWords(expected)}`
   )
 
 /** Answers an invalid invocation with one sentence instead of the full help. */
-const presenter = CliOutput.layerPresenter({
+const presenter = (mask: Mask) => CliOutput.layerPresenter({
   present: Effect.fnUntraced(function*(event) {
     if (event._tag !== "InvalidInvocation") return yield* CliOutput.defaultPresenter.present(event)
     const faults = yield* Effect.forEach(
       event.errors,
-      (error) => Effect.map(meantField(error, event.helpDoc), (meant) => messageOf(error) + meant)
+      (error) => Effect.map(meantField(error, event.helpDoc), (meant) => plainText(messageOf(error, mask)) + meant)
     )
     yield* Console.error(`lignum: ${faults.join("; ")}\nSee \`lignum ${[...event.commandPath.slice(1), "--help"].join(" ")}\`.`)
   })
 })
 
-const report = (cause: Cause.Cause<unknown>) => Cause.squash(cause) instanceof CliError.ShowHelp ? Effect.void : reportFailure("lignum")(cause)
+const report = (mask: Mask) => (cause: Cause.Cause<unknown>) =>
+  Cause.squash(cause) instanceof CliError.ShowHelp ? Effect.void : reportFailure("lignum", mask)(cause)
 
 /** Expands `~` where the shell did not: in quotes, after `=`, or in a service's unit. */
 const withHome = (word: string): string =>
@@ -67,7 +73,8 @@ export const runCommandLine = (words: ReadonlyArray<string>) =>
   Effect.promise(() => lignum(words)).pipe(
     Effect.flatMap((command) => Command.runWith(command, { version: versionFor(words) })(withFlagsForWords(words).map(withHome))),
     withPlainLog,
-    Effect.tapCause(report),
+    Effect.tapCause(report(withoutTypedSecrets(words))),
+    withPlainConsole,
     Effect.provideService(AskPassword, askPassword),
-    Effect.provide(Layer.merge(NodeServices.layer, Layer.provide(presenter, NodeServices.layer)))
+    Effect.provide(Layer.provideMerge(presenter(withoutTypedSecrets(words)), NodeServices.layer))
   )

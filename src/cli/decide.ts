@@ -8,8 +8,9 @@ import { AmountWithUnit } from "../domain/Ether.ts"
 import * as Decide from "../rollup/decisions/Decide.ts"
 import { refuse } from "../rollup/decisions/Proposal.ts"
 import { type FileStep, withTeamAccount } from "../rollup/decisions/RollupFiles.ts"
-import { openRollup, rollupFlags, withSentences } from "./deciding.ts"
+import { openRollup, rollupFlags } from "./deciding.ts"
 import { typedFlag } from "./typedFlag.ts"
+import { withSentences } from "./log.ts"
 
 const optional = <A>(flag: Flag.Flag<A>, description: string): Flag.Flag<A | undefined> =>
   flag.pipe(Flag.withDescription(description), Flag.withDefault(undefined))

@@ -5,7 +5,6 @@ import { Effect, Option } from "effect"
 import { Flag } from "effect/cli"
 import { refuse } from "../rollup/decisions/Proposal.ts"
 import { type FileStep, openConfig, openJoin, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
-import { toStderr, withLog } from "./log.ts"
 import { ProviderList } from "./providerList.ts"
 
 export const config = Flag.String("config").pipe(
@@ -30,11 +29,3 @@ export const openRollup = Effect.fnUntraced(function*({ config, join, l1 }: Roll
   if (Option.isNone(config) && Option.isSome(join) && l1.length > 0) return yield* openJoin(join.value, l1.join(","))
   return yield* refuse("name the rollup either with --config rollup.json, or with --join join.json and --l1 URL")
 })
-
-/** A message may quote another party's file, whose control characters could hide other lines. */
-export const say = (text: string): void => toStderr(text.replace(/[^\n\P{Cc}]/gu, " "))
-
-export const withSentences = withLog(
-  "Info",
-  ({ level, message }) => say(level === "INFO" ? message : `${level} ${message}`)
-)

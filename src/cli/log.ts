@@ -3,6 +3,7 @@
  */
 import { Effect, Logger, type LogLevel, Option, References, Schema } from "effect"
 import { GlobalFlag } from "effect/cli"
+import { escapeControls, plainText } from "../platform/errors/PlainText.ts"
 
 /** A log message as a JSON line. */
 export const LogLine = Schema.Struct({
@@ -32,8 +33,10 @@ const lineOf = ({ date, fiber, logLevel, message }: Logger.Options<unknown>): Lo
 
 /** Formats a message for people: date and time in UTC, level, code, text and facts. */
 export const plainLine = ({ code, facts, level, message, time }: LogLine): string =>
-  `${time.slice(0, 19)}Z ${level} ${code === undefined ? "" : `${code}: `}${message}` +
-  (facts === undefined ? "" : ` (${Object.entries(facts).map(([name, fact]) => `${name} ${fact}`).join(", ")})`)
+  plainText(
+    `${time.slice(0, 19)}Z ${level} ${code === undefined ? "" : `${code}: `}${message}` +
+      (facts === undefined ? "" : ` (${Object.entries(facts).map(([name, fact]) => `${name} ${fact}`).join(", ")})`)
+  )
 
 /**
  * Runs a program and sends its log to `write`.
@@ -47,9 +50,20 @@ export const withLog = (usual: LogLevel.LogLevel, write: (line: LogLine) => void
       Effect.provideService(References.MinimumLogLevel, Option.getOrElse(Option.flatten(flag), () => usual))
     ))
 
+/** Writes one line. */
 export const toStderr = (line: string) => {
-  process.stderr.write(`${line}\n`)
+  process.stderr.write(`${plainText(line)}\n`)
 }
 
 /** Runs a program and writes its log as text to standard error. */
 export const withPlainLog = withLog("Info", (line) => toStderr(plainLine(line)))
+
+/** The same without times, for a command that ends soon. */
+export const withSentences = withLog("Info", ({ level, message }) => {
+  toStderr(level === "INFO" ? message : `${level} ${message}`)
+})
+
+const withJsonLog = withLog("Info", (line) => void process.stdout.write(`${escapeControls(JSON.stringify(line))}\n`))
+
+/** The log of a program that runs until it is stopped: JSON lines on standard output, or text. */
+export const withServerLog = (json: boolean): typeof withPlainLog => json ? withJsonLog : withPlainLog

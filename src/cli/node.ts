@@ -8,7 +8,7 @@ import { useLittleMemory } from "../platform/process/Memory.ts"
 import { tellServiceManager } from "../platform/process/ServiceManager.ts"
 import { configurationOrOperator, fileOf, nameConfiguration, namesNode, readConfiguration, splitJoin, type Configuration } from "./configuration.ts"
 import { asFields, isJoining, type Joining, joining, settingsOf } from "./joining.ts"
-import { plainLine, toStderr, withLog } from "./log.ts"
+import { withServerLog } from "./log.ts"
 import { endAtSecondSignal } from "./signals.ts"
 
 /** Time limit for stopping after the parent process is gone, in milliseconds. No one else would kill a node that hangs. */
@@ -76,10 +76,9 @@ export const node = Command.make(
     )
   },
   Effect.fn(function*({ attached, json, ...given }) {
-    const write = json ? (line: object) => void process.stdout.write(`${JSON.stringify(line)}\n`) : undefined
     const run = Effect.flatMap(start(given), (unfit) => Effect.andThen(tellServiceManager, unfit))
     // The start may wait for a database or a signer without a limit, so the end of the input interrupts it, too.
-    yield* (attached ? Effect.raceFirst(inputClosed, run) : run).pipe(Effect.scoped, withLog("Info", write ?? ((line) => toStderr(plainLine(line)))))
+    yield* (attached ? Effect.raceFirst(inputClosed, run) : run).pipe(Effect.scoped, withServerLog(json))
   })
 ).pipe(
   Command.withExamples([

@@ -3,12 +3,18 @@
  */
 import { Console } from "effect"
 import { Flag } from "effect/cli"
+import { plainText } from "../platform/errors/PlainText.ts"
 
 export const json = Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object as the last line"), Flag.withDefault(false))
 
+/** Prints each text as one line, whatever it quotes. */
+export const printLines = (lines: ReadonlyArray<string>) => Console.log(lines.map(plainText).join("\n"))
+
 /** Prints a result as JSON with amounts as decimal strings, or as lines. */
 export const print = (asJson: boolean, result: object, lines: ReadonlyArray<string>) =>
-  Console.log(asJson ? JSON.stringify(result, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value) : lines.join("\n"))
+  asJson
+    ? Console.log(JSON.stringify(result, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value))
+    : printLines(lines)
 
 /** Aligns the columns. The last column is not padded. */
 export const table = (rows: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray<string> => {

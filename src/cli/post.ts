@@ -5,7 +5,8 @@ import { Effect, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import { postRollup } from "../rollup/PostRollup.ts"
 import { headOf } from "../rollup/Head.ts"
-import { hostNamesFlag, serverFlags, withServerLog } from "./serverFlags.ts"
+import { hostNamesFlag, serverFlags } from "./serverFlags.ts"
+import { withServerLog } from "./log.ts"
 
 export const post = Command.make(
   "post",

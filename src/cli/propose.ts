@@ -12,8 +12,9 @@ import { draftHandOver, draftNaming, draftSwitchOff, draftUpgrade, draftWindDown
 import { reviewProposal } from "../rollup/decisions/Review.ts"
 import { type FileStep, openConfig, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
 import { proposalOf, readRegistry, type Registry } from "../rollup/decisions/Standing.ts"
-import { config, openRollup, rollupFlags, say, withSentences } from "./deciding.ts"
+import { config, openRollup, rollupFlags } from "./deciding.ts"
 import { typedFlag } from "./typedFlag.ts"
+import { toStderr, withSentences } from "./log.ts"
 
 const output = {
   out: Flag.String("out").pipe(Flag.withDescription("File for the proposal")),
@@ -44,11 +45,12 @@ const write = Effect.fnUntraced(function*<Files extends RollupFiles>(
   const files = yield* open
   const decision = yield* draft(files, yield* readRegistry(files))
   const proposal = proposalOf(yield* readRegistry(files), decision, Duration.toSeconds(validFor))
-  say((yield* reviewProposal(files, proposal)).join("\n"))
+  for (const line of yield* reviewProposal(files, proposal)) toStderr(line)
   yield* writeJson(out, proposal)
   const approve = shellCommand("lignum", "validator", "approve", out)
-  say(
-    `\nSend ${out} to the validators. Each runs ${approve} with --key-file, --join and --l1. \`lignum decide\` takes what they print.`
+  toStderr("")
+  toStderr(
+    `Send ${out} to the validators. Each runs ${approve} with --key-file, --join and --l1. \`lignum decide\` takes what they print.`
   )
 }, withSentences)
 

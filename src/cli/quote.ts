@@ -9,6 +9,7 @@ import { Quote, type SettlementShare } from "../domain/fees/Quote.ts"
 import { FeeControllerRpcs } from "../prover/roles/fees/FeeController.ts"
 import { callOverHttp } from "../prover/rpc/HttpRpc.ts"
 import { typedFlag } from "./typedFlag.ts"
+import { printLines } from "./output.ts"
 
 const isWebAddress = Schema.makeFilter((text: string) =>
   (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || "an address like http://127.0.0.1:8645"
@@ -96,7 +97,7 @@ export const quote = Command.make(
         ...(Option.isSome(executionGas) ? { executionGas: executionGas.value } : {})
       }))
     if (json) return yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(Schema.toCodecJson(Quote)))(answer))
-    for (const line of lines(answer, blocks)) yield* Console.log(line)
+    yield* printLines(lines(answer, blocks))
   })
 ).pipe(
   Command.withExamples([

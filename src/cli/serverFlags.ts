@@ -2,7 +2,6 @@
  * The flags that a rollup's servers share: where they listen, and how they log.
  */
 import { Flag } from "effect/cli"
-import { withLog, withPlainLog } from "./log.ts"
 
 export const hostFlag: Flag.Flag<string> = Flag.String("host").pipe(
   Flag.withDescription("Listen at this address (default: 127.0.0.1)"),
@@ -30,6 +29,3 @@ export const serverFlags = (port: number): ServerFlags => ({
   port: portFlag.pipe(Flag.withDescription(`Listen at this port; 0 picks a free one (default: ${port})`), Flag.withDefault(port)),
   json: Flag.Boolean("json").pipe(Flag.withDescription("Log as JSON lines to standard output"), Flag.withDefault(false))
 })
-
-export const withServerLog = (json: boolean): typeof withPlainLog =>
-  json ? withLog("Info", (line) => void process.stdout.write(`${JSON.stringify(line)}\n`)) : withPlainLog

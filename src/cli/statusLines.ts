@@ -10,6 +10,7 @@ import { ether, shortAmount } from "../domain/Ether.ts"
 import { idleReason, verdictOf } from "../prover/api/Verdict.ts"
 import { countOf } from "./jobs/lines.ts"
 import { countWorkers } from "../prover/api/Workers.ts"
+import { withPlainTexts } from "../platform/errors/PlainText.ts"
 
 const starting = [dim("starting")]
 
@@ -80,7 +81,8 @@ const moneyLines = ({ earnings, price }: NodeState): ReadonlyArray<string> => [
 ]
 
 /** The state as lines of a terminal, at a time in milliseconds since 1970. */
-export const statusLines = (state: NodeState, now: number, columns: number): ReadonlyArray<string> => {
+export const statusLines = (reported: NodeState, now: number, columns: number): ReadonlyArray<string> => {
+  const state = withPlainTexts(reported)
   const { node: { roles }, peers } = state
   const fit = (line: string) => sliceAnsi(line, 0, columns)
   const details = [

@@ -11,8 +11,9 @@ import { provideValidatorKey } from "../rollup/ValidatorKeyFile.ts"
 import { approve } from "./approve.ts"
 import { withPlainLog } from "./log.ts"
 import { ProviderList } from "./providerList.ts"
-import { serverFlags, withServerLog } from "./serverFlags.ts"
+import { serverFlags } from "./serverFlags.ts"
 import { typedFlag } from "./typedFlag.ts"
+import { withServerLog } from "./log.ts"
 
 const create = Command.make(
   "create",

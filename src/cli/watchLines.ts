@@ -7,6 +7,7 @@ import { alarmLines, bold, dim, marked } from "../platform/monitor/Terminal.ts"
 import { moneyFigures, progressText, proverCells, proverColumns, proversText, settlingFigures } from "../rollup/watch/Figures.ts"
 import type { Status, Summary } from "../rollup/watch/Status.ts"
 import { moment, table } from "./output.ts"
+import { withPlainTexts } from "../platform/errors/PlainText.ts"
 
 const figureLines = (summary: Summary): ReadonlyArray<string> =>
   table([...settlingFigures(summary), ...moneyFigures(summary)].flatMap(({ address, name, note, value }) => [
@@ -41,7 +42,7 @@ const wrap = (line: string, columns: number): ReadonlyArray<string> => {
 }
 
 export const watchLines = (status: Status, columns: number): ReadonlyArray<string> => {
-  return allLines(status, columns).flatMap((line) => wrap(line, columns))
+  return allLines(withPlainTexts(status), columns).flatMap((line) => wrap(line, columns))
 }
 
 /** A terminal that is too low would scroll the verdict away, so the view loses its end instead. */

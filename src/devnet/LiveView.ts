@@ -8,6 +8,7 @@ import { ether, shortAmount } from "../domain/Ether.ts"
 import { furthestChain, leavesOf, nameOf, type OperatorPicture, type Picture, withNames } from "./Feed.ts"
 import { grouped } from "./PlainView.ts"
 import { countWorkers } from "../prover/api/Workers.ts"
+import { withPlainTexts } from "../platform/errors/PlainText.ts"
 
 export interface Frame {
   readonly title: string
@@ -101,7 +102,8 @@ const roleLines = ({ operators }: Picture): ReadonlyArray<string> => {
 }
 
 /** Renders one frame of the view. */
-export const renderFrame = (picture: Picture, frame: Frame): string => {
+export const renderFrame = (reported: Picture, frame: Frame): string => {
+  const picture = { ...reported, operators: withPlainTexts(reported.operators) }
   const chain = furthestChain(picture)
   return [
     `${bold("lignum devnet")}  ${frame.title}  ${dim(clock(frame.now - frame.since))}`,

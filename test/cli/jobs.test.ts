@@ -38,7 +38,7 @@ const fill = Effect.gen(function*() {
   yield* jobs.submit([bad])
   const host = yield* jobs.host({ name: "tester", can: { proofSystems: [bad.requires.proofSystem], sizes: ["small"], slots: 1, cores: 8, memory: 65_536 } })
   const [lease] = yield* host.take(1)
-  yield* host.failed(lease!, "the witness does not satisfy the circuit", false)
+  yield* host.failed(lease!, "the witness does\nnot \u001b[31msatisfy the circuit", false)
   yield* jobs.submit([good])
   return { good: good.id, bad: bad.id }
 })

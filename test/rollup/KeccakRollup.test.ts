@@ -53,7 +53,7 @@ describe("a rollup with keccak headers", () => {
       assert.deepStrictEqual(all.slice(0, 3).map(({ number }) => number), [24_628_607n, 24_628_608n, 24_628_610n])
 
       const checks = yield* ledgerChecks(ledger, { blocks: 3, deployed: yield* readCertification(config) })
-      const results = yield* examineAll(checks, () => Effect.void)
+      const results = yield* examineAll(checks)
       assert.deepStrictEqual(results.filter(({ result }) => result !== "ok"), [])
 
       assert.isUndefined(yield* ledgerCheck(ledger, deployment).look)

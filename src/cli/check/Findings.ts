@@ -1,9 +1,10 @@
 /**
  * Runs checks in order, and prints what each one finds, with the sentence of the documents that requires it or with the cure.
  */
-import { Console, Effect, Schema } from "effect"
+import { Console, Effect, Fiber, Schema } from "effect"
 import { type Condition, cureOf, explainCondition, Severity, severityOf } from "../../domain/Condition.ts"
 import type { Caution } from "../../prover/checks/Check.ts"
+import { printLines } from "../output.ts"
 
 /** What helps to correct a finding. */
 const Advice = Schema.Struct({
@@ -75,12 +76,33 @@ export class ChecksFailed extends Schema.TaggedError<ChecksFailed>()("ChecksFail
 
 const marks = { ok: "✓", missing: "✗", unchecked: "–" }
 
-const lineOf = ({ cure, reason, result, rule, severity, subject }: Result): string => {
-  const mark = result === "ok" && severity === "warning" ? "▲" : marks[result]
+const isWarning = ({ result, severity }: Result): boolean => result === "ok" && severity === "warning"
+
+const linesOf = (found: Result): ReadonlyArray<string> => {
+  const { cure, reason, result, rule, subject } = found
+  const why = reason === undefined ? "" : `: ${result === "unchecked" ? "not checked, because " : ""}${reason}`
   const advice = rule === undefined ? cure : `“${rule}”`
-  return `${mark} ${subject}${reason === undefined ? "" : `: ${result === "unchecked" ? "not checked, because " : ""}${reason}`}${
-    advice === undefined ? "" : `\n    ${advice}`
-  }`
+  const mark = isWarning(found) ? "▲" : marks[result]
+  return [`${mark} ${subject}${why}`, ...advice === undefined ? [] : [`    ${advice}`]]
+}
+
+/** Names what needs the user. A check that could not be made does not count as passed. */
+const verdictOf = (results: ReadonlyArray<Result>): string => {
+  const { missing = [], ok = [], unchecked = [] } = Object.groupBy(results, ({ result }) => result)
+  const warnings = ok.filter(isWarning)
+  const subjects = (some: ReadonlyArray<Result>): string => some.map(({ subject }) => subject).join("; ")
+  return [
+    missing.length > 0
+      ? `✗ ${missing.length} of ${results.length} checks failed: ${subjects(missing)}.`
+      : `${warnings.length > 0 ? "▲" : "✓"} ${ok.length} of ${results.length} checks passed.`,
+    ...unchecked.length === 0 ? [] : [`${unchecked.length} could not be made.`],
+    ...warnings.length === 0 ? [] : [`WARNING about ${subjects(warnings)}.`]
+  ].join(" ")
+}
+
+/** The verdict waits for the last check, and a proof may take an hour. So the log names a check that takes long. */
+const announceSlow = (subject: string): Effect.Effect<void> => {
+  return Effect.delay(Effect.logInfo(`still checking ${subject}`), "5 seconds")
 }
 
 const passing = (subject: string, remark: string | undefined, caution: Caution | undefined): Result => {
@@ -104,29 +126,26 @@ const examine = <R>(
     })
 
 /** Makes the checks one after the other, and returns their results. */
-export const examineAll = Effect.fnUntraced(
-  function*<R>(checks: ReadonlyArray<Check<R>>, onResult: (result: Result) => Effect.Effect<unknown, never, R> = () => Effect.void) {
-    const results: Array<Result> = []
-    for (const check of checks) {
-      const result = yield* examine(
-        check,
-        new Set(results.flatMap(({ result, severity, subject }) => result === "ok" || severity === "warning" ? [subject] : []))
-      )
-      results.push(result)
-      yield* onResult(result)
-    }
-    return results
+export const examineAll = Effect.fnUntraced(function*<R>(checks: ReadonlyArray<Check<R>>) {
+  const results: Array<Result> = []
+  for (const check of checks) {
+    const passed = results.filter(({ result, severity }) => result === "ok" || severity === "warning")
+    const examining = examine(check, new Set(passed.map(({ subject }) => subject)))
+    const announcing = yield* Effect.forkChild(announceSlow(check.subject))
+    results.push(yield* Effect.ensuring(examining, Fiber.interrupt(announcing)))
   }
-)
+  return results
+})
 
 /**
- * Makes the checks and prints each result at once, or all of them as one JSON object. Fails if something is missing.
+ * Makes the checks and prints the verdict above the results, or one JSON object. Fails if something is missing.
  *
  * @param document with the rules
  */
 export const report = Effect.fnUntraced(function*<R>(document: string, checks: ReadonlyArray<Check<R>>, json: boolean) {
-  const results = yield* examineAll(checks, json ? undefined : (result) => Console.log(lineOf(result)))
+  const results = yield* examineAll(checks)
   if (json) yield* Console.log(yield* Effect.orDie(Schema.encodeEffect(Report)({ document, checks: results })))
+  else yield* printLines([verdictOf(results), "", ...results.flatMap(linesOf)])
   const failed = results.filter(({ result }) => result === "missing")
   if (failed.length > 0) return yield* new ChecksFailed({ failed: failed.length, document, cure: failed[0]!.cure })
 })

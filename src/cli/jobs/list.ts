@@ -5,7 +5,7 @@ import { Console, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { listed, ListedJob, ListedState } from "../../prover/jobs/FirstFormatJobs.ts"
 import { configurationOrOperator } from "../configuration.ts"
-import { json, moment, table } from "../output.ts"
+import { json, moment, printLines, table } from "../output.ts"
 import { type Desk, openDesk } from "./desk.ts"
 import { hostOf } from "./lines.ts"
 
@@ -45,7 +45,7 @@ export const jobsList = Command.make(
     const jobs = yield* listAt(desk, Option.getOrUndefined(state), most)
     if (json) return yield* Console.log(encode({ jobs }))
     if (jobs.length === 0) return yield* Console.log(Option.isSome(state) ? `no job is ${state.value}` : "there are no jobs")
-    for (const line of [...lines(jobs), "", ...remarks(jobs)]) yield* Console.log(line)
+    yield* printLines([...lines(jobs), "", ...remarks(jobs)])
   }, Effect.scoped)
 ).pipe(
   Command.withDescription("List the jobs of a node, or of an operator's hosts"),

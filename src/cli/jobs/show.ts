@@ -7,7 +7,7 @@ import { listed, ListedJob } from "../../prover/jobs/FirstFormatJobs.ts"
 import { type Attempt } from "../../prover/jobs/Jobs.ts"
 import { JobDetails } from "../../prover/jobs/JobsDesk.ts"
 import { configurationOrOperator } from "../configuration.ts"
-import { json, moment, table } from "../output.ts"
+import { json, moment, printLines, table } from "../output.ts"
 import { job, openDesk } from "./desk.ts"
 import { seconds } from "./lines.ts"
 
@@ -44,6 +44,6 @@ export const jobsShow = Command.make(
     const { desk } = yield* openDesk(given)
     const details = yield* desk.show(job)
     if (json) return yield* Console.log(encode({ ...details, job: listed(details.job) }))
-    for (const line of lines(details)) yield* Console.log(line)
+    yield* printLines(lines(details))
   }, Effect.scoped)
 ).pipe(Command.withDescription("Show a job's state, its reason, and every attempt"))

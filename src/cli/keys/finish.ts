@@ -8,6 +8,7 @@ import { encodeManifest } from "../../proofs/keys/CircuitManifest.ts"
 import { file, json, proceedings, ptau, sources } from "./proceedings.ts"
 import { keyProgress } from "./progress.ts"
 import { circuit } from "./sizes.ts"
+import { printLines } from "../output.ts"
 
 export const keysFinish = Command.make(
   "finish",
@@ -32,6 +33,6 @@ export const keysFinish = Command.make(
       "Next: publish the folder. Every contributor, and anyone else, verifies it with",
       `  npm run -s lignum -- keys verify --directory ${given.directory} ${sources(manifest)} --contribution HASH`
     ]
-    for (const line of lines) yield* Console.log(line)
+    yield* printLines(lines)
   })
 ).pipe(Command.withDescription("Write the keys that a ceremony made"))

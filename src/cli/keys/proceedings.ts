@@ -7,6 +7,7 @@ import { type Ceremony, type KeyManifest, parametersOf } from "../../proofs/keys
 import { circuitOptions } from "../../proofs/circom/CircuitParameters.ts"
 import { CeremonyRecord, nextContributor } from "../../proofs/keys/ceremony/CeremonyRecord.ts"
 import { digitsFlag } from "../typedFlag.ts"
+import { printLines } from "../output.ts"
 
 export const file = Argument.String("file").pipe(Argument.withDescription("The latest file of the ceremony"))
 export const output = Flag.String("output").pipe(Flag.withDescription("New file to write"))
@@ -56,5 +57,5 @@ export const report = Effect.fnUntraced(function*(record: CeremonyRecord, path: 
     `Circuits: ${circuitOptions(parametersOf(record))}`,
     `Powers of tau: ${powersOfTau.published ?? `not of the public ceremony, so their maker must be trusted (SHA-256 ${powersOfTau.sha256})`}.`
   ]
-  for (const line of [...did, "", ...facts, ...proceedings(ceremony), "", ...nextStep(path, record)]) yield* Console.log(line)
+  yield* printLines([...did, "", ...facts, ...proceedings(ceremony), "", ...nextStep(path, record)])
 })

@@ -2,6 +2,7 @@
  * Prints the progress of long key commands to standard error.
  */
 import type { OnKeyProgress } from "../../proofs/keys/KeyProgress.ts"
+import { plainText } from "../../platform/errors/PlainText.ts"
 
 /** Prints each step on its own line. On a terminal, the latest detail of the step follows on the same line. */
 export const keyProgress = (quiet: boolean): OnKeyProgress => {
@@ -13,7 +14,7 @@ export const keyProgress = (quiet: boolean): OnKeyProgress => {
       process.stderr.write(`${step}/${steps} ${stage}${process.stderr.isTTY ? "" : "\n"}`)
       shown = step
     } else if (process.stderr.isTTY && detail !== undefined) {
-      process.stderr.write(`\r\u001b[K${step}/${steps} ${stage}: ${detail.trim().slice(0, 60)}`)
+      process.stderr.write(`\r\u001b[K${step}/${steps} ${stage}: ${plainText(detail).trim().slice(0, 60)}`)
     }
   }
 }

@@ -9,6 +9,7 @@ import { expectContribution } from "../../proofs/keys/ceremony/Ceremony.ts"
 import { contribution, json, proceedings } from "./proceedings.ts"
 import { keyProgress } from "./progress.ts"
 import { circuit } from "./sizes.ts"
+import { printLines } from "../output.ts"
 
 export const keysVerify = Command.make(
   "verify",
@@ -35,6 +36,6 @@ export const keysVerify = Command.make(
     if (Option.isSome(contribution)) yield* expectContribution(directory, ceremony?.contributors ?? [], contribution.value)
     if (json) return yield* Console.log(JSON.stringify({ ...report, manifest: JSON.parse(encodeManifest(report.manifest)) }))
     yield* Console.log(`the keys in ${directory} are complete and match the circuits${Option.isSome(ptau) ? ", and their setup is valid" : ""}`)
-    for (const line of ceremony === undefined ? ["They are for development only."] : proceedings(ceremony)) yield* Console.log(line)
+    yield* printLines(ceremony === undefined ? ["They are for development only."] : proceedings(ceremony))
   })
 ).pipe(Command.withDescription("Check keys against their manifest and circuits; with --ptau, also the setup"))

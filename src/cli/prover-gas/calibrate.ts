@@ -12,6 +12,7 @@ import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { keyProgress } from "../keys/progress.ts"
 import { calibrateMerging, TableForGroth16 } from "./merging.ts"
 import { requireWritable, writeProverGasTable } from "./tableFile.ts"
+import { printLines } from "../output.ts"
 
 const percent = (basisPoints: number): string => `${basisPoints > 0 ? "+" : ""}${(basisPoints / 100).toFixed(2)} %`
 
@@ -76,7 +77,7 @@ export const proverGasCalibrate = Command.make(
         deviationBasisPoints: deviationOf({ transfer: enforced }, table)
       }))
     }
-    for (const line of lines(table, enforced)) yield* Console.log(line)
+    yield* printLines(lines(table, enforced))
   })
 ).pipe(
   Command.withDescription("Measure proving costs and compare them with the circuit's prover gas"),

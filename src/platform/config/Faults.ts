@@ -114,7 +114,7 @@ export const describeFaults = (
     ...firsts.filter(({ message }) => message !== isMissing)
   ]
   const shown = all.slice(0, maxShown).map(({ message, path }) => {
-    const place = path.length === 0 ? "" : `${placeOf(path).replace(/\p{Cc}/gu, " ")}: `
+    const place = path.length === 0 ? "" : `${placeOf(path)}: `
     const hint = message === isUnknown ? hintForUnknown(root, path) : ""
     return place + message + hint + lineNote(lines, path)
   })

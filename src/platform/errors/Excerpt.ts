@@ -1,2 +1,4 @@
-/** Shortens foreign text to one readable line. Control characters could forge lines of the log, or take over the operator's terminal. */
-export const excerpt = (text: string): string => text.replace(/[\s\p{Cc}]+/gu, " ").trim().slice(0, 300)
+import { plainText } from "./PlainText.ts"
+
+/** Shortens foreign text, which may be a whole web page, to 300 visible characters. */
+export const excerpt = (text: string): string => plainText(text).replace(/\s+/g, " ").trim().slice(0, 300)

@@ -7,7 +7,6 @@ import { existsSync } from "node:fs"
 import fs from "node:fs/promises"
 import path from "node:path"
 import { fileURLToPath } from "node:url"
-import { stripVTControlCharacters } from "node:util"
 import { buildFolder, packageRoot } from "../process/Folders.ts"
 
 export interface Page {
@@ -20,7 +19,10 @@ export interface Page {
 const partOf = ({ folder }: Page, name: "browser" | "built"): string => fileURLToPath(new URL(name, folder))
 
 /** What all pages use. */
-const common: Page = { folder: new URL(".", import.meta.url), shared: ["platform/monitor/Health.ts", "domain/AmountText.ts"] }
+const common: Page = {
+  folder: new URL(".", import.meta.url),
+  shared: ["platform/monitor/Health.ts", "platform/errors/PlainText.ts", "domain/AmountText.ts"]
+}
 
 /** The page cannot be built. Fix the source that the message names. If a package is missing, run `npm ci`. */
 export class PageNotBuilt extends Schema.TaggedError<PageNotBuilt>()("PageNotBuilt", { reason: Schema.String }) {
@@ -70,5 +72,5 @@ export const pageFolder = (page: Page): Effect.Effect<string, PageNotBuilt> => E
     })
     return folder
   },
-  catch: (error) => new PageNotBuilt({ reason: stripVTControlCharacters(error instanceof Error ? error.message : String(error)) })
+  catch: (error) => new PageNotBuilt({ reason: error instanceof Error ? error.message : String(error) })
 })

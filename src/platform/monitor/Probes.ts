@@ -4,6 +4,7 @@
 import { Effect, Layer } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import type { ShownAlarm } from "./Health.ts"
+import { plainText } from "../errors/PlainText.ts"
 
 /** What `/readyz` depends on. */
 export interface Health {
@@ -22,7 +23,7 @@ const ready = Effect.fnUntraced(function*({ alarms, starting }: Health) {
   const status = reasons.length === 0 ? 200 : 503
   return accept.includes("json")
     ? HttpServerResponse.jsonUnsafe({ ready: status === 200, reasons }, { status })
-    : HttpServerResponse.text(status === 200 ? "ready\n" : reasons.map(({ message }) => `${message}\n`).join(""), { status })
+    : HttpServerResponse.text(status === 200 ? "ready\n" : reasons.map(({ message }) => `${plainText(message)}\n`).join(""), { status })
 })
 
 /** The routes of both probes. */

@@ -6,6 +6,8 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Cause, Console, Effect, Exit, PlatformError, Runtime, type Scope } from "effect"
 import { innermostReason } from "../errors/InnermostReason.ts"
 import { causesOf, systemFault } from "../errors/SystemFault.ts"
+import { plainParagraph } from "../errors/PlainText.ts"
+import { withPlainOutput } from "./PlainOutput.ts"
 
 /**
  * Describes a system fault that the user can fix, such as an unusable file or a full disk, in one sentence. Returns undefined for other
@@ -35,21 +37,20 @@ export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {
   return typeof error === "object" && error !== null && Runtime.errorExitCode in error ? Number(error[Runtime.errorExitCode]) : 2
 }
 
-/** Prints a text of several lines. It may quote foreign files, whose control characters could hide a part of it from the user. */
-const complain = (text: string) => Console.error(text.replace(/[^\n\P{Cc}]/gu, " "))
-
-/** Prints to standard error why a program failed. */
-export const reportFailure = (program: string) => (cause: Cause.Cause<unknown>) => {
-  if (Cause.hasInterruptsOnly(cause)) return Effect.void
+const explainFailure = (program: string, cause: Cause.Cause<unknown>): string => {
   const fault = fixableFault(cause)
-  if (fault === undefined && Cause.hasDies(cause)) return complain(`${program} failed because of a defect. Please report it:\n${Cause.pretty(cause)}`)
+  if (fault === undefined && Cause.hasDies(cause)) return `${program} failed because of a defect. Please report it:\n${Cause.pretty(cause)}`
   const error = Cause.squash(cause)
-  return complain(`${program}: ${fault ?? (error instanceof Error && error.message !== "" ? error.message : innermostReason(error))}`)
+  return `${program}: ${fault ?? (error instanceof Error && error.message !== "" ? error.message : innermostReason(error))}`
 }
+
+/** Prints to standard error why a program failed. `mask` takes secrets out of the message. */
+export const reportFailure = (program: string, mask = (message: string) => message) => (cause: Cause.Cause<unknown>) =>
+  Cause.hasInterruptsOnly(cause) ? Effect.void : Console.error(plainParagraph(mask(explainFailure(program, cause))))
 
 /** Runs a program until it ends or is told to stop. Ends the process with an exit code that says whether its user can fix the error. */
 export const runMain = <E>(program: Effect.Effect<unknown, E, NodeServices.NodeServices | Scope.Scope>): void =>
-  NodeRuntime.runMain(program.pipe(Effect.tapCause(reportFailure("this program")), Effect.scoped, Effect.provide(NodeServices.layer)), {
+  NodeRuntime.runMain(program.pipe(Effect.tapCause(reportFailure("this program")), Effect.scoped, withPlainOutput, Effect.provide(NodeServices.layer)), {
     disableErrorReporting: true,
     teardown: (exit, onExit) => onExit(exitCode(exit))
   })

@@ -17,6 +17,7 @@ import { aboutOf, perform, proofSystemOf } from "./ProofJobs.ts"
 import { timeLimitOf, withTimeLimit } from "./TimeLimit.ts"
 import { Restarts } from "./Restarts.ts"
 import { pauseAfter } from "../../platform/telemetry/Retry.ts"
+import { plainText } from "../../platform/errors/PlainText.ts"
 
 /** This process as a proving host. Its proof systems determine what it can prove, and how many proofs at once. */
 export interface ProvingHost extends Pick<Capabilities, "sizes" | "cores" | "memory"> {
@@ -116,9 +117,10 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
         (proving, lease) =>
           restarts.watch(lease.spec, proving).pipe(
             Effect.catchTags({
+              // Postgres cannot store a NUL, which a prover's reason may have.
               ProvingFailed: ({ byLedger, message, reason, retry }) =>
                 Effect.andThen(
-                  Effect.andThen(Effect.logWarning(message), host.failed(lease, reason, retry)),
+                  Effect.andThen(Effect.logWarning(message), host.failed(lease, plainText(reason), retry)),
                   // If the inputs cannot succeed, the host is not at fault.
                   !retry ? Effect.void : byLedger === true ? rest(lease.attempt) : countFailure(message)
                 ),

@@ -25,9 +25,10 @@ type Plant = (path: string, answer: Answer) => Answer
 const check = Effect.fnUntraced(function*<E, R>(deployed: Certification, meanwhile: Effect.Effect<unknown, E, R>, plant?: Plant) {
   const { client } = yield* inMemory(plant)
   const checks = yield* Effect.provideService(ledgerChecks("http://ledger.example/", { blocks: 6, deployed }), HttpClient.HttpClient, client)
-  const checking = yield* Effect.forkChild(examineAll(checks, ({ subject }) => subject === "the blocks" ? Effect.orDie(meanwhile) : Effect.void), {
-    startImmediately: true
+  const disturbed = checks.map((each) => {
+    return each.subject === "the blocks" ? { ...each, look: Effect.ensuring(each.look, Effect.orDie(meanwhile)) } : each
   })
+  const checking = yield* Effect.forkChild(examineAll(disturbed), { startImmediately: true })
   while (checking.pollUnsafe() === undefined) yield* TestClock.adjust("1 second")
   return yield* Fiber.join(checking)
 }, Effect.scoped)

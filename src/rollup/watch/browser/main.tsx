@@ -11,6 +11,7 @@ import { moneyFigures, progressText, settlingFigures } from "../Figures.ts"
 import { parseStatus, type Status } from "../Status.ts"
 import { Backlog, IdleClock } from "./Charts.tsx"
 import { FigurePanels, Provers } from "./Panels.tsx"
+import { withPlainTexts } from "../../../platform/errors/PlainText.ts"
 
 const status = signal<Status | undefined>(undefined)
 
@@ -21,7 +22,7 @@ const poll = async (): Promise<void> => {
   try {
     const response = await fetch("status", { signal: AbortSignal.timeout(10_000) })
     if (!response.ok) throw new Error(response.statusText)
-    status.value = parseStatus(await response.text())
+    status.value = withPlainTexts(parseStatus(await response.text()))
     goneSince.value = null
   } catch {
     goneSince.value ??= Date.now()

@@ -5,6 +5,7 @@ import { computed, signal } from "@preact/signals"
 import { afterChange } from "../../afterChange.ts"
 import type { NodeState, StateChange } from "../../NodeState.ts"
 import { sceneOf } from "./Scene.ts"
+import { withPlainTexts } from "../../../../platform/errors/PlainText.ts"
 
 /** The state as it travels: amounts are decimal strings. */
 export type State = typeof NodeState.Encoded
@@ -56,7 +57,7 @@ export const connect = (url: string): void => {
   for (const event of events) {
     stream.addEventListener(event, ({ data }: MessageEvent<string>) => {
       // Only amounts differ between the state in the node and the state as it travels, and changes do not depend on amounts.
-      apply({ event, data: JSON.parse(data) } as unknown as StateChange)
+      apply({ event, data: withPlainTexts(JSON.parse(data)) } as unknown as StateChange)
     })
   }
   stream.addEventListener("error", () => {

@@ -1,0 +1,23 @@
+/**
+ * Guards all that a program prints through Effect's console and its default logger (`errors/PlainText.ts`).
+ */
+import { Console, Effect, Logger } from "effect"
+import { format } from "node:util"
+import { escapeControls, withPlainTexts } from "../errors/PlainText.ts"
+
+export const withPlainConsole = <A, E, R>(program: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  Console.consoleWith((console) =>
+    Effect.provideService(program, Console.Console, {
+      ...console,
+      log: (...parts) => console.log(escapeControls(format(...parts))),
+      error: (...parts) => console.error(escapeControls(format(...parts)))
+    })
+  )
+
+const plainLogger: Logger.Logger<unknown, void> = Logger.make((entry) => {
+  Logger.defaultLogger.log({ ...entry, message: withPlainTexts(entry.message) })
+})
+
+/** For programs that embed lignum. The commands have a log of their own. */
+export const withPlainOutput = <A, E, R>(program: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  withPlainConsole(Effect.provide(program, Logger.layer([plainLogger, Logger.tracerLogger])))
