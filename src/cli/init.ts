@@ -1,165 +1,141 @@
 /**
- * `lignum init`: writes the configuration of a prover's node from a rollup's `join.json`, and makes its L1 key.
+ * `lignum init`: writes the configuration of a prover's node from a rollup's `join.json`, and makes its L1 key. It asks
+ * and checks first, and writes last: a failed run that left files behind would make the next run fail, too.
  */
-import { Console, Effect, FileSystem, Option, Redacted, Result, Schema } from "effect"
-import { Command, Flag, Prompt, TerminalCapabilities } from "effect/cli"
+import { Effect, FileSystem, Option } from "effect"
+import { Command, Flag } from "effect/cli"
 import { basename, dirname, relative, resolve } from "node:path"
-import { generatePrivateKey, privateKeyToAddress } from "viem/accounts"
-import { AmountWithUnit, exactEther, parseAmount } from "../domain/Ether.ts"
-import { shellCommand } from "../domain/ShellCommand.ts"
-import { type KeyFile, readAccountKey } from "../chains/l1/account/AccountKey.ts"
-import { encryptKey, isKeystore } from "../chains/l1/account/Keystore.ts"
-import { readNodeConfig } from "../prover/node/NodeConfig.ts"
 import { type JoinFile, readJoinFile } from "../chains/JoinFile.ts"
 import { urlsOf } from "../chains/l1/Providers.ts"
-import { ProviderList } from "./providerList.ts"
-import { ConfigurationUnusable, writeJson } from "../platform/config/ConfigurationFile.ts"
-import { isDevelopmentChain } from "../proofs/keys/DevelopmentKeys.ts"
-import { readNewPassword } from "../platform/config/Password.ts"
-import { PrivateFileUnusable, readPrivateFile, writePrivateFile } from "../platform/config/PrivateFile.ts"
+import { isDevelopmentChain } from "../domain/DevelopmentChain.ts"
+import { AmountWithUnit } from "../domain/Ether.ts"
+import { ConfigurationUnusable, documentOf, writeJson } from "../platform/config/ConfigurationFile.ts"
+import { writePrivateFile } from "../platform/config/PrivateFile.ts"
+import { readKeyFolder } from "../proofs/KeyFolder.ts"
+import { describeCommands } from "../prover/node/KeyCommands.ts"
+import { readNodeConfig } from "../prover/node/NodeConfig.ts"
 import { MarketSection } from "../rollup/MarketTerms.ts"
 import { usualFile } from "./configuration.ts"
-import { askNewPassword } from "./passwords.ts"
-import { faultOfKeys } from "./provingKeys.ts"
-import { explainBudgets, explainLimits, explainOneProvider, highestBaseFeeOf, settlingSection } from "./spendingLimits.ts"
+import { type PreparedKey, prepareKey } from "./init/accountKey.ts"
+import { askForCost, askForLedger, askForProvider, askForTrust, InitStopped, type Step } from "./init/questions.ts"
+import { chooseLimits } from "./init/spendingLimits.ts"
+import { summarise } from "./init/summary.ts"
+import { print } from "./output.ts"
+import { ProviderList } from "./providerList.ts"
 
-/** The node needs an L1 provider, and `join.json` cannot choose one. */
-class ProviderMissing extends Schema.TaggedError<ProviderMissing>()("ProviderMissing", { chainId: Schema.Int }) {
-  override get message() {
-    return `the node needs a provider of chain ${this.chainId} that you trust: name its JSON-RPC address with --l1`
-  }
+const optional = <A>(flag: Flag.Flag<A>, description: string): Flag.Flag<A | undefined> => {
+  return flag.pipe(Flag.withDescription(description), Flag.optional, Flag.map(Option.getOrUndefined))
 }
 
-/** The address of L1. Undefined if `join.json` has that of a development chain. */
-const askForProvider = Effect.fnUntraced(function*({ chainId, l1 }: JoinFile) {
-  if (l1.url !== undefined && isDevelopmentChain(chainId)) return undefined
-  const missing = new ProviderMissing({ chainId })
-  if (!(yield* TerminalCapabilities.TerminalCapabilities).canPrompt) return yield* missing
-  const prompt = Prompt.String({
-    message: `JSON-RPC address of your L1 provider (chain ${chainId})`,
-    validate: (text) => Schema.is(ProviderList)(text) ? Effect.succeed(text) : Effect.fail("an address like https://l1.example")
-  })
-  return yield* Effect.mapError(Prompt.run(prompt), () => missing)
+const urls = (name: string): Flag.Flag<string> => Flag.withSchema(Flag.String(name), ProviderList)
+const amount = (name: string): Flag.Flag<bigint> => Flag.withSchema(Flag.String(name), AmountWithUnit)
+
+const flags = {
+  join: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json")),
+  config: Flag.String("config").pipe(
+    Flag.withDescription("File to write (default prover.json)"),
+    Flag.withDefault(usualFile)
+  ),
+  l1: optional(urls("l1"), "JSON-RPC address of L1 (default: ask, or that of a test chain)"),
+  ledgerUrl: optional(urls("ledger-url"), "Server with the rollup's blocks (default: that of join.json, or ask)"),
+  keyFile: Flag.String("key-file").pipe(
+    Flag.withDescription("L1 key of the node, made if it does not exist (default l1.key)"),
+    Flag.withDefault("l1.key")
+  ),
+  passwordFile: optional(Flag.String("password-file"), "Password that encrypts this key (default: ask in a terminal)"),
+  provingKeys: Flag.String("proving-keys").pipe(
+    Flag.withDescription("Use this key folder, and trust the command that it starts; repeatable"),
+    Flag.atLeast(0)
+  ),
+  provingCost: optional(amount("proving-cost"), "Your cost for each prover gas, like \"2 gwei\", for flags on L1"),
+  highestBaseFee: optional(
+    Flag.withSchema(Flag.String("highest-base-fee"), MarketSection.fields.highestBaseFee),
+    "Set limits for base fees up to this one (default: the rollup's)"
+  ),
+  dailyBudget: optional(amount("daily-budget"), "Limit of a day's gas beyond earnings, like \"0.5 ETH\""),
+  grossDailyBudget: optional(amount("gross-daily-budget"), "Limit of a day's gas, also if earnings pay for it")
+}
+type Flags = Command.Command.Config.Infer<typeof flags>
+
+/** The file needs no value for a field that a variable sets. */
+const isSet = (variable: string): boolean => (process.env[variable] ?? "").trim() !== ""
+
+/** The key folders that the configuration must name itself. None, if those of `join.json` start no command. */
+const chooseKeys = Effect.fnUntraced(function*(given: Flags, rollup: JoinFile): Step<ReadonlyArray<string>> {
+  const isNamed = given.provingKeys.length > 0
+  const folders = isNamed ? given.provingKeys : rollup.proving.keys.map((keys) => resolve(dirname(given.join), keys))
+  const commands = yield* describeCommands(folders)
+  if (!isNamed && (commands.length === 0 || isSet("LIGNUM_PROVING_KEYS"))) return []
+  // `proving.keys` trusts all of its folders, so none may bring its command later.
+  yield* Effect.forEach(folders, (folder) => readKeyFolder(folder))
+  if (!isNamed) yield* askForTrust(folders, commands)
+  return folders
 })
 
-/** The operator's cost for each prover gas. None without a terminal, or if the operator does not know it yet. */
-const askForCost = Effect.fnUntraced(function*() {
-  if (!(yield* TerminalCapabilities.TerminalCapabilities).canPrompt) return Option.none<bigint>()
-  const prompt = Prompt.String({
-    message: "Your cost for each prover gas, like \"2 gwei\" (empty: measure it later)",
-    validate: (text) => text.trim() === "" ? Effect.succeed(text) : Effect.as(Effect.fromResult(parseAmount(text)), text)
-  })
-  return Option.flatMap(yield* Effect.option(Prompt.run(prompt)), (text) => Result.getSuccess(parseAmount(text)))
-})
+const urlField = (text: string): object => ({ url: urlsOf(text).length > 1 ? urlsOf(text) : urlsOf(text)[0] })
 
-/**
- * Makes the L1 key if its file does not exist. Encrypts it if it gets a password.
- *
- * @param worthless whether the account will only have test ether, so that a password would be in the way
- */
-const provideKey = Effect.fnUntraced(function*(files: KeyFile, worthless: boolean) {
-  const { keyFile, passwordFile } = files
-  if (yield* (yield* FileSystem.FileSystem).exists(keyFile)) {
-    if (passwordFile !== undefined && !isKeystore(Redacted.value(yield* readPrivateFile(keyFile)))) {
-      const cure = "Omit --password-file to keep it so, or name a new file with --key-file."
-      return yield* new PrivateFileUnusable({ path: keyFile, reason: "it has a plain key, and init encrypts only keys that it makes", cure })
-    }
-    return privateKeyToAddress(Redacted.value(yield* readAccountKey(files)))
+/** All sections of the configuration except for the limits. */
+const chooseSections = Effect.fnUntraced(function*(given: Flags, rollup: JoinFile): Step<object> {
+  const { config, passwordFile } = given
+  const isTest = isDevelopmentChain(rollup.chainId)
+  const keys = yield* chooseKeys(given, rollup)
+  const l1 = given.l1 ?? (isTest && rollup.l1.url !== undefined ? undefined : yield* askForProvider(rollup.chainId))
+  const hasLedger = rollup.ledger !== undefined || isSet("LIGNUM_LEDGER_URL")
+  const ledger = given.ledgerUrl ?? (hasLedger ? undefined : yield* askForLedger)
+  const cost = given.provingCost ?? (isTest ? undefined : yield* askForCost)
+  const from = (path: string): string => relative(dirname(resolve(config)), resolve(path)) || "."
+  return {
+    join: from(given.join),
+    // Two configurations in one folder must not share their data.
+    data: config.endsWith(".json") ? basename(config, ".json") : `${basename(config)}.data`,
+    l1: {
+      ...l1 !== undefined && urlField(l1),
+      keyFile: from(given.keyFile),
+      ...passwordFile !== undefined && { passwordFile: from(passwordFile) }
+    },
+    ...ledger !== undefined && { ledger: urlField(ledger) },
+    ...keys.length > 0 && { proving: { keys: keys.map(from) } },
+    ...cost !== undefined && { flagging: { provingCost: String(cost) } }
   }
-  const password = passwordFile !== undefined
-    ? Option.some(yield* readNewPassword(passwordFile))
-    : worthless
-    ? Option.none()
-    : yield* askNewPassword(keyFile)
-  const key = Redacted.make(generatePrivateKey())
-  yield* writePrivateFile(keyFile, Option.isSome(password) ? Redacted.make(yield* encryptKey(key, password.value)) : key)
-  return privateKeyToAddress(Redacted.value(key))
 })
 
-const plainKeyWarning = "The key is not encrypted, so anyone who gets the file or a copy has the account. `--password-file` encrypts a new key."
-
-/** A node that does not know its cost never flags, and then the price does not follow the cost (FM-3). */
-const costAdvice = (config: string): string =>
-  "The node asks for a higher price only if it knows your cost. To measure and save it, run " +
-  `${shellCommand("lignum", "price", "--config", config, "--cost-per-hour", "YOUR_COST", "--save")}.`
+/** Writes both files or neither. The key comes last, so that `init` never has to delete a key. */
+const writeFiles = Effect.fnUntraced(function*(config: string, json: object, key: PreparedKey): Step<void> {
+  const fs = yield* FileSystem.FileSystem
+  // Only its owner may read the file, because the provider's address may contain a key.
+  yield* writeJson(config, json, 0o600)
+  if (key.content === undefined) return
+  yield* Effect.onError(writePrivateFile(key.keyFile, key.content), () => Effect.ignore(fs.remove(config)))
+}, Effect.uninterruptible)
 
 export const init = Command.make(
   "init",
-  {
-    join: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json")),
-    config: Flag.String("config").pipe(Flag.withDescription("File to write (default prover.json)"), Flag.withDefault(usualFile)),
-    l1: Flag.String("l1").pipe(
-      Flag.withSchema(ProviderList),
-      Flag.withDescription("JSON-RPC address of L1 (default: ask, or that of a test chain)"),
-      Flag.optional
-    ),
-    keyFile: Flag.String("key-file").pipe(
-      Flag.withDescription("L1 key of the node, made if it does not exist (default l1.key)"),
-      Flag.withDefault("l1.key")
-    ),
-    passwordFile: Flag.String("password-file").pipe(
-      Flag.withDescription("Password that encrypts this key (default: ask in a terminal)"),
-      Flag.optional
-    ),
-    provingCost: Flag.String("proving-cost").pipe(
-      Flag.withSchema(AmountWithUnit),
-      Flag.withDescription("Your cost for each prover gas, like \"2 gwei\", for flags on L1"),
-      Flag.optional
-    ),
-    highestBaseFee: Flag.String("highest-base-fee").pipe(
-      Flag.withSchema(MarketSection.fields.highestBaseFee),
-      Flag.withDescription("Set limits for base fees up to this one (default: the rollup's)"),
-      Flag.optional
-    )
-  },
-  Effect.fn(function*({ config, join, keyFile, l1, passwordFile, ...given }) {
-    const fs = yield* FileSystem.FileSystem
-    if (yield* fs.exists(config))
-      return yield* new ConfigurationUnusable({ path: config, reason: "it exists already: delete it, or write another file with --config" })
-    const rollup = yield* readJoinFile(join)
-    const urls = urlsOf((Option.isSome(l1) ? l1.value : yield* askForProvider(rollup)) ?? [])
-    const url = urls.length > 1 ? urls : urls[0]
-    const isTest = isDevelopmentChain(rollup.chainId)
-    // An operator that has named the provider by a flag gets no further question.
-    const asksCost = Option.isNone(given.provingCost) && Option.isNone(l1) && !isTest
-    const provingCost = asksCost ? yield* askForCost() : given.provingCost
-    const highestBaseFee = highestBaseFeeOf(rollup, Option.getOrUndefined(given.highestBaseFee))
-    const settling = settlingSection(rollup, highestBaseFee)
-    const files: KeyFile = { keyFile, passwordFile: Option.getOrUndefined(passwordFile) }
-    const address = yield* provideKey(files, isTest)
-    const from = (path: string) => relative(dirname(resolve(config)), resolve(path))
-    // Only its owner may read it, because the provider's address may contain a key.
-    yield* writeJson(config, {
-      join: from(join),
-      // Two configurations in one folder must not share their data.
-      data: config.endsWith(".json") ? basename(config, ".json") : `${basename(config)}.data`,
-      l1: {
-        ...(url === undefined ? {} : { url }),
-        keyFile: from(keyFile),
-        ...(Option.isNone(passwordFile) ? {} : { passwordFile: from(passwordFile.value) })
-      },
-      ...(Option.isNone(provingCost) ? {} : { flagging: { provingCost: String(provingCost.value) } }),
-      ...(settling === undefined ? {} : { settling })
-    }, 0o600)
-    const node = yield* readNodeConfig(config)
-    const keysFault = yield* faultOfKeys(node, rollup)
-    const isEncrypted = isKeystore(Redacted.value(yield* readPrivateFile(keyFile)))
-    const limits = highestBaseFee === undefined ? [] : explainLimits(node, rollup, highestBaseFee)
-    const oneProvider = isTest ? undefined : explainOneProvider(node)
-    yield* Console.log(
-      `${config} is ready. The prover's account is ${address}.\n` +
-        `Back up ${keyFile}${isEncrypted ? " and its password" : ""} first: no one can restore the account, its bond or its rewards without it.\n` +
-        (isEncrypted || isTest ? "" : `${plainKeyWarning}\n`) +
-        `1. Send it ${exactEther(rollup.rollup.parameters.bond)} for the bond, and ether for gas: ` +
-        `${explainBudgets(node)}.\n` +
-        `2. Run ${shellCommand("lignum", "register", "--config", config)}.\n` +
-        `3. Run ${shellCommand("lignum", "node", "--config", config)}.` +
-        limits.map((line) => `\n${line}`).join("") +
-        (oneProvider === undefined ? "" : `\n${oneProvider}`) +
-        (Option.isSome(provingCost) ? "" : `\n${costAdvice(config)}`) +
-        (keysFault === undefined ? "" : `\n\n${keysFault}\nFix this before you register, because that locks the bond.`)
-    )
+  flags,
+  Effect.fn(function*(given): Step<void> {
+    const { config } = given
+    if (yield* (yield* FileSystem.FileSystem).exists(config)) {
+      const reason = "it exists already: delete it, or write another file with --config"
+      return yield* new ConfigurationUnusable({ path: config, reason })
+    }
+    if (resolve(config) === resolve(given.keyFile)) {
+      return yield* new InitStopped({ reason: "--config and --key-file name the same file: give each its own" })
+    }
+    const rollup = yield* readJoinFile(given.join)
+    const sections = yield* chooseSections(given, rollup)
+    const limits = yield* chooseLimits(rollup, given)
+    const json = { ...sections, ...limits.settling && { settling: limits.settling } }
+    const node = yield* readNodeConfig({ ...documentOf(config, json), folder: dirname(resolve(config)) })
+    const key = yield* prepareKey(given, isDevelopmentChain(rollup.chainId))
+    const summary = yield* summarise({ config, key, limits, node, rollup })
+    yield* writeFiles(config, json, key)
+    yield* print(false, {}, summary)
   })
 ).pipe(
-  Command.withExamples([{ command: "lignum init --join join.json", description: "Write prover.json and l1.key, and say what to do next" }])
+  Command.withExamples([
+    { command: "lignum init --join join.json", description: "Write prover.json and l1.key, and say what to do next" },
+    {
+      command: "lignum init --join join.json --l1 https://l1.example --proving-keys keys",
+      description: "In a script, for a rollup whose prover is a command that you trust"
+    }
+  ])
 )

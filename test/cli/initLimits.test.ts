@@ -56,6 +56,18 @@ it("takes the operator's price, also without a fund, and warns of a single provi
   expect(unfunded.stdout).toMatch(/keep up only to [\d.]+ gwei\. Raise settling\.dailyBudget/)
 })
 
+it("says that both budgets are for a day, and warns of a large one unless the operator chose it", async () => {
+  const { stdout } = await initWith(withFund("900000000000"), two)
+  expect(stdout).toMatch(/at most 6\.\d+ ETH a day beyond what it earns, and [\d,]+ ETH a day including/)
+  expect(stdout).toMatch(/^Warning: settling\.dailyBudget .* ETH on gas every day.*--daily-budget/m)
+  expect(stdout).toMatch(/^Warning: settling\.grossDailyBudget .* ETH on gas every day.*--gross-daily-budget/m)
+
+  const chosen = await initWith(withFund("900000000000"), two, "--daily-budget=2 ETH", "--gross-daily-budget=5 ETH")
+  expect(chosen.written()).toMatchObject({ dailyBudget: "2 ETH", grossDailyBudget: "5 ETH" })
+  expect(chosen.stdout).not.toContain("Warning")
+  expect(chosen.stdout).toMatch(/keep up only to .*Raise settling\./)
+})
+
 it.each(["100", "0 gwei", "1 ETH"])("refuses the highest base fee %s", async (fee) => {
   const { code, stderr } = await initWith(leastJoin, one, "--highest-base-fee", fee)
   expect([code, stderr]).toEqual([2, expect.stringContaining("highest-base-fee")])

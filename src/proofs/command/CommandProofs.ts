@@ -42,15 +42,23 @@ export interface OpenCommand {
   readonly prover: CommandProver
 }
 
+/** Returns a key folder's command, if its program is installed. */
+export const findCommand = Effect.fnUntraced(function*(
+  { command, system }: CommandManifest,
+  keys: string
+): Effect.fn.Return<CommandSettings["command"], CommandMissing> {
+  if (command !== undefined && (yield* findProgram(command[0], keys)) !== undefined) return command
+  return yield* new CommandMissing({ system, program: command?.[0], keys })
+})
+
 export const openCommand = Effect.fnUntraced(function*(
   { keys, niceness = 0, workers }: CommandOptions
 ): Effect.fn.Return<OpenCommand, KeyFileError | CommandMissing, Scope.Scope> {
   const manifest = yield* readCommandManifest(keys)
-  const { command, protocol, system } = manifest
-  if (command === undefined || (yield* findProgram(command[0], keys)) === undefined)
-    return yield* new CommandMissing({ system, program: command?.[0], keys })
+  const command = yield* findCommand(manifest, keys)
   const settings = { maxProofBytes: usualProofLimit, ...manifest, command, keys, niceness, workers }
-  return { manifest, settings, prover: yield* protocol === 1 ? oneShotProver(settings) : residentProver(settings) }
+  const prover = yield* manifest.protocol === 1 ? oneShotProver(settings) : residentProver(settings)
+  return { manifest, settings, prover }
 })
 
 const claimOf = ({ parentHash, ...leaf }: BlockClaim): RangeClaim => rangeClaim(parentHash, [leaf])

@@ -117,7 +117,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     ...yield* paceChecks(config, contracts.chainId),
     ...yield* turnChecks(config),
     livenessCheck(config, contracts),
-    costCheck(config),
+    costCheck(config, contracts.chainId),
     ...(Result.isSuccess(sender) ? [gasCheck(config, contracts, sender.success)] : []),
     ...(account === undefined ? [] : proverChecks(l1, contracts, account))
   ]

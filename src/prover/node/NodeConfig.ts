@@ -1,7 +1,7 @@
 /**
  * The configuration of a prover node: the file behind `lignum node --config FILE`. `docs/reference/configuration.md` has the forms of its values.
  */
-import { Duration, Effect, type FileSystem, Predicate, Redacted, Schema } from "effect"
+import { Duration, Effect, type FileSystem, Redacted, Schema } from "effect"
 import { existsSync } from "node:fs"
 import { dirname, resolve } from "node:path"
 import { ProverGas, ProverPrice } from "../../domain/Amount.ts"
@@ -25,11 +25,10 @@ import {
   program,
   readTexts,
   secretFile,
-  textOf,
   valueAt,
   withPathsFrom
 } from "../../platform/config/ConfigurationFields.ts"
-import { ConfigurationUnusable, decodeDocument, type Document, documentOf, readDocument, readJson } from "../../platform/config/ConfigurationFile.ts"
+import { ConfigurationUnusable, decodeDocument, type Document, documentOf, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { nearest } from "../../platform/config/Nearest.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import { isNamedLikeKey } from "../../platform/config/PrivateFile.ts"
@@ -39,6 +38,7 @@ import { Address as SocketAddress } from "../../platform/net/SecureSocket.ts"
 import { endpointOf } from "../gossip/discovery/AddressRule.ts"
 import { isDatabaseUrl, readDatabaseFile } from "../store/DatabaseUrl.ts"
 import { translateFormerFields, withLaterParameters } from "./FormerFields.ts"
+import { describeCommands } from "./KeyCommands.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 
@@ -243,16 +243,12 @@ const readCommonPart = Effect.fnUntraced(function*(path: string, own: unknown) {
 
 const WithKeys = Schema.Struct({ proving: Schema.Struct({ keys: Schema.Unknown }) })
 
-/** Refuses key folders that start a program, unless the prover itself names them: others may have written the program, as they have `join.json`. */
+/** Refuses key folders that start a program, unless the prover itself names them. */
 const refusePrograms = Effect.fnUntraced(function*(path: string, folders: ReadonlyArray<string>) {
-  for (const folder of folders) {
-    const manifest = yield* Effect.orElseSucceed(readJson(resolve(folder, "manifest.json")), () => undefined)
-    if (Predicate.hasProperty(manifest, "command")) {
-      const command = [manifest.command].flat().map(textOf).join(" ")
-      const reason = `${folder} starts the program \`${command}\`, which can read your keys. If you trust it, set \`proving.keys\` to this folder`
-      return yield* new ConfigurationUnusable({ path, reason })
-    }
-  }
+  const [command] = yield* describeCommands(folders)
+  if (command === undefined) return
+  const reason = `${command} If you trust it, set \`proving.keys\` to this folder`
+  return yield* new ConfigurationUnusable({ path, reason })
 })
 
 /** The configuration as JSON text. */
@@ -298,8 +294,9 @@ export interface Source {
   readonly notices?: ReadonlyArray<string>
 }
 
-const readOwnFile = Effect.fnUntraced(function*(path: string) {
-  const document = yield* readDocument(path, "lignum init --join join.json")
+const readOwnFile = Effect.fnUntraced(function*(file: string | Document) {
+  const document = typeof file === "string" ? yield* readDocument(file, "lignum init --join join.json") : file
+  const path = document.name
   if (!isObject(document.json)) return yield* new ConfigurationUnusable({ path, reason: "Expected fields in { }" })
   const { json, notices } = translateFormerFields(rewriteJson(NodeConfig.ast, document.json, document.folder).json)
   return { nameOf: () => path, json: withPathsFrom(document.folder, nodeFields, json), document, notices }
@@ -310,7 +307,7 @@ const readOwnFile = Effect.fnUntraced(function*(path: string) {
  * precedence.
  */
 export const readSources = Effect.fnUntraced(function*(
-  path: string | undefined,
+  path: string | Document | undefined,
   flags: Texts = {}
 ): Effect.fn.Return<ReadonlyArray<Source>, ConfigurationUnusable, FileSystem.FileSystem> {
   const variables = ownVariables()
@@ -333,15 +330,15 @@ export const merged = (sources: ReadonlyArray<Source>): unknown => sources.reduc
 /**
  * Reads a node's configuration.
  *
- * @param path of the configuration file, if there is one
+ * @param path of the configuration file, if there is one, or a file that is not written yet
  * @param flags from the command line
  */
 export const readNodeConfig = Effect.fnUntraced(function*(
-  path: string | undefined,
+  path: string | Document | undefined,
   flags?: Texts
 ): Effect.fn.Return<NodeConfig, ConfigurationUnusable, FileSystem.FileSystem> {
   const sources = yield* readSources(path, flags)
-  const place = path ?? "the configuration"
+  const place = typeof path === "object" ? path.name : path ?? "the configuration"
   const { json, notices } = withLaterParameters(merged(sources))
   for (const notice of [...sources.flatMap((source) => source.notices ?? []), ...notices]) {
     yield* Effect.logWarning(`${place}: ${notice}`)

@@ -16,7 +16,8 @@ import { withVerifyLimit } from "./VerifyLimit.ts"
 const unfit = (condition: Condition) => new NodeUnfit({ condition })
 
 /**
- * Refuses keys that the deployed contracts do not verify, and development keys unless deployment and node both allow them.
+ * Refuses keys that the deployed contracts do not verify, and development keys unless deployment and node both allow
+ * them.
  *
  * @param contracts where the deployment comes from
  */
@@ -79,9 +80,11 @@ export const provingSystem = Effect.fnUntraced(function*(
 })
 
 /** Builds the node's proof systems. `expectKeysOf` compares their keys with the contracts'. */
-export const provingSystems = (settings: MachineProving) => Effect.forEach(keyFolders(settings), (folder) => provingSystem(folder, settings))
+export const provingSystems = (settings: MachineProving) => {
+  return Effect.forEach(keyFolders(settings), (folder) => provingSystem(folder, settings))
+}
 
-/** Sorts proof systems in the order in which the rollup prefers them, which is that of their ids on L1 (ST-3). Limits their verifications. */
+/** Sorts proof systems as the rollup prefers them, which is by their ids on L1 (ST-3). Limits their verifications. */
 export const inRollupsOrder = Effect.fnUntraced(
   function*(systems: ReadonlyArray<ProofSystem["Service"]>, { proofSystems }: Deployment) {
     const sorted = Array.sortWith(

@@ -1,0 +1,46 @@
+/**
+ * The L1 key of a new node. A new key stays in memory until `lignum init` has checked everything else.
+ */
+import { Effect, FileSystem, Redacted } from "effect"
+import { generatePrivateKey, privateKeyToAddress } from "viem/accounts"
+import { type KeyFile, readAccountKey } from "../../chains/l1/account/AccountKey.ts"
+import { encryptKey, isKeystore } from "../../chains/l1/account/Keystore.ts"
+import { readNewPassword } from "../../platform/config/Password.ts"
+import { PrivateFileUnusable, readPrivateFile } from "../../platform/config/PrivateFile.ts"
+import { askNewPassword, type Step } from "./questions.ts"
+
+export interface PreparedKey {
+  readonly keyFile: string
+  readonly address: string
+  readonly isEncrypted: boolean
+  /** What to write into the file. Absent if the file exists. */
+  readonly content?: Redacted.Redacted<string>
+}
+
+const existingKey = Effect.fnUntraced(function*(files: KeyFile): Step<PreparedKey> {
+  const { keyFile, passwordFile } = files
+  const isEncrypted = isKeystore(Redacted.value(yield* readPrivateFile(keyFile)))
+  if (passwordFile !== undefined && !isEncrypted) {
+    return yield* new PrivateFileUnusable({
+      path: keyFile,
+      reason: "it has a plain key, and init encrypts only keys that it makes",
+      cure: "Omit --password-file to keep it so, or name a new file with --key-file."
+    })
+  }
+  return { keyFile, isEncrypted, address: privateKeyToAddress(Redacted.value(yield* readAccountKey(files))) }
+})
+
+/**
+ * Opens the key, or makes one if its file does not exist.
+ *
+ * @param worthless whether the account will only have test ether, so that a password would be in the way
+ */
+export const prepareKey = Effect.fnUntraced(function*(files: KeyFile, worthless: boolean): Step<PreparedKey> {
+  const { keyFile, passwordFile } = files
+  if (yield* (yield* FileSystem.FileSystem).exists(keyFile)) return yield* existingKey(files)
+  const typed = worthless ? Effect.undefined : askNewPassword(keyFile)
+  const password = passwordFile === undefined ? yield* typed : yield* readNewPassword(passwordFile)
+  const key = Redacted.make(generatePrivateKey())
+  const content = password === undefined ? key : Redacted.make(yield* encryptKey(key, password))
+  return { keyFile, content, isEncrypted: password !== undefined, address: privateKeyToAddress(Redacted.value(key)) }
+})

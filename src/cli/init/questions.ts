@@ -1,0 +1,85 @@
+/**
+ * What `lignum init` asks in a terminal. Without one, a question takes its default, or fails with the flag to use.
+ */
+import { Console, Effect, Redacted, Result, Schema } from "effect"
+import { Prompt, TerminalCapabilities } from "effect/cli"
+import { exactEther, parseAmount } from "../../domain/Ether.ts"
+import { shellCommand } from "../../domain/ShellCommand.ts"
+import { ProviderList } from "../providerList.ts"
+
+export class InitStopped extends Schema.TaggedError<InitStopped>()("InitStopped", { reason: Schema.String }) {
+  override get message(): string {
+    return `${this.reason}. Nothing was written.`
+  }
+}
+
+/** A step before the first file is written. Each failure has a message for the user. */
+export type Step<A> = Effect.fn.Return<A, Error, Prompt.Environment>
+
+/** Returns undefined without a terminal. Ctrl-C stops `init`: taking it for an empty answer would write a plain key. */
+const ask = Effect.fnUntraced(function*<A>(prompt: Prompt.Prompt<A>, explanation?: string): Step<A | undefined> {
+  if (!(yield* TerminalCapabilities.TerminalCapabilities).canPrompt) return undefined
+  if (explanation !== undefined) yield* Console.log(explanation)
+  return yield* Effect.mapError(Prompt.run(prompt), () => new InitStopped({ reason: "a question got no answer" }))
+})
+
+const accepting = (isRight: (text: string) => boolean, expected: string) => (text: string) => {
+  return isRight(text) ? Effect.succeed(text) : Effect.fail(expected)
+}
+
+/** @param reason why `init` stops if there is no terminal */
+const askForUrls = Effect.fnUntraced(function*(message: string, reason: string): Step<string> {
+  const isList = (text: string): boolean => text.trim() !== "" && Schema.is(ProviderList)(text)
+  const validate = accepting(isList, "an address like https://host.example, or several with commas between them")
+  return (yield* ask(Prompt.String({ message, validate }))) ?? (yield* new InitStopped({ reason }))
+})
+
+export const askForProvider = (chainId: number) =>
+  askForUrls(
+    `JSON-RPC address of your L1 provider (chain ${chainId})`,
+    `the node needs a provider of chain ${chainId} that you trust: name its JSON-RPC address with --l1`
+  )
+
+export const askForLedger = askForUrls(
+  "HTTP address of the ledger, the server with the rollup's blocks",
+  "join.json names no server with the rollup's blocks: name its address with --ledger-url"
+)
+
+/** Returns undefined for an empty answer. */
+const askForAmount = Effect.fnUntraced(function*(message: string, explanation: string): Step<bigint | undefined> {
+  const validate = (text: string): Effect.Effect<string, string> => {
+    return text.trim() === "" ? Effect.succeed(text) : Effect.as(Effect.fromResult(parseAmount(text)), text)
+  }
+  return Result.getOrUndefined(parseAmount((yield* ask(Prompt.String({ message, validate }), explanation)) ?? ""))
+})
+
+export const askForCost = askForAmount(
+  "Your cost for each prover gas, like \"2 gwei\" (empty: measure it later)",
+  "The node asks the rollup for a higher price only if it knows your cost."
+)
+
+export const askForBudget = (suggested: bigint, explanation: string) => {
+  return askForAmount(`Your limit for a day (empty: ${exactEther(suggested)})`, explanation)
+}
+
+/** Fails unless the operator trusts the commands of these key folders. */
+export const askForTrust = Effect.fnUntraced(function*(
+  folders: ReadonlyArray<string>,
+  commands: ReadonlyArray<string>
+): Step<void> {
+  const question = Prompt.Confirm({ message: "Do you trust it, and may the node run it?", initial: false })
+  if (yield* ask(question, commands.join("\n"))) return
+  const flags = shellCommand(...folders.flatMap((folder) => ["--proving-keys", folder]))
+  return yield* new InitStopped({ reason: `${commands.join("\n")} If you trust it, add ${flags}` })
+})
+
+/** Asks twice. Returns undefined for an empty answer. */
+export const askNewPassword = Effect.fnUntraced(function*(file: string): Step<Redacted.Redacted<string> | undefined> {
+  const first = yield* ask(Prompt.Hidden({
+    message: `New password for ${file} (empty: do not encrypt the key)`,
+    validate: accepting((text) => text.trim() === text, "no spaces at the beginning and the end")
+  }))
+  if (first === undefined || Redacted.value(first) === "") return undefined
+  const validate = accepting((text) => text === Redacted.value(first), "this is another password")
+  return yield* ask(Prompt.Hidden({ message: "The same password again", validate }))
+})
