@@ -116,7 +116,7 @@ const barsOf = (runs: ReadonlyArray<ReadonlyArray<Outcome>>, size: number): Read
 
 export const bench: Bench = {
   runs: 1,
-  flags: { inputs: "the folder with sp1-proof.bin, sp1-program_vk.bin and sp1-public_values.bin: see docs/rollup/zkvm.md" },
+  flags: { inputs: "the folder with sp1-proof.bin, sp1-program_vk.bin and sp1-public_values.bin: see examples/sp1/README.md" },
   measure: async ({ flags, progress, runs }) => {
     if (flags["inputs"] === undefined) throw new BadInput("name the recorded proof's folder with --inputs")
     const inputs = resolve(flags["inputs"])

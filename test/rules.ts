@@ -12,8 +12,10 @@ const filesBelow = (folder: string, suffix: RegExp): ReadonlyArray<string> =>
 
 const idsIn = (file: string, pattern: RegExp): ReadonlyArray<string> => Array.from(readFileSync(join(root, file), "utf8").matchAll(pattern), ([, id]) => id!)
 
-/** Rule IDs in the order of the document's table. */
-const rules = idsIn("docs/spec/README.md", /^\| ([A-Z]{2}-\d+) \|/gm)
+/** Rule IDs in the order of the document's table, which has ranges such as "CP-1 to CP-4". */
+const rules = idsIn("docs/spec/README.md", /\b[A-Z]{2}-1 to ([A-Z]{2}-\d+)/g).flatMap((last) =>
+  Array.from({ length: Number(last.slice(3)) }, (_, index) => `${last.slice(0, 3)}${index + 1}`)
+)
 const sections = filesBelow("docs/spec", /\.md$/).flatMap((file) => idsIn(file, /^#+ ([A-Z]{2}-\d+): /gm))
 
 /**

@@ -9,7 +9,7 @@ const followed = {
   "docs/rollup/ceremony.md": "test/guides/Ceremony.test.ts",
   "docs/rollup/deployment.md": "test/guides/Team.test.ts",
   "docs/start/devnet.md": "test/examples/Guides.test.ts",
-  "docs/spec/l1.md": "test/guides/Operator.test.ts",
+  "docs/prover/money.md": "test/guides/Operator.test.ts",
   "docs/prover/hosts.md": "test/guides/Operator.test.ts",
   "docs/prover/join.md": "test/examples/Guides.test.ts",
   "docs/prover/maintenance.md": "test/examples/Guides.test.ts",
@@ -31,8 +31,8 @@ const tarball = `./lignum-${manifest.version}.tgz`
 /** The commands of the other guides, by what runs them. */
 const listed = {
   "README.md": {
-    "run by .ci/run": ["npm ci", "npm test"],
-    "run by test/examples/Guides.test.ts": ["npm start"]
+    "run by .ci/run": ["npm ci && npm test"],
+    "run by test/examples/Guides.test.ts": ["npm ci && npm start"]
   },
   "docs/start/install.md": {
     "run by test/install/npm.test.ts": [

@@ -1,13 +1,13 @@
 /** The manual stays short, and leads nowhere that does not exist. */
-import { existsSync } from "node:fs"
-import { dirname, join } from "node:path"
+import { existsSync, globSync } from "node:fs"
+import { dirname, join, matchesGlob } from "node:path"
 import { expect, it } from "vitest"
+import manifest from "../../package.json" with { type: "json" }
 import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { pages, textOf, withoutBlocks } from "./pages.ts"
 
 const exists = (path) => existsSync(join(packageRoot, path))
 
-const references = ["docs/reference/conditions.md", "docs/reference/configuration.md", "docs/reference/errors.md"]
 /** The changelog grows with every version, and speaks of things that are gone. */
 const manual = pages.filter((page) => page !== "CHANGELOG.md")
 
@@ -26,11 +26,33 @@ const linksOf = (page, text = textOf(page)) =>
 
 const isBroken = ({ anchor, target }) => !exists(target) || anchor !== undefined && !anchorsOf(target).includes(anchor)
 
-it("no page but the generated references has more than 2,500 words", () => {
-  const words = manual.filter((page) => !references.includes(page))
-    .map((page) => ({ page, words: textOf(page).trim().split(/\s+/).length }))
-  expect(words.length).toBeGreaterThan(30)
-  expect(words.filter((each) => each.words > 2_500)).toEqual([])
+const isInTree = (page: string): boolean => /^docs\/\w+\//.test(page)
+
+/** npm always packs the README. For other files, the last pattern that matches decides. */
+const isPacked = (path: string): boolean =>
+  ["README.md", ...manifest.files]
+    .findLast((pattern) => matchesGlob(path, `${pattern.replace(/^!/, "")}{,/**}`))?.startsWith("!") === false
+
+/** A budget is for all that one kind of reader needs, because a limit for each page is met by splitting pages. */
+const budgets = [
+  { part: "start", most: 3_000, paths: /^(README|SECURITY|docs\/start\/|docs\/[^/]+$)/ },
+  { part: "prover", most: 7_500, paths: /^(docs\/prover|ops)\// },
+  { part: "rollup", most: 13_000, paths: /^docs\/rollup\// },
+  { part: "contributor", most: 5_500, paths: /^(CONTRIBUTING|docs\/contributor\/)/ },
+  { part: "spec", most: 17_000, paths: /^docs\/spec\// }
+]
+
+/** Counts as `wc -w` does: with code blocks, and with the bars of tables. */
+const wordsIn = (some: ReadonlyArray<string>): number => some.map(textOf).join("\n").trim().split(/\s+/).length
+
+it.each(budgets)("the part $part has at most $most words", ({ most, paths }) => {
+  expect(wordsIn(manual.filter((page) => paths.test(page)))).toBeLessThanOrEqual(most)
+})
+
+it("every page but the reference and the examples has a budget, and all have at most 62,000 words", () => {
+  const others = manual.filter((page) => !budgets.some(({ paths }) => paths.test(page)))
+  expect(others.filter((page) => !/^(docs\/reference|examples|circuits)\//.test(page))).toEqual([])
+  expect(wordsIn(manual)).toBeLessThanOrEqual(62_000)
 })
 
 it("every relative link leads to a file, and to a heading if it names one", () => {
@@ -39,17 +61,37 @@ it("every relative link leads to a file, and to a heading if it names one", () =
   expect(pages.flatMap((page) => linksOf(page).filter(isBroken).map((link) => ({ page, ...link })))).toEqual([])
 })
 
-it("the README or the protocol's first page lists every page in docs", () => {
-  const listed = ["README.md", "docs/spec/README.md"].flatMap((page) => linksOf(page).map(({ target }) => target))
-  expect(pages.filter((page) => /^docs\/\w+\//.test(page) && !listed.includes(page))).toEqual([])
+it("the package has every file that its pages link to", () => {
+  expect(["docs/README.md", "examples/evm/go.mod", "test/run.ts"].map(isPacked)).toEqual([true, false, false])
+  const dead = pages.filter(isPacked).flatMap((page) =>
+    linksOf(page).filter(({ target }) => !isPacked(target) && !isPacked(join(target, "README.md")))
+      .map(({ target }) => `${page}: ${target}`)
+  )
+  expect(dead).toEqual([])
 })
 
-it("every source file that a page in docs names exists", () => {
-  // Most paths begin below `src`, and the table of rules abbreviates three folders.
-  const folders = { "c/": "contracts/src/", "z/": "circuits/", "s/": "src/", "lignum/": "" }
+it("the pages that the messages of 0.2.0 name lead on", () => {
+  const names = "ceremony conditions configuration deployment ledger mechanism node postgres proof-systems " +
+    "prover-protocol sequencer simulate"
+  for (const name of names.split(" ")) expect(linksOf(`docs/${name}.md`)).toHaveLength(1)
+})
+
+it("the programs name only pages of the tree", () => {
+  const named = globSync(["src/**/*.ts", "ops/*.{env,service,yml}"], { cwd: packageRoot })
+    .flatMap((file) => textOf(file).match(/\bdocs\/[\w/-]+\.md/g) ?? [])
+  expect(named).toContain("docs/rollup/ledger.md")
+  expect(named.filter((page) => !isInTree(page) || !exists(page))).toEqual([])
+})
+
+it("the table of contents or the specification's first page lists every page of the tree", () => {
+  const listed = ["docs/README.md", "docs/spec/README.md"].flatMap((page) => linksOf(page).map(({ target }) => target))
+  expect(pages.filter((page) => isInTree(page) && !listed.includes(page))).toEqual([])
+})
+
+it("every source file that a page in docs names exists", () => { // Most paths begin below `src`.
   const missing = pages.filter((page) => page.startsWith("docs/")).flatMap((page) =>
-    Array.from(textOf(page).matchAll(/`([\w-]+\/)([\w/.-]*\.(?:ts|sol|circom))`/g))
-      .filter(([, first, rest]) => !exists((folders[first] ?? first) + rest) && !exists(`src/${first}${rest}`))
+    Array.from(textOf(page).matchAll(/`(?:lignum\/)?([\w-]+\/(?:[\w/.-]*(?:\.ts|\.sol|\.circom|\/)))`/g))
+      .filter(([, path]) => !path.startsWith("build/") && !exists(path) && !exists(`src/${path}`))
       .map(([path]) => `${page}: ${path}`)
   )
   expect(missing).toEqual([])

@@ -51,7 +51,7 @@ The node works, but you should act.
 ${table("warning")}
 ## A rollup's conditions
 
-\`lignum watch\`, \`lignum post\` and the validators log their alarms as a node does, and [serve them](../rollup/watch.md#routes). For L1, its providers and
+\`lignum watch\`, \`lignum post\` and the validators log their alarms as a node does, and [serve them](api.md#a-rollups-programs). For L1, its providers and
 failing steps, they use a node's codes.
 
 ### The rollup as a whole

@@ -58,8 +58,8 @@ live("the requests of docs/reference/api.md get their answers", function*() {
   yield* withJob(act)
 })
 
-live("the command of docs/spec/l1.md prints a table of rewards", function*() {
-  const guide = textOf("docs/spec/l1.md").replace("https://archive.example", rollup.l1)
+live("the command of docs/prover/money.md prints a table of rewards", function*() {
+  const guide = textOf("docs/prover/money.md").replace("https://archive.example", rollup.l1)
   const { commands: [rewards], run } = yield* guideShell(guide, folder)
   assert.match((yield* run(rewards)).stdout, /^\w+,\w+,/)
 })

@@ -28,7 +28,8 @@ describe("docs/rollup/deployment.md", () => {
   })
 
   it("lists every field of rollup.json", () => {
-    const listed = [...document.matchAll(/^\| (`.*?) \|/gm)].map(([, names]) => names).join()
+    const fields = readFileSync(new URL("../../../docs/rollup/fields.md", import.meta.url), "utf8")
+    const listed = [...fields.matchAll(/^\| (`.*?) \|/gm)].map(([, names]) => names).join()
     for (const field of Object.keys(RollupFile.fields)) assert.match(listed, new RegExp(`\`${field}[.\`]`))
   })
 })
