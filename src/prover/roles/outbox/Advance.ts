@@ -47,18 +47,11 @@ const checkBalance = Effect.fnUntraced(function*(sender: Sender, { balance, mark
   yield* alarms.observe("outbox balance", updates < fewUpdates ? low : undefined)
 })
 
-/** Fails unless this node signed all variants. Others may be able to write to the store. */
-const checkOwn = Effect.fnUntraced(function*({ l1, memory: { verified } }: Sender, { nonce, variants }: Outgoing) {
-  for (const variant of variants) {
-    if (!verified.has(variant.hash)) yield* l1.checkOwn({ ...variant, nonce })
-    verified.add(variant.hash)
-  }
-})
-
 /** Performs a transaction's next step. Returns the L1 block that has included it, if any. */
 const bringForward = (sender: Sender, outgoing: Outgoing, account: AccountFacts) =>
   Effect.gen(function*() {
-    yield* checkOwn(sender, outgoing)
+    // Others may be able to write to the store, at any time.
+    for (const variant of outgoing.variants) yield* sender.l1.checkOwn({ ...variant, nonce: outgoing.nonce })
     const flight = yield* readFlight(sender, outgoing, account)
     // A replacement needs room in the budget, too.
     if (flight.included === undefined) yield* sender.earnings.confirm(account.spendings, flight.worst, false)

@@ -74,7 +74,7 @@ export class Outbox extends Context.Service<Outbox, {
         alarms: yield* Alarms,
         earnings: new ConfirmedEarnings(yield* L1, options, yield* Effect.scope),
         state: yield* SubscriptionRef.make<OutboxState>({ isKnown: false }),
-        memory: { overdue: false, verified: new Set(), refusals: new Map() }
+        memory: { overdue: false, refusals: new Map() }
       }
       return Outbox.of({
         offer: (intent) => offer(sender, intent),

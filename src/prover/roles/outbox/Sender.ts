@@ -62,8 +62,6 @@ export interface SenderMemory {
   refused?: FirstSeen | undefined
   /** The stored transaction that cannot be read. */
   unreadable?: FirstSeen | undefined
-  /** The variants of the pending transaction whose signatures were found to be this node's. */
-  readonly verified: Set<TransactionHash>
   /** The last transaction of each kind that was cancelled because L1 refused it. */
   readonly refusals: Map<OutgoingKind, Refusal>
 }

@@ -95,7 +95,6 @@ const conclude = Effect.fnUntraced(function*(
   memory.account = undefined
   memory.balanceCheckedAt = undefined
   memory.refused = undefined
-  memory.verified.clear()
   yield* countTransaction(kind, outcome, paid)
   const succeeded = outcome === "done"
   yield* publish(sender, { pending: undefined, lastEnded: { outgoing, succeeded, paid } })
