@@ -167,6 +167,12 @@ export class Alarms extends Context.Service<Alarms, {
   )
 }
 
+/** Whether an alarm already says why the program cannot go on, as in an outage of L1. One cause needs one alarm. */
+export const isBlocked = Effect.fnUntraced(function*(except?: Condition["_tag"]) {
+  const active = Option.getOrElse(yield* Stream.runHead((yield* Alarms).changes), () => [])
+  return active.some(({ cause, severity }) => severity === "blocking" && cause._tag !== except)
+})
+
 /** Reports to the program's alarms, if it has any. It is for code that commands use, too. */
 export const observeIfWatched: Alarms["Service"]["observe"] = (...report) =>
   Effect.flatMap(Effect.serviceOption(Alarms), (alarms) => Option.isSome(alarms) ? alarms.value.observe(...report) : Effect.void)

@@ -65,15 +65,9 @@ const servers = {
 
 /** Serves all roles and the node service to other processes. */
 export const serveNode: Layer.Layer<never, never, Roles | NodeService | Jobs | Store | RoleTransport> = Layer.mergeAll(
-  servers["checkpoint-watcher"],
-  servers["tree-planner"],
-  servers["prover-pool"],
-  servers["proof-exchange"],
-  servers["fee-controller"],
-  servers.settler,
-  servers["reward-auditor"],
   serveRole("node", NodeRpcs, NodeService),
-  Layer.provide(serveRole("jobs", JobsRpcs, JobsDesk), JobsDesk.layer)
+  Layer.provide(serveRole("jobs", JobsRpcs, JobsDesk), JobsDesk.layer),
+  ...Object.values(servers)
 )
 
 /** Makes a role a supervised child. Its service, its server and its loops start and fail together. */

@@ -2,10 +2,10 @@
  * Converts a failed L1 step of a role into the obstacle that the role's status shows. The role repeats the step, so
  * a failure that lasts must not stay in the status alone, where the operator may never look.
  */
-import { Effect, type LogLevel, Option, Stream } from "effect"
+import { Effect, type LogLevel } from "effect"
 import type { Obstacle } from "../../../domain/outbox/Obstacle.ts"
 import type { OutboxBusy } from "../../../domain/outbox/Activity.ts"
-import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import { type Alarms, isBlocked } from "../../../platform/telemetry/Alarms.ts"
 import { Attempts } from "../../../platform/telemetry/Retry.ts"
 
 /**
@@ -26,12 +26,6 @@ export interface Failure {
 
 const isBusy = (failure: Failure): failure is OutboxBusy => failure._tag === "OutboxBusy"
 
-/** Whether an alarm already says why the node cannot go on, as in an outage of L1. */
-const isExplained = Effect.gen(function*() {
-  const active = yield* Stream.runHead((yield* Alarms).changes)
-  return Option.exists(active, (all) => all.some(({ severity }) => severity === "blocking"))
-})
-
 /** Runs one attempt at a step. The result is the step's own, or its obstacle. */
 export type OrObstacle = <A, R>(attempt: Effect.Effect<A, Failure, R>) => Effect.Effect<A | Obstacle, never, R | Alarms>
 
@@ -41,7 +35,7 @@ export const makeOrObstacle = (step: string): OrObstacle => {
   const attempts = new Attempts<Failure>({ what: step, reportAfter: "10 minutes" })
   let logged = ""
   const onFailure = Effect.fnUntraced(function*(failure: Failure): Effect.fn.Return<Obstacle, never, Alarms> {
-    yield* isBusy(failure) || (yield* isExplained) ? attempts.ended : attempts.failed(failure)
+    yield* isBusy(failure) || (yield* isBlocked()) ? attempts.ended : attempts.failed(failure)
     if (isBusy(failure)) return { _tag: "Held", subject: failure.subject, hold: failure.hold }
     const { _tag: error, message } = failure
     if (levels[error] !== undefined && message !== logged) yield* Effect.logWithLevel(levels[error])(logged = message)

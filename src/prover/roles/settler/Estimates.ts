@@ -7,8 +7,6 @@ import { Effect } from "effect"
 import { L1, outOfGas, revertedWithoutReason, type Update } from "../../../chains/l1/L1.ts"
 import { earningsOf } from "../../../domain/contracts/UpdateRewards.ts"
 import { guessedGasOf } from "../../../domain/fees/CallGas.ts"
-import type { BlockHash } from "../../../domain/Hash.ts"
-import type { ProofSystemId } from "../../../domain/Proof.ts"
 import { gasCap, maxCallBytes } from "../../../domain/outbox/TransactionSize.ts"
 import type { SettlingPolicy, Submit } from "../../../domain/settling/Settling.ts"
 import { blocksAllowed, chooseUpdate, cutPlan, type Estimate, gasFrom, halve, type SizeLimit } from "../../../domain/settling/UpdateChoice.ts"
@@ -35,28 +33,25 @@ export const subjectOf = ({ end }: UpdatePlan): string => `the update to block $
 
 export class Estimates {
   readonly #policy: SettlingPolicy
-  readonly #system: ProofSystemId
-  /** The measured updates from one tip, by the hash of their last block. */
-  readonly #measured = new Map<BlockHash, Measured>()
-  #last: Measured | undefined
+  /** The measured updates from one tip, the newest first. */
+  #measured: ReadonlyArray<Measured> = []
   /** Whether the last choice was short of money. Only then is an update judged before it is built. */
   #isShort = false
   #sizeLimit: SizeLimit | undefined
   /** Whether L1 has called even the smallest update invalid. Then a wrong proof was the cause, and not the size. */
   #wasInvalid = false
 
-  constructor(policy: SettlingPolicy, system: ProofSystemId) {
+  constructor(policy: SettlingPolicy) {
     this.#policy = policy
-    this.#system = system
   }
 
   /** The update to build or to offer. It has a `price` if L1 has estimated it. */
   readonly choose = Effect.fnUntraced(function*(this: Estimates, step: Submit) {
     const mostBlocks = blocksAllowed(this.#sizeLimit, yield* uptime)
     const plan = cutPlan(step.plan, mostBlocks, this.#policy.maxHeaders)
-    const basis = this.#recall(plan) ?? (this.#isShort ? this.#last : undefined)
+    const basis = this.#recall(plan) ?? (this.#isShort ? this.#measured[0] : undefined)
     if (basis === undefined) return { plan, price: undefined }
-    const [creditsOf, usualGas] = [yield* valuation(this.#policy, step), guessedGasOf(this.#system)]
+    const [creditsOf, usualGas] = [yield* valuation(this.#policy, step), guessedGasOf(plan.pieces[0]!.system)]
     const estimate = (part: UpdatePlan): Estimate => {
       const { bytes, gas, mergers } = this.#recall(part) ?? { ...basis, bytes: 0, gas: gasFrom(basis, part, usualGas) }
       return { bytes, gas, worth: earningsOf(creditsOf(part, mergers), this.#policy.me) }
@@ -79,9 +74,9 @@ export class Estimates {
     // The smallest update is sent even above the cap, because the chain may have none.
     if (gas > gasCap && (yield* this.shrink(plan, `it needs ${gas} gas, and L1 allows ${gasCap}`))) return false
 
-    if (this.#last !== undefined && startOf(this.#last.plan) !== startOf(plan)) this.#measured.clear()
-    this.#last = { plan, bytes, gas, mergers: update.mergers }
-    this.#measured.set(plan.end.hash, this.#last)
+    const replaced = this.#recall(plan)
+    const others = this.#measured.filter((known) => known !== replaced && startOf(known.plan) === startOf(plan))
+    this.#measured = [{ plan, bytes, gas, mergers: update.mergers }, ...others]
     return true
   })
 
@@ -95,7 +90,7 @@ export class Estimates {
   })
 
   readonly #dryRun = Effect.fnUntraced(function*(this: Estimates, { parts, plan, update }: Draft) {
-    const alarms = yield* Alarms
+    const [alarms, { system }] = [yield* Alarms, parts.proof]
     const gas = yield* Effect.catchTag((yield* L1).dryRun({ kind: "update", update }), "CallRefused", Effect.succeed)
     if (typeof gas === "bigint") {
       if (this.#wasInvalid) [this.#sizeLimit, this.#wasInvalid] = [undefined, false]
@@ -105,14 +100,13 @@ export class Estimates {
     if (mayLackGas && (yield* this.shrink(plan, gas.message))) return undefined
     if (isProofInvalid(gas.error)) {
       this.#wasInvalid = true
-      yield* alarms.observe("settler's proof", { _tag: "ProofRefused", system: this.#system, subject: subjectOf(plan) })
+      yield* alarms.observe("settler's proof", { _tag: "ProofRefused", system, subject: subjectOf(plan) })
       yield* (yield* ProverPool).refused(parts)
     }
     return yield* gas
   })
 
   #recall(plan: UpdatePlan): Measured | undefined {
-    const known = this.#measured.get(plan.end.hash)
-    return known !== undefined && startOf(known.plan) === startOf(plan) ? known : undefined
+    return this.#measured.find(({ plan: known }) => startOf(known) === startOf(plan) && known.end.hash === plan.end.hash)
   }
 }

@@ -2,7 +2,7 @@
  * Gathers the facts for `domain/settling/Settling.ts` from the view of L1, the planner and the fee controller.
  */
 import { Clock, Effect, Option } from "effect"
-import type { L1Unavailable } from "../../../chains/l1/L1.ts"
+import { L1, type L1Unavailable, systemIdOf } from "../../../chains/l1/L1.ts"
 import type { Rollup } from "../../../chains/l1/RollupView.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import { epochOf, multiplierIn, quietSignal } from "../../../domain/fees/FeeSignal.ts"
@@ -11,6 +11,7 @@ import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import type { SettlingFacts } from "../../../domain/settling/Settling.ts"
 import type { Turn } from "../../../domain/settling/Turn.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
+import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 
 /** In seconds of L1's time: how long L1's answer about the race is used, and how long before the race's end not. */
 const [lifetime, margin] = [120n, 60n]
@@ -40,14 +41,11 @@ export class FactReader {
   /** The state of this node's flag, if the node holds updates back for a higher price (FM-7). */
   flagging: Flagging | undefined
   readonly #parameters: ProtocolParameters
-  readonly #system: number
   readonly #askTurn: Effect.Effect<Turn, L1Unavailable>
   #known: KnownTurn | undefined
 
-  /** @param system L1's number of this node's proof system */
-  constructor(parameters: ProtocolParameters, system: number, askTurn: Effect.Effect<Turn, L1Unavailable>) {
+  constructor(parameters: ProtocolParameters, askTurn: Effect.Effect<Turn, L1Unavailable>) {
     this.#parameters = parameters
-    this.#system = system
     this.#askTurn = askTurn
   }
 
@@ -55,14 +53,14 @@ export class FactReader {
     this: FactReader,
     seen: Rollup,
     { completeTo, heaviest }: PlannerView
-  ): Effect.fn.Return<SettlingFacts, L1Unavailable> {
+  ): Effect.fn.Return<SettlingFacts, L1Unavailable, L1 | ProofSystem> {
     const { behind, block: { timestamp }, checkpoints, provers, revertDueAt, switchedOff, tip, updatedAt } = seen
     if (this.#known === undefined || !stillHolds(this.#known, seen)) {
       const askTurn = this.#askTurn
       this.#known = { turn: yield* askTurn, causes: causesOf(seen), askedAt: timestamp }
     }
     const chain = { timestamp, tip, open: checkpoints, settled: behind, updatedAt, revertDueAt }
-    const verifierOn = !switchedOff.includes(this.#system)
+    const verifierOn = !switchedOff.includes(systemIdOf(yield* L1, (yield* ProofSystem).id))
     return {
       now: yield* uptime,
       timeOfDay: yield* Clock.currentTimeMillis,

@@ -6,19 +6,18 @@
  */
 import { Clock, Context, Duration, Effect, Layer, Option, Stream } from "effect"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
-import type { Alarm } from "../../../domain/Alarm.ts"
-import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
-import type { ProofTimes } from "../../../domain/ProofTimes.ts"
 import type { Activity } from "../../../domain/settling/Activity.ts"
 import { awaitedBy } from "../../../domain/settling/Awaited.ts"
 import { raiseTime } from "../../../domain/settling/RaiseHold.ts"
+import type { SettlingPolicy } from "../../../domain/settling/Settling.ts"
 import { afterWaiting, blocksTheTip, noStall, type StallMemory } from "../../../domain/settling/Stall.ts"
 import { excerpt } from "../../../platform/errors/Excerpt.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
-import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import { Alarms, isBlocked } from "../../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
+import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { type Job, Jobs, type JobsView } from "../../jobs/Jobs.ts"
 import { aboutOf } from "../../jobs/ProofJobs.ts"
 import { runningProofs } from "../pool/ProverPool.ts"
@@ -38,14 +37,6 @@ export class ProgressMemory extends Context.Service<ProgressMemory, {
   )
 }
 
-export interface ProgressOptions {
-  readonly patience: Duration.Input
-  readonly parameters: ProtocolParameters
-  /** The least time between two looks. */
-  readonly tick: Duration.Input
-  readonly usualTimes?: ProofTimes
-}
-
 /** The most quarantined jobs to look at, the newest first. */
 const mostQuarantined = 1_000
 
@@ -57,54 +48,37 @@ const lookInterval = Duration.seconds(5)
 
 const lastFailureOf = ({ attempts, reason }: Job): string => excerpt(attempts.findLast(({ outcome }) => outcome === "failed")?.reason ?? reason)
 
-/** One cause needs one alarm. */
-const explainsStall = ({ cause, severity }: Alarm): boolean => severity === "blocking" && cause._tag !== "SettlingStalled"
-
 export class ProgressWatch {
-  readonly #options: ProgressOptions
-  readonly #alarms: Alarms["Service"]
-  readonly #jobs: Jobs["Service"]
+  readonly #policy: SettlingPolicy
   readonly #memory: ProgressMemory["Service"]
   #activity: Activity = { _tag: "Starting" }
   #planner: PlannerView | undefined
   #pool: JobsView | undefined
   /** The job that `JobQuarantined` is about. */
   #blocking: Job | undefined
-  #isExplained = false
   #lookedAt: number | undefined
   /** By `uptime`: when the last view of the jobs came, and before when each running job had not begun. */
   #heardAt = -Infinity
   #begunAfter: ReadonlyMap<string, number> = new Map()
 
-  constructor(options: ProgressOptions, services: Context.Context<Alarms | Jobs | ProgressMemory>) {
-    this.#options = options
-    this.#alarms = Context.get(services, Alarms)
-    this.#jobs = Context.get(services, Jobs)
-    this.#memory = Context.get(services, ProgressMemory)
-    for (const [kind, time] of Object.entries(options.usualTimes ?? {})) this.#noteTime(kind, time)
+  constructor(policy: SettlingPolicy, memory: ProgressMemory["Service"]) {
+    this.#policy = policy
+    this.#memory = memory
   }
 
-  /** Watches for as long as the role lives. The settler passes on its activity and the planner's view. */
-  static readonly start = Effect.fnUntraced(function*(options: ProgressOptions) {
-    const watch = new ProgressWatch(options, yield* Effect.context<Alarms | Jobs | ProgressMemory>())
-    const fibers = yield* RoleFibers
-    const rollup = yield* RollupView
-    yield* fibers.fork(Stream.runForEach(watch.#jobs.changes, (view) => watch.#hearJobs(view)))
-    yield* fibers.fork(Stream.runForEach(watch.#alarms.changes, (active) =>
-      Effect.sync(() => {
-        watch.#isExplained = active.some(explainsStall)
-      })))
-    const wakeup = new Wakeup()
-    const look = Effect.gen(function*() {
-      const { checkpoints, tip } = yield* rollup.present
-      yield* watch.#lookAtQuarantine()
-      yield* watch.#lookAtProgress(tip, checkpoints.length > 0)
-      const isIdle = checkpoints.length === 0 && !watch.#blocking && (watch.#pool?.counts.quarantined ?? 0) === 0
-      return isIdle ? Duration.infinity : Duration.max(Duration.fromInputUnsafe(options.tick), lookInterval)
-    })
+  /** Looks at most once in each `tick`. The settler passes on its activity and the planner's view. */
+  readonly run = Effect.fnUntraced(function*(this: ProgressWatch, tick: Duration.Input) {
+    const [fibers, rollup, wakeup] = [yield* RoleFibers, yield* RollupView, new Wakeup()]
+    for (const [kind, time] of Object.entries((yield* ProofSystem).usualTimes ?? {})) this.#noteTime(kind, time)
+    yield* fibers.fork(Stream.runForEach((yield* Jobs).changes, (view) => this.#hearJobs(view)))
     yield* fibers.fork(wakeup.follow(rollup.changes))
-    yield* fibers.fork(wakeup.loop(look))
-    return watch
+    return yield* wakeup.loop(Effect.gen({ self: this }, function*() {
+      const { checkpoints, tip } = yield* rollup.present
+      yield* this.#lookAtQuarantine()
+      yield* this.#lookAtProgress(tip, checkpoints.length > 0)
+      const isIdle = checkpoints.length === 0 && !this.#blocking && (this.#pool?.counts.quarantined ?? 0) === 0
+      return isIdle ? Duration.infinity : Duration.max(Duration.fromInputUnsafe(tick), lookInterval)
+    }))
   })
 
   hearActivity(activity: Activity): void {
@@ -119,8 +93,8 @@ export class ProgressWatch {
   readonly #hearJobs = Effect.fnUntraced(function*(this: ProgressWatch, view: JobsView) {
     const doneBefore = this.#pool?.counts.done ?? 0
     this.#pool = view
-    const now = yield* uptime
-    const done = view.counts.done > doneBefore ? yield* this.#jobs.list({ states: ["done"], most: mostMeasured }) : []
+    const [jobs, now] = [yield* Jobs, yield* uptime]
+    const done = view.counts.done > doneBefore ? yield* jobs.list({ states: ["done"], most: mostMeasured }) : []
     this.#measure(done, now)
     const running = view.hosts.flatMap((host) => host.running)
     this.#begunAfter = new Map(running.map(({ job }) => [job, this.#begunAfter.get(job) ?? this.#heardAt]))
@@ -142,18 +116,18 @@ export class ProgressWatch {
   }
 
   readonly #lookAtQuarantine = Effect.fnUntraced(function*(this: ProgressWatch) {
-    const planner = this.#planner
+    const [jobs, planner] = [yield* Jobs, this.#planner]
     if (planner === undefined || this.#pool === undefined) return
     // The pool tries a quarantined job again every few minutes. The alarm must not end with each of these attempts.
-    const last = this.#blocking === undefined ? [] : Option.toArray(yield* this.#jobs.get(this.#blocking.id))
+    const last = this.#blocking === undefined ? [] : Option.toArray(yield* jobs.get(this.#blocking.id))
     const retried = last.filter(({ state }) => state !== "done" && state !== "cancelled")
     const query = { states: ["quarantined"], most: mostQuarantined } as const
-    const quarantined = this.#pool.counts.quarantined === 0 ? [] : yield* this.#jobs.list(query)
+    const quarantined = this.#pool.counts.quarantined === 0 ? [] : yield* jobs.list(query)
     const job = this.#blocking = [...retried, ...quarantined].find(({ id }) =>
       Option.exists(aboutOf(id), ({ block, kind }) => blocksTheTip({ kind, block: block.number }, planner))
     )
     const about = job && { job: job.id, subject: job.subject, failure: lastFailureOf(job) }
-    yield* this.#alarms.observe("quarantine", about && { _tag: "JobQuarantined", ...about })
+    yield* (yield* Alarms).observe("quarantine", about && { _tag: "JobQuarantined", ...about })
   })
 
   readonly #lookAtProgress = Effect.fnUntraced(function*(this: ProgressWatch, tip: PlannerView["tip"], checkpointsWait: boolean) {
@@ -163,13 +137,14 @@ export class ProgressWatch {
     this.#lookedAt = at
     // A revert takes the checkpoints away, and does not move the tip. The times go on when new ones wait.
     if (memory.tip !== tip.hash) Object.assign(memory, { tip: tip.hash, stall: noStall, lastFailure: undefined })
-    if (!checkpointsWait || this.#isExplained) return yield* this.#alarms.observe("progress", undefined)
+    const isWatched = checkpointsWait && !(yield* isBlocked("SettlingStalled"))
+    if (!isWatched) return yield* (yield* Alarms).observe("progress", undefined)
     // A settler that has just started knows nothing yet. Its first step would pass for progress.
     const isNews = this.#activity._tag !== "Starting" || memory.stall.stalledAt === undefined
     if (isNews) memory.stall = afterWaiting(memory.stall, this.#awaited(tip.number, yield* Clock.currentTimeMillis), elapsed)
     const { stalledAt } = memory.stall
     const about = stalledAt && { tip: tip.number, reason: stalledAt.reason, cure: stalledAt.cure }
-    yield* this.#alarms.observe("progress", about && { _tag: "SettlingStalled", ...about })
+    yield* (yield* Alarms).observe("progress", about && { _tag: "SettlingStalled", ...about })
   })
 
   #awaited(tip: number, now: number) {
@@ -183,9 +158,9 @@ export class ProgressWatch {
       running: pool === undefined ? [] : runningProofs(pool),
       queued: pool?.counts.ready ?? 0,
       longestJobs: this.#memory.longestJobs,
-      patience: Duration.toMillis(this.#options.patience),
-      raceLength: 1_000 * this.#options.parameters.idleFallback,
-      raiseTime: 1_000 * raiseTime(this.#options.parameters)
+      patience: this.#policy.patience,
+      raceLength: 1_000 * this.#policy.parameters.idleFallback,
+      raiseTime: 1_000 * raiseTime(this.#policy.parameters)
     })
   }
 }

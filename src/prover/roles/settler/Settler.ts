@@ -7,7 +7,7 @@
  */
 import { Context, Duration, Effect, Layer, Option, Schema, Stream, SubscriptionRef } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
-import { L1, systemIdOf } from "../../../chains/l1/L1.ts"
+import { L1 } from "../../../chains/l1/L1.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
 import { BlockNumber } from "../../../domain/Amount.ts"
 import { hasFund, rulesOf } from "../../../domain/contracts/MarketRules.ts"
@@ -36,7 +36,7 @@ import { type Ended, Outbox, type OutboxOptions } from "../outbox/Outbox.ts"
 import { TreePlanner } from "../planner/TreePlanner.ts"
 import { FactReader } from "./FactReader.ts"
 import { watchOffice } from "./OfficeWatch.ts"
-import { ProgressWatch } from "./ProgressWatch.ts"
+import { ProgressMemory, ProgressWatch } from "./ProgressWatch.ts"
 import { RedundancyTurns } from "./RedundancyTurns.ts"
 import { SettlerLoop } from "./SettlerLoop.ts"
 
@@ -150,10 +150,10 @@ const settle = Effect.fnUntraced(function*(policy: SettlingPolicy, progress: Pro
   const [l1, rollup, fibers, { id }] = [yield* L1, yield* RollupView, yield* RoleFibers, yield* ProofSystem]
   const [alarms, tick, { holdsForRaise = true }] = [yield* Alarms, yield* SettlerTick, yield* SettlerOptions]
   const askTurn = rollup.onceABlock(Effect.tap(l1.turn, (turn) => show({ turn: turnStatus(turn) })))
-  const facts = new FactReader(policy.parameters, systemIdOf(l1, id), askTurn)
+  const facts = new FactReader(policy.parameters, askTurn)
   const { tip } = yield* rollup.present
   const [proof] = yield* (yield* Store).proofPage(tip.number, undefined, 1, id)
-  const loop = new SettlerLoop(policy, id, facts, { provenAtStart: proof && tip.hash })
+  const loop = new SettlerLoop(policy, facts, { provenAtStart: proof && tip.hash })
 
   let known: PlannerView | undefined
   const plans = Stream.map((yield* TreePlanner).changes(), (view) => progress.hearPlanner(known = view))
@@ -220,8 +220,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
     Effect.gen(function*() {
       const [options, tick, l1, fibers] = [yield* SettlerOptions, yield* SettlerTick, yield* L1, yield* RoleFibers]
       const policy = yield* policyOf(options)
-      const { usualTimes = {} } = yield* ProofSystem
-      const progress = yield* ProgressWatch.start({ ...policy, tick, usualTimes })
+      const progress = new ProgressWatch(policy, yield* ProgressMemory)
       const unknown = { redundancy: null, turn: null, balance: null, inFlight: null, lastSettled: null }
       const status = yield* SubscriptionRef.make(new SettlerStatus({ ...unknown, activity: { _tag: "Starting" } }))
       const show: Show = (part) =>
@@ -230,6 +229,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
           return new SettlerStatus({ ...now, ...part })
         })
 
+      yield* fibers.fork(progress.run(tick))
       yield* fibers.fork((yield* Outbox).run(tick))
       yield* fibers.fork(settle(policy, progress, show))
       yield* fibers.fork(watchOffice)

@@ -18,7 +18,6 @@
 import { Duration, Effect, type Exit, Fiber, Result } from "effect"
 import type { Rollup } from "../../../chains/l1/RollupView.ts"
 import { BlockNumber } from "../../../domain/Amount.ts"
-import type { ProofSystemId } from "../../../domain/Proof.ts"
 import { explainHold, type OutboxBusy } from "../../../domain/outbox/Activity.ts"
 import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import type { Activity } from "../../../domain/settling/Activity.ts"
@@ -85,10 +84,10 @@ export class SettlerLoop {
   #activity: Activity = { _tag: "Starting" }
   #updateEndedAt = -Infinity
 
-  constructor(policy: SettlingPolicy, system: ProofSystemId, facts: FactReader, memory: SettlingMemory) {
+  constructor(policy: SettlingPolicy, facts: FactReader, memory: SettlingMemory) {
     this.#policy = policy
     this.#facts = facts
-    this.#estimates = new Estimates(policy, system)
+    this.#estimates = new Estimates(policy)
     this.#memory = memory
   }
 
