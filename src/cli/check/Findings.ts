@@ -88,7 +88,8 @@ const linesOf = (found: Result): ReadonlyArray<string> => {
 
 /** Names what needs the user. A check that could not be made does not count as passed. */
 const verdictOf = (results: ReadonlyArray<Result>): string => {
-  const { missing = [], ok = [], unchecked = [] } = Object.groupBy(results, ({ result }) => result)
+  const all = (kind: Result["result"]): ReadonlyArray<Result> => results.filter(({ result }) => result === kind)
+  const [missing, ok, unchecked] = [all("missing"), all("ok"), all("unchecked")]
   const warnings = ok.filter(isWarning)
   const subjects = (some: ReadonlyArray<Result>): string => some.map(({ subject }) => subject).join("; ")
   return [
