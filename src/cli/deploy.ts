@@ -4,7 +4,8 @@
 import { Console, Duration, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { paceWarning } from "../domain/CheckpointPace.ts"
-import { explainLiveness, explainProviders } from "../domain/fees/Liveness.ts"
+import type { LivenessTerms } from "../domain/fees/Liveness.ts"
+import type { ProofSystemId } from "../domain/Proof.ts"
 import { turnWarning } from "../domain/ProofTimes.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { defaultConfirmations, JoinFile } from "../chains/JoinFile.ts"
@@ -12,40 +13,38 @@ import { valueAt } from "../platform/config/ConfigurationFields.ts"
 import { readJson } from "../platform/config/ConfigurationFile.ts"
 import { readProofTimes } from "../proofs/KeyFolder.ts"
 import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
+import { ShowPreview } from "../rollup/deploy/Preview.ts"
 import { callGasFor, withMarketRules } from "../rollup/MarketTerms.ts"
-import { rollupConfigOf } from "../rollup/RollupTerms.ts"
+import { rollupConfigOf, type RollupTerms } from "../rollup/RollupTerms.ts"
 import { usualSettling } from "../laboratory/market/Market.ts"
 import { readTerms } from "../laboratory/market/Study.ts"
-import { toStderr, withLog } from "./log.ts"
+import { deployLines, type Outlook } from "./deployLines.ts"
+import { toStderr, withSentences } from "./log.ts"
 
-/** Says up to which gas price nodes with default settings keep the rollup live. */
-const tellLiveness = Effect.fnUntraced(function*(config: string) {
-  const read = yield* readTerms(config)
-  const system = Option.getOrThrow(read.system)
-  const terms = withMarketRules(read.terms, system)
-  const [rollup, gas] = [rollupConfigOf(terms, system.id), callGasFor(terms, system.id)]
-  const blockTime = Duration.toMillis(rollup.blockTime)
-  const nodes = { confirmations: defaultConfirmations, confirmsEarnings: true, settling: usualSettling(terms, system.id) }
-  const assumed = { ...rollup, ...nodes, blockTime, gas }
-  yield* Console.error(
-    `with default nodes, each with two L1 providers, ${explainLiveness(assumed)}. ${explainProviders(assumed)}. ` +
-      `${shellCommand("lignum", "simulate", "--config", config)} says what to change`
-  )
+const withoutCeiling = "blocks that are over half full raise the prover price without limit, and the rollup's " +
+  "account pays it: set `price.ceiling`, or set `price.demand` to false if users do not pay that price"
+
+const defaultNodes = (terms: RollupTerms, system: ProofSystemId): LivenessTerms => ({
+  ...rollupConfigOf(terms, system),
+  blockTime: Duration.toMillis(terms.blockTime),
+  gas: callGasFor(terms, system),
+  confirmations: defaultConfirmations,
+  settling: usualSettling(terms, system)
 })
 
-/** Warns of settings that work on a development chain, and fail on Ethereum or under load. */
-const tellRisks = Effect.fnUntraced(function*(config: string) {
+/** Its risks are settings that work on a development chain, and fail on Ethereum or under load. */
+const readOutlook = Effect.fnUntraced(function*(config: string) {
   const read = yield* readTerms(config)
-  const terms = Option.isSome(read.system) ? withMarketRules(read.terms, read.system.value) : read.terms
+  const system = Option.getOrUndefined(read.system)
+  const terms = system === undefined ? read.terms : withMarketRules(read.terms, system)
   const hasSource = valueAt(yield* readJson(config), "source") !== undefined
   const pace = paceWarning({ ...terms, skipsUpTo: hasSource ? terms.settling.maxBlocks : undefined })
   const turns = (yield* Effect.forEach(read.folders, readProofTimes)).map((times) => turnWarning(times, terms.parameters))
-  for (const warning of [pace, ...turns]) if (warning !== undefined) yield* Console.error(`WARN ${warning.problem}. ${warning.cure}`)
-  if (terms.price.demand === false || terms.price.ceiling !== undefined) return
-  yield* Console.error(
-    "blocks that are over half full raise the prover price without limit, and the rollup's account pays it: " +
-      "set `price.ceiling`, or set `price.demand` to false if users do not pay that price"
-  )
+  const risks = [
+    ...[pace, ...turns].flatMap((warning) => warning === undefined ? [] : [`${warning.problem}. ${warning.cure}`]),
+    ...terms.price.demand === false || terms.price.ceiling !== undefined ? [] : [withoutCeiling]
+  ]
+  return { risks, nodes: system && defaultNodes(terms, system.id) } satisfies Outlook
 })
 
 export const deploy = Command.make(
@@ -57,12 +56,19 @@ export const deploy = Command.make(
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print the content of join.json as the last line"), Flag.withDefault(false))
   },
   Effect.fn(function*({ config, dryRun, json, source }) {
-    const deploying = deployRollup(config, dryRun, Option.getOrUndefined(source))
-    const joinFile = yield* withLog("Info", ({ level, message }) => toStderr(level === "INFO" ? message : `${level} ${message}`))(deploying)
-    // Advice must not fail a deployment that has succeeded.
-    yield* Effect.ignore(tellRisks(config))
-    if (dryRun) toStderr("this was a dry run: nothing was sent, and no file was written. Run the command without --dry-run to deploy")
-    if (dryRun) yield* tellLiveness(config)
+    // Advice must not fail a deployment.
+    const outlook = readOutlook(config).pipe(
+      Effect.orElseSucceed((): Outlook => ({ risks: [], nodes: undefined })),
+      Effect.provideContext(yield* Effect.context<Effect.Services<ReturnType<typeof readOutlook>>>())
+    )
+    const joinFile = yield* deployRollup(config, dryRun, Option.getOrUndefined(source)).pipe(
+      Effect.provideService(ShowPreview, (preview) => {
+        return Effect.map(outlook, (found) => deployLines(preview, found, dryRun).forEach(toStderr))
+      }),
+      withSentences
+    )
+    const simulate = shellCommand("lignum", "simulate", "--config", config)
+    if (dryRun) toStderr(`${simulate} says what to change. To deploy, leave out --dry-run.`)
     if (json && joinFile !== undefined) yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(JoinFile))(joinFile))
   })
 ).pipe(

@@ -24,7 +24,7 @@ describe("lignum deploy with a market", { tags: "heavy" }, () => {
       const log = []
       const logger = Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])
       yield* Effect.provide(deployRollup(at("rollup.json"), true), logger)
-      assert.match(log.join("\n"), /1\.835\d ETH into the settlement fund\nan update has 64 blocks.*\n.*\n.* at 200 gwei/)
+      assert.match(log.join("\n"), /1\.835\d ETH into the settlement fund[^]* at 200 gwei[^]*\nupdate: 64 blocks/)
       assert.strictEqual(yield* sent, 0)
 
       const joinFile = yield* deploy
@@ -59,7 +59,7 @@ describe("lignum deploy with a market", { tags: "heavy" }, () => {
 
   live(
     "says on a public chain that the section exists, and warns of a fee limit that defeats it",
-    ({ at, chain, configuration, configure }) =>
+    ({ at, chain, configuration, configure, url }) =>
       Effect.gen(function*() {
         const dryRun = (changes) => {
           const log = []
@@ -72,6 +72,13 @@ describe("lignum deploy with a market", { tags: "heavy" }, () => {
         yield* Effect.promise(() => chain.request({ method: "anvil_setChainId", params: [l1.chainId] }))
         assert.match(yield* dryRun({ l1, developmentKeys: true }), /has no settlement fund.*"highestBaseFee"/)
         assert.include(yield* dryRun({ l1, developmentKeys: true, market }), "raise or remove `l1.maxFeePerGas`")
+
+        configure({ l1: { ...l1, confirmations: 1 }, developmentKeys: true })
+        const deployed = yield* Effect.promise(() => lignumHere(["deploy", "--config", at("rollup.json")]))
+        const checked = yield* Effect.promise(() => lignumHere(["check", "deployment", at("join.json"), "--l1", url]))
+        assert.deepStrictEqual([deployed.code, checked.code], [0, 0])
+        assert.match(deployed.stderr, /^▲ The rollup can be deployed, with .*\n\nWARN NO `market` SECTION/m)
+        assert.match(checked.stdout, /^▲ .*WARNING about the market\.\n[^]*▲ the market: NO `market` SECTION/)
       })
   )
 
@@ -84,16 +91,14 @@ describe("lignum deploy with a market", { tags: "heavy" }, () => {
       const lignum = (...words) => Effect.promise(() => lignumHere(words))
       const { stderr } = yield* lignum("deploy", "--config", at("rollup.json"), "--dry-run")
       assert.match(stderr, /WARN a checkpoint every .* faster than .*\n.*`price.ceiling`/)
+      assert.match(stderr, /WARN at the present base fee, .* unless each has two L1 providers/)
       const joinFile = yield* deploy
       const files = ["--join", at("join.json"), "--config", at("prover.json"), "--key-file", at("l1.key")]
       yield* lignum("init", ...files, "--l1", url)
       const remark = yield* livenessCheck(yield* readNodeConfig(at("prover.json")), joinFile).remark
 
-      const pricesIn = (text, other) =>
-        new RegExp(`base fee of (\\S+) gwei.*only if two L1 providers confirm them: with ${other} .*? up to (\\S+) gwei`)
-          .exec(text).slice(1).map(Number)
-      const [two, one] = pricesIn(stderr, "one provider")
-      const [own, withTwo] = pricesIn(remark, "two providers")
+      const [one, two] = /\n\nlive up to +(\S+) gwei .*one L1 provider.*\n +(\S+) gwei/.exec(stderr).slice(1).map(Number)
+      const [own, withTwo] = /base fee of (\S+) gwei.*two providers .*? to (\S+) gwei/.exec(remark).slice(1).map(Number)
       assert.isAbove(two, 2 * one)
       // `init` rounds the limits up.
       assert.closeTo(own, one, one / 20)

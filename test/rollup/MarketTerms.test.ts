@@ -82,8 +82,8 @@ describe("what follows from the highest base fee", () => {
 
   it("the summary has a day's cost at the present and at the highest base fee", async () => {
     // A block takes 18,147 + 997,000 / 64 gas of refund, and 196,000 / 4 of its checkpoint.
-    expect(summariseMarket(await termsOf({}), "ultrahonk", gwei).at(-1))
-      .toMatch(/7,200 blocks cost the rollup 0\.59562 ETH at .* 1 gwei, and 59\.562 ETH at 100 gwei.* 0\.396 ETH/)
+    expect(summariseMarket(await termsOf({}), "ultrahonk", gwei).flat().join(" "))
+      .toMatch(/0\.59562 ETH for .* 7,200 blocks, at 1 gwei .* 59\.562 ETH at 100 gwei.* 0\.396 ETH/)
   })
 })
 

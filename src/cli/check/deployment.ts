@@ -3,18 +3,23 @@
  */
 import { Effect, Option, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
+import type { PublicClient } from "viem"
+import { hasFund } from "../../domain/contracts/MarketRules.ts"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { creationOf } from "../../rollup/deploy/CreationCheck.ts"
 import { readerOf } from "../../chains/l1/account/Inclusion.ts"
-import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
+import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { decidedIn, deploymentRules, type Expected, fundsOf, lacksOf, type Requirement, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { rulesIn } from "../../chains/l1/contracts/MarketCheck.ts"
 import { describedBy } from "../../chains/l1/contracts/Successors.ts"
 import { WithBootstrap } from "../../chains/Multiaddress.ts"
 import { decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { editionOf } from "../../rollup/Defaults.ts"
 import { compiledContracts, configuredDeployment, readRollup } from "../../rollup/deploy/ConfiguredRollup.ts"
+import { withoutMarket } from "../../rollup/deploy/MarketSummary.ts"
 import { ProviderList } from "../providerList.ts"
-import { toStderr, withLog } from "../log.ts"
+import { withSentences } from "../log.ts"
 import { type Check, Finding, report, Unchecked } from "./Findings.ts"
 
 /** The part of `join.json` that `addresses.json` does not have. */
@@ -50,6 +55,17 @@ const asRemark = Effect.fnUntraced(function*(funds: Requirement): Effect.fn.Retu
   }
 })
 
+/** A rollup without a fund works while gas is cheap, so the check only warns. */
+const marketCheck = (client: PublicClient, { vault }: Deployment): Check => ({
+  subject: "the market",
+  needs: "their code",
+  look: Effect.void,
+  caution: Effect.match(Effect.tryPromise(() => rulesIn(client, vault)), {
+    onFailure: () => ({ problem: "L1 did not tell whether the rollup has a settlement fund", cure: "Check again." }),
+    onSuccess: (market) => hasFund({ market }) ? undefined : withoutMarket
+  })
+})
+
 /** What is not checked, because the files do not say what L1 should have. */
 const uncheckedIn = ({ parameters, validators }: Expected): ReadonlyArray<Check> => [
   ...(parameters === undefined
@@ -73,7 +89,7 @@ export const checkDeployment = Command.make(
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object"), Flag.withDefault(false))
   },
   Effect.fn(function*({ asProver, config, file, json, l1 }) {
-    const { deployment, expected: stated } = yield* withLog("Info", ({ message }) => toStderr(message))(readExpected(file, config))
+    const { deployment, expected: stated } = yield* withSentences(readExpected(file, config))
     const client = readerOf({ url: l1, chainId: deployment.chainId })
     // The checks below say why the contracts do not answer.
     const office = yield* Effect.orElseSucceed(Effect.tryPromise(() => describedBy(client, deployment)), () => undefined)
@@ -86,7 +102,8 @@ export const checkDeployment = Command.make(
     const checks = requirements.map((each) => ({ ...checkOf(each), remark: remarks[each.name] }))
     const funds = fundsOf(client, deployment)
     const money = asProver ? yield* asRemark(funds) : checkOf(funds)
-    yield* report("docs/rollup/deployment.md", [...checks, money, ...uncheckedIn(expected)], json)
+    const market = isDevelopmentChain(deployment.chainId) ? [] : [marketCheck(client, deployment)]
+    yield* report("docs/rollup/deployment.md", [...checks, money, ...market, ...uncheckedIn(expected)], json)
   })
 ).pipe(
   Command.withDescription("Compare a rollup's contracts on L1 with its files"),

@@ -34,7 +34,7 @@ export const liveLimitOf = (settings: Settings, contracts: Contracts): LiveLimit
 const remarkOf = (terms: LivenessTerms): string => {
   if (terms.confirmsEarnings) return `with this node's settings, ${explainLiveness(terms)}`
   return `with this node's settings, which name one L1 provider, ${explainLiveness(terms)}. ` +
-    `${explainProviders(terms)}. \`lignum deploy --dry-run\` and \`simulate\` assume two, and default settings`
+    `${explainProviders(terms)}. \`lignum deploy --dry-run\` prints both figures for default settings`
 }
 
 const raising = (terms: LivenessTerms, limit: LiveLimit["limitedBy"], baseFee: bigint): string => {

@@ -8,7 +8,7 @@ import { concat, keccak256 } from "viem"
 import { explainCondition } from "../../domain/Condition.ts"
 import { beyondReach } from "../../domain/settling/Reach.ts"
 import { readReach } from "../../proofs/KeyFolder.ts"
-import { ether, roughEther } from "../../domain/Ether.ts"
+import { ether } from "../../domain/Ether.ts"
 import { patienceFor } from "../../domain/fees/MarketSizing.ts"
 import { Address, Bytes32, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { rehearse } from "./Rehearsal.ts"
@@ -30,7 +30,7 @@ import { advanceOf, reserveOf, rollupConfigOf } from "../RollupTerms.ts"
 import { KnownStart } from "../sources/SourceSection.ts"
 import { refuseOtherLedger, sourceFieldsOf } from "./SourceTerms.ts"
 import { configuredDeployment, readRollup } from "./ConfiguredRollup.ts"
-import { summariseMarket, withoutMarket } from "./MarketSummary.ts"
+import { showPreview } from "./Preview.ts"
 import { fillReserve, fillSettlementFund } from "../../chains/l1/account/Registration.ts"
 
 /** A deployment that has begun. With the configuration, it determines every transaction. */
@@ -194,16 +194,6 @@ const planOrResume = Effect.fnUntraced(function*({ file, options }: Deployable, 
   return { plan, started: started ?? { ...start, account, contracts, ...source, ...markOf(options.defaults ?? 1) } }
 })
 
-/** Says what the market's rules are and cost, or that the rollup could have them. */
-const tellMarket = Effect.fnUntraced(function*({ file, options }: Deployable, baseFee: bigint) {
-  const { l1: { chainId, maxFeePerGas }, market } = file
-  if (market === undefined) return isDevelopmentChain(chainId) ? undefined : yield* Effect.logInfo(withoutMarket)
-  for (const line of summariseMarket(file, options.verifiers[0].system, baseFee)) yield* Effect.logInfo(line)
-  if (maxFeePerGas !== undefined && maxFeePerGas <= market.highestBaseFee) {
-    yield* Effect.logWarning("checkpoints stop below `market.highestBaseFee`: raise or remove `l1.maxFeePerGas`")
-  }
-})
-
 interface Files {
   readonly addresses: string
   readonly join: string
@@ -219,27 +209,17 @@ const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addres
     const deployment = yield* checkDeployed(rollup, before, addresses)
     yield* checkValidatorsOfSource(rollup, deployment, addresses)
     if (!dryRun && deployment !== before) yield* writeDeployment(addresses, deployment)
+    yield* showPreview(rollup)
     yield* Effect.logInfo(`the contracts in ${addresses} are deployed already`)
     return dryRun ? undefined : deployment
   }
   yield* checkReach(rollup)
   const { plan, started } = yield* planOrResume(rollup, path)
-  const [reserve, advance] = [reserveOf(rollup.file), advanceOf(rollup.file)]
-  const { baseFee, contracts, gas, maxFeePerGas, wei } = yield* rehearse(options, plan.creations, reserve + advance)
+  const cost = yield* rehearse(options, plan.creations, reserveOf(rollup.file) + advanceOf(rollup.file))
+  const { contracts, maxFeePerGas } = cost
+  yield* showPreview(rollup, cost)
   const all = plan.creations.length
   if (contracts < all) yield* Effect.logInfo(`going on with the deployment that has begun: L1 has ${all - contracts} of ${all} contracts`)
-  if (contracts > 0) {
-    yield* Effect.logInfo(
-      `${contracts === 1 ? "1 contract" : `${contracts} contracts`} on chain ${options.chainId}: ${started.account} pays some ${roughEther(wei)} ` +
-        `for ${gas.toLocaleString("en")} gas (at most ${roughEther(gas * maxFeePerGas)}, if the gas price rises), and ${
-          ether(reserve)
-        } into the protocol reserve` +
-        (advance === 0n ? "" : `, and ${ether(advance)} into the settlement fund`)
-    )
-  }
-  const first = rollup.file.source?.start
-  if (first !== undefined) yield* Effect.logInfo(`the rollup starts at the chain's block ${first.height}, ${first.hash}`)
-  yield* tellMarket(rollup, baseFee)
   if (dryRun) return undefined
   // From here on, L1 may include transactions of this deployment.
   yield* writeJson(path, Schema.encodeSync(Started)(started))

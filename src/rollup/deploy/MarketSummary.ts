@@ -8,16 +8,22 @@ import { patienceFor } from "../../domain/fees/MarketSizing.ts"
 import { settlementCost } from "../../domain/fees/SettlementCost.ts"
 import { day } from "../../domain/outbox/Budget.ts"
 import type { ProofSystemId } from "../../domain/Proof.ts"
-import { advanceOf, rollupConfigOf, type RollupTerms } from "../RollupTerms.ts"
+import { rollupConfigOf, type RollupTerms } from "../RollupTerms.ts"
 
-export const withoutMarket: string = "this rollup has no settlement fund: provers pay L1's gas from the blocks' " +
-  `fees, and stop when it costs more. The section "market": { "highestBaseFee": "100 gwei" } adds one, but only ` +
-  "before the deployment: see docs/rollup/deployment.md"
+export const withoutMarket = {
+  problem: "NO `market` SECTION, so this rollup has no settlement fund. Provers pay L1's gas from the blocks' fees, " +
+    "and stop settling when gas costs more",
+  cure: `The section "market": { "highestBaseFee": "100 gwei" } adds a fund, but only before the deployment: ` +
+    "see docs/rollup/deployment.md"
+} as const
+
+/** A row of a table. */
+export type Fact = readonly [name: string, value: string, note: string]
 
 const inMinutes = (seconds: number): string => `${Number((seconds / 60).toFixed(1))} min`
 
-/** Lines about terms whose market rules are complete. */
-export const summariseMarket = (terms: RollupTerms, system: ProofSystemId, baseFee: bigint): ReadonlyArray<string> => {
+/** Facts about terms whose market rules are complete. */
+export const summariseMarket = (terms: RollupTerms, system: ProofSystemId, baseFee: bigint): ReadonlyArray<Fact> => {
   const { blocksPerUpdate, maxBlocks } = terms.settling
   const rules = rulesOf(terms.parameters)
   const blockTime = Duration.toMillis(terms.blockTime)
@@ -28,15 +34,14 @@ export const summariseMarket = (terms: RollupTerms, system: ProofSystemId, baseF
     return ether(blocksADay * (checkpoint + refund))
   }
   const count = (value: number | bigint): string => value.toLocaleString("en")
+  const [highest, patience] = [rules.refundMaxBaseFee, patienceFor(blocksPerUpdate, blockTime) / 1_000]
   return [
-    `an update has ${blocksPerUpdate} blocks, and up to ${maxBlocks} after a delay. Provers wait up to ` +
-    `${inMinutes(patienceFor(blocksPerUpdate, blockTime) / 1_000)} for a full one, and their flags count after ` +
-    `${inMinutes(rules.signalIdle)} without one`,
-    `the settlement fund refunds ${count(rules.refundUpdateGas)} gas for a full update and ` +
-    `${count(rules.refundBlockGas)} for each block, at base fees up to ${gwei(rules.refundMaxBaseFee)}. It fills ` +
-    `pots up to ${ether(rules.minPot)}. Its advance is ${ether(advanceOf(terms))}, which cannot be taken back`,
-    `refunds and checkpoints for a day of ${count(blocksADay)} blocks cost the rollup ${gasADay(baseFee)} at the ` +
-    `present base fee of ${gwei(baseFee)}, and ${gasADay(rules.refundMaxBaseFee)} at ` +
-    `${gwei(rules.refundMaxBaseFee)}. Empty blocks add up to ${ether(blocksADay * rules.minPot)} for their pots`
+    ["cost a day", gasADay(baseFee), `for refunds and checkpoints of ${count(blocksADay)} blocks, at ${gwei(baseFee)}`],
+    ["  in a spike", gasADay(highest), `at ${gwei(highest)}, the highest base fee that the fund refunds`],
+    ["  empty blocks", ether(blocksADay * rules.minPot), `more at most: the fund fills pots to ${ether(rules.minPot)}`],
+    ["update", `${blocksPerUpdate} blocks`, `and up to ${maxBlocks} after a delay`],
+    ["  refund", `${count(rules.refundUpdateGas)} gas`, `if full, and ${count(rules.refundBlockGas)} for each block`],
+    ["  provers wait", inMinutes(patience), "at most for a full update"],
+    ["  flags count", inMinutes(rules.signalIdle), "after the last update"]
   ]
 }

@@ -1,0 +1,59 @@
+/**
+ * What a rollup's team learns before a deployment sends anything.
+ */
+import { Context, Effect } from "effect"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { ether, gwei, roughEther } from "../../domain/Ether.ts"
+import { toAddress } from "../../domain/Hash.ts"
+import { advanceOf, reserveOf } from "../RollupTerms.ts"
+import type { Deployable } from "./DeployRollup.ts"
+import { type Fact, summariseMarket, withoutMarket } from "./MarketSummary.ts"
+import type { CreationCost } from "./Rehearsal.ts"
+
+export interface Preview {
+  readonly isDeployed: boolean
+  /** The base fee that provers face now. A development chain has none that matters. */
+  readonly baseFee: bigint | undefined
+  readonly warnings: ReadonlyArray<string>
+  readonly facts: ReadonlyArray<Fact>
+}
+
+type Show = (preview: Preview) => Effect.Effect<void>
+
+const logPreview: Show = Effect.fnUntraced(function*({ facts, warnings }) {
+  for (const warning of warnings) yield* Effect.logWarning(warning)
+  for (const [name, value, note] of facts) yield* Effect.logInfo(`${name}: ${value} ${note}`)
+})
+
+/** A program that embeds lignum gets the preview in its log. `lignum deploy` prints a table instead. */
+export const ShowPreview = Context.Reference<Show>("lignum/ShowPreview", { defaultValue: () => logPreview })
+
+const warningsOf = ({ l1: { chainId, maxFeePerGas }, market }: Deployable["file"]): ReadonlyArray<string> => {
+  if (market === undefined) {
+    return isDevelopmentChain(chainId) ? [] : [`${withoutMarket.problem}. ${withoutMarket.cure}`]
+  }
+  return maxFeePerGas !== undefined && maxFeePerGas <= market.highestBaseFee
+    ? ["checkpoints stop below `market.highestBaseFee`: raise or remove `l1.maxFeePerGas`"]
+    : []
+}
+
+function* factsOf({ file, options }: Deployable, cost: CreationCost): Generator<Fact> {
+  const { baseFee, contracts, gas, maxFeePerGas, wei } = cost
+  const [reserve, advance, first] = [reserveOf(file), advanceOf(file), file.source?.start]
+  const size = `${gas.toLocaleString("en")} gas of ${contracts === 1 ? "1 contract" : `${contracts} contracts`}`
+  yield ["base fee now", gwei(baseFee), `on chain ${options.chainId}`]
+  yield ["cost to deploy", roughEther(wei + reserve + advance), `from ${toAddress(options.account.address)}`]
+  yield ["  gas", roughEther(wei), `for ${size}; at most ${roughEther(gas * maxFeePerGas)} if the price rises`]
+  yield ["  reserve", ether(reserve), "into the protocol reserve"]
+  if (advance > 0n) yield ["  advance", ether(advance), "into the settlement fund; it cannot be taken back"]
+  if (file.market !== undefined) yield* summariseMarket(file, options.verifiers[0].system, baseFee)
+  if (first !== undefined) yield ["starts at", `block ${first.height}`, first.hash]
+}
+
+/** @param cost undefined if the contracts are deployed already */
+export const showPreview = (rollup: Deployable, cost?: CreationCost): Effect.Effect<void> =>
+  Effect.flatMap(ShowPreview, (show) => {
+    const facts = cost === undefined ? [] : [...factsOf(rollup, cost)]
+    const baseFee = isDevelopmentChain(rollup.options.chainId) ? undefined : cost?.baseFee
+    return show({ isDeployed: cost === undefined, baseFee, warnings: warningsOf(rollup.file), facts })
+  })
