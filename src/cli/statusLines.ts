@@ -7,12 +7,14 @@ import type { NodeState } from "../prover/api/NodeState.ts"
 import { alarmLines, bold, dim, marked, section, yellow } from "../platform/monitor/Terminal.ts"
 import { chainLine, childMark, provingLine } from "../prover/api/TerminalParts.ts"
 import { ether, shortAmount } from "../domain/Ether.ts"
-import { idleReason, verdictOf } from "../prover/api/Verdict.ts"
+import { asFarAsKnown, lacksL1, lacksLedger, profitCaveats, verdictOf } from "../prover/api/Verdict.ts"
+import { type Profit, totalGas } from "../domain/outbox/Profit.ts"
+import { moment } from "./output.ts"
 import { countOf } from "./jobs/lines.ts"
 import { countWorkers } from "../prover/api/Workers.ts"
 import { withPlainTexts } from "../platform/errors/PlainText.ts"
 
-const starting = [dim("starting")]
+const unknown = [dim("not known yet")]
 
 const duration = (milliseconds: number): string => {
   const minutes = Math.floor(milliseconds / 60_000)
@@ -25,7 +27,7 @@ const verdictLine = ({ chain, node }: NodeState, now: number): string => {
 }
 
 const chainLines = ({ chain, forest }: NodeState, columns: number): ReadonlyArray<string> => {
-  if (chain === null) return section("chain", starting)
+  if (chain === null) return section("chain", unknown)
   const { checkpoints, head, provenTo, tip, waiting } = chain
   const marks = { tip: tip.number, provenTo: provenTo.number, checkpoints: new Set(checkpoints.map(({ number }): number => number)) }
   return [
@@ -37,21 +39,21 @@ const chainLines = ({ chain, forest }: NodeState, columns: number): ReadonlyArra
 }
 
 const provingLines = ({ node, work }: NodeState, now: number): ReadonlyArray<string> => {
-  if (work === null) return section("proving", starting)
+  if (work === null) return section("proving", unknown)
   const { hosts, idle, quarantined, running } = work
   const { all, busy } = countWorkers(work)
   return section("proving", [
     ...running.map((proof) => provingLine(proof, hosts.length > 1, now)),
-    ...idle === null ? [] : [dim(`${all - busy} of ${all} workers idle: ${idleReason(node, idle)}`)],
+    ...idle === null ? [] : [dim(`${all - busy} of ${all} workers idle: ${asFarAsKnown(node, idle)}`)],
     ...quarantined === 0 ? [] : [yellow(`${countOf(quarantined, "job")} failed: lignum jobs list --state quarantined`)]
   ])
 }
 
-const settlingLines = ({ settling }: NodeState): ReadonlyArray<string> =>
+const settlingLines = ({ node, settling }: NodeState): ReadonlyArray<string> =>
   section(
     "settling",
-    settling === null ? starting : [
-      settling.waits ? dim(settling.activity) : settling.activity,
+    settling === null ? unknown : [
+      settling.waits ? dim(asFarAsKnown(node, settling.activity)) : settling.activity,
       // One fault of L1 can stop both updates and redundant proofs.
       ...settling.redundancy === null || settling.redundancy.activity === settling.activity
         ? []
@@ -59,10 +61,17 @@ const settlingLines = ({ settling }: NodeState): ReadonlyArray<string> =>
     ]
   )
 
+const profitLines = (profit: Profit): ReadonlyArray<string> => {
+  const gas = totalGas(profit)
+  const sum = `${bold(ether(profit.credited - gas))} after ${ether(gas)} of gas, since ${moment(profit.since)} UTC`
+  return [sum, ...profitCaveats(profit).map(dim)]
+}
+
 const moneyLines = ({ earnings, price }: NodeState): ReadonlyArray<string> => [
+  ...section("profit", earnings?.profit === undefined ? unknown : profitLines(earnings.profit)),
   ...section(
     "earnings",
-    earnings === null ? starting : [
+    earnings === null ? unknown : [
       `${bold(ether(earnings.claimable))} to claim, ${earnings.snapshotAt === undefined ? "" : "at least "}` +
       `${ether(earnings.earned ?? earnings.credited)} earned in all` +
       (earnings.expected === 0n ? "" : `, ${ether(earnings.expected)} on the way`) +
@@ -73,7 +82,7 @@ const moneyLines = ({ earnings, price }: NodeState): ReadonlyArray<string> => [
   ),
   ...section(
     "price",
-    price === null ? starting : [
+    price === null ? unknown : [
       `${shortAmount(price.price)} per prover gas${price.reservationPrice === 0n ? "" : `; this node asks for ${shortAmount(price.reservationPrice)}`}` +
       (price.flagging === null ? "" : `; ${price.flagging}`)
     ]
@@ -85,12 +94,14 @@ export const statusLines = (reported: NodeState, now: number, columns: number): 
   const state = withPlainTexts(reported)
   const { node: { roles }, peers } = state
   const fit = (line: string) => sliceAnsi(line, 0, columns)
+  const isOutdated = lacksL1(state.node) || lacksLedger(state.node)
   const details = [
+    ...isOutdated ? [yellow(`${asFarAsKnown(state.node, "The last state")}:`)] : [],
     ...chainLines(state, columns),
     ...provingLines(state, now),
     ...settlingLines(state),
     ...moneyLines(state),
-    ...section("peers", peers === null ? starting : [explainPeers(peers)]),
+    ...section("peers", peers === null ? unknown : [explainPeers(peers)]),
     ...section("roles", [roles.map(childMark).join("  ")])
   ]
   // Alarms are not cut, because they end with the command to run.

@@ -9,6 +9,7 @@ import { furthestChain, leavesOf, nameOf, type OperatorPicture, type Picture, wi
 import { grouped } from "./PlainView.ts"
 import { countWorkers } from "../prover/api/Workers.ts"
 import { withPlainTexts } from "../platform/errors/PlainText.ts"
+import { auditText } from "../prover/api/Verdict.ts"
 
 export interface Frame {
   readonly title: string
@@ -71,11 +72,13 @@ const moneyLines = (picture: Picture): ReadonlyArray<string> => {
   const earnings = picture.operators.flatMap(({ account, state }) => state?.earnings ? [{ ...state.earnings, account }] : [])
   const [first] = earnings
   const price = picture.operators[0]?.state?.price
-  if (first === undefined) return [`${label("rewards")} ${dim("none yet")}`]
+  if (first === undefined) return [`${label("rewards")} ${dim("not known yet")}`]
   const accounts = earnings.filter(({ credited }) => credited > 0n).map(({ account, claimable }) => `${nameOf(picture, account)} ${bold(ether(claimable))}`)
-  const { agrees, l1Block, reason } = first.audit
+  const { agrees, l1Block } = first.audit
   return [
-    `${label("rewards")} ${accounts.join("  ") || dim("none yet")}  ${agrees ? green(`audited to L1 block ${l1Block}`) : yellow(`audit failed: ${reason}`)}`,
+    `${label("rewards")} ${accounts.join("  ") || dim("none yet")}  ${
+      agrees ? green(`audited to L1 block ${l1Block}`) : yellow(`audit ${auditText(first.audit)}`)
+    }`,
     ...(price ? [`${label("price")} ${shortAmount(price.price)} per prover gas`] : [])
   ]
 }
@@ -97,7 +100,7 @@ const roleLines = ({ operators }: Picture): ReadonlyArray<string> => {
     const odd = roles.filter(({ restarts, state }) => state !== "running" || restarts > 0)
     const marks = hosts.length === 0 ? childMark({ name, state: "starting", restarts: 0, lastFailure: null }) : hosts.map(childMark).join("  ")
     return `${label(i === 0 ? "nodes" : "")} ${marks} ` +
-      `${dim(`${running} of ${roles.length} roles run, ${state?.peers?.connected.length ?? 0} peers`)}${odd.map((role) => `  ${childMark(role)}`).join("")}`
+      `${dim(`${running} of ${roles.length} roles run, ${state?.peers?.connected.length ?? "?"} peers`)}${odd.map((role) => `  ${childMark(role)}`).join("")}`
   })
 }
 

@@ -1,6 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { stripVTControlCharacters } from "node:util"
 import { statusLines } from "../../src/cli/statusLines.ts"
+import { openBook } from "../../src/domain/outbox/Profit.ts"
+import { sections } from "../../src/prover/api/sections.ts"
 import { startingState, state } from "../api/states.ts"
 
 const textOf = (...shown: Parameters<typeof statusLines>) => stripVTControlCharacters(statusLines(...shown).join("\n"))
@@ -33,6 +35,26 @@ describe("lignum status", () => {
     assert.match(text, /^proving +block 8 +█+░+ +50 % +proving +5\.0 s$/m)
     assert.match(text, /^earnings +3 ETH to claim, 5 ETH earned in all; 1 ETH for gas$/m)
     assert.match(text, /settler ↻2/)
+  })
+
+  it("says which figures are unknown or outdated", () => {
+    assert.match(textOf(startingState, 1_000, 120), /^profit +not known yet\nearnings +not known yet$/m)
+    const alarms = [{ ...state.node.alarms[0], code: "L1Unavailable" }]
+    assert.match(textOf({ ...state, node: { ...state.node, alarms } }, 0, 120), /the node knows without L1:\nchain /)
+  })
+
+  it("is told by the node that the phase is unknown, and that an audit was not possible", () => {
+    const settler = { activity: { _tag: "ReadingL1" }, inFlight: null, redundancy: null, turn: null }
+    const audit = { claiming: { _tag: "ReadingL1" }, differences: [], notCompared: "no answer", own: {} }
+    assert.isTrue(sections.settling({ settler }).isPhaseUnknown)
+    assert.isTrue(sections.earnings({ audit }).audit.isUnknown)
+  })
+
+  it("shows a loss, and what the profit leaves out", () => {
+    const { profit: empty } = openBook(0)
+    const profit = { ...empty, credited: 5n, gas: { ...empty.gas, updates: 6n, claims: 1n }, uncounted: 2 }
+    const text = textOf({ ...state, earnings: { ...state.earnings, profit } }, 0, 120)
+    assert.match(text, /^profit +-2 wei after 7 wei of gas, since 1970.*\n +without the gas of 2 transactions/m)
   })
 
   it("does not count refunds of gas as earnings", () => {

@@ -8,6 +8,7 @@ import type { NodeState, StateChange } from "../../src/prover/api/NodeState.ts"
 import { type SeededRandom, seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
 import { explainClaiming } from "../../src/domain/settling/Claiming.ts"
+import { modelProfit } from "./modelProfit.ts"
 
 /** The state and its changes, as they travel. */
 export type State = typeof NodeState.Encoded
@@ -46,6 +47,7 @@ export class ModelRollup {
   readonly provers: ReadonlyArray<Address>
   readonly #options: ModelOptions
   readonly #random: SeededRandom
+  readonly #profit: ReturnType<typeof modelProfit>
   #now: number
   #tip = 0
   #head = 0
@@ -62,6 +64,7 @@ export class ModelRollup {
 
   constructor(options: ModelOptions) {
     this.#options = options
+    this.#profit = modelProfit(options.startedAt)
     this.#random = seededRandom("page", options.seed)
     this.#now = options.startedAt
     this.provers = Array.from({ length: options.provers }, (_, i) => toAddress(idOf(options.seed, "prover", i).slice(0, 42)))
@@ -312,6 +315,7 @@ export class ModelRollup {
         claimed: String(this.#claimed),
         claiming: explainClaiming({ _tag: "TooLittle", claimable: this.#credited - this.#claimed, claimAtLeast: 10n ** 17n }),
         balance: "9998231400000000000",
+        profit: this.#profit,
         audit: { l1Block: this.state.chain?.l1Block ?? 20, agrees: true, reason: null }
       }
     }

@@ -171,6 +171,49 @@ describe("the page", () => {
     assert.include(await panel(page, "Earnings").innerText(), `failed: ${audit.reason}`)
   })
 
+  it("does not show what L1 has not told as idle, or as a failed audit", async () => {
+    const model = grown()
+    const audit = { l1Block: 20, agrees: false, reason: "too many\u202erequests", isUnknown: true }
+    model.apply([
+      { event: "earnings", data: { ...model.state.earnings!, audit } },
+      { event: "settling", data: { ...model.state.settling!, phase: "idle", isPhaseUnknown: true } }
+    ])
+    const { page } = await open(model)
+    assert.strictEqual(await panel(page, "Settling").locator(".figure").innerText(), "Not known")
+    assert.include(await panel(page, "Earnings").innerText(), "not possible now: too many requests")
+  })
+
+  it("shows the profit to the wei, with losses, and no zero for the days before it counted", async () => {
+    const model = grown()
+    const { page } = await open(model)
+    const { credited, gas } = model.state.earnings!.profit!
+    const profit = Object.values(gas).reduce((rest, paid) => rest - BigInt(paid), BigInt(credited))
+    const days = panel(page, "Profit by day")
+    for (const each of [panel(page, "Profit"), days]) {
+      assert.strictEqual(await each.locator("data").first().getAttribute("value"), `${profit}`)
+    }
+    assert.isAbove(await days.locator(".loss").count(), 0)
+    await days.locator("g").first().hover()
+    await days.getByText(/\d.*: not counted$/).waitFor()
+  })
+
+  it("numbers blocks that have a checkpoint, and breaks no name of a job, on a phone", async () => {
+    const model = grown()
+    const { chain, forest, work } = model.state
+    const checkpoints = forest.blocks.map(({ number }) => ({ number, registeredAt: 0 }))
+    const running = [{ kind: "submission", block: 1_234_567, host: "a", stage: "proving", fraction: 0.5, since: 0 }]
+    model.apply([{ event: "chain", data: { ...chain!, checkpoints } }, { event: "work", data: { ...work!, running } }])
+    const { page } = await open(model)
+    const painted = await page.evaluateHandle(() => {
+      const texts: Array<string> = []
+      CanvasRenderingContext2D.prototype.fillText = (text) => void texts.push(text)
+      return texts
+    })
+    await page.setViewportSize(phone)
+    await expect.poll(() => painted.jsonValue(), { timeout: 20_000 }).toContainEqual(expect.stringMatching(/^\d+$/))
+    assert.isBelow((await page.getByText("Submission 1234567").boundingBox())!.height, 30)
+  })
+
   it("tells the story of a block to the keyboard and to the pointer", async () => {
     const model = grown({ merges: true, blocksPerUpdate: 24 })
     const { page } = await open(model)

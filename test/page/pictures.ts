@@ -12,7 +12,7 @@ for (let i = 0; i < 156; i++) model.advance(2_000)
 const server = await serveModel(() => model.state)
 const browser = await startChromium()
 for (const colorScheme of ["light", "dark"] as const) {
-  const page = await browser.newPage({ viewport: { width: 1_280, height: 690 }, colorScheme })
+  const page = await browser.newPage({ viewport: { width: 1_280, height: 950 }, colorScheme })
   await page.goto(server.url)
   await page.getByRole("slider").waitFor()
   // The fonts and the first frame.

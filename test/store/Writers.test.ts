@@ -75,6 +75,22 @@ for (const database of databases()) {
         }
       }).pipe(Effect.scoped))
 
+    it.live("of credits and receipts at once, the profit counts each once", () =>
+      Effect.gen(function*() {
+        const stores = yield* storesOf(database, 4)
+        const totals = { owner: "a", snapshotAt: null, claimed: 0n }
+        for (const round of rounds) {
+          const update = outgoing("update", `${round}`, round)
+          yield* stores[0]!.putOutgoing(update, [])
+          yield* atOnce(stores, (store, i) =>
+            i < 2
+              ? store.settleOutgoing(update.id, "abandoned", { outcome: "undone", cost: 50n, paid: 3n })
+              : store.countCredits({ ...totals, credited: BigInt(round) }))
+        }
+        const { credited, gas } = yield* stores[1]!.countCredits({ ...totals, credited: 100n })
+        assert.deepStrictEqual([credited, gas.cancelled], [100n, 30n])
+      }).pipe(Effect.scoped))
+
     it.live("of replacements at once: all are kept, each once, in one order for all readers", () =>
       Effect.gen(function*() {
         const stores = yield* storesOf(database, 4)

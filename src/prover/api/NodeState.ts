@@ -9,6 +9,7 @@ import { BlockNumber, ProverGas, ProverPrice } from "../../domain/Amount.ts"
 import { BlockRef } from "../../domain/Block.ts"
 import { Severity } from "../../domain/Condition.ts"
 import { Address, BlockHash, ProofId, TransactionHash } from "../../domain/Hash.ts"
+import { Profit } from "../../domain/outbox/Profit.ts"
 import { ProofSystemId } from "../../domain/Proof.ts"
 import { ChildStatus } from "../../platform/process/Supervisor.ts"
 import { SettledRange } from "../roles/watcher/CheckpointWatcher.ts"
@@ -95,6 +96,8 @@ export const SettlingSection = Schema.Struct({
   until: Schema.NullOr(Time),
   /** `race` while any prover may submit, `turn` while only the holder may, `idle` while nothing is provable. */
   phase: Schema.Literals(["idle", "race", "turn"]),
+  /** Set until L1 has told the phase. `phase` is `idle` then. */
+  isPhaseUnknown: Schema.optionalKey(Schema.Boolean),
   phaseEndsAt: Schema.NullOr(Time),
   /** The holder of the turn. */
   holder: Schema.NullOr(Address),
@@ -136,8 +139,16 @@ export const EarningsSection = Schema.Struct({
   balance: Schema.NullOr(Amount),
   /** What the rollup's settlement fund holds. Absent if the rollup has none. */
   settlementFund: Schema.optionalKey(Amount),
+  /** Credits and gas since the node began to count them. Absent until its store has answered. */
+  profit: Schema.optionalKey(Profit),
   /** Whether L1's balances were compared with the rules at this L1 block, and agree. */
-  audit: Schema.Struct({ l1Block: Schema.Int, agrees: Schema.Boolean, reason: Schema.NullOr(Schema.String) })
+  audit: Schema.Struct({
+    l1Block: Schema.Int,
+    agrees: Schema.Boolean,
+    reason: Schema.NullOr(Schema.String),
+    /** Set if `agrees` is false only because the balances could not be compared. */
+    isUnknown: Schema.optionalKey(Schema.Boolean)
+  })
 }).annotate({ identifier: "EarningsSection" })
 
 /** Other provers. */

@@ -1,10 +1,13 @@
 /**
  * Says in a few words how a node is. `lignum status` and the page begin with it.
  */
+import type { Profit } from "../../domain/outbox/Profit.ts"
 import { counted, isBlocking, type Verdict } from "../../platform/monitor/Health.ts"
 import type { NodeState } from "./NodeState.ts"
 
 type Node = NodeState["node"]
+type Settling = Pick<NonNullable<NodeState["settling"]>, "isPhaseUnknown" | "phase">
+type Earnings = NonNullable<NodeState["earnings"]>
 
 /** @param knowsChain whether the node has read L1 and has begun to plan */
 export const verdictOf = ({ alarms, roles }: Pick<Node, "alarms" | "roles">, knowsChain: boolean): Verdict => {
@@ -23,6 +26,23 @@ export const lacksLedger = ({ alarms }: Pick<Node, "alarms">): boolean => alarms
 /** Whether the node cannot read L1, so that more may be settled than it knows. */
 export const lacksL1 = ({ alarms }: Pick<Node, "alarms">): boolean => alarms.some(({ code }) => code === "L1Unavailable" || code === "L1Unreadable")
 
-/** Why workers are idle. Without the ledger, the node's own reason is only about the blocks that it knows. */
-export const idleReason = (node: Pick<Node, "alarms">, idle: string): string =>
-  lacksLedger(node) ? `${idle}, as far as the node knows without the ledger` : idle
+/** Says what a statement is worth while the node cannot read the ledger or L1. */
+export const asFarAsKnown = (node: Pick<Node, "alarms">, statement: string): string => {
+  const lacking = [...lacksLedger(node) ? ["the ledger"] : [], ...lacksL1(node) ? ["L1"] : []]
+  return lacking.length === 0 ? statement : `${statement}, as far as the node knows without ${lacking.join(" and ")}`
+}
+
+/** The settler's last answer from L1 may be missing, outdated, or older than the checkpoints that wait. */
+export const knowsPhase = (node: Pick<Node, "alarms">, settling: Settling, waiting: number): boolean => {
+  return settling.isPhaseUnknown !== true && !lacksL1(node) && (settling.phase !== "idle" || waiting === 0)
+}
+
+export const auditText = ({ agrees, isUnknown, l1Block, reason }: Earnings["audit"]): string => {
+  return agrees ? `correct as of L1 block ${l1Block}` : `${isUnknown ? "not possible now" : "failed"}: ${reason}`
+}
+
+/** What the profit leaves out. */
+export const profitCaveats = ({ hasGap, uncounted }: Pick<Profit, "hasGap" | "uncounted">): ReadonlyArray<string> => [
+  ...uncounted === 0 ? [] : [`without the gas of ${counted(uncounted, "transaction")} whose receipt the node lacks`],
+  ...hasGap ? ["credits may be missing, because the node has skipped events of L1"] : []
+]

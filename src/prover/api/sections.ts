@@ -88,6 +88,7 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
       waits: isWaiting(activity),
       until: activity._tag === "OthersGoFirst" ? activity.until : activity._tag === "AnotherProversTurn" ? phaseEndsAt : null,
       phase,
+      ...turn === null ? { isPhaseUnknown: true } : {},
       phaseEndsAt,
       holder: phase === "turn" ? turn?.holder ?? null : null,
       redundancy: redundancy && { activity: explainTurn(redundancy.activity), endsAt: milliseconds(redundancy.closesAt) },
@@ -107,16 +108,18 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
 
   earnings: ({ audit, settler }) => {
     if (audit === undefined) return undefined
-    const { claiming, differences, l1Block, notCompared, own: { account: _, ...own }, settlementFund } = audit
+    const { claiming, differences, l1Block, notCompared, own: { account: _, ...own }, profit, settlementFund } = audit
     return {
       ...own,
       claiming: explainClaiming(claiming),
       balance: settler?.balance ?? null,
       ...settlementFund === undefined ? {} : { settlementFund },
+      ...profit === undefined ? {} : { profit },
       audit: {
         l1Block,
         agrees: notCompared === null && differences.length === 0,
-        reason: differences.length === 0 ? notCompared : differences.map(explainDifference).join("; ")
+        reason: differences.length === 0 ? notCompared : differences.map(explainDifference).join("; "),
+        ...notCompared !== null && differences.length === 0 ? { isUnknown: true } : {}
       }
     }
   },

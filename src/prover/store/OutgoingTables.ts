@@ -11,7 +11,8 @@ import { Outgoing, OutgoingKind, Variant } from "../../domain/outbox/Outgoing.ts
 import { Fence, type FencedOff } from "./Fence.ts"
 import { Database, type News } from "./Database.ts"
 import { inJson, reading, SqlInteger, whyUnreadable, withoutNews } from "./Rows.ts"
-import { Earning, ExpectedCredit, TransactionUnreadable } from "./Store.ts"
+import { profitNote } from "./ProfitNote.ts"
+import { type Charge, Earning, ExpectedCredit, TransactionUnreadable } from "./Store.ts"
 
 const VariantJson = inJson(Variant)
 const DetailsJson = inJson(Schema.Struct(Struct.pick(Outgoing.fields, ["subject", "block", "worth", "mustPay", "expiresAt"])))
@@ -60,6 +61,7 @@ interface Id {
 
 export const outgoingTables = Effect.gen(function*() {
   const { commit, dialect, news, now, read, sql } = yield* Database
+  const { countCredits, countPayment } = yield* profitNote
   const readSpan = yield* reading("proofs", "end_number", Schema.Struct({ firstProofAt: Time, lastProofAt: Time }))
   const readConfirmed = yield* reading("outgoing", "id", ConfirmedRow)
   const readEarnings = yield* reading("earnings", "nonce", EarningRow)
@@ -139,7 +141,7 @@ export const outgoingTables = Effect.gen(function*() {
   })
 
   const settleOutgoing = Effect.fn("Store.settleOutgoing")(
-    (id: string, state: Outgoing["state"], spending?: Pick<Spending, "outcome" | "cost">) =>
+    (id: string, state: Outgoing["state"], spending?: Charge) =>
       fenced(Effect.gen(function*() {
         const at = yield* now
         yield* sql`UPDATE outgoing SET state = ${state}, ended_at = ${at} WHERE hash = ${id}`
@@ -147,9 +149,11 @@ export const outgoingTables = Effect.gen(function*() {
         // After a reorganisation, a nonce may be used again. L1 may have either transaction, so the higher cost counts.
         const earlier = yield* readSpendings(sql`SELECT ${spendingColumns} FROM spendings WHERE nonce = (SELECT nonce FROM outgoing WHERE hash = ${id})`)
         const cost = earlier.reduce((most, { cost }) => cost > most ? cost : most, spending.cost)
-        yield* sql`INSERT INTO spendings (nonce, kind, outcome, cost, at)
+        const [spent] = yield* readSpendings(sql`INSERT INTO spendings (nonce, kind, outcome, cost, at)
           SELECT nonce, kind, ${spending.outcome}, ${String(cost)}, ${at} FROM outgoing WHERE hash = ${id}
-          ON CONFLICT (nonce) DO UPDATE SET kind = excluded.kind, outcome = excluded.outcome, cost = excluded.cost, at = excluded.at`
+          ON CONFLICT (nonce) DO UPDATE SET kind = excluded.kind, outcome = excluded.outcome, cost = excluded.cost, at = excluded.at
+          RETURNING ${spendingColumns}`)
+        if (spent !== undefined && spending.paid !== undefined) yield* countPayment({ ...spent, paid: spending.paid })
       })),
     Effect.orDie
   )
@@ -220,6 +224,7 @@ export const outgoingTables = Effect.gen(function*() {
     offers: Stream.unwrap(news("outgoing")),
     putVariant,
     settleOutgoing,
+    countCredits,
     putAudited,
     pruneOutgoing,
     spendings: Effect.fn("Store.spendings")(function*(since: number) {

@@ -9,6 +9,7 @@ import { BlockNumber, Wei } from "../../domain/Amount.ts"
 import { Address, type BlockHash, type Bytes32, type ProofId, TransactionHash } from "../../domain/Hash.ts"
 import type { Spending } from "../../domain/outbox/Budget.ts"
 import { type Outgoing, OutgoingKind, type Variant } from "../../domain/outbox/Outgoing.ts"
+import type { Profit, Totals } from "../../domain/outbox/Profit.ts"
 import type { AncestryProof, Proof, ProofSystemId } from "../../domain/Proof.ts"
 import { creditKinds } from "../../domain/contracts/Rewards.ts"
 
@@ -64,6 +65,11 @@ export class TransactionUnreadable extends Schema.TaggedError<TransactionUnreada
   }
 }
 
+export interface Charge extends Pick<Spending, "outcome" | "cost"> {
+  /** What the receipt says. It counts against the profit, and `cost` against the budget. */
+  readonly paid?: bigint
+}
+
 export class Store extends Context.Service<Store, {
   /** Stores a verified proof. Storing it again changes nothing. */
   readonly putProof: (proof: Proof) => Effect.Effect<void>
@@ -94,7 +100,9 @@ export class Store extends Context.Service<Store, {
   /** Stores another transaction with the same nonce, before it is sent. */
   readonly putVariant: (id: TransactionHash, variant: Variant) => Effect.Effect<void>
   /** Records how a transaction ended, and what counts for its nonce. That cost never falls, because a provider can name a nonce twice. */
-  readonly settleOutgoing: (id: string, state: Outgoing["state"], spending?: Pick<Spending, "outcome" | "cost">) => Effect.Effect<void>
+  readonly settleOutgoing: (id: string, state: Outgoing["state"], spending?: Charge) => Effect.Effect<void>
+  /** Adds the credits since the last totals to the profit, and returns the profit. */
+  readonly countCredits: (totals: Totals) => Effect.Effect<Profit>
   /** The costs of transactions since a time in milliseconds since 1970, in no particular order. */
   readonly spendings: (since: number) => Effect.Effect<ReadonlyArray<Spending>>
   /** The newest reverts of a kind since its last success, at most 32. */

@@ -9,6 +9,7 @@ import { Books, Difference, unallocated } from "../../../domain/contracts/Audit.
 import { hasFund, rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import { ether, exactEther } from "../../../domain/Ether.ts"
 import { Address } from "../../../domain/Hash.ts"
+import { Profit } from "../../../domain/outbox/Profit.ts"
 import { Claiming, usualClaim, usualClaimGasShare } from "../../../domain/settling/Claiming.ts"
 import { replaceable } from "../../../chains/l1/view/Follower.ts"
 import { L1 } from "../../../chains/l1/L1.ts"
@@ -24,6 +25,7 @@ import { auditDeed, paidBlocks } from "./DeedAudit.ts"
 import { watchFund } from "./FundWatch.ts"
 import { type Failure, makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
+import { watchProfit } from "./ProfitWatch.ts"
 import { pruneBehind } from "./Retention.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
 import { SettlerOptions } from "../settler/Settler.ts"
@@ -94,7 +96,9 @@ export class AuditReport extends Schema.Class<AuditReport>("lignum/AuditReport")
   }),
   /** The newest blocks that the vault could not pay in full. */
   short: Schema.Array(BlockNumber),
-  claiming: Claiming
+  claiming: Claiming,
+  /** Absent until the store has answered. */
+  profit: Schema.optionalKey(Profit)
 }) {}
 
 export const RewardAuditorRpcs = RpcGroup.make(
@@ -166,6 +170,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       })
 
       let claiming: Claiming = { _tag: "ReadingL1" }
+      let counted: Pick<AuditReport, "profit"> = {}
 
       /** Credit as of the last audit. */
       let credited: bigint | undefined
@@ -206,7 +211,8 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
             ...hasFund(parameters) ? { settlementFund: books.settlementFund ?? 0n } : {},
             own: { account: l1.account, expected: yield* expectedOf(seen, expected), ...totals, ...kinds },
             short,
-            claiming
+            claiming,
+            ...counted
           })
         )
       })
@@ -237,6 +243,11 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       yield* fibers.fork(Stream.runForEach(Stream.buffer(rollup.changes, { capacity: 1, strategy: "sliding" }), audit))
 
       if (hasFund(parameters)) yield* fibers.fork(watchFund(rulesOf(parameters)))
+
+      yield* fibers.fork(watchProfit((profit) => {
+        counted = { profit }
+        return SubscriptionRef.update(report, (found) => found && new AuditReport({ ...found, profit }))
+      }))
 
       // Settled and audited data is no longer needed.
       yield* fibers.fork(pruneBehind(parameters.redundancyWindow))

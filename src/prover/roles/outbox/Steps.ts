@@ -91,7 +91,7 @@ const conclude = Effect.fnUntraced(function*(
 ) {
   const { memory, store } = sender
   const { id, kind, newest: { hash: transaction }, subject } = outgoing
-  yield* store.settleOutgoing(id, outcome === "done" ? "confirmed" : "abandoned", { outcome, cost })
+  yield* store.settleOutgoing(id, outcome === "done" ? "confirmed" : "abandoned", { outcome, cost, paid })
   memory.account = undefined
   memory.balanceCheckedAt = undefined
   memory.refused = undefined

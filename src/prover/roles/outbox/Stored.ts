@@ -19,7 +19,7 @@ type Stored<A> = Effect.Effect<A, OutboxBusy | L1Unavailable>
 const spendingOf = Effect.fnUntraced(function*({ l1 }: Sender, nonce: number) {
   const hash = Option.getOrUndefined(yield* l1.useOf(nonce))?.hash
   const receipt = hash === undefined ? undefined : Option.getOrUndefined(yield* l1.receipt(hash))
-  return receipt && { outcome: receipt.succeeded ? "done" : "reverted", cost: receipt.cost } as const
+  return receipt && { outcome: receipt.succeeded ? "done" : "reverted", cost: receipt.cost, paid: receipt.cost } as const
 })
 
 /** Abandons an unreadable transaction once its nonce is used, or L1 has shown nothing of it for a day. */

@@ -302,12 +302,13 @@ export class Painter {
       if (registered.has(block)) {
         context.fillStyle = this.#palette.ink
         context.beginPath()
-        context.moveTo(x, ground + 14)
-        context.lineTo(x + 5, ground + 19)
-        context.lineTo(x, ground + 24)
-        context.lineTo(x - 5, ground + 19)
+        context.moveTo(x, ground - 1)
+        context.lineTo(x + 5, ground + 5)
+        context.lineTo(x, ground + 11)
+        context.lineTo(x - 5, ground + 5)
         context.fill()
-      } else if (block % every === 0) {
+      }
+      if (block % every === 0) {
         context.fillStyle = this.#palette.soft
         context.fillText(`${block}`, x, ground + 20)
       }

@@ -1,10 +1,11 @@
 /**
  * What the node does, and what it earns: a panel for each section of its state.
  */
-import { ether, exactEther, shortAmount } from "../../../../domain/AmountText.ts"
-import { idleReason } from "../../Verdict.ts"
+import { shortAmount } from "../../../../domain/AmountText.ts"
+import { asFarAsKnown, auditText, knowsPhase, lacksL1 } from "../../Verdict.ts"
 import { useRemaining } from "./Clock.ts"
-import { earnings, node, peers, price, scene, settling, type State, work } from "./Connection.ts"
+import { Ether } from "./Ether.tsx"
+import { chain, earnings, node, peers, price, scene, settling, type State, work } from "./Connection.ts"
 import { clockTime, count, countdown, sentence, short } from "../../../../platform/monitor/browser/Format.ts"
 import { Hex } from "../../../../platform/monitor/browser/Hex.tsx"
 import { Panel } from "../../../../platform/monitor/browser/Parts.tsx"
@@ -14,9 +15,6 @@ import { Prover } from "./Species.tsx"
 import { countWorkers } from "../../Workers.ts"
 
 const Waiting = () => <p class="note">Not known yet.</p>
-
-/** An amount of wei, rounded. Its title has all digits. */
-const Ether = ({ wei }: { readonly wei: string }) => <data value={wei} title={exactEther(BigInt(wei))}>{ether(BigInt(wei))}</data>
 
 /** A countdown after the words that say what it leads to. A full circle is an hour, or the last minute. */
 const Timer = ({ label, until }: { readonly label: string; readonly until: number }) => {
@@ -36,6 +34,7 @@ const Timer = ({ label, until }: { readonly label: string; readonly until: numbe
 }
 
 const phases = {
+  unknown: ["Not known", "L1 has not said who may submit the next update.", ""],
   idle: ["Nothing to settle", "No checkpoint waits for an update.", ""],
   race: ["Open race", "Any prover may submit the next update.", "Without one, turns begin in"],
   turn: ["One prover's turn", "Only one prover may submit the next update.", "The turn ends in"]
@@ -49,18 +48,19 @@ export const SettlingPanel = () => {
         <Waiting />
       </Panel>
     )
-  const [name, meaning, end] = phases[now.phase]
+  const isKnown = knowsPhase(node.value!, now, chain.value?.waiting ?? 0)
+  const [name, meaning, end] = phases[isKnown ? now.phase : "unknown"]
   return (
     <Panel title="Settling">
       <p class="figure">{name}</p>
       <p class="note">
         {meaning}
-        {now.holder !== null && (
+        {isKnown && now.holder !== null && (
           <>
             {" "}It is <Prover address={now.holder} />.
           </>
         )}
-        {now.phaseEndsAt !== null && <Timer label={end} until={now.phaseEndsAt} />}
+        {isKnown && now.phaseEndsAt !== null && <Timer label={end} until={now.phaseEndsAt} />}
       </p>
       <dl>
         <dt>This node</dt>
@@ -78,7 +78,7 @@ export const SettlingPanel = () => {
         )}
         <dt>Redundancy</dt>
         <dd>
-          {now.redundancy === null ? "not this node's turn" : now.redundancy.activity}
+          {now.redundancy?.activity ?? (isKnown ? "not this node's turn" : "not known")}
           {now.redundancy?.endsAt && <Timer label="the turn ends in" until={now.redundancy.endsAt} />}
         </dd>
       </dl>
@@ -107,6 +107,7 @@ export const EarningsPanel = () => {
       <p class="figure">
         <Ether wei={now.earned ?? now.credited} /> <span class="unit">earned in all{now.snapshotAt === undefined ? "" : ", at least"}</span>
       </p>
+      {lacksL1(node.value!) && <p class="note">As of L1 block {now.audit.l1Block}, the last that the node read.</p>}
       <Flow parts={parts} />
       <dl class="amounts">
         {parts.map(([name, wei]) => (
@@ -142,7 +143,7 @@ export const EarningsPanel = () => {
           </>
         )}
         <dt>Audit</dt>
-        <dd>{now.audit.agrees ? `correct as of L1 block ${now.audit.l1Block}` : `failed: ${now.audit.reason ?? ""}`}</dd>
+        <dd>{auditText(now.audit)}</dd>
       </dl>
     </Panel>
   )
@@ -212,7 +213,7 @@ export const WorkPanel = () => {
         {now.idle !== null && (
           <>
             <dt>Idle</dt>
-            <dd>{idleReason(node.value!, now.idle)}</dd>
+            <dd>{asFarAsKnown(node.value!, now.idle)}</dd>
           </>
         )}
         {now.waiting > 0 && (
@@ -276,7 +277,7 @@ export const PeersPanel = () => {
         <Waiting />
       </Panel>
     )
-  const proven = scene.value && shares(scene.value)
+  const proven = scene.value?.blocks.length ? shares(scene.value) : undefined
   return (
     <Panel title="Provers">
       <p class="figure">
@@ -285,7 +286,7 @@ export const PeersPanel = () => {
       <ul class="provers">
         {now.registered.map((address) => (
           <li key={address}>
-            <Prover address={address} /> <span class="note">{count(proven?.get(address) ?? 0, "block")}</span>
+            <Prover address={address} /> <span class="note">{proven && count(proven.get(address) ?? 0, "block")}</span>
           </li>
         ))}
       </ul>

@@ -9,6 +9,7 @@ import { titleOf } from "../../../../platform/monitor/browser/Parts.tsx"
 import { Health, verdict } from "./Health.tsx"
 import { chainId, Hex } from "../../../../platform/monitor/browser/Hex.tsx"
 import { EarningsPanel, PeersPanel, PricePanel, RolesPanel, SettlingPanel, WorkPanel } from "./Panels.tsx"
+import { ProfitPanels } from "./Profit.tsx"
 import { Crown, speciesOf } from "../../../../platform/monitor/browser/Crown.tsx"
 
 const hasBlocks = computed(() => (scene.value?.blocks.length ?? 0) > 0)
@@ -31,6 +32,7 @@ const Page = () => (
         </section>
       )}
       <div class="panels">
+        <ProfitPanels />
         <SettlingPanel />
         <EarningsPanel />
         <PricePanel />

@@ -1,0 +1,112 @@
+/**
+ * Adds up a prover's profit: what L1 has credited, less the gas of the node's transactions. Pure.
+ *
+ * The store's other records cannot tell the profit. `earnings` lacks the credits from other provers' updates, and
+ * `spendings` counts more than a receipt says, to guard the budget. L1's total credit cannot serve as it is, either:
+ * that total may include months whose gas is unknown. So a book counts both sides from the same moment on.
+ */
+import { Schema } from "effect"
+import { day, type Spending } from "./Budget.ts"
+
+const Amount = Schema.BigIntFromString
+
+/** L1 executes an update that has lost its race, so `updates` includes those. */
+const Purpose = Schema.Literals(["updates", "redundant", "claims", "cancelled", "reverted", "other"])
+export type Purpose = typeof Purpose.Type
+
+/** An hour or a day in UTC, with what the node learned in it. */
+const Period = Schema.Struct({ start: Schema.Int, credited: Amount, gas: Amount })
+type Period = typeof Period.Type
+
+export const Profit = Schema.Struct({
+  since: Schema.Int,
+  /** With refunds of gas. */
+  credited: Amount,
+  gas: Schema.Record(Purpose, Amount),
+  /** The account's transactions whose gas is not counted, such as those of `lignum claim` or a wallet. */
+  uncounted: Schema.Int,
+  /** Whether the node has skipped events of L1. A credit that was claimed during that gap is not counted. */
+  hasGap: Schema.Boolean,
+  /** The newest periods in which something happened. */
+  hours: Schema.Array(Period),
+  days: Schema.Array(Period)
+}).annotate({ identifier: "Profit" })
+export type Profit = typeof Profit.Type
+
+/** The account's totals in the view of L1. Totals from different snapshots start from different blocks. */
+const Totals = Schema.Struct({
+  /** Names the rollup and the accounts. */
+  owner: Schema.String,
+  snapshotAt: Schema.NullOr(Schema.Int),
+  credited: Amount,
+  claimed: Amount
+})
+export type Totals = typeof Totals.Type
+
+export const ProfitBook = Schema.Struct({
+  profit: Profit,
+  totals: Schema.NullOr(Totals),
+  /** The newest payments. A retried commit or a reorganisation ends a nonce twice, and L1 charges it once. */
+  payments: Schema.Array(Schema.Struct({ nonce: Schema.Int, purpose: Purpose, paid: Amount }))
+})
+export type ProfitBook = typeof ProfitBook.Type
+
+const kept = { hours: 24, days: 30, payments: 16 }
+
+export const openBook = (since: number): ProfitBook => {
+  const gas = { updates: 0n, redundant: 0n, claims: 0n, cancelled: 0n, reverted: 0n, other: 0n }
+  const profit = { since, credited: 0n, gas, uncounted: 0, hasGap: false, hours: [], days: [] }
+  return { profit, totals: null, payments: [] }
+}
+
+export const totalGas = ({ gas }: Profit): bigint => Object.values(gas).reduce((sum, paid) => sum + paid)
+
+const withHistory = (profit: Profit, now: number, credited: bigint, gas: bigint): Profit => {
+  const add = (periods: ReadonlyArray<Period>, length: number, most: number): ReadonlyArray<Period> => {
+    const start = now - now % length
+    const known = periods.find((period) => period.start === start) ?? { start, credited: 0n, gas: 0n }
+    const sum = { start, credited: known.credited + credited, gas: known.gas + gas }
+    return [...periods.filter((period) => period !== known), sum].slice(-most)
+  }
+  return { ...profit, hours: add(profit.hours, day / 24, kept.hours), days: add(profit.days, day, kept.days) }
+}
+
+/** Counts what L1 has credited since the book's last totals. A reorganisation makes that amount negative. */
+export const withTotals = (book: ProfitBook, totals: Totals, now: number): ProfitBook => {
+  const { profit, totals: before } = book
+  if (before === null) return { ...book, totals }
+  if (before.owner !== totals.owner) return { ...openBook(now), totals }
+  const isGap = before.snapshotAt !== totals.snapshotAt
+  // Only the claimable amount is exact on both sides of a gap.
+  const grown = totals.credited - totals.claimed - (before.credited - before.claimed)
+  const credited = !isGap ? totals.credited - before.credited : grown > 0n ? grown : 0n
+  const sums = { ...profit, credited: profit.credited + credited, hasGap: profit.hasGap || isGap }
+  return { ...book, totals, profit: withHistory(sums, now, credited, 0n) }
+}
+
+export interface Payment extends Pick<Spending, "kind" | "nonce" | "outcome"> {
+  /** What the receipt says, in wei. */
+  readonly paid: bigint
+}
+
+const purposeOf = ({ kind, outcome }: Payment): Purpose => {
+  if (outcome !== "done") return outcome === "undone" ? "cancelled" : "reverted"
+  return kind === "update" ? "updates" : kind === "claim" ? "claims" : kind === "redundant" ? kind : "other"
+}
+
+/** Counts a receipt. A foreign transaction has none, and shows as a skipped nonce at the next payment. */
+export const withPayment = (book: ProfitBook, payment: Payment, now: number): ProfitBook => {
+  if (payment.outcome === "foreign") return book
+  const [{ payments, profit }, { nonce, paid }, purpose] = [book, payment, purposeOf(payment)]
+  const earlier = payments.find((each) => each.nonce === nonce) ?? { nonce, purpose, paid: 0n }
+  const gas = { ...profit.gas }
+  gas[earlier.purpose] -= earlier.paid
+  gas[purpose] += paid
+  const skipped = payments.length === 0 ? 0 : nonce - 1 - Math.max(...payments.map((each) => each.nonce))
+  const sums = { ...profit, gas, uncounted: profit.uncounted + Math.max(skipped, 0) }
+  return {
+    ...book,
+    profit: withHistory(sums, now, 0n, paid - earlier.paid),
+    payments: [...payments.filter((each) => each !== earlier), { nonce, purpose, paid }].slice(-kept.payments)
+  }
+}

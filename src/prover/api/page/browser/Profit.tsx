@@ -1,0 +1,131 @@
+/**
+ * The profit after gas: its sum, and its history by hours and by days.
+ */
+import { useSignal } from "@preact/signals"
+import type { VNode } from "preact"
+import { ether } from "../../../../domain/AmountText.ts"
+import type { Profit as ProfitSchema, Purpose } from "../../../../domain/outbox/Profit.ts"
+import { clockTime } from "../../../../platform/monitor/browser/Format.ts"
+import { Panel } from "../../../../platform/monitor/browser/Parts.tsx"
+import { profitCaveats } from "../../Verdict.ts"
+import { earnings } from "./Connection.ts"
+import { Ether } from "./Ether.tsx"
+
+type Profit = typeof ProfitSchema.Encoded
+
+const purposes: Readonly<Record<Purpose, string>> = {
+  updates: "Gas: updates and lost races",
+  redundant: "Gas: redundant proofs",
+  claims: "Gas: claims",
+  cancelled: "Gas: cancellations",
+  reverted: "Gas: reverted transactions",
+  other: "Gas: other transactions"
+}
+
+const sum = (amounts: ReadonlyArray<bigint>): bigint => amounts.reduce((total, each) => total + each, 0n)
+
+const Sums = ({ profit }: { readonly profit: Profit }): VNode => (
+  <Panel title="Profit">
+    <p class="figure">
+      <Ether wei={BigInt(profit.credited) - sum(Object.values(profit.gas).map(BigInt))} />
+      <span class="unit">after gas</span>
+    </p>
+    <dl class="sums">
+      <dt>Credited</dt>
+      <dd>
+        <Ether wei={profit.credited} />
+      </dd>
+      {Object.entries(profit.gas).filter(([, wei]) => wei !== "0").map(([purpose, wei]) => (
+        <>
+          <dt>{purposes[purpose as Purpose]}</dt>
+          <dd>
+            <Ether wei={-BigInt(wei)} />
+          </dd>
+        </>
+      ))}
+    </dl>
+    <p class="note">
+      {[`Since ${clockTime(profit.since)}, before the cost of proving`, ...profitCaveats(profit)].join("; ")}.
+    </p>
+  </Panel>
+)
+
+const scales = {
+  hours: { title: "Profit by hour", length: 3_600_000, count: 24, label: { timeStyle: "short", hourCycle: "h23" } },
+  days: { title: "Profit by day", length: 86_400_000, count: 30, label: { day: "numeric", month: "short" } }
+} as const
+
+interface HistoryProps {
+  readonly profit: Profit
+  readonly by: keyof typeof scales
+}
+
+interface Bar {
+  readonly label: string
+  /** Undefined before the node began to count. */
+  readonly wei: bigint | undefined
+}
+
+const barsOf = ({ by, profit }: HistoryProps): ReadonlyArray<Bar> => {
+  const { count, label, length } = scales[by]
+  const format = new Intl.DateTimeFormat(undefined, { ...label, timeZone: "UTC" })
+  const newest = Math.floor(Date.now() / length)
+  return Array.from({ length: count }, (_, index) => {
+    const start = (newest - count + 1 + index) * length
+    const period = profit[by].find((each) => each.start === start)
+    const quiet = start + length > profit.since ? 0n : undefined
+    return { label: format.format(start), wei: period ? BigInt(period.credited) - BigInt(period.gas) : quiet }
+  })
+}
+
+const describe = ({ label, wei }: Bar): string => `${label}: ${wei === undefined ? "not counted" : ether(wei)}`
+
+const History = (props: HistoryProps): VNode => {
+  const picked = useSignal(-1)
+  const bars = barsOf(props)
+  const known = bars.filter(({ wei }) => wei !== undefined)
+  const sizes = bars.map(({ wei = 0n }) => Number(wei))
+  const [top, bottom] = [Math.max(1, ...sizes), Math.min(0, ...sizes)]
+  const yOf = (size: number): number => 98 * (top - size) / (top - bottom)
+  const outline = (x: number): string => `M${x + 0.15} ${yOf(0)}h.7V${yOf(sizes[x]!)}h-.7z`
+  return (
+    <Panel title={scales[props.by].title}>
+      <p class="ends">
+        <span>{describe(bars.at(picked.value)!)}</span>
+        <span class="note">
+          <Ether wei={sum(bars.map(({ wei = 0n }) => wei))} /> in all
+        </span>
+      </p>
+      <svg
+        class="bars"
+        viewBox={`0 0 ${bars.length} 100`}
+        preserveAspectRatio="none"
+        role="img"
+        aria-label={known.map(describe).join(", ")}
+      >
+        {bars.map((bar, x) => (
+          <g key={x} class={bar === bars.at(picked.value) ? "picked" : ""} onPointerEnter={() => (picked.value = x)}>
+            <rect class={bar.wei === undefined ? "unknown" : "slot"} x={x} width="1" height="100" />
+            {bar.wei !== undefined && <path class={bar.wei < 0n ? "loss" : ""} d={outline(x)} />}
+          </g>
+        ))}
+      </svg>
+      <p class="ends note">
+        <span>{bars[0]!.label}</span>
+        {known.length < bars.length && <span>shaded: not counted</span>}
+        <span>{bars.at(-1)!.label} UTC</span>
+      </p>
+    </Panel>
+  )
+}
+
+export const ProfitPanels = (): VNode | null => {
+  const profit = earnings.value?.profit
+  return profit === undefined ? null : (
+    <>
+      <Sums profit={profit} />
+      <History profit={profit} by="hours" />
+      <History profit={profit} by="days" />
+    </>
+  )
+}
