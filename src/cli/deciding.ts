@@ -6,9 +6,10 @@ import { Flag } from "effect/cli"
 import { refuse } from "../rollup/decisions/Proposal.ts"
 import { type FileStep, openConfig, openJoin, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
 import { ProviderList } from "./providerList.ts"
+import { findRollupFile } from "./rollupFile.ts"
 
-export const config = Flag.String("config").pipe(
-  Flag.withDescription("The deployed rollup.json, with join.json in its folder")
+const config = Flag.String("config").pipe(
+  Flag.withDescription("The rollup's configuration (default without --join: rollup.json)")
 )
 export const join = Flag.String("join").pipe(Flag.withDescription("The rollup's join.json"))
 export const l1 = Flag.String("l1").pipe(
@@ -25,7 +26,9 @@ interface RollupFlags {
 }
 
 export const openRollup = Effect.fnUntraced(function*({ config, join, l1 }: RollupFlags): FileStep<RollupFiles> {
-  if (Option.isSome(config) && Option.isNone(join) && l1.length === 0) return yield* openConfig(config.value)
+  if (Option.isNone(join) && l1.length === 0) {
+    return yield* openConfig(yield* findRollupFile(config, "--join join.json and --l1 URL"))
+  }
   if (Option.isNone(config) && Option.isSome(join) && l1.length > 0) return yield* openJoin(join.value, l1.join(","))
   return yield* refuse("name the rollup either with --config rollup.json, or with --join join.json and --l1 URL")
 })

@@ -20,6 +20,7 @@ import { usualSettling } from "../laboratory/market/Market.ts"
 import { readTerms } from "../laboratory/market/Study.ts"
 import { deployLines, type Outlook } from "./deployLines.ts"
 import { toStderr, withSentences } from "./log.ts"
+import { rollupFile } from "./rollupFile.ts"
 
 const withoutCeiling = "blocks that are over half full raise the prover price without limit, and the rollup's " +
   "account pays it: set `price.ceiling`, or set `price.demand` to false if users do not pay that price"
@@ -50,7 +51,7 @@ const readOutlook = Effect.fnUntraced(function*(config: string) {
 export const deploy = Command.make(
   "deploy",
   {
-    config: Flag.String("config").pipe(Flag.withDescription("Description of the rollup, a JSON file; see docs/rollup/deployment.md")),
+    config: rollupFile,
     source: Flag.String("source").pipe(Flag.withDescription("URL or command of a node of the chain, if the file has a `source`"), Flag.optional),
     dryRun: Flag.Boolean("dry-run").pipe(Flag.withDescription("Check everything and print the cost, but send nothing"), Flag.withDefault(false)),
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print the content of join.json as the last line"), Flag.withDefault(false))

@@ -20,7 +20,7 @@ import { type PreparedKey, prepareKey } from "./init/accountKey.ts"
 import { askForCost, askForLedger, askForProvider, askForTrust, InitStopped, type Step } from "./init/questions.ts"
 import { chooseLimits } from "./init/spendingLimits.ts"
 import { summarise } from "./init/summary.ts"
-import { print } from "./output.ts"
+import { printLines } from "./output.ts"
 import { ProviderList } from "./providerList.ts"
 
 const optional = <A>(flag: Flag.Flag<A>, description: string): Flag.Flag<A | undefined> => {
@@ -128,7 +128,7 @@ export const init = Command.make(
     const key = yield* prepareKey(given, isDevelopmentChain(rollup.chainId))
     const summary = yield* summarise({ config, key, limits, node, rollup })
     yield* writeFiles(config, json, key)
-    yield* print(false, {}, summary)
+    yield* printLines(summary)
   })
 ).pipe(
   Command.withExamples([

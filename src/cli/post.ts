@@ -7,11 +7,12 @@ import { postRollup } from "../rollup/PostRollup.ts"
 import { headOf } from "../rollup/Head.ts"
 import { hostNamesFlag, serverFlags } from "./serverFlags.ts"
 import { withServerLog } from "./log.ts"
+import { rollupFile } from "./rollupFile.ts"
 
 export const post = Command.make(
   "post",
   {
-    config: Flag.String("config").pipe(Flag.withDescription("The deployed rollup.json, with join.json in its folder")),
+    config: rollupFile,
     registersOnly: Flag.Boolean("register-only").pipe(
       Flag.withDescription("Pay for no blocks, as a standby under another account must"),
       Flag.withDefault(false)

@@ -12,9 +12,10 @@ import { draftHandOver, draftNaming, draftSwitchOff, draftUpgrade, draftWindDown
 import { reviewProposal } from "../rollup/decisions/Review.ts"
 import { type FileStep, openConfig, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
 import { proposalOf, readRegistry, type Registry } from "../rollup/decisions/Standing.ts"
-import { config, openRollup, rollupFlags } from "./deciding.ts"
+import { openRollup, rollupFlags } from "./deciding.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { toStderr, withSentences } from "./log.ts"
+import { rollupFile } from "./rollupFile.ts"
 
 const output = {
   out: Flag.String("out").pipe(Flag.withDescription("File for the proposal")),
@@ -56,7 +57,7 @@ const write = Effect.fnUntraced(function*<Files extends RollupFiles>(
 
 const handOver = Command.make(
   "hand-over",
-  { config, ...output },
+  { config: rollupFile, ...output },
   (flags) => write(flags, openConfig(flags.config), draftHandOver)
 ).pipe(
   Command.withDescription("Propose the edited `validators` of rollup.json as the next set"),
@@ -106,9 +107,9 @@ const upgrade = Command.make(
     const named = withdraw ? zeroAddress : successor
     yield* write(flags, openRollup(flags), (files, registry) => {
       if (named !== undefined) return Effect.succeed(draftNaming(registry, named, fromBlock))
-      if (Option.isNone(flags.config))
+      if (files.config === undefined)
         return Effect.fail(refuse("a successor is deployed from rollup.json. Pass it with --config"))
-      return draftUpgrade({ ...files, config: flags.config.value }, registry, resumeAt)
+      return draftUpgrade({ ...files, config: files.config }, registry, resumeAt)
     })
   })
 ).pipe(
@@ -122,7 +123,7 @@ const upgrade = Command.make(
 const windDown = Command.make(
   "wind-down",
   {
-    config,
+    config: rollupFile,
     to: typedFlag("to", Address).pipe(Flag.withDescription("Account that gets the fund and the reserve")),
     ...output
   },

@@ -16,6 +16,7 @@ import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { json, print } from "./output.ts"
 import { confirmInputs, type Inputs, inputs, optional, scenarioOf } from "./simulateInputs.ts"
 import { answerLines, figureLines } from "./simulateLines.ts"
+import { rollupFile } from "./rollupFile.ts"
 
 /** Prints each stage on standard error. On a terminal, one line shows the stage and its percentage. */
 const makeProgress = (): OnProgress => {
@@ -63,9 +64,7 @@ const checkReport = Effect.fnUntraced(function*(path: string) {
 export const simulate = Command.make(
   "simulate",
   {
-    config: Flag.String("config").pipe(
-      Flag.withDescription("Description of the rollup, a JSON file; see docs/rollup/deployment.md")
-    ),
+    config: rollupFile,
     inputs,
     engine: Flag.Literals("engine", ["pure", "nodes"]).pipe(
       Flag.withDescription("pure runs months, nodes runs hours"),

@@ -14,6 +14,7 @@ import { ProviderList } from "./providerList.ts"
 import { serverFlags } from "./serverFlags.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { withServerLog } from "./log.ts"
+import { rollupFile } from "./rollupFile.ts"
 
 const create = Command.make(
   "create",
@@ -68,7 +69,7 @@ const certify = Command.make(
   "certify",
   {
     keyFile: Flag.String("key-file").pipe(Flag.withDescription("File with the validator's secret key")),
-    config: Flag.String("config").pipe(Flag.withDescription("The deployed rollup.json, with addresses.json in its folder")),
+    config: rollupFile,
     record: Flag.String("record").pipe(Flag.withDescription("Remember what was signed in this file, to refuse conflicts across runs"), Flag.optional)
   },
   Effect.fn(

@@ -13,12 +13,15 @@ import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deplo
 import { decidedIn, deploymentRules, type Expected, fundsOf, lacksOf, type Requirement, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { rulesIn } from "../../chains/l1/contracts/MarketCheck.ts"
 import { describedBy } from "../../chains/l1/contracts/Successors.ts"
+import { urlsOf } from "../../chains/l1/Providers.ts"
 import { WithBootstrap } from "../../chains/Multiaddress.ts"
-import { decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
+import { ConfigurationUnusable, decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { editionOf } from "../../rollup/Defaults.ts"
 import { compiledContracts, configuredDeployment, readRollup } from "../../rollup/deploy/ConfiguredRollup.ts"
 import { withoutMarket } from "../../rollup/deploy/MarketSummary.ts"
+import { openConfig } from "../../rollup/decisions/RollupFiles.ts"
 import { ProviderList } from "../providerList.ts"
+import { findRollupFile } from "../rollupFile.ts"
 import { withSentences } from "../log.ts"
 import { type Check, Finding, report, Unchecked } from "./Findings.ts"
 
@@ -76,11 +79,34 @@ const uncheckedIn = ({ parameters, validators }: Expected): ReadonlyArray<Check>
     : [])
 ]
 
+interface Given {
+  readonly file: Option.Option<string>
+  readonly l1: ReadonlyArray<string>
+  readonly config: Option.Option<string>
+}
+
+/** With a file, nothing has a default: a prover must not check a rollup through a provider that its team chose. */
+const withDefaults = Effect.fnUntraced(function*({ config, file, l1 }: Given) {
+  if (Option.isSome(file)) {
+    if (l1.length > 0) return { file: file.value, l1, config }
+    return yield* new ConfigurationUnusable({ path: file.value, reason: "name an L1 provider for it with --l1 URL" })
+  }
+  const rollup = yield* openConfig(yield* findRollupFile(config, "its join.json and --l1 URL"))
+  return { file: rollup.join, l1: l1.length > 0 ? l1 : urlsOf(rollup.url), config: Option.some(rollup.config) }
+})
+
 export const checkDeployment = Command.make(
   "deployment",
   {
-    file: Argument.String("file").pipe(Argument.withDescription("join.json or addresses.json of the rollup")),
-    l1: Flag.String("l1").pipe(Flag.withSchema(ProviderList), Flag.withDescription("JSON-RPC URL of L1. Repeat it for further providers"), Flag.atLeast(1)),
+    file: Argument.String("file").pipe(
+      Argument.withDescription("join.json or addresses.json (default: check the rollup of rollup.json)"),
+      Argument.optional
+    ),
+    l1: Flag.String("l1").pipe(
+      Flag.withSchema(ProviderList),
+      Flag.withDescription("JSON-RPC URL of L1. Repeat it for further providers"),
+      Flag.atLeast(0)
+    ),
     config: Flag.String("config").pipe(Flag.withDescription("rollup.json, to compare its values and keys, too"), Flag.optional),
     asProver: Flag.Boolean("as-prover").pipe(
       Flag.withDescription("Report low funds as a remark: they do not risk a bond"),
@@ -88,7 +114,8 @@ export const checkDeployment = Command.make(
     ),
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object"), Flag.withDefault(false))
   },
-  Effect.fn(function*({ asProver, config, file, json, l1 }) {
+  Effect.fn(function*({ asProver, json, ...given }) {
+    const { config, file, l1 } = yield* withDefaults(given)
     const { deployment, expected: stated } = yield* withSentences(readExpected(file, config))
     const client = readerOf({ url: l1, chainId: deployment.chainId })
     // The checks below say why the contracts do not answer.

@@ -5,8 +5,11 @@ import { Effect, Option, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { urlsOf } from "../../chains/l1/Providers.ts"
+import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { readCertification } from "../../rollup/Certification.ts"
+import { openConfig } from "../../rollup/decisions/RollupFiles.ts"
 import { ProviderList } from "../providerList.ts"
+import { findRollupFile } from "../rollupFile.ts"
 import { type Check, report } from "./Findings.ts"
 import { ledgerChecks } from "./LedgerChecks.ts"
 
@@ -16,10 +19,23 @@ const checkAt = <R>(url: string, check: Check<R>): Check<R> => {
   return { ...check, subject: named(check.subject), ...(check.needs !== undefined && { needs: named(check.needs) }) }
 }
 
+/** With a URL, only `--config` adds a rollup: the one in the working directory may have nothing to do with that URL. */
+const withDefaults = Effect.fnUntraced(function*(url: Option.Option<string>, config: Option.Option<string>) {
+  if (Option.isSome(url)) return { url: url.value, config }
+  const path = yield* findRollupFile(config, "the URL of its ledger")
+  const { ledger } = (yield* openConfig(path)).deployment
+  if (ledger !== undefined) return { url: ledger.url, config: Option.some(path) }
+  return yield* new ConfigurationUnusable({ path, reason: "it was deployed without `ledger.url`, so name the URL" })
+})
+
 export const checkLedger = Command.make(
   "ledger",
   {
-    url: Argument.String("url").pipe(Argument.withSchema(ProviderList), Argument.withDescription("URL of the ledger, or several with commas between them")),
+    url: Argument.String("url").pipe(
+      Argument.withSchema(ProviderList),
+      Argument.withDescription("URL of the ledger, or several with commas (default: those of rollup.json)"),
+      Argument.optional
+    ),
     blocks: Flag.Int("blocks").pipe(
       Flag.withSchema(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 10_000 }))),
       Flag.withDescription("Number of blocks to check, from block 1 on (default 10)"),
@@ -32,7 +48,8 @@ export const checkLedger = Command.make(
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object as the last line"), Flag.withDefault(false))
   },
   Effect.fn(
-    function*({ blocks, config, json, url }) {
+    function*({ blocks, json, ...given }) {
+      const { config, url } = yield* withDefaults(given.url, given.config)
       const deployed = yield* Option.match(config, { onNone: () => Effect.undefined, onSome: readCertification })
       const urls = urlsOf(url)
       const all = yield* Effect.forEach(urls, (each) => ledgerChecks(each, { blocks, deployed }))
