@@ -12,6 +12,7 @@ import { ValidatorKey } from "../domain/QuorumCertificate.ts"
 import { DeployedSource } from "../domain/source/SourceChain.ts"
 import { field, valueAt } from "../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeDocument, readDocument, writeJson } from "../platform/config/ConfigurationFile.ts"
+import { Mebibytes } from "../platform/config/TypedValues.ts"
 import { Deployment } from "./l1/contracts/Deployment.ts"
 import { urlsOf } from "./l1/Providers.ts"
 
@@ -60,7 +61,10 @@ export const defaultMaxWitnessFile = 4_096
 
 export const LedgerConfig = Schema.Struct({
   url: field("Read the rollup's ledger from these servers: one HTTP address or a list", HttpUrls),
-  maxWitnessFile: field(`Download witness files of at most this many MiB (default: ${defaultMaxWitnessFile})`, Schema.optionalKey(natural))
+  maxWitnessFile: field(
+    `Download witness files of at most this many MiB (default: ${defaultMaxWitnessFile})`,
+    Schema.optionalKey(Mebibytes)
+  )
 })
 
 /** Confirmations that a transaction needs, unless a configuration says otherwise. */

@@ -10,6 +10,7 @@ import type { BlockWitness } from "../../domain/BlockWitness.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import { blockStatement, type Leaf } from "../../domain/Proof.ts"
 import { scratchFolder } from "../../platform/files/ScratchFolder.ts"
+import { machineMebibytes } from "../../platform/process/MachineMemory.ts"
 import { startProcess } from "../../proofs/command/CommandProcess.ts"
 import type { OpenCommand } from "../../proofs/command/CommandProofs.ts"
 import { localWitness } from "../../proofs/command/LocalWitness.ts"
@@ -18,6 +19,7 @@ import type { OnProgress } from "../../proofs/ProofSystem.ts"
 import { encodeMerges, joinWorkTrees } from "../../proofs/WorkTree.ts"
 import { readCreationCode } from "../../rollup/deploy/VerifierCode.ts"
 import { type Check, Finding, Unchecked } from "./Findings.ts"
+import { manifestChecks } from "./ManifestCheck.ts"
 import { type VerifierCall, verifierOnAnvil, verifierOnL1 } from "./Verifier.ts"
 
 /** Sentences of `docs/rollup/proof-systems.md` and `docs/rollup/prover-protocol.md`. */
@@ -178,6 +180,7 @@ export const proverChecks = Effect.fnUntraced(function*(
   ]
 
   return [
+    ...manifestChecks(manifest, machineMebibytes()),
     // A zkVM's proofs take hours, and a fault of the contract shows at once.
     { subject: "the contract", look: checkKeys },
     ...manifest.protocol === 2 ? processChecks(command, witnesses[0]) : [],

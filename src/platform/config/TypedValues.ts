@@ -1,7 +1,7 @@
 /**
  * Rewrites one value from the form that a person typed into the form that its schema reads. So the schemas stay
  * strict for peers, the ledger and L1. A schema says by the annotation `typedAs` if it is an amount of wei, an
- * address, or a text that must stay as it is.
+ * address, a size, or a text that must stay as it is.
  */
 import { Result, Schema, type SchemaAST } from "effect"
 import { getAddress } from "viem/utils"
@@ -11,6 +11,9 @@ import { expandPath, needsShell } from "./TypedPath.ts"
 
 /** A text in which every character counts, such as an argument of a program. */
 export const Verbatim = Schema.String.annotate({ typedAs: "verbatim" })
+
+/** A size of memory or of a file. */
+export const Mebibytes = Schema.Int.annotate({ typedAs: "MiB" }).check(Schema.isGreaterThanOrEqualTo(1))
 
 /**
  * The value in its strict form, or what was expected and why. A value of quite another kind is left for the schema
@@ -31,8 +34,10 @@ const wei = (value: unknown): Rewritten =>
     ? Result.map(parseAmount(String(value), "wei"), String)
     : Result.fail(typeof value === "number" ? `${amountForm}: put the value in quotes, with its unit` : amountForm)
 
-const wholeNumber = (value: unknown): Result.Result<bigint, string> => {
-  const form = "a whole number without a unit, such as 8"
+const countForm = "a whole number without a unit, such as 8"
+const sizeForm = "a whole number of MiB without the unit, such as 20480 for 20 GiB"
+
+const wholeNumber = (value: unknown, form = countForm): Result.Result<bigint, string> => {
   if (typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER)
     return Result.fail(`${form}: put so large a number in quotes`)
   if (typeof value !== "string" && typeof value !== "number") return Result.fail(form)
@@ -96,6 +101,7 @@ export const rewriteValue = (ast: SchemaAST.AST, value: unknown, folder: string)
   if (typedAs === "verbatim" || value === undefined) return Result.succeed(value)
   if (typedAs === "wei") return wei(value)
   if (typedAs === "address") return address(value)
+  if (typedAs === "MiB") return Result.map(wholeNumber(value, sizeForm), Number)
   if (hasCheck(ast, "isStringBigInt")) return Result.map(wholeNumber(value), String)
   const word = typeof value === "object" ? undefined : String(value).trim().toLowerCase()
   switch (ast._tag) {

@@ -11,7 +11,7 @@ import { ProofSystemId } from "../../domain/Proof.ts"
 import type { ProofTimes } from "../../domain/ProofTimes.ts"
 import { decodeDocument, type Document, parseDocument } from "../../platform/config/ConfigurationFile.ts"
 import { decodeText } from "../../platform/config/SmallFile.ts"
-import { Verbatim } from "../../platform/config/TypedValues.ts"
+import { Mebibytes, Verbatim } from "../../platform/config/TypedValues.ts"
 import { type KeyFileError, KeyFileMissing, ManifestInvalid, readManifestBytes } from "../keys/CircuitManifest.ts"
 import { MaxProofBytes } from "../ProofFiles.ts"
 
@@ -30,7 +30,11 @@ const Timeouts = Schema.Struct({
 })
 export type Timeouts = typeof Timeouts.Type
 
-const Memory = Schema.Struct({ prove: Schema.optionalKey(natural), merge: Schema.optionalKey(natural), encode: Schema.optionalKey(natural) })
+const Memory = Schema.Struct({
+  prove: Schema.optionalKey(Mebibytes),
+  merge: Schema.optionalKey(Mebibytes),
+  encode: Schema.optionalKey(Mebibytes)
+})
 
 const Durations = Schema.Struct({ prove: Schema.optionalKey(Timeout), merge: Schema.optionalKey(Timeout), encode: Schema.optionalKey(Timeout) })
 

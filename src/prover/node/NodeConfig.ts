@@ -33,6 +33,7 @@ import { nearest } from "../../platform/config/Nearest.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import { isNamedLikeKey } from "../../platform/config/PrivateFile.ts"
 import { rewriteJson } from "../../platform/config/TypedJson.ts"
+import { Mebibytes } from "../../platform/config/TypedValues.ts"
 import { ownVariables } from "../../platform/config/Variables.ts"
 import { Address as SocketAddress } from "../../platform/net/SecureSocket.ts"
 import { endpointOf } from "../gossip/discovery/AddressRule.ts"
@@ -182,7 +183,7 @@ export const ClusterConfig = Schema.Struct({
   advertise: field("Let the other hosts connect to this host name (default: listen.host)", Schema.optionalKey(Schema.NonEmptyString)),
   roles: field("Take these roles: control, prover or both", defaulting(Schema.NonEmptyArray(HostRole), ["control", "prover"])),
   cores: field("Use at most this many cores for proofs (default: all)", Schema.optionalKey(natural)),
-  memory: field("Use at most this much memory for proofs, in MiB (default: all)", Schema.optionalKey(natural)),
+  memory: field("Use at most this much memory for proofs, in MiB (default: all)", Schema.optionalKey(Mebibytes)),
   sizes: field("Accept jobs of these sizes: small, big or both", defaulting(Schema.NonEmptyArray(JobSize), ["small", "big"])),
   /** Other hosts then start the unfinished ones again. */
   drainWithin: field("Finish running proofs within this time when told to stop", defaulting(FiniteDuration, Duration.seconds(30)))

@@ -65,6 +65,11 @@ describe("lignum check prover", () => {
     assert.deepStrictEqual(missing, ["the contract", "verify refuses appended bytes"])
   })
 
+  it("finds figures in the manifest with which no proof gets made", async () => {
+    const { missing } = await check({ protocol: 2, manifest: { memory: { prove: 20e9 }, durations: { prove: "2h" } } })
+    assert.deepStrictEqual(missing, ["the manifest's memory", "the manifest's durations"])
+  })
+
   it("finds an ignored cancel", async () => {
     const options = { seconds: { prove: 3 }, manifest: { timeouts: { cancel: "100 millis" } } }
     assert.deepStrictEqual((await check(options, ["prover.mts", "open.get(message.id)?.abort()", "return"])).missing, ["cancel"])
