@@ -5,12 +5,14 @@
 import { Effect, FileSystem, Option } from "effect"
 import { Command, Flag } from "effect/cli"
 import { basename, dirname, relative, resolve } from "node:path"
+import { pathToFileURL } from "node:url"
 import { type JoinFile, readJoinFile } from "../chains/JoinFile.ts"
 import { urlsOf } from "../chains/l1/Providers.ts"
 import { isDevelopmentChain } from "../domain/DevelopmentChain.ts"
 import { AmountWithUnit } from "../domain/Ether.ts"
 import { ConfigurationUnusable, documentOf, writeJson } from "../platform/config/ConfigurationFile.ts"
 import { writePrivateFile } from "../platform/config/PrivateFile.ts"
+import { packageRoot } from "../platform/process/Folders.ts"
 import { readKeyFolder } from "../proofs/KeyFolder.ts"
 import { describeCommands } from "../prover/node/KeyCommands.ts"
 import { readNodeConfig } from "../prover/node/NodeConfig.ts"
@@ -99,11 +101,14 @@ const chooseSections = Effect.fnUntraced(function*(given: Flags, rollup: JoinFil
   }
 })
 
+/** Lets editors complete and check the file. A URL stays right when the operator moves the file. */
+const $schema = pathToFileURL(resolve(packageRoot, "schemas", "prover.schema.json")).href
+
 /** Writes both files or neither. The key comes last, so that `init` never has to delete a key. */
 const writeFiles = Effect.fnUntraced(function*(config: string, json: object, key: PreparedKey): Step<void> {
   const fs = yield* FileSystem.FileSystem
   // Only its owner may read the file, because the provider's address may contain a key.
-  yield* writeJson(config, json, 0o600)
+  yield* writeJson(config, { $schema, ...json }, 0o600)
   if (key.content === undefined) return
   yield* Effect.onError(writePrivateFile(key.keyFile, key.content), () => Effect.ignore(fs.remove(config)))
 }, Effect.uninterruptible)

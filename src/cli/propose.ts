@@ -1,7 +1,7 @@
 /**
  * `lignum propose`: writes a decision into a file, for the validators to approve.
  */
-import { Duration, Effect, FileSystem, Option, Schema } from "effect"
+import { Duration, Effect, FileSystem, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { PositiveDuration } from "../domain/FiniteDuration.ts"
 import { Address, zeroAddress } from "../domain/Hash.ts"

@@ -10,7 +10,7 @@ import { type CallGas, callGasOf } from "../domain/fees/CallGas.ts"
 import { rulesFor, sizeWithin, type SizingTerms, type UpdateSize, updateSizeFor } from "../domain/fees/MarketSizing.ts"
 import { FiniteDuration } from "../domain/FiniteDuration.ts"
 import type { ProofSystemId } from "../domain/Proof.ts"
-import { valueAt } from "../platform/config/ConfigurationFields.ts"
+import { field, valueAt } from "../platform/config/ConfigurationFields.ts"
 
 /** The range of `highestBaseFee`: 0.001 to 10,000 gwei. */
 export const [lowestBaseFee, highestBaseFeeLimit] = [10n ** 6n, 10n ** 13n]
@@ -19,22 +19,41 @@ const Gas = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 30_000_000 
 const Amount = AmountWithUnit.check(Schema.makeFilter((wei: bigint) => wei < 1n << 79n || "less than 600,000 ETH"))
 
 export const MarketSection = Schema.Struct({
-  /** The rollup stays live up to this base fee, and its settlement fund refunds no higher one. */
-  highestBaseFee: AmountWithUnit.check(
-    Schema.makeFilter((wei: bigint) => (wei >= lowestBaseFee && wei <= highestBaseFeeLimit) || `a base fee from 0.001 to 10,000 gwei, such as "100 gwei"`)
+  highestBaseFee: field(
+    "The rollup stays live up to this base fee, and its settlement fund refunds no higher one",
+    AmountWithUnit.check(
+      Schema.makeFilter((wei: bigint) =>
+        (wei >= lowestBaseFee && wei <= highestBaseFeeLimit) ||
+        `a base fee from 0.001 to 10,000 gwei, such as "100 gwei"`
+      )
+    )
   ),
-  /** The gas of an update without its blocks, and of each block. Default: measured, for the built-in proof systems. */
-  gas: Schema.optionalKey(Schema.Struct({ update: Gas, block: Gas })),
-  /** What the settlement fund holds beyond the cost of the blocks that wait. Default: two updates at the highest fee. */
-  advance: Schema.optionalKey(Amount),
-  /** The least pot of a block. Default: a quarter of the pot at the target and the floor. */
-  minPot: Schema.optionalKey(Amount),
-  rollover: defaulting(Schema.Boolean, true),
-  assignedBlocks: defaulting(Schema.Boolean, false),
-  /** Idle time from which flags count. Default: a little more than the provers' patience. */
-  signalIdle: Schema.optionalKey(FiniteDuration.check(
-    Schema.makeFilter((time: Duration.Duration) => Duration.toDays(time) <= 1 || "at most a day")
-  ))
+  gas: field(
+    "The gas of an update. Default: measured, for the built-in proof systems",
+    Schema.optionalKey(Schema.Struct({
+      update: field("Gas without the blocks", Gas),
+      block: field("Gas of each block", Gas)
+    }))
+  ),
+  advance: field(
+    "What the settlement fund holds beyond the cost of the blocks that wait. Default: two updates at the highest fee",
+    Schema.optionalKey(Amount)
+  ),
+  minPot: field(
+    "The least pot of a block. Default: a quarter of the pot at the target and the floor",
+    Schema.optionalKey(Amount)
+  ),
+  rollover: field("Whether unearned redundancy shares go to later turns", defaulting(Schema.Boolean, true)),
+  assignedBlocks: field(
+    "Whether a block's prover fees go only to the prover that it is assigned to",
+    defaulting(Schema.Boolean, false)
+  ),
+  signalIdle: field(
+    "Idle time from which flags count. Default: a little more than the provers' patience",
+    Schema.optionalKey(FiniteDuration.check(
+      Schema.makeFilter((time: Duration.Duration) => Duration.toDays(time) <= 1 || "at most a day")
+    ))
+  )
 })
 export type MarketSection = typeof MarketSection.Type
 

@@ -15,7 +15,7 @@ import { RewardShares } from "../domain/contracts/Rewards.ts"
 import { HttpUrl, HttpUrls, LedgerConfig } from "../chains/JoinFile.ts"
 import { genesisBatch } from "../domain/source/Batch.ts"
 import { WithBootstrap } from "../chains/Multiaddress.ts"
-import { valueAt } from "../platform/config/ConfigurationFields.ts"
+import { field, valueAt } from "../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeDocument, type Document, readConfigurationFile, readDocument } from "../platform/config/ConfigurationFile.ts"
 import { isObject, rewriteJson } from "../platform/config/TypedJson.ts"
 import { expandPath } from "../platform/config/TypedPath.ts"
@@ -65,38 +65,80 @@ const money = <S extends Schema.Codec<bigint, string>>(parameter: S) =>
   AmountWithUnit.pipe(Schema.decodeTo(parameter, SchemaTransformation.transform({ decode: String, encode: BigInt })))
 
 const Shares = Schema.Struct({
-  leaf: percentage(RewardShares.fields.leaf),
-  merge: percentage(RewardShares.fields.merge),
-  submission: percentage(RewardShares.fields.submission),
-  redundancy: percentage(RewardShares.fields.redundancy),
-  reserve: percentage(RewardShares.fields.reserve)
+  leaf: field("For the block's prover", percentage(RewardShares.fields.leaf)),
+  merge: field("For the provers that merged its proof", percentage(RewardShares.fields.merge)),
+  submission: field("For the sender of the update", percentage(RewardShares.fields.submission)),
+  redundancy: field("For a second proof of the update", percentage(RewardShares.fields.redundancy)),
+  reserve: field("For the protocol reserve", percentage(RewardShares.fields.reserve))
 }).pipe(Schema.decodeTo(RewardShares))
 
 /** The protocol's parameters with units. Each has a default ("Parameters" in `docs/spec/README.md`). */
 const Parameters = Schema.Struct({
-  idleFallback: defaulting(Time, defaultParameters.idleFallback),
-  turnLength: defaulting(Time, defaultParameters.turnLength),
-  leaveDelay: defaulting(Time, defaultParameters.leaveDelay),
-  redundancyWindow: defaulting(Time, defaultParameters.redundancyWindow),
-  crossSystemRedundancy: defaulting(fields.crossSystemRedundancy, defaultParameters.crossSystemRedundancy),
-  proofDeadline: defaulting(Time, defaultParameters.proofDeadline),
-  successionDelay: defaulting(Time, defaultParameters.successionDelay),
-  targetLag: defaulting(Time, defaultParameters.targetLag),
-  bonusRamp: defaulting(Time, defaultParameters.bonusRamp),
-  signalEpoch: defaulting(Time, newParameters.signalEpoch),
-  reputationHalfLife: defaulting(Time, defaultParameters.reputationHalfLife),
-  designation: defaulting(fields.designation, defaultParameters.designation),
-  fallbackBounty: defaulting(money(fields.fallbackBounty), defaultParameters.fallbackBounty),
-  bonusCap: defaulting(money(fields.bonusCap), defaultParameters.bonusCap),
-  submissionGas: defaulting(fields.submissionGas, defaultParameters.submissionGas),
-  bond: defaulting(money(fields.bond), defaultParameters.bond),
-  minUpdates: defaulting(fields.minUpdates, defaultParameters.minUpdates),
-  signalQuorum: defaulting(percentage(fields.signalQuorum), defaultParameters.signalQuorum),
-  signalCap: defaulting(percentage(fields.signalCap), defaultParameters.signalCap),
-  signalStep: defaulting(factor(fields.signalStep), defaultParameters.signalStep),
-  signalMax: defaulting(factor(fields.signalMax), defaultParameters.signalMax),
-  signalDecay: defaulting(factor(fields.signalDecay), defaultParameters.signalDecay),
-  shares: defaulting(Shares, defaultParameters.shares)
+  idleFallback: field("Idle time after which turns begin", defaulting(Time, defaultParameters.idleFallback)),
+  turnLength: field("Length of one turn", defaulting(Time, defaultParameters.turnLength)),
+  leaveDelay: field("Time until a prover that left gets its bond", defaulting(Time, defaultParameters.leaveDelay)),
+  redundancyWindow: field(
+    "Time after an update in which its second proof is paid",
+    defaulting(Time, defaultParameters.redundancyWindow)
+  ),
+  crossSystemRedundancy: field(
+    "Whether the second proof must use another proof system",
+    defaulting(fields.crossSystemRedundancy, defaultParameters.crossSystemRedundancy)
+  ),
+  proofDeadline: field(
+    "Idle time after which a revert of unproven checkpoints can be announced",
+    defaulting(Time, defaultParameters.proofDeadline)
+  ),
+  successionDelay: field(
+    "Time until an approved upgrade is active",
+    defaulting(Time, defaultParameters.successionDelay)
+  ),
+  targetLag: field("Age from which a waiting block earns a bonus", defaulting(Time, defaultParameters.targetLag)),
+  bonusRamp: field("Time in which the bonus grows to its cap", defaulting(Time, defaultParameters.bonusRamp)),
+  signalEpoch: field(
+    "How often the provers' flags move the price. A `market` changes the default",
+    defaulting(Time, newParameters.signalEpoch)
+  ),
+  reputationHalfLife: field(
+    "Time in which a prover's reputation halves",
+    defaulting(Time, defaultParameters.reputationHalfLife)
+  ),
+  designation: field("Whom a turn serves", defaulting(fields.designation, defaultParameters.designation)),
+  fallbackBounty: field(
+    "What the reserve pays for an update that ends the turns",
+    defaulting(money(fields.fallbackBounty), defaultParameters.fallbackBounty)
+  ),
+  bonusCap: field("The largest bonus of one block", defaulting(money(fields.bonusCap), defaultParameters.bonusCap)),
+  submissionGas: field(
+    "Gas for each block that its pot refunds to the update's sender. 0 with a `market`",
+    defaulting(fields.submissionGas, defaultParameters.submissionGas)
+  ),
+  bond: field("What a prover deposits to get turns", defaulting(money(fields.bond), defaultParameters.bond)),
+  minUpdates: field(
+    "Updates that a prover must have been paid for before it may flag",
+    defaulting(fields.minUpdates, defaultParameters.minUpdates)
+  ),
+  signalQuorum: field(
+    "Part of all reputation whose flags raise the price",
+    defaulting(percentage(fields.signalQuorum), defaultParameters.signalQuorum)
+  ),
+  signalCap: field(
+    "Part of all reputation that one flag weighs at most",
+    defaulting(percentage(fields.signalCap), defaultParameters.signalCap)
+  ),
+  signalStep: field(
+    "The price's factor after an epoch with a quorum",
+    defaulting(factor(fields.signalStep), defaultParameters.signalStep)
+  ),
+  signalMax: field(
+    "The most that flags multiply the price by",
+    defaulting(factor(fields.signalMax), defaultParameters.signalMax)
+  ),
+  signalDecay: field(
+    "The price's factor after an epoch without a quorum. A `market` changes the default",
+    defaulting(factor(fields.signalDecay), defaultParameters.signalDecay)
+  ),
+  shares: field("How a block's pot is split", defaulting(Shares, defaultParameters.shares))
 }).pipe(Schema.decodeTo(
   ProtocolParameters,
   SchemaTransformation.transform({
@@ -111,15 +153,20 @@ const noHash = toHex32(0n)
 /** The header of the first block. Only its state root has no default. */
 const Genesis = Schema.Struct({
   ...header,
-  parentHash: defaulting(header.parentHash, BlockHash.make(noHash)),
-  number: defaulting(header.number, BlockNumber.make(0)),
-  transactionsRoot: defaulting(header.transactionsRoot, TransactionsRoot.make(noHash)),
-  inbox: defaulting(header.inbox, noInbox),
-  proverGasUsed: defaulting(header.proverGasUsed, ProverGas.make(0n)),
-  proverPrice: defaulting(header.proverPrice, usualFloor),
-  proverFees: defaulting(header.proverFees, Wei.make(0n)),
-  signalMultiplier: defaulting(header.signalMultiplier, signalOne),
-  timestamp: defaulting(header.timestamp, 0n)
+  stateRoot: field("Commitment to the rollup's first state", header.stateRoot),
+  hashing: field("The hash function of all headers. Default: Poseidon2", header.hashing),
+  parentHash: field("Always 0", defaulting(header.parentHash, BlockHash.make(noHash))),
+  number: field("The first block's number", defaulting(header.number, BlockNumber.make(0))),
+  transactionsRoot: field(
+    "Commitment to the block's transactions",
+    defaulting(header.transactionsRoot, TransactionsRoot.make(noHash))
+  ),
+  inbox: field("Commitment to the messages from L1", defaulting(header.inbox, noInbox)),
+  proverGasUsed: field("Always 0", defaulting(header.proverGasUsed, ProverGas.make(0n))),
+  proverPrice: field("The first price, in wei per prover gas", defaulting(header.proverPrice, usualFloor)),
+  proverFees: field("Always 0", defaulting(header.proverFees, Wei.make(0n))),
+  signalMultiplier: field("The provers' multiplier, in millionths", defaulting(header.signalMultiplier, signalOne)),
+  timestamp: field("Seconds since 1970", defaulting(header.timestamp, 0n))
 }).check(rootsFitHashing).pipe(
   Schema.decodeTo(Schema.toType(Header), SchemaTransformation.transform({ decode: (fields) => new Header(fields), encode: (fields) => ({ ...fields }) })),
   Schema.check(
@@ -131,86 +178,141 @@ const Genesis = Schema.Struct({
 )
 
 export const Validator = Schema.Struct({
-  /** BLS12-381 key in G2, in the encoding of EIP-2537. */
-  publicKey: ValidatorKey,
-  /** The proof that the validator holds the key (CP-2). */
-  possession: HexBytes,
-  /** Where its `lignum validator run` answers. */
-  url: Schema.optionalKey(HttpUrl)
+  publicKey: field("BLS12-381 key in G2, in the encoding of EIP-2537", ValidatorKey),
+  possession: field("The proof that the validator holds the key", HexBytes),
+  url: field("Where its `lignum validator run` answers", Schema.optionalKey(HttpUrl))
 })
 
 /** The configuration of a deployment. Durations and amounts are texts with units. */
 export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
   l1: Schema.Struct({
-    /** JSON-RPC over HTTP: one provider, or several in order of preference. */
-    url: HttpUrls,
-    /** The deployment stops if the URL is of another chain. */
-    chainId: natural,
-    /** File with the key of the account that pays for the deployment, plain or encrypted. It has no rights afterwards. */
-    keyFile: Schema.optionalKey(Schema.String),
-    /** File with the password of an encrypted key. By default, a command asks in the terminal. */
-    passwordFile: Schema.optionalKey(Schema.String),
-    /** A remote signer in the place of `keyFile`. */
-    signer: Schema.optionalKey(Schema.Struct({ url: HttpUrl, account: Address })),
-    /** Confirmations that the contracts and the provers' transactions need. Default: 3, and 1 on a development chain. */
-    confirmations: Schema.optionalKey(natural),
-    /** Highest fee per gas that the account pays. Default: 100 gwei, and for the deployment at most four times the price at its start. */
-    maxFeePerGas: Schema.optionalKey(AmountWithUnit),
-    /** Highest and lowest tip. Defaults: 5 gwei and 0.001 gwei. */
-    maxPriorityFeePerGas: Schema.optionalKey(AmountWithUnit),
-    minPriorityFeePerGas: Schema.optionalKey(AmountWithUnit),
-    /** The most that gas may cost in 24 hours. Default: no limit. */
-    dailyBudget: Schema.optionalKey(AmountWithUnit),
-    /** How long a transaction may stay pending before it is replaced at a higher fee. Default: a minute. */
-    replaceAfter: Schema.optionalKey(PositiveDuration)
+    url: field("JSON-RPC over HTTP: one provider, or several in order of preference", HttpUrls),
+    chainId: field("The deployment stops if the URL is of another chain", natural),
+    keyFile: field(
+      "File with the key of the account that pays, plain or encrypted. The account has no special rights",
+      Schema.optionalKey(Schema.String)
+    ),
+    passwordFile: field(
+      "File with the password of an encrypted key. By default, a command asks in the terminal",
+      Schema.optionalKey(Schema.String)
+    ),
+    signer: field(
+      "A remote signer in the place of `keyFile`",
+      Schema.optionalKey(Schema.Struct({
+        url: field("The address of a web3signer in `eth1` mode", HttpUrl),
+        account: field(
+          "The signer's account that pays",
+          Address
+        )
+      }))
+    ),
+    confirmations: field(
+      "Confirmations that each transaction needs. Default: 3, and 1 on a development chain",
+      Schema.optionalKey(natural)
+    ),
+    maxFeePerGas: field(
+      "Highest fee per gas that the account pays. Default: 100 gwei, or more if the `market` needs it",
+      Schema.optionalKey(AmountWithUnit)
+    ),
+    maxPriorityFeePerGas: field("Highest tip. Default: 5 gwei", Schema.optionalKey(AmountWithUnit)),
+    minPriorityFeePerGas: field("Lowest tip. Default: 0.001 gwei", Schema.optionalKey(AmountWithUnit)),
+    dailyBudget: field(
+      "The most that gas may cost in 24 hours. Default: no limit",
+      Schema.optionalKey(AmountWithUnit)
+    ),
+    replaceAfter: field(
+      "How long a transaction may stay pending before it is replaced at a higher fee. Default: a minute",
+      Schema.optionalKey(PositiveDuration)
+    )
   }),
-  /** The existing chain that the rollup settles. Without it, a sequencer makes the blocks. */
-  source: Schema.optionalKey(SourceSection),
-  /** A file with a `source` leaves it out. */
-  genesis: Genesis,
-  /** The first validators, in the order of the signer bitmap. In the file, each one may be the name of a file with these fields. */
-  validators: Schema.NonEmptyArray(Validator).check(
-    Schema.isMaxLength(maxValidators),
-    Schema.makeFilter((validators: ReadonlyArray<typeof Validator.Type>) =>
-      new Set(validators.map(({ publicKey }) => publicKey)).size === validators.length || "validators with different keys"
+  source: field(
+    "The existing chain that the rollup settles. Without it, a sequencer makes the blocks",
+    Schema.optionalKey(SourceSection)
+  ),
+  genesis: field("The first block's header. A file with a `source` leaves it out", Genesis),
+  validators: field(
+    "The first validators, in the order of the signer bitmap. Each may be the name of a file with its fields",
+    Schema.NonEmptyArray(Validator).check(
+      Schema.isMaxLength(maxValidators),
+      Schema.makeFilter((validators: ReadonlyArray<typeof Validator.Type>) =>
+        new Set(validators.map(({ publicKey }) => publicKey)).size === validators.length ||
+        "validators with different keys"
+      )
     )
   ),
-  /** Folders of the proving keys, one for each proof system that L1 accepts. Provers prefer the first one. */
-  proofSystems: Schema.NonEmptyArray(Schema.Struct({ keys: Schema.String })),
-  /** Whether to allow development keys on a testnet. */
-  developmentKeys: defaulting(Schema.Boolean, false),
-  parameters: defaulting(Parameters, newParameters),
-  /** The deployment fills the protocol reserve up to this amount. Bounties and age bonuses are paid from it. Default: one `fallbackBounty`. */
-  reserve: Schema.optionalKey(money(Wei)),
+  proofSystems: field(
+    "Folders of the proving keys, one for each proof system that L1 accepts. Provers prefer the first one",
+    Schema.NonEmptyArray(Schema.Struct({
+      keys: field(
+        "The key folder",
+        Schema.String
+      )
+    }))
+  ),
+  developmentKeys: field("Whether to allow development keys on a testnet", defaulting(Schema.Boolean, false)),
+  parameters: field("The protocol's parameters", defaulting(Parameters, newParameters)),
+  reserve: field(
+    "What the deployment fills the protocol reserve up to, for bounties and bonuses. Default: one `fallbackBounty`",
+    Schema.optionalKey(money(Wei))
+  ),
   price: defaulting(
     Schema.Struct({
-      /** The lowest price of a unit of prover gas. */
-      floor: defaulting(money(ProverPrice), usualFloor),
-      /** Whether overdue blocks raise the price (FM-2). */
-      backlog: defaulting(Schema.Boolean, false),
-      /** Whether blocks that are more than half full raise the price. Default: only without a `source`. */
-      demand: Schema.optionalKey(Schema.Boolean),
-      /** The highest price of a unit of prover gas. Default: no limit. */
-      ceiling: Schema.optionalKey(money(ProverPrice)),
-      /** The prover fees of 24 hours above which the poster raises an alarm. It changes no header. */
-      dailyLimit: Schema.optionalKey(AmountWithUnit)
+      floor: field("The lowest price of a unit of prover gas", defaulting(money(ProverPrice), usualFloor)),
+      backlog: field("Whether overdue blocks raise the price", defaulting(Schema.Boolean, false)),
+      demand: field(
+        "Whether blocks that are more than half full raise the price. Default: only without a `source`",
+        Schema.optionalKey(Schema.Boolean)
+      ),
+      ceiling: field(
+        "The highest price of a unit of prover gas. Default: no limit",
+        Schema.optionalKey(money(ProverPrice))
+      ),
+      dailyLimit: field(
+        "The prover fees of 24 hours above which the poster raises an alarm. It changes no header",
+        Schema.optionalKey(AmountWithUnit)
+      )
     }).check(Schema.makeFilter(({ ceiling, floor }) => (ceiling ?? floor) >= floor || "a `ceiling` that is not below the `floor`")),
     { floor: usualFloor, backlog: false }
   ),
-  /** The settlement fund and the other rules for expensive gas. Without this section, they are off. */
-  market: Schema.optionalKey(MarketSection),
-  /** Prover gas of a full block. Half of it holds the price. */
-  blockGas: Schema.Int.check(Schema.isGreaterThanOrEqualTo(2)),
-  /** The planned time between blocks. */
-  blockTime: FiniteDuration.check(Schema.makeFilter((duration: Duration.Duration) => Duration.toMillis(duration) >= 1 || "at least a millisecond")),
-  /** Blocks between checkpoints. */
-  checkpointInterval: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 2_048 })),
-  /** Default size of the provers' updates. */
-  settling: defaulting(Schema.Struct({ blocksPerUpdate: natural, maxBlocks: natural }), usualUpdateSize),
-  /** Where provers read the blocks. Default: each prover names a ledger of its own. */
-  ledger: Schema.optionalKey(LedgerConfig),
-  /** Multiaddresses of provers that new ones connect to first. */
-  bootstrap: defaulting(Schema.Array(Schema.String), [])
+  market: field(
+    "The settlement fund and the other rules for expensive gas. Without this section, they are off",
+    Schema.optionalKey(MarketSection)
+  ),
+  blockGas: field(
+    "Prover gas of a full block. Half of it holds the price",
+    Schema.Int.check(Schema.isGreaterThanOrEqualTo(2))
+  ),
+  blockTime: field(
+    "The planned time between blocks",
+    FiniteDuration.check(
+      Schema.makeFilter((duration: Duration.Duration) => Duration.toMillis(duration) >= 1 || "at least a millisecond")
+    )
+  ),
+  checkpointInterval: field(
+    "Blocks between checkpoints",
+    Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 2_048 }))
+  ),
+  settling: field(
+    "Default size of the provers' updates",
+    defaulting(
+      Schema.Struct({
+        blocksPerUpdate: field("The usual blocks of an update", natural),
+        maxBlocks: field(
+          "The most blocks of an update",
+          natural
+        )
+      }),
+      usualUpdateSize
+    )
+  ),
+  ledger: field(
+    "Where provers read the blocks. Default: each prover names a ledger of its own",
+    Schema.optionalKey(LedgerConfig)
+  ),
+  bootstrap: field(
+    "Multiaddresses of provers that new ones connect to first",
+    defaulting(Schema.Array(Schema.String), [])
+  )
 }) {}
 
 /** Reads a rollup's configuration with the content of its validators' files in the place of their names. */

@@ -30,6 +30,7 @@ describe("lignum init", () => {
     const { code, stderr, stdout } = await init("--l1", l1)
     assert.strictEqual(code, 0, stderr)
     assert.deepStrictEqual(JSON.parse(readFileSync(at("prover.json"), "utf8")), {
+      $schema: new URL("../../schemas/prover.schema.json", import.meta.url).href,
       join: "rollup/join.json",
       data: "prover",
       l1: { url: l1, keyFile: "l1.key" }

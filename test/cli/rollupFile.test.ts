@@ -11,7 +11,6 @@ it.each([
   "deploy",
   "simulate",
   "post",
-  "validator certify --key-file validator.key",
   "propose hand-over --out proposal.json",
   "propose switch-off groth16 --out proposal.json",
   "propose upgrade --out proposal.json",
@@ -21,7 +20,6 @@ it.each([
   "check ledger"
 ])("lignum %s reads rollup.json, unless --config names another file", async (command) => {
   enterOperatorFolder(commandManifest)
-  writeFileSync("validator.key", "1".repeat(64), { mode: 0o600 })
   expect(await refusalOf(command)).toContain("rollup.json: the file does not exist")
   for (const name of ["rollup", "other"]) writeFileSync(`${name}.json`, JSON.stringify({ [`${name}Mistake`]: 1 }))
   expect(await refusalOf(command)).toContain("rollupMistake")

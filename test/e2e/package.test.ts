@@ -85,6 +85,14 @@ describe("the npm package", () => {
     assert.deepStrictEqual(loaded(viem, libp2p, provers), [])
   })
 
+  it("has the JSON Schemas that its examples name", () => {
+    const files = globSync(join(installed, "examples", "**", "{node,rollup}.json"))
+    assert.isNotEmpty(files)
+    for (const file of files) {
+      assert.include(readFileSync(join(file, "..", JSON.parse(readFileSync(file, "utf8")).$schema), "utf8"), "draft-07")
+    }
+  })
+
   it("has entry points that type-check under strict, and that run", () => {
     const entries = Object.keys(manifest["exports"]!).map((entry) => `lignum${entry.slice(1)}`)
     assert.deepStrictEqual(entries, ["lignum/domain", "lignum/prover", "lignum/rollup"])

@@ -27,13 +27,18 @@ const usualSignalDelay = Duration.minutes(20)
 
 /** The rules by which all validators read the source. */
 export const SourceRules = Schema.Struct({
-  kind: Schema.Literals(["evm", "cometbft", "command"]),
-  /** For `evm`: the tag of the newest final block, or its depth below the newest block. Default: "finalized". */
-  finality: Schema.optionalKey(Schema.Union([Schema.Literals(["finalized", "safe", "latest"]), Height])),
-  /** For `cometbft`: the gas that each transaction counts beyond what the application reports. Default: 0. */
-  transactionGas: Schema.optionalKey(Height),
-  /** A batch has the provers' multiplier of so long before, because only final L1 is the same for all validators. */
-  signalDelay: defaulting(FiniteDuration, usualSignalDelay)
+  kind: Schema.Literals(["evm", "cometbft", "command"]).annotateKey({
+    description: "How validators ask a node of the chain"
+  }),
+  finality: Schema.optionalKey(Schema.Union([Schema.Literals(["finalized", "safe", "latest"]), Height])).annotateKey({
+    description: "For `evm`: the tag of the newest final block, or its depth in blocks. Default: \"finalized\""
+  }),
+  transactionGas: Schema.optionalKey(Height).annotateKey({
+    description: "For `cometbft`: the gas that each transaction counts beyond what the application reports. Default: 0"
+  }),
+  signalDelay: defaulting(FiniteDuration, usualSignalDelay).annotateKey({
+    description: "The age of the provers' multiplier in a batch. Validators agree only on L1's final blocks"
+  })
 })
 export type SourceRules = typeof SourceRules.Type
 

@@ -6,6 +6,7 @@ import { Duration, Schema } from "effect"
 import { defaulting } from "../../domain/Defaulting.ts"
 import { AmountWithUnit, ConfiguredWei } from "../../domain/Ether.ts"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
+import { field } from "../../platform/config/ConfigurationFields.ts"
 import { SettlingConfig } from "../../prover/node/NodeConfig.ts"
 import { playerNames } from "./Players.ts"
 
@@ -37,89 +38,118 @@ const Name = Schema.optionalKey(Schema.NonEmptyString)
 
 /** What a file of base fees does not show by itself. */
 const FeeFormat = Schema.Struct({
-  timeColumn: Name,
-  feeColumn: Name,
-  feeUnit: Schema.optionalKey(Schema.Literals(["gwei", "wei"])),
-  dateOrder: Schema.optionalKey(Schema.Literals(["day-first", "month-first"])),
-  /** The chain whose rows count. Default: Ethereum, if the file names it. */
-  chain: Name
+  timeColumn: field("The heading of the column with the times", Name),
+  feeColumn: field("The heading of the column with the fees", Name),
+  feeUnit: field("The unit of the fees", Schema.optionalKey(Schema.Literals(["gwei", "wei"]))),
+  dateOrder: field(
+    "How to read a date like 01/02/2024",
+    Schema.optionalKey(Schema.Literals(["day-first", "month-first"]))
+  ),
+  chain: field("The chain whose rows count. Default: Ethereum, if the file names it", Name)
 })
 export type FeeFormat = typeof FeeFormat.Type
 
 /** What a file of proving times does not show by itself. */
-const TimesFormat = Schema.Struct({ column: Name, unit: Schema.optionalKey(Schema.Literals(["ms", "s", "min"])) })
+const TimesFormat = Schema.Struct({
+  column: field("The heading of the column with the proving times", Name),
+  unit: field(
+    "The unit of the proving times",
+    Schema.optionalKey(Schema.Literals(["ms", "s", "min"]))
+  )
+})
 export type TimesFormat = typeof TimesFormat.Type
 
 const L1 = Schema.Struct({
-  /** One run for each constant base fee. */
-  baseFees: defaulting(Schema.NonEmptyArray(BaseFee), [10n ** 8n, 10n ** 9n, 10n ** 10n]),
-  /** A CSV file of base fees, or "fitted". It replaces `baseFees`. */
-  fees: Schema.optionalKey(Schema.NonEmptyString),
+  baseFees: field(
+    "One run for each constant base fee",
+    defaulting(Schema.NonEmptyArray(BaseFee), [10n ** 8n, 10n ** 9n, 10n ** 10n])
+  ),
+  fees: field(
+    "A CSV file of base fees, or \"fitted\". It replaces `baseFees`",
+    Schema.optionalKey(Schema.NonEmptyString)
+  ),
   ...FeeFormat.fields,
-  /** The day on which the run starts. Default: at the first fee, or near the end of a file of over a year. */
-  from: Schema.optionalKey(Day),
-  /** Whether a node sees its rivals' pending updates. If not, it may pay for an update that comes too late. */
-  seesPending: defaulting(Schema.Boolean, false)
+  from: field(
+    "The day on which the run starts. Default: at the first fee, or near the end of a file of over a year",
+    Schema.optionalKey(Day)
+  ),
+  seesPending: field(
+    "Whether a node sees its rivals' pending updates. If not, it may pay for an update that comes too late",
+    defaulting(Schema.Boolean, false)
+  )
 })
 
 const Demand = Schema.Struct({
-  /** The prover gas that users want at the floor, in targets. A full block has two. */
-  targets: defaulting(between(0, 1_000), 1),
-  /** Demand falls with this power of the price. */
-  elasticity: defaulting(between(0, 10), 0.5),
-  /** Each block differs from that demand by at most this part, by chance. */
-  spread: defaulting(between(0, 1), 0)
+  targets: field(
+    "The prover gas that users want at the floor, in targets. A full block has two",
+    defaulting(between(0, 1_000), 1)
+  ),
+  elasticity: field("Demand falls with this power of the price", defaulting(between(0, 10), 0.5)),
+  spread: field("Each block differs from that demand by at most this part, by chance", defaulting(between(0, 1), 0))
 })
 
 /** The default times are fitted to 499 Ethereum blocks on eight RTX 5090. The time of a merge is an assumption. */
 const Proving = Schema.Struct({
-  /** Default: the first proof system of the rollup. */
-  system: Schema.optionalKey(Schema.Literals(["groth16", "ultrahonk"])),
-  /** The time that one worker takes for a block at the target. */
-  time: defaulting(ProofTime, Duration.millis(16_200)),
-  /** The part of that time that an empty block takes. */
-  emptyPart: defaulting(between(0, 1), 0.21),
-  /** A CSV file of such times, which replaces `time`. */
-  times: Schema.optionalKey(Schema.NonEmptyString),
+  system: field(
+    "The proof system. Default: the first one of the rollup",
+    Schema.optionalKey(Schema.Literals(["groth16", "ultrahonk"]))
+  ),
+  time: field(
+    "The time that one worker takes for a block at the target",
+    defaulting(ProofTime, Duration.millis(16_200))
+  ),
+  emptyPart: field("The part of that time that an empty block takes", defaulting(between(0, 1), 0.21)),
+  times: field("A CSV file of such times, which replaces `time`", Schema.optionalKey(Schema.NonEmptyString)),
   ...TimesFormat.fields,
-  /** Takes only the rows of that file whose column `client` begins so. */
-  client: Schema.optionalKey(Schema.NonEmptyString),
-  /** The time of a merge, and of the proof for L1, in a system that merges. */
-  mergeTime: defaulting(ProofTime, Duration.seconds(2)),
-  /** The gas of an update with a verifier that lignum has not measured. */
-  gas: Schema.optionalKey(Schema.Struct({ update: count(10 ** 8), block: count(10 ** 8) }))
+  client: field(
+    "Takes only the rows of that file whose column `client` begins so",
+    Schema.optionalKey(Schema.NonEmptyString)
+  ),
+  mergeTime: field(
+    "The time of a merge, and of the proof for L1, in a system that merges",
+    defaulting(ProofTime, Duration.seconds(2))
+  ),
+  gas: field(
+    "The gas of an update with a verifier that lignum has not measured",
+    Schema.optionalKey(Schema.Struct({
+      update: field("Gas without the blocks", count(10 ** 8)),
+      block: field("Gas of each block", count(10 ** 8))
+    }))
+  )
 })
 
 /** A node's section `settling`. The rollup has the defaults of the sizes, and its market those of the limits. */
 const Settling = Schema.Struct({
   ...SettlingConfig.fields,
-  blocksPerUpdate: Schema.optionalKey(count(2_048)),
-  maxBlocks: Schema.optionalKey(count(2_048)),
-  patience: Schema.optionalKey(FiniteDuration),
-  maxFeePerGas: Schema.optionalKey(ConfiguredWei),
-  dailyBudget: Schema.optionalKey(ConfiguredWei)
+  blocksPerUpdate: field("The usual blocks of an update", Schema.optionalKey(count(2_048))),
+  maxBlocks: field("The most blocks of an update", Schema.optionalKey(count(2_048))),
+  patience: field("The wait before an incomplete or unprofitable update", Schema.optionalKey(FiniteDuration)),
+  maxFeePerGas: field("The highest fee per gas", Schema.optionalKey(ConfiguredWei)),
+  dailyBudget: field("The limit of a day's gas beyond earnings", Schema.optionalKey(ConfiguredWei))
 })
 
 /** Provers that are alike. */
 export const ProverGroup = Schema.Struct({
-  /** Default: the player's name. */
-  name: Schema.optionalKey(Schema.NonEmptyString),
-  count: defaulting(count(1_000), 1),
-  player: defaulting(Schema.Literals(playerNames), "honest"),
-  /** Proofs that each makes at once. Default: as many as it needs to prove all blocks alone. */
-  workers: Schema.optionalKey(count(1_000)),
-  speed: defaulting(between(0.001, 1_000), 1),
-  /** The cost of one worker while it proves. Default: eight cards at 0.76 each. */
-  costPerHour: defaulting(between(0, 10 ** 9), 6.08),
-  /** Whether the node has its cost as `flagging.provingCost`. */
-  flags: defaulting(Schema.Boolean, false),
-  /** Whether the node has its cost as `work.reservationPrice`. */
-  skipsLosses: defaulting(Schema.Boolean, false),
-  /** The node's `work.standBack`. Default: on, unless the player keeps its proofs to itself. */
-  standsBack: Schema.optionalKey(Schema.Boolean),
-  /** Their nodes are off before the first time, and from the second one on. They stay registered. */
-  startsAt: Schema.optionalKey(Moment),
-  stopsAt: Schema.optionalKey(Moment),
+  name: field("The group's name. Default: the player's", Schema.optionalKey(Schema.NonEmptyString)),
+  count: field("The number of provers", defaulting(count(1_000), 1)),
+  player: field("How they behave", defaulting(Schema.Literals(playerNames), "honest")),
+  workers: field(
+    "Proofs that each makes at once. Default: as many as it needs to prove all blocks alone",
+    Schema.optionalKey(count(1_000))
+  ),
+  speed: field("How many times faster they prove than `proving` says", defaulting(between(0.001, 1_000), 1)),
+  costPerHour: field(
+    "The cost of one worker while it proves. Default: eight cards at 0.76 each",
+    defaulting(between(0, 10 ** 9), 6.08)
+  ),
+  flags: field("Whether the node has its cost as `flagging.provingCost`", defaulting(Schema.Boolean, false)),
+  skipsLosses: field("Whether the node has its cost as `work.reservationPrice`", defaulting(Schema.Boolean, false)),
+  standsBack: field(
+    "The node's `work.standBack`. Default: on, unless the player keeps its proofs to itself",
+    Schema.optionalKey(Schema.Boolean)
+  ),
+  startsAt: field("Their nodes are off before this time, but registered", Schema.optionalKey(Moment)),
+  stopsAt: field("Their nodes are off from this time on, but stay registered", Schema.optionalKey(Moment)),
   settling: defaulting(Settling, Settling.make({}))
 }).check(
   Schema.makeFilter(({ startsAt = Duration.zero, stopsAt = Duration.infinity }) =>
@@ -134,12 +164,15 @@ const Factor = Schema.optionalKey(between(0, 1_000))
 
 /** Multiplies costs, demand or fees, or stops provers. Without `for`, it lasts until the end. */
 const Shock = Schema.Struct({
-  at: Moment,
-  for: Schema.optionalKey(Moment),
-  provingCost: Factor,
-  demand: Factor,
-  baseFee: Factor,
-  outage: Schema.optionalKey(Schema.Union([Schema.Literal("all"), Schema.NonEmptyArray(Schema.String)]))
+  at: field("When the shock begins", Moment),
+  for: field("How long it lasts. Default: until the end", Schema.optionalKey(Moment)),
+  provingCost: field("Multiplies the cost of proving", Factor),
+  demand: field("Multiplies the demand", Factor),
+  baseFee: field("Multiplies L1's base fee", Factor),
+  outage: field(
+    "Stops all provers, or the groups of these names",
+    Schema.optionalKey(Schema.Union([Schema.Literal("all"), Schema.NonEmptyArray(Schema.String)]))
+  )
 }).check(
   Schema.makeFilter(({ baseFee, demand, outage, provingCost }) =>
     (baseFee ?? demand ?? outage ?? provingCost) !== undefined ||
@@ -149,14 +182,17 @@ const Shock = Schema.Struct({
 export type Shock = typeof Shock.Type
 
 const Fields = Schema.Struct({
-  duration: defaulting(RunTime, Duration.days(2)),
-  seed: defaulting(Schema.Int, 1),
-  etherPrice: defaulting(between(0.001, 10 ** 12), 3_000),
+  duration: field("The simulated time", defaulting(RunTime, Duration.days(2))),
+  seed: field("The same seed gives the same run", defaulting(Schema.Int, 1)),
+  etherPrice: field("The price of 1 ETH, in the currency of all costs", defaulting(between(0.001, 10 ** 12), 3_000)),
   l1: defaulting(L1, L1.make({})),
   demand: defaulting(Demand, Demand.make({})),
   proving: defaulting(Proving, Proving.make({})),
-  provers: defaulting(Schema.NonEmptyArray(ProverGroup), [ProverGroup.make({ count: 3 })]),
-  shocks: defaulting(Schema.Array(Shock), [])
+  provers: field(
+    "Groups of provers that are alike",
+    defaulting(Schema.NonEmptyArray(ProverGroup), [ProverGroup.make({ count: 3 })])
+  ),
+  shocks: field("Changes during the run", defaulting(Schema.Array(Shock), []))
 })
 
 /** Finds an outage of provers that the scenario does not have. */

@@ -12,7 +12,7 @@ import { needsShell } from "./TypedPath.ts"
 
 export { isObject }
 
-/** Gives a field its help text: an imperative of at most 80 characters. */
+/** Gives a field its help text. If the field is also a flag, that is an imperative of up to 80 characters. */
 export const field = <S extends Schema.Top>(description: string, schema: S): S["Rebuild"] => schema.annotateKey({ description })
 
 /** A field with the path of a file or folder. It is relative to the file that names it, or else to the working directory. */
@@ -58,7 +58,7 @@ export const fieldsOf = (schema: Schema.Top): ReadonlyArray<Field> => {
 export const isSwitch = ({ schema }: Field): boolean => SchemaAST.toEncoded(schema.ast)._tag === "Boolean"
 
 /** A field's default as JSON, or undefined. */
-export const defaultOf = ({ schema }: Field): unknown => {
+export const defaultOf = ({ schema }: Pick<Field, "schema">): unknown => {
   const alone = Schema.Struct({ value: schema })
   return Option.getOrUndefined(Option.map(Schema.decodeUnknownOption(alone)({}), (given) => Schema.encodeSync(alone)(given).value))
 }

@@ -1,12 +1,12 @@
 /**
  * Reads the JSON files that people write, names each mistake in them with its place, and writes such files.
  */
-import { Effect, FileSystem, Result, Schema } from "effect"
+import { Effect, FileSystem, Result, Schema, Struct } from "effect"
 import { dirname, resolve } from "node:path"
 import { describeFaults, faultsOf } from "./Faults.ts"
 import { type ParsedJson, parseJson } from "./JsonText.ts"
 import { decodeText, encodingOf, readSmallFile } from "./SmallFile.ts"
-import { rewriteJson } from "./TypedJson.ts"
+import { isObject, rewriteJson } from "./TypedJson.ts"
 
 /** A configuration file, or another source of configuration, cannot be used. The message names each wrong field. */
 export class ConfigurationUnusable
@@ -28,11 +28,16 @@ export interface Document extends ParsedJson {
 /** JSON that is not from a file. */
 export const documentOf = (name: string, json: unknown): Document => ({ name, json, lines: new Map(), folder: process.cwd() })
 
+/** `$schema` is for editors. Dropping it here keeps it out of everything that lignum derives from a file. */
+const withoutSchema = (json: unknown): unknown => {
+  return isObject(json) && "$schema" in json ? Struct.omit(json, ["$schema"]) : json
+}
+
 /** Parses a file's JSON, which may have comments and trailing commas, in UTF-8 or UTF-16. */
 export const parseDocument = (path: string, bytes: Uint8Array): Effect.Effect<Document, ConfigurationUnusable> =>
   Effect.mapBoth(Effect.fromResult(parseJson(decodeText(bytes), encodingOf(bytes) === "unknown")), {
     onFailure: (reason) => new ConfigurationUnusable({ path, reason }),
-    onSuccess: (parsed) => ({ ...parsed, name: path, folder: dirname(resolve(path)) })
+    onSuccess: ({ json, lines }) => ({ lines, json: withoutSchema(json), name: path, folder: dirname(resolve(path)) })
   })
 
 /**

@@ -25,7 +25,7 @@ type Rewritten = Result.Result<unknown, string>
 export const annotationOf = (ast: SchemaAST.AST, name: string): unknown =>
   [ast, ...ast.checks ?? []].map(({ annotations }) => annotations?.[name]).find((value) => value !== undefined)
 
-const hasCheck = (ast: SchemaAST.AST, name: string): boolean =>
+export const hasCheck = (ast: SchemaAST.AST, name: string): boolean =>
   ast.checks?.some(({ annotations }) => annotations?.representation?.id === `effect/schema/${name}`) ?? false
 
 const wei = (value: unknown): Rewritten =>

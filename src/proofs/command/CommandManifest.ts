@@ -9,6 +9,7 @@ import { PositiveDuration as Timeout } from "../../domain/FiniteDuration.ts"
 import { Bytes32 } from "../../domain/Hash.ts"
 import { ProofSystemId } from "../../domain/Proof.ts"
 import type { ProofTimes } from "../../domain/ProofTimes.ts"
+import { field } from "../../platform/config/ConfigurationFields.ts"
 import { decodeDocument, type Document, parseDocument } from "../../platform/config/ConfigurationFile.ts"
 import { decodeText } from "../../platform/config/SmallFile.ts"
 import { Mebibytes, Verbatim } from "../../platform/config/TypedValues.ts"
@@ -18,56 +19,72 @@ import { MaxProofBytes } from "../ProofFiles.ts"
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 
 const Timeouts = Schema.Struct({
-  prove: defaulting(Timeout, Duration.hours(1)),
-  verify: defaulting(Timeout, Duration.seconds(30)),
-  encode: defaulting(Timeout, Duration.minutes(10)),
+  prove: field("The longest time for a block's proof", defaulting(Timeout, Duration.hours(1))),
+  verify: field("The longest time for a verification", defaulting(Timeout, Duration.seconds(30))),
+  encode: field("The longest time for the proof that L1 gets", defaulting(Timeout, Duration.minutes(10))),
   // The rest is for protocol 2.
-  merge: defaulting(Timeout, Duration.hours(1)),
-  start: defaulting(Timeout, Duration.minutes(10)),
-  cancel: defaulting(Timeout, Duration.minutes(1)),
-  /** The longest time without progress or an answer. Absent for a command that reports no progress. */
-  silence: Schema.optionalKey(Timeout)
+  merge: field("The longest time for a merge", defaulting(Timeout, Duration.hours(1))),
+  start: field("The longest time until the command is ready", defaulting(Timeout, Duration.minutes(10))),
+  cancel: field("The longest time to answer a cancelled request", defaulting(Timeout, Duration.minutes(1))),
+  silence: field(
+    "The longest time without progress or an answer. Absent for a command that reports no progress",
+    Schema.optionalKey(Timeout)
+  )
 })
 export type Timeouts = typeof Timeouts.Type
 
 const Memory = Schema.Struct({
-  prove: Schema.optionalKey(Mebibytes),
-  merge: Schema.optionalKey(Mebibytes),
-  encode: Schema.optionalKey(Mebibytes)
+  prove: field("MiB for a block's proof", Schema.optionalKey(Mebibytes)),
+  merge: field("MiB for a merge", Schema.optionalKey(Mebibytes)),
+  encode: field("MiB for the proof that L1 gets", Schema.optionalKey(Mebibytes))
 })
 
-const Durations = Schema.Struct({ prove: Schema.optionalKey(Timeout), merge: Schema.optionalKey(Timeout), encode: Schema.optionalKey(Timeout) })
+const Durations = Schema.Struct({
+  prove: field("The usual time of a block's proof", Schema.optionalKey(Timeout)),
+  merge: field(
+    "The usual time of a merge",
+    Schema.optionalKey(Timeout)
+  ),
+  encode: field(
+    "The usual time of the proof that L1 gets",
+    Schema.optionalKey(Timeout)
+  )
+})
 
 /** What `manifest.json` says. */
 export const CommandManifest = Schema.Struct({
-  /** The rollup's name for the proof system. */
-  system: ProofSystemId,
-  /** Program and arguments. They run in the key folder. Absent if nodes are started with the proof system (`runNode`). */
-  command: Schema.optionalKey(Schema.NonEmptyArray(Verbatim)),
-  /** 1: the command runs once for each request. 2: it stays running. */
-  protocol: defaulting(Schema.Literals([1, 2]), 1),
-  /** Whether the command merges proofs. */
-  merges: defaulting(Schema.Boolean, false),
-  /** Number of proofs after which the process that proves is replaced. */
-  recycleAfter: Schema.optionalKey(natural),
-  /** File with L1's verifier: a contract in Solidity without constructor arguments, or creation code in hexadecimal. */
-  verifier: Schema.String,
-  /** The answer of that verifier's `verifyingKeysHash`. */
-  verifyingKeys: Bytes32,
-  /** Whether the maker of the keys can forge proofs. */
-  developmentOnly: Schema.Boolean,
-  /** The most blocks in one update, limited by what L1 verifies in one transaction. */
-  maxBlocks: defaulting(natural, 16),
-  /** The most headers between an update's last block and its checkpoint's block, which is included. */
-  maxHeaders: defaulting(natural, 64),
-  /** The most bytes of one proof. */
-  maxProofBytes: Schema.optionalKey(MaxProofBytes),
-  /** The MiB that a host needs for each request. */
-  memory: Schema.optionalKey(Memory),
-  /** How long each request usually takes. */
-  durations: Schema.optionalKey(Durations),
-  /** How long the command may take for one request. */
-  timeouts: defaulting(Timeouts, Timeouts.make({}))
+  system: field("The rollup's name for the proof system", ProofSystemId),
+  command: field(
+    "Program and arguments, which run in the key folder. Absent if nodes get the proof system by `runNode`",
+    Schema.optionalKey(Schema.NonEmptyArray(Verbatim))
+  ),
+  protocol: field(
+    "1: the command runs once for each request. 2: it stays running",
+    defaulting(Schema.Literals([1, 2]), 1)
+  ),
+  merges: field("Whether the command merges proofs", defaulting(Schema.Boolean, false)),
+  recycleAfter: field(
+    "Number of proofs after which the process that proves is replaced",
+    Schema.optionalKey(natural)
+  ),
+  verifier: field(
+    "File with L1's verifier: a contract in Solidity without constructor arguments, or creation code in hexadecimal",
+    Schema.String
+  ),
+  verifyingKeys: field("The answer of the verifier's `verifyingKeysHash`", Bytes32),
+  developmentOnly: field("Whether the maker of the keys can forge proofs", Schema.Boolean),
+  maxBlocks: field(
+    "The most blocks in one update, limited by what L1 verifies in one transaction",
+    defaulting(natural, 16)
+  ),
+  maxHeaders: field(
+    "The most headers between an update's last block and its checkpoint's block, which is included",
+    defaulting(natural, 64)
+  ),
+  maxProofBytes: field("The most bytes of one proof", Schema.optionalKey(MaxProofBytes)),
+  memory: field("The MiB that a host needs for each request", Schema.optionalKey(Memory)),
+  durations: field("How long each request usually takes", Schema.optionalKey(Durations)),
+  timeouts: field("How long the command may take for one request", defaulting(Timeouts, Timeouts.make({})))
 }).check(
   Schema.makeFilter(({ merges, protocol, recycleAfter }) =>
     protocol === 2 || !merges && recycleAfter === undefined || `"protocol": 2, which \`merges\` and \`recycleAfter\` need`

@@ -4,16 +4,18 @@
 import { Clock, Effect, FileSystem, Schema } from "effect"
 import { resolve } from "node:path"
 import { Height, SourceBlock, SourceRules } from "../../domain/source/SourceChain.ts"
+import { field } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeDocument, type Document, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { openSource } from "./openSource.ts"
 import { behind } from "./Source.ts"
 
 export const SourceSection = Schema.Struct({
   ...SourceRules.fields,
-  /** The height at which the rollup starts. Default: that of the newest final block at the deployment. */
-  height: Schema.optionalKey(Height),
-  /** The block at that height. Default: as the chain's node tells it. */
-  start: Schema.optionalKey(SourceBlock)
+  height: field(
+    "The height at which the rollup starts. Default: that of the newest final block at the deployment",
+    Schema.optionalKey(Height)
+  ),
+  start: field("The block at that height. Default: as the chain's node tells it", Schema.optionalKey(SourceBlock))
 }).check(
   Schema.makeFilter(({ finality, kind }) => kind === "evm" || finality === undefined || "`finality` only for the kind evm"),
   Schema.makeFilter(({ kind, transactionGas }) => {
