@@ -25,7 +25,7 @@ const operate = Effect.fnUntraced(function*(joinFile) {
   const { url } = deployment.l1
   const guide = ["docs/prover/join.md", "docs/prover/maintenance.md"].map(textOf).join("\n")
     .replaceAll("https://l1.example", url)
-  const { commands: [init, register, node, watch, money, jobs, backUp, leave, withdraw], run, said, start } = yield* guideShell(guide, folder)
+  const { commands: [init, register, node, watch, jobs, money, backUp, leave, withdraw], run, said, start } = yield* guideShell(guide, folder)
   const prints = (commands, expected) => Effect.map(run(commands), ({ stdout }) => assert.match(stdout, expected))
 
   const address = toAddress(/account is (0x\w{40})/.exec((yield* run(init)).stdout)[1])
