@@ -68,6 +68,8 @@ describe("lignum check deployment", () => {
       configure({})
       yield* deploy
       const correct = yield* check("join.json", ...config)
+      const byDefault = yield* Effect.promise(() => lignumHere(["check", "deployment", "--json", ...config]))
+      assert.deepStrictEqual(JSON.parse(byDefault.stdout).checks, correct.checks)
       assert.deepStrictEqual([correct.code, ...correct.checks.filter(({ result }) => result !== "ok")], [0])
 
       // The file differs from L1.
