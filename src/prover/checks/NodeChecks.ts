@@ -13,6 +13,7 @@ import { identityFrom } from "../gossip/libp2p/Identity.ts"
 import { type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
 import { apiFile, identityFile, RpcFile, rpcFile } from "../node/NodeFiles.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { addressChecks } from "./AddressCheck.ts"
 import { answerWithin, type Check } from "./Check.ts"
 import { costCheck } from "./CostCheck.ts"
 import { databaseCheck } from "./DatabaseCheck.ts"
@@ -110,6 +111,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     ...identityChecks(config, contracts),
     ...relayChecks(l1, contracts.chainId),
     peersCheck(config.gossip, yield* peerIdOf(config)),
+    ...addressChecks(config.gossip),
     ...machineChecks(config),
     verifiersCheck(l1.url, contracts, proving),
     historyCheck({ deployment: contracts, url: [l1.url].flat().join(",") }),

@@ -1,7 +1,7 @@
 /**
  * Gossip over libp2p: gossipsub on TCP with noise and yamux, and a protocol for fetching missed proofs.
  *
- * gossipsub relays a message only after this node has accepted it, and its mesh prefers peers with high scores. Senders do not sign
+ * gossipsub relays a message only after this node has accepted it, and then to all peers. Senders do not sign
  * messages: proofs can be verified, hints carry their prover's signature, and a message's id is the hash of its bytes.
  */
 import { TopicValidatorResult } from "@libp2p/gossipsub"
@@ -19,7 +19,8 @@ import { systemResolver } from "./discovery/Resolver.ts"
 import { AnswerFailed, fetchFrom } from "./Fetching.ts"
 import { type AddressMalformed, parseAddress } from "./libp2p/Addresses.ts"
 import { answerOn, ask, fetchProtocol } from "./libp2p/FetchProtocol.ts"
-import { askForFile, fileProtocol, FileServer } from "./libp2p/FileProtocol.ts"
+import { askForFile, fileProtocol, formerFileProtocol } from "./libp2p/FileProtocol.ts"
+import { FileServer } from "./libp2p/FileServer.ts"
 import { ephemeralIdentity, type IdentityUnusable, loadIdentity } from "./libp2p/Identity.ts"
 import { idOf, type Node, type NodeHooks, startNode, topicOf } from "./libp2p/Node.ts"
 import { defaultLibp2pGossip, type Libp2pGossipOptions } from "./libp2p/Options.ts"
@@ -93,7 +94,7 @@ export const make = Effect.fnUntraced(function*(
       const connection = peers().find(({ id }) => id === peer)?.connection
       return connection === undefined
         ? Effect.fail(new AnswerFailed({ reason: "it is not connected" }))
-        : askForFile((signal) => connection.newStream(fileProtocol, { signal }), request, times, onBytes)
+        : askForFile(connection, request, times, onBytes)
     },
     cutOff: ({ id, reason }) => {
       // This may be called from an event handler of the stream.
@@ -155,13 +156,24 @@ export const make = Effect.fnUntraced(function*(
   const lookUp = (id: PeerId, lookup: ReturnType<Answer>) =>
     reception.scores.hasMerits(id) ? lookups.withPermit(lookup) : strangersLookup.withPermit(Effect.andThen(Effect.sleep(strangersPause), lookup))
   let fileAnswer: FileAnswer | undefined
-  const files = new FileServer(reception.scores, times)
+  const files = yield* FileServer.make({
+    scores: reception.scores,
+    times,
+    load: (id) => fileAnswer?.(id) ?? Effect.succeedNone,
+    isKnown: (peer) => hooks.isPreferred(peer) || reception.scores.hasMerits(peer)
+  })
 
   /** `serving` returns undefined while this node serves nothing. */
-  type Serving = (stream: Stream, id: PeerId, onBytes: (bytes: number) => void) => Effect.Effect<void, AnswerFailed> | undefined
-  const serveOne = (serving: Serving, stream: Stream, id: PeerId) =>
+  type Serving = (
+    stream: Stream,
+    id: PeerId,
+    onBytes: (bytes: number) => void,
+    connection: Connection
+  ) => Effect.Effect<void, AnswerFailed> | undefined
+  const serveOne = (serving: Serving, stream: Stream, connection: Connection) =>
     Effect.suspend(() => {
-      const served = serving(stream, id, (bytes) => reception.transferred(id, bytes, 0))
+      const id = idOf(connection.remotePeer)
+      const served = serving(stream, id, (bytes) => reception.transferred(id, bytes, 0), connection)
       return served === undefined || reception.scores.refuses(id) || !reception.scores.admits(id)
         ? Effect.sync(() => stream.abort(new Error("this node does not serve proofs now")))
         : served
@@ -172,17 +184,19 @@ export const make = Effect.fnUntraced(function*(
         }))
     )
   const handle = (protocol: string, limits: { readonly maxInboundStreams: number; readonly maxOutboundStreams: number }, serving: Serving) =>
-    Effect.promise(() => started.handle(protocol, (stream, { remotePeer }) => void run(serveOne(serving, stream, idOf(remotePeer))), limits))
+    Effect.promise(() => started.handle(protocol, (stream, via) => void run(serveOne(serving, stream, via)), limits))
   yield* handle(fetchProtocol, { maxInboundStreams: 2, maxOutboundStreams: 4 }, (stream, id, onBytes) => {
     const answering = answer
     return answering && answerOn(stream, (request) => lookUp(id, answering(request)), times, onBytes)
   })
   // All of a peer's downloads may come to this node at once.
-  yield* handle(
-    fileProtocol,
-    { maxInboundStreams: 10, maxOutboundStreams: 10 },
-    (stream, id, onBytes) => fileAnswer && files.answerOn(stream, id, fileAnswer, onBytes)
-  )
+  for (const protocol of [fileProtocol, formerFileProtocol]) {
+    yield* handle(
+      protocol,
+      { maxInboundStreams: 10, maxOutboundStreams: 10 },
+      (stream, _id, onBytes, connection) => fileAnswer && files.answerOn(stream, connection, onBytes)
+    )
+  }
   yield* handle(peersProtocol, { maxInboundStreams: 2, maxOutboundStreams: 2 }, (stream, id, onBytes) => exchange.answerOn(stream, id, onBytes))
 
   yield* superviseLoops({ "dialer of peers": dialer.run() })

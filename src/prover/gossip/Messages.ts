@@ -91,10 +91,27 @@ export const proofMessage = (proof: Proof): ProofMessage =>
 export const isAnnouncement = ({ version }: GossipMessage): boolean => version === fileVersion
 
 /** Requests the file of a proof. */
-export const FileRequest = Schema.Struct({ version: Schema.Literal(fileVersion), id: ProofId, size: ProofFile.fields.size })
+export const FileRequest = Schema.Struct({
+  version: Schema.Literal(fileVersion),
+  id: ProofId,
+  size: ProofFile.fields.size,
+  /** Whether the client wants to wait for its turn instead of being referred to other peers. */
+  insists: Schema.optionalKey(Schema.Boolean)
+})
 export type FileRequest = typeof FileRequest.Type
 
 export const fileRequest = ({ files, id }: Proof): FileRequest => ({ version: fileVersion, id, size: files![0].size })
+
+/** The most peers that a referral names, and the bytes that suffice for them. */
+export const maxHolders = 8
+export const maxReferralBytes = 1_024
+
+/** A busy server's answer: the peers that have got the file from it, or are getting it. */
+export const Referral = Schema.Struct({
+  version: Schema.Literal(fileVersion),
+  holders: Schema.Array(Schema.String).check(Schema.isMaxLength(maxHolders))
+})
+export type Referral = typeof Referral.Type
 
 /**
  * Requests the proofs that a peer has. Answers are pages, sorted by last block and then by id. Each page starts after the request's
@@ -164,3 +181,6 @@ export const requestCodec = codec(FetchRequest, [messageVersion])
 
 /** Encodes and decodes requests for files. */
 export const fileRequestCodec = codec(FileRequest, [fileVersion])
+
+/** Encodes and decodes referrals. */
+export const referralCodec = codec(Referral, [fileVersion])

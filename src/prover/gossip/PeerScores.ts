@@ -58,6 +58,9 @@ const messageWork = 256
 /** The files that a peer may fetch. It counts files, so the bytes follow from the proof system's limit. */
 const fileRate: Rate = { perSecond: 4, burst: 64 }
 
+/** How long a peer counts as sending after a part of a file has arrived, in milliseconds. */
+const sendingTime = 5_000
+
 /** Number of peers to remember. Peers with a score near zero and no long refusal are forgotten first. */
 const remembered = 4_096
 /** Number of past disconnections to report. */
@@ -76,6 +79,7 @@ interface Account {
   refusals: number
   /** Whether the peer left this node's last request unanswered. */
   silent: boolean
+  sendingUntil: number
   readonly total: { judged: number; rejected: number; bytes: number }
 }
 
@@ -152,6 +156,16 @@ export class PeerScores {
     return this.#accounts.get(peer)?.silent === true
   }
 
+  /** Records that a part of a requested file has arrived. */
+  noteSending(peer: PeerId): void {
+    this.#account(peer).sendingUntil = this.#now() + sendingTime
+  }
+
+  /** Whether a peer is sending a file. Its other answers wait behind the file, so their delay is no fault. */
+  isSending(peer: PeerId): boolean {
+    return (this.#accounts.get(peer)?.sendingUntil ?? 0) > this.#now()
+  }
+
   /** Charges received bytes and completed messages, including duplicates, to the peer's allowance. */
   transferred(peer: PeerId, bytes: number, messages: number): void {
     const account = this.#account(peer)
@@ -183,9 +197,14 @@ export class PeerScores {
     return Math.max(-(--account.files), 0) / fileRate.perSecond * 1_000
   }
 
+  /** Takes back the charge for a file that this node does not have. */
+  refundFile(peer: PeerId): void {
+    this.#account(peer).files++
+  }
+
   /** Lowers a peer's score for a fault, and disconnects the peer if the score reaches the threshold. */
   blame(peer: PeerId, fault: Fault, reason: string): void {
-    if (this.refuses(peer)) return
+    if (this.refuses(peer) || (fault === "slow" && this.isSending(peer))) return
     const { costs, longestRefusal, refusal, threshold } = this.#options
     const account = this.#account(peer)
     const now = this.#now()
@@ -230,6 +249,7 @@ export class PeerScores {
       refusedUntil: 0,
       refusals: 0,
       silent: false,
+      sendingUntil: 0,
       total: { judged: 0, rejected: 0, bytes: 0 }
     }
     this.#accounts.set(peer, account)

@@ -6,7 +6,7 @@ import { Effect, Option, Queue, Result, type Scope, Stream, SubscriptionRef } fr
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { SteadyTime } from "../../platform/time/SteadyTime.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
-import { Download, type FileSources } from "./Downloading.ts"
+import { download, type FileSources } from "./files/Download.ts"
 import { defaultInbox, type InboxOptions } from "./Inbox.ts"
 import { Lane } from "./Lane.ts"
 import { type GossipMessage, isAnnouncement, messageCodec } from "./Messages.ts"
@@ -178,11 +178,11 @@ export class Reception {
    */
   judge(judge: Judge, message: GossipMessage, from: PeerId): Effect.Effect<Verdict> {
     let source = from
-    const download = Effect.suspend(() =>
-      message.kind === "proof" && isAnnouncement(message) ? new Download(this.#sources, this.scores, message.proof, from).run() : Effect.succeedNone
-    )
+    const downloaded = message.kind === "proof" && isAnnouncement(message)
+      ? download({ sources: this.#sources, scores: this.scores, proof: message.proof, announcer: from })
+      : Effect.succeedNone
     const fetchFile = Effect.map(
-      download,
+      downloaded,
       Option.map((delivery) => {
         source = delivery.source
         return delivery.bytes

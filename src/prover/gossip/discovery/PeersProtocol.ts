@@ -50,11 +50,6 @@ export const askForPeers = Effect.fnUntraced(function*(
     : new AnswerFailed({ reason: "it gave no answer of this version" })
 })
 
-/** A client that stops before its request has sent no bytes. */
-const decodeRequest: typeof peersRequestCodec.decode = (bytes) => {
-  return bytes.length === 0 ? Result.succeed({ version: messageVersion }) : peersRequestCodec.decode(bytes)
-}
-
 /** The server's side. */
 export const answerWithPeers = (
   stream: Stream,
@@ -63,7 +58,7 @@ export const answerWithPeers = (
   onBytes: (bytes: number) => void
 ): Effect.Effect<void, AnswerFailed> =>
   Effect.gen(function*() {
-    const request = yield* readRequest(stream, decodeRequest, times, onBytes)
+    const request = yield* readRequest(stream, peersRequestCodec.decode, times, onBytes)
     const peers = yield* whileOpen(stream, Effect.delay(answer(request), answerPause))
     yield* writeAll(stream, peersAnswerCodec.encode(peers), times, { reason: "it did not read its answer in time" })
   }).pipe(Effect.ensuring(released(stream)))

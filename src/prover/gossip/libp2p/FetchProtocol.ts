@@ -23,7 +23,9 @@ export interface FetchTimes {
 
 export const defaultFetchTimes: FetchTimes = { grace: "5 seconds", bytesPerSecond: 20_000 }
 
-const failedStream = (cause: unknown) => new AnswerFailed({ reason: cause instanceof Error ? cause.message : String(cause) })
+export const failedStream = (cause: unknown): AnswerFailed => {
+  return new AnswerFailed({ reason: cause instanceof Error ? cause.message : String(cause) })
+}
 
 /** Reads until the other side has closed. */
 const readToEnd = (stream: Stream, most: number, { bytesPerSecond, grace }: FetchTimes, onBytes: (bytes: number) => void) =>
@@ -59,6 +61,8 @@ const readToEnd = (stream: Stream, most: number, { bytesPerSecond, grace }: Fetc
       if (chunk.done === true) return Buffer.concat(read)
       bytes += chunk.value.byteLength
       read.push(chunk.value.subarray())
+      // libp2p's iterator never ends if the other side had closed before the reading began.
+      if (stream.status === "open" && stream.readStatus === "closed" && bytes === arrived) return Buffer.concat(read)
     }
   })
 
@@ -152,6 +156,8 @@ export const readRequest = <A>(
       Effect.mapError(Effect.fromResult(decode(bytes)), (failure) =>
         failure._tag === "UnknownVersion"
           ? new AnswerFailed({ reason: `it speaks version ${failure.version}` })
+          : bytes.length === 0
+          ? new AnswerFailed({ reason: "it withdrew its request" })
           : new AnswerFailed({ reason: failure.reason, fault: "malformed" }))
   )
 
@@ -165,5 +171,6 @@ export const answerOn = (
   Effect.gen(function*() {
     const request = yield* readRequest(stream, requestCodec.decode, times, onBytes)
     const page = framed(boundedAnswer(yield* whileOpen(stream, answer(request))))
-    yield* writeAll(stream, page, times, { reason: "it did not read its answer in time", fault: "slow" })
+    // This node's own line may be the slow one, so the reader is not blamed.
+    yield* writeAll(stream, page, times, { reason: "it did not read its answer in time" })
   }).pipe(Effect.ensuring(released(stream)))

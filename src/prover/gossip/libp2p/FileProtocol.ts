@@ -1,63 +1,51 @@
 /**
- * `/lignum/proof-file/1`: fetches the file of a large proof, one stream per file. The client sends its request and
- * closes its side. The answer is the file's bytes, or nothing if the server does not have it.
+ * `/lignum/proof-file/2`: fetches the file of a large proof, one stream per request. The client sends its request and
+ * closes its side. The server answers in one of three ways:
+ *
+ * - with nothing, if it does not have the file;
+ * - with a `Referral` in JSON, if it is busy and the client does not insist;
+ * - with a zero byte at once, and the file when the client's turn has come.
+ *
+ * Version 1 has neither referrals nor the zero byte.
  */
-import type { Stream } from "@libp2p/interface"
-import { Duration, Effect, Option, Semaphore } from "effect"
-import type { AnswerFailed } from "../Fetching.ts"
-import { type FileRequest, fileRequestCodec } from "../Messages.ts"
-import type { PeerScores } from "../PeerScores.ts"
-import type { FileAnswer, PeerId } from "../ProofGossip.ts"
-import { exchange, type FetchTimes, readRequest, released, whileOpen, writeAll } from "./FetchProtocol.ts"
+import type { Connection } from "@libp2p/interface"
+import { Duration, Effect } from "effect"
+import { AnswerFailed } from "../Fetching.ts"
+import { type FileRequest, fileRequestCodec, maxReferralBytes, type Referral, referralCodec } from "../Messages.ts"
+import { exchange, type FetchTimes } from "./FetchProtocol.ts"
 
-export const fileProtocol = "/lignum/proof-file/1"
+export const fileProtocol = "/lignum/proof-file/2"
+export const formerFileProtocol = "/lignum/proof-file/1"
 
-const mebibyte = 2 ** 20
+/** The first byte of an answer that has the file. No JSON text begins with it. */
+export const fileFollows = 0
 
-/** MiB of files that are on their way to peers with merits. Strangers share as many again. */
-const uploadRoom = 96
-
-/** A server sends each new proof to all of its peers at once, so a file gets more time than a page. */
-const forFiles = (times: FetchTimes): FetchTimes => ({
+/** A file may wait for its turn, so it gets more time than a page. */
+export const forFiles = (times: FetchTimes): FetchTimes => ({
   ...times,
-  grace: Duration.times(Duration.fromInputUnsafe(times.grace), 3)
+  grace: Duration.times(Duration.fromInputUnsafe(times.grace), 9)
 })
 
+const readAnswer = (bytes: Uint8Array): Effect.Effect<Uint8Array | Referral, AnswerFailed> => {
+  if (bytes.length === 0 || bytes[0] === fileFollows) return Effect.succeed(bytes.subarray(1))
+  const malformed = () => new AnswerFailed({ reason: "it is neither a file nor a referral", fault: "malformed" })
+  return Effect.mapError(Effect.fromResult(referralCodec.decode(bytes)), malformed)
+}
+
 /** The client's side. */
-export const askForFile = (
-  open: (signal: AbortSignal) => Promise<Stream>,
+export const askForFile = Effect.fnUntraced(function*(
+  connection: Connection,
   request: FileRequest,
   times: FetchTimes,
   onBytes: (bytes: number) => void
-): Effect.Effect<Uint8Array, AnswerFailed> => exchange(open, fileRequestCodec.encode(request), request.size, forFiles(times), onBytes)
-
-/** The server's side. It limits the memory that slow readers can hold, and the rate of each peer's files. */
-export class FileServer {
-  readonly #scores: PeerScores
-  readonly #times: FetchTimes
-  readonly #room = { known: Semaphore.makeUnsafe(uploadRoom), strangers: Semaphore.makeUnsafe(uploadRoom) }
-
-  constructor(scores: PeerScores, times: FetchTimes) {
-    this.#scores = scores
-    this.#times = forFiles(times)
+): Effect.fn.Return<Uint8Array | Referral, AnswerFailed> {
+  let agreed: string | undefined
+  const open = async (signal: AbortSignal) => {
+    const stream = await connection.newStream([fileProtocol, formerFileProtocol], { signal })
+    agreed = stream.protocol
+    return stream
   }
-
-  answerOn(stream: Stream, peer: PeerId, answer: FileAnswer, onBytes: (bytes: number) => void): Effect.Effect<void, AnswerFailed> {
-    return readRequest(stream, fileRequestCodec.decode, this.#times, onBytes).pipe(
-      Effect.tap(() => whileOpen(stream, Effect.sleep(this.#scores.delayOfFile(peer)))),
-      Effect.flatMap((request) => {
-        const room = this.#scores.hasMerits(peer) ? this.#room.known : this.#room.strangers
-        return room.withPermits(Math.ceil(request.size / mebibyte))(this.#send(stream, request, answer))
-      }),
-      Effect.ensuring(released(stream))
-    )
-  }
-
-  #send(stream: Stream, { id, size }: FileRequest, answer: FileAnswer): Effect.Effect<void, AnswerFailed> {
-    return Effect.flatMap(whileOpen(stream, answer(id)), (file) => {
-      const bytes = Option.isSome(file) && file.value.length === size ? file.value : new Uint8Array()
-      // This node's own line may be the slow one, so the reader is not blamed.
-      return writeAll(stream, bytes, this.#times, { reason: "it did not read its file in time" })
-    })
-  }
-}
+  const most = Math.max(1 + request.size, maxReferralBytes)
+  const bytes = yield* exchange(open, fileRequestCodec.encode(request), most, forFiles(times), onBytes)
+  return agreed === formerFileProtocol ? bytes : yield* readAnswer(bytes)
+})

@@ -6,16 +6,19 @@ import { identify } from "@libp2p/identify"
 import type { Connection, Libp2p, PeerInfo, PrivateKey } from "@libp2p/interface"
 import { mdns } from "@libp2p/mdns"
 import { noise } from "@libp2p/noise"
+import { peerIdFromPrivateKey } from "@libp2p/peer-id"
 import { tcp } from "@libp2p/tcp"
-import { yamux } from "@libp2p/yamux"
+import { type Multiaddr, multiaddr } from "@multiformats/multiaddr"
 import { Duration } from "effect"
 import { createLibp2p } from "libp2p"
+import { addressesToTell } from "../discovery/OwnAddresses.ts"
 import type { HintDomain } from "../HintSignature.ts"
 import { maxMessageBytes } from "../Messages.ts"
 import { PeerId } from "../ProofGossip.ts"
 import type { Reception } from "../Reception.ts"
 import { makeAdmission } from "./Admission.ts"
 import { guarded } from "./Guard.ts"
+import { watchedYamux } from "./Muxer.ts"
 import type { Libp2pGossipOptions } from "./Options.ts"
 
 /** The largest gossipsub frame, in bytes. A peer that missed messages requests several at once. */
@@ -29,9 +32,20 @@ export const idOf = (peer: { readonly toString: () => string }): PeerId => PeerI
 /** gossipsub's score of a peer starts from this node's score. Small negative scores count as zero, so that the peer stays in the mesh. */
 const meshScore = (score: number) => (score > -20 && score < 0 ? 0 : score)
 
+const mostConnections = ({ inbound, outbound }: Libp2pGossipOptions): number => inbound + 2 * outbound
+
 const makeGossipsub = (options: Libp2pGossipOptions, reception: Reception) => {
   const topic = topicOf(options.domain)
+  const all = mostConnections(options)
   const make = gossipsub({
+    // gossipsub relays to a few peers, and counts on other paths to the rest. A prover behind NAT may have no other
+    // path, so the mesh takes all peers. Those that refuse the mesh are told of every message, and can ask for it.
+    D: all,
+    Dlo: all,
+    Dhi: all,
+    Dlazy: all,
+    // Messages are small, so declining each one to all peers would cost about as much as its duplicates.
+    idontwantMinDataSize: Number.POSITIVE_INFINITY,
     globalSignaturePolicy: StrictNoSign,
     fallbackToFloodsub: false,
     allowPublishToZeroTopicPeers: true,
@@ -127,21 +141,44 @@ const localDiscovery = (onPeer: NodeHooks["onLocalPeer"]): ReturnType<typeof mdn
   return discovery
 }
 
+interface Transports {
+  readonly getAddrs: () => ReadonlyArray<Multiaddr>
+}
+
+/**
+ * libp2p withholds a public address until a service such as AutoNAT has verified it, which takes more peers than a
+ * small rollup has. So `filter` replaces libp2p's choice. Only a service can see on which ports the node listens.
+ */
+const ownAddresses = ({ announce }: Libp2pGossipOptions, privateKey: PrivateKey) => {
+  const suffix = `/p2p/${peerIdFromPrivateKey(privateKey)}`
+  const withId = (address: string) => multiaddr(address.endsWith(suffix) ? address : address + suffix)
+  let transports: Transports | undefined
+  return {
+    service: ({ transportManager }: { readonly transportManager: Transports }) => {
+      transports = transportManager
+      return {}
+    },
+    filter: (): Array<Multiaddr> => addressesToTell(announce, transports?.getAddrs().map(String) ?? []).map(withId)
+  }
+}
+
 export const startNode = (
   options: Libp2pGossipOptions,
   privateKey: PrivateKey,
   reception: Reception,
   { connections, isPreferred, onLocalPeer }: NodeHooks
-): Promise<Node> =>
-  createLibp2p({
+): Promise<Node> => {
+  const addresses = ownAddresses(options, privateKey)
+  return createLibp2p({
     privateKey,
-    addresses: { listen: [...options.listen], announce: [...options.announce ?? []] },
+    addresses: { listen: [...options.listen], announceFilter: addresses.filter },
     transports: [tcp()],
     connectionEncrypters: [noise()],
-    streamMuxers: [yamux({ maxInboundStreams: 16, maxOutboundStreams: 64, streamOptions: { maxStreamWindowSize: longestFrame } })],
+    streamMuxers: [watchedYamux(options.pingInterval)],
+    connectionMonitor: { enabled: false },
     peerDiscovery: options.mdns ? [localDiscovery(onLocalPeer)] : [],
     connectionManager: {
-      maxConnections: options.inbound + 2 * options.outbound,
+      maxConnections: mostConnections(options),
       inboundConnectionThreshold: options.inboundPerSecond,
       inboundUpgradeTimeout: handshakeTime,
       // `makeAdmission` limits pending connections. It drops the oldest one, where libp2p would drop the newest.
@@ -151,5 +188,6 @@ export const startNode = (
       denyDialPeer: (peer) => reception.scores.refuses(idOf(peer)),
       ...makeAdmission(connections, options.inbound, reception, isPreferred)
     },
-    services: { identify: identify(), pubsub: makeGossipsub(options, reception) }
+    services: { addresses: addresses.service, identify: identify(), pubsub: makeGossipsub(options, reception) }
   })
+}

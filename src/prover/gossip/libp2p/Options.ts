@@ -36,6 +36,8 @@ export interface Libp2pGossipOptions {
   readonly joinTime: number
   /** Time limit for completing a message, in milliseconds. */
   readonly frameTime: number
+  /** How often to ping each peer, in milliseconds. */
+  readonly pingInterval: number
   readonly fetch: FetchTimes
   readonly reception: ReceptionOptions
 }
@@ -52,6 +54,7 @@ export const defaultLibp2pGossip: Omit<Libp2pGossipOptions, "domain"> = {
   redial: "2 seconds",
   joinTime: 30_000,
   frameTime: 15_000,
+  pingInterval: 5_000,
   fetch: defaultFetchTimes,
   reception: defaultReception
 }

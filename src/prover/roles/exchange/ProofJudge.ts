@@ -76,8 +76,10 @@ export const makeProofJudge = Effect.fnUntraced(function*(
       if (statement.leaves.length > mostLeaves) return unneeded
       const same = known.get(contentOf(statement))
       if (same !== undefined) {
+        // On a slow line, a peer's announcement can wait until after its answer has named the same proof.
+        if (asked) return "ignore"
         // An attacker may change a proof's bytes and be faster than the original. An honest peer passes on one version, and is not to blame.
-        if (same.senders.has(from)) return unneeded
+        if (same.senders.has(from)) return "useless"
         if (same.senders.size < rememberedSenders) same.senders.add(from)
         return "ignore"
       }

@@ -1,0 +1,26 @@
+/**
+ * The addresses that a node tells its peers.
+ */
+import { endpointOf, isNamed, zoneOf } from "./AddressRule.ts"
+
+/** Whether peers on the internet would dial an address. */
+export const isPublic = (address: string): boolean => {
+  const endpoint = endpointOf(address)
+  return endpoint !== undefined && (isNamed(endpoint) || zoneOf(endpoint.host) === "public")
+}
+
+/** A host of containers can have more addresses than fit into a peer record. */
+const mostTold = 16
+
+/**
+ * Chooses the announced addresses, or else those on which the node listens, the public ones first.
+ *
+ * @param listening one address for each interface and port
+ */
+export const addressesToTell = (
+  announce: ReadonlyArray<string> | undefined,
+  listening: ReadonlyArray<string>
+): ReadonlyArray<string> => {
+  if (announce !== undefined && announce.length > 0) return announce
+  return listening.toSorted((left, right) => Number(isPublic(right)) - Number(isPublic(left))).slice(0, mostTold)
+}

@@ -1,0 +1,159 @@
+/**
+ * What peers have answered about one file, and whom to ask next. It is pure: the caller gives it the time.
+ *
+ * Asking all peers at once would fetch the file many times, and asking only one would let that peer withhold it. So
+ * one request at a time has the download to itself, for as long as it makes progress. A busy peer names those that
+ * get the file from it. The node asks these instead, and insists on a turn only if they are of no use.
+ *
+ * Times are in milliseconds.
+ */
+import { maxReferralBytes } from "../Messages.ts"
+import type { PeerId } from "../ProofGossip.ts"
+
+/** `asked`, `queued` and `sending` are the stages of an open request. A `failed` peer is not asked again. */
+type State = "unasked" | "asked" | "queued" | "sending" | "busy" | "lacking" | "failed"
+
+interface Source {
+  readonly peer: PeerId
+  state: State
+  /** When the state began. */
+  since: number
+  /** Bytes of its latest answer. */
+  bytes: number
+  /** The peers that it named when it was last busy. */
+  holders: ReadonlyArray<PeerId> | undefined
+}
+
+export type Step =
+  | { readonly kind: "ask"; readonly peer: PeerId; readonly insists: boolean }
+  /** Leave a peer's queue, because another peer is sending. */
+  | { readonly kind: "withdraw"; readonly peer: PeerId }
+  /** Choose further peers, and pass them to `add`. */
+  | { readonly kind: "widen" }
+  | { readonly kind: "wait" }
+  | { readonly kind: "giveUp" }
+
+/** How long the node waits for so many bytes before it turns elsewhere: five seconds, and their time at 2 Mbit/s. */
+const patienceFor = (bytes: number): number => 5_000 + bytes / 250
+
+/** How long the node waits in a queue before it looks for a shorter one. */
+const queuePatience = 1_000
+
+/** The pauses before a peer is asked again, and before further peers are chosen. */
+const pauses = { ask: 500, widen: 2_000 }
+
+/** If so many peers send slowly, this node's own line is probably the slow one. */
+const mostSenders = 3
+
+const isOpen = ({ state }: Source): boolean => state === "asked" || state === "queued" || state === "sending"
+
+const isOnTime = ({ bytes, since, state }: Source, now: number): boolean => {
+  return now < since + (state === "queued" ? queuePatience : patienceFor(bytes))
+}
+
+export class Search {
+  readonly #sources = new Map<PeerId, Source>()
+  readonly #announcer: Source
+  readonly #startedAt: number
+  readonly #size: number
+  #widenedAt: number | undefined
+
+  constructor(announcer: PeerId, size: number, now: number) {
+    this.#announcer = this.#source(announcer)
+    this.#startedAt = now
+    this.#size = size
+  }
+
+  /** Adds peers that may have the file. */
+  add(peers: ReadonlyArray<PeerId>): void {
+    for (const peer of peers) if (this.#source(peer).state === "lacking") this.#source(peer).state = "unasked"
+  }
+
+  /** Notes a part of an answer. A peer sends one byte when it queues a request, so the first bytes prove no more. */
+  noteBytes(peer: PeerId, bytes: number, now: number): void {
+    const source = this.#source(peer)
+    if (!isOpen(source)) return
+    source.bytes += bytes
+    this.#enter(source, source.bytes > maxReferralBytes ? "sending" : "queued", now)
+  }
+
+  /** @param holders those of the named peers that this node is connected to */
+  noteBusy(peer: PeerId, holders: ReadonlyArray<PeerId>, now: number): void {
+    this.#source(peer).holders = holders.filter((holder) => holder !== peer)
+    this.#enter(this.#source(peer), "busy", now)
+    for (const holder of holders) this.#source(holder)
+  }
+
+  /** A peer may get the file later, unless it has already claimed to have it. */
+  noteLacking(peer: PeerId, now: number): void {
+    const source = this.#source(peer)
+    this.#enter(source, source === this.#announcer || source.holders !== undefined ? "failed" : "lacking", now)
+  }
+
+  noteFailed(peer: PeerId, now: number): void {
+    this.#enter(this.#source(peer), "failed", now)
+  }
+
+  /** Returns the next step, and notes that it is taken. */
+  next(now: number): Step {
+    const [senders, [queued]] = [this.#in("sending"), this.#in("queued")]
+    if (queued !== undefined && senders.some((sender) => isOnTime(sender, now))) {
+      this.#enter(queued, "unasked", now)
+      return { kind: "withdraw", peer: queued.peer }
+    }
+    const all = [...this.#sources.values()]
+    const open = all.filter(isOpen)
+    if (senders.length >= mostSenders || open.some((source) => isOnTime(source, now))) return { kind: "wait" }
+    if (this.#shouldWiden(now)) {
+      this.#widenedAt = now
+      return { kind: "widen" }
+    }
+    const [due] = all.filter((source) => this.#isDue(source, now)).toSorted((left, right) => left.since - right.since)
+    if (due === undefined) return { kind: open.length > 0 || this.#in("busy").length > 0 ? "wait" : "giveUp" }
+    const insists = this.#mustInsist(due, now)
+    due.bytes = 0
+    this.#enter(due, "asked", now)
+    return { kind: "ask", peer: due.peer, insists }
+  }
+
+  #isDue(source: Source, now: number): boolean {
+    const hasPaused = now >= source.since + pauses.ask
+    switch (source.state) {
+      case "busy":
+        return hasPaused || this.#mustInsist(source, now)
+      case "lacking":
+        return hasPaused && this.#in("busy").some(({ holders }) => holders?.includes(source.peer))
+      default:
+        return source.state === "unasked"
+    }
+  }
+
+  /** A referral counts only for a limited time, because the named peers may keep the file to themselves. */
+  #mustInsist({ holders }: Source, now: number): boolean {
+    if (holders === undefined) return false
+    if (now >= this.#startedAt + patienceFor(this.#size)) return true
+    return this.#in("queued").length === 0 && holders.every((holder) => this.#source(holder).state === "failed")
+  }
+
+  /** Peers that no one has named are tried while the announcer is late, and at least once if it fails. */
+  #shouldWiden(now: number): boolean {
+    const { state } = this.#announcer
+    if (this.#in("unasked").length > 0 || (state === "busy" && now < this.#startedAt + patienceFor(0))) return false
+    return this.#widenedAt === undefined || (state !== "failed" && now >= this.#widenedAt + pauses.widen)
+  }
+
+  #in(state: State): ReadonlyArray<Source> {
+    return [...this.#sources.values()].filter((source) => source.state === state)
+  }
+
+  #enter(source: Source, state: State, now: number): void {
+    if (source.state !== state) source.since = now
+    source.state = state
+  }
+
+  #source(peer: PeerId): Source {
+    const source = this.#sources.get(peer) ?? { peer, state: "unasked", since: 0, bytes: 0, holders: undefined }
+    this.#sources.set(peer, source)
+    return source
+  }
+}
