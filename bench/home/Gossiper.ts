@@ -58,11 +58,12 @@ export class Gossiper {
 export const startGossiper = Effect.fnUntraced(function*(
   host: Host,
   gossip: Settings["gossip"] = {},
-  account: Omit<Settings, "gossip"> = { key: generatePrivateKey(), registered: [] }
+  account: Omit<Settings, "gossip"> = { key: generatePrivateKey(), registered: [] },
+  program = join(import.meta.dirname, "prover.ts")
 ): Effect.fn.Return<Gossiper, never, Scope.Scope> {
   const settings: Settings = { ...account, gossip: { listen: [`/ip4/0.0.0.0/tcp/${port}`], ...gossip } }
   const node = ["env", `NODE_COMPILE_CACHE=${join(buildFolder, "node")}`, process.execPath]
-  const command = [...node, join(import.meta.dirname, "prover.ts"), JSON.stringify(settings)]
+  const command = [...node, program, JSON.stringify(settings)]
   const child = yield* host.spawn(command, ["ignore", 2, 2, "ipc"])
   return yield* Effect.callback<Gossiper>((resume) => {
     child.once("exit", () => resume(Effect.die(new Error(`the prover at ${host.address} did not start`))))

@@ -69,7 +69,14 @@ const unusual = Effect.gen(function*() {
     ledger: { url: url("ledger"), maxWitnessFile: 17 },
     proving: { developmentKeys: true, timeLimit: "19 minutes", bigFrom: "23" },
     work: { reservationPrice: "29", strategy: "greedy", standBack: false, grace: "31 seconds", peers: [{ prover: account, capacity: 2 }] },
-    gossip: { listen: [address], announce: [address], bootstrap: [`/ip4/127.0.0.1/tcp/${silent}`], startedWithin: "1 hour", mdns: true },
+    gossip: {
+      listen: [address],
+      announce: [address],
+      bootstrap: [`/ip4/127.0.0.1/tcp/${silent}`],
+      startedWithin: "1 hour",
+      maxInbound: 101,
+      mdns: true
+    },
     settling: unusualSettling,
     flagging: { provingCost: "37", minMargin: "41", flagAfter: "43 seconds" },
     quotePort: quotes,

@@ -1,8 +1,15 @@
 import { Effect } from "effect"
-import { execFileSync } from "node:child_process"
+import { execFileSync, spawnSync } from "node:child_process"
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs"
 import { join } from "node:path"
 import { buildFolder, packageRoot } from "../../src/platform/process/Folders.ts"
+
+/** Whether this checkout has a revision. If not, it says why tests are skipped. */
+export const hasRevision = (revision: string): boolean => {
+  const has = spawnSync("git", ["cat-file", "-e", `${revision}^{commit}`], { cwd: packageRoot }).status === 0
+  if (!has) console.warn(`No node of ${revision} is tested, because git or that commit is missing here.`)
+  return has
+}
 
 /** The source of an earlier revision, with this checkout's packages. */
 export const checkoutOf = (revision: string) =>

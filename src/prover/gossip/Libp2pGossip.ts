@@ -170,9 +170,9 @@ export const make = Effect.fnUntraced(function*(
     onBytes: (bytes: number) => void,
     connection: Connection
   ) => Effect.Effect<void, AnswerFailed> | undefined
-  const serveOne = (serving: Serving, stream: Stream, connection: Connection) =>
-    Effect.suspend(() => {
-      const id = idOf(connection.remotePeer)
+  const serveOne = (serving: Serving, stream: Stream, connection: Connection) => {
+    const id = idOf(connection.remotePeer)
+    return Effect.suspend(() => {
       const served = serving(stream, id, (bytes) => reception.transferred(id, bytes, 0), connection)
       return served === undefined || reception.scores.refuses(id) || !reception.scores.admits(id)
         ? Effect.sync(() => stream.abort(new Error("this node does not serve proofs now")))
@@ -183,6 +183,7 @@ export const make = Effect.fnUntraced(function*(
           if (fault !== undefined) reception.scores.blame(id, fault, `its request: ${reason}`)
         }))
     )
+  }
   const handle = (protocol: string, limits: { readonly maxInboundStreams: number; readonly maxOutboundStreams: number }, serving: Serving) =>
     Effect.promise(() => started.handle(protocol, (stream, via) => void run(serveOne(serving, stream, via)), limits))
   yield* handle(fetchProtocol, { maxInboundStreams: 2, maxOutboundStreams: 4 }, (stream, id, onBytes) => {

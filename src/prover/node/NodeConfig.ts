@@ -116,6 +116,8 @@ export const GossipConfig = Schema.Struct({
   /** Without well-chosen ones, an attacker with many identities can surround the node. */
   bootstrap: field("Stay connected to the peers at these multiaddresses", defaulting(Schema.Array(Multiaddress), [])),
   startedWithin: field("Give those peers this long to start before the first alarm", defaulting(FiniteDuration, Duration.zero)),
+  /** A bootstrap peer needs room for every prover behind NAT. */
+  maxInbound: field("Accept at most this many connections from peers (default: 36)", Schema.optionalKey(natural)),
   mdns: field("Look for peers on the local network, too", defaulting(Schema.Boolean, false))
 })
 

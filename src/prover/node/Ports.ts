@@ -8,6 +8,7 @@ import { NodeUnfit } from "../../domain/Condition.ts"
 import { HexBytes, toAddress } from "../../domain/Hash.ts"
 import { type HintDomain, HintSigner, isVouched, makeHintSigner, publicHintKey, voucherData } from "../gossip/HintSignature.ts"
 import { identityFrom } from "../gossip/libp2p/Identity.ts"
+import { defaultLibp2pGossip } from "../gossip/libp2p/Options.ts"
 import * as Libp2pGossip from "../gossip/Libp2pGossip.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { type Signer, signed } from "../../chains/l1/account/Signer.ts"
@@ -92,6 +93,7 @@ export const peersPort = Effect.fnUntraced(function*(
   return Layer.unwrap(Effect.gen(function*() {
     if (signer.key === undefined) vouched ??= yield* vouchRemotely(domain, secret, signer, waiting)
     const hintSigner = Layer.succeed(HintSigner, makeHintSigner(domain, secret, vouched))
-    return Layer.merge(Libp2pGossip.layer({ domain, ...gossip, identity }), hintSigner)
+    const inbound = gossip.maxInbound ?? defaultLibp2pGossip.inbound
+    return Layer.merge(Libp2pGossip.layer({ domain, ...gossip, inbound, identity }), hintSigner)
   }))
 })

@@ -4,7 +4,7 @@ import { generateKeyPair } from "@libp2p/crypto/keys"
 import { PeerRecord, RecordEnvelope } from "@libp2p/peer-record"
 import { Effect, Exit, Option, Scope } from "effect"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
-import { openRecord } from "../../../src/prover/gossip/discovery/PeerRecords.ts"
+import { makeRecordReader } from "../../../src/prover/gossip/discovery/PeerRecords.ts"
 import { askForPeers, peersAnswerCodec, peersProtocol } from "../../../src/prover/gossip/discovery/PeersProtocol.ts"
 import { ProverPeers } from "../../../src/prover/gossip/discovery/ProverPeers.ts"
 import { defaultFetchTimes } from "../../../src/prover/gossip/libp2p/FetchProtocol.ts"
@@ -124,7 +124,7 @@ describe("provers find each other", () => {
       const victim = (yield* barePeer).node
       const record = new PeerRecord({ peerId: victim.peerId, multiaddrs: victim.getMultiaddrs() })
       const forged = (yield* Effect.promise(async () => RecordEnvelope.seal(record, await generateKeyPair("Ed25519")))).marshal()
-      assert.isUndefined(yield* openRecord(forged))
+      assert.isUndefined(yield* makeRecordReader()(forged))
       const claim = { ...signerOf(1).claim("mine", 1), peer: "theirs" }
       const node = yield* makeNode({ bootstrap: [yield* answering({ records: [forged] }), yield* answering({ claims: [claim] })] })
       yield* until("both are cut off", Effect.map(statusOf(node.gossip), ({ cutOff }) => cutOff.length === 2))

@@ -16,7 +16,7 @@ import type { Discovery, PeerId } from "../ProofGossip.ts"
 import type { Reception } from "../Reception.ts"
 import { type AddressBook, StoredEntry } from "./AddressBook.ts"
 import { type Dialer, peerOf } from "./Dialer.ts"
-import { openRecord, type SignedListing } from "./PeerRecords.ts"
+import { makeRecordReader, type SignedListing } from "./PeerRecords.ts"
 import { answerWithPeers, askForPeers, maxAnswerPeers, type PeersAnswer, type PeersRequest } from "./PeersProtocol.ts"
 import type { ProverPeers } from "./ProverPeers.ts"
 
@@ -46,6 +46,7 @@ export class PeerExchange {
   readonly #options: Pick<Libp2pGossipOptions, "fetch" | "redial">
   readonly #ports: ExchangePorts
   readonly #asked = new WeakMap<Connection, { readonly times: number; readonly next: number }>()
+  readonly #openRecord = makeRecordReader()
   /** Set while the exchange runs. */
   #running: { readonly claim: PeerClaim | undefined } | undefined
 
@@ -137,11 +138,11 @@ export class PeerExchange {
 
   #learn({ claims, records }: PeersAnswer, from: PeerId): Effect.Effect<void, AnswerFailed> {
     const { book, dialer, provers } = this.#ports
-    return Effect.gen(function*() {
+    return Effect.gen({ self: this }, function*() {
       if (!claims.every((claim) => provers.add(claim))) return yield* forged("a claim")
       const source = dialer.isBootstrap(from) ? "bootstrap" : book.sourceBehind(from)
       for (const record of records) {
-        const listing = yield* openRecord(record)
+        const listing = yield* this.#openRecord(record)
         if (listing === undefined) return yield* forged("a record")
         dialer.learn(listing, source, yield* Clock.currentTimeMillis)
       }

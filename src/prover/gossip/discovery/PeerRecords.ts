@@ -6,6 +6,7 @@ import type { Connection, IdentifyResult, Libp2p } from "@libp2p/interface"
 import { peerIdFromPublicKey } from "@libp2p/peer-id"
 import { PeerRecord, RecordEnvelope } from "@libp2p/peer-record"
 import { Effect } from "effect"
+import { hash } from "node:crypto"
 import { PeerId } from "../ProofGossip.ts"
 import type { Listing } from "./AddressBook.ts"
 
@@ -25,8 +26,21 @@ const open = async (record: Uint8Array): Promise<SignedListing | undefined> => {
 }
 
 /** Reads a record. Undefined unless the peer that it describes has signed it. */
-export const openRecord = (record: Uint8Array): Effect.Effect<SignedListing | undefined> => {
-  return Effect.promise(() => open(record).catch(() => undefined))
+export type RecordReader = (record: Uint8Array) => Effect.Effect<SignedListing | undefined>
+
+/** Number of records whose signatures a node remembers. */
+const rememberedRecords = 512
+
+/** Checks each signature once, because peers name the same records in answer after answer. */
+export const makeRecordReader = (): RecordReader => {
+  const opened = new Map<string, Promise<SignedListing | undefined>>()
+  return (record) =>
+    Effect.promise(() => {
+      const key = hash("sha256", record)
+      if (opened.size >= rememberedRecords) opened.clear()
+      if (!opened.has(key)) opened.set(key, open(record).catch(() => undefined))
+      return opened.get(key)!
+    })
 }
 
 /** Collects the record that came with each connection. Peers would blame this node for one that is not valid. */

@@ -26,6 +26,8 @@ interface Progress {
   startedAt: number | undefined
   /** Bytes sent since then. */
   sent: number
+  /** When the upload loses its turn, unless more is sent. */
+  turnEndsAt: number
 }
 
 interface Delivered extends Upload {
@@ -42,8 +44,11 @@ const leastRate = 125_000
 /** A line carries two uploads at once for each multiple of this rate. The spare upload discovers a higher rate. */
 const homeRate = 1_000_000
 
-/** An upload keeps its turn while it has this part of a home's line. Flow control lets the first bytes go unread. */
-const pace = { share: 0.4, grace: 2_000, unreadBytes: 256 * 1_024 }
+/**
+ * An upload keeps its turn while it has this share of a home's line. Its lead is limited, or a peer could read fast at
+ * first and then stall. The last bytes leave the buffers without a sign of progress, so they get extra time.
+ */
+const pace = { share: 0.4, longestLead: 3_000, bufferedBytes: 512 * 1_024 }
 
 /** How long a peer gets to verify a file and pass it on: the time of some copies, so a fast line hardly pauses. */
 const relayTime = { copies: 3, longest: 10_000 }
@@ -83,7 +88,7 @@ export class Uploads {
   }
 
   enqueue(upload: Upload): void {
-    this.#open.set(upload, { startedAt: undefined, sent: 0 })
+    this.#open.set(upload, { startedAt: undefined, sent: 0, turnEndsAt: Number.NEGATIVE_INFINITY })
   }
 
   /** Starts the uploads for which the line has room. Returns whether this one has started. */
@@ -91,13 +96,21 @@ export class Uploads {
     const progress = this.#open.get(upload)!
     const room = 2 * Math.max(this.#rate(now), homeRate)
     const load = () => sum([...this.#running(now), upload].map(({ size }) => Math.min(size, homeRate)))
-    while (progress.startedAt === undefined && load() <= room) this.#open.get(this.#next())!.startedAt = now
+    while (progress.startedAt === undefined && load() <= room) {
+      const next = this.#open.get(this.#next())!
+      next.startedAt = now
+      next.turnEndsAt = now + pace.longestLead
+    }
     return progress.startedAt !== undefined
   }
 
-  noteSent(upload: Upload, bytes: number): void {
+  noteSent(upload: Upload, bytes: number, now: number): void {
     const progress = this.#open.get(upload)!
-    if (progress.startedAt !== undefined) progress.sent += bytes
+    if (progress.startedAt === undefined) return
+    const timeOfByte = 1_000 / Math.min(this.#rate(now), homeRate)
+    progress.sent += bytes
+    progress.turnEndsAt = Math.min(progress.turnEndsAt + bytes * timeOfByte / pace.share, now + pace.longestLead)
+    if (progress.sent === upload.size) progress.turnEndsAt += pace.bufferedBytes * timeOfByte
   }
 
   /** Notes that the last byte has reached the peer. */
@@ -120,9 +133,7 @@ export class Uploads {
 
   /** The uploads that occupy the line. That of a slow reader goes on, but keeps no other peer waiting. */
   #running(now: number): ReadonlyArray<Upload> {
-    const least = pace.share * Math.min(this.#rate(now), homeRate)
-    const timeFor = (sent: number) => pace.grace + 1_000 * Math.max(sent - pace.unreadBytes, 0) / least
-    return this.#where(({ sent, startedAt }) => startedAt !== undefined && now < startedAt + timeFor(sent))
+    return this.#where(({ turnEndsAt }) => now < turnEndsAt)
   }
 
   #waiting(): ReadonlyArray<Upload> {

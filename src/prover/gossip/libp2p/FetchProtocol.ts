@@ -104,7 +104,7 @@ export const unframed = (bytes: Buffer): Result.Result<ReadonlyArray<Uint8Array>
 }
 
 /** Runs work for the other side, and stops if that side closes the stream. */
-export const whileOpen = <A, E>(stream: Stream, work: Effect.Effect<A, E>) =>
+export const whileOpen = <A, E, R>(stream: Stream, work: Effect.Effect<A, E, R>) =>
   Effect.raceFirst(
     work,
     Effect.callback<never, AnswerFailed>((resume) => {

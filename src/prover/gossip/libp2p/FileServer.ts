@@ -151,7 +151,7 @@ export class FileServer {
         const dueAt = queuedAt + 1_000 * sent / this.#times.bytesPerSecond
         yield* this.#awaitTurn(upload, dueAt + silence)
         yield* this.#inTime(write(stream, piece), dueAt - (yield* uptime))
-        this.#uploads.noteSent(upload, piece.length)
+        this.#uploads.noteSent(upload, piece.length, yield* uptime)
       }
     })
   }

@@ -5,7 +5,6 @@ import { gossipsub, type GossipSub, StrictNoSign } from "@libp2p/gossipsub"
 import { identify } from "@libp2p/identify"
 import type { Connection, Libp2p, PeerInfo, PrivateKey } from "@libp2p/interface"
 import { mdns } from "@libp2p/mdns"
-import { noise } from "@libp2p/noise"
 import { peerIdFromPrivateKey } from "@libp2p/peer-id"
 import { tcp } from "@libp2p/tcp"
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr"
@@ -17,6 +16,7 @@ import { maxMessageBytes } from "../Messages.ts"
 import { PeerId } from "../ProofGossip.ts"
 import type { Reception } from "../Reception.ts"
 import { makeAdmission } from "./Admission.ts"
+import { joinedNoise } from "./Encrypter.ts"
 import { guarded } from "./Guard.ts"
 import { watchedYamux } from "./Muxer.ts"
 import type { Libp2pGossipOptions } from "./Options.ts"
@@ -173,7 +173,7 @@ export const startNode = (
     privateKey,
     addresses: { listen: [...options.listen], announceFilter: addresses.filter },
     transports: [tcp()],
-    connectionEncrypters: [noise()],
+    connectionEncrypters: [joinedNoise],
     streamMuxers: [watchedYamux(options.pingInterval)],
     connectionMonitor: { enabled: false },
     peerDiscovery: options.mdns ? [localDiscovery(onLocalPeer)] : [],
