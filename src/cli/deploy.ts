@@ -5,7 +5,6 @@ import { Console, Duration, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { paceWarning } from "../domain/CheckpointPace.ts"
 import type { LivenessTerms } from "../domain/fees/Liveness.ts"
-import type { ProofSystemId } from "../domain/Proof.ts"
 import { turnWarning } from "../domain/ProofTimes.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { defaultConfirmations, JoinFile } from "../chains/JoinFile.ts"
@@ -14,9 +13,9 @@ import { readJson } from "../platform/config/ConfigurationFile.ts"
 import { readProofTimes } from "../proofs/KeyFolder.ts"
 import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
 import { ShowPreview } from "../rollup/deploy/Preview.ts"
-import { callGasFor, withMarketRules } from "../rollup/MarketTerms.ts"
+import { withMarketRules } from "../rollup/MarketTerms.ts"
 import { rollupConfigOf, type RollupTerms } from "../rollup/RollupTerms.ts"
-import { usualSettling } from "../laboratory/market/Market.ts"
+import { cautiousGasFor, type SystemTraits, usualSettling } from "../laboratory/market/Market.ts"
 import { readTerms } from "../laboratory/market/Study.ts"
 import { deployLines, type Outlook } from "./deployLines.ts"
 import { toStderr, withSentences } from "./log.ts"
@@ -25,12 +24,12 @@ import { rollupFile } from "./rollupFile.ts"
 const withoutCeiling = "blocks that are over half full raise the prover price without limit, and the rollup's " +
   "account pays it: set `price.ceiling`, or set `price.demand` to false if users do not pay that price"
 
-const defaultNodes = (terms: RollupTerms, system: ProofSystemId): LivenessTerms => ({
-  ...rollupConfigOf(terms, system),
+const defaultNodes = (terms: RollupTerms, system: SystemTraits): LivenessTerms => ({
+  ...rollupConfigOf(terms, system.id),
   blockTime: Duration.toMillis(terms.blockTime),
-  gas: callGasFor(terms, system),
+  gas: cautiousGasFor(terms, system),
   confirmations: defaultConfirmations,
-  settling: usualSettling(terms, system)
+  settling: usualSettling(terms, system.id)
 })
 
 /** Its risks are settings that work on a development chain, and fail on Ethereum or under load. */
@@ -45,7 +44,7 @@ const readOutlook = Effect.fnUntraced(function*(config: string) {
     ...[pace, ...turns].flatMap((warning) => warning === undefined ? [] : [`${warning.problem}. ${warning.cure}`]),
     ...terms.price.demand === false || terms.price.ceiling !== undefined ? [] : [withoutCeiling]
   ]
-  return { risks, nodes: system && defaultNodes(terms, system.id) } satisfies Outlook
+  return { risks, nodes: system && defaultNodes(terms, system) } satisfies Outlook
 })
 
 export const deploy = Command.make(

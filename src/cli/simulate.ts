@@ -5,7 +5,7 @@ import { Effect, FileSystem, Option, Record } from "effect"
 import { Command, Flag } from "effect/cli"
 import { dirname } from "node:path"
 import { shellCommand } from "../domain/ShellCommand.ts"
-import { answer, type OnProgress } from "../laboratory/market/Answer.ts"
+import { type OnProgress, runStudy } from "../laboratory/market/Answer.ts"
 import { type FigureName, figures } from "../laboratory/market/Figures.ts"
 import type { Setting } from "../laboratory/market/Market.ts"
 import { needsPureEngine, players } from "../laboratory/market/Players.ts"
@@ -71,10 +71,10 @@ export const simulate = Command.make(
       Flag.withDefault("pure")
     ),
     figure: Flag.Literals("figure", Record.keys(figures)).pipe(
-      Flag.withDescription("Print one figure"),
+      Flag.withDescription("Print one comparison of rules"),
       Flag.optional
     ),
-    report: optional("report", "Also write an HTML page with all figures to this file"),
+    report: optional("report", "Also write the answer with charts to this HTML file"),
     json
   },
   Effect.fn(function*({ config, engine, figure, inputs, json, report }) {
@@ -82,7 +82,7 @@ export const simulate = Command.make(
     if (Option.isSome(figure) && Option.isSome(report)) {
       return yield* new ConfigurationUnusable({
         path: "--figure",
-        reason: "--report has all figures: omit one of them"
+        reason: "a figure compares rules, and --report describes your rollup: omit one of them"
       })
     }
     if (engine === "nodes" && given.scenario === undefined) given.duration ??= "20 minutes"
@@ -95,28 +95,12 @@ export const simulate = Command.make(
       const made = yield* Effect.ensuring(figureOf(figure.value, setting, onProgress), clearProgress)
       return yield* print(json, made, figureLines(made))
     }
-    const found = yield* Effect.ensuring(answer(study, yield* engineOf(engine), onProgress), clearProgress)
-    yield* print(json, found, answerLines(found))
+    const found = yield* Effect.ensuring(runStudy(study, yield* engineOf(engine), onProgress), clearProgress)
+    yield* print(json, found.answer, answerLines(found.answer))
     if (Option.isNone(report)) return
 
-    const flags = Object.entries(given).flatMap(([name, value]) => [`--${name}`, value])
-    const command = (...more: ReadonlyArray<string>) => {
-      return shellCommand("lignum", "simulate", "--config", config, ...flags, ...more).slice(1, -1)
-    }
-    const all = yield* Effect.forEach(
-      Record.keys(figures),
-      (name) =>
-        Effect.map(figureOf(name, setting, onProgress), (made) => ({
-          ...made,
-          command: command("--figure", name)
-        }))
-    )
-    yield* clearProgress
-    const page = reportPage({
-      command: command(...engine === "pure" ? [] : ["--engine", engine]),
-      summary: answerLines(found),
-      figures: all
-    })
+    const flags = Object.entries({ config, ...given, engine }).flatMap(([name, value]) => [`--${name}`, value])
+    const page = reportPage(found, shellCommand("lignum", "simulate", ...flags).slice(1, -1))
     yield* (yield* FileSystem.FileSystem).writeFileString(report.value, page)
     process.stderr.write(`wrote ${report.value}\n`)
   })
@@ -132,7 +116,7 @@ export const simulate = Command.make(
     },
     {
       command: "lignum simulate --config rollup.json --report report.html",
-      description: "Also write a page with five figures"
+      description: "Also write the answer as a page with charts"
     }
   ])
 )

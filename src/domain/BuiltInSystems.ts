@@ -18,3 +18,6 @@ export const builtInSystems: Readonly<Record<"groth16" | "ultrahonk", SystemLimi
   groth16: { id: "groth16", merges: false, maxBlocks: 64 },
   ultrahonk: { id: "ultrahonk", merges: true, maxBlocks: 128 }
 }
+
+/** The most headers between an update's last block and its checkpoint, with UltraHonk's usual keys (ST-2). */
+export const usualHonkHeaders = 256

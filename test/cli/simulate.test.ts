@@ -29,9 +29,12 @@ describe("lignum simulate", () => {
     expect(stdout).toMatch(
       /live up to a base fee of 0\.\d+ gwei\. The limit is the nodes' settling\.grossDailyBudget/
     )
+    expect(stdout).toMatch(/^The rollup is live at 0.1 gwei and 1 gwei, and late at 10 gwei\./)
+    expect(stdout).toMatch(/two L1 providers for each node\. With one, the limit is 0\.1\d+ gwei/)
+    expect(stdout).toMatch(/the fund needs at most .* 1\.4\d ETH/)
     expect(stdout).toMatch(/the rollup is +live +live +late, at a loss/)
     expect(stdout).toMatch(
-      /10 gwei: change these\n  rollup.json +market.highestBaseFee +"10 gwei" .*\n  The rollup is then live\./
+      /10 gwei: change these\n  rollup.json +market.highestBaseFee +"150 gwei" .*\n  The rollup is then live\./
     )
   })
 
@@ -73,9 +76,17 @@ describe("lignum simulate", () => {
     expect((await simulate("--scenario", scenario)).stdout).toContain("shocks[0].at is after the end of the run")
   })
 
+  it("reports on the team's own rollup, and keeps its text as text", async () => {
+    const scenario = written("named.json", { duration: "20 minutes", provers: [{ name: "<b>ours</b>", count: 3 }] })
+    await simulate("--scenario", scenario, "--fees", "fitted", "--report", join(folder, "report.html"))
+    const page = readFileSync(join(folder, "report.html"), "utf8")
+    expect(page).toMatch(/<h1>The rollup is .*Values to deploy.*<td>150 gwei.*Daily cost.*<svg.*your rollup/s)
+    expect(page).not.toMatch(/<b>|<script|NaN|undefined/)
+  })
+
   it("prints one figure", async () => {
     expect((await simulate("--figure", "cost")).stdout).toMatch(
-      /base fee, gwei +updates of 8 .*\n(.*\n){4}1 +0\.328 /
+      /base fee, gwei +updates of 8 .*\n(.*\n){4}1 +0\.327 /
     )
   })
 

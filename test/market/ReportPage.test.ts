@@ -1,21 +1,24 @@
 // @module-tag heavy
 import { Effect } from "effect"
 import { expect, it, onTestFinished } from "vitest"
-import { figures } from "../../src/laboratory/market/Figures.ts"
+import { runStudy } from "../../src/laboratory/market/Answer.ts"
+import { pureEngine } from "../../src/laboratory/market/PureEngine.ts"
 import { reportPage } from "../../src/laboratory/market/ReportPage.ts"
 import { chromiumMissing, chromiumProgram, startChromium } from "../page/Chromium.ts"
 import { settingOf } from "./markets.ts"
 
-it("the report draws its charts in a browser, without any request", async ({ skip }) => {
+it("the report shows its charts on a phone, without any request", async ({ skip }) => {
   skip(chromiumProgram() === undefined, chromiumMissing)
   const browser = await startChromium()
   onTestFinished(() => browser.close())
-  const [page, faults] = [await browser.newPage(), []]
+  const [page, faults] = [await browser.newPage({ viewport: { width: 390, height: 800 } }), []]
   page.on("pageerror", (error) => faults.push(error.message)).on("request", (request) => faults.push(request.url()))
 
-  const cost = { ...await Effect.runPromise(figures.cost(settingOf(1))), command: "lignum simulate --figure cost" }
-  await page.setContent(reportPage({ command: "lignum simulate", summary: ["<b>provers</b>"], figures: [cost] }))
-  await page.locator("canvas").nth(1).waitFor()
-  expect(await page.locator("main").innerText()).toMatch(/<b>provers<\/b>.*updates of 64.*\$ lignum simulate --figure cost/s)
+  const cases = [{ name: "1 gwei", setting: settingOf(1, { duration: "30 minutes" }) }]
+  const study = { cases, read: { fees: null, provingTimes: null }, notes: ["<b>provers</b>"], warnings: [] }
+  await page.setContent(reportPage(await Effect.runPromise(runStudy(study, pureEngine, () => {})), "lignum simulate"))
+  expect(await page.getByRole("img", { name: "How long users wait, 1 gwei" }).isVisible()).toBe(true)
+  expect(await page.locator("main").innerText()).toMatch(/^The rollup is live at 1 gwei.*<b>provers<\/b>/s)
+  expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390)
   expect(faults).toEqual([])
 }, 120_000)

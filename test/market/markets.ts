@@ -1,11 +1,11 @@
 /** A rollup with Ethereum's blocks, whose pot at the target is 0.000225 ETH. */
 import { Effect, Schema } from "effect"
+import { draftOf } from "../../src/laboratory/market/Draft.ts"
 import { marketOf } from "../../src/laboratory/market/Market.ts"
 import { pureEngine } from "../../src/laboratory/market/PureEngine.ts"
 import { Scenario } from "../../src/laboratory/market/Scenario.ts"
 import { builtInSystems } from "../../src/laboratory/market/Study.ts"
-import { withDefaults } from "../../src/rollup/Defaults.ts"
-import { RollupTerms } from "../../src/rollup/RollupTerms.ts"
+import { documentOf } from "../../src/platform/config/ConfigurationFile.ts"
 
 export const hour = 3_600
 
@@ -16,12 +16,11 @@ export const rollup = {
   price: { floor: "0.01 gwei" }
 }
 
-export const settingOf = (gwei: number, scenario = {}, terms = {}, system = builtInSystems.groth16) => ({
-  terms: withDefaults(2, Schema.decodeSync(RollupTerms)({ ...rollup, ...terms }), terms),
-  system,
-  scenario: Schema.decodeSync(Scenario)(scenario),
-  baseFees: () => BigInt(Math.round(1e9 * gwei))
-})
+export const settingOf = (gwei: number, scenario = {}, terms = {}, system = builtInSystems.groth16) => {
+  const draft = Effect.runSync(draftOf(documentOf("rollup.json", { ...rollup, ...terms }), 2))
+  const baseFees = () => BigInt(Math.round(1e9 * gwei))
+  return { draft, terms: draft.terms, system, scenario: Schema.decodeSync(Scenario)(scenario), baseFees }
+}
 
 export const outcomeOf = (setting, engine = pureEngine) => Effect.runPromise(engine(marketOf(setting)))
 

@@ -1,18 +1,23 @@
 /**
  * Finds the parameters to change if a run is late, or if its provers lose money. The caller runs the changed setting.
  */
-import { Array, Duration } from "effect"
+import { Array, Duration, Option } from "effect"
+import { min } from "effect/BigInt"
 import { formatEther, formatGwei } from "viem/utils"
-import { ProverPrice, Wei } from "../../domain/Amount.ts"
+import { ProverPrice } from "../../domain/Amount.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
-import { budgetsNeeded, budgetsOf, liveUpTo, paysUpTo, usualMarket } from "../../domain/fees/Liveness.ts"
+import { budgetsNeeded, budgetsOf, keepsPace, liveUpTo, paysUpTo, usualMarket } from "../../domain/fees/Liveness.ts"
 import { advanceFor } from "../../domain/fees/MarketSizing.ts"
 import { highestPrice } from "../../domain/fees/ProverPrice.ts"
-import { highestBaseFeeLimit, lowestBaseFee } from "../../rollup/MarketTerms.ts"
+import { highestBaseFeeLimit } from "../../rollup/MarketTerms.ts"
 import type { Outcome } from "./Books.ts"
-import { withHighestBaseFee } from "./Variants.ts"
-import { livenessTermsOf, type Market, marketOf, racerCount, type Setting } from "./Market.ts"
+import { revised, states } from "./Draft.ts"
+import { lastingPeak } from "./FittedFees.ts"
+import { costAndRefund, livenessTermsOf, type Market, marketOf, racerCount, type Setting, usualSize } from "./Market.ts"
+import { obstacleOf, posterLoad, reachObstacle } from "./Obstacles.ts"
+import { slot } from "./pure/Chain.ts"
 import type { ProverGroup } from "./Scenario.ts"
+import type { OwnSetting } from "./Study.ts"
 
 export interface Change {
   /** Where the field is: in the rollup's file, or in each prover's configuration. */
@@ -24,16 +29,26 @@ export interface Change {
 
 export interface Advice {
   readonly changes: ReadonlyArray<Change>
-  readonly setting: Setting
+  readonly setting: OwnSetting
+}
+
+interface Step {
+  readonly changes: ReadonlyArray<Change>
+  /** What the changes to `prover.json` mean for a group of the scenario. */
+  readonly provers?: (group: ProverGroup) => Partial<ProverGroup>
 }
 
 /** Looks at a setting that earlier remedies have changed, and at the outcome without any change. */
-type Remedy = (setting: Setting, market: Market, outcome: Outcome) => Advice | undefined
+type Remedy = (setting: OwnSetting, market: Market, outcome: Outcome) => Step | undefined
 
-/** Whether a block waited for a target lag longer than its proof, its update and its checkpoint take. */
-export const isLate = ({ blockTime, groups, rollup, usualTime }: Market, { longestWait }: Outcome): boolean => {
+/** A target lag more than a block's proof, its update and its checkpoint take. */
+export const allowedWait = ({ blockTime, groups, rollup, usualTime }: Market): number => {
   const blocks = Math.max(...groups.map(({ settling }) => settling.blocksPerUpdate)) + rollup.checkpointInterval
-  return longestWait > rollup.parameters.targetLag + usualTime + blocks * blockTime
+  return rollup.parameters.targetLag + usualTime + blocks * blockTime
+}
+
+export const isLate = (market: Market, { longestWait }: Outcome): boolean => {
+  return longestWait > allowedWait(market) || obstacleOf(market) !== undefined
 }
 
 export const losesMoney = ({ provers }: Outcome): boolean => {
@@ -62,18 +77,25 @@ const blockCost = ({ groups, mergeTime, usualTime }: Market): bigint => {
   return highestOf(groups.map(({ costOf }) => costOf(usualTime + mergeTime, 0)))
 }
 
-const withProvers = (setting: Setting, change: (group: ProverGroup) => Partial<ProverGroup>): Setting => ({
-  ...setting,
-  scenario: {
-    ...setting.scenario,
-    provers: Array.map(setting.scenario.provers, (group) => ({ ...group, ...change(group) }))
-  }
-})
+const peakFee = ({ baseFee, seconds }: Market): bigint => {
+  return highestOf(Array.makeBy(seconds / 60, (minute) => baseFee(60 * minute)))
+}
 
-const withSettling = (setting: Setting, change: Partial<ProverGroup["settling"]>): Setting =>
-  withProvers(setting, ({ settling }) => ({ settling: { ...settling, ...change } }))
+const inRollup = (field: string, value: string | number, because: string): Change => {
+  return { file: "rollup.json", field, value, because }
+}
 
-const moreWorkers: Remedy = (setting, { blockTime, groups, usualTime }) => {
+const withSettling = (change: Partial<ProverGroup["settling"]>) => {
+  return ({ settling }: ProverGroup): Partial<ProverGroup> => ({ settling: { ...settling, ...change } })
+}
+
+/** A deposit into the fund can take every other L1 block, so half of the poster's capacity is the limit. */
+const fewerCheckpoints: Remedy = (_, market) => {
+  if (posterLoad(market) <= 0.5) return undefined
+  return { changes: [inRollup("checkpointInterval", Math.ceil(slot / market.blockTime), "the poster falls behind")] }
+}
+
+const moreWorkers: Remedy = (_, { blockTime, groups, usualTime }) => {
   const capacity = groups.reduce(
     (sum, { accounts, speed, workers }) => sum + accounts.length * workers * speed,
     0
@@ -89,7 +111,7 @@ const moreWorkers: Remedy = (setting, { blockTime, groups, usualTime }) => {
       value: workers,
       because: "the provers cannot prove blocks as fast as they come"
     }],
-    setting: withProvers(setting, () => ({ workers }))
+    provers: () => ({ workers })
   }
 }
 
@@ -102,19 +124,43 @@ const gasIsTooExpensive = (market: Market): boolean => {
   return fee > liveUpTo(used, racers).baseFee || fee > paysUpTo(used, racers, 0n)
 }
 
-const settlementFund: Remedy = (setting, market) => {
-  const { terms } = setting
-  const highestBaseFee = rounded(highestOf([...hourlyFees(market), lowestBaseFee]))
-  const isHigher = highestBaseFee > (terms.market?.highestBaseFee ?? 0n) && highestBaseFee <= highestBaseFeeLimit
-  if (!isHigher || (terms.market === undefined && !gasIsTooExpensive(market))) return undefined
+/** The highest base fee can never change, so the fees of one run are too little to choose it by. */
+const settlementFund: Remedy = ({ draft, recordedPeak = 0n, terms }, market) => {
+  const [peak, before] = [peakFee(market), terms.market?.highestBaseFee]
+  if (before === undefined ? !gasIsTooExpensive(market) : peak <= before) return undefined
+  if (peak > highestBaseFeeLimit) return undefined
+  const fee = min(rounded(highestOf([peak * 3n / 2n, recordedPeak, lastingPeak])), highestBaseFeeLimit)
+  const because = "a fund refunds gas up to this fee. It can never change, so it has room for spikes"
+  const paysTwice = states(draft, "parameters.submissionGas") && terms.parameters.submissionGas > 0
   return {
-    changes: [{
-      file: "rollup.json",
-      field: "market.highestBaseFee",
-      value: `${formatGwei(highestBaseFee)} gwei`,
-      because: "a fund refunds gas up to this fee, and sizes and limits follow from it"
-    }],
-    setting: { ...setting, terms: withHighestBaseFee(terms, highestBaseFee) }
+    changes: [
+      inRollup("market.highestBaseFee", `${formatGwei(fee)} gwei`, because),
+      ...paysTwice ? [inRollup("parameters.submissionGas", 0, "the fund pays for this gas")] : []
+    ]
+  }
+}
+
+/** Whether the fund refunds less than an update costs with its tip. */
+const isRefundShort = (market: Market): boolean => {
+  const { cost, refund } = costAndRefund(market)
+  return refund > 0n && 10n * refund < 11n * cost
+}
+
+const nearerCheckpoints: Remedy = (_, market) => {
+  const [blocks, { gas, rollup }] = [usualSize(market), market]
+  const costsTooMuch = isRefundShort(market) && gas.ancestryProof > 0n && rollup.checkpointInterval > blocks
+  if (!costsTooMuch && reachObstacle(market) === undefined) return undefined
+  return { changes: [inRollup("checkpointInterval", blocks, "an update that ends at a checkpoint proves no ancestry")] }
+}
+
+const largerRefund: Remedy = (_, market) => {
+  if (!isRefundShort(market)) return undefined
+  const { block, update } = livenessTermsOf(market).gas
+  return {
+    changes: [
+      inRollup("market.gas.update", Number(rounded(update)), "the fund refunds less gas than an update takes"),
+      inRollup("market.gas.block", Number(rounded(block)), "each block adds this gas")
+    ]
   }
 }
 
@@ -122,7 +168,7 @@ const largerUpdates: Remedy = (setting, market) => {
   const { blockTime, rollup: { checkpointInterval, parameters }, system } = market
   const terms = livenessTermsOf(market)
   const [racers, fee] = [racerCount(market), worstDayFee(market)]
-  if (setting.terms.market !== undefined) return undefined
+  if (setting.terms.market !== undefined && keepsPace(terms, racers)) return undefined
   if (fee <= liveUpTo(terms, racers).baseFee && fee <= paysUpTo(terms, racers, blockCost(market)))
     return undefined
   const most = Math.floor(Math.min(system.maxBlocks, parameters.targetLag / 2 / blockTime))
@@ -151,11 +197,11 @@ const largerUpdates: Remedy = (setting, market) => {
         because: "a node sends a smaller update after this time"
       }
     ],
-    setting: withSettling(setting, { ...size, patience: Duration.minutes(minutes) })
+    provers: withSettling({ patience: Duration.minutes(minutes) })
   }
 }
 
-const higherStopLoss: Remedy = (setting, market) => {
+const higherStopLoss: Remedy = (_, market) => {
   const { baseFee, priorityFee } = usualMarket(highestOf(hourlyFees(market)))
   if (baseFee + priorityFee <= livenessTermsOf(market).settling.maxFeePerGas) return undefined
   const maxFeePerGas = rounded(baseFee + priorityFee)
@@ -166,11 +212,11 @@ const higherStopLoss: Remedy = (setting, market) => {
       value: `${formatGwei(maxFeePerGas)} gwei`,
       because: "nodes wait while gas costs more"
     }],
-    setting: withSettling(setting, { maxFeePerGas })
+    provers: withSettling({ maxFeePerGas })
   }
 }
 
-const higherFloor: Remedy = (setting, market, outcome) => {
+const higherFloor: Remedy = (_, market, outcome) => {
   if (!losesMoney(outcome) && !isLate(market, outcome)) return undefined
   const terms = livenessTermsOf(market)
   // A fifth on top, and blocks as full as users make them at the floor.
@@ -193,11 +239,7 @@ const higherFloor: Remedy = (setting, market, outcome) => {
       field: "price.floor",
       value: `${formatGwei(floor)} gwei`,
       because: "prover fees must pay for proving and for L1's gas"
-    }],
-    setting: {
-      ...setting,
-      terms: { ...setting.terms, price: { ...setting.terms.price, floor: ProverPrice.make(floor) } }
-    }
+    }]
   }
 }
 
@@ -206,7 +248,7 @@ const budgetReasons = {
   grossDailyBudget: "a node stops once it has spent this"
 }
 
-const largerBudget = (field: keyof typeof budgetReasons): Remedy => (setting, market) => {
+const largerBudget = (field: keyof typeof budgetReasons): Remedy => (_, market) => {
   const terms = livenessTermsOf(market)
   const needed = budgetsNeeded(terms, racerCount(market), worstDayFee(market))[field]
   if (needed <= budgetsOf(terms)[field]) return undefined
@@ -218,7 +260,7 @@ const largerBudget = (field: keyof typeof budgetReasons): Remedy => (setting, ma
       value: `${formatEther(budget)} ETH`,
       because: budgetReasons[field]
     }],
-    setting: withSettling(setting, { [field]: budget })
+    provers: withSettling({ [field]: budget })
   }
 }
 
@@ -232,8 +274,7 @@ const largerAdvance: Remedy = (setting, market, { shortRefunds }) => {
       field: "market.advance",
       value: `${formatEther(advance)} ETH`,
       because: "the settlement fund could not pay every refund"
-    }],
-    setting: { ...setting, terms: { ...terms, market: { ...terms.market, advance } } }
+    }]
   }
 }
 
@@ -249,7 +290,7 @@ const knownCosts: Remedy = (setting, { groups, rollup, usualTime }) => {
       value,
       because: "the price follows only a cost that nodes know, so keep it current"
     }],
-    setting: withProvers(setting, () => ({ flags: true }))
+    provers: () => ({ flags: true })
   }
 }
 
@@ -268,16 +309,18 @@ const largerReserve: Remedy = (setting, market, outcome) => {
       field: "reserve",
       value: `${formatEther(reserve)} ETH`,
       because: "blocks that were priced too low wait for a bonus"
-    }],
-    setting: { ...setting, terms: { ...setting.terms, reserve: Wei.make(reserve) } }
+    }]
   }
 }
 
 /** In this order, because the floor depends on the size of updates, and the budget on both. */
 const remedies = [
   moreWorkers,
+  fewerCheckpoints,
   settlementFund,
   largerUpdates,
+  nearerCheckpoints,
+  largerRefund,
   higherStopLoss,
   higherFloor,
   largerBudget("dailyBudget"),
@@ -287,14 +330,25 @@ const remedies = [
   largerReserve
 ]
 
+/** Leaves out a step that would make the team's file invalid. */
+const withStep = (before: Advice, { changes, provers }: Step): Advice => {
+  const { setting } = before
+  const draft = Option.getOrUndefined(revised(setting.draft, changes.filter(({ file }) => file === "rollup.json")))
+  if (draft === undefined) return before
+  const groups = Array.map(setting.scenario.provers, (group) => ({ ...group, ...provers?.(group) }))
+  const kept = before.changes.filter(({ field }) => changes.every((change) => change.field !== field))
+  return {
+    changes: [...kept, ...changes],
+    setting: { ...setting, draft, terms: draft.terms, scenario: { ...setting.scenario, provers: groups } }
+  }
+}
+
 /** No changes if the run is sound, or if no parameter helps. */
-export const adviceOn = (setting: Setting, outcome: Outcome): Advice => {
+export const adviceOn = (setting: OwnSetting, outcome: Outcome): Advice => {
   const none: Advice = { changes: [], setting }
   if (!isLate(marketOf(setting), outcome) && !losesMoney(outcome)) return none
   return remedies.reduce((before, remedy) => {
-    const advice = remedy(before.setting, marketOf(before.setting), outcome)
-    return advice === undefined
-      ? before
-      : { changes: [...before.changes, ...advice.changes], setting: advice.setting }
+    const step = remedy(before.setting, marketOf(before.setting), outcome)
+    return step === undefined ? before : withStep(before, step)
   }, none)
 }

@@ -1,17 +1,36 @@
 /**
  * Runs the cases of a study, and answers a rollup's team: where the rollup is live, and what to change where it is not.
  */
-import { Effect } from "effect"
+import { Effect, Struct } from "effect"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { type LiveLimit, liveUpTo, paysUpTo } from "../../domain/fees/Liveness.ts"
-import { adviceOn, type Change, isLate, losesMoney } from "./Advice.ts"
-import type { Outcome } from "./Books.ts"
-import { livenessTermsOf, marketOf, racerCount, type Setting } from "./Market.ts"
+import { adviceOn, allowedWait, type Change, isLate, losesMoney } from "./Advice.ts"
+import type { Outcome, Sample } from "./Books.ts"
+import { costAndRefund, gasSourceOf, livenessTermsOf, marketOf, racerCount, usualSize } from "./Market.ts"
+import type { GasSource, Market, Setting } from "./Market.ts"
+import { obstacleOf } from "./Obstacles.ts"
 import type { Engine } from "./PureEngine.ts"
 import type { Case, Study } from "./Study.ts"
+
+/** The rollup of a run, with the values that `deploy` derives. Those of the fund are 0 if it has none. */
+export interface Values {
+  readonly highestBaseFee: bigint
+  readonly minPot: bigint
+  readonly advance: bigint
+  readonly reserve: bigint
+  readonly floor: bigint
+  readonly checkpointInterval: number
+  readonly blocksPerUpdate: number
+  /** The gas of the most expensive usual update, and the gas that the fund refunds for it. */
+  readonly gas: { readonly cost: bigint; readonly refund: bigint }
+}
 
 export interface Verdict extends Omit<Outcome, "samples"> {
   readonly isLate: boolean
   readonly losesMoney: boolean
+  /** A longer wait is late. */
+  readonly allowedWait: number
+  readonly values: Values
 }
 
 export interface CaseAnswer extends Verdict {
@@ -30,7 +49,13 @@ export interface Answer extends Pick<Study, "notes" | "read" | "warnings"> {
   /** The time and the cost of proving a block at the target, for the first provers. */
   readonly provingTime: number
   readonly provingCost: bigint
+  readonly gasSource: GasSource
+  readonly seesPending: boolean
+  /** What stalls the rollup at any base fee. */
+  readonly obstacle: string | null
+  /** With two L1 providers for each node, as in the runs, and with one. */
   readonly liveUpTo: LiveLimit
+  readonly liveWithOneProvider: LiveLimit
   /** The base fee up to which provers earn more than they pay at the floor. */
   readonly paysUpTo: bigint
   readonly cases: ReadonlyArray<CaseAnswer>
@@ -39,48 +64,80 @@ export interface Answer extends Pick<Study, "notes" | "read" | "warnings"> {
 /** Hears which run goes on, and the part of it that is done. */
 export type OnProgress = (stage: string, done: number) => void
 
-const answerCase = Effect.fnUntraced(
-  function*({ name, setting }: Case, engine: Engine, onProgress: OnProgress) {
-    const judge = Effect.fnUntraced(function*(judged: Setting, stage: string) {
-      const market = marketOf(judged)
-      onProgress(stage, 0)
-      const outcome = yield* engine(market, (done) => onProgress(stage, done))
-      const { samples: _, ...figures } = outcome
-      return {
-        outcome,
-        verdict: { ...figures, isLate: isLate(market, outcome), losesMoney: losesMoney(outcome) }
-      }
-    })
-    const { outcome, verdict } = yield* judge(setting, name)
-    const advice = adviceOn(setting, outcome)
-    const changed = advice.changes.length === 0
-      ? null
-      : (yield* judge(advice.setting, `${name}, with changes`)).verdict
-    return { name, ...verdict, changes: advice.changes, changed }
-  }
-)
+/** A case over time, before and after its changes. */
+export interface Course {
+  readonly samples: ReadonlyArray<Sample>
+  readonly changed: ReadonlyArray<Sample> | undefined
+}
 
-export const answer = Effect.fnUntraced(function*(
+export interface Findings {
+  readonly answer: Answer
+  /** One for each case. */
+  readonly courses: ReadonlyArray<Course>
+}
+
+const valuesOf = (market: Market): Values => {
+  const { advance, reserve, rollup: { checkpointInterval, parameters, price: { floor } } } = market
+  const { minPot, refundMaxBaseFee: highestBaseFee } = rulesOf(parameters)
+  const updates = { blocksPerUpdate: usualSize(market), gas: costAndRefund(market) }
+  return { highestBaseFee, minPot, advance, reserve, floor, checkpointInterval, ...updates }
+}
+
+const verdictOn = (market: Market, outcome: Outcome): Verdict => ({
+  ...Struct.omit(outcome, ["samples"]),
+  isLate: isLate(market, outcome),
+  losesMoney: losesMoney(outcome),
+  allowedWait: allowedWait(market),
+  values: valuesOf(market)
+})
+
+const runCase = Effect.fnUntraced(function*({ name, setting }: Case, engine: Engine, onProgress: OnProgress) {
+  const judge = Effect.fnUntraced(function*(judged: Setting, stage: string) {
+    const market = marketOf(judged)
+    onProgress(stage, 0)
+    const outcome = yield* engine(market, (done) => onProgress(stage, done))
+    return { outcome, verdict: verdictOn(market, outcome) }
+  })
+  const { outcome, verdict } = yield* judge(setting, name)
+  const { changes, setting: advised } = adviceOn(setting, outcome)
+  const changed = changes.length === 0 ? undefined : yield* judge(advised, `${name}, with changes`)
+  return {
+    result: { name, ...verdict, changes, changed: changed?.verdict ?? null },
+    course: { samples: outcome.samples, changed: changed?.outcome.samples }
+  }
+})
+
+export const runStudy = Effect.fnUntraced(function*(
   { cases, notes, read, warnings }: Study,
   engine: Engine,
   onProgress: OnProgress
-): Effect.fn.Return<Answer> {
+): Effect.fn.Return<Findings> {
   const { setting } = cases[0]!
   const market = marketOf(setting)
   const [terms, racers, [{ costOf, speed }]] = [livenessTermsOf(market), racerCount(market), market.groups]
   const provingCost = costOf(market.usualTime + market.mergeTime, 0)
-  return {
+  const obstacle = obstacleOf(market) ?? null
+  const limitWith = (confirmsEarnings: boolean): LiveLimit => {
+    return { ...liveUpTo({ ...terms, confirmsEarnings }, racers), ...obstacle === null ? {} : { baseFee: 0n } }
+  }
+  const runs = yield* Effect.forEach(cases, (each) => runCase(each, engine, onProgress))
+  const answer: Answer = {
     system: market.system.id,
     seconds: market.seconds,
     seed: market.seed,
     etherPrice: setting.scenario.etherPrice,
     provingTime: market.usualTime / speed,
     provingCost,
-    liveUpTo: liveUpTo(terms, racers),
+    gasSource: gasSourceOf(setting),
+    seesPending: market.seesPending,
+    obstacle,
+    liveUpTo: limitWith(true),
+    liveWithOneProvider: limitWith(false),
     paysUpTo: paysUpTo(terms, racers, provingCost),
-    cases: yield* Effect.forEach(cases, (each) => answerCase(each, engine, onProgress)),
+    cases: runs.map(({ result }) => result),
     read,
     notes,
     warnings
   }
+  return { answer, courses: runs.map(({ course }) => course) }
 })

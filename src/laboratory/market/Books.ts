@@ -47,6 +47,8 @@ export interface Outcome {
   readonly revertPossibleAt: number | null
   /** What a block costs its users on average. The rollup pays for checkpoints and the fund, and has to charge for them. */
   readonly perBlock: { readonly proverFees: bigint; readonly checkpoints: bigint; readonly settlement: bigint }
+  /** The most that the settlement fund has held: its advance, and the cost of the blocks that waited. */
+  readonly fundPeak: bigint
   /** Updates whose whole refund the settlement fund could not pay. */
   readonly shortRefunds: number
   /** From the last `stopsAt` until L1 had paid each other prover for a block again. Null if it has not, or none stops. */
@@ -79,6 +81,7 @@ export class Books {
   readonly #blocks = { count: 0, fees: 0n, gas: 0n, checkpoints: 0n, settlement: 0n, highestPrice: 0n }
   readonly #comeback: Comeback
   #updates = 0
+  #fundPeak = 0n
   #revertPossibleAt: number | null = null
 
   constructor(market: Market) {
@@ -119,6 +122,10 @@ export class Books {
   /** Records a payment of the settlement fund to provers. */
   settlement(amount: bigint): void {
     this.#blocks.settlement += amount
+  }
+
+  fundHolds(amount: bigint): void {
+    if (amount > this.#fundPeak) this.#fundPeak = amount
   }
 
   /** Records an update that settles all blocks up to a number. */
@@ -163,6 +170,7 @@ export class Books {
         checkpoints: checkpoints / blocks,
         settlement: settlement / BigInt(Math.max(waits.length, 1))
       },
+      fundPeak: this.#fundPeak,
       provesAgainAfter: this.#comeback.took,
       highestPrice: this.#inFloors(highestPrice),
       meanUse: Number(gas) / Number(blocks * rollup.price.target),

@@ -1,7 +1,8 @@
 /**
- * The shape of a figure. The command prints it as tables, and the report draws it.
+ * The shape of a figure. The command prints it as tables, and `ChartPicture.ts` draws it.
  */
 import { Effect } from "effect"
+import { threeDigits } from "./Wording.ts"
 
 export interface Axis {
   readonly label: string
@@ -27,6 +28,14 @@ export interface Figure {
   readonly caption: string
   readonly charts: ReadonlyArray<Chart>
 }
+
+const cellOf = (value: number | null | undefined): string => value == null ? "-" : threeDigits(value)
+
+/** A chart as rows of text, below its header. */
+export const rowsOf = ({ lines, x }: Chart): ReadonlyArray<ReadonlyArray<string>> => [
+  [x.label, ...lines.map(({ label }) => label)],
+  ...x.values.map((at, i) => [at, ...lines.map(({ values }) => values[i])].map(cellOf))
+]
 
 export const baseFeeAxis = (values: ReadonlyArray<number>): Chart["x"] => ({
   label: "base fee, gwei",

@@ -1,5 +1,5 @@
 /**
- * Standard experiments on a rollup. The report's figures and `npm run bench -- market` both run them.
+ * Standard experiments on a rollup. `simulate --figure` and `npm run bench -- market` both run them.
  */
 import { Array, Duration, Effect, Schema } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"

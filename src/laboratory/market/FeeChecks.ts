@@ -35,8 +35,8 @@ const mixedChains: Check = ({ chain, chains }) => {
 
 /** Spreadsheets drop the seconds, so that the blocks of a minute share a time. Such fees hardly differ. */
 const repeatedTimes: Check = ({ rows }) => {
-  const times = Map.groupBy(stepsOf(rows).filter(([a, b]) => a.at === b.at), ([{ at }]) => at)
-  const extremes = [...times.values()].map((steps) => [steps[0]![0], steps.at(-1)![1]] as const)
+  const times = Array.groupBy(stepsOf(rows).filter(([a, b]) => a.at === b.at), ([{ at }]) => `${at}`)
+  const extremes = Object.values(times).map((steps) => [steps[0][0], steps.at(-1)![1]] as const)
   const conflicts = extremes.filter(differsBy(2n))
   if (conflicts[0] === undefined) return undefined
   const [low, high] = conflicts[0]

@@ -3,8 +3,8 @@
  */
 import { Array, Effect } from "effect"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
-import { updateGas } from "../../domain/fees/CallGas.ts"
 import { liveUpTo } from "../../domain/fees/Liveness.ts"
+import { worstShape, gasOfUpdate, postingGas } from "../../domain/fees/ReceiptGas.ts"
 import type { Outcome } from "./Books.ts"
 import { baseFeeAxis, type Chart, type Figure, lineOf } from "./Chart.ts"
 import { deviation, hour, priceFor, provers, provingCostOf, run, trial } from "./Experiments.ts"
@@ -17,7 +17,7 @@ import { withoutMarket, withRules } from "./Variants.ts"
 
 const cost = (setting: Setting): Effect.Effect<Figure> => {
   const market = marketOf(trial(setting, { hours: 1 }))
-  const { checkpointInterval, settlementGas } = market.rollup
+  const { checkpointInterval } = market.rollup
   const fees = [0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30, 100]
   const sizes = [8, 16, 32, 64, 128].filter((size, i) => i === 0 || size <= market.system.maxBlocks)
   const inMoney = (wei: number) => wei / 1e18 * setting.scenario.etherPrice
@@ -39,11 +39,11 @@ const cost = (setting: Setting): Effect.Effect<Figure> => {
       lines: [
         ...sizes.map((size) => ({
           label: `updates of ${size}`,
-          values: ofGas(Number(updateGas(market.gas, size, size % checkpointInterval === 0)) / size)
+          values: ofGas(Number(gasOfUpdate(market.gas, worstShape(size, checkpointInterval))) / size)
         })),
         {
           label: "checkpoints",
-          values: ofGas(Number(settlementGas.checkpoint) / checkpointInterval),
+          values: ofGas(Number(postingGas.checkpoint + postingGas.payment) / checkpointInterval),
           isDashed: true
         },
         { label: "proving", values: fees.map(() => inMoney(Number(provingCostOf(setting)))), isDashed: true }

@@ -42,6 +42,9 @@ const spikes = [
 /** The first days of the two weeks with these spikes. */
 export const spikeWeeks = ["2024-03-02", "2024-04-10"] as const
 
+/** The base fee that both spikes exceed for only a few hours, far less than a rollup's usual `proofDeadline`. */
+export const lastingPeak = 150n * 10n ** 9n
+
 const trendAt = (at: number): number => {
   const next = Math.max(trend.findIndex((point) => point.at >= at), 1)
   const [before, after] = [trend[next - 1]!, trend[next]!]

@@ -5,10 +5,14 @@
 import { Array, Duration } from "effect"
 import { privateKeyToAddress } from "viem/accounts"
 import { ProverGas, type Wei } from "../../domain/Amount.ts"
-import type { CallGas } from "../../domain/fees/CallGas.ts"
+import { usualHonkHeaders } from "../../domain/BuiltInSystems.ts"
+import { refundGas, rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { type CallGas, isMeasured, updateGas } from "../../domain/fees/CallGas.ts"
 import type { FlagPolicy } from "../../domain/fees/FlagPolicy.ts"
 import { limitsFor, patienceFor } from "../../domain/fees/MarketSizing.ts"
 import { highestPrice } from "../../domain/fees/ProverPrice.ts"
+import type { ReceiptGas } from "../../domain/fees/ReceiptGas.ts"
+import { builtInGas, gasOfUpdate, statedGas, worstGas, worstShape } from "../../domain/fees/ReceiptGas.ts"
 import type { LivenessTerms } from "../../domain/fees/Liveness.ts"
 import { type Address, type Bytes32, toAddress, toHex32 } from "../../domain/Hash.ts"
 import type { ProofSystemId } from "../../domain/Proof.ts"
@@ -28,6 +32,11 @@ export interface SystemTraits {
   readonly merges: boolean
   /** The most blocks in an update. */
   readonly maxBlocks: number
+  /** The most headers from an update's end to its checkpoint, and in one ancestry proof. Default: as in usual keys. */
+  readonly maxHeaders?: number | undefined
+  readonly headersPerProof?: number | undefined
+  /** Whether neither keys nor the scenario name the system. */
+  readonly isAssumed?: boolean
 }
 
 /** The inputs of one run. */
@@ -38,6 +47,8 @@ export interface Setting {
   readonly baseFees: BaseFees
   /** Seconds for a block at the target, used in turn. They replace the scenario's `proving.time`. */
   readonly provingTimes?: ReadonlyArray<number> | undefined
+  /** Whether the rollup follows an existing chain, so that its poster skips checkpoints. */
+  readonly hasSource?: boolean
   /** Another price rule than the rollup's. */
   readonly baseline?: BaselineName | undefined
 }
@@ -71,7 +82,11 @@ export interface Market {
   /** What the settlement fund holds beyond the cost of the blocks that wait; 0 without a fund. */
   readonly advance: bigint
   readonly system: SystemTraits
-  readonly gas: CallGas
+  readonly maxHeaders: number | undefined
+  /** What L1 charges. What the fund refunds is in the rollup's parameters. */
+  readonly gas: ReceiptGas
+  /** The most checkpoint intervals that one registration covers. */
+  readonly intervalsAtOnce: number
   readonly groups: Array.NonEmptyReadonlyArray<Group>
   readonly baseFee: BaseFees
   readonly baseline: BaselineName | undefined
@@ -172,22 +187,43 @@ const demandOf = (scenario: Scenario, { blockGas, blockTime, price: rule }: Roll
   }
 }
 
-const gasOf = ({ scenario: { proving: { gas } }, system, terms }: Setting): CallGas =>
-  gas === undefined
-    ? callGasFor(terms, system.id)
-    : { update: BigInt(gas.update), redundant: BigInt(gas.update), block: BigInt(gas.block), ancestry: 0n }
+export type GasSource = "proving.gas" | "market.gas" | "groth16" | "ultrahonk"
 
-/** The terms with their market's rules. The scenario's gas counts for the refund, unless the terms state another. */
+const isBuiltIn = ({ id, isAssumed }: SystemTraits): boolean => isMeasured(id) && isAssumed !== true
+
+type GasFacts = Pick<Setting, "scenario" | "system" | "terms">
+
+/** The source of an update's cost. `market.gas` states the refund, so it counts only if nothing else is known. */
+export const gasSourceOf = ({ scenario, system, terms }: GasFacts): GasSource => {
+  if (scenario.proving.gas !== undefined) return "proving.gas"
+  if (terms.market?.gas !== undefined && !isBuiltIn(system)) return "market.gas"
+  return system.id === "ultrahonk" ? "ultrahonk" : "groth16"
+}
+
+/** What L1 charges a rollup, unless a scenario states otherwise. */
+const receiptGasFor = ({ market }: RollupTerms, system: SystemTraits): ReceiptGas => {
+  return market?.gas === undefined || isBuiltIn(system) ? builtInGas(system, market) : statedGas(market.gas)
+}
+
+/** The figures of the refund, unless an update takes more gas, as it does far from a checkpoint. */
+export const cautiousGasFor = (terms: RollupTerms, system: SystemTraits): CallGas => {
+  const blocks = terms.settling.blocksPerUpdate
+  const refunded = callGasFor(terms, system.id)
+  const charged = worstGas(receiptGasFor(terms, system), blocks, terms.checkpointInterval)
+  return updateGas(charged, blocks, true) > updateGas(refunded, blocks, true) ? charged : refunded
+}
+
+/** The terms with the rules that `deploy` derives. For an unknown verifier, `proving.gas` can set the refund. */
 const ruledTerms = ({ scenario: { proving: { gas } }, system, terms }: Setting): RollupTerms => {
   const { market } = terms
-  const measured = market === undefined || gas === undefined ? terms : { ...terms, market: { gas, ...market } }
-  return withMarketRules(measured, system)
+  const isComplete = market === undefined || gas === undefined || isBuiltIn(system)
+  return withMarketRules(isComplete ? terms : { ...terms, market: { gas, ...market } }, system)
 }
 
 export const marketOf = (given: Setting): Market => {
   const setting = { ...given, terms: ruledTerms(given) }
   const { baseFees, scenario, system, terms } = setting
-  const { emptyPart, mergeTime, time } = scenario.proving
+  const { emptyPart, gas: stated, mergeTime, time } = scenario.proving
   const rollup = rollupConfigOf(terms, system.id)
   const times = setting.provingTimes ?? [Duration.toSeconds(time)]
   const usualTime = times.reduce((sum, each) => sum + each, 0) / times.length
@@ -201,7 +237,9 @@ export const marketOf = (given: Setting): Market => {
     reserve: reserveOf(terms),
     advance: advanceOf(terms),
     system,
-    gas: gasOf(setting),
+    maxHeaders: system.maxHeaders ?? (system.id === "ultrahonk" ? usualHonkHeaders : undefined),
+    gas: stated === undefined ? receiptGasFor(terms, system) : statedGas(stated),
+    intervalsAtOnce: given.hasSource ? Math.max(Math.floor(terms.settling.maxBlocks / terms.checkpointInterval), 1) : 1,
     groups: Array.map(scenario.provers, (_, index) => groupOf(setting, rollup, usualTime, index)),
     baseFee: (second) => BigInt(Math.round(Number(baseFees(second)) * feeFactor(second))),
     baseline: setting.baseline,
@@ -228,11 +266,24 @@ export const racerCount = (market: Market): number => {
   return racersOf(market).reduce((sum, { accounts }) => sum + accounts.length, 0)
 }
 
+/** The blocks in a usual update of the first racers. */
+export const usualSize = (market: Market): number => {
+  const { blocksPerUpdate, maxBlocks } = racersOf(market)[0]!.settling
+  return Math.min(blocksPerUpdate, maxBlocks)
+}
+
+/** The gas of the most expensive update of that size, and the gas that the fund refunds for it. */
+export const costAndRefund = (market: Market): { readonly cost: bigint; readonly refund: bigint } => {
+  const [blocks, { checkpointInterval, parameters }] = [usualSize(market), market.rollup]
+  const cost = gasOfUpdate(market.gas, worstShape(blocks, checkpointInterval))
+  return { cost, refund: refundGas(rulesOf(parameters), blocks) }
+}
+
 /** The market's terms if all racers had the settings of the first. */
 export const livenessTermsOf = (market: Market): LivenessTerms => ({
   ...market.rollup,
   blockTime: 1_000 * market.blockTime,
-  gas: market.gas,
+  gas: worstGas(market.gas, usualSize(market), market.rollup.checkpointInterval),
   confirmations: defaultConfirmations,
   seesPending: market.seesPending,
   confirmsEarnings: true,

@@ -3,8 +3,10 @@
  */
 import { Effect, Ref } from "effect"
 import { refundDue, rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { postingGas } from "../../domain/fees/ReceiptGas.ts"
 import type { ModelBlock } from "../ModelChain.ts"
 import { headerIn, type ModelRollup } from "../ModelLedger.ts"
+import { modelGas } from "../ModelTransaction.ts"
 import type { Operator } from "../Simulation.ts"
 import { Books, type Outcome } from "./Books.ts"
 import type { Group, Market } from "./Market.ts"
@@ -34,7 +36,10 @@ const postL1Block = (
       books.post(node.operator.account, "proving", second, node.group.costOf(market.mergeTime, second))
   }
   for (const { paid, transaction: { call, sender } } of block.transactions) {
-    if (call.kind === "checkpoint") books.checkpoint(paid)
+    // The model has rough gas for the rollup's own calls, and pays the prover fees without a transaction.
+    const costOf = (gas: bigint): bigint => gas * paid / modelGas(call)
+    if (call.kind === "checkpoint") books.checkpoint(costOf(postingGas.checkpoint + postingGas.payment))
+    if (call.kind === "fundSettlement") books.checkpoint(costOf(postingGas.deposit))
     if (nodes.some(({ operator }) => operator.account === sender)) books.post(sender, "gas", second, paid)
     if (call.kind === "update") books.counts.lostRaces++
     if (call.kind === "flag") books.counts.flags++
@@ -42,6 +47,7 @@ const postL1Block = (
     if (call.kind === "update") [sender, ...call.update.mergers].forEach(postMerge)
     if (call.kind === "redundant") [sender, ...call.redundant.mergers].forEach(postMerge)
   }
+  books.fundHolds(block.state.vault.settlementFund)
   for (const event of block.events) {
     if (event._tag === "Credited") books.post(event.account, "earned", second, event.amount)
     if (event._tag === "Released" && event.reserve === "settlement") books.settlement(event.amount)

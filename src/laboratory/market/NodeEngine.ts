@@ -4,8 +4,9 @@
 import { Clock, Duration, Effect, Layer, Logger, Redacted, Ref } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
 import { hasFund } from "../../domain/contracts/MarketRules.ts"
-import { lateUpdateGas, redundantGas, updateGas } from "../../domain/fees/CallGas.ts"
+import { redundantGas } from "../../domain/fees/CallGas.ts"
 import { usualMarket } from "../../domain/fees/Liveness.ts"
+import { gasOfLostRace, gasOfUpdate, shapeOf } from "../../domain/fees/ReceiptGas.ts"
 import { sharingOf } from "../../domain/planning/Sharing.ts"
 import { HintSigner, makeHintSigner } from "../../prover/gossip/HintSignature.ts"
 import { ProofGossip } from "../../prover/gossip/ProofGossip.ts"
@@ -31,9 +32,7 @@ const gasOf = ({ gas }: Market): typeof modelGas => (call, isLate) => {
   if (call.kind === "redundant") return redundantGas(gas, call.redundant.provers.length)
   if (call.kind !== "update") return modelGas(call)
   const { checkpoints, statement: { leaves, to } } = call.update
-  return isLate
-    ? lateUpdateGas(leaves.length)
-    : updateGas(gas, leaves.length, checkpoints.at(-1)?.number === to.number)
+  return (isLate ? gasOfLostRace : gasOfUpdate)(gas, shapeOf(leaves.length, to.number, checkpoints))
 }
 
 const worldOf = (market: Market) => {

@@ -1,107 +1,113 @@
 /**
- * Writes an answer and its figures as one HTML page that needs no network. uPlot draws the charts.
+ * Writes the answer for a team's rollup as one HTML page, which needs no network and no script.
  */
-import { readFileSync } from "node:fs"
-import { createRequire } from "node:module"
-import type { Chart, Figure } from "./Chart.ts"
-import { threeDigits } from "./Wording.ts"
-
-export interface Report {
-  /** The command that made the summary, and its output. */
-  readonly command: string
-  readonly summary: ReadonlyArray<string>
-  readonly figures: ReadonlyArray<Figure & { readonly command: string }>
-}
-
-const cellOf = (value: number | null | undefined): string => value == null ? "-" : threeDigits(value)
-
-/** A chart as rows of text, below its header. */
-export const rowsOf = ({ lines, x }: Chart): ReadonlyArray<ReadonlyArray<string>> => [
-  [x.label, ...lines.map(({ label }) => label)],
-  ...x.values.map((at, i) => [at, ...lines.map(({ values }) => values[i])].map(cellOf))
-]
-
-const escaped = (text: string): string => text.replace(/[&<>"]/g, (character) => `&#${character.codePointAt(0)};`)
-
-const uplotFile = (name: string): string => {
-  return readFileSync(createRequire(import.meta.url).resolve(`uplot/dist/${name}`), "utf8")
-}
+import { formatGwei } from "viem/utils"
+import type { Answer, CaseAnswer, Findings, Values } from "./Answer.ts"
+import { type Chart, rowsOf } from "./Chart.ts"
+import { chartPicture, escaped } from "./ChartPicture.ts"
+import { runCharts } from "./RunCharts.ts"
+import * as Summary from "./Summary.ts"
+import { etherOf } from "./Wording.ts"
 
 const style = `
 body { font: 16px/1.5 system-ui, sans-serif; color: #1c1c1c; background: #fff;
-  max-width: 70rem; margin: 2rem auto; padding: 0 1rem }
-h2 { margin: 2.5rem 0 .25rem; font-size: 1.25rem }
-p { max-width: 48rem; margin: .25rem 0 .75rem }
-pre { background: #f4f4f2; padding: .75rem 1rem; overflow-x: auto; font-size: .85rem }
+  max-width: 66rem; margin: 2rem auto; padding: 0 1rem }
+header { border-left: .4rem solid #d55e00; background: #fdf3ec; padding: .75rem 1.25rem }
+header.sound { border-color: #009e73; background: #ecf8f3 }
+h1 { margin: 0 0 .5rem; font-size: 1.4rem; line-height: 1.3 }
+h2 { margin: 2.25rem 0 .5rem; font-size: 1.2rem }
+p { margin: .35rem 0; overflow-wrap: anywhere }
+pre { background: #f4f4f2; padding: .75rem 1rem; white-space: pre-wrap; overflow-wrap: anywhere; font-size: .85rem }
+.table { overflow-x: auto; margin-bottom: 1rem }
+table { border-collapse: collapse; font-size: .9rem; font-variant-numeric: tabular-nums }
+td, th { padding: .25rem 1.5rem .25rem 0; border-bottom: 1px solid #e3e3e3; text-align: left; vertical-align: top }
+td:not(:last-child) { white-space: pre }
+.words td:last-child { min-width: 14rem }
+.figures :is(td, th):not(:first-child) { text-align: right }
 .charts { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(28rem, 100%), 1fr)); gap: 1rem 2rem }
 figure { margin: 0; min-width: 0 }
-figcaption { font-weight: 600 }
-details { font-size: .85rem; overflow-x: auto }
-details :is(td, th) { text-align: right; padding: 0 .5rem }
-.u-legend { font-size: .85rem }
+svg { width: 100%; height: auto }
+details { font-size: .85rem }
 `
 
-/** Runs in the browser. The colours are Okabe and Ito's, which people with colour blindness can tell apart. */
-const script = `
-const colours = ["#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#000000", "#56b4e9"]
-const text = (value) => value == null ? "" : value.toLocaleString("en", { maximumSignificantDigits: 3 })
-const axisOf = ({ label }) => ({ label, size: 50, values: (_, splits) => splits.map(text) })
-const scaleOf = ({ isLogarithmic }) => ({ time: false, distr: isLogarithmic ? 3 : 1 })
-for (const place of document.querySelectorAll("[data-chart]")) {
-  const { lines, x, y } = JSON.parse(place.dataset.chart)
-  const drawn = (value) => y.isLogarithmic && value <= 0 ? null : value
-  const size = () => ({ width: place.clientWidth, height: 300 })
-  const series = lines.map(({ isDashed, label }, i) =>
-    ({ label, stroke: colours[i % colours.length], width: 2,
-       dash: isDashed ? [6, 4] : [], value: (_, value) => text(value) }))
-  const plot = new uPlot({
-    ...size(),
-    scales: { x: scaleOf(x), y: scaleOf(y) },
-    axes: [{ ...axisOf(x), size: 30 }, axisOf(y)],
-    series: [{ label: x.label, value: (_, value) => text(value) }, ...series]
-  }, [x.values, ...lines.map(({ values }) => values.map(drawn))], place)
-  addEventListener("resize", () => plot.setSize(size()))
-}
-`
-
-const tableOf = (chart: Chart): string => {
-  const cells = (row: ReadonlyArray<string>, tag: string) => {
-    return row.map((cell) => `<${tag}>${escaped(cell)}</${tag}>`).join("")
-  }
-  return `<table>${rowsOf(chart).map((row, i) => `<tr>${cells(row, i === 0 ? "th" : "td")}</tr>`).join("")}</table>`
+const element = (tag: string) => (text: string): string => {
+  return `<${tag}>${escaped(text).replace(/`([^`]+)`/g, "<code>$1</code>")}</${tag}>`
 }
 
-const chartOf = (chart: Chart): string => `
-<figure>
-<figcaption>${escaped(chart.title)}</figcaption>
-<div data-chart="${escaped(JSON.stringify(chart))}"></div>
-<details><summary>The numbers: ${escaped(chart.y.label)}</summary>${tableOf(chart)}</details>
-</figure>`
+const paragraph = element("p")
 
-const sectionOf = ({ caption, charts, command, title }: Report["figures"][number], index: number): string => `
-<section>
-<h2>${index + 1}. ${escaped(title)}</h2>
-<p>${escaped(caption)}</p>
-<div class="charts">${charts.map(chartOf).join("")}</div>
-<pre tabindex="0">$ ${escaped(command)}</pre>
-</section>`
+const tableOf = (kind: "figures" | "words", rows: Summary.Rows): string => {
+  const lines = rows.map((row, i) => `<tr>${row.map(element(i === 0 ? "th" : "td")).join("")}</tr>`)
+  return `<div class="table ${kind}" tabindex="0"><table>${lines.join("\n")}</table></div>`
+}
 
-export const reportPage = ({ command, figures, summary }: Report): string => `<!doctype html>
+const exactFee = (wei: bigint): string => `${formatGwei(wei)} gwei`
+
+const ofFund = (text: (values: Values) => string) => (values: Values): string => {
+  return values.highestBaseFee === 0n ? "no fund" : text(values)
+}
+
+const fields: ReadonlyArray<readonly [field: string, text: (values: Values) => string, meaning: string]> = [
+  ["market.highestBaseFee", ofFund((it) => exactFee(it.highestBaseFee)), "refunds end here; it can never change"],
+  ["market.minPot", ofFund((it) => etherOf(it.minPot)), "the least pay for a block; it can never change"],
+  ["market.advance", ofFund((it) => etherOf(it.advance)), "what `deploy` pays into the settlement fund"],
+  ["reserve", (it) => etherOf(it.reserve), "what `deploy` pays into the reserve for late blocks"],
+  ["price.floor", (it) => exactFee(it.floor), "the lowest price of prover gas"],
+  ["checkpointInterval", (it) => `${it.checkpointInterval}`, "blocks from one checkpoint to the next"],
+  ["settling.blocksPerUpdate", (it) => `${it.blocksPerUpdate}`, "blocks in a usual update"]
+]
+
+const adviceOf = ({ changed, changes, name }: CaseAnswer): string => {
+  if (changed === null) return ""
+  return paragraph(`With these changes, the run "${name}" is ${Summary.stateOf(changed)}:`) +
+    tableOf("words", [["file", "field", "value", "why"], ...Summary.changeRows(changes)])
+}
+
+const valuesOf = ({ cases }: Answer): string => {
+  const columns = [
+    { name: "your file", values: cases[0]!.values },
+    ...cases.flatMap(({ changed, name }) => changed === null ? [] : [{ ...changed, name: `${name}, changed` }])
+  ]
+  return tableOf("words", [
+    ["field", ...columns.map(({ name }) => name), "meaning"],
+    ...fields.map(([field, text, meaning]) => [field, ...columns.map(({ values }) => text(values)), meaning])
+  ])
+}
+
+const figureOf = (chart: Chart): string => {
+  const numbers = `<details><summary>The numbers</summary>${tableOf("figures", rowsOf(chart))}</details>`
+  return `<figure>${chartPicture(chart)}${numbers}</figure>`
+}
+
+/** @param command the command line that repeats the runs */
+export const reportPage = ({ answer, courses }: Findings, command: string): string => `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>A rollup's market, simulated by lignum</title>
-<style>${uplotFile("uPlot.min.css")}${style}</style>
+<title>Your rollup, simulated by lignum</title>
+<style>${style}</style>
 </head>
 <body>
 <main>
-<h1>A rollup's market, simulated by lignum</h1>
-<pre tabindex="0">$ ${escaped([command, "", ...summary].join("\n"))}</pre>
-${figures.map(sectionOf).join("")}
+<header${answer.cases.every(Summary.isSound) && answer.warnings.length === 0 ? ` class="sound"` : ""}>
+${element("h1")(Summary.verdictOf(answer))}
+${Summary.limitsOf(answer).map(paragraph).join("\n")}
+</header>
+<h2>Values to deploy</h2>
+${answer.cases.map(adviceOf).join("")}
+${paragraph("These values include those that `deploy` derives:")}
+${valuesOf(answer)}
+<h2>Daily cost</h2>
+${tableOf("figures", [Summary.headerOf(answer), ...Summary.costRows(answer)])}
+<h2>Fees and waits</h2>
+<div class="charts">${runCharts({ answer, courses }).map(figureOf).join("")}</div>
+${tableOf("figures", [Summary.headerOf(answer), ...Summary.serviceRows(answer)])}
+<h2>Inputs and notes</h2>
+${tableOf("words", [["input", "read or assumed"], ...Summary.readRows(answer.read), ...Summary.assumedRows(answer)])}
+${answer.notes.map(paragraph).join("\n")}
+<pre>$ ${escaped(command)}</pre>
 </main>
-<script>${uplotFile("uPlot.iife.min.js")}</script>
-<script>${script}</script>
 </body>
 </html>
 `

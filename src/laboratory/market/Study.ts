@@ -1,25 +1,29 @@
 /**
  * Reads a rollup and a scenario with its files, and makes a setting for each of its cases.
  */
-import { Duration, Effect, Option, Record, Schema } from "effect"
+import { Duration, Effect, Option } from "effect"
 import { dirname, resolve } from "node:path"
 import { builtInSystems } from "../../domain/BuiltInSystems.ts"
-import { defaulting } from "../../domain/Defaulting.ts"
-import { isMeasured } from "../../domain/fees/CallGas.ts"
-import { ConfigurationUnusable, decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
+import { ConfigurationUnusable, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { expandPath } from "../../platform/config/TypedPath.ts"
-import { readSystem } from "../../proofs/KeyFolder.ts"
-import { defaultsBeside, withDefaults } from "../../rollup/Defaults.ts"
-import { refuseDoubleRefund } from "../../rollup/MarketChecks.ts"
-import { RollupFile, statedIn, UpdateSize, usualUpdateSize } from "../../rollup/RollupFile.ts"
-import { RollupTerms } from "../../rollup/RollupTerms.ts"
+import { readReach, readSystem } from "../../proofs/KeyFolder.ts"
+import { readManifest } from "../../proofs/keys/CircuitManifest.ts"
+import { defaultsBeside } from "../../rollup/Defaults.ts"
+import { type Draft, draftOf, states } from "./Draft.ts"
 import { type FeesRead, type FileRead, loadFees, loadTimes } from "./Inputs.ts"
-import type { Setting, SystemTraits } from "./Market.ts"
+import { gasSourceOf, type Setting, type SystemTraits } from "./Market.ts"
 import type { Scenario } from "./Scenario.ts"
+
+/** A setting with the team's own files behind it. */
+export interface OwnSetting extends Setting {
+  readonly draft: Draft
+  /** The highest base fee of a recording, also outside the run. */
+  readonly recordedPeak?: bigint | undefined
+}
 
 export interface Case {
   readonly name: string
-  readonly setting: Setting
+  readonly setting: OwnSetting
 }
 
 export interface Study {
@@ -36,23 +40,21 @@ export { builtInSystems }
 /** The most blocks in a run. A rollup that settles nothing keeps all of them in memory. */
 const mostBlocks = 3_000_000
 
-/** `rollup.json` before a deployment: its other fields may be missing or unfinished. */
-const Draft = Schema.Struct({
-  ...Record.map(RollupFile.fields, () => Schema.optionalKey(Schema.Unknown)),
-  ...RollupTerms.fields,
-  settling: defaulting(UpdateSize, usualUpdateSize),
-  proofSystems: Schema.optionalKey(RollupFile.fields.proofSystems)
+const readTraits = Effect.fnUntraced(function*(folder: string) {
+  const system = yield* readSystem(folder)
+  const traits: SystemTraits = system.id === "groth16"
+    ? { ...system, headersPerProof: (yield* readManifest(folder)).circuits.ancestry.parameters.maxHeaders }
+    : { ...system, maxHeaders: (yield* readReach(folder, system.maxBlocks)).maxHeaders }
+  return traits
 })
 
 /** Reads the terms of a `rollup.json`, its key folders, and the proof system of the first one. */
 export const readTerms = Effect.fnUntraced(function*(path: string) {
   const document = yield* readDocument(path)
-  const draft = yield* decodeDocument(Draft, document)
-  const terms: RollupTerms = withDefaults(yield* defaultsBeside(path), draft, statedIn(document))
-  yield* refuseDoubleRefund(document, terms, terms.parameters.submissionGas)
-  const folders = draft.proofSystems?.map(({ keys }) => resolve(document.folder, expandPath(keys, document.folder))) ?? []
-  const system: Option.Option<SystemTraits> = folders[0] === undefined ? Option.none() : yield* Effect.option(readSystem(folders[0]))
-  return { terms, system, folders }
+  const draft = yield* draftOf(document, yield* defaultsBeside(path))
+  const folders = draft.keys.map((keys) => resolve(document.folder, expandPath(keys, document.folder)))
+  const system = folders[0] === undefined ? Option.none<SystemTraits>() : yield* Effect.option(readTraits(folders[0]))
+  return { draft, terms: draft.terms, system, folders }
 })
 
 /** Makes a scenario's paths start at its file's folder. */
@@ -81,7 +83,7 @@ const afterTheEnd = ({ duration, provers, shocks }: Scenario): ReadonlyArray<str
 
 /** @param config the path of `rollup.json` */
 export const readStudy = Effect.fnUntraced(function*(config: string, scenario: Scenario) {
-  const { system: ofKeys, terms } = yield* readTerms(config)
+  const { draft, system: ofKeys, terms } = yield* readTerms(config)
   if (Duration.toMillis(scenario.duration) > mostBlocks * Duration.toMillis(terms.blockTime)) {
     const hours = Math.floor(mostBlocks * Duration.toHours(terms.blockTime))
     const reason = `a run has at most ${mostBlocks} blocks, ` +
@@ -89,25 +91,25 @@ export const readStudy = Effect.fnUntraced(function*(config: string, scenario: S
     return yield* new ConfigurationUnusable({ path: config, reason })
   }
   const named = scenario.proving.system
-  const system = named === undefined
-    ? Option.getOrElse(ofKeys, () => builtInSystems.groth16)
-    : builtInSystems[named]
+  const own = Option.filter(ofKeys, ({ id }) => named === undefined || named === id)
+  const system: SystemTraits = Option.getOrElse(own, () => {
+    return named === undefined ? { ...builtInSystems.groth16, isAssumed: true } : builtInSystems[named]
+  })
   const times = yield* loadTimes(scenario)
   const fees = yield* loadFees(scenario)
   const warnings = [...fees.warnings, ...times.warnings]
+  const [provingTimes, recordedPeak] = [times.seconds, scenario.l1.fees === "fitted" ? undefined : fees.read?.highest]
+  const common = { draft, terms, system, scenario, provingTimes, recordedPeak, hasSource: states(draft, "source") }
   const study: Study = {
-    cases: fees.cases.map(({ baseFees, name }) => ({
-      name,
-      setting: { terms, system, scenario, baseFees, provingTimes: times.seconds }
-    })),
+    cases: fees.cases.map(({ baseFees, name }) => ({ name, setting: { ...common, baseFees } })),
     read: { fees: fees.read, provingTimes: times.read },
     warnings,
     notes: [
       ...warnings,
-      ...named === undefined && Option.isNone(ofKeys)
+      ...system.isAssumed
         ? ["No proving keys were read, so the run assumes Groth16: `proving.system` changes that."]
         : [],
-      ...!isMeasured(system.id) && scenario.proving.gas === undefined
+      ...gasSourceOf(common) === "groth16" && system.id !== "groth16"
         ? [`${system.id} counts with the gas of Groth16: \`proving.gas\` states its own.`]
         : [],
       ...fees.notes,

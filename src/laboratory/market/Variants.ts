@@ -1,5 +1,5 @@
 /**
- * A rollup's terms under other rules, for comparisons and advice.
+ * A rollup's terms under other rules, for comparisons.
  */
 import { Struct } from "effect"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
@@ -20,7 +20,7 @@ export const withoutMarket = ({ market, ...terms }: RollupTerms): RollupTerms =>
   }
 
 /** The terms with another section `market`, and with the defaults that follow from it. */
-export const withMarket = (terms: RollupTerms, market: MarketSection): RollupTerms => {
+const withMarket = (terms: RollupTerms, market: MarketSection): RollupTerms => {
   const plain = withoutMarket(terms)
   // A value that differs from its default is the team's choice.
   const chosen = (["signalEpoch", "signalDecay", "signalMax"] as const)
@@ -28,9 +28,6 @@ export const withMarket = (terms: RollupTerms, market: MarketSection): RollupTer
   const parameters = Struct.pick(plain.parameters, chosen)
   return withMarketDefaults({ ...plain, market }, { parameters })
 }
-
-export const withHighestBaseFee = (terms: RollupTerms, highestBaseFee: bigint): RollupTerms =>
-  withMarket(terms, { rollover: true, assignedBlocks: false, ...terms.market, highestBaseFee })
 
 /** The terms with a change of their section `market`. A rollup without one gets it, for 100 gwei. */
 export const withRules = (terms: RollupTerms, change: Partial<MarketSection>): RollupTerms => {

@@ -24,6 +24,8 @@ export const dayOf = (at: number): string => minuteOf(at).slice(0, 10)
 
 export const feeOf = (wei: bigint): string => wei < 100_000n ? `${wei} wei` : gwei(wei, 3)
 
+export const etherOf = (wei: bigint): string => `${threeDigits(Number(wei) / 1e18)} ETH`
+
 /** The first few names from a user's file. Quoting keeps control characters out of the terminal. */
 export const quoted = (names: ReadonlyArray<string>): string => {
   return names.slice(0, 5).map((name) => JSON.stringify(name.slice(0, 60))).join(", ")

@@ -9,6 +9,7 @@ import fs from "node:fs/promises"
 import { findPackageJSON } from "node:module"
 import path from "node:path"
 import { hexToBytes, keccak256 } from "viem/utils"
+import { usualHonkHeaders } from "../../domain/BuiltInSystems.ts"
 import { compileGenerated } from "../../chains/l1/contracts/ContractBuild.ts"
 import { buildFolder } from "../../platform/process/Folders.ts"
 import { onceOnMachine } from "../../platform/process/MachineLock.ts"
@@ -19,9 +20,6 @@ import * as Barretenberg from "./Barretenberg.ts"
 import { encodeHonkManifest, type HonkManifest, manifestFile, mergePoints, readHonkManifest } from "./HonkManifest.ts"
 import { compileAppend, compileBlock, compileMerge, compileSettlement, noirSources } from "./NoirCompiler.ts"
 import { setupFiles, SetupUnusable } from "./Setup.ts"
-
-/** Headers that the settlement circuit has room for, between the last block of an update and its checkpoint. */
-const defaultHeaders = 256
 
 /** What is built, in this order. There is no append circuit for large blocks. */
 export const honkKeyStages = ["the block circuit", "the merge circuit", "the append circuit", "the settlement circuit", "the L1 verifier"] as const
@@ -78,7 +76,7 @@ export interface HonkKeysOptions {
 
 /** Builds the keys of all circuits and the L1 verifier. Takes about a minute on two cores, and 2 GB of memory. */
 export const buildHonkKeys = Effect.fn("buildHonkKeys")(function*(options: HonkKeysOptions) {
-  const { directory, maxHeaders = defaultHeaders, onProgress = () => Effect.void, parameters } = options
+  const { directory, maxHeaders = usualHonkHeaders, onProgress = () => Effect.void, parameters } = options
   const barretenberg = yield* Barretenberg.make({ setup: options.setup })
   const { folder, isCanonical, points } = barretenberg.setup
   if (points < mergePoints) {
@@ -172,7 +170,7 @@ export const cachedHonkKeys = Effect.fn("cachedHonkKeys")(function*(options: Omi
     ...await noirSources(),
     await fs.readFile(findPackageJSON("@aztec/bb.js/platform", import.meta.url)!, "utf8"),
     await fs.readFile(path.join(options.setup, setupFiles.g2), "hex"),
-    JSON.stringify([gatesForBlocks, gatesForDigests, mostUseful, defaultHeaders])
+    JSON.stringify([gatesForBlocks, gatesForDigests, mostUseful, usualHonkHeaders])
   ])
   const directory = path.join(builtKeys, sha256(Buffer.from(parts.join("\n"))).slice(0, 32))
   yield* onceOnMachine(directory, "proof", buildHonkKeys({ ...options, directory }))

@@ -10,8 +10,9 @@ import { hasFund, rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import type { CheckpointRecord } from "../../../domain/contracts/Registry.ts"
 import { type Event, start, type State, step } from "../../../domain/contracts/Settlement.ts"
 import { revertDueAt, turnAt } from "../../../domain/contracts/Turns.ts"
-import { depositDue, depositGas } from "../../../domain/fees/FundDeposit.ts"
+import { depositDue } from "../../../domain/fees/FundDeposit.ts"
 import { usualMarket } from "../../../domain/fees/Liveness.ts"
+import { postingGas } from "../../../domain/fees/ReceiptGas.ts"
 import type { GasMarket } from "../../../domain/outbox/GasPolicy.ts"
 import { type Address, type BlockHash, type CheckpointId, StateRoot, toHex32, zeroAddress } from "../../../domain/Hash.ts"
 import type { OpenCheckpoint, RollupFacts } from "../../../domain/settling/Settling.ts"
@@ -143,8 +144,6 @@ export class Chain {
     const funded = step(this.state, funding)
     if (Result.isSuccess(funded)) this.state = funded.success.state
     this.checkpoints.push({ checkpoint, registeredAt: this.at })
-    this.#books.checkpoint(this.costOf(this.#market.rollup.settlementGas.checkpoint))
-    this.#refill(number)
   }
 
   /** Drops the boundaries before a block. `step` copies all of them at each update. */
@@ -184,25 +183,27 @@ export class Chain {
     }
   }
 
-  /** Pays into the settlement fund what `lignum post` would after the checkpoint of a block. */
-  #refill(checkpointed: number): void {
+  /** Pays into the settlement fund what `lignum post` would before the checkpoint of a block, if anything. */
+  refill(checkpointed: number): boolean {
     const { parameters, tip, vault } = this.state
-    if (!hasFund(parameters)) return
+    if (!hasFund(parameters)) return false
     const due = depositDue(rulesOf(parameters), {
       fund: vault.settlementFund,
       advance: this.#market.advance,
       waitingBlocks: checkpointed - tip.number,
       baseFee: this.gasMarket.baseFee
     })
-    if (due === 0n) return
+    if (due === 0n) return false
     this.#deposit(due)
-    this.#books.checkpoint(this.costOf(depositGas))
+    this.#books.checkpoint(this.costOf(postingGas.deposit))
+    return true
   }
 
   /** A vault that is full takes no more. */
   #deposit(amount: bigint): void {
     const paid = step(this.state, { _tag: "FundSettlement", sender: zeroAddress, at: this.at, amount })
     if (Result.isSuccess(paid)) this.state = paid.success.state
+    this.#books.fundHolds(this.state.vault.settlementFund)
   }
 
   #setRecords(records: ReadonlyMap<CheckpointId, CheckpointRecord>): void {

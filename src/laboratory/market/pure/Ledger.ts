@@ -4,9 +4,11 @@
 import { BlockNumber, cappedGas, type ProverGas, type ProverPrice, type Wei } from "../../../domain/Amount.ts"
 import { signalOne } from "../../../domain/Block.ts"
 import { noTotals, type ProverTotals } from "../../../domain/Checkpoint.ts"
+import { checkpointsAtOnce } from "../../../domain/CheckpointPace.ts"
 import { overdueUpTo } from "../../../domain/fees/Backlog.ts"
 import { epochOf, multiplierIn } from "../../../domain/fees/FeeSignal.ts"
 import { excessKept, nextExcess, proverFee, snapshotPrice } from "../../../domain/fees/ProverPrice.ts"
+import { postingGas } from "../../../domain/fees/ReceiptGas.ts"
 import type { BlockHash } from "../../../domain/Hash.ts"
 import { baselinePrice } from "../Baselines.ts"
 import type { Books } from "../Books.ts"
@@ -44,6 +46,8 @@ export class Ledger {
   #baselinePrice: ProverPrice | undefined
   /** How many checkpoints are older than the target lag. */
   #aged = 0
+  /** Whether the poster has used the last L1 block for a deposit. */
+  #hasDeposited = false
 
   constructor(market: Market, chain: Chain, books: Books) {
     this.#market = market
@@ -63,16 +67,22 @@ export class Ledger {
     return made
   }
 
-  /** Registers the checkpoints that have reached L1. */
+  /** Does what a poster does in one L1 block: a deposit into the fund, or else a payment and several checkpoints. */
   post(): void {
-    const [chain, { blockTime, rollup: { checkpointInterval } }] = [this.#chain, this.#market]
-    for (
-      let number = (chain.checkpoints.length + 1) * checkpointInterval;
-      number <= this.head;
-      number += checkpointInterval
-    ) {
-      if (number * blockTime + certificationTime <= chain.second)
-        chain.register(number, this.block(number).totals)
+    const [chain, { blockTime, intervalsAtOnce, rollup: { checkpointInterval } }] = [this.#chain, this.#market]
+    const certified = Math.min(this.head, (chain.second - certificationTime) / blockTime)
+    const posted = chain.checkpoints.length
+    const count = Math.min(Math.floor(certified / checkpointInterval) - posted, checkpointsAtOnce * intervalsAtOnce)
+    if (count <= 0) return
+    const last = (posted + count) * checkpointInterval
+    this.#hasDeposited = !this.#hasDeposited && chain.refill(last)
+    if (this.#hasDeposited) return
+    const owesFees = this.block(last).totals.fees > (chain.checkpoints.at(-1)?.checkpoint.totalProverFees ?? 0n)
+    const registrations = BigInt(Math.ceil(count / intervalsAtOnce))
+    this.#books.checkpoint(chain.costOf(registrations * postingGas.checkpoint + (owesFees ? postingGas.payment : 0n)))
+    // The engine finds checkpoints by their index, so it also registers those that a poster skips, at no cost.
+    for (let number = (posted + 1) * checkpointInterval; number <= last; number += checkpointInterval) {
+      chain.register(number, this.block(number).totals)
     }
   }
 

@@ -5,7 +5,7 @@ import { Duration, Option, Result } from "effect"
 import { BlockNumber } from "../../../domain/Amount.ts"
 import type { Emission } from "../../../domain/contracts/Emission.ts"
 import { type CreditLine, earningsOf, updateCredits } from "../../../domain/contracts/UpdateRewards.ts"
-import { lateUpdateGas, updateGas } from "../../../domain/fees/CallGas.ts"
+import { gasOfLostRace, gasOfUpdate, shapeOf, type UpdateShape } from "../../../domain/fees/ReceiptGas.ts"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import type { Bid } from "../../../domain/outbox/Bid.ts"
 import { afterRace, startsYielded } from "../../../domain/settling/LostRaces.ts"
@@ -69,13 +69,18 @@ const moment = 0.01
 /** Seconds between looks at an update that a node holds back. A real node looks every second. */
 const restTime = 60
 
-const settlerOf = (team: Team, { rollup: { parameters } }: Market): Settler => {
+const shapeIn = ({ proofs, step: { plan } }: Proposal): UpdateShape => {
+  return shapeOf(proofs.length, plan.end.number, plan.checkpoints)
+}
+
+const settlerOf = (team: Team, { maxHeaders, rollup: { parameters } }: Market): Settler => {
   const { blocksPerUpdate, maxBlocks, patience, when } = team.provers[0]!.group.settling
   const policy: SettlingPolicy = {
     me: zeroAddress,
     parameters,
     blocksPerUpdate,
     maxBlocks,
+    maxHeaders,
     // A node's patience runs from its look at the L1 block before.
     patience: Duration.toMillis(patience) - 1_000 * (slot - noticeTime),
     headStart: 0,
@@ -120,9 +125,9 @@ export class Race {
         racer.prover.ready = heldBack(racer.prover.ready!)
         continue
       }
-      const { proofs } = offered.proposal
+      const lost = winner && gasOfLostRace(this.#market.gas, shapeIn(offered.proposal))
       racer.prover.payFor(this.#market.mergeTime)
-      racer.prover.send(offered.transaction, offered.bid, winner && lateUpdateGas(proofs.length))
+      racer.prover.send(offered.transaction, offered.bid, lost)
       if (winner !== undefined) this.#books.counts.lostRaces++
       racer.prover.lostRaces = afterRace(racer.prover.lostRaces, winner === undefined, 1_000 * this.#chain.second)
       winner ??= { ...racer, proposal: offered.proposal }
@@ -215,8 +220,8 @@ export class Race {
     })
   }
 
-  #estimate({ credits, proofs, step: { plan } }: Proposal, { address }: Prover): Estimate {
-    const gas = updateGas(this.#market.gas, proofs.length, plan.endIsCheckpoint)
+  #estimate(proposal: Proposal, { address }: Prover): Estimate {
+    const [{ credits }, gas] = [proposal, gasOfUpdate(this.#market.gas, shapeIn(proposal))]
     return { gas, worth: earningsOf(credits, address) + earningsOf(credits, zeroAddress) }
   }
 

@@ -1,0 +1,33 @@
+// @module-tag heavy
+/** The simulator's gas against receipts of the real contracts. `receipts.ts` names the stand-ins. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { Effect } from "effect"
+import { describe, expect, it } from "vitest"
+import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
+import { gasOfLostRace, gasOfUpdate, honkProofGas, postingGas } from "../../src/domain/fees/ReceiptGas.ts"
+import { marketOf } from "../../src/laboratory/market/Market.ts"
+import { settingOf } from "./markets.ts"
+import { realRollup } from "./receipts.ts"
+
+const compare = (system, updates: ReadonlyArray<readonly [blocks: number, interval: number]>): Promise<void> =>
+  Effect.gen(function*() {
+    const market = marketOf(settingOf(1, {}, { market: { highestBaseFee: "100 gwei" } }, system))
+    const settle = yield* realRollup(market)
+    const missing = system.merges ? honkProofGas : { update: 0n, lost: 0n }
+    // The first update pays for new storage.
+    yield* settle(4, 4)
+    for (const [blocks, interval] of updates) {
+      const { shape, ...receipts } = yield* settle(blocks, interval)
+      const update = gasOfUpdate(market.gas, shape) - missing.update
+      const lost = gasOfLostRace(market.gas, shape) - missing.lost
+      for (const [name, gas] of Object.entries({ ...postingGas, update, lost })) {
+        expect(Math.abs(Number(gas) / receipts[name] - 1), `${name} of ${JSON.stringify(shape)}`).toBeLessThan(0.05)
+      }
+    }
+  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer), Effect.runPromise)
+
+describe.each(Object.values(builtInSystems))("the gas with $id is within 5 percent", { timeout: 600_000 }, (system) => {
+  it("at checkpoint intervals of 1, 4 and 320", () => compare(system, [[6, 1], [8, 4], [64, 320]]))
+
+  it("for full updates with many checkpoints", { tags: ["long"] }, () => compare(system, [[64, 1], [64, 4]]))
+})
