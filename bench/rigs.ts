@@ -7,13 +7,16 @@
  * on purpose.
  *
  * One factor shortens all times of the trace, and the nodes' configurable times that a run reaches. The nodes'
- * own work, and the times in `notScaled`, stay as they are, so they weigh more than in real time.
+ * own work, and the times in `notScaled`, stay as they are, so they weigh more than in real time. With
+ * `--uplink`, four nodes are behind NAT, and the same factor makes all lines faster and their delays shorter.
  */
 import { Clock, Effect, References } from "effect"
+import { whyNoInternet } from "../test/internet/needs.ts"
 import { quantile } from "./BlockStream.ts"
-import { type Bench, type BenchOptions, type Measurements, median, wholeNumber } from "./Report.ts"
+import { BadInput, type Bench, type BenchOptions, type Measurements, median, wholeNumber } from "./Report.ts"
 import { type Rig, startRig } from "./rig/Rig.ts"
 import type { RigNode } from "./rig/RigNode.ts"
+import { linesOf, startBehindLines } from "./rigs/Homes.ts"
 import { centralLags, wastedPart } from "./rigs/Score.ts"
 import { fittedTrace, readTrace, type TracedBlock } from "./rigs/Trace.ts"
 
@@ -33,7 +36,7 @@ const notScaled = [
 
 const rounded = (value: number): number => Number(value.toPrecision(4))
 
-const startRigs = Effect.fnUntraced(function*(trace: ReadonlyArray<TracedBlock>, factor: number) {
+const startRigs = Effect.fnUntraced(function*(trace: ReadonlyArray<TracedBlock>, factor: number, uplink?: number) {
   const scaled = (millis: number) => `${Math.max(Math.round(millis / factor), 1)} millis`
   const rig = yield* startRig({
     prover: { proofBytes: Math.max(...trace.map(({ proofBytes }) => proofBytes)) },
@@ -48,7 +51,9 @@ const startRigs = Effect.fnUntraced(function*(trace: ReadonlyArray<TracedBlock>,
     work: { grace: scaled(2_000) },
     settling: { headStart: scaled(3_000), patience: scaled(120_000), replaceAfter: scaled(60_000), redundancy: false }
   }
-  const nodes = yield* rig.startNodes(rigs, { config })
+  const nodes = uplink === undefined
+    ? yield* rig.startNodes(rigs, { config })
+    : yield* startBehindLines(rig, linesOf(rigs, uplink), factor, config)
   yield* rig.acquainted
   return { rig, nodes }
 })
@@ -77,8 +82,8 @@ const provenAt = (nodes: ReadonlyArray<RigNode>): ReadonlyMap<number, number> =>
   return times
 }
 
-const runOnce = Effect.fnUntraced(function*(trace: ReadonlyArray<TracedBlock>, factor: number) {
-  const { nodes, rig } = yield* startRigs(trace, factor)
+const runOnce = Effect.fnUntraced(function*(trace: ReadonlyArray<TracedBlock>, factor: number, uplink?: number) {
+  const { nodes, rig } = yield* startRigs(trace, factor, uplink)
   const cpu = Effect.map(Effect.forEach(nodes, (node) => node.cpuSeconds), (all) => all.reduce((sum, one) => sum + one))
   const cpuBefore = yield* cpu
   const jobs = yield* replay(rig, trace, factor)
@@ -94,6 +99,7 @@ const runOnce = Effect.fnUntraced(function*(trace: ReadonlyArray<TracedBlock>, f
   const inTraceSeconds = (all: ReadonlyArray<number>, part: number) => rounded(quantile(all, part) * factor / 1_000)
   const summary = (all: ReadonlyArray<number>) => ({ median: inTraceSeconds(all, 0.5), p99: inTraceSeconds(all, 0.99) })
   const peers = (yield* Effect.forEach(nodes, (node) => node.gossip)).flatMap(({ peers }) => peers)
+  const uploaded = yield* Effect.all(nodes.flatMap(({ host }) => host ? [host.uploaded] : []))
   return {
     wastePercent: rounded(100 * waste),
     lagRatio: rounded(quantile(lags, 0.99) / quantile(central, 0.99)),
@@ -101,6 +107,7 @@ const runOnce = Effect.fnUntraced(function*(trace: ReadonlyArray<TracedBlock>, f
     settledBlocks: yield* rig.tip,
     nodeCpuMillisPerBlock: rounded(1_000 * ((yield* cpu) - cpuBefore) / rigs / trace.length),
     peakMiB: Math.max(...yield* Effect.forEach(nodes, (node) => node.peakMiB)),
+    ...(uplink && { uploadedMBPerBlock: uploaded.map((bytes) => rounded(bytes / 1e6 / trace.length)) }),
     lowestPeerScore: rounded(Math.min(...peers.map(({ score }) => score)))
   }
 }, Effect.scoped)
@@ -108,12 +115,15 @@ const runOnce = Effect.fnUntraced(function*(trace: ReadonlyArray<TracedBlock>, f
 const measure = async ({ flags, progress, runs, seed }: BenchOptions): Promise<Measurements> => {
   const { blocks, client, trace: file } = flags
   const factor = wholeNumber("factor", flags["factor"], 10, 1)
+  const uplink = flags["uplink"] === undefined ? undefined : wholeNumber("uplink", flags["uplink"], 0, 1)
+  const obstacle = uplink && whyNoInternet()
+  if (obstacle) throw new BadInput(obstacle)
   const whole = file === undefined ? fittedTrace(seed) : await readTrace(file, client)
   const trace = whole.slice(0, wholeNumber("blocks", blocks, whole.length, 1))
   const results = []
   for (let run = 1; run <= runs; run++) {
     progress(`run ${run} of ${runs}: ${trace.length} blocks in ${Math.round(trace.length * blockTime / factor / 1_000)} s`)
-    results.push(await Effect.runPromise(Effect.provideService(runOnce(trace, factor), References.MinimumLogLevel, "Error")))
+    results.push(await Effect.runPromise(Effect.provideService(runOnce(trace, factor, uplink), References.MinimumLogLevel, "Error")))
   }
   const work = trace.reduce((sum, { provingMillis }) => sum + slowness * provingMillis, 0)
   return {
@@ -127,6 +137,7 @@ const measure = async ({ flags, progress, runs, seed }: BenchOptions): Promise<M
       blocks: trace.length,
       load: rounded(work / (rigs * trace.length * blockTime)),
       factor,
+      ...(uplink && { lines: linesOf(rigs, uplink) }),
       notScaled,
       results
     }
@@ -139,6 +150,7 @@ export const bench: Bench = {
     trace: "a CSV file with the columns block, gas_used, proving_ms and proof_bytes (default: a fitted distribution)",
     client: "the rows to use, by the beginning of the column client (default: reth)",
     factor: "divide all times by this (default: 10)",
+    uplink: "put four nodes behind NAT, with uplinks of so many Mbit/s (default: all on loopback)",
     blocks: "replay only so many blocks"
   },
   measure

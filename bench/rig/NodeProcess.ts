@@ -17,6 +17,8 @@ export interface ProcessOptions {
   readonly flags: ReadonlyArray<string>
   /** Further environment variables. */
   readonly variables?: NodeJS.ProcessEnv
+  /** What is put before the command. */
+  readonly prefix?: ReadonlyArray<string> | undefined
   /** The file that gets all output. */
   readonly logFile: string
   /** Flags of Node itself, such as `--cpu-prof`. */
@@ -63,11 +65,11 @@ const environment = (name: string): NodeJS.ProcessEnv => ({
 
 /** Runs a node until the scope closes. It also ends if this process is killed. */
 export const startProcess = Effect.fnUntraced(function*(
-  { flags, logFile, main, name, nodeFlags, variables }: ProcessOptions
+  { flags, logFile, main, name, nodeFlags, prefix = [], variables }: ProcessOptions
 ): Effect.fn.Return<NodeProcess, never, Scope.Scope> {
-  const args = [...nodeFlags, main, "node", ...flags, "--json", "--attached"]
+  const [program, ...args] = [...prefix, process.execPath, ...nodeFlags, main, "node", ...flags, "--json", "--attached"]
   const child = yield* Effect.acquireRelease(
-    Effect.sync(() => spawn(process.execPath, args, { env: { ...environment(name), ...variables } })),
+    Effect.sync(() => spawn(program!, args, { env: { ...environment(name), ...variables } })),
     (child) => Effect.timeoutOrElse(stop(child, "SIGTERM"), { duration: "10 seconds", orElse: () => stop(child, "SIGKILL") })
   )
   const log: Array<LogLine> = []

@@ -26,7 +26,7 @@ import { writeJson } from "../../src/platform/config/ConfigurationFile.ts"
 import { writePrivateFile } from "../../src/platform/config/PrivateFile.ts"
 import { freePorts } from "../../src/platform/net/FreePorts.ts"
 import { type DeployedRollup, deployRollup, readDeployedRollup } from "../../src/rollup/index.ts"
-import { type NodeOptions, prepareProver, type Prover, type RigNode, type Surroundings } from "./RigNode.ts"
+import { isDialable, type NodeOptions, prepareProver, type Prover, type RigNode, type Surroundings } from "./RigNode.ts"
 import { readSettlements, type Settlements } from "./Settlements.ts"
 import { type LoggedRequest, readRequests, type StandInOptions, writeStandIn } from "./StandIn.ts"
 import { startLedger, type SyntheticLedger } from "./SyntheticLedger.ts"
@@ -58,7 +58,7 @@ export interface Rig extends Surroundings, SyntheticLedger, Settlements {
   readonly restart: (node: RigNode) => Effect.Effect<RigNode>
   /** Waits until a condition holds. Dies after `within` (default 5 minutes), with the nodes' last warnings. */
   readonly until: (what: string, holds: Effect.Effect<boolean>, within?: Duration.Input) => Effect.Effect<void>
-  /** Waits until all nodes are connected, and each has accepted as many hints as it has peers. */
+  /** Waits until nodes are connected as far as NAT allows, and each has accepted as many hints as it has peers. */
   readonly acquainted: Effect.Effect<void>
   /** Waits like `until` for L1 to settle a block. */
   readonly settled: (block: number, within?: Duration.Input) => Effect.Effect<void>
@@ -152,14 +152,15 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
 
     const addProver = Effect.fnUntraced(function*(options: NodeOptions) {
       yield* l1.fund(operatorAccount(provers.length).account.address)
-      const bootstrap = provers.map(({ multiaddress }) => multiaddress)
+      const bootstrap = provers.filter(isDialable).map(({ multiaddress }) => multiaddress)
       const prover = yield* Scope.provide(prepareProver(surroundings, provers.length, bootstrap, options), scope)
       provers.push(prover)
       return prover
     })
 
     const meetsAll = (node: RigNode) => {
-      const knowsAll = Effect.map(node.gossip, ({ counters, peers }) => Math.min(peers.length, counters.accepted) >= nodes.size - 1)
+      const others = [...nodes.values()].filter((other) => other !== node && [node, other].some(isDialable))
+      const knowsAll = Effect.map(node.gossip, ({ counters, peers }) => Math.min(peers.length, counters.accepted) >= others.length)
       return until(`${node.name} knows all other nodes`, knowsAll)
     }
 

@@ -25,6 +25,7 @@ import { ProofExchange } from "../../src/prover/roles/exchange/ProofExchange.ts"
 import { RoleTransport } from "../../src/prover/rpc/RoleTransport.ts"
 import * as SocketTransport from "../../src/prover/rpc/SocketTransport.ts"
 import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
+import type { Host } from "../../test/internet/Internet.ts"
 import { type NodeProcess, startProcess } from "./NodeProcess.ts"
 
 export interface NodeOptions {
@@ -32,6 +33,8 @@ export interface NodeOptions {
   readonly database?: "sqlite" | "postgres"
   /** Fields of the configuration file. All others have the product's defaults. */
   readonly config?: object
+  /** A host of the test network for one node on SQLite. `config` must say where that host finds L1 and the ledger. */
+  readonly host?: Host
   /** Another checkout of lignum to run, with its packages installed. */
   readonly checkout?: string
   /** A program to run in the place of the checkout's `src/main.ts`, with the same arguments. */
@@ -48,6 +51,7 @@ export interface RigNode extends NodeProcess {
   readonly data: string
   /** The multiaddress at which it listens for peers. */
   readonly multiaddress: string
+  readonly host: Host | undefined
   /** The URL of its Postgres, which further hosts can join. */
   readonly database: Redacted.Redacted<string> | undefined
   /** The URL of its HTTP API. */
@@ -67,15 +71,24 @@ export interface Surroundings extends RollupContracts {
 /** A prover that is registered and configured. */
 export interface Prover {
   readonly multiaddress: string
+  readonly host: Host | undefined
   /** Starts its process. After that has ended, this starts another one with the same data. */
   readonly launch: Effect.Effect<RigNode, never, Scope.Scope>
 }
 
-const loneTransport = (data: string, secret: Secret) =>
-  Layer.succeed(
-    RoleTransport,
-    SocketTransport.connecting({ secret, locate: Effect.sync(() => JSON.parse(readFileSync(join(data, rpcFile), "utf8"))) })
-  )
+/** Whether other nodes can dial a prover. */
+export const isDialable = ({ host }: Pick<Prover, "host">): boolean => host?.address === host?.seenAs
+
+/** Where a server of a node listens. On a host of the test network, this process reaches it at another address. */
+const placeOn = Effect.fnUntraced(function*(host: Host | undefined, port: number) {
+  const door = host && { host: "127.0.0.1", port: yield* host.reach(port) }
+  return { listen: { host: "127.0.0.1", port: door ? port : 0 }, door }
+})
+
+const loneTransport = (data: string, secret: Secret, door: object | undefined) => {
+  const locate = Effect.sync(() => ({ ...JSON.parse(readFileSync(join(data, rpcFile), "utf8")), ...door }))
+  return Layer.succeed(RoleTransport, SocketTransport.connecting({ secret, locate }))
+}
 
 const clusterTransport = (database: Redacted.Redacted<string>) =>
   SharedConfig.read.pipe(
@@ -118,8 +131,9 @@ export const prepareProver = Effect.fnUntraced(
     yield* writePrivateFile(at(".key"), privateKey)
     const secret = yield* provideSecret(at(".secret"))
     const database = options.database === "postgres" ? (yield* startPostgres({ folder: at(".postgres") })).url : undefined
-    const multiaddress = `/ip4/127.0.0.1/tcp/${(yield* freePorts(1))[0]}`
-    const anyPort = { host: "127.0.0.1", port: 0 }
+    const { host } = options
+    const multiaddress = `/ip4/${host?.address ?? "127.0.0.1"}/tcp/${(yield* freePorts(1))[0]}`
+    const [api, rpc] = [yield* placeOn(host, 80), yield* placeOn(host, 81)]
     yield* writeJson(
       at(".json"),
       complete(options.config ?? {}, {
@@ -128,28 +142,36 @@ export const prepareProver = Effect.fnUntraced(
         l1: { url: rig.url, keyFile: at(".key") },
         proving: { keys: rig.keys },
         gossip: { listen: [multiaddress], bootstrap, startedWithin: "2 minutes" },
-        api: anyPort,
+        api: api.listen,
         ...(database === undefined
-          ? { rpc: { ...anyPort, secretFile: at(".secret") } }
-          : { cluster: { name, database: Redacted.value(database), listen: anyPort } })
+          ? { rpc: { ...rpc.listen, secretFile: at(".secret") } }
+          : { cluster: { name, database: Redacted.value(database), listen: rpc.listen } })
       }),
       0o600
     )
 
     const { checkout = packageRoot, main = join(checkout, "src/main.ts"), nodeFlags = [] } = options
-    const url = Effect.sync(() => readFileSync(join(data, apiFile), "utf8"))
+    const url = api.door
+      ? Effect.succeed(`http://127.0.0.1:${api.door.port}`)
+      : Effect.sync(() => readFileSync(join(data, apiFile), "utf8"))
+    const flags = ["--config", at(".json")]
+    const start = startProcess({ name, main, nodeFlags, flags, prefix: host?.prefix, logFile: at(".log") })
     const prover: Prover = {
       multiaddress,
-      launch: Effect.map(startProcess({ name, main, nodeFlags, flags: ["--config", at(".json")], logFile: at(".log") }), (process) => ({
+      host,
+      launch: Effect.map(start, (process) => ({
         ...process,
         name,
         account: toAddress(account.address),
         data,
         multiaddress,
+        host,
         database,
         url,
         state: Effect.flatMap(url, readState),
-        gossip: database === undefined ? readGossip(loneTransport(data, secret)) : readGossip(clusterTransport(database))
+        gossip: database === undefined
+          ? readGossip(loneTransport(data, secret, rpc.door))
+          : readGossip(clusterTransport(database))
       }))
     }
     return prover

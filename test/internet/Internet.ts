@@ -25,13 +25,15 @@ import { join } from "node:path"
 import { type Doors, doorsOf } from "./Doors.ts"
 import { type Namespace, nextOutput, openNamespace } from "./Namespace.ts"
 
+export const usualQueue = 100
+
 export interface HostOptions {
   /** Each public host is in a /16 of its own. All hosts can dial a private one, as in a VPN. Default: public. */
   readonly kind?: "public" | "private" | "behind NAT"
   /** In Mbit/s. Default: no limit. */
   readonly uplink?: number
   readonly downlink?: number
-  /** The milliseconds of traffic that may wait for a limited line. Further packets are dropped. Default: 100. */
+  /** The milliseconds of traffic that may wait for a limited line. Further packets are dropped. */
   readonly queue?: number
   /** The milliseconds that the line adds in each direction. */
   readonly delay?: number
@@ -93,7 +95,7 @@ const openBackbone: Effect.Effect<Backbone, never, Scope.Scope> = Effect.gen(fun
 })
 
 /** The command that limits what a device sends. */
-const shaping = (device: string, megabits: number | undefined, queue = 100): string => {
+const shaping = (device: string, megabits: number | undefined, queue = usualQueue): string => {
   if (megabits === undefined) return ""
   // The bytes of 4 ms, and at least two packets.
   const burst = Math.max(Math.round(500 * megabits), 3_200)
