@@ -7,7 +7,7 @@ import * as SqlJobs from "../../src/prover/jobs/SqlJobs.ts"
 import { Database } from "../../src/prover/store/Database.ts"
 import { layerSqlite } from "../../src/platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../../src/prover/store/SqliteDatabase.ts"
-import { can, outputCheck } from "./conformance.ts"
+import { can, openJobs, outputCheck } from "./conformance.ts"
 
 const world = Layer.provideMerge(SqlJobs.layer, Layer.merge(SqliteDatabase.layer.pipe(Layer.provide(layerSqlite(":memory:"))), outputCheck))
 
@@ -28,4 +28,17 @@ describe("ND-3: silence of hosts", () => {
       yield* sweep(database, () => Effect.succeed(true))
       assert.deepStrictEqual(yield* names, [])
     }).pipe(Effect.provide(world)))
+
+  it.effect("a host's heartbeats go on while its sweep waits", () =>
+    Effect.gen(function*() {
+      const database = yield* Database
+      // Only a sweep returns a number.
+      const stall = (result: unknown) => typeof result === "number" ? Effect.never : Effect.void
+      const slow = Layer.succeed(Database, { ...database, commit: (work) => Effect.tap(database.commit(work), stall) })
+      const jobs = yield* openJobs(slow, { heartbeat: 750, expiry: 3_500, isShared: true })
+      yield* jobs.host({ name: "a", can })
+      yield* Effect.replicateEffect(TestClock.adjust("250 millis"), 40)
+      const [host] = yield* hostViews(database)
+      assert.isAbove(host!.view.seenAt, 8_000)
+    }).pipe(Effect.scoped, Effect.provide(world)))
 })

@@ -139,6 +139,14 @@ describe("RemoteLedger", () => {
       assert.strictEqual(answer, "ledger.example: it did not answer within 1m")
     }))
 
+  it.effect("waits for a long answer on a slow line", () =>
+    Effect.gen(function*() {
+      const padding = Stream.map(Stream.tick("20 seconds"), () => bytes(" ".repeat(500_000)))
+      const slowly = Stream.concat(Stream.take(padding, 10), Stream.succeed(bytes(`{ "reason": "the end" }`)))
+      const [answer] = yield* reasonsOf(() => HttpServerResponse.stream(slowly), "4 minutes")
+      assert.strictEqual(answer, "ledger.example: the end")
+    }))
+
   it.live("sends the password in its address as a header, and shows it to nobody", () =>
     Effect.gen(function*() {
       const refuse = ({ headers }: HttpServerRequest.HttpServerRequest) =>

@@ -7,7 +7,7 @@ import { type LogLine, withLog } from "../../src/cli/log.ts"
 import { L1PollInterval, replaceable } from "../../src/chains/l1/view/Follower.ts"
 import { L1 } from "../../src/chains/l1/L1.ts"
 import { connectRoles, startRoles } from "../../src/prover/node/ProverNode.ts"
-import { ProvingFailed } from "../../src/proofs/ProofSystem.ts"
+import { ProofSystem, ProvingFailed } from "../../src/proofs/ProofSystem.ts"
 import { SettlementShare } from "../../src/domain/fees/Quote.ts"
 import { FeeController } from "../../src/prover/roles/fees/FeeController.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
@@ -155,6 +155,23 @@ describe("a node under a virtual clock", () => {
       yield* pass(1)
       assert.deepStrictEqual(yield* Ref.get(interrupted), [1])
       assert.deepStrictEqual((yield* now(planner.changes())).heaviest.map(({ id }) => id), [theirs.id])
+    }).pipe(Effect.provide(world)))
+
+  virtual("OC-1: a stranger's proof is kept even if loading and verifying it takes minutes", () =>
+    Effect.gen(function*() {
+      yield* Ref.set((yield* Knobs).provingTime, Duration.hours(1))
+      yield* Effect.updateService(startRoles(), ProofSystem, (system) => ({
+        ...system,
+        verify: (proof) => Effect.delay(system.verify(proof), "2 minutes")
+      }))
+      yield* pass(20)
+      const planner = yield* TreePlanner
+      const kept = Effect.map(now(planner.changes()), ({ heaviest }) => heaviest.length)
+      yield* Effect.forkChild(planner.offer({ proof: strangersProof(1) }))
+      yield* pass(110)
+      assert.strictEqual(yield* kept, 0)
+      yield* pass(20)
+      assert.strictEqual(yield* kept, 1)
     }).pipe(Effect.provide(world)))
 
   virtual("OC-5: a proof that comes too late is no error", () =>

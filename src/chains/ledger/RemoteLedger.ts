@@ -17,6 +17,7 @@ import { BlockWitness } from "../../domain/BlockWitness.ts"
 import { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
+import { unlessStalled } from "../../platform/time/Stall.ts"
 import { urlsOf } from "../l1/Providers.ts"
 import { failover } from "./Failover.ts"
 import { type Ledger, LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"
@@ -27,7 +28,7 @@ const maxAnswer = 16 * 1024 * 1024
 /** The longest line of a stream. Headers and checkpoints have less than 2 KiB. */
 const maxLine = 64 * 1024
 
-/** Time limit for a whole answer. */
+/** Time limit for each MiB of an answer. So a slow line brings a long one, but a server cannot drip one for ever. */
 const answerWithin = Duration.minutes(1)
 
 /** A connection without a byte for this long counts as broken. Servers send an empty line at least every ten seconds. */
@@ -117,8 +118,15 @@ export const request = (client: HttpClient.HttpClient, question: string): Stream
 export const notSilent = (duration: Duration.Duration) => <A>(stream: Stream.Stream<A, NoAnswer>): Stream.Stream<A, NoAnswer> =>
   Stream.timeoutOrElse(stream, { duration, orElse: () => Stream.fail(new NoAnswer({ reason: `it sent nothing for ${Duration.format(duration)}` })) })
 
+/** Calls `progress` whenever another MiB has passed. */
+const countingMiB = <E>(bytes: Stream.Stream<Uint8Array, E>, progress: () => void): Stream.Stream<Uint8Array, E> =>
+  Stream.mapAccum(bytes, () => 0, (begun, chunk) => {
+    if (begun + chunk.length >= 2 ** 20) progress()
+    return [(begun + chunk.length) % 2 ** 20, [chunk]]
+  })
+
 const answerTo = (client: HttpClient.HttpClient, question: string): Effect.Effect<string, NoAnswer> =>
-  Effect.timeoutOrElse(collect(request(client, question)), {
+  unlessStalled((progress) => collect(countingMiB(request(client, question), progress)), {
     duration: answerWithin,
     orElse: () => Effect.fail(new NoAnswer({ reason: `it did not answer within ${Duration.format(answerWithin)}` }))
   })

@@ -2,7 +2,7 @@
  * Leases ready jobs to hosts that can do them, the most urgent first.
  */
 import { Effect, Option } from "effect"
-import type { Statement } from "effect/sql"
+import type { SqlError, Statement } from "effect/sql"
 import type { Database } from "../store/Database.ts"
 import { jsonRows } from "../../platform/sql/JsonRows.ts"
 import { forgetRows, type InputRow, inputColumns, specOf } from "./JobRows.ts"
@@ -34,7 +34,10 @@ interface Claimed extends ClaimedRow {
 const columnsOfClaim = (database: Database["Service"]) => database.sql`${inputColumns(database.sql)}, attempts, troubles, CAST(seq AS float8) AS position`
 
 /** The rows that can be read, each with its job. */
-const readable = (database: Database["Service"], rows: ReadonlyArray<ClaimedRow>): Effect.Effect<ReadonlyArray<Claimed>> =>
+const readable = (
+  database: Database["Service"],
+  rows: ReadonlyArray<ClaimedRow>
+): Effect.Effect<ReadonlyArray<Claimed>, SqlError.SqlError> =>
   Effect.map(
     Effect.forEach(rows, (row) => Effect.map(specOf(database, row), Option.map((spec): Claimed => ({ ...row, spec })))),
     (found) => found.flatMap(Option.toArray)

@@ -3,8 +3,9 @@
  */
 import { createHash } from "node:crypto"
 import { Effect, Option } from "effect"
-import type { SqlClient, Statement } from "effect/sql"
+import type { SqlClient, SqlError, Statement } from "effect/sql"
 import type { Database } from "../store/Database.ts"
+import { type Head, headColumns, wholeBytes } from "../store/postgres/Pieces.ts"
 import { whyUnreadable } from "../store/Rows.ts"
 import { jsonRows } from "../../platform/sql/JsonRows.ts"
 import { JobId, type JobSize, JobSpec, type JobState } from "./Jobs.ts"
@@ -47,19 +48,23 @@ export const fromRow = <A>(
   )
 
 /** A row with its input, and the hash that the input had when it was stored. */
-export interface InputRow extends SpecRow {
+export interface InputRow extends SpecRow, Head {
   readonly input: string
-  readonly bytes: Uint8Array | null
 }
 
 export const inputColumns = (sql: SqlClient.SqlClient): Statement.Fragment =>
-  sql`${specColumns(sql)}, input, (SELECT bytes FROM blobs WHERE hash = jobs.input) AS bytes`
+  sql`${specColumns(sql)}, input, ${headColumns(sql, sql`blobs WHERE hash = jobs.input`)}`
 
-export const specOf = (database: Pick<Database["Service"], "unreadable">, row: InputRow): Effect.Effect<Option.Option<JobSpec>> =>
-  fromRow(database, "jobs", row.id, () => {
-    if (row.bytes === null || hashOf(row.bytes) !== row.input) throw new Error("its input is lost or damaged")
-    return new JobSpec({ ...specFields(row), input: row.bytes })
+export const specOf = Effect.fnUntraced(function*(
+  database: Pick<Database["Service"], "sql" | "unreadable">,
+  row: InputRow
+): Effect.fn.Return<Option.Option<JobSpec>, SqlError.SqlError> {
+  const input = yield* wholeBytes(database.sql, database.sql`blobs WHERE hash = ${row.input}`, row)
+  return yield* fromRow(database, "jobs", row.id, () => {
+    if (input === null || hashOf(input) !== row.input) throw new Error("its input is lost or damaged")
+    return new JobSpec({ ...specFields(row), input })
   })
+})
 
 /** Deletes all other data of jobs whose rows were deleted. */
 export const forgetRows = Effect.fnUntraced(

@@ -1,7 +1,7 @@
 /**
  * Sends the heartbeats of this process's hosts, and detects dead hosts.
  */
-import { Effect, Latch, type Scope, Stream } from "effect"
+import { Effect, Fiber, Latch, type Scope, Stream } from "effect"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import type { Database } from "../store/Database.ts"
@@ -33,11 +33,22 @@ export const makePulse = Effect.fnUntraced(function*(
 
   const anythingRuns = read(sql`SELECT 1 FROM jobs WHERE state = 'running' LIMIT 1`).pipe(Effect.orDie, Effect.map((rows) => rows.length > 0))
 
+  const beat = Effect.gen(function*() {
+    yield* Effect.forEach(hosts, (host) => host.beat, { concurrency: "unbounded", discard: true })
+    nextBeat = (yield* uptime) + heartbeat
+  })
+  const untilBeat = Effect.map(uptime, (now) => Math.max(nextBeat - now, 0))
+
+  /** A sweep has many round trips, and may wait for locks. A host whose heartbeat waited for it could expire. */
+  const beatDuring = <A>(sweeping: Fiber.Fiber<A>): Effect.Effect<A> =>
+    Effect.flatMap(untilBeat, (duration) =>
+      Effect.timeoutOrElse(Fiber.join(sweeping), {
+        duration,
+        orElse: () => Effect.andThen(beat, beatDuring(sweeping))
+      }))
+
   const pulse = Effect.gen(function*() {
-    if ((yield* uptime) >= nextBeat) {
-      yield* Effect.forEach(hosts, (host) => host.beat, { concurrency: "unbounded", discard: true })
-      nextBeat = (yield* uptime) + heartbeat
-    }
+    if ((yield* untilBeat) === 0) yield* beat
     const now = yield* uptime
     if (now - touched > 2 * heartbeat) inTouchSince = now
     touched = now
@@ -47,9 +58,9 @@ export const makePulse = Effect.fnUntraced(function*(
         offset = databaseTime - now
         return at >= steppedAt + expiry && (!shared || (at <= now + 2 * heartbeat && at >= inTouchSince + expiry))
       })
-    const next = yield* sweep(database, mayExpire)
+    const next = yield* beatDuring(yield* Effect.forkChild(sweep(database, mayExpire), { startImmediately: true }))
     const untrusted = Math.max(steppedAt, shared ? inTouchSince : steppedAt) + expiry - now
-    const beatIn = nextBeat - now
+    const beatIn = yield* untilBeat
     yield* Effect.sleep(Math.min(beatIn, Math.max(next ?? beatIn, untrusted, 1)))
     if (shared) return
     yield* running.close

@@ -6,13 +6,14 @@ import { Reactivity } from "effect/reactivity"
 import { SqlClient, SqlError } from "effect/sql"
 import { maskDatabaseUrl } from "../../platform/errors/MaskedUrl.ts"
 import { retryStream } from "../../platform/telemetry/Retry.ts"
+import { unlessStalled } from "../../platform/time/Stall.ts"
 import { Database, type News, type Topic, topics } from "./Database.ts"
 import { makeNewsDesk } from "./NewsDesk.ts"
 import { errorIn, makePersistence } from "./Persistence.ts"
 import { diagnose, type Diagnosis, explanationOf, isForbidden } from "./postgres/Failures.ts"
 import { readLibpqUrl, withScramPassword } from "./postgres/LibpqUrl.ts"
 import { type Client, unmetRequirement } from "./postgres/Requirements.ts"
-import { clientOf, Sessions } from "./postgres/Sessions.ts"
+import { clientOf, OnAnswer, Sessions } from "./postgres/Sessions.ts"
 import { readTransports } from "./postgres/TlsSettings.ts"
 import { makeUnreadableRows } from "./UnreadableRows.ts"
 
@@ -36,7 +37,7 @@ export class DatabaseUnusable extends Schema.TaggedError<DatabaseUnusable>()("Da
 /** All news uses one channel, because each channel needs its own connection. */
 const channel = "lignum"
 
-/** Time limit for a request. After it, the connection counts as lost, because a broken network may not report an error. */
+/** A request that hears nothing for so long has lost its connection: a broken network may not report an error. */
 const patience = "10 seconds"
 
 /** The longest delay between retries. The takeover of a dead host's roles and jobs depends on it. */
@@ -57,6 +58,12 @@ const shown = (url: Redacted.Redacted<string>): string => maskDatabaseUrl(Redact
 const unusable = (url: Redacted.Redacted<string>, diagnosis: Diagnosis) => new DatabaseUnusable({ url: shown(url), ...diagnosis })
 
 const silent = new SqlError.SqlError({ reason: new SqlError.ConnectionError({ message: `it has said nothing for ${patience}`, cause: undefined }) })
+
+const unlessSilent = <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  unlessStalled((progress) => Effect.provideService(work, OnAnswer, progress), {
+    duration: patience,
+    orElse: () => Effect.die(silent)
+  })
 
 const timedOut: Diagnosis = { reason: "connecting timed out; check the address and the network, and that a pooler has free connections", isTransient: true }
 
@@ -132,8 +139,7 @@ export const layer = (url: Redacted.Redacted<string>): Layer.Layer<Database | Sq
     const client = yield* clientOf(sessions)
     const desk = yield* makeNewsDesk
     const persistence = makePersistence(whyNow, longestPause)
-    const persist = <A, E, R>(work: Effect.Effect<A, E, R>) =>
-      persistence.persist(Effect.timeoutOrElse(work, { duration: patience, orElse: () => Effect.die(silent) })).pipe(Effect.catchCause(explainForbidden(url)))
+    const persist = <A, E, R>(work: Effect.Effect<A, E, R>) => persistence.persist(unlessSilent(work)).pipe(Effect.catchCause(explainForbidden(url)))
     yield* listen(sessions, desk)
     const tell = (news: ReadonlyArray<News>) => {
       const payloads = JSON.stringify(news.map(([topic, payload]) => `${topic} ${payload}`))

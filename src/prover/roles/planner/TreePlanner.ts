@@ -91,8 +91,11 @@ export const TreePlannerRpcs = RpcGroup.make(
   /**
    * Offers a proof from any source. It is verified before it is stored (OC-1), and accepted at any time (OC-5). Returns `false` if the
    * proof was known or is behind the tip.
+   *
+   * The verification has a time limit of its own. It includes loading the proof, which can take minutes on a slow line.
    */
-  Rpc.make("offer", { payload: { proof: Proof }, success: Schema.Boolean, error: Schema.Union([ProofInvalid, BlocksUnknown, ProofNotStored]) }),
+  Rpc.make("offer", { payload: { proof: Proof }, success: Schema.Boolean, error: Schema.Union([ProofInvalid, BlocksUnknown, ProofNotStored]) })
+    .annotate(Deadline, Duration.infinity),
   /** Whether `offer` would look at a proof of these blocks. Ask before fetching a large one. */
   Rpc.make("wants", { payload: { statement: Statement }, success: Schema.Boolean, error: BlocksUnknown }),
   /**

@@ -5,10 +5,12 @@
  * first message, where a pooler refuses or drops them.
  */
 import { PgClient, type PgConnection, PgPool } from "@effect/sql-pg"
-import { Effect, type Redacted, type Scope } from "effect"
+import { Context, Effect, type Redacted, type Scope } from "effect"
 import type { Reactivity } from "effect/reactivity"
 import { SqlClient, type SqlConnection, SqlError } from "effect/sql"
+import type { Duplex } from "node:stream"
 import { offersNoTls, refusesTransport } from "./Failures.ts"
+import { uploadingInPieces } from "./Pieces.ts"
 import type { Transport, Transports } from "./TlsSettings.ts"
 
 type Session = PgConnection.PgConnection
@@ -84,14 +86,33 @@ export class Sessions {
   }
 }
 
-const connectionOf = (session: Session): SqlConnection.Connection => ({
-  execute: (sql, params) => Effect.map(session.query(sql, params), ({ rows }) => rows),
-  executeUnprepared: (sql, params) => Effect.map(session.query(sql, params, false), ({ rows }) => rows),
-  executeRaw: (sql, params) => session.query(sql, params),
-  executeValues: (sql, params) => session.queryValues(sql, params),
-  executeValuesUnprepared: (sql, params) => session.queryValues(sql, params, false),
-  executeStream: (sql, params) => session.stream(sql, params)
-})
+/** Is called whenever a part of the answer to one of the fiber's statements arrives. */
+export const OnAnswer = Context.Reference<() => void>("lignum/OnAnswer", { defaultValue: () => () => {} })
+
+/** The driver reports only whole answers, and its types hide the socket. */
+const socketOf = (session: Session): Duplex => (session as Session & { session: { socket: Duplex } }).session.socket
+
+const connectionOf = (session: Session, socket: Duplex = socketOf(session)): SqlConnection.Connection => {
+  // The cluster queues dozens of statements on one connection, and Node would warn of a leak.
+  socket.setMaxListeners(0)
+  const heard = <A, E>(statement: Effect.Effect<A, E>) =>
+    Effect.acquireUseRelease(
+      Effect.tap(OnAnswer, (listener) => Effect.sync(() => socket.on("data", listener))),
+      () => statement,
+      (listener) => Effect.sync(() => socket.off("data", listener))
+    )
+  return {
+    execute: (sql, params) => Effect.map(heard(session.query(sql, params)), ({ rows }) => rows),
+    executeUnprepared: (sql, params) => Effect.map(heard(session.query(sql, params, false)), ({ rows }) => rows),
+    executeRaw: (sql, params) => heard(session.query(sql, params)),
+    executeValues: (sql, params) => heard(session.queryValues(sql, params)),
+    executeValuesUnprepared: (sql, params) => heard(session.queryValues(sql, params, false)),
+    executeStream: (sql, params) => session.stream(sql, params)
+  }
+}
+
+const forTransaction = (session: Session): Effect.Effect<SqlConnection.Connection, never, Scope.Scope> =>
+  Effect.map(session.pin, (pinned) => uploadingInPieces(connectionOf(pinned, socketOf(session))))
 
 /** Postgres answers the COMMIT of an aborted transaction with ROLLBACK, and with no error. */
 const commit = (connection: SqlConnection.Connection): Effect.Effect<void, SqlError.SqlError> =>
@@ -107,7 +128,7 @@ export const clientOf = (sessions: Sessions): Effect.Effect<SqlClient.SqlClient,
     compiler: PgClient.makeCompiler(),
     acquirer: Effect.map(sessions.take, connectionOf),
     borrower: (work) => sessions.use((session) => work(connectionOf(session))),
-    transactionAcquirer: Effect.map(Effect.flatMap(sessions.take, ({ pin }) => pin), connectionOf),
+    transactionAcquirer: Effect.flatMap(sessions.take, forTransaction),
     prepareTransactionControls: true,
     commit,
     releaseSavepoint: (name) => `RELEASE SAVEPOINT ${name}`,
