@@ -61,9 +61,23 @@ const recoverAccount = (digest: Uint8Array, signature: HexBytes): Address | unde
   }
 }
 
-/** Makes a function that checks whether the named prover signed a message. It caches the last valid key of each prover. */
-const makeCheck = <M extends HintMessage | PeerClaim>(domain: HintDomain, text: (domain: HintDomain, message: M) => Uint8Array): (message: M) => boolean => {
-  const known = new Map<Address, { readonly voucher: string; readonly key: KeyObject }>()
+/** The last valid key of each prover. */
+type VouchedKeys = Map<Address, { readonly voucher: string; readonly key: KeyObject }>
+
+const vouchedKeys = new WeakMap<HintDomain, VouchedKeys>()
+
+/** Checking a voucher takes milliseconds, so a node's checks of hints and of claims share their results. */
+export const vouchedKeysOf = (domain: HintDomain): VouchedKeys => {
+  if (!vouchedKeys.has(domain)) vouchedKeys.set(domain, new Map())
+  return vouchedKeys.get(domain)!
+}
+
+/** Makes a function that checks whether the named prover signed a message. */
+const makeCheck = <M extends HintMessage | PeerClaim>(
+  domain: HintDomain,
+  text: (domain: HintDomain, message: M) => Uint8Array,
+  known: VouchedKeys = new Map()
+): (message: M) => boolean => {
   return (message) => {
     const { key, prover, signature, voucher } = message
     const vouched = known.get(prover)
@@ -82,9 +96,13 @@ const makeCheck = <M extends HintMessage | PeerClaim>(domain: HintDomain, text: 
   }
 }
 
-export const makeHintCheck = (domain: HintDomain): (hint: HintMessage) => boolean => makeCheck<HintMessage>(domain, textOf)
+export const makeHintCheck = (domain: HintDomain, known?: VouchedKeys): (hint: HintMessage) => boolean => {
+  return makeCheck<HintMessage>(domain, textOf, known)
+}
 
-export const makeClaimCheck = (domain: HintDomain): (claim: PeerClaim) => boolean => makeCheck<PeerClaim>(domain, claimText)
+export const makeClaimCheck = (domain: HintDomain, known?: VouchedKeys): (claim: PeerClaim) => boolean => {
+  return makeCheck<PeerClaim>(domain, claimText, known)
+}
 
 /** Signs this node's hints. */
 export interface HintSigner {

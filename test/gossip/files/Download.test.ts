@@ -48,7 +48,7 @@ const cases: Record<string, Case> = {
   "waits for the peer that a busy announcer names": {
     peers: { a: isBusy("b"), b: hasItAfter(3) },
     from: "b",
-    seconds: 5
+    seconds: 6
   },
   "follows a second referral": { peers: { a: isBusy("b"), b: isBusy("c"), c: sends(1) }, from: "c", seconds: 2 },
   "insists at once if it knows no named peer": { peers: { a: isBusy("x", "a"), b: lacks }, from: "a", seconds: 2 },
@@ -57,7 +57,7 @@ const cases: Record<string, Case> = {
   "blames no peer for a slow file": { peers: { a: isBusy("b"), b: isTooSlow }, from: "a", seconds: 2 },
   "stays with a peer that makes progress": { peers: { a: sends(9), b: sends(1) }, from: "a", seconds: 10 },
   "overtakes a peer that trickles": { peers: { a: sends(60), b: sends(1) }, from: "b", seconds: 8, copies: 1.2 },
-  "leaves a queue when another peer sends": { peers: { a: sends(1, 3), b: sends(4) }, from: "b", seconds: 6 },
+  "leaves a queue when another peer sends": { peers: { a: sends(1, 3), b: sends(4) }, from: "b", seconds: 7 },
   "waits in the only queue": { peers: { a: sends(1, 25), b: lacks }, from: "a", seconds: 27 },
   "gets past peers that name each other": {
     peers: { a: refers("b"), b: refers("a"), c: sends(1) },

@@ -3,7 +3,7 @@
  * node's connections. Each prover has one such peer: the one of its newest claim.
  */
 import type { Address } from "../../../domain/Hash.ts"
-import { type HintDomain, makeClaimCheck } from "../HintSignature.ts"
+import { type HintDomain, makeClaimCheck, vouchedKeysOf } from "../HintSignature.ts"
 import type { PeerClaim } from "../Messages.ts"
 import type { PeerId } from "../ProofGossip.ts"
 
@@ -14,7 +14,7 @@ export class ProverPeers {
   readonly #isSigned: (claim: PeerClaim) => boolean
 
   constructor(domain: HintDomain) {
-    this.#isSigned = makeClaimCheck(domain)
+    this.#isSigned = makeClaimCheck(domain, vouchedKeysOf(domain))
   }
 
   get claims(): ReadonlyArray<PeerClaim> {

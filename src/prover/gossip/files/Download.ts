@@ -52,7 +52,7 @@ class Download {
   readonly #search: Search
   readonly #requests = new Map<PeerId, Fiber.Fiber<unknown>>()
   readonly #requestEnded = Latch.makeUnsafe()
-  /** The peers that have sent a part of the file, have queued the request, or were busy when they may be. */
+  /** The peers that have sent a part of the file, queued the request, or referred it to others. */
   readonly #willing = new Set<PeerId>()
   #delivery: Delivery | undefined
 

@@ -37,10 +37,13 @@ export type Step =
 const patienceFor = (bytes: number): number => 5_000 + bytes / 250
 
 /** How long the node waits in a queue before it looks for a shorter one. */
-const queuePatience = 1_000
+const queuePatience = 2_000
 
-/** The pauses before a peer is asked again, and before further peers are chosen. */
-const pauses = { ask: 500, widen: 2_000 }
+/**
+ * The pauses before a peer is asked again, and before further peers are chosen. They grow to a share of the search's
+ * age, because the questions of many waiting peers would slow down a node that is already overloaded.
+ */
+const pauses = { ask: 500, widen: 2_000, shareOfAge: 0.4 }
 
 /** If so many peers send slowly, this node's own line is probably the slow one. */
 const mostSenders = 3
@@ -117,7 +120,7 @@ export class Search {
   }
 
   #isDue(source: Source, now: number): boolean {
-    const hasPaused = now >= source.since + pauses.ask
+    const hasPaused = this.#hasPaused("ask", source.since, now)
     switch (source.state) {
       case "busy":
         return hasPaused || this.#mustInsist(source, now)
@@ -139,7 +142,11 @@ export class Search {
   #shouldWiden(now: number): boolean {
     const { state } = this.#announcer
     if (this.#in("unasked").length > 0 || (state === "busy" && now < this.#startedAt + patienceFor(0))) return false
-    return this.#widenedAt === undefined || (state !== "failed" && now >= this.#widenedAt + pauses.widen)
+    return this.#widenedAt === undefined || (state !== "failed" && this.#hasPaused("widen", this.#widenedAt, now))
+  }
+
+  #hasPaused(before: "ask" | "widen", since: number, now: number): boolean {
+    return now >= since + Math.max(pauses[before], pauses.shareOfAge * (since - this.#startedAt))
   }
 
   #in(state: State): ReadonlyArray<Source> {

@@ -28,7 +28,7 @@ const mebibyte = 2 ** 20
 const shelfRoom = 96
 
 /** yamux hands over only whole frames, so a client would see no progress within a file that is written at once. */
-const pieceBytes = 32 * 1_024
+const pieceBytes = 60 * 1_024
 
 /** How often an upload that waits looks for its turn. */
 const tick = "50 millis"

@@ -5,7 +5,7 @@
 import { Clock, Effect } from "effect"
 import type { Address } from "../../../domain/Hash.ts"
 import type { Hint } from "../../../domain/planning/Hint.ts"
-import { type HintDomain, makeHintCheck } from "../../gossip/HintSignature.ts"
+import { type HintDomain, makeHintCheck, vouchedKeysOf } from "../../gossip/HintSignature.ts"
 import { type HintMessage, maxHintTime } from "../../gossip/Messages.ts"
 import type { Verdict } from "../../gossip/ProofGossip.ts"
 
@@ -47,7 +47,7 @@ export const makeHintJudge = (
   hearTime: (prover: Address, time: number) => Effect.Effect<void>
 ) => {
   const heard = new Map<Address, Heard>()
-  const isSigned = makeHintCheck(domain)
+  const isSigned = makeHintCheck(domain, vouchedKeysOf(domain))
   return Effect.fn("HintJudge.judge")(function*(hint: HintMessage): Effect.fn.Return<Verdict> {
     const { atoms, capacity, expiresAt, issuedAt, prover } = hint
     if (atoms.length > capacity || expiresAt <= issuedAt || expiresAt - issuedAt > maxHintTime) return "reject"
