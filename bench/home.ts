@@ -96,6 +96,12 @@ const runOnce = Effect.fnUntraced(function*(plan: Plan) {
   const crowd = yield* Crowd.start(plan)
   // gossipsub takes a new peer into its mesh at a heartbeat.
   yield* Effect.sleep("2 seconds")
+  // After a common start, every prover checks every other's key, all on this machine's cores. The first proof waits
+  // for that, so that its time is the network's. These hints count like all later ones.
+  for (const prover of crowd.living) {
+    crowd.publish(prover, { kind: "hint", block: crowd.published.length + 1 })
+    yield* Effect.all([crowd.spread(crowd.published.slice(-1)), Effect.sleep(hintEvery / crowd.living.length)])
+  }
   const before = yield* playPhase("all running", crowd, plan)
   crowd.servers[plan.random.integer(plan.servers)]!.kill()
   return [before, yield* playPhase("one public node killed", crowd, plan)]

@@ -41,6 +41,8 @@ export class Crowd {
     }
     const all = yield* Effect.forEach(hosts, startOn, { concurrency: 2 })
     const crowd = new Crowd(all.slice(0, size.servers), all.slice(size.servers))
+    // A server works for all homes, but on a shared machine it would get no more CPU time than one of them.
+    for (const home of crowd.homes) home.lowerPriority()
     const isConnected = () =>
       crowd.servers.every(({ standing }) => standing.peers.length === all.length - 1) &&
       crowd.homes.every(({ standing }) => standing.peers.length === size.servers)

@@ -3,6 +3,7 @@
  */
 import { Effect, type Scope } from "effect"
 import type { ChildProcess } from "node:child_process"
+import { getPriority, setPriority } from "node:os"
 import { join } from "node:path"
 import { generatePrivateKey } from "viem/accounts"
 import { buildFolder } from "../../src/platform/process/Folders.ts"
@@ -40,6 +41,11 @@ export class Gossiper {
 
   publish(order: Order): void {
     this.#child.send(order)
+  }
+
+  /** Lets other processes go first when the cores are busy. */
+  lowerPriority(): void {
+    setPriority(this.#child.pid!, Math.min(getPriority() + 8, 19))
   }
 
   kill(): void {
