@@ -35,7 +35,7 @@ const cost = (setting: Setting): Effect.Effect<Figure> => {
     charts: [{
       title: "Cost of one block",
       x: baseFeeAxis(fees),
-      y: { label: "cost", isLogarithmic: true },
+      y: { label: "cost, $", isLogarithmic: true },
       lines: [
         ...sizes.map((size) => ({
           label: `updates of ${size}`,
@@ -61,7 +61,7 @@ const cost = (setting: Setting): Effect.Effect<Figure> => {
   })
 }
 
-const deviationChart = Effect.fnUntraced(function*(setting: Setting, title: string): Effect.fn.Return<Chart> {
+export const deviationChart = Effect.fnUntraced(function*(setting: Setting, title: string): Effect.fn.Return<Chart> {
   const pots = [3, 5, 10, 25, 100]
   const gainOf = (player: PlayerName) => (pot: number) =>
     Effect.map(
@@ -109,7 +109,7 @@ const redundancy = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Retu
   }
 })
 
-const spikeChart = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Chart> {
+export const spikeChart = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Chart> {
   const baseFees = feesFrom(fittedFees(setting.scenario.seed), startOf(spikeWeeks[0]))
   const week = trial({ ...setting, baseFees }, { hours: 168 })
   const plain = yield* run({ ...week, terms: withoutMarket(week.terms) })

@@ -37,7 +37,7 @@ const under = (setting: Setting, { baseline, hasMarket = false }: PriceRule): Se
 
 const lineFor = ({ isDashed = false, label }: PriceRule, values: Line["values"]): Line => ({ label, isDashed, values })
 
-const costChart = Effect.fnUntraced(function*(setting: Setting, targets: number): Effect.fn.Return<Chart> {
+export const costChart = Effect.fnUntraced(function*(setting: Setting, targets: number): Effect.fn.Return<Chart> {
   const values = Array.makeBy(28, (quarter) => (quarter - 3) / 4)
   const lineOf = Effect.fnUntraced(function*(rule: PriceRule) {
     const { backlog = false, flags = false, hasMarket = false } = rule

@@ -25,7 +25,7 @@ td:not(:last-child) { white-space: pre }
 .words td:last-child { min-width: 14rem }
 .figures :is(td, th):not(:first-child) { text-align: right }
 .charts { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(28rem, 100%), 1fr)); gap: 1rem 2rem }
-figure { margin: 0; min-width: 0 }
+figure { margin: 0 0 1rem; min-width: 0 }
 svg { width: 100%; height: auto }
 details { font-size: .85rem }
 `
