@@ -7,6 +7,7 @@ import { chmodSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync,
 import { builtinModules } from "node:module"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
+import { ownOptional } from "../../packaging/pins.ts"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { freePorts } from "../../src/platform/net/FreePorts.ts"
 import { libp2p, provers, recordModules, viem } from "../cli/loadedModules.ts"
@@ -53,8 +54,9 @@ describe("the npm package", () => {
   })
 
   it("names every package that it imports as a dependency", () => {
+    const optional = Object.keys(manifest["optionalDependencies"]!).filter((name) => ownOptional.test(name))
     // Only a checkout builds the node's page, with vite.
-    const known = new Set([...Object.keys({ ...manifest["dependencies"], ...manifest["optionalDependencies"] }), ...builtinModules, "vite"])
+    const known = new Set([...Object.keys(manifest["dependencies"]!), ...optional, ...builtinModules, "vite"])
     const imported = new Set(
       globSync(join(installed, "dist", "**", "*.js")).flatMap((file) =>
         [...readFileSync(file, "utf8").matchAll(/^(?:import|export) .*from "([^."][^"]*)"|\bimport\("([^."][^"]*)"\)/gm)].map(([, name, dynamic]) =>

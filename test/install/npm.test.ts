@@ -10,7 +10,7 @@ import { join } from "node:path"
 import { onTestFinished } from "vitest"
 import { isRecentNode } from "../../src/platform/process/BundledNode.ts"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
-import { expectSettlement, packClone, shellIn, versionOf } from "./user.ts"
+import { expectLockedVersions, expectSettlement, packClone, shellIn, versionOf } from "./user.ts"
 
 const isLongForm = process.env.LIGNUM_TEST_NODES === "all"
 
@@ -59,6 +59,7 @@ describe("an install", () => {
     it("from a tarball settles an update", async () => {
       const shell = newShell()
       assert.strictEqual(await shell.run(commandsOf("From a tarball")), versionOf(commit))
+      await expectLockedVersions(shell)
       // npx would take the bundled Node.
       await expectSettlement(shell, "node_modules/.bin/lignum")
     })
@@ -68,6 +69,7 @@ describe("an install", () => {
     it("from git settles an update", async () => {
       const shell = newShell()
       assert.strictEqual(await shell.run(commandsOf("From git").replace("REPOSITORY", `file://${clone}`)), versionOf(commit))
+      await expectLockedVersions(shell)
       await shell.run("npx anvil --version && npx node --version | grep ^v24")
       await expectSettlement(shell, "npx lignum")
     })
@@ -75,6 +77,7 @@ describe("an install", () => {
     it("for the whole machine settles an update", async () => {
       const shell = newShell()
       assert.strictEqual(await shell.run(commandsOf("For the whole machine")), versionOf(commit))
+      await expectLockedVersions(shell)
       await expectSettlement(shell, "lignum")
     })
 
@@ -90,6 +93,7 @@ describe("an install", () => {
       if (!isRecentNode(node)) return expectRefusal(install, /lignum needs Node 22\.19 or newer/)
 
       assert.strictEqual(await shell.run(install), versionOf(commit))
+      await expectLockedVersions(shell)
       await shell.run(`node --input-type=module --eval 'import "lignum/domain"; import "lignum/prover"; import "lignum/rollup"'`)
       await expectRefusal("npx lignum devnet --until-updates 1", /anvil was not found.*--omit=optional/)
       await expectRefusal("npx lignum devnet --proof-system ultrahonk --development-crs", /--omit=optional/)

@@ -3,8 +3,9 @@ import { assert } from "@effect/vitest"
 import { Schema } from "effect"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
-import { existsSync, mkdirSync, cpSync, symlinkSync } from "node:fs"
+import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync } from "node:fs"
 import { delimiter, join } from "node:path"
+import lock from "../../package-lock.json" with { type: "json" }
 import manifest from "../../package.json" with { type: "json" }
 import { DevnetReport, isSound } from "../../src/devnet/Report.ts"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
@@ -69,6 +70,19 @@ export const packClone = async (clone) => {
 
 /** What `lignum --version` prints for a commit. */
 export const versionOf = (commit) => `lignum v${manifest.version} (commit ${commit.slice(0, 12)})`
+
+/** Compares the packages on the disk, below a shell's folder, with those of the lock file. */
+export const expectLockedVersions = async (shell) => {
+  const release = (folder, { version }) => `${folder.split("node_modules/").at(-1)}@${version}`
+  const locked = Object.entries(lock.packages).map(([folder, entry]) => release(folder, entry))
+  const pattern = ".*/node_modules/(@[^/]+/)?[^/]+/package.json"
+  const found = await shell.run(`find "$PWD" -regextype posix-extended -regex '${pattern}' -printf '%h\\0'`)
+  const installed = found.split("\0").slice(0, -1)
+    .map((folder) => release(folder, JSON.parse(readFileSync(join(folder, "package.json"), "utf8"))))
+  assert.isAbove(installed.length, Object.keys(manifest.dependencies).length)
+  const untested = installed.filter((each) => !locked.includes(each) && !each.startsWith("lignum@"))
+  assert.deepStrictEqual(untested, [], "users get other versions: run `npm update NAME`, and then `npm run pin`")
+}
 
 /** Runs a devnet with the command `lignum` until L1 has taken an update. */
 export const expectSettlement = async (shell, lignum) => {
