@@ -2,9 +2,10 @@
  * Reads and writes files that only their owner may read: keys and shared secrets.
  */
 import { Effect, FileSystem, type PlatformError, Redacted, Result, Schema } from "effect"
-import { basename, dirname } from "node:path"
+import { basename } from "node:path"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import { systemFault } from "../errors/SystemFault.ts"
+import { isExposed } from "./Exposure.ts"
 import { decodeText, readSmallFile } from "./SmallFile.ts"
 
 const octal = (mode: number): string => (mode & 0o777).toString(8).padStart(3, "0")
@@ -20,12 +21,6 @@ export class PrivateFileUnusable extends Schema.TaggedError<PrivateFileUnusable>
     return `cannot use ${this.path}: ${this.reason}` + (this.cure === undefined ? "" : `. ${this.cure}`)
   }
 }
-
-/**
- * The permissions that a file may not give to others. systemd gives a service access to its credentials by an access list, which the mode
- * shows as the group's right to read.
- */
-const forbidden = (path: string): number => dirname(path) === process.env["CREDENTIALS_DIRECTORY"] ? 0o037 : 0o077
 
 /** Whether the name of a file looks like a key or token of 32 bytes, or like a mnemonic. */
 export const isNamedLikeKey = (path: string): boolean => /[0-9a-f]{64}|(\S+\s+){11}\S/i.test(basename(path))
@@ -45,7 +40,7 @@ const readPrivateBytes = Effect.fnUntraced(function*(
   yield* refuseKeyAsName(path)
   const refused = (error: PlatformError.PlatformError) => unusable(systemFault(error)?.reason ?? error.message)
   const { mode, type } = yield* Effect.mapError(fs.stat(path), refused)
-  if (type !== "Directory" && (mode & forbidden(path)) !== 0)
+  if (type !== "Directory" && isExposed(path, mode))
     return yield* unusable(`other users may read or write it (mode ${octal(mode)})`, `Run ${shellCommand("chmod", "600", path)}.`)
   return Redacted.make(yield* Effect.mapError(readSmallFile(path), (reason) => unusable(reason)))
 })

@@ -5,6 +5,7 @@ import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from "@
 import type { PrivateKey } from "@libp2p/interface"
 import { Effect, Runtime, Schema } from "effect"
 import { chmod, link, readFile, rm, stat, writeFile } from "node:fs/promises"
+import { isExposed } from "../../../platform/config/Exposure.ts"
 import { systemFault } from "../../../platform/errors/SystemFault.ts"
 
 /** The file with the node's identity among its peers is damaged, or cannot be read. */
@@ -60,7 +61,7 @@ export const loadIdentity = (file: string): Effect.Effect<PrivateKey, IdentityUn
 
 const read = async (file: string): Promise<PrivateKey> => {
   const bytes = await readFile(file)
-  if (((await stat(file)).mode & 0o077) !== 0) {
+  if (isExposed(file, (await stat(file)).mode)) {
     throw new Error("other users may read it; run chmod 600 on it if you still trust the key, or delete it to get a new peer id")
   }
   try {

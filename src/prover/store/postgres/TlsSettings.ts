@@ -8,6 +8,7 @@ import { existsSync, readFileSync, statSync } from "node:fs"
 import { isIP } from "node:net"
 import { join } from "node:path"
 import * as Tls from "node:tls"
+import { isExposed } from "../../../platform/config/Exposure.ts"
 import { systemFault } from "../../../platform/errors/SystemFault.ts"
 
 /** A way to connect: with these options of TLS, or without TLS. */
@@ -115,7 +116,7 @@ const clientCertificate = (parameters: Parameters): Result.Result<Tls.SecureCont
     const path = parameters.pathOf("sslkey")
     const { mode, uid } = statSync(path)
     // The group may read a key that belongs to root.
-    if ((mode & (uid === 0 ? 0o037 : 0o077)) !== 0) {
+    if (isExposed(path, uid === 0 ? mode & ~0o040 : mode)) {
       return yield* Result.fail(`other users may read sslkey ${path}; run chmod 600 on it`)
     }
     return { cert, key, passphrase: parameters.inUrl("sslpassword") }
