@@ -1,7 +1,7 @@
 /**
  * `lignum post`: registers a rollup's checkpoints on L1, and pays for their blocks.
  */
-import { Effect, Stream } from "effect"
+import { Effect, Option, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import { postRollup } from "../rollup/PostRollup.ts"
 import { headOf } from "../rollup/Head.ts"
@@ -16,6 +16,11 @@ export const post = Command.make(
     registersOnly: Flag.Boolean("register-only").pipe(
       Flag.withDescription("Pay for no blocks, as a standby under another account must"),
       Flag.withDefault(false)
+    ),
+    data: Flag.String("data").pipe(
+      Flag.withDescription("Keep the day's costs in this folder (default: that of rollup.json)"),
+      Flag.optional,
+      Flag.map(Option.getOrUndefined)
     ),
     ...serverFlags(0),
     hostNames: hostNamesFlag

@@ -21,14 +21,19 @@ const raisedFeeLimit = ({ rollup: { blockTime, parameters, settlementGas }, sett
   return maxFeePerGas > usualMaxFeePerGas ? maxFeePerGas : undefined
 }
 
-/** Reads a rollup that was deployed with `lignum deploy --config path`. */
-export const readDeployedRollup = Effect.fn("readDeployedRollup")(function*(path: string) {
+/**
+ * Reads a rollup that was deployed with `lignum deploy --config path`.
+ *
+ * @param data the folder for the records of what the account has spent, by default the configuration's
+ */
+export const readDeployedRollup = Effect.fn("readDeployedRollup")(function*(path: string, data?: string) {
   const at = (name: string) => resolve(dirname(resolve(path)), name)
+  const inData = (name: string) => resolve(data ?? dirname(path), name)
   const file = yield* readRollupFile(path)
   const joinFile = yield* readJoinFile(at("join.json"))
   const { l1, rollup } = joinFile
   yield* refuseChangedMarket(path, file.market, rollup.parameters.market)
-  const payer = yield* openRollupAccount(file, at)
+  const payer = yield* openRollupAccount(file, at, inData)
   return {
     ...rollup,
     join: joinFile,
@@ -44,7 +49,7 @@ export const readDeployedRollup = Effect.fn("readDeployedRollup")(function*(path
     registersOnly: joinFile.payer !== undefined && toAddress(joinFile.payer) !== toAddress(payer.account.address),
     /** The prover fees of 24 hours above which the poster raises an alarm. */
     dailyLimit: file.price.dailyLimit,
-    feesFile: at("prover-fees.json"),
+    feesFile: inData("prover-fees.json"),
     maxFeePerGas: file.l1.maxFeePerGas ?? raisedFeeLimit(joinFile),
     /** What the settlement fund holds beyond the cost of the blocks that wait; 0 without a fund. */
     advance: advanceOf({ ...file, parameters: rollup.parameters }),

@@ -3,13 +3,15 @@
  * validators of a source, or from the ledger of a sequencer that is a program in another language.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Context, Effect, type FileSystem, Layer, SubscriptionRef } from "effect"
+import { Context, Effect, FileSystem, Layer, SubscriptionRef } from "effect"
+import { dirname, resolve } from "node:path"
 import type { Reverted } from "./ledger/LedgerTables.ts"
 import type { L1 } from "../chains/l1/L1.ts"
 import type { LedgerSource } from "../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../chains/ledger/RemoteLedger.ts"
 import { RollupMemory, RollupView } from "../chains/l1/RollupView.ts"
 import { toAddress } from "../domain/Hash.ts"
+import { systemFault } from "../platform/errors/SystemFault.ts"
 import { listenHttp } from "../platform/net/HttpListener.ts"
 import { streamLimits } from "../platform/net/JsonAnswers.ts"
 import type { Address } from "../platform/net/SecureSocket.ts"
@@ -30,9 +32,25 @@ export interface PostOptions {
   readonly registersOnly?: boolean
   /** Further names under which the page and the metrics answer. */
   readonly hostNames?: ReadonlyArray<string>
+  /** The folder for the files that `post` writes. By default, the folder of the configuration. */
+  readonly data?: string | undefined
 }
 
-type Posted = DeployedRollup & Required<PostOptions>
+type Posted = DeployedRollup & Required<Omit<PostOptions, "data">>
+
+/** Only a warning, because a `post` without a daily budget can work without its files. */
+const prepareDataFolder = Effect.fnUntraced(
+  function*(folder: string) {
+    const fs = yield* FileSystem.FileSystem
+    yield* fs.makeDirectory(folder, { recursive: true })
+    yield* fs.access(folder, { writable: true })
+  },
+  (preparing, folder) =>
+    Effect.catch(preparing, (error) => {
+      const reason = systemFault(error)?.reason ?? error.message
+      return Effect.logWarning(`cannot record the day's costs in ${folder}: ${reason}. Name another folder with --data`)
+    })
+)
 
 const watchRoutes = ({ account, hostNames, join, registersOnly, url }: Posted) => {
   const payer = registersOnly ? {} : { account: toAddress(account.address) }
@@ -72,7 +90,9 @@ const postForSequencer = Effect.fnUntraced(function*(rollup: Posted, listen: Add
  * @param path of the configuration that the rollup was deployed with
  */
 export const postRollup = Effect.fn("postRollup")(function*(path: string, listen: Address, options: PostOptions = {}) {
-  const deployed = yield* readDeployedRollup(path)
+  const data = resolve(options.data ?? dirname(path))
+  const deployed = yield* readDeployedRollup(path, data)
+  yield* prepareDataFolder(data)
   const hostNames = [listen.host, ...options.hostNames ?? []]
   const rollup = { ...deployed, hostNames, registersOnly: options.registersOnly === true || deployed.registersOnly }
   const { ledger, source } = rollup.join
@@ -81,7 +101,7 @@ export const postRollup = Effect.fn("postRollup")(function*(path: string, listen
   const services = yield* layerView(rollup, rollup.account).pipe(
     Layer.provideMerge([Alarms.layer, RemoteLedger.layer(ledgerUrl), NodeServices.layer]),
     Layer.build,
-    Effect.provideService(RollupMemory, yield* viewFile(rollup.at("l1-view.json")))
+    Effect.provideService(RollupMemory, yield* viewFile(resolve(data, "l1-view.json")))
   )
   if (rollup.registersOnly) yield* Effect.logInfo(`only registers checkpoints: ${rollup.join.payer ?? "another account"} pays for their blocks`)
   const url = yield* Effect.provideContext(hasSource ? postForValidators(rollup, listen) : postForSequencer(rollup, listen), services)

@@ -18,10 +18,15 @@ const asKeyAccount = (account: LocalAccount): PrivateKeyAccount =>
  * Opens the account of a rollup's configuration, with its limits.
  *
  * @param at returns the path of a file beside the configuration
+ * @param inData returns the path of a file that the program writes
  */
-export const openRollupAccount = Effect.fnUntraced(function*({ l1 }: RollupFile, at: (name: string) => string) {
+export const openRollupAccount = Effect.fnUntraced(function*(
+  { l1 }: RollupFile,
+  at: (name: string) => string,
+  inData: (name: string) => string = at
+) {
   const { dailyBudget, keyFile, maxFeePerGas, maxPriorityFeePerGas, minPriorityFeePerGas, passwordFile, replaceAfter, signer } = l1
   const { account } = yield* openSigner({ keyFile: keyFile && at(keyFile), passwordFile: passwordFile && at(passwordFile), signer })
-  const budget = dailyBudget === undefined ? undefined : yield* budgetInFile(dailyBudget, at("l1-spendings.json"))
+  const budget = dailyBudget === undefined ? undefined : yield* budgetInFile(dailyBudget, inData("l1-spendings.json"))
   return { account: asKeyAccount(account), budget, maxFeePerGas, maxPriorityFeePerGas, minPriorityFeePerGas, replaceAfter }
 })
