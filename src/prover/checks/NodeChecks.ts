@@ -9,6 +9,7 @@ import type { NodeUnfit } from "../../domain/Condition.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { accountOf } from "../../chains/l1/account/Signer.ts"
+import { fetchNearby } from "../../platform/net/OwnMachine.ts"
 import { identityFrom } from "../gossip/libp2p/Identity.ts"
 import { type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
 import { apiFile, identityFile, RpcFile, rpcFile } from "../node/NodeFiles.ts"
@@ -69,7 +70,8 @@ const peerIdOf = ({ data, peerKey }: Surroundings): Effect.Effect<string | undef
 /** Whether a node answers at the address in its data folder. The file outlives a crash. */
 const isRunning = (data: string) =>
   readIn(data, apiFile).pipe(
-    Effect.flatMap((url) => Effect.tryPromise(async (signal) => await (await fetch(`${url}/livez`, { signal })).text() === "alive\n")),
+    Effect.flatMap((url) => Effect.tryPromise((signal) => fetchNearby(new URL("/livez", url), { signal }))),
+    Effect.flatMap((answer) => Effect.tryPromise(async () => await answer.text() === "alive\n")),
     // A busy node accepts the connection, and answers late.
     Effect.timeoutOrElse({ duration: answerWithin, orElse: () => Effect.succeed(true) }),
     Effect.orElseSucceed(() => false)
