@@ -1,11 +1,11 @@
 /**
  * The hosts' sessions in the database. A host's leases end with its session.
  */
-import { Data, Effect, Option, Schema } from "effect"
+import { Data, Effect, Option, Schema, type Scope } from "effect"
 import type { Database, News } from "../store/Database.ts"
 import { jsonRows } from "../../platform/sql/JsonRows.ts"
 import { fromRow } from "./JobRows.ts"
-import { Capabilities, HostView, Progress } from "./Jobs.ts"
+import { Capabilities, HostView, LeaseTerms, Progress } from "./Jobs.ts"
 import { Transaction } from "./Transaction.ts"
 
 const CapabilitiesJson = Schema.fromJsonString(Capabilities)
@@ -23,6 +23,8 @@ export interface Session {
   /** Silence after which the host counts as dead, in milliseconds. */
   readonly expiry: number
 }
+
+type SessionName = Pick<Session, "name" | "session">
 
 /** Ends all leases of some sessions as lost, so that other hosts can take the jobs. */
 export const loseLeases = Effect.fnUntraced(function*(database: Database["Service"], sessions: ReadonlyArray<string>, reason: string) {
@@ -72,12 +74,24 @@ export const beat = (
   })).pipe(Effect.orDie)
 
 /** Removes a host. Jobs that it did not return are lost. */
-export const unregister = (database: Database["Service"], { name, session }: Session) =>
+export const unregister = (database: Database["Service"], { name, session }: SessionName) =>
   database.commit(Effect.gen(function*() {
     const news = yield* loseLeases(database, [session], "its host went away")
     yield* database.sql`DELETE FROM job_hosts WHERE session = ${session}`
     return { result: undefined, news: [...news, ["hosts", name] as const] }
   })).pipe(Effect.orDie)
+
+/**
+ * Removes the hosts that a killed process has left in a SQLite file, which only one process can open. A new container
+ * has a new host name, so `register` does not replace them. Writes in the background, as the disk may be full.
+ */
+export const unregisterFormerHosts = Effect.fnUntraced(function*(
+  database: Database["Service"]
+): Effect.fn.Return<void, never, Scope.Scope> {
+  if ((yield* LeaseTerms).sqlite.isShared === true) return
+  const former = yield* Effect.orDie(database.sql<SessionName>`SELECT name, session FROM job_hosts`)
+  for (const host of former) yield* Effect.forkScoped(Effect.ignoreCause(unregister(database, host), { log: "Warn" }))
+})
 
 /** Skips the expiry of hosts in this sweep. */
 class OutOfTouch extends Data.TaggedError("OutOfTouch") {}

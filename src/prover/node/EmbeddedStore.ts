@@ -5,6 +5,7 @@ import { Effect, Layer, Option } from "effect"
 import { NodeUnfit } from "../../domain/Condition.ts"
 import type { Jobs, OutputCheck } from "../jobs/Jobs.ts"
 import { proofCheck } from "../jobs/ProofJobs.ts"
+import { unregisterFormerHosts } from "../jobs/Sessions.ts"
 import * as SqlJobs from "../jobs/SqlJobs.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import type { ProofSystem } from "../../proofs/ProofSystem.ts"
@@ -24,7 +25,10 @@ const tables: Layer.Layer<Store | Jobs | OutputCheck, never, ProofSystem | Datab
  * Opens the store and the jobs in any database. Starts again if the connection to a server breaks in between. A file
  * that takes no tables, as on a full disk, ends the start instead, because only the operator can make room.
  */
-export const openTables = Effect.flatMap(Database, ({ dialect, read }) => dialect === "sqlite" ? Layer.build(tables) : read(Layer.build(tables)))
+export const openTables = Effect.flatMap(Database, (database) =>
+  database.dialect === "sqlite"
+    ? Effect.tap(Layer.build(tables), unregisterFormerHosts(database))
+    : database.read(Layer.build(tables)))
 
 /** Opens the file. `:memory:` keeps the data only as long as the layer lives. */
 export const embeddedStore = (filename: string): Layer.Layer<Store | Jobs | OutputCheck | Database, SqliteOpenError, ProofSystem> =>
