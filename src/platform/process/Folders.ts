@@ -1,6 +1,7 @@
 /**
  * Where this package is, and where it keeps what it builds.
  */
+import { accessSync, constants, statSync } from "node:fs"
 import { homedir, tmpdir } from "node:os"
 import { join, sep } from "node:path"
 import { fileURLToPath } from "node:url"
@@ -20,8 +21,21 @@ export const homeFolder = (): string => {
   }
 }
 
+/** The `RuntimeDirectory` of `ops/lignum.service`. */
+const runtimeFolder = "/run/lignum"
+
+/** systemd's `PrivateTmp` gives each service a /tmp of its own, so a user's services meet in their runtime folder. */
+const sharedFolder = (): string => {
+  try {
+    accessSync(runtimeFolder, constants.W_OK)
+    return statSync(runtimeFolder).uid === process.geteuid!() ? runtimeFolder : tmpdir()
+  } catch {
+    return tmpdir()
+  }
+}
+
 /** A temporary path that all of a user's processes share. It has the user's id, because a user may have no name. */
-export const usersTemporary = (name: string): string => join(tmpdir(), `lignum-${process.geteuid!()}-${name}`)
+export const usersTemporary = (name: string): string => join(sharedFolder(), `lignum-${process.geteuid!()}-${name}`)
 
 /** The folder for compiled code, circuits and keys that are built when they are first needed. It can be deleted at any time. */
 export const buildFolder = isInstalled

@@ -4,7 +4,7 @@
  */
 import { Effect, Scope } from "effect"
 import { existsSync, mkdirSync } from "node:fs"
-import { tmpdir } from "node:os"
+import { dirname } from "node:path"
 import { type FileLock, tryLockFile } from "../files/FileLock.ts"
 import { type WriteFailed, writeFailed } from "../files/HashedFile.ts"
 import { retryForever } from "../telemetry/Retry.ts"
@@ -17,7 +17,7 @@ const tryLock = (name: string): TryLock =>
   Effect.suspend(() => {
     const file = usersTemporary(`${name}.lock`)
     const lock = () => {
-      mkdirSync(tmpdir(), { recursive: true, mode: 0o700 })
+      mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
       return tryLockFile(file)
     }
     return Effect.try({ try: lock, catch: writeFailed(file) })
