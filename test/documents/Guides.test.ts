@@ -53,6 +53,20 @@ const listed = {
       "lignum decide alice.approval.json bob.approval.json carol.approval.json --config rollup.json"
     ]
   },
+  "docs/prover/containers.md": {
+    "NOT RUN: they need Docker or Kubernetes. test/containers runs the programs as the files in ops/ state them": [
+      `docker build --build-arg COMMIT="$(git rev-parse HEAD)" --tag localhost/lignum .`,
+      `alias lignum='docker run --rm -it --user "$(id -u):$(id -g)" --volume "$PWD:/var/lib/lignum" localhost/lignum'`,
+      `echo "OWNER=$(id -u):$(id -g)" >> .env`,
+      "docker compose --profile node up --detach",
+      "docker compose exec node lignum status",
+      "kubectl create configmap lignum-rollup --from-file=join.json",
+      "kubectl create secret generic lignum-node --from-file=prover.json --from-file=l1.key",
+      "kubectl apply --filename ../../kubernetes/node.yaml",
+      "kubectl rollout status statefulset/lignum-node",
+      "kubectl exec lignum-node-0 -- lignum status"
+    ]
+  },
   "docs/rollup/watch.md": {
     "run by test/watch/Watch.test.ts": ["lignum watch --join join.json --l1 https://l1.example --once"],
     "run by test/guides/Service.test.ts": ["lignum watch --join join.json --l1 https://l1.example --port 4700"]

@@ -1,0 +1,34 @@
+# The image of all of lignum's programs: docs/prover/containers.md.
+# BASE can be any image with glibc, a shell, npm, and Node 22.19 or newer.
+ARG BASE=node:24.21.0-bookworm-slim
+
+FROM ${BASE} AS build
+WORKDIR /source
+COPY package.json package-lock.json ./
+RUN npm ci --ignore-scripts --no-audit
+COPY . .
+# `lignum --version` prints this commit.
+ARG COMMIT=unknown
+# The package keeps the dependencies that `npm ci` has checked by their hashes. The base has Node, and only tests use forge.
+RUN echo "${COMMIT}" > src/platform/process/commit.txt \
+  && npm pack --silent \
+  && npm prune --omit=dev --ignore-scripts --no-audit \
+  && rm -r node_modules/node-linux-* node_modules/@foundry-rs/forge-* \
+  && mkdir /package \
+  && tar -xzf lignum-*.tgz --strip-components=1 -C /package \
+  && mv node_modules /package/ \
+  && chmod -R a+rX /package \
+  && chmod a+x /package/dist/main.js
+
+FROM ${BASE}
+COPY --from=build /package /usr/local/lib/node_modules/lignum
+RUN ln -s ../lib/node_modules/lignum/dist/main.js /usr/local/bin/lignum \
+  && install -d -o 10001 -g 0 -m 770 /var/lib/lignum
+# Any user id works. Such a user has no home, so compiled code is kept with the data.
+ENV XDG_CACHE_HOME=/var/lib/lignum/.cache
+# Without this, Node ignores HTTP_PROXY and HTTPS_PROXY.
+ENV NODE_USE_ENV_PROXY=1
+USER 10001:10001
+WORKDIR /var/lib/lignum
+ENTRYPOINT ["lignum"]
+CMD ["--help"]

@@ -1,0 +1,68 @@
+# lignum's programs and Prometheus, for Docker Compose: docs/prover/containers.md.
+# Each program has a profile, and a folder beside this file with its configuration, key and data.
+name: lignum
+
+x-restricted: &restricted
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  restart: unless-stopped
+  # Docker's default driver never deletes a log.
+  logging: { driver: local }
+
+x-lignum: &lignum
+  <<: *restricted
+  image: ${IMAGE:-localhost/lignum}
+  user: ${OWNER:?set it to the owner of the folders, like 1000:1000}
+  tmpfs: ["/tmp:mode=1777"]
+  mem_limit: 1g
+
+services:
+  node:
+    <<: *lignum
+    profiles: [node]
+    command: [node, --config=prover.json]
+    environment:
+      LIGNUM_API_HOST: 0.0.0.0
+      LIGNUM_API_HOST_NAMES: node
+      LIGNUM_GOSSIP_LISTEN: /ip4/0.0.0.0/tcp/9000
+    volumes: ["./node:/var/lib/lignum"]
+    ports: ["127.0.0.1:7710:7710", "9000:9000"]
+    # The node takes no job that needs more memory than this.
+    mem_limit: ${NODE_MEMORY:-8g}
+    # A host of several finishes its proofs first.
+    stop_grace_period: 90s
+
+  post:
+    <<: *lignum
+    profiles: [post]
+    command: [post, --config=rollup.json, --host=0.0.0.0, --port=4500, --host-name=post]
+    volumes: ["./post:/var/lib/lignum"]
+    ports: ["127.0.0.1:4500:4500"]
+
+  validator:
+    <<: *lignum
+    profiles: [validator]
+    command:
+      - validator
+      - run
+      - --join=join.json
+      - --key-file=validator.key
+      - --data=data
+      - --source=${SOURCE_URL:-}
+      - --l1=${L1_URL:-}
+      - --host=0.0.0.0
+    volumes: ["./validator:/var/lib/lignum"]
+    ports: ["4600:4600"]
+
+  prometheus:
+    <<: *restricted
+    image: prom/prometheus:v3.5.0
+    volumes:
+      - ./prometheus.yml:/etc/prometheus/prometheus.yml:ro
+      - ../alerts.yml:/etc/alerts.yml:ro
+      - prometheus:/prometheus
+    ports: ["127.0.0.1:9090:9090"]
+
+volumes:
+  prometheus:

@@ -1,0 +1,15 @@
+# The configuration of the Prometheus in compose.yaml.
+global:
+  scrape_interval: 15s
+
+rule_files:
+  - ../alerts.yml
+
+# Delete the jobs of the programs that you do not run, or Prometheus reports them as down.
+scrape_configs:
+  - job_name: lignum
+    static_configs: [{ targets: ["node:7710"] }]
+  - job_name: lignum-post
+    static_configs: [{ targets: ["post:4500"] }]
+  - job_name: lignum-validator
+    static_configs: [{ targets: ["validator:4600"] }]
