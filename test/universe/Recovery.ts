@@ -111,8 +111,10 @@ export const expectRecovery = Effect.fnUntraced(function*(
   nodes: ReadonlyArray<Node>
 ): Effect.fn.Return<void, never, World> {
   yield* awaitEndOfFaults(run)
+  // The revert may come just before the ledger halts. A node learns of the dropped blocks only from new ones.
+  const awaitsRevert = run.unprovable.size > 0
   yield* finishLedger(run)
-  if (run.unprovable.size > 0) {
+  if (awaitsRevert) {
     yield* expectWithin(run, catchUpTime + revertTime, "progress", unreplaced(run))
     yield* finishLedger(run)
   }
