@@ -21,7 +21,7 @@ export type Hint = typeof Hint.Type
 export interface HintRules {
   /** The longest lifetime of a hint. */
   readonly lifetime: number
-  /** How long to wait for a peer's proof after its hints have stopped naming the atom. */
+  /** The least time to wait for a peer's proof after its hints have stopped naming the atom. */
   readonly grace: number
   /** The expected duration of a proof before this node has made one. */
   readonly firstGuess: number

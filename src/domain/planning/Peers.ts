@@ -51,6 +51,8 @@ interface Peer {
   readonly claims: Map<AtomKey, Announced>
   /** Whether it has delivered a proof since its last suspension. */
   delivered: boolean
+  /** About the longest time by which its recent proofs arrived after its hints had stopped naming them. */
+  transit: number
   /** The credit that it gained and lost since its first claim. */
   credit: number
   /** Until when its claims are ignored; undefined if they count. */
@@ -91,6 +93,8 @@ const longest = 50
 const [overdueForPeer, overdueForMe] = [1.5, 3]
 /** The longest suspension is the first one times 2 to the power of this. */
 const mostDoublings = 6
+/** A finished proof may take so many times its peer's transit time. A quicker proof leaves this part of that time. */
+const [transitMargin, transitKept] = [1.5, 0.75]
 
 const noClaims: ReadonlyArray<Claim> = []
 
@@ -177,6 +181,7 @@ export class Peers {
     this.#changed = true
     if (prover === this.#me.prover) this.#delivered = true
     else if (peer !== undefined) {
+      peer.transit = Math.max(now - (peer.claims.get(key)?.withdrawnAt ?? now), transitKept * peer.transit)
       this.#release(peer, key)
       peer.delivered = true
       peer.letsWait = false
@@ -224,7 +229,7 @@ export class Peers {
     const claims: Array<Claim> = []
     for (const peer of claimed.peers) {
       const claim = peer.claims.get(key)!
-      const expiresAt = this.#endOf(peer, claim, this.#rules.grace)
+      const expiresAt = this.#endOf(peer, claim, this.#waitFor(peer))
       if (expiresAt <= now || now - claim.since > longest * this.#timeFor(this.#atoms.proverGas(range), peer)) continue
       const late = (now - claimed.since) / this.#due(range, peer)
       claims.push({ prover: peer.prover, since: claim.since, expiresAt, turn: late < 1 ? undefined : Math.floor(Math.log2(late)) })
@@ -290,6 +295,7 @@ export class Peers {
       letsWait: false,
       claims: new Map(),
       delivered: false,
+      transit: 0,
       credit: 0,
       suspendedUntil: undefined,
       suspensions: 0
@@ -310,6 +316,15 @@ export class Peers {
   /** How many proofs a peer is believed to run at once: one until it has delivered any. */
   #believedCapacity({ capacity, delivered }: Peer): number {
     return delivered ? capacity : Math.min(capacity, 1)
+  }
+
+  /**
+   * How long to wait for a proof that a peer's hints no longer name. On a slow line, a hint overtakes a large proof by
+   * many seconds. After a fixed grace period, every free prover would begin a block that is already proven.
+   */
+  #waitFor({ transit }: Peer): number {
+    const { grace, lifetime } = this.#rules
+    return Math.max(grace, Math.min(transitMargin * transit, lifetime))
   }
 
   /** When a claim is over; after its peer withdrew it, so much later. */
@@ -364,7 +379,9 @@ export class Peers {
   #lose(peer: Peer, key: AtomKey, now: number): void {
     const { since, withdrawnAt } = peer.claims.get(key)!
     if (this.#claimed.get(key)!.holder === peer) {
-      peer.credit -= Math.max((withdrawnAt ?? now) - since, 0)
+      // Only the grace period is free. A peer could otherwise hold up others by feigning a slow line.
+      const until = Math.min((withdrawnAt ?? now) + this.#waitFor(peer) - this.#rules.grace, now)
+      peer.credit -= Math.max(until - since, 0)
       this.#nextChange = Math.min(this.#nextChange, now)
     }
     this.#release(peer, key)

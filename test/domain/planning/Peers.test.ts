@@ -252,3 +252,32 @@ describe("OC-3: overdue claims", () => {
     assert.strictEqual(turn(1, 2 * overdue), 1)
   })
 })
+
+describe("OC-3: a proof that its hint has overtaken", () => {
+  /** Alice's proof of block 1 arrives so long after she has finished it. */
+  const afterTransit = (transit) => {
+    const watched = watch()
+    watched.says(alice, 0, [1])
+    watched.says(alice, usual, [])
+    watched.delivers(alice, usual + transit, 1)
+    return watched
+  }
+
+  it.each([[100, grace], [10_000, 15_000]])("after one that took %i ms, is awaited for %i ms", (transit, wait) => {
+    const { claimants, says } = afterTransit(transit)
+    for (const who of [alice, bob]) says(who, 2 * usual, [2])
+    for (const who of [alice, bob]) says(who, 3 * usual, [])
+    assert.include(claimants(2, 3 * usual + wait - 1), alice)
+    assert.notInclude(claimants(2, 3 * usual + grace), bob)
+    assert.isEmpty(claimants(2, 3 * usual + wait))
+  })
+
+  it.each([[100, true], [10_000, false]])("costs the longer wait if it never comes (%i ms)", (transit, isHeard) => {
+    const { hears, says } = afterTransit(transit)
+    for (let to = 2; to < 10; to++) {
+      says(alice, to * lifetime, [to])
+      says(alice, to * lifetime + 1, [])
+    }
+    assert.strictEqual(hears(alice, 11 * lifetime), isHeard)
+  })
+})
