@@ -50,6 +50,11 @@ const cases: Record<string, Case> = {
     from: "b",
     seconds: 6
   },
+  "asks the named peer again before it insists": {
+    peers: { a: isBusy("b"), b: hasItAfter(10) },
+    from: "b",
+    seconds: 12
+  },
   "follows a second referral": { peers: { a: isBusy("b"), b: isBusy("c"), c: sends(1) }, from: "c", seconds: 2 },
   "insists at once if it knows no named peer": { peers: { a: isBusy("x", "a"), b: lacks }, from: "a", seconds: 2 },
   "insists if the named peer keeps the file": { peers: { a: isBusy("b"), b: lacks }, from: "a", seconds: 12 },

@@ -58,13 +58,14 @@ export class Search {
   readonly #sources = new Map<PeerId, Source>()
   readonly #announcer: Source
   readonly #startedAt: number
-  readonly #size: number
+  /** Referrals count only until then, because the named peers may keep the file to themselves. */
+  readonly #overdueAt: number
   #widenedAt: number | undefined
 
   constructor(announcer: PeerId, size: number, now: number) {
     this.#announcer = this.#source(announcer)
     this.#startedAt = now
-    this.#size = size
+    this.#overdueAt = now + patienceFor(size)
   }
 
   /** Adds peers that may have the file. */
@@ -104,19 +105,27 @@ export class Search {
       this.#enter(queued, "unasked", now)
       return { kind: "withdraw", peer: queued.peer }
     }
-    const all = [...this.#sources.values()]
-    const open = all.filter(isOpen)
+    const open = [...this.#sources.values()].filter(isOpen)
     if (senders.length >= mostSenders || open.some((source) => isOnTime(source, now))) return { kind: "wait" }
     if (this.#shouldWiden(now)) {
       this.#widenedAt = now
       return { kind: "widen" }
     }
-    const [due] = all.filter((source) => this.#isDue(source, now)).toSorted((left, right) => left.since - right.since)
+    const due = this.#whoIsNext(now)
     if (due === undefined) return { kind: open.length > 0 || this.#in("busy").length > 0 ? "wait" : "giveUp" }
     const insists = this.#mustInsist(due, now)
     due.bytes = 0
     this.#enter(due, "asked", now)
     return { kind: "ask", peer: due.peer, insists }
+  }
+
+  /** Peers are asked in turn. Before the node insists on the announcer's line, the named peers get a last chance. */
+  #whoIsNext(now: number): Source | undefined {
+    const all = [...this.#sources.values()].toSorted((left, right) => left.since - right.since)
+    const hasLastChance = ({ peer, since, state }: Source) =>
+      now >= this.#overdueAt && this.#announcer.holders?.includes(peer) &&
+      (state === "busy" || (state === "lacking" && since < this.#overdueAt))
+    return all.find(hasLastChance) ?? all.find((source) => this.#isDue(source, now))
   }
 
   #isDue(source: Source, now: number): boolean {
@@ -131,10 +140,9 @@ export class Search {
     }
   }
 
-  /** A referral counts only for a limited time, because the named peers may keep the file to themselves. */
   #mustInsist({ holders }: Source, now: number): boolean {
     if (holders === undefined) return false
-    if (now >= this.#startedAt + patienceFor(this.#size)) return true
+    if (now >= this.#overdueAt) return true
     return this.#in("queued").length === 0 && holders.every((holder) => this.#source(holder).state === "failed")
   }
 
