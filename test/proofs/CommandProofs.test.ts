@@ -184,6 +184,11 @@ describe("the command", () => {
         (yield* Effect.flip(Effect.scoped(Layer.build(shellProofs({ keys: elsewhere }))))).message,
         /shell needs the program no-such-prover.*install it/
       )
+      write({ command: ["sh", "forgotten.sh"] })
+      assert.match(
+        (yield* Effect.flip(Effect.scoped(Layer.build(shellProofs({ keys: elsewhere }))))).message,
+        /shell needs the program .*forgotten\.sh, which is not there/
+      )
       write({ command: undefined })
       assert.match(
         (yield* Effect.flip(Effect.scoped(Layer.build(shellProofs({ keys: elsewhere }))))).message,

@@ -2,6 +2,8 @@
  * A proof system that is a command, such as the prover of a zkVM.
  */
 import { Duration, Effect, Layer, Schema, type Scope } from "effect"
+import { existsSync } from "node:fs"
+import { basename, resolve } from "node:path"
 import { findProgram } from "../../platform/process/RunProgram.ts"
 import { type BinaryBlock, type BlockClaim, bundledBinaryProofs } from "../BundledProofs.ts"
 import type { KeyFileError } from "../keys/CircuitManifest.ts"
@@ -42,13 +44,23 @@ export interface OpenCommand {
   readonly prover: CommandProver
 }
 
-/** Returns a key folder's command, if its program is installed. */
+/** The script that an interpreter is given. Other arguments may name files that the command makes itself. */
+const scriptOf = ([program, first = ""]: CommandSettings["command"]): string | undefined => {
+  const isInterpreter = /^(python[\d.]*|node|sh|bash)$/.test(basename(program))
+  return isInterpreter && /^[^-].*\.(py|[cm]?[jt]s|sh)$/.test(first) ? first : undefined
+}
+
+/** Returns a key folder's command, if its program and its script are installed. */
 export const findCommand = Effect.fnUntraced(function*(
   { command, system }: CommandManifest,
   keys: string
 ): Effect.fn.Return<CommandSettings["command"], CommandMissing> {
-  if (command !== undefined && (yield* findProgram(command[0], keys)) !== undefined) return command
-  return yield* new CommandMissing({ system, program: command?.[0], keys })
+  if (command === undefined || (yield* findProgram(command[0], keys)) === undefined) {
+    return yield* new CommandMissing({ system, program: command?.[0], keys })
+  }
+  const script = scriptOf(command)
+  if (script === undefined || existsSync(resolve(keys, script))) return command
+  return yield* new CommandMissing({ system, program: resolve(keys, script), keys })
 })
 
 export const openCommand = Effect.fnUntraced(function*(

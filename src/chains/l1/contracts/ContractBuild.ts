@@ -46,7 +46,7 @@ export class ContractsDoNotCompile extends Schema.TaggedError<ContractsDoNotComp
   output: Schema.String
 }) {
   override get message() {
-    return `the contracts do not compile:\n${this.output.trim()}\nFix the source that this names; if a file is missing, run \`npm ci\`.`
+    return `the contracts do not compile:\n${this.output.trim()}\nFix the source that this names; if a file is missing, check the manifest's \`verifier\`, or run \`npm ci\`.`
   }
 }
 
