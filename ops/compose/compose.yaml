@@ -14,6 +14,7 @@ x-lignum: &lignum
   <<: *restricted
   image: ${IMAGE:-localhost/lignum}
   user: ${OWNER:?set it to the owner of the folders, like 1000:1000}
+  env_file: [{ path: proxy.env, required: false }]
   tmpfs: ["/tmp:mode=1777"]
   mem_limit: 1g
 
