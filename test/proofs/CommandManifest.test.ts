@@ -23,7 +23,7 @@ for (
   const [text, fault] of [
     [textWith({ maxProofByte: 5 }), "maxProofByte: there is no such field; did you mean `maxProofBytes`?"],
     [textWith({ maxProofBytes: 2e7 }), "maxProofBytes: Expected a value between 1 and 10485760"],
-    [textWith({ maxProofBytes: 0, memory: { prove: "4 GiB" } }), "memory.prove: Expected a whole number without a unit"],
+    [textWith({ maxProofBytes: 0, memory: { prove: "4 GiB" } }), "memory.prove: Expected a whole number of MiB"],
     [textWith({ system: undefined }), "system: this field is missing"],
     [textWith({ merges: true }), `Expected "protocol": 2, which \`merges\` and \`recycleAfter\` need`],
     [textWith({ timeouts: { start: "0 seconds" } }), "timeouts.start: Expected a duration above 0"],
