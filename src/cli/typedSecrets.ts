@@ -36,6 +36,8 @@ const secretPartOf = (text: string): ReadonlyArray<string> => {
 export const withoutTypedSecrets = (words: ReadonlyArray<string>) => (message: string): string =>
   words
     .map((word) => word.replace(/^--[\w-]+=/, ""))
+    // A comma may belong to a password, so only one before a scheme surely ends a URL.
+    .flatMap((value) => value.split(/,\s*(?=\w+:\/)/))
     .flatMap((value) => [value, ...value.split(/[\s,]+/)])
     .flatMap(secretPartOf)
     .toSorted((a, b) => b.length - a.length)
