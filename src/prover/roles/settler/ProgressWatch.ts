@@ -140,7 +140,7 @@ export class ProgressWatch {
     const isWatched = checkpointsWait && !(yield* isBlocked("SettlingStalled"))
     if (!isWatched) return yield* (yield* Alarms).observe("progress", undefined)
     // A settler that has just started knows nothing yet. Its first step would pass for progress.
-    const isNews = this.#activity._tag !== "Starting" || memory.stall.stalledAt === undefined
+    const isNews = (this.#activity._tag !== "Starting" && this.#pool !== undefined) || memory.stall.stalledAt === undefined
     if (isNews) memory.stall = afterWaiting(memory.stall, this.#awaited(tip.number, yield* Clock.currentTimeMillis), elapsed)
     const { stalledAt } = memory.stall
     const about = stalledAt && { tip: tip.number, reason: stalledAt.reason, cure: stalledAt.cure }
