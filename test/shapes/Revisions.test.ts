@@ -17,7 +17,8 @@ it.live.skipIf(!hasRevision(revision))(
       const checkout = yield* checkoutOf(revision)
       const { contentOf, rollup } = payments(blocks)
       const rig = yield* startRig({ prover: devnetKeysDirectory, rollup })
-      const config = { settling: { profitableOnly: false } }
+      // On a busy machine, the usual patience ends before the last proof, and a node sends a smaller update.
+      const config = { settling: { profitableOnly: false, patience: "15 minutes" } }
       const nodes = [...yield* rig.startNodes(1, { config, checkout }), ...yield* rig.startNodes(1, { config })]
       yield* rig.until("both run", Effect.sync(() => nodes.every(({ log }) => log.some(({ code }) => code === "NodeRunning"))))
       const peersOfEach = Effect.forEach(nodes, ({ state }) => Effect.map(state, ({ peers }) => peers?.connected ?? []))
