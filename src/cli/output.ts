@@ -7,7 +7,7 @@ import { plainText } from "../platform/errors/PlainText.ts"
 
 export const json = Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object as the last line"), Flag.withDefault(false))
 
-/** Prints each text as one line, whatever it quotes. */
+/** Prints each text as one line, even if the text quotes a line break. */
 export const printLines = (lines: ReadonlyArray<string>) => Console.log(lines.map(plainText).join("\n"))
 
 /** Prints a result as JSON with amounts as decimal strings, or as lines. */
