@@ -60,6 +60,8 @@ interface EmissionArguments {
   /** ST-11. */
   readonly Resumed: { readonly checkpointId: CheckpointId; readonly toHash: BlockHash; readonly toNumber: BlockNumber }
   readonly VerifierSwitchedOff: { readonly system: number }
+  /** ST-12. */
+  readonly SenderNamed: { readonly prover: Address; readonly sender: Address }
   /** ST-6. */
   readonly ProverRegistered: { readonly prover: Address; readonly position: number }
   readonly ProverLeft: { readonly prover: Address; readonly moved: Address; readonly unlocksAt: bigint }

@@ -1,11 +1,26 @@
 /**
- * The rules for a market in which L1's gas is expensive (RW-11 to RW-13, FM-7). Zero switches a rule off.
+ * The rules for a market in which L1's gas is expensive (RW-11 to RW-13, ST-12, FM-7). Zero switches a rule off.
  */
 import { Schema } from "effect"
+import { min } from "effect/BigInt"
 
 const Uint32 = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 2 ** 32 - 1 }))
 
 const uint = (bits: bigint): Schema.BigIntFromString => Schema.BigIntFromString.check(Schema.isBetweenBigInt({ minimum: 0n, maximum: (1n << bits) - 1n }))
+
+/** The gas that the fund refunds for an update with one verifier (RW-11). */
+export const RefundGas = Schema.Struct({
+  /** Once for a full update. */
+  updateGas: Uint32,
+  /** For each new block. Only this figure may have a margin, because a submitter can influence the other parts. */
+  blockGas: Uint32,
+  /** Once for a full update that ends before its checkpoint. */
+  ancestryGas: Uint32,
+  /** For each ancestry proof of such an update. One proof covers up to `stepHeaders` headers. */
+  stepGas: Uint32,
+  stepHeaders: Uint32.check(Schema.isGreaterThan(0))
+})
+export type RefundGas = typeof RefundGas.Type
 
 export const MarketRules = Schema.Struct({
   /** The highest base fee that the settlement fund refunds, in wei per gas (RW-11). */
@@ -25,8 +40,20 @@ export const MarketRules = Schema.Struct({
   /** Whether a block's prover fees are paid only for the proof of its assignee (RW-13). */
   assignedBlocks: Schema.Boolean,
   /** Idle time from which flags count, in seconds (FM-7). */
-  signalIdle: Uint32
+  signalIdle: Uint32,
+  /** Seconds in which only the leader of a run may settle it (ST-12). A successor can change it. */
+  leadTime: Schema.optionalKey(Uint32),
+  /**
+   * The state update's figures for each verifier, in the order of their ids. They replace `refundBlockGas` and
+   * `refundUpdateGas`, which belong to the vault. A successor can change them.
+   */
+  refunds: Schema.optionalKey(Schema.Array(RefundGas)),
+  /** Set if L1 shows that the vault and the fee signal are of the second revision. */
+  vaultRevision: Schema.optionalKey(Schema.Literal(2))
 }).check(
+  Schema.makeFilter(({ assignedBlocks, leadTime = 0, updateBlocks }) =>
+    leadTime === 0 || (updateBlocks > 0 && !assignedBlocks) || "an `updateBlocks` and no `assignedBlocks` for led runs"
+  ),
   Schema.makeFilter(({ refundMaxBaseFee, rollover, updateBlocks }) =>
     updateBlocks > 0 || (refundMaxBaseFee === 0n && !rollover) || "an `updateBlocks` for the refund and the rollover"
   ),
@@ -55,22 +82,75 @@ export const rulesOf = ({ market }: WithMarket): MarketRules => market ?? noMark
 
 export const hasFund = (parameters: WithMarket): boolean => rulesOf(parameters).refundMaxBaseFee > 0n
 
+/** The figures that hold for a proof system. Without figures of its own, a state update uses the vault's. */
+export const refundFigures = (rules: MarketRules, system: number = 1): RefundGas =>
+  rules.refunds?.[system - 1] ??
+    { updateGas: rules.refundUpdateGas, blockGas: rules.refundBlockGas, ancestryGas: 0, stepGas: 0, stepHeaders: 1 }
+
+/** What a refund depends on beside the number of blocks. */
+export interface RefundedProof {
+  /** The id of the proof system. Default: 1. */
+  readonly system?: number | undefined
+  /** The number of headers from the update's last block to the first checkpoint at or after it. Default: 0. */
+  readonly distance?: number | undefined
+}
+
+const gasByFigures = (rules: MarketRules, blocks: number, elapsed: bigint, proof: RefundedProof): bigint => {
+  const { updateBlocks, updateInterval } = rules
+  const { ancestryGas, blockGas, stepGas, stepHeaders, updateGas } = refundFigures(rules, proof.system)
+  const isDue = updateInterval > 0 && elapsed >= updateInterval
+  const lacking = isDue ? 0 : Math.max(0, updateBlocks - blocks)
+  const headers = (proof.distance ?? 0) - lacking
+  const ancestry = headers > 0 ? ancestryGas + stepGas * Math.ceil(headers / stepHeaders) : 0
+  const fixed = BigInt(updateGas + ancestry) * BigInt(updateBlocks - lacking) / BigInt(updateBlocks)
+  return fixed + BigInt(blockGas) * BigInt(blocks)
+}
+
+const divideUp = (dividend: bigint, divisor: bigint): number => Number((dividend + divisor - 1n) / divisor)
+
 /**
- * The gas that the fund refunds for an update with so many new blocks.
+ * A vault of the second revision refunds only by its own figures. So a successor with other figures reports the fewest
+ * blocks for which that vault pays enough. Undefined in every other rollup.
+ */
+export const reportedBlocks = (
+  rules: MarketRules,
+  blocks: number,
+  elapsed: bigint,
+  proof: RefundedProof
+): number | undefined => {
+  if (rules.vaultRevision !== 2 || (rules.refunds ?? []).length === 0) return undefined
+  const gas = gasByFigures(rules, blocks, elapsed, proof)
+  const [once, each, size] = [BigInt(rules.refundUpdateGas), BigInt(rules.refundBlockGas), BigInt(rules.updateBlocks)]
+  const full = once + each * size
+  if (gas < full) return divideUp(gas * size, full)
+  return each === 0n ? rules.updateBlocks : divideUp(gas - once, each)
+}
+
+/**
+ * The gas that the fund refunds for an update with so many new blocks. `Refunds.sol` explains the formula.
  *
  * @param elapsed seconds since the last update
  */
-export const refundGas = (rules: MarketRules, blocks: number, elapsed: bigint = 0n): bigint => {
-  const { refundBlockGas, refundMaxBaseFee, refundUpdateGas, updateBlocks, updateInterval } = rules
-  if (refundMaxBaseFee === 0n) return 0n
-  const isDue = updateInterval > 0 && elapsed >= updateInterval
-  const fixed = BigInt(refundUpdateGas) * BigInt(isDue ? updateBlocks : Math.min(blocks, updateBlocks)) / BigInt(updateBlocks)
-  return fixed + BigInt(refundBlockGas) * BigInt(blocks)
+export const refundGas = (
+  rules: MarketRules,
+  blocks: number,
+  elapsed: bigint = 0n,
+  proof: RefundedProof = {}
+): bigint => {
+  if (rules.refundMaxBaseFee === 0n) return 0n
+  const reported = reportedBlocks(rules, blocks, elapsed, proof)
+  if (reported === undefined) return gasByFigures(rules, blocks, elapsed, proof)
+  return gasByFigures({ ...rules, refunds: [] }, reported, 0n, {})
 }
 
 /** The refund for such an update in wei, if the fund holds enough. */
-export const refundDue = (rules: MarketRules, blocks: number, baseFee: bigint, elapsed: bigint = 0n): bigint =>
-  refundGas(rules, blocks, elapsed) * (baseFee < rules.refundMaxBaseFee ? baseFee : rules.refundMaxBaseFee)
+export const refundDue = (
+  rules: MarketRules,
+  blocks: number,
+  baseFee: bigint,
+  elapsed: bigint = 0n,
+  proof: RefundedProof = {}
+): bigint => refundGas(rules, blocks, elapsed, proof) * min(baseFee, rules.refundMaxBaseFee)
 
-/** What the fund adds to a block's pot, if it holds enough. */
+/** What the fund adds to a block's pot at most. `TopUps.ts` has the limit. */
 export const topUpDue = ({ minPot }: Pick<MarketRules, "minPot">, proverFees: bigint): bigint => proverFees < minPot ? minPot - proverFees : 0n

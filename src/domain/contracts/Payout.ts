@@ -7,7 +7,7 @@ import type { Address } from "../Hash.ts"
 import type { Leaf } from "../Proof.ts"
 import { assigneeOf } from "./Assignment.ts"
 import type { Emission, Outcome } from "./Emission.ts"
-import { refundDue, rulesOf, topUpDue } from "./MarketRules.ts"
+import { refundDue, type RefundedProof, reportedBlocks, rulesOf, topUpDue } from "./MarketRules.ts"
 import type { ProtocolParameters } from "./ProtocolParameters.ts"
 import { addWork, type TotalReputation, work } from "./Reputation.ts"
 import { type CreditKind, type Reserve, splitPot, submissionCover } from "./Rewards.ts"
@@ -69,7 +69,7 @@ export interface Payment {
 }
 
 /** The new blocks of an update, and the account that it was proven for. */
-export interface Refund {
+export interface Refund extends RefundedProof {
   readonly submitter: Address
   readonly firstNumber: BlockNumber
   readonly blocks: number
@@ -80,11 +80,13 @@ export interface Refund {
 
 /** Credits an update's gas from the settlement fund, as far as it suffices (RW-11). */
 export const refund = (vault: Vault, parameters: ProtocolParameters, update: Refund): Outcome<Vault> => {
-  const { baseFee, blocks, elapsed, firstNumber, submitter } = update
-  const due = refundDue(rulesOf(parameters), blocks, baseFee, elapsed)
+  const { baseFee, blocks, elapsed, submitter } = update
+  const due = refundDue(rulesOf(parameters), blocks, baseFee, elapsed, update)
   if (due === 0n) return { state: vault, effects: [] }
   const paid = min(due, vault.settlementFund)
-  const number = BlockNumber.make(firstNumber + blocks - 1)
+  const reported = reportedBlocks(rulesOf(parameters), blocks, elapsed, update) ?? blocks
+  const firstNumber = BlockNumber.make(Math.max(1, update.firstNumber + blocks - reported))
+  const number = BlockNumber.make(firstNumber + reported - 1)
   const effects: ReadonlyArray<Emission> = paid < due ? [{ _tag: "RefundShort", number, due, paid }] : []
   const posting = new Posting({ state: vault, effects }, parameters, 0n)
   posting.move("Released", "settlement", firstNumber, number, paid)

@@ -149,7 +149,12 @@ export const scaleTime = (parameters: ProtocolParameters, timeScale: number): Pr
     signalEpoch: scaled(parameters.signalEpoch),
     reputationHalfLife: scaled(parameters.reputationHalfLife),
     ...market === undefined ? {} : {
-      market: { ...market, signalIdle: scaled(market.signalIdle), updateInterval: scaled(market.updateInterval) }
+      market: {
+        ...market,
+        signalIdle: scaled(market.signalIdle),
+        updateInterval: scaled(market.updateInterval),
+        ...market.leadTime === undefined ? {} : { leadTime: scaled(market.leadTime) }
+      }
     }
   })
 }

@@ -20,7 +20,7 @@ import { type Refusal, refuse } from "./Refusal.ts"
 import * as Registry from "./Registry.ts"
 import { type Candidate, installSuccessor, nameSuccessor, switchOff } from "./Succession.ts"
 import { idleClock, revertDueAt, type Turn, turnAt } from "./Turns.ts"
-import { type AllowedSystem, announceRevert, type Boundary, type Chain, revertUnproven, submit, submitRedundant, type Update } from "./Update.ts"
+import { type AllowedSystem, announceRevert, type Boundary, type Chain, nameSender, revertUnproven, type Sending, submit, submitRedundant, type Update } from "./Update.ts"
 import * as Vault from "./Vault.ts"
 
 /** Everything that the contracts store. */
@@ -50,7 +50,9 @@ export type Event =
     /** `CheckpointRegistry.switchOff`. */
     | ({ readonly _tag: "SwitchOff"; readonly stateUpdate: Address; readonly system: number; readonly validUntil: bigint } & Registry.Signed)
     /** `StateUpdate.submit`; `proofHolds` says what the named system's verifier answers, and `baseFee` is L1's. */
-    | { readonly _tag: "SubmitUpdate"; readonly update: Update; readonly proofHolds: boolean; readonly baseFee: bigint }
+    | ({ readonly _tag: "SubmitUpdate"; readonly update: Update; readonly proofHolds: boolean; readonly baseFee: bigint } & Pick<Sending, "revertIfLost">)
+    /** `StateUpdate.nameSender`. */
+    | { readonly _tag: "NameSender"; readonly account: Address }
     /** `StateUpdate.submitRedundant`. */
     | { readonly _tag: "SubmitRedundant"; readonly redundancy: Redundancy; readonly proofHolds: boolean }
     /** `StateUpdate.announceRevert`. */
@@ -175,7 +177,9 @@ export const step = (state: State, event: Event): Stepped => {
     case "SwitchOff":
       return chained(state, switchOff(state, event, event, at))
     case "SubmitUpdate":
-      return chained(state, submit(state, event.update, event.proofHolds, event.baseFee, at))
+      return chained(state, submit(state, event.update, event.proofHolds, event.baseFee, at, event))
+    case "NameSender":
+      return chained(state, Result.succeed(nameSender(state, sender, event.account)))
     case "SubmitRedundant":
       return chained(state, submitRedundant(state, sender, event.redundancy, event.proofHolds, at))
     case "AnnounceRevert":

@@ -5,17 +5,21 @@ import { Result } from "effect"
 import type { Checkpoint, ProverTotals } from "../Checkpoint.ts"
 import { type Address, zeroAddress } from "../Hash.ts"
 import type { Outcome } from "./Emission.ts"
+import { type MarketRules, rulesOf } from "./MarketRules.ts"
+import { ProtocolParameters } from "./ProtocolParameters.ts"
 import { refuse, type Refusal } from "./Refusal.ts"
 import { isLive, requireDecision, type Signed } from "./Registry.ts"
 import type { AllowedSystem, Chain } from "./Update.ts"
 
-/** A contract that can replace the state update. It has the same parameters in this model. */
+/** A contract that can replace the state update. In this model, only its `rules` differ from the parameters. */
 export interface Candidate {
   readonly stateUpdate: Address
   /** The proof systems that it was deployed with, by id. */
   readonly systems: ReadonlyMap<number, AllowedSystem>
   /** The checkpoint at which it resumes after a false tip (ST-11). Without one, it goes on from the tip. */
   readonly resumeAt?: Checkpoint
+  /** Default: those of its predecessor. */
+  readonly rules?: Pick<MarketRules, "leadTime" | "refunds">
 }
 
 export interface Office {
@@ -29,6 +33,8 @@ export interface Office {
   readonly named: (Candidate & { readonly dueAt: bigint }) | undefined
   /** How often the validators decided on a successor. Each certificate is valid for one number. */
   readonly decisions: bigint
+  /** The account that may send a leader's updates, by leader (ST-12). */
+  readonly senders?: ReadonlyMap<Address, Address> | undefined
 }
 
 /** A decision of the validators, valid until an L1 time. */
@@ -82,6 +88,9 @@ export const installSuccessor = (chain: Chain, now: bigint): Result.Result<Outco
   return Result.succeed({
     state: {
       ...chain,
+      parameters: named.rules === undefined
+        ? parameters
+        : new ProtocolParameters({ ...parameters, market: { ...rulesOf(parameters), ...named.rules } }),
       systems: named.systems,
       claimed: resumeAt === undefined ? claimed : larger(claimed, resumeAt.totals),
       tip: {
@@ -94,7 +103,8 @@ export const installSuccessor = (chain: Chain, now: bigint): Result.Result<Outco
         revertAnnouncedAt: 0n
       },
       boundaries: new Map([[hash, { number, claim: 0n, checkpointed }]]),
-      office: { ...office, stateUpdate: named.stateUpdate, since: now, predecessors: [...office.predecessors, stateUpdate], named: undefined }
+      office: {
+ decisions: office.decisions, stateUpdate: named.stateUpdate, since: now, predecessors: [...office.predecessors, stateUpdate], named: undefined }
     },
     effects: [
       { _tag: "SuccessorInstalled", predecessor: stateUpdate, successor: named.stateUpdate },

@@ -2,6 +2,7 @@
  * The proven tip (ST-1 to ST-7), its revert (CP-4) and its second proof (RW-4): the pure `StateUpdate`.
  */
 import { Result } from "effect"
+import { max } from "effect/BigInt"
 import { BlockNumber } from "../Amount.ts"
 import { BlockRef } from "../Block.ts"
 import type { Checkpoint, ProverTotals } from "../Checkpoint.ts"
@@ -11,6 +12,8 @@ import type { ProtocolParameters } from "./ProtocolParameters.ts"
 import { redundantEarnings, type StatedTransition, transitionClaim } from "./Transition.ts"
 import { ageBonus } from "./Rewards.ts"
 import type { Emission, Outcome } from "./Emission.ts"
+import { leadAt } from "./Lead.ts"
+import { rulesOf } from "./MarketRules.ts"
 import type { Provers } from "./Provers.ts"
 import { type Redundancy, redundancyHolder } from "./Redundancy.ts"
 import type { Office } from "./Succession.ts"
@@ -121,6 +124,32 @@ const designate = (chain: Chain, submitter: Address, toNumber: BlockNumber, now:
   return decided(own ? holder : undefined, bounty, effects, { ...turn, bountyOpen: bountyOpen && !own })
 }
 
+/** ST-12: the update ends within the tip's run, and comes from the leader while the lead lasts. */
+const requireLead = (
+chain: Chain, update: Update, toNumber: BlockNumber, sender: Address, now: bigint): Result.Result<void, Refusal> => {
+  const { office, parameters, provers, registry, tip } = chain
+  if ((rulesOf(parameters).leadTime ?? 0) === 0) return Result.void
+  const oldest = update.checkpoints.find(({ number }) => number > tip.number)!
+  const lead = leadAt(parameters, {
+    tip: tip.number,
+    updatedAt: tip.updatedAt,
+    since: max(registry.records.get(oldest.id)!.registeredAt, office.since),
+    assignment: { order: provers.order.map(({ prover }) => prover), among: tip.proversThen },
+    inFallback: turnAt(chain, now).inFallback
+  }, now)
+  if (lead === undefined) return Result.void
+  const { endsAt, lastBlock, leader } = lead
+  if (toNumber > lastBlock) return refuse("ST12_BeyondRun", BigInt(lastBlock))
+  const isAllowed = now >= endsAt || sender === leader || sender === office.senders?.get(leader)
+  return isAllowed ? Result.void : refuse("ST12_NotYourRun", leader, endsAt)
+}
+
+/** Lets another account send the updates of the runs that a prover leads (ST-12). */
+export const nameSender = (chain: Chain, prover: Address, sender: Address): Outcome<Chain> => ({
+  state: { ...chain, office: { ...chain.office, senders: new Map(chain.office.senders).set(prover, sender) } },
+  effects: [{ _tag: "SenderNamed", prover, sender }]
+})
+
 /** How many of the leaves are proven already (ST-1); all of them where nothing is left to prove, or too little. */
 const overlapOf = ({ boundaries, tip }: Chain, { from, leaves, tooFew }: Update): Result.Result<number, Refusal> => {
   if (leaves.length === 0) return refuse("ST1_NoBlocks")
@@ -154,13 +183,21 @@ const newestPassed = (
   return given === newest.blockHash ? Result.succeed(newest) : refuse("ST2_NotThroughCheckpoint", given, newest.blockHash)
 }
 
+/** How an update reaches L1. */
+export interface Sending {
+  readonly sender: Address
+  /** Whether the call is `submitOrRevert` (ST-1). */
+  readonly revertIfLost?: boolean | undefined
+}
+
 /** Moves the tip and has the new blocks paid (ST-1 to ST-7, RW-1 to RW-6, RW-10 to RW-13). */
 export const submit = (
   chain: Chain,
   update: Update,
   proofHolds: boolean,
   baseFee: bigint,
-  now: bigint
+  now: bigint,
+  { revertIfLost = false, sender }: Sending = { sender: update.submitter }
 ): Result.Result<Outcome<Chain>, Refusal> =>
   Result.gen(function*() {
     const { parameters, tip } = chain
@@ -169,12 +206,14 @@ export const submit = (
     const overlap = yield* overlapOf(chain, update)
     if (overlap === update.leaves.length) {
       const toNumber = BlockNumber.make(chain.boundaries.get(update.from)!.number + overlap)
+      if (revertIfLost) return yield* refuse("ST1_AlreadyProven", BigInt(toNumber), BigInt(tip.number))
       return { state: chain, effects: [{ _tag: "AlreadyProven", submitter, toNumber, tipNumber: tip.number }] }
     }
     const leaves = update.leaves.slice(overlap)
     const toNumber = BlockNumber.make(tip.number + leaves.length)
     const toHash = leaves[leaves.length - 1]!.blockHash
     const checkpointId = yield* requireContinued(chain, update.checkpoints, toNumber, toHash)
+    yield* requireLead(chain, update, toNumber, sender, now)
     yield* requireProven(chain, update.system, update.mergers, proofHolds)
 
     const { bounty, effects, payee, running } = yield* designate(chain, submitter, toNumber, now)
@@ -187,7 +226,9 @@ export const submit = (
     const firstNumber = BlockNumber.make(tip.number + 1)
     const bonuses = bonusesOf(chain, update.checkpoints, leaves.map((_, i) => firstNumber + i), now)
     const elapsed = now - tip.updatedAt
-    const refunded = refund(forfeits.state, parameters, { submitter, firstNumber, blocks: leaves.length, baseFee, elapsed })
+    const proof = { system: update.system, distance: continues.number - toNumber }
+    const refundable = { ...proof, submitter, firstNumber, blocks: leaves.length, baseFee, elapsed }
+    const refunded = refund(forfeits.state, parameters, refundable)
     const order = chain.provers.order.map(({ prover }) => prover)
     const payment = { leaves, firstNumber, mergers, bonuses, submitter: payee, bounty, baseFee, order }
     const paid = reward(refunded.state, parameters, payment, now)

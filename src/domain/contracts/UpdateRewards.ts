@@ -53,6 +53,8 @@ export const mergersAfterOverlap = (mergers: ReadonlyArray<Address>, newBlocks: 
 export interface UpdateFacts {
   readonly submitter: Address
   readonly terms: SubmissionTerms
+  /** The id of the proof system. Default: 1 (RW-11). */
+  readonly system?: number | undefined
   /** The newly proven blocks, one after the other. */
   readonly blocks: ReadonlyArray<{ readonly number: BlockNumber; readonly prover: Address; readonly proverFees: Wei }>
   /** The provers that merged, one for each merge (RW-3). */
@@ -93,7 +95,10 @@ export const updateCredits = (parameters: ProtocolParameters, facts: UpdateFacts
   const window = settledAt / BigInt(parameters.redundancyWindow)
   const vault = { ...emptyVault, unallocated, protocolReserve, settlementFund, assignees, window }
   const elapsed = settledAt - (facts.updatedAt ?? settledAt)
-  const refunded = refund(vault, parameters, { submitter, firstNumber: first.number, blocks: blocks.length, baseFee, elapsed })
+  const end = blocks.at(-1)!.number
+  const proof = { system: facts.system, distance: (checkpoints.find(({ number }) => number >= end)?.number ?? end) - end }
+  const update = { submitter, firstNumber: first.number, blocks: blocks.length, baseFee, elapsed }
+  const refunded = refund(vault, parameters, { ...update, ...proof })
   const { effects } = reward(
     refunded.state,
     parameters,
