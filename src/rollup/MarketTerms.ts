@@ -7,7 +7,8 @@ import { RewardShares } from "../domain/contracts/Rewards.ts"
 import { defaulting } from "../domain/Defaulting.ts"
 import { AmountWithUnit } from "../domain/Ether.ts"
 import { type CallGas, callGasOf } from "../domain/fees/CallGas.ts"
-import { rulesFor, sizeWithin, type SizingTerms, type UpdateSize, updateSizeFor } from "../domain/fees/MarketSizing.ts"
+import type { SizingTerms, UpdateSize } from "../domain/fees/MarketSizing.ts"
+import { leadTimeFor, rulesFor, sizeWithin, updateSizeFor, withLead } from "../domain/fees/MarketSizing.ts"
 import { FiniteDuration } from "../domain/FiniteDuration.ts"
 import type { ProofSystemId } from "../domain/Proof.ts"
 import { field, valueAt } from "../platform/config/ConfigurationFields.ts"
@@ -17,6 +18,9 @@ export const [lowestBaseFee, highestBaseFeeLimit] = [10n ** 6n, 10n ** 13n]
 
 const Gas = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 30_000_000 }))
 const Amount = AmountWithUnit.check(Schema.makeFilter((wei: bigint) => wei < 1n << 79n || "less than 600,000 ETH"))
+const WithinDay = FiniteDuration.check(
+  Schema.makeFilter((time: Duration.Duration) => Duration.toDays(time) <= 1 || "at most a day")
+)
 
 export const MarketSection = Schema.Struct({
   highestBaseFee: field(
@@ -48,13 +52,28 @@ export const MarketSection = Schema.Struct({
     "Whether a block's prover fees go only to the prover that it is assigned to",
     defaulting(Schema.Boolean, false)
   ),
+  ledRuns: field(
+    "Whether L1 names a leader for each run of blocks, which may settle the run first. Default: false",
+    Schema.optionalKey(Schema.Boolean)
+  ),
+  leadTime: field(
+    "With `ledRuns`, how long only the leader may settle its run. Default: 1.5 times the provers' patience",
+    Schema.optionalKey(WithinDay.check(
+      Schema.makeFilter((time: Duration.Duration) => Duration.toSeconds(time) >= 1 || "at least a second")
+    ))
+  ),
   signalIdle: field(
     "Idle time from which flags count. Default: a little more than the provers' patience",
-    Schema.optionalKey(FiniteDuration.check(
-      Schema.makeFilter((time: Duration.Duration) => Duration.toDays(time) <= 1 || "at most a day")
-    ))
+    Schema.optionalKey(WithinDay)
   )
-})
+}).check(
+  Schema.makeFilter(({ assignedBlocks, ledRuns }) => {
+    return !(assignedBlocks && ledRuns) || "either `ledRuns` or `assignedBlocks`, because L1 cannot apply both"
+  }),
+  Schema.makeFilter(({ leadTime, ledRuns }) => {
+    return leadTime === undefined || ledRuns !== undefined || `"ledRuns": true, without which a lead time has no effect`
+  })
+)
 export type MarketSection = typeof MarketSection.Type
 
 /** The fields of `rollup.json` that the market depends on, or changes. */
@@ -127,10 +146,13 @@ export const callGasFor = ({ market }: Pick<MarketFields, "market">, system: Pro
 export const withMarketRules = <File extends MarketFields>(file: File, system: PreferredSystem): File => {
   const { checkpointInterval, market, parameters } = file
   if (market === undefined) return file
-  const { assignedBlocks, minPot, rollover, signalIdle } = market
+  const { assignedBlocks, leadTime, ledRuns, minPot, rollover, signalIdle } = market
   const settling = sizeWithin(file.settling, system.maxBlocks, checkpointInterval)
+  const sizing = sizingOf(file, market)
+  const open = rulesFor(sizing, callGasFor(file, system.id), settling.blocksPerUpdate)
+  const lead = Duration.toMillis(leadTime ?? leadTimeFor(settling.blocksPerUpdate, sizing.blockTime))
   const rules = {
-    ...rulesFor(sizingOf(file, market), callGasFor(file, system.id), settling.blocksPerUpdate),
+    ...ledRuns ? withLead(open, lead) : open,
     rollover,
     assignedBlocks,
     ...minPot === undefined ? {} : { minPot },

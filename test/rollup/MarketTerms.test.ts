@@ -69,6 +69,16 @@ describe("what follows from the highest base fee", () => {
     expect([terms.parameters.signalEpoch, advanceOf(terms)]).toEqual([1_200, 3n * 10n ** 18n])
   })
 
+  it.each([
+    [{}, undefined, 1_080],
+    [{ ledRuns: false, leadTime: "1 hour" }, undefined, 1_080],
+    [{ ledRuns: true }, 1_440, 1_680],
+    [{ ledRuns: true, leadTime: "20 minutes" }, 1_200, 1_440]
+  ])("ST-12: %j gives a lead time of %s seconds", async (fields, leadTime, signalIdle) => {
+    const rules = (await termsOf({ market: { ...market, ...fields } })).parameters.market
+    expect([rules.leadTime, rules.signalIdle]).toEqual([leadTime, signalIdle])
+  })
+
   it("a rollup's own proof system has its gas and its limit in the rules and in quotes", async () => {
     const terms = await termsOf({ market: { ...market, gas: { update: 480_000, block: 8_000 } } }, own)
     expect(terms.settling).toEqual({ blocksPerUpdate: 16, maxBlocks: 16 })
@@ -98,6 +108,9 @@ describe("a section that cannot be used", () => {
     [{ market: { ...market, advance: "-1 ETH" } }, /market\.advance: Expected/],
     [{ market: { ...market, gas: { update: 0, block: 1.5 } } }, /market\.gas\.update: .*\n.*market\.gas\.block: /],
     [{ market: { ...market, signalIdle: "2 days" } }, /market\.signalIdle: Expected at most a day/],
+    [{ market: { ...market, ledRuns: true, assignedBlocks: true } }, /market: Expected either `ledRuns` or/],
+    [{ market: { ...market, leadTime: "20 minutes" } }, /market: Expected "ledRuns": true/],
+    [{ market: { ...market, ledRuns: true, leadTime: "0 seconds" } }, /market\.leadTime: Expected at least a second/],
     [{ parameters: { submissionGas: 60_000 } }, /pay it twice: remove `parameters\.submissionGas`/],
     [{ "parameters.submissionGas": 1 }, /pay it twice/]
   ])("%j", async (changes, message) => expect(await refusal(readRollupFile(fileWith(changes)))).toMatch(message))

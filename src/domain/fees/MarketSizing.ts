@@ -61,6 +61,18 @@ export const sizeWithin = (size: UpdateSize, most: number, checkpointInterval: n
 /** How long a node waits for a full update before it sends a smaller one. From then on, the fund refunds any size. */
 export const patienceFor = (updateBlocks: number, blockTime: number): number => Math.max(Math.ceil(updateBlocks * blockTime * 5 / 4 / minute), 2) * minute
 
+/** The usual lead time (ST-12). A leader needs its node's patience, and then the time of the proof for L1. */
+export const leadTimeFor = (updateBlocks: number, blockTime: number): number => {
+  return patienceFor(updateBlocks, blockTime) * 3 / 2
+}
+
+/** The rules with led runs. Flags count only after the lead time, or a leader could make them count by waiting. */
+export const withLead = (rules: MarketRules, leadTime: number): MarketRules => ({
+  ...rules,
+  leadTime: Math.ceil(leadTime / 1_000),
+  signalIdle: Math.max(rules.signalIdle, Math.ceil((leadTime + 2 * updateTime) / 1_000))
+})
+
 /** The rules that pay for updates of so many blocks. */
 export const rulesFor = (terms: SizingTerms, gas: Pick<CallGas, "block" | "update">, blocks: number): MarketRules => ({
   refundMaxBaseFee: terms.highestBaseFee,
