@@ -41,7 +41,8 @@ const withHostFlags = Effect.fnUntraced(function*(fields: Configuration["fields"
 /** Starts the node or host, which runs until the scope closes. */
 const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configuration & Omit<Joining, "join" | "data">) {
   // Imported here, so that an invalid flag is refused before the node's code is loaded.
-  const load = Effect.promise(() => Promise.all([import("../prover/cluster/OperatorHost.ts"), import("../prover/Node.ts")]).finally(useLittleMemory))
+  const modules = () => Promise.all([import("../prover/cluster/OperatorHost.ts"), import("../prover/Node.ts")])
+  const load = Effect.tap(Effect.promise(modules), useLittleMemory)
   const { database, fields: { data = Option.none(), ...others } } = splitJoin(fields)
   const host = { ...flags, join: database }
   const isConfigured = Option.isSome(fileOf({ config, fields })) || namesNode({ config, fields })

@@ -5,7 +5,6 @@ import { existsSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
 import { fileURLToPath } from "node:url"
-import { setFlagsFromString } from "node:v8"
 import { vi } from "vitest"
 import { exitCode, runCommandLine } from "../../src/cli/commandLine.ts"
 
@@ -128,8 +127,6 @@ export const lignumHere = async (args: ReadonlyArray<string>, { settings = Conte
     return { code: exitCode(await Effect.runPromiseExit(Effect.provideContext(runCommandLine(args), settings), stopping)), ...written }
   } finally {
     for (const spy of spies) spy.mockRestore()
-    // Undoes a node's `useLittleMemory`, which would slow down all later tests of this process.
-    for (const flag of ["--heap-growing-percent=0", "--semi-space-growth-factor=2"]) setFlagsFromString(flag)
     for (const [i, name] of stopSignals.entries()) {
       for (const added of process.listeners(name).filter((each) => !listening[i]!.includes(each))) process.off(name, added)
     }

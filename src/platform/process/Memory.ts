@@ -1,18 +1,40 @@
 /**
  * Reduces the memory that this process uses.
  */
-import { Effect, Stream } from "effect"
-import { setFlagsFromString } from "node:v8"
+import { Effect, type Scope, Stream } from "effect"
+import { PerformanceObserver } from "node:perf_hooks"
+import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
 
+/** The bytes from which the space for new objects stops growing. Node would let that space take 128 MiB. */
+const enoughNewSpace = 24 * 2 ** 20
+
+export const newSpaceBytes = (): number => getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space")?.space_size ?? 0
+
 /**
- * Makes V8 collect garbage early. The heap may grow by half between collections; on a machine with much memory, Node would let it grow
- * fourfold. The space for new objects stays as large as it was when the program had loaded, so call this after loading.
+ * A running program cannot set the space's limit, but only whether the space may grow. To forbid growth for good fails:
+ * V8 shrinks the space to 2 MiB while a node is idle, and the node then spends a sixth of its CPU time on garbage.
  */
-export const useLittleMemory = (): void => {
-  setFlagsFromString("--heap-growing-percent=50")
-  setFlagsFromString("--semi-space-growth-factor=1")
+const limitNewSpace = (): void => {
+  setFlagsFromString(`--semi-space-growth-factor=${newSpaceBytes() < enoughNewSpace ? 2 : 1}`)
 }
+
+/**
+ * Makes V8 collect garbage early, until the scope closes. The heap may grow by half between collections; on a machine
+ * with much memory, Node would let it grow fourfold. Loading would be slower, so use this after loading.
+ */
+export const useLittleMemory: Effect.Effect<void, never, Scope.Scope> = Effect.suspend(() => {
+  const collections = new PerformanceObserver(limitNewSpace)
+  collections.observe({ type: "gc" })
+  setFlagsFromString("--heap-growing-percent=50")
+  limitNewSpace()
+  return Effect.addFinalizer(() =>
+    Effect.sync(() => {
+      collections.disconnect()
+      for (const usual of ["--heap-growing-percent=0", "--semi-space-growth-factor=2"]) setFlagsFromString(usual)
+    })
+  )
+})
 
 /** Bytes of a stream between two collections. */
 const collectEvery = 8 * 2 ** 20
