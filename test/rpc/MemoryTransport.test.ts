@@ -52,6 +52,17 @@ describe("ND-2: roles over the memory transport", () => {
       assert.deepStrictEqual(yield* Effect.exit(client.add({ by: 0n })), Exit.fail(new TooSmall({ least: 1n })))
     }))
 
+  it.effect("gives all readers of a stream the same view, and no copy of it", () =>
+    Effect.gen(function*() {
+      class View extends Schema.Class<View>("test/View")({ total: Schema.BigIntFromString }) {}
+      const rpcs = RpcGroup.make(Rpc.make("changes", { success: View, stream: true }))
+      const [Viewed, view] = [Context.Service("test/Viewed"), new View({ total: 1n })]
+      const role = Layer.succeed(Viewed, { changes: () => Stream.make(view) })
+      yield* Layer.build(Layer.provide(serveRole("settler", rpcs, Viewed), role))
+      const client = Context.get(yield* Layer.build(connectRole("settler", rpcs, Viewed)), Viewed)
+      assert.strictEqual((yield* Stream.runCollect(client.changes()))[0], view)
+    }).pipe(Effect.provide(MemoryTransport.layer)))
+
   it.effect("keeps a call until the role is served", () =>
     Effect.gen(function*() {
       const { client, serve } = yield* world

@@ -1,10 +1,10 @@
 /**
- * Connects roles within one process. Messages pass through the same codecs as between hosts, so that both behave alike.
+ * Connects roles within one process. Calls pass through the same codecs as between hosts, so that both behave alike.
  *
  * When a role's server stops, its running requests fail with `RpcClientError`. Later requests wait for the next server. To a caller, a
  * restart therefore looks like a lost connection.
  */
-import { Effect, Layer, Option, Queue, Schema } from "effect"
+import { Effect, Layer, Option, Queue, Schema, SchemaAST } from "effect"
 import { RpcClient, RpcClientError, type RpcMessage, type RpcSerialization, RpcServer } from "effect/rpc"
 import { type ServiceName, RoleTransport } from "./RoleTransport.ts"
 
@@ -18,7 +18,13 @@ interface Exchange {
   readonly clients: Map<number, ToClient>
 }
 
-const codecFor = Schema.toCodecJson as RpcSerialization.CodecFor
+/**
+ * A stream's items, which travel as arrays, are checked but not copied. A view holds whole proofs, and each of its
+ * readers would otherwise encode, decode and hash all of them again, several times a second.
+ */
+const checkOrEncode = (schema: Schema.Top): Schema.Top => SchemaAST.isArrays(schema.ast) ? Schema.toType(schema) : Schema.toCodecJson(schema)
+
+const codecFor = checkOrEncode as RpcSerialization.CodecFor
 
 const serverGone = (role: ServiceName) =>
   new RpcClientError.RpcClientError({
