@@ -112,6 +112,18 @@ describe("what a planner takes on", () => {
       assert.include(yield* begun, 1)
     }).pipe(Effect.provide(worldWith({}))))
 
+  virtual("OC-3: gives way at once to a peer that began the same block earlier", () =>
+    Effect.gen(function*() {
+      yield* startRoles()
+      const planner = yield* TreePlanner
+      yield* Stream.runHead(Stream.filter(planner.changes(), ({ running }) => running.some(({ to }) => to === 1)))
+      const issuedAt = (yield* Clock.currentTimeMillis) - 4_000
+      const atoms = [{ from: 0, to: 1 }]
+      yield* planner.hint({ hint: { prover: peer, capacity: 1, atoms, issuedAt, expiresAt: issuedAt + 10_000 } })
+      yield* Effect.sleep("10 millis")
+      assert.notInclude((yield* view).running.map(({ to }) => to), 1)
+    }).pipe(Effect.provide(worldWith({}))))
+
   virtual("OC-3: however much peers say of their work, the plan follows it four times a second at most", () => {
     let plans = 0
     return Effect.gen(function*() {

@@ -275,8 +275,8 @@ export class LedgerPlanner {
     return this.#planner.add({ id: this.#sharing.rankedId(proof), from: from.number, to: to.number, proof }, maker, now)
   }
 
-  hear(hint: Hint, now: number): void {
-    this.#planner.hear(hint, now)
+  hear(hint: Hint, now: number): boolean {
+    return this.#planner.hear(hint, now)
   }
 
   /**

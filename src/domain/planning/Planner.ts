@@ -176,14 +176,19 @@ export class Planner<P extends Piece> {
     return true
   }
 
-  /** Adds a registered prover's hint about its work. This node's own hints tell when its peers believe that it began. */
-  hear(hint: Hint, now: number): void {
+  /**
+   * Adds a registered prover's hint about its work. This node's own hints tell when its peers believe that it began.
+   *
+   * @returns whether this node must now give way to the hint's prover
+   */
+  hear(hint: Hint, now: number): boolean {
+    const named = hint.atoms.flatMap((range) => this.#running.get(atomKey(range)) ?? [])
     if (hint.prover === this.#settings.me.prover) {
-      for (const range of hint.atoms) {
-        const running = this.#running.get(atomKey(range))
-        if (running !== undefined && !this.#announcedAt.has(running)) this.#announcedAt.set(running, hint.issuedAt)
-      }
-    } else if (this.#strategy.listens) this.#peers.hear(hint, now)
+      for (const running of named) if (!this.#announcedAt.has(running)) this.#announcedAt.set(running, hint.issuedAt)
+      return false
+    }
+    if (this.#strategy.listens) this.#peers.hear(hint, now)
+    return named.some((running) => this.#open.has(running.atom) && this.#yields(running, now))
   }
 
   /** Resumes the work on a block that started before this planner. Returns undefined if the block needs no proof. */

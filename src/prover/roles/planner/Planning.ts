@@ -104,8 +104,9 @@ export class Planning {
   hearHint(hint: Hint): Effect.Effect<void> {
     return Effect.suspend(() => {
       const { pace, planner, time: { now, skew } } = this.parts
-      planner.hear({ ...hint, issuedAt: hint.issuedAt - skew, expiresAt: hint.expiresAt - skew }, now())
-      return pace.hinted
+      const steady = { ...hint, issuedAt: hint.issuedAt - skew, expiresAt: hint.expiresAt - skew }
+      // The loser of a collision wastes its worker until the next plan.
+      return planner.hear(steady, now()) ? pace.now : pace.hinted
     })
   }
 
