@@ -18,7 +18,7 @@ import { FeeController, FeeControllerRpcs, type FeeOptions } from "../roles/fees
 import { watchedL1 } from "../../chains/l1/L1Watch.ts"
 import { Outbox, OutboxOptions } from "../roles/outbox/Outbox.ts"
 import { watchDatabase } from "./Outages.ts"
-import { ProgressMemory } from "../roles/settler/ProgressWatch.ts"
+import { ProgressWatch } from "../roles/settler/ProgressWatch.ts"
 import { ProofExchange, ProofExchangeRpcs } from "../roles/exchange/ProofExchange.ts"
 import { ProverPool, ProverPoolRpcs } from "../roles/pool/ProverPool.ts"
 import { RewardAuditor, RewardAuditorRpcs } from "../roles/auditor/RewardAuditor.ts"
@@ -120,7 +120,7 @@ export const heedRestarts = Effect.fnUntraced(function*({ restart }: Pick<Superv
 })
 
 /** The services that the children need beside the ports. */
-export type RoleSurroundings = Roles | RollupView | Outbox | Alarms | ProofGossip | L1 | SystemsInUse | ProgressMemory
+export type RoleSurroundings = Roles | RollupView | Outbox | Alarms | ProofGossip | L1 | SystemsInUse | ProgressWatch
 
 /** The seven roles as supervised children, in the order in which they are started. */
 export const roleChildren: ReadonlyArray<Child<NodePorts | RoleSurroundings | RoleTransport>> = [
@@ -147,7 +147,7 @@ export const roleSurroundings: Effect.Effect<Context.Context<RoleSurroundings>, 
   const roles = yield* Layer.build(
     Layer.mergeAll(
       connectRoles,
-      ProgressMemory.layer,
+      Layer.sync(ProgressWatch.key, () => new ProgressWatch()),
       Layer.merge(outbox, SystemsInUse.layer).pipe(Layer.provideMerge(RollupView.layer), Layer.provideMerge(watchedL1), Layer.provideMerge(alarms))
     )
   ).pipe(

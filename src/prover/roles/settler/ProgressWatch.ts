@@ -2,9 +2,10 @@
  * Raises an alarm when checkpoints wait and nothing brings the next update closer, and when a
  * quarantined job holds up the tip. `domain/settling/Awaited.ts` and `Stall.ts` decide.
  *
- * It runs in the settler, but not in the settler's loop, which may be what hangs.
+ * It runs in the settler, but not in the settler's loop, which may be what hangs. The watch outlives the settler, so
+ * that a restart neither hides a stall nor passes for progress.
  */
-import { Clock, Context, Duration, Effect, Layer, Option, Stream } from "effect"
+import { Clock, Context, Duration, Effect, Option, Stream } from "effect"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
 import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import type { Activity } from "../../../domain/settling/Activity.ts"
@@ -22,21 +23,6 @@ import { type Job, Jobs, type JobsView } from "../../jobs/Jobs.ts"
 import { aboutOf } from "../../jobs/ProofJobs.ts"
 import { runningProofs } from "../pool/ProverPool.ts"
 
-/** What the watch has learnt. It outlives the settler, so that a restart does not hide a stall. */
-export class ProgressMemory extends Context.Service<ProgressMemory, {
-  /** The hash of the tip that `stall` and `lastFailure` are about. */
-  tip: string | undefined
-  stall: StallMemory
-  lastFailure: string | undefined
-  /** The longest time that a job of each kind has taken, in milliseconds. */
-  readonly longestJobs: Map<string, number>
-}>()("lignum/ProgressMemory") {
-  static readonly layer: Layer.Layer<ProgressMemory> = Layer.sync(
-    ProgressMemory,
-    () => ({ tip: undefined, stall: noStall, lastFailure: undefined, longestJobs: new Map() })
-  )
-}
-
 /** The most quarantined jobs to look at, the newest first. */
 const mostQuarantined = 1_000
 
@@ -49,33 +35,39 @@ const lookInterval = Duration.seconds(5)
 const lastFailureOf = ({ attempts, reason }: Job): string => excerpt(attempts.findLast(({ outcome }) => outcome === "failed")?.reason ?? reason)
 
 export class ProgressWatch {
-  readonly #policy: SettlingPolicy
-  readonly #memory: ProgressMemory["Service"]
+  static readonly key = Context.Service<ProgressWatch>("lignum/ProgressWatch")
+
+  /** The hash of the tip that `#stall` and `#lastFailure` are about. */
+  #tip: string | undefined
+  #stall: StallMemory = noStall
+  #lastFailure: string | undefined
+  /** The longest time that a job of each kind has taken, in milliseconds. */
+  readonly #longestJobs = new Map<string, number>()
   #activity: Activity = { _tag: "Starting" }
   #planner: PlannerView | undefined
   #pool: JobsView | undefined
   /** The job that `JobQuarantined` is about. */
   #blocking: Job | undefined
-  #lookedAt: number | undefined
   /** By `uptime`: when the last view of the jobs came, and before when each running job had not begun. */
   #heardAt = -Infinity
   #begunAfter: ReadonlyMap<string, number> = new Map()
 
-  constructor(policy: SettlingPolicy, memory: ProgressMemory["Service"]) {
-    this.#policy = policy
-    this.#memory = memory
-  }
-
   /** Looks at most once in each `tick`. The settler passes on its activity and the planner's view. */
-  readonly run = Effect.fnUntraced(function*(this: ProgressWatch, tick: Duration.Input) {
+  readonly run = Effect.fnUntraced(function*(this: ProgressWatch, policy: SettlingPolicy, tick: Duration.Input) {
     const [fibers, rollup, wakeup] = [yield* RoleFibers, yield* RollupView, new Wakeup()]
     for (const [kind, time] of Object.entries((yield* ProofSystem).usualTimes ?? {})) this.#noteTime(kind, time)
     yield* fibers.fork(Stream.runForEach((yield* Jobs).changes, (view) => this.#hearJobs(view)))
     yield* fibers.fork(wakeup.follow(rollup.changes))
+    let lookedAt: number | undefined
     return yield* wakeup.loop(Effect.gen({ self: this }, function*() {
       const { checkpoints, tip } = yield* rollup.present
       yield* this.#lookAtQuarantine()
-      yield* this.#lookAtProgress(tip, checkpoints.length > 0)
+      // A revert takes the checkpoints away, and does not move the tip. The times go on when new ones wait.
+      if (this.#tip !== tip.hash) [this.#tip, this.#stall, this.#lastFailure] = [tip.hash, noStall, undefined]
+      const [isWatched, at] = [checkpoints.length > 0 && !(yield* isBlocked("SettlingStalled")), yield* uptime]
+      const stalled = isWatched ? yield* this.#lookAtProgress(policy, tip.number, at - (lookedAt ?? at)) : undefined
+      lookedAt = at
+      yield* (yield* Alarms).observe("progress", stalled)
       const isIdle = checkpoints.length === 0 && !this.#blocking && (this.#pool?.counts.quarantined ?? 0) === 0
       return isIdle ? Duration.infinity : Duration.max(Duration.fromInputUnsafe(tick), lookInterval)
     }))
@@ -83,7 +75,7 @@ export class ProgressWatch {
 
   hearActivity(activity: Activity): void {
     this.#activity = activity
-    if (activity._tag === "Failed") this.#memory.lastFailure = excerpt(activity.message)
+    if (activity._tag === "Failed") this.#lastFailure = excerpt(activity.message)
   }
 
   hearPlanner(view: PlannerView): void {
@@ -111,8 +103,7 @@ export class ProgressWatch {
   }
 
   #noteTime(kind: string, time: number): void {
-    const { longestJobs } = this.#memory
-    longestJobs.set(kind, Math.max(longestJobs.get(kind) ?? 0, time))
+    this.#longestJobs.set(kind, Math.max(this.#longestJobs.get(kind) ?? 0, time))
   }
 
   readonly #lookAtQuarantine = Effect.fnUntraced(function*(this: ProgressWatch) {
@@ -130,37 +121,26 @@ export class ProgressWatch {
     yield* (yield* Alarms).observe("quarantine", about && { _tag: "JobQuarantined", ...about })
   })
 
-  readonly #lookAtProgress = Effect.fnUntraced(function*(this: ProgressWatch, tip: PlannerView["tip"], checkpointsWait: boolean) {
-    const memory = this.#memory
-    const at = yield* uptime
-    const elapsed = at - (this.#lookedAt ?? at)
-    this.#lookedAt = at
-    // A revert takes the checkpoints away, and does not move the tip. The times go on when new ones wait.
-    if (memory.tip !== tip.hash) Object.assign(memory, { tip: tip.hash, stall: noStall, lastFailure: undefined })
-    const isWatched = checkpointsWait && !(yield* isBlocked("SettlingStalled"))
-    if (!isWatched) return yield* (yield* Alarms).observe("progress", undefined)
-    // A settler that has just started knows nothing yet. Its first step would pass for progress.
-    const isNews = (this.#activity._tag !== "Starting" && this.#pool !== undefined) || memory.stall.stalledAt === undefined
-    if (isNews) memory.stall = afterWaiting(memory.stall, this.#awaited(tip.number, yield* Clock.currentTimeMillis), elapsed)
-    const { stalledAt } = memory.stall
-    const about = stalledAt && { tip: tip.number, reason: stalledAt.reason, cure: stalledAt.cure }
-    yield* (yield* Alarms).observe("progress", about && { _tag: "SettlingStalled", ...about })
-  })
-
-  #awaited(tip: number, now: number) {
-    const pool = this.#pool
-    return awaitedBy({
+  readonly #lookAtProgress = Effect.fnUntraced(function*(
+    this: ProgressWatch,
+    { parameters, patience }: SettlingPolicy,
+    tip: PlannerView["tip"]["number"],
+    elapsed: number
+  ) {
+    const awaited = awaitedBy({
       tip,
-      now,
+      now: yield* Clock.currentTimeMillis,
       activity: this.#activity,
-      lastFailure: this.#memory.lastFailure,
+      lastFailure: this.#lastFailure,
       planner: this.#planner,
-      running: pool === undefined ? [] : runningProofs(pool),
-      queued: pool?.counts.ready ?? 0,
-      longestJobs: this.#memory.longestJobs,
-      patience: this.#policy.patience,
-      raceLength: 1_000 * this.#policy.parameters.idleFallback,
-      raiseTime: 1_000 * raiseTime(this.#policy.parameters)
+      running: this.#pool === undefined ? [] : runningProofs(this.#pool),
+      queued: this.#pool?.counts.ready ?? 0,
+      longestJobs: this.#longestJobs,
+      patience,
+      raceLength: 1_000 * parameters.idleFallback,
+      raiseTime: 1_000 * raiseTime(parameters)
     })
-  }
+    const { stalledAt } = this.#stall = afterWaiting(this.#stall, awaited, elapsed)
+    return stalledAt && { _tag: "SettlingStalled", tip, reason: stalledAt.reason, cure: stalledAt.cure } as const
+  })
 }

@@ -32,11 +32,11 @@ import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
 import type { RoleTransport } from "../../rpc/RoleTransport.ts"
 import { Store } from "../../store/Store.ts"
 import { FeeController } from "../fees/FeeController.ts"
-import { type Ended, Outbox, type OutboxOptions } from "../outbox/Outbox.ts"
+import { type Ended, Outbox, type OutboxOptions, type OutboxState } from "../outbox/Outbox.ts"
 import { TreePlanner } from "../planner/TreePlanner.ts"
 import { FactReader } from "./FactReader.ts"
 import { watchOffice } from "./OfficeWatch.ts"
-import { ProgressMemory, ProgressWatch } from "./ProgressWatch.ts"
+import { ProgressWatch } from "./ProgressWatch.ts"
 import { RedundancyTurns } from "./RedundancyTurns.ts"
 import { SettlerLoop } from "./SettlerLoop.ts"
 
@@ -162,7 +162,8 @@ const settle = Effect.fnUntraced(function*(policy: SettlingPolicy, progress: Pro
     const flags = Stream.map((yield* FeeController).changes(), ({ flagging }) => facts.flagging = flagging ?? undefined)
     yield* fibers.fork(loop.wakeup.follow(Stream.changes(flags)))
   }
-  yield* fibers.fork(followOutbox(loop, policy, show))
+  const sent = Stream.tap((yield* Outbox).changes, (state) => hearOutbox(loop, state, show))
+  yield* fibers.fork(loop.wakeup.follow(sent))
 
   return yield* loop.wakeup.loop(Effect.gen(function*() {
     if (known === undefined) return Duration.infinity
@@ -174,36 +175,27 @@ const settle = Effect.fnUntraced(function*(policy: SettlingPolicy, progress: Pro
   }))
 })
 
-const followOutbox = Effect.fnUntraced(function*(loop: SettlerLoop, policy: SettlingPolicy, show: Show) {
-  let heard: Ended | undefined
-  yield* Stream.runForEach(
-    Stream.zipWithIndex((yield* Outbox).changes),
-    Effect.fnUntraced(function*([state, index]) {
-      const { balance = null, lastEnded, pending } = state
-      // The first state's transaction has ended before this settler began.
-      if (lastEnded !== undefined && lastEnded !== heard && index > 0) yield* hearEnd(loop, policy, lastEnded, show)
-      heard = lastEnded
-      loop.hearOutbox(state, yield* uptime)
-      const { outgoing } = pending ?? {}
-      const inFlight = outgoing && { kind: outgoing.kind, subject: outgoing.subject, hash: outgoing.newest.hash }
-      // Once the outbox is free, the loop's next step tells what the settler does.
-      const isBusy = pending !== undefined || state.obstacle !== undefined
-      yield* show({ balance, inFlight: inFlight ?? null, ...isBusy ? { activity: loop.activity } : {} })
-      if (pending !== undefined) yield* loop.trace.waits(pending.outgoing, pending.activity)
-      yield* loop.wakeup.ring
-    })
-  )
+const hearOutbox = Effect.fnUntraced(function*(loop: SettlerLoop, state: OutboxState, show: Show) {
+  const { balance = null, obstacle, pending } = state
+  const ended = loop.hearOutbox(state, yield* uptime)
+  if (ended !== undefined) yield* hearEnd(loop, ended, show)
+  const { outgoing } = pending ?? {}
+  const inFlight = outgoing && { kind: outgoing.kind, subject: outgoing.subject, hash: outgoing.newest.hash }
+  // Once the outbox is free, the loop's next step tells what the settler does.
+  const isBusy = pending !== undefined || obstacle !== undefined
+  yield* show({ balance, inFlight: inFlight ?? null, ...isBusy ? { activity: loop.activity } : {} })
+  if (pending !== undefined) yield* loop.trace.waits(pending.outgoing, pending.activity)
 })
 
 /** Counts the race of an update that has ended, and logs its cost if a rival has continued its tip instead. */
-const hearEnd = Effect.fnUntraced(function*(loop: SettlerLoop, policy: SettlingPolicy, ended: Ended, show: Show) {
+const hearEnd = Effect.fnUntraced(function*(loop: SettlerLoop, ended: Ended, show: Show) {
   const { outgoing, paid, succeeded } = ended
   yield* loop.trace.ended(outgoing, succeeded)
   if (outgoing.kind !== "update") return
   if (succeeded) yield* show({ lastSettled: outgoing.block })
   const events = (yield* (yield* RollupView).present).updates.map(({ event }) => event)
   const won = events.some(({ at }) => outgoing.variants.some(({ hash }) => hash === at.transaction))
-  if (succeeded && hasFund(policy.parameters)) loop.countRace(won, yield* uptime)
+  if (succeeded && hasFund((yield* SettlerOptions).parameters)) loop.countRace(won, yield* uptime)
   const rival = events.findLast(({ from }) => outgoing.key.startsWith(from.hash))
   if (won || rival === undefined || paid === 0n) return
   const { newest: { hash: transaction }, subject } = outgoing
@@ -220,7 +212,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
     Effect.gen(function*() {
       const [options, tick, l1, fibers] = [yield* SettlerOptions, yield* SettlerTick, yield* L1, yield* RoleFibers]
       const policy = yield* policyOf(options)
-      const progress = new ProgressWatch(policy, yield* ProgressMemory)
+      const progress = yield* ProgressWatch.key
       const unknown = { redundancy: null, turn: null, balance: null, inFlight: null, lastSettled: null }
       const status = yield* SubscriptionRef.make(new SettlerStatus({ ...unknown, activity: { _tag: "Starting" } }))
       const show: Show = (part) =>
@@ -229,7 +221,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
           return new SettlerStatus({ ...now, ...part })
         })
 
-      yield* fibers.fork(progress.run(tick))
+      yield* fibers.fork(progress.run(policy, tick))
       yield* fibers.fork((yield* Outbox).run(tick))
       yield* fibers.fork(settle(policy, progress, show))
       yield* fibers.fork(watchOffice)

@@ -38,7 +38,7 @@ import { startOf, type UpdatePlan } from "../../../domain/settling/UpdatePlan.ts
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { type Failure, makeOrObstacle } from "../outbox/OrObstacle.ts"
-import { Outbox, type OutboxState } from "../outbox/Outbox.ts"
+import { type Ended, Outbox, type OutboxState } from "../outbox/Outbox.ts"
 import { assemble, type Draft, expectedOf, valuation } from "./Assembly.ts"
 import { Estimates, subjectOf } from "./Estimates.ts"
 import type { FactReader } from "./FactReader.ts"
@@ -80,7 +80,7 @@ export class SettlerLoop {
   readonly #orObstacle = makeOrObstacle("settle")
   #state: State = waiting
   #memory: SettlingMemory
-  #outbox: OutboxState = { isKnown: false }
+  #outbox: OutboxState | undefined
   #activity: Activity = { _tag: "Starting" }
   #updateEndedAt = -Infinity
 
@@ -93,16 +93,18 @@ export class SettlerLoop {
 
   /** What the operator sees (ND-5). Unless the settler assembles, the outbox's work is what it waits for. */
   get activity(): Activity {
-    const { obstacle, pending } = this.#outbox
+    const { obstacle, pending } = this.#outbox ?? {}
     if (this.#state._tag === "Assembling") return this.#activity
     return obstacle ?? (pending === undefined ? this.#activity : { _tag: "Sending", transaction: pending.activity })
   }
 
-  hearOutbox(outbox: OutboxState, now: number): void {
-    const hasEnded = outbox.lastEnded !== this.#outbox.lastEnded
-    if (hasEnded && outbox.lastEnded?.outgoing.kind === "update") this.#updateEndedAt = now
-    if (hasEnded && this.#state._tag === "Offered") this.#state = waiting
+  /** Returns the transaction that has just ended. The first state's one has ended before this settler began. */
+  hearOutbox(outbox: OutboxState, now: number): Ended | undefined {
+    const ended = outbox.lastEnded === (this.#outbox ?? outbox).lastEnded ? undefined : outbox.lastEnded
+    if (ended?.outgoing.kind === "update") this.#updateEndedAt = now
+    if (ended !== undefined && this.#state._tag === "Offered") this.#state = waiting
     this.#outbox = outbox
+    return ended
   }
 
   /** Counts an update that L1 has included. It has won if it moved the tip. */
@@ -144,7 +146,7 @@ export class SettlerLoop {
   })
 
   get #isOutboxFree(): boolean {
-    const { isKnown, obstacle, pending } = this.#outbox
+    const { isKnown = false, obstacle, pending } = this.#outbox ?? {}
     return isKnown && obstacle === undefined && pending === undefined
   }
 
