@@ -7,13 +7,12 @@ import type { Emission } from "../../../domain/contracts/Emission.ts"
 import { type CreditLine, earningsOf, updateCredits } from "../../../domain/contracts/UpdateRewards.ts"
 import { gasOfLostRace, gasOfUpdate, shapeOf, type UpdateShape } from "../../../domain/fees/ReceiptGas.ts"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
-import type { Bid } from "../../../domain/outbox/Bid.ts"
+import { remembered } from "../../../domain/Remembered.ts"
 import { afterRace, startsYielded } from "../../../domain/settling/LostRaces.ts"
 import { headStartsBehind, heldBack, leastHeadStart, released } from "../../../domain/settling/RaceOrder.ts"
-import { decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type SettlingStep } from "../../../domain/settling/Settling.ts"
-import { chooseUpdate, type Estimate } from "../../../domain/settling/UpdateChoice.ts"
+import { decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type Submit } from "../../../domain/settling/Settling.ts"
+import { chooseUpdate, type UpdateChoice } from "../../../domain/settling/UpdateChoice.ts"
 import type { UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
-import type { Weight } from "../../../domain/outbox/NextStep.ts"
 import type { Books } from "../Books.ts"
 import { type Draws, drawsOf } from "../Draws.ts"
 import type { Market } from "../Market.ts"
@@ -39,25 +38,17 @@ interface Settler extends Team {
 interface Proposal {
   readonly settler: Settler
   readonly provers: ReadonlyArray<Prover>
-  readonly step: Extract<SettlingStep, { readonly _tag: "Submit" }>
+  readonly plan: UpdatePlan
   readonly atAnyPrice: boolean
   readonly proofs: ReadonlyArray<BlockProof>
-  readonly mergers: ReadonlyArray<Address>
-  /** With the zero address as the submitter. */
-  readonly credits: ReadonlyArray<CreditLine>
+  /** The credits of the update's first blocks, with the zero address as the submitter. */
+  readonly creditsOf: (blocks: number) => ReadonlyArray<CreditLine>
 }
 
-interface Racer {
+/** A prover, and the update that it wants to send. */
+interface Racer extends Proposal {
   readonly prover: Prover
-  readonly proposal: Proposal
   readonly sendsAt: number
-}
-
-/** The update that a racer sends. */
-interface Offer {
-  readonly proposal: Proposal
-  readonly transaction: Weight
-  readonly bid: Bid
 }
 
 /** Seconds until a node has seen an L1 block, on average. */
@@ -69,9 +60,7 @@ const moment = 0.01
 /** Seconds between looks at an update that a node holds back. A real node looks every second. */
 const restTime = 60
 
-const shapeIn = ({ proofs, step: { plan } }: Proposal): UpdateShape => {
-  return shapeOf(proofs.length, plan.end.number, plan.checkpoints)
-}
+const shapeIn = (plan: UpdatePlan): UpdateShape => shapeOf(plan.pieces.length, plan.end.number, plan.checkpoints)
 
 const settlerOf = (team: Team, { maxHeaders, rollup: { parameters } }: Market): Settler => {
   const { blocksPerUpdate, maxBlocks, patience, when } = team.provers[0]!.group.settling
@@ -119,20 +108,20 @@ export class Race {
     let winner: Racer | undefined
     for (const racer of racers) {
       if (racer.sendsAt > this.#chain.second + moment || (winner !== undefined && this.#market.seesPending)) break
-      if (!racer.prover.canSend || racer.prover.ready!.isHeld) continue
-      const offered = this.#offerOf(racer)
-      if (offered === undefined) {
-        racer.prover.ready = heldBack(racer.prover.ready!)
+      const { prover } = racer
+      if (!prover.canSend || prover.ready!.isHeld) continue
+      const { bid, plan, weight } = this.#choose(racer, prover)
+      if (Result.isFailure(bid)) {
+        prover.ready = heldBack(prover.ready!)
         continue
       }
-      const lost = winner && gasOfLostRace(this.#market.gas, shapeIn(offered.proposal))
-      racer.prover.payFor(this.#market.mergeTime)
-      racer.prover.send(offered.transaction, offered.bid, lost)
+      prover.payFor(this.#market.mergeTime)
+      prover.send(weight, bid.success, winner && gasOfLostRace(this.#market.gas, shapeIn(plan)))
       if (winner !== undefined) this.#books.counts.lostRaces++
-      racer.prover.lostRaces = afterRace(racer.prover.lostRaces, winner === undefined, 1_000 * this.#chain.second)
-      winner ??= { ...racer, proposal: offered.proposal }
+      prover.lostRaces = afterRace(prover.lostRaces, winner === undefined, 1_000 * this.#chain.second)
+      winner ??= { ...racer, plan, proofs: racer.proofs.slice(0, plan.pieces.length) }
     }
-    if (winner !== undefined) return { proofs: winner.proposal.proofs, effects: this.#submit(winner) }
+    if (winner !== undefined) return { proofs: winner.proofs, effects: this.#submit(winner) }
     if (racers.at(-1)!.sendsAt > this.#chain.second + moment) return undefined
     for (const { atAnyPrice, provers, settler } of proposals) {
       if (atAnyPrice && provers.every(({ canSend }) => canSend))
@@ -148,46 +137,31 @@ export class Race {
     const proven = network.provenFromTip(policy.maxBlocks)
     const wantsRaiseOf = provers.every(({ wantsRaise }) => wantsRaise) ? multiplierNow(this.#chain) : undefined
     const facts = { now: 1_000 * second, rollup, heaviest: proven.map(({ piece }) => piece), wantsRaiseOf }
-    const decide = (deciding: ReadonlyArray<Prover>): ReadonlyArray<Proposal> => {
-      if (deciding[0] === undefined) return []
-      const { atAnyPrice, memory, step } = decideSettling(settler.memory, facts, {
-        ...policy,
-        me: deciding[0].address
-      })
+    const holder = Option.getOrUndefined(rollup.turn.holder)
+    const alike = holder === undefined ? [provers] : Map.groupBy(provers, ({ address }) => address === holder).values()
+    return [...alike].flatMap((deciding): ReadonlyArray<Proposal> => {
+      const me = deciding[0]!.address
+      const { atAnyPrice, memory, step } = decideSettling(settler.memory, facts, { ...policy, me })
       settler.memory = memory
       if (step._tag !== "Submit") return []
       const proofs = proven.slice(0, step.plan.pieces.length)
-      // The prover of a block merges it with the blocks before.
-      const mergers = this.#market.system.merges ? proofs.slice(1).map(({ leaf }) => leaf.prover) : []
-      return [{
-        settler,
-        provers: deciding,
-        step,
-        atAnyPrice,
-        proofs,
-        mergers,
-        credits: this.#creditsOf(step, proofs, mergers)
-      }]
-    }
-    const holder = Option.getOrUndefined(rollup.turn.holder)
-    if (holder === undefined) return decide(provers)
-    return [
-      ...decide(provers.filter(({ address }) => address === holder)),
-      ...decide(provers.filter(({ address }) => address !== holder))
-    ]
+      const creditsOf = remembered((blocks: number) => this.#creditsOf(step, proofs.slice(0, blocks)), String)
+      return [{ settler, provers: deciding, plan: step.plan, atAnyPrice, proofs, creditsOf }]
+    })
   }
 
-  #creditsOf(
-    { open, terms }: Proposal["step"],
-    proofs: ReadonlyArray<BlockProof>,
-    mergers: ReadonlyArray<Address>
-  ) {
+  /** The prover of a block merges it with the blocks before. */
+  #mergersOf(proofs: ReadonlyArray<BlockProof>): ReadonlyArray<Address> {
+    return this.#market.system.merges ? proofs.slice(1).map(({ leaf }) => leaf.prover) : []
+  }
+
+  #creditsOf({ open, terms }: Submit, proofs: ReadonlyArray<BlockProof>): ReadonlyArray<CreditLine> {
     const { at, gasMarket, state: { parameters, provers, tip, vault } } = this.#chain
     return updateCredits(parameters, {
       submitter: zeroAddress,
       terms,
       blocks: proofs.map(({ leaf }, i) => ({ ...leaf, number: BlockNumber.make(tip.number + 1 + i) })),
-      mergers,
+      mergers: this.#mergersOf(proofs),
       settledAt: at,
       baseFee: gasMarket.baseFee,
       checkpoints: open.map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })),
@@ -213,42 +187,23 @@ export class Race {
       // A prover that has switched its head start off outbids the others.
       const tie = given !== undefined && Duration.isZero(given) ? before / all / 2 : (1 + before / all) / 2
       const ready = prover.ready?.of === tip.hash ? prover.ready : { of: tip.hash, at: earliest }
-      prover.ready = ready.isHeld && this.#offerOf({ prover, proposal }) ? released(ready, earliest) : ready
+      const isReleased = ready.isHeld && prover.canSend && Result.isSuccess(this.#choose(proposal, prover).bid)
+      prover.ready = isReleased ? released(ready, earliest) : ready
       const starts = headStartsBehind(before) + startsYielded(parameters, prover.lostRaces, all, 1_000 * second)
       const sendsAt = Math.max(earliest, prover.ready.at + starts * headStart) + moment * tie
-      return { prover, proposal, sendsAt }
+      return { ...proposal, prover, sendsAt }
     })
   }
 
-  #estimate(proposal: Proposal, { address }: Prover): Estimate {
-    const [{ credits }, gas] = [proposal, gasOfUpdate(this.#market.gas, shapeIn(proposal))]
-    return { gas, worth: earningsOf(credits, address) + earningsOf(credits, zeroAddress) }
+  #choose({ atAnyPrice, creditsOf, plan, settler }: Proposal, prover: Prover): UpdateChoice {
+    return chooseUpdate(plan, { ...settler.policy, bidFor: (weight) => prover.weigh(weight, atAnyPrice) }, (part) => {
+      const credits = creditsOf(part.pieces.length)
+      const worth = earningsOf(credits, prover.address) + earningsOf(credits, zeroAddress)
+      return { gas: gasOfUpdate(this.#market.gas, shapeIn(part)), worth }
+    })
   }
 
-  /** The part of a proposal that a plan covers. */
-  #cut(proposal: Proposal, plan: UpdatePlan): Proposal {
-    if (plan === proposal.step.plan) return proposal
-    const step = { ...proposal.step, plan }
-    const proofs = proposal.proofs.slice(0, plan.pieces.length)
-    const mergers = proposal.mergers.slice(0, proofs.length - 1)
-    return { ...proposal, step, proofs, mergers, credits: this.#creditsOf(step, proofs, mergers) }
-  }
-
-  #offerOf({ proposal, prover }: Omit<Racer, "sendsAt">): Offer | undefined {
-    if (!prover.canSend) return undefined
-    const { atAnyPrice, settler, step } = proposal
-    const { bid, plan, weight } = chooseUpdate(
-      step.plan,
-      { ...settler.policy, bidFor: (transaction) => prover.weigh(transaction, atAnyPrice) },
-      (part) => this.#estimate(this.#cut(proposal, part), prover)
-    )
-    if (Result.isFailure(bid)) return undefined
-    return { proposal: this.#cut(proposal, plan), transaction: weight, bid: bid.success }
-  }
-
-  #submit(
-    { proposal: { mergers, proofs, step }, prover: { address: submitter } }: Racer
-  ): ReadonlyArray<Emission> {
+  #submit({ plan: { checkpoints, end }, proofs, prover: { address: submitter } }: Racer): ReadonlyArray<Emission> {
     const { at, gasMarket: { baseFee }, second, state: { tip } } = this.#chain
     for (const { prover } of proofs.slice(1)) prover.payFor(this.#market.mergeTime)
     const leaves = proofs.map(({ leaf }) => leaf)
@@ -258,10 +213,10 @@ export class Race {
       tooFew: 0,
       from: tip.hash,
       leaves,
-      mergers,
-      checkpoints: step.plan.checkpoints
+      mergers: this.#mergersOf(proofs),
+      checkpoints
     }
-    this.#books.update(second, step.plan.end.number)
+    this.#books.update(second, end.number)
     return this.#chain.call({ _tag: "SubmitUpdate", sender: submitter, at, update, proofHolds: true, baseFee })
   }
 }
