@@ -30,9 +30,13 @@ export const configurationOrOperator = {
   ...configuration,
   fields: {
     ...configuration.fields,
-    join: Flag.String("join").pipe(Flag.withDescription("Rollup's join.json, or postgres://… of an operator with several hosts"), Flag.optional)
+    join: Flag.String("join").pipe(Flag.withDescription("Rollup's join.json. A postgres:// URL here works like --database-file"), Flag.optional)
   },
-  joinFile: Flag.String("join-file").pipe(Flag.withDescription("Like --join postgres://…, but read the URL from this file of mode 600"), Flag.optional)
+  joinFile: Flag.String("database-file").pipe(
+    Flag.withAlias("join-file"),
+    Flag.withDescription("File of mode 600 with the postgres:// URL of an operator's hosts"),
+    Flag.optional
+  )
 }
 
 export interface Configuration {

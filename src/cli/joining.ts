@@ -19,7 +19,7 @@ const isPlace = Schema.makeFilter((text: string) =>
   Number(placePattern.exec(text)?.[2] ?? Number.POSITIVE_INFINITY) <= 65_535 || "an address like 0.0.0.0:4600, where port 0 picks a free one"
 )
 
-/** Flags of a joining host, beside `--join`, `--join-file` and `--data`. Beside a configuration, each sets its field. */
+/** Flags of a joining host, beside `--join`, `--database-file` and `--data`. Beside a configuration, each sets its field. */
 export const joining = {
   role: Flag.Literals("role", ["prover", "control"]).pipe(
     Flag.withDescription("Role of this host: prover or control; repeatable (default: prover)"),
@@ -106,12 +106,12 @@ export const asFields = (flags: Omit<Joining, "join" | "joinFile" | "data">): Re
 /** Turns the flags into the host's settings. */
 export const settingsOf = Effect.fnUntraced(function*(given: Joining) {
   const { join, joinFile } = given
-  if (Option.isSome(join) && Option.isSome(joinFile)) return yield* unfit("--join and --join-file both name the operator's database: give only one of them")
+  if (Option.isSome(join) && Option.isSome(joinFile)) return yield* unfit("--join and --database-file both name the operator's database: give only one of them")
   const database = Option.isSome(join)
     ? Redacted.make(join.value)
     : Option.isSome(joinFile)
     ? yield* readDatabaseFile(resolve(joinFile.value))
-    : yield* unfit("no database given: pass --join or --join-file to join an operator, or --config to run a separate node")
+    : yield* unfit("no database given: pass --database-file to join an operator, or --config to run a separate node")
   const [folder = devnetKeysDirectory, ...folders] = given.keys
   const [first = "prover", ...more] = new Set(given.role)
   return {

@@ -85,6 +85,6 @@ export const node = Command.make(
   Command.withExamples([
     { command: "lignum node --config prover.json", description: "Log as text to standard error" },
     { command: "lignum node --config prover.json --json", description: "Log as JSON to standard output" },
-    { command: "lignum node --role prover --join postgres://lignum:…@db/lignum --keys ./keys", description: "Add a proving host to an operator" }
+    { command: "lignum node --role prover --database-file database.url --keys ./keys", description: "Add a proving host to an operator" }
   ])
 )

@@ -91,7 +91,7 @@ export const makeHosts = Effect.fnUntraced(function*(
   const databaseFile = databaseFileIn(operator.data)
   yield* writePrivateFile(databaseFile, database)
   const joining = (host: number) => [
-    "--join-file",
+    "--database-file",
     databaseFile,
     "--name",
     hostName(host),

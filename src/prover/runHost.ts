@@ -27,7 +27,7 @@ const JoiningHost = Schema.Struct({
 export type JoiningHost = typeof JoiningHost.Encoded
 
 /**
- * Runs a host that joins an operator, as `lignum node --join` does, until it is interrupted. It takes
+ * Runs a host that joins an operator, as `lignum node --database-file` does, until it is interrupted. It takes
  * the operator's configuration from the database.
  *
  * @example

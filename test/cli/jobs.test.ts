@@ -183,7 +183,7 @@ describe("lignum jobs", () => {
         assert.match(replay.stderr, /--keys DIR/)
 
         yield* Effect.promise(() => storeProofs(PostgresDatabase.layer(url)))
-        const onHosts = (...words) => Effect.promise(async () => lastLine(await run(...words, "--join-file", file, "--json")))
+        const onHosts = (...words) => Effect.promise(async () => lastLine(await run(...words, "--database-file", file, "--json")))
         assert.deepStrictEqual(yield* onHosts("retry", "--all"), { jobs: [bad] })
         assert.deepStrictEqual(yield* onHosts("forget", "2"), { block: 2, jobs: [bad], proofs: 2 })
         assert.include(yield* onHosts("forget", "1"), { proofs: 1 })

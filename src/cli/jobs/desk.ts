@@ -148,7 +148,7 @@ export const openDesk = Effect.fnUntraced(function*({ config, fields, joinFile }
   const { database } = splitJoin(fields)
   if ([config, database, joinFile].filter(Option.isSome).length > 1) {
     return yield* new JobsOutOfReach({
-      reason: "say whose jobs: give only one of --config FILE (a node's), --join URL or --join-file FILE (an operator's hosts')"
+      reason: "say whose jobs: give only one of --config FILE (a node's) or --database-file FILE (an operator's hosts')"
     })
   }
   if (Option.isNone(database) && Option.isNone(joinFile)) {

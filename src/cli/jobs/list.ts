@@ -51,6 +51,6 @@ export const jobsList = Command.make(
   Command.withDescription("List the jobs of a node, or of an operator's hosts"),
   Command.withExamples([
     { command: "lignum jobs list --config prover.json", description: "List a node's jobs" },
-    { command: "lignum jobs list --join-file database.url --state quarantined", description: "List the jobs that need the operator" }
+    { command: "lignum jobs list --database-file database.url --state quarantined", description: "List the jobs that need the operator" }
   ])
 )

@@ -218,7 +218,7 @@ export class NodeConfig extends Schema.Class<NodeConfig>("lignum/NodeConfig")({
   telemetry: Schema.optionalKey(Schema.Struct({
     otlp: field("Send blocks' traces by OTLP over HTTP to this URL, like http://127.0.0.1:4318", Schema.optionalKey(HttpUrl))
   })),
-  /** Makes the node the first host of a cluster. `lignum node --join` adds the others. */
+  /** Makes the node the first host of a cluster. `lignum node --database-file` adds the others. */
   cluster: Schema.optionalKey(ClusterConfig)
 }) {}
 
