@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 pragma solidity 0.8.37;
 
+import {SafeCastLib} from "solady/utils/SafeCastLib.sol";
 import {integerExponential} from "./Exponential.sol";
 import {IReputation} from "./interfaces/IReputation.sol";
 
@@ -47,20 +48,25 @@ abstract contract Accounts is IReputation {
         return (numerator + denominator - 1) / denominator;
     }
 
-    // Every narrowed value below is a time, or was just compared with the type's maximum.
+    // Every narrowed value below is a time, has only decayed, or was just compared with the type's maximum.
     // forge-lint: disable-start(unsafe-typecast)
 
-    /// @dev Adds prover gas to a reputation. The caller must add the same amount to the total, once for all accounts.
-    function _work(Account memory account, uint256 gas) internal view {
-        uint256 grown = account.reputation;
+    /// @dev Adds wei to a credit, and prover gas to a reputation. The caller must add the same gas to the total, once for
+    /// all accounts.
+    function _credit(address who, uint256 amount, uint256 gas) internal {
+        Account storage account = _accounts[who];
         // The leaves of one update have the same timestamp and count as one update.
-        if (account.workedAt != block.timestamp) {
-            grown = _decayed(grown, block.timestamp - account.workedAt);
-            account.workedAt = uint40(block.timestamp);
-            ++account.updates;
+        if (gas != 0 && account.workedAt != block.timestamp) {
+            uint80 left = uint80(_decayed(account.reputation, block.timestamp - account.workedAt));
+            (account.reputation, account.workedAt, account.updates) =
+            (left, uint40(block.timestamp), account.updates + 1);
         }
-        grown += gas;
-        account.reputation = grown < type(uint80).max ? uint80(grown) : type(uint80).max;
+        // An amount is below 2^80, and a block's gas below 2^64.
+        unchecked {
+            (amount, gas) = (amount + account.credit, gas + account.reputation);
+        }
+        if (gas > type(uint80).max) gas = type(uint80).max;
+        (account.credit, account.reputation) = (SafeCastLib.toUint96(amount), uint80(gas));
     }
 
     function _addToTotal(uint256 gas) internal {

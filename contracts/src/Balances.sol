@@ -218,12 +218,4 @@ abstract contract Balances is IRewardVault, Accounts {
             emit Lapsed(lapsed);
         }
     }
-
-    /// @dev Updates an account's credit and reputation in one write.
-    function _credit(address who, uint256 amount, uint256 gas) internal {
-        Account memory account = _accounts[who];
-        account.credit = SafeCastLib.toUint96(account.credit + amount);
-        if (gas != 0) _work(account, gas);
-        _accounts[who] = account;
-    }
 }

@@ -43,6 +43,13 @@ abstract contract Boundaries is Verifiers {
         }
     }
 
+    /// @dev ST-9: only a broken verifier can end an update at a known block. Overwriting that block's word would close it
+    /// to bridges, and end its redundancy turn.
+    function _markAccepted(bytes32 blockHash, uint64 number, uint184 claim) internal {
+        if (_boundaries[blockHash].standing != Standing.Unknown) return;
+        _boundaries[blockHash] = Boundary({standing: Standing.Accepted, number: number, claim: claim});
+    }
+
     /// @dev ST-2, ST-9: the newest checkpoint among the new blocks must be of the block that was proven at its number.
     /// Bridges may open that block from now on. No revert takes the checkpoint back, because it is not beyond the tip.
     function _markCheckpointed(Checkpoint[] calldata passed, Leaf[] calldata leaves, uint64 fromNumber) internal {

@@ -23,10 +23,21 @@ contract FeeSignal is IFeeSignal {
         uint144 weight;
     }
 
+    /// @dev The newest round with a petition, and the reputation of its signers (FM-8).
+    struct Petition {
+        uint40 round;
+        bool carried;
+        uint144 weight;
+    }
+
     uint64 private constant ONE = 1_000_000;
     uint256 private constant BASIS_POINTS = 10_000;
     /// @dev The most epochs that the highest multiplier may need to fall to one. The limit keeps reading it cheap.
     uint256 private constant MOST_DECAYS = 256;
+    /// @dev A round of the petition lasts several epochs, so that signing it in vain costs little gas.
+    uint40 private constant ROUND_EPOCHS = 6;
+    /// @dev In basis points. Two of three provers must reach it, also if the third has proven a little more.
+    uint256 private constant PETITION_QUORUM = 6000;
 
     /// @inheritdoc IFeeSignal
     IReputation public immutable reputation;
@@ -52,6 +63,9 @@ contract FeeSignal is IFeeSignal {
     State private _state = State({epoch: 0, raised: false, multiplier: ONE, weight: 0});
     /// @dev The epoch in which a prover flagged last, plus one; zero if it never did.
     mapping(address prover => uint40) private _flaggedIn;
+    Petition private _petition;
+    /// @dev The round in which a prover petitioned last, plus one.
+    mapping(address prover => uint40) private _petitionedIn;
 
     /// @notice Sets the sources of reputation and bonds, and the parameters of the signal.
     /// @param vault The contract that knows the provers' reputation.
@@ -85,10 +99,7 @@ contract FeeSignal is IFeeSignal {
 
     /// @inheritdoc IFeeSignal
     function flag() external {
-        if (!provers.isRegistered(msg.sender)) revert FM3_NotRegistered(msg.sender);
-        (uint256 own, uint256 updates) = reputation.reputationOf(msg.sender);
-        uint256 total = reputation.totalReputation();
-        if (updates < minUpdates) revert FM3_NotActive(updates, minUpdates);
+        (uint256 own, uint256 total) = _requireActive();
         uint40 now_ = epoch();
         if (_flaggedIn[msg.sender] == now_ + 1) revert FM3_AlreadyFlagged(now_);
         // Without this check, a weight of zero would be a quorum of a total of zero.
@@ -114,6 +125,26 @@ contract FeeSignal is IFeeSignal {
     }
 
     /// @inheritdoc IFeeSignal
+    /// @dev A petition does not raise the price itself, or provers would gain by signing it at any price.
+    function petition() external {
+        (uint256 own, uint256 total) = _requireActive();
+        uint40 round = epoch() / ROUND_EPOCHS;
+        if (hasPetitioned(msg.sender)) revert FM8_AlreadyPetitioned(round);
+        if (own == 0) revert FM3_NoReputation();
+        _petitionedIn[msg.sender] = round + 1;
+
+        Petition memory open = _petition;
+        if (open.round != round) open = Petition({round: round, carried: false, weight: 0});
+        open.weight += SafeCastLib.toUint144(own);
+        emit Petitioned(round, msg.sender, open.weight, total);
+        if (!open.carried && open.weight * BASIS_POINTS >= total * PETITION_QUORUM) {
+            open.carried = true;
+            emit PetitionCarried(round);
+        }
+        _petition = open;
+    }
+
+    /// @inheritdoc IFeeSignal
     function multiplier() external view returns (uint64) {
         return _multiplierAt(_state, epoch());
     }
@@ -124,8 +155,21 @@ contract FeeSignal is IFeeSignal {
     }
 
     /// @inheritdoc IFeeSignal
+    function hasPetitioned(address prover) public view returns (bool) {
+        return _petitionedIn[prover] == epoch() / ROUND_EPOCHS + 1;
+    }
+
+    /// @inheritdoc IFeeSignal
     function epoch() public view returns (uint40) {
         return SafeCastLib.toUint40(block.timestamp / signalEpoch);
+    }
+
+    /// @dev FM-3: returns the caller's reputation and the total, if the caller has a bond and has worked enough.
+    function _requireActive() private view returns (uint256, uint256) {
+        if (!provers.isRegistered(msg.sender)) revert FM3_NotRegistered(msg.sender);
+        (uint256 own, uint256 updates) = reputation.reputationOf(msg.sender);
+        if (updates < minUpdates) revert FM3_NotActive(updates, minUpdates);
+        return (own, reputation.totalReputation());
     }
 
     /// @dev FM-7: provers that flag must leave blocks unsettled, and any other prover can take that work.

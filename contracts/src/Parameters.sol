@@ -33,6 +33,28 @@ struct MarketRules {
     uint32 signalIdle;
 }
 
+/// @notice The gas that the settlement fund refunds for an update with one verifier (RW-11).
+/// @param updateGas Once for a full update.
+/// @param blockGas For each new block. Only this figure may have a margin: a submitter can influence the other parts.
+/// @param ancestryGas Once for a full update that ends before its checkpoint.
+/// @param stepGas For each ancestry proof of such an update.
+/// @param stepHeaders The headers that one ancestry proof covers; at least 1.
+struct RefundGas {
+    uint32 updateGas;
+    uint32 blockGas;
+    uint32 ancestryGas;
+    uint32 stepGas;
+    uint32 stepHeaders;
+}
+
+/// @notice The market's rules that belong to the state update, so that a successor can change them.
+/// @param leadTime Seconds in which only the leader of a run may settle it; zero for an open race (ST-12).
+/// @param refunds The figures for each verifier. If empty, `refundBlockGas` and `refundUpdateGas` of the vault hold.
+struct UpdateRules {
+    uint32 leadTime;
+    RefundGas[] refunds;
+}
+
 /// @notice The protocol's parameters, fixed at deployment. Durations are in seconds. A devnet only divides all
 /// durations by one factor. Each contract checks the parameters that it uses.
 /// @param idleFallback Idle time after which turns begin (ST-5, ST-6).

@@ -59,8 +59,8 @@ abstract contract RedundancyTurns is Boundaries {
     /// @dev RW-4: the checkpoint's depth selects the holder. If that is the account that was paid for the submission, the next
     /// prover in the order replaces it.
     function _redundancyHolder(address payee, uint256 depth, uint256 among) internal view returns (address holder) {
-        (holder,) = provers.proverAt(depth, among);
-        if (holder == payee) (holder,) = provers.proverAt(depth + 1, among);
+        (holder,) = _proverAt(depth, among);
+        if (holder == payee) (holder,) = _proverAt(depth + 1, among);
         if (holder == payee) holder = address(0);
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 pragma solidity 0.8.37;
 
-import {Parameters} from "../src/Parameters.sol";
+import {Parameters, RefundGas, UpdateRules} from "../src/Parameters.sol";
 import {Checkpoint} from "../src/Types.sol";
 import {ICheckpointRegistry} from "../src/interfaces/ICheckpointRegistry.sol";
 import {IFeeSignal} from "../src/interfaces/IFeeSignal.sol";
@@ -58,6 +58,7 @@ library Deploy {
         return ICheckpointRegistry(address(new Office(stateUpdate_)));
     }
 
+    /// @notice An open race. Every verifier gets the refund's figures of `parameters`, if there are any.
     function stateUpdate(
         ICheckpointRegistry registry,
         IRewardVault vault,
@@ -66,7 +67,24 @@ library Deploy {
         IProofVerifier[] memory verifiers,
         Parameters memory parameters
     ) internal returns (IStateUpdate) {
-        bytes memory arguments = abi.encode(registry, vault, provers, genesis, verifiers, parameters);
+        UpdateRules memory rules;
+        rules.refunds = new RefundGas[](parameters.market.refundMaxBaseFee == 0 ? 0 : verifiers.length);
+        for (uint256 i; i < rules.refunds.length; ++i) {
+            rules.refunds[i] = RefundGas(parameters.market.refundUpdateGas, parameters.market.refundBlockGas, 0, 0, 1);
+        }
+        return stateUpdate(registry, vault, provers, genesis, verifiers, parameters, rules);
+    }
+
+    function stateUpdate(
+        ICheckpointRegistry registry,
+        IRewardVault vault,
+        IProverRegistry provers,
+        Checkpoint memory genesis,
+        IProofVerifier[] memory verifiers,
+        Parameters memory parameters,
+        UpdateRules memory rules
+    ) internal returns (IStateUpdate) {
+        bytes memory arguments = abi.encode(registry, vault, provers, genesis, verifiers, parameters, rules);
         return IStateUpdate(create("StateUpdate", arguments));
     }
 

@@ -42,6 +42,30 @@ contract FalseTipTest is Settlement {
         vm.assertTrue(isOpen(2));
     }
 
+    function test_ST9_aForgedUpdateDoesNotCloseAnOpenBlock() public {
+        extend(4);
+        settle(0, 4, SUBMITTER);
+        extend(8);
+        I.Update memory forged = unproven(4, 5);
+        forged.leaves[0].blockHash = blockHash(4);
+        submit(forged);
+        (bool proven, uint64 number,) = state.boundary(blockHash(4));
+        vm.assertTrue(proven && number == 4);
+    }
+
+    function test_ST11_aSuccessorShowsThatItSkipsProofs() public {
+        Checkpoint memory far = extend(2000);
+        I plain = nameSuccessor(genesis);
+        (bytes32 id, uint64 number) = plain.resumeAt();
+        vm.assertTrue(id == 0 && number == 0);
+        vm.recordLogs();
+        I skipping = nameSuccessor(far);
+        vm.assertEq(vm.getRecordedLogs()[0].topics[0], I.ResumePlanned.selector);
+        (id, number) = skipping.resumeAt();
+        vm.assertTrue(id == checkpointId(far) && number == 2000);
+        vm.assertTrue(address(plain).codehash != address(skipping).codehash);
+    }
+
     function test_ST2_aLaterCheckpointDoesNotHideTheOneAtEnd() public {
         extend(2);
         extend(4);

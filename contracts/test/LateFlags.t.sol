@@ -63,11 +63,47 @@ contract LateFlagsTest is Settlement {
         vm.assertTrue(signal.hasFlagged(prover(0)));
     }
 
+    function test_FM8_aPetitionOfThreeFifthsIsCarriedAndRaisesNothing() public {
+        vm.recordLogs();
+        _petition(prover(0));
+        vm.assertEq(vm.getRecordedLogs().length, 1);
+        vm.expectEmit(true, true, true, true, address(signal));
+        emit IFeeSignal.PetitionCarried(uint40(START / 6 hours));
+        _petition(prover(1));
+        vm.assertEq(signal.multiplier(), 1_000_000);
+        _refused(prover(0));
+    }
+
+    function test_FM8_aProverSignsOnceInARound() public {
+        _petition(prover(0));
+        uint256 round = START / 6 hours;
+        vm.warp((round + 1) * 6 hours - 1);
+        vm.expectRevert(abi.encodeWithSelector(IFeeSignal.FM8_AlreadyPetitioned.selector, round));
+        _petition(prover(0));
+        vm.warp((round + 1) * 6 hours);
+        vm.recordLogs();
+        _petition(prover(0));
+        vm.assertEq(vm.getRecordedLogs().length, 1);
+    }
+
+    function test_FM8_aSignerNeedsABondAndReputation() public {
+        vm.expectRevert(abi.encodeWithSelector(IFeeSignal.FM3_NotRegistered.selector, SUBMITTER));
+        _petition(SUBMITTER);
+        vm.warp(START + 1000 days);
+        vm.expectRevert(abi.encodeWithSelector(IFeeSignal.FM3_NoReputation.selector));
+        _petition(prover(0));
+    }
+
     function test_gas_flag() public {
         extend(4);
         vm.warp(START + IDLE);
         _flag(prover(0));
         assertGasBelow("Market", "flag while blocks are late", 110_000);
+    }
+
+    function _petition(address who) private {
+        vm.prank(who);
+        signal.petition();
     }
 
     function _flag(address who) private {

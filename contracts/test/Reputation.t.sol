@@ -18,9 +18,7 @@ contract Workers is Accounts {
     constructor(uint32 halfLife) Accounts(halfLife) {}
 
     function work(address who, uint256 gas) external {
-        Account memory account = _accounts[who];
-        _work(account, gas);
-        _accounts[who] = account;
+        _credit(who, 0, gas);
         _addToTotal(gas);
     }
 }

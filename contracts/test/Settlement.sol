@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 pragma solidity 0.8.37;
 
-import {Parameters} from "../src/Parameters.sol";
+import {Parameters, UpdateRules} from "../src/Parameters.sol";
 import {Header, ProvenHeader} from "../src/ProvenHeader.sol";
 import {Checkpoint, Leaf} from "../src/Types.sol";
 import {IProofVerifier} from "../src/interfaces/IProofVerifier.sol";
@@ -149,11 +149,25 @@ abstract contract Settlement is World {
         state = next;
     }
 
+    /// @notice Replaces the state update by one with two verifiers and rules of its own.
+    function upgradeTo(UpdateRules memory rules) internal {
+        IProofVerifier[] memory verifiers = new IProofVerifier[](2);
+        verifiers[0] = verifiers[1] = new Trusting();
+        Parameters memory parameters = Defaults.parameters(Defaults.market());
+        state = Deploy.stateUpdate(registry, vault, provers, genesis, verifiers, parameters, rules);
+        _name(state);
+        registry.installSuccessor();
+    }
+
     /// @notice Names a successor that is deployed with a checkpoint, and waits until it is due.
     function nameSuccessor(Checkpoint memory start) internal returns (IStateUpdate next) {
         IProofVerifier[] memory verifiers = new IProofVerifier[](1);
         verifiers[0] = IProofVerifier(new Trusting());
         next = Deploy.stateUpdate(registry, vault, provers, start, verifiers, Defaults.parameters());
+        _name(next);
+    }
+
+    function _name(IStateUpdate next) private {
         bytes32 digest = registry.successorDigest(address(next), type(uint64).max);
         registry.nameSuccessor(address(next), type(uint64).max, 7, Signers.certify(FIRST_VALIDATOR, 7, digest));
         vm.warp(block.timestamp + 7 days);

@@ -2,6 +2,7 @@
 pragma solidity 0.8.37;
 
 import {MarketRules, Parameters} from "../src/Parameters.sol";
+import {Checkpoint} from "../src/Types.sol";
 import {IProofVerifier} from "../src/interfaces/IProofVerifier.sol";
 import {IRewardVault as V} from "../src/interfaces/IRewardVault.sol";
 import {IStateUpdate} from "../src/interfaces/IStateUpdate.sol";
@@ -20,6 +21,9 @@ contract SettlementFundTest is Settlement {
     /// @dev The refund of a full update, which has eight blocks.
     uint256 private constant FULL = (UPDATE_GAS + 8 * BLOCK_GAS) * BASE_FEE;
     uint80 private constant MIN_POT = 0.001 ether;
+
+    /// @dev What the validators certify for each block.
+    uint128 private certified;
 
     function setUp() public {
         vm.warp(START);
@@ -146,6 +150,7 @@ contract SettlementFundTest is Settlement {
     /// @dev The blocks have fees here, but the submission share goes to the reserve (ST-6).
     function test_RW11_refundsInAnotherProversTurn() public {
         fundSettlement(FUND);
+        certified = FEES;
         enroll(address(0xB0), 1);
         extend(8);
         vm.warp(START + 5 hours);
@@ -159,6 +164,9 @@ contract SettlementFundTest is Settlement {
         _deploy(MIN_POT);
         vm.fee(0);
         fundSettlement(FUND);
+        certified = MIN_POT / 8;
+        extend(2);
+        certified = MIN_POT * 13 / 16;
         extend(4);
         IStateUpdate.Update memory update = _empty(0, 4);
         update.leaves[1].proverFees = MIN_POT / 4;
@@ -170,6 +178,40 @@ contract SettlementFundTest is Settlement {
         vm.assertEq(vault.settlementFund(), FUND - MIN_POT * 7 / 4);
         vm.assertEq(vault.creditOf(prover(1)), 2 * MIN_POT * 3 / 4);
         vm.assertEq(vault.creditOf(prover(2)), 3 * MIN_POT * 3 / 4);
+    }
+
+    /// @dev A broken verifier puts all fees on one block, and cuts the blocks into updates as it likes.
+    /// forge-config: default.fuzz.runs = 64
+    function testFuzz_RW11_movingFeesBetweenBlocksFillsNoFurtherPot(uint8 cuts, uint8 rich, uint64 fees) public {
+        _deploy(MIN_POT);
+        vm.fee(0);
+        fundSettlement(FUND);
+        certified = fees % (2 * MIN_POT);
+        extend(8);
+        uint64 from;
+        for (uint64 to = 1; to <= 8; ++to) {
+            if (to < 8 && cuts >> to & 1 == 0) continue;
+            IStateUpdate.Update memory update = _empty(from, to);
+            if (from <= rich % 8 && rich % 8 < to) update.leaves[rich % 8 - from].proverFees = uint96(8 * certified);
+            submit(update);
+            from = to;
+        }
+        vm.assertEq(FUND - vault.settlementFund(), certified < MIN_POT ? 8 * (MIN_POT - certified) : 0);
+    }
+
+    function test_RW11_aFartherCheckpointAllowsNoTopUp() public {
+        _deploy(MIN_POT);
+        fundSettlement(FUND);
+        certified = MIN_POT;
+        extend(8);
+        certified = MIN_POT / 2;
+        extend(16);
+        IStateUpdate.Update memory update = _empty(0, 8);
+        update.checkpoints = passed(16);
+        vm.expectEmit(true, true, true, true, address(vault));
+        emit V.TopUpsLimited(8, 0);
+        submit(update);
+        vm.assertEq(vault.settlementFund(), FUND - FULL);
     }
 
     function test_RW11_refundsBeforeItFillsPots() public {
@@ -187,6 +229,8 @@ contract SettlementFundTest is Settlement {
         fundSettlement(FUND);
         vm.expectRevert(abi.encodeWithSelector(V.RW5_OnlyStateUpdate.selector, address(this)));
         vault.refund(address(this), 1, 8, 0);
+        vm.expectRevert(abi.encodeWithSelector(V.RW5_OnlyStateUpdate.selector, address(this)));
+        vault.refundUpdate(address(this), 1, 8, 1, new Checkpoint[](0));
     }
 
     function test_RW11_theFundCountsTowardsTheVaultsLimit() public {
@@ -234,6 +278,10 @@ contract SettlementFundTest is Settlement {
         verifiers[0] = new Trusting();
         Parameters memory given = Defaults.parameters(Defaults.market());
         vm.assertFalse(Deploy.stateUpdate(registry, vault, provers, genesis, verifiers, given).refundsGas());
+    }
+
+    function totalProverFees(uint64 number) internal view override returns (uint128) {
+        return number * certified;
     }
 
     function _deploy(uint80 minPot) private {

@@ -45,6 +45,8 @@ export interface ModelChainOptions {
   readonly gasPrice: bigint
   /** Builders take no transaction with a lower tip, in wei per gas. It stays in the pending block. */
   readonly leastTip: bigint
+  /** Whether updates go through a private relay, which leaves out those that have lost the race or would revert (ST-1). */
+  readonly relay: boolean
   /** The base fee in a price of gas. The rest is the tip. */
   readonly baseFeeOf: (gasPrice: bigint) => bigint
   readonly gas: typeof modelGas
@@ -64,6 +66,7 @@ export const defaultModelChain = {
   visibleAfter: Duration.seconds(12),
   gasPrice: 10n ** 9n,
   leastTip: 0n,
+  relay: false,
   baseFeeOf,
   gas: modelGas,
   proofSystems: ["groth16"],
@@ -242,14 +245,16 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
     for (const { hash: name, transaction } of candidates) {
       const { call, nonce, sender } = transaction
       if (nonce !== (nonces.get(sender) ?? 0)) continue
-      nonces.set(sender, nonce + 1)
       const done = execute(state, call, sender, { timestamp, baseFee }, signatureHolds)
+      const isLate = Result.isSuccess(done) && done.success.effects.some(({ _tag }) => _tag === "AlreadyProven")
+      if (options.relay && call.kind === "update" && (isLate || Result.isFailure(done))) continue
+      nonces.set(sender, nonce + 1)
       if (Result.isSuccess(done)) {
         state = done.success.state
         const position = new L1Position({ block: number, blockHash: hash, timestamp, transaction: name })
         for (const emission of done.success.effects) events.push(...eventOf(emission, position))
       }
-      const gasUsed = options.gas(call, Result.isSuccess(done) && done.success.effects.some(({ _tag }) => _tag === "AlreadyProven"))
+      const gasUsed = options.gas(call, isLate)
       const cost = gasUsed * gasPrice
       paid.set(sender, (paid.get(sender) ?? 0n) + cost)
       transactions.push({ hash: name, transaction, error: Result.isFailure(done) ? errorOf(done.failure) : undefined, gasUsed, paid: cost })

@@ -52,6 +52,8 @@ export const eventOf = (emission: Emission, at: Events.L1Position): ReadonlyArra
       return [new Events.VerifierSwitchedOff({ at, system: emission.system })]
     case "AlreadyProven":
     case "PayoutChanged":
+    case "Petitioned":
+    case "SenderNamed":
     case "RefundShort":
     case "RolledOver":
     case "Substituted":
@@ -94,6 +96,10 @@ export const eventOf = (emission: Emission, at: Events.L1Position): ReadonlyArra
       const { _tag, amount, firstNumber, lastNumber, reserve } = emission
       return [new Events[_tag]({ at, reserve, firstBlock: firstNumber, lastBlock: lastNumber, amount: wei(amount) })]
     }
+    case "PetitionCarried":
+      return [new Events.PetitionCarried({ at })]
+    case "TopUpsLimited":
+      return [new Events.TopUpsLimited({ at, limit: wei(emission.limit) })]
     case "PotShort":
       return [new Events.PotShort({ at, block: emission.number, proverFees: wei(emission.proverFees), pot: wei(emission.pot) })]
     case "DebtPaid":

@@ -73,7 +73,7 @@ const eventFor = (
     case "claim":
       return { ...by, _tag: "Claim", account: call.account, refused: false }
     case "flag":
-      return { ...by, _tag: "Flag" }
+      return { ...by, _tag: call.petition ? "Petition" : "Flag" }
     case "checkpoint":
       return { ...by, _tag: "RegisterCheckpoint", checkpoint: call.checkpoint, certificate: call.certificate, signatureHolds: signatureHolds(call) }
     case "join":

@@ -6,6 +6,8 @@ import { Wei } from "../domain/Amount.ts"
 import { noSamples } from "../domain/fees/MeasuredGas.ts"
 import type { Fees } from "../domain/outbox/GasPolicy.ts"
 import { type Address, type TransactionHash, zeroAddress } from "../domain/Hash.ts"
+import { rulesOf } from "../domain/contracts/MarketRules.ts"
+import { hasPetitioned } from "../domain/contracts/Petition.ts"
 import { observe } from "../domain/contracts/Settlement.ts"
 import { CallRefused, L1, type L1Block, L1Unavailable, mapRequests, type SignedTransaction, TransactionForeign, TransactionRefused } from "../chains/l1/L1.ts"
 import { type BlockTag, DryRuns, nextTurn } from "../chains/l1/PendingBlock.ts"
@@ -186,6 +188,7 @@ const make = Effect.fnUntraced(function*(account: Address) {
         // Tests bring proof systems of their own, whose first keys the model does not know.
         return systems.has(system) && (keys === "" || verifyingKeys === modelVerifyingKeys(modelSystemOf(system), keys))
       }),
+    deployedRules: Effect.map(chain.head, ({ state }) => rulesOf(state.parameters)),
     turn: nextTurn(turnAt, chain.fillsSlots),
     redundancyClaim: (to) => Effect.map(chain.head, ({ state }) => state.boundaries.get(to)?.claim ?? 0n),
     reputationOf: (owner) => Effect.map(view(owner), ({ account: { reputation, updates } }) => ({ reputation, updates: BigInt(updates) })),
@@ -193,7 +196,8 @@ const make = Effect.fnUntraced(function*(account: Address) {
     signal: Effect.gen(function*() {
       const { account: { hasFlagged, registered, reputation, updates }, signal: { epoch, multiplier } } = yield* view(account)
       const { state } = yield* chain.head
-      return { epoch, multiplier, flagged: hasFlagged, registered, reputation, updates: BigInt(updates), minUpdates: BigInt(state.parameters.minUpdates) }
+      const said = { flagged: hasFlagged, petitioned: hasPetitioned(state.petition, account, epoch) }
+      return { epoch, multiplier, ...said, registered, reputation, updates: BigInt(updates), minUpdates: BigInt(state.parameters.minUpdates) }
     })
   })
   return Context.make(L1, over(line.cut, l1)).pipe(Context.add(ModelLine, line))

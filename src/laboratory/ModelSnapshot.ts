@@ -33,7 +33,7 @@ const stateOf = (state: State, time: bigint, account: Address, validators: Valid
     switchedOff: Object.values(modelProofSystems).map(({ id }) => id).filter((id) => !systems.has(id)),
     redundancyWindow: parameters.redundancyWindow,
     provers: seen.provers.map(({ prover }) => prover),
-    assignees: seen.assignees,
+    assignees: seen.assignees === 0 ? tip.proversThen : seen.assignees,
     signal,
     vault: { credit: seen.accounts[0]!.credit, unallocated, redundancyReserve, protocolReserve, settlementFund, balance },
     settledFees: seen.claimed.fees,

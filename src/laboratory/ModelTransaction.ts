@@ -42,7 +42,7 @@ export const ModelCall = Schema.Union([
   Schema.Struct({ kind: Schema.Literal("announce") }),
   Schema.Struct({ kind: Schema.Literal("revert"), fallback: Checkpoint, oldest: Checkpoint }),
   Schema.Struct({ kind: Schema.Literal("claim"), account: Address }),
-  Schema.Struct({ kind: Schema.Literal("flag") }),
+  Schema.Struct({ kind: Schema.Literal("flag"), petition: Schema.optionalKey(Schema.Boolean) }),
   /** A checkpoint with its certificate (CP-1, CP-2). */
   Schema.Struct({ kind: Schema.Literal("checkpoint"), checkpoint: Checkpoint, certificate: QuorumCertificate }),
   /** Joins the order of turns, for the bond (ST-6). */

@@ -155,7 +155,7 @@ export const transactionOf = (
       // Between END and the checkpoint's block one hash or none; where END is that block, L1 ignores what is named.
       const ancestry = leaves.length % 2 === 0 ? [from] : []
       const path = end === undefined || last === undefined || end === last ? [] : [...ancestry, last]
-      return to(at.state, "StateUpdate", "submit", [{
+      return to(at.state, "StateUpdate", event.revertIfLost ? "submitOrRevert" : "submit", [{
         system,
         submitter,
         tooFew,
@@ -204,5 +204,9 @@ export const transactionOf = (
       return to(at.vault, "RewardVault", "lapse")
     case "Flag":
       return to(at.signal, "FeeSignal", "flag")
+    case "Petition":
+      return to(at.signal, "FeeSignal", "petition")
+    case "NameSender":
+      return to(at.state, "StateUpdate", "nameSender", [event.account])
   }
 }

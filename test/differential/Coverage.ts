@@ -25,12 +25,16 @@ export const successes: ReadonlyArray<string> = [
     "PayOutTo",
     "PayDebts",
     "Lapse",
-    "Flag"
+    "Flag",
+    "Petition",
+    "NameSender"
   ].map((kind) => `${kind} succeeded`),
   ...["AlreadyProven", "UpdatedInTurn", "TurnMissed", "PotShort", "DebtPaid", "Lapsed", "RedundancyOpened", "MultiplierRaised"].map((name) => `saw ${name}`),
-  ...["RefundShort", "RolledOver", "Substituted"].map((name) => `saw ${name}`),
+  ...["RefundShort", "RolledOver", "Substituted", "TopUpsLimited", "PetitionCarried"].map((name) => `saw ${name}`),
   "saw a refund",
   "saw a refund above the highest base fee",
+  "saw a refund of an older vault by other figures",
+  "saw an update that ends at a known block",
   "saw the fund fill a pot",
   "saw a redundant proof under the rollover",
   "saw a flag while blocks are late",
@@ -57,6 +61,7 @@ export const refusals: ReadonlyArray<string> = Object.entries({
   InstallSuccessor: ["ST10_NoSuccessor", "ST10_NotDue", "ST10_Expired", "ST10_OnlyOnce"],
   SwitchOff: ["CP3_DecisionExpired", "ST3_SystemUnknown", "ST10_NoSuccessor"],
   SubmitUpdate: [
+    "ST1_AlreadyProven",
     "ST1_NoBlocks",
     "ST1_FromIsNotABoundary",
     "ST1_NotThroughTip",
@@ -70,6 +75,8 @@ export const refusals: ReadonlyArray<string> = Object.entries({
     "ST3_ProofInvalid",
     "ST6_NotYourTurn",
     "ST8_NoSubmitter",
+    "ST12_BeyondRun",
+    "ST12_NotYourRun",
     "RW8_FeesNotCertified",
     "RW8_GasNotCertified"
   ],
@@ -94,7 +101,8 @@ export const refusals: ReadonlyArray<string> = Object.entries({
   FundSettlement: ["RW5_FundTooLarge", "RW11_NoFund"],
   PayOutTo: ["RW5_OnlyPayee"],
   Claim: ["RW5_NothingToClaim", "RW5_PaymentRefused"],
-  Flag: ["FM3_NotRegistered", "FM3_NotActive", "FM3_AlreadyFlagged", "FM3_NoReputation", "FM7_BlocksOnTime"]
+  Flag: ["FM3_NotRegistered", "FM3_NotActive", "FM3_AlreadyFlagged", "FM3_NoReputation", "FM7_BlocksOnTime"],
+  Petition: ["FM3_NotRegistered", "FM3_NotActive", "FM8_AlreadyPetitioned"]
 }).flatMap(([kind, errors]) => errors.map((error) => `${kind} ${error}`))
 
 export class Coverage {

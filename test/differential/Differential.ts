@@ -10,7 +10,7 @@ import { Coverage } from "./Coverage.ts"
 import { drawHistory, type Scripted } from "./History.ts"
 import { parameterSets } from "./Parameters.ts"
 import { connect } from "./Rpc.ts"
-import { candidatesAt, genesis, pairs } from "./Setting.ts"
+import { genesis, pairs } from "./Setting.ts"
 import { shrink } from "./Shrink.ts"
 import { deployWorlds, type Mismatch, testContracts } from "./World.ts"
 
@@ -72,7 +72,7 @@ export const differential = Effect.fnUntraced(function*({ events, histories, pro
       const parameters = i % worlds.length
       const world = worlds[parameters]!
       const name = `${seed}/${i}`
-      const history = drawHistory({ seed: name, state: world.state, genesis, at: world.at, pairs, candidates: candidatesAt(world.successors) }, events)
+      const history = drawHistory({ seed: name, state: world.state, genesis, at: world.at, pairs, candidates: world.candidates }, events)
       const mismatch = await world.run(history, coverage)
       if (mismatch !== undefined) {
         progress(`history ${name} fails at call ${mismatch.call}: ${mismatch.what}; looking for the smallest part that does`)

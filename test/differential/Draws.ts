@@ -1,6 +1,7 @@
 /**
  * What random histories are drawn from: accounts, blocks, amounts, and times that land on the rules' boundaries.
  */
+import { max } from "effect/BigInt"
 import { keccak256, stringToHex } from "viem"
 import { BlockNumber, ProverGas, Wei } from "../../src/domain/Amount.ts"
 import type { Checkpoint, ProverTotals } from "../../src/domain/Checkpoint.ts"
@@ -8,6 +9,7 @@ import { type Address, BlockHash, StateRoot, toAddress, toHex32, zeroAddress } f
 import { remembered } from "../../src/domain/Remembered.ts"
 import { Leaf } from "../../src/domain/Proof.ts"
 import type { StatedTransition } from "../../src/domain/contracts/Transition.ts"
+import { type Lead, leadAt } from "../../src/domain/contracts/Lead.ts"
 import { rulesOf } from "../../src/domain/contracts/MarketRules.ts"
 import { isLive } from "../../src/domain/contracts/Registry.ts"
 import { idleClock, runningAt, revertDueAt, turnAt } from "../../src/domain/contracts/Turns.ts"
@@ -132,6 +134,16 @@ export const provable = ({ checkpoints, state }: Draft): ReadonlyArray<Checkpoin
 export const passed = ({ checkpoints, state }: Draft): ReadonlyArray<Checkpoint> =>
   checkpoints.filter(({ id, number }) => number <= state.tip.number && isLive(state.registry, id))
 
+/** The lead that the next update would meet (ST-12). */
+export const leadOf = (draft: Draft): Lead | undefined => {
+  const { at, state: { office, parameters, provers, registry, tip } } = draft
+  const [oldest] = provable(draft)
+  if (oldest === undefined) return undefined
+  const since = max(registry.records.get(oldest.id)!.registeredAt, office.since)
+  const assignment = { order: provers.order.map(({ prover }) => prover), among: tip.proversThen }
+  return leadAt(parameters, { tip: tip.number, updatedAt: tip.updatedAt, since, assignment, inFallback: false }, at)
+}
+
 type Kind = Event["_tag"]
 
 /** Times at which some rule begins to say something else, and the call that feels it. */
@@ -155,6 +167,7 @@ const boundaries = (draft: Omit<Draft, "at">, now: bigint): ReadonlyArray<readon
     ...(endsAt === 0n ? [] : [0n, 1n, 2n, 8n, 9n].map((turns) => [endsAt + turns * seconds("turnLength"), "SubmitUpdate"] as const)),
     ...transitions.slice(-3).map(({ settledAt }) => [settledAt + seconds("redundancyWindow"), "SubmitRedundant"] as const),
     ...[...provers.leaving.values()].map((time) => [time, "Withdraw"] as const),
+    [leadOf({ ...draft, at: now })?.endsAt ?? 0n, "SubmitUpdate"],
     [next(seconds("redundancyWindow")), "SubmitRedundant"],
     [next(seconds("redundancyWindow")) + seconds("redundancyWindow"), "Lapse"],
     [idleClock(draft.state).since + BigInt(rulesOf(parameters).signalIdle), "Flag"],

@@ -13,7 +13,7 @@ import type { Candidate } from "../../src/domain/contracts/Succession.ts"
 import { payeeOf } from "../../src/domain/contracts/Vault.ts"
 import { isRegistered } from "../../src/domain/contracts/Provers.ts"
 import { type SeededRandom, seededRandom } from "../../src/devnet/ledger/SeededRandom.ts"
-import { accounts, anyone, blockAt, caller, type Draft, everybody, nextTime, number, pick, refuses, totalsAt, weighted } from "./Draws.ts"
+import { accounts, anyone, blockAt, caller, type Draft, everybody, leadOf, nextTime, number, pick, refuses, totalsAt, weighted } from "./Draws.ts"
 import { drawRedundancy, drawRevert, drawUpdate } from "./Updates.ts"
 
 /** A call, and what its certificate was made for: a dropped hand-over before it makes a good one bad. */
@@ -54,6 +54,8 @@ const weights: ReadonlyArray<readonly [number, Kind]> = [
   [2, "PayDebts"],
   [2, "Lapse"],
   [12, "Flag"],
+  [5, "Petition"],
+  [1, "NameSender"],
   [2, "HandOver"],
   [2, "NameSuccessor"],
   [1, "InstallSuccessor"]
@@ -233,6 +235,9 @@ const draw = (draft: Draft, kind: Kind, pairs: ReadonlyArray<ValidatorKeyPair>):
     }
     case "Lapse":
       return only({ _tag: kind, sender, at })
+    case "NameSender":
+      return only({ _tag: kind, sender: leadOf(draft)?.leader ?? sender, at, account: caller(random) })
+    case "Petition":
     case "Flag": {
       const known = [...state.vault.accounts].filter(([account, { reputation }]) => account !== zeroAddress && reputation.updates > 0)
       const active = known.filter(([account, { reputation }]) => reputation.updates >= state.parameters.minUpdates && isRegistered(state.provers, account))

@@ -2,7 +2,7 @@
  * The sets of parameters that histories run under: the protocol's own, and such as bring other rules to the fore.
  */
 import { Wei } from "../../src/domain/Amount.ts"
-import { type MarketRules, noMarketRules } from "../../src/domain/contracts/MarketRules.ts"
+import { type MarketRules, noMarketRules, type RefundGas } from "../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters, ProtocolParameters, scaleTime } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { RewardShares } from "../../src/domain/contracts/Rewards.ts"
 
@@ -93,7 +93,26 @@ const markets: ReadonlyArray<MarketRules> = [
   }
 ]
 
+/** Figures for both verifiers: one with ancestry proofs, and one below the vault's figures. */
+const refunds: ReadonlyArray<RefundGas> = [
+  { updateGas: 370_001, blockGas: 90_007, ancestryGas: 54_000, stepGas: 45_100, stepHeaders: 2 },
+  { updateGas: 250_003, blockGas: 1_013, ancestryGas: 0, stepGas: 0, stepHeaders: 1 }
+]
+
+/** Led runs and refunds by verifier, over the present vault and over that of the second revision. */
+const withLeads: ReadonlyArray<ProtocolParameters> = [
+  new ProtocolParameters({ ...defaultParameters, market: { ...markets[0]!, leadTime: 1_441, refunds, minPot: 4n * 10n ** 16n } }),
+  new ProtocolParameters({ ...withoutMarket[3]!, market: { ...markets[0]!, leadTime: 43, refunds, vaultRevision: 2 } })
+]
+
+/** The rules of a deployment's two successors. Where there are led runs, the second one changes them and the refund. */
+export const successorRules = ({ market }: ProtocolParameters): ReadonlyArray<Required<Pick<MarketRules, "leadTime" | "refunds">>> => {
+  const { leadTime = 0, refunds = [] } = market ?? {}
+  return [{ leadTime, refunds }, { leadTime: 0, refunds: refunds.toReversed() }]
+}
+
 export const parameterSets: ReadonlyArray<ProtocolParameters> = [
   ...withoutMarket,
-  ...withoutMarket.map((parameters, i) => new ProtocolParameters({ ...parameters, market: markets[i]! }))
+  ...withoutMarket.map((parameters, i) => new ProtocolParameters({ ...parameters, market: markets[i]! })),
+  ...withLeads
 ]

@@ -24,8 +24,8 @@ export const genesis = genesisCheckpoint(new BlockRef({ number: BlockNumber.make
 const bothSystems = new Map([[plainSystem, { bindsMergers: false }], [mergingSystem, { bindsMergers: true }]])
 
 /** Contracts that can replace the state update at these addresses. */
-export const candidatesAt = (addresses: ReadonlyArray<Address>): ReadonlyArray<Candidate> =>
-  addresses.map((stateUpdate) => ({ stateUpdate, systems: bothSystems }))
+export const candidatesAt = (addresses: ReadonlyArray<Address>, rules: ReadonlyArray<Candidate["rules"]> = []): ReadonlyArray<Candidate> =>
+  addresses.map((stateUpdate, i) => ({ stateUpdate, systems: bothSystems, ...rules[i] && { rules: rules[i] } }))
 
 /** The state of a deployment. Times are L1 times in seconds. */
 export const deployed = (parameters: ProtocolParameters, stateUpdate: Address, registryAt: bigint, stateUpdateAt: bigint): State =>

@@ -8,7 +8,7 @@ import { buildContracts } from "../../src/chains/l1/contracts/ContractBuild.ts"
 import type { L1Event } from "../../src/chains/l1/Events.ts"
 import { L1 } from "../../src/chains/l1/L1.ts"
 import { readSnapshot } from "../../src/chains/l1/view/RollupSnapshot.ts"
-import { afterEvent, assignmentOf, beforeDeployment, type Deed, type RollupState } from "../../src/chains/l1/RollupState.ts"
+import { afterEvent, assignmentOf, beforeDeployment, ifLed, type Deed, type RollupState } from "../../src/chains/l1/RollupState.ts"
 import * as ViemL1 from "../../src/chains/l1/ViemL1.ts"
 import type { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
@@ -23,7 +23,7 @@ import { accounts } from "./Draws.ts"
 import { drawHistory } from "./History.ts"
 import { parameterSets } from "./Parameters.ts"
 import { connect } from "./Rpc.ts"
-import { candidatesAt, genesis, pairs } from "./Setting.ts"
+import { genesis, pairs } from "./Setting.ts"
 import { deployWorlds, testContracts, type World } from "./World.ts"
 
 const [histories, calls] = [Number(process.env["HISTORIES"] ?? 12), 120]
@@ -79,6 +79,7 @@ const used = (state: RollupState, parameters: ProtocolParameters, time: bigint) 
     liveCheckpoints: counts.checkpoints - counts.dead,
     provers: state.provers,
     assignment: assignmentOf(state, parameters),
+    leaders: parameters.market?.leadTime && ifLed(state),
     fund: books.settlementFund ?? 0n,
     multipliers: [0n, 1n, 2n, 5n].map((later) => multiplierIn(parameters, signal, epochOf(parameters, time) + later)),
     vault: [unallocated(books), available(books), books.debts, books.redundancyReserve, books.protocolReserve, books.credited - books.claimed],
@@ -107,7 +108,7 @@ describe("a view that starts from the contracts' state", () => {
         const world = (yield* Effect.promise(() => deployWorlds(rpc, contracts, [parameterSets[i % parameterSets.length]!])))[0]!
         const begin = Number(yield* Effect.promise(() => rpc.call("eth_blockNumber")))
         const { parameters } = world.state
-        const beginning = { seed: `snapshot/${i}`, state: world.state, genesis, at: world.at, pairs, candidates: candidatesAt(world.successors) }
+        const beginning = { seed: `snapshot/${i}`, state: world.state, genesis, at: world.at, pairs, candidates: world.candidates }
         assert.isUndefined(yield* Effect.promise(() => world.run(drawHistory(beginning, calls))))
         const account = accounts[i % accounts.length]!
         const l1 = yield* portOf(url, world, account)

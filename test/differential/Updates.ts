@@ -9,7 +9,7 @@ import { Leaf } from "../../src/domain/Proof.ts"
 import { runningAt, turnAt } from "../../src/domain/contracts/Turns.ts"
 import type { Update } from "../../src/domain/contracts/Update.ts"
 import type { Event } from "../../src/domain/contracts/Settlement.ts"
-import { anyone, blockAt, caller, type Draft, drawLeaves, highestBaseFee, number, passed, pick, provable, strangeHash, weighted } from "./Draws.ts"
+import { anyone, blockAt, caller, type Draft, drawLeaves, highestBaseFee, leadOf, number, passed, pick, provable, strangeHash, weighted } from "./Draws.ts"
 
 /** Blocks of one update at most. */
 const longest = 10
@@ -94,6 +94,7 @@ const spoiltUpdate = (draft: Draft, update: Update): { readonly update: Update; 
     [4, () => as({ checkpoints: checkpoints.slice(-1) })],
     [2, () => as({ leaves: withLast(random.chance(1, 2) ? last.blockHash : strangeHash(random)) })],
     [1, () => as({ leaves: drawLeaves(draft, state.tip.number + 1, Math.min(last.number + 1, state.tip.number + 2 * longest)) })],
+    [2, () => as({ leaves: withLast(pick(random, [...state.boundaries.keys()])) })],
     [2, () => as({ system: pick(random, [0, 3, 255]) })],
     [2, () => as({ system: plainSystem, mergers: [anyone(random)] })]
   ])()
@@ -102,12 +103,20 @@ const spoiltUpdate = (draft: Draft, update: Update): { readonly update: Update; 
 /** L1's base fee: none, a usual one, and some for which pots are too small (RW-10). */
 const drawBaseFee = (random: Draft["random"]): bigint => pick(random, [0n, 1n, 10n ** 9n, 10n ** 11n + 7n, highestBaseFee])
 
+/** Any account, or in a led run mostly one that may send (ST-12). */
+const drawSender = (draft: Draft): Address => {
+  const { random, state: { office } } = draft
+  const leader = leadOf(draft)?.leader
+  if (leader === undefined || random.chance(1, 2)) return caller(random)
+  return pick(random, [leader, office.senders?.get(leader) ?? leader])
+}
+
 /** An update; none where nothing is provable. */
 export const drawUpdate = (draft: Draft): Call<"SubmitUpdate"> | undefined => {
   const { at, random, state: { boundaries, tip } } = draft
   const good = goodUpdate(draft)
-  // Any account may send it.
-  const sender = caller(random)
+  const sender = drawSender(draft)
+  const revertIfLost = random.chance(1, 2)
   const baseFee = drawBaseFee(random)
   const late = (): Call<"SubmitUpdate"> | undefined => {
     const behind = [...boundaries].filter(([, { number }]) => number < tip.number)
@@ -121,13 +130,14 @@ export const drawUpdate = (draft: Draft): Call<"SubmitUpdate"> | undefined => {
       at,
       update: { system: plainSystem, submitter: sender, tooFew: 0, from, leaves, mergers: [], checkpoints: [] },
       proofHolds: false,
-      baseFee
+      baseFee,
+      revertIfLost
     }
   }
   if (good === undefined) return random.chance(1, 8) ? late() : undefined
   const through = random.chance(1, 5) ? overlapping(draft, good) ?? good : good
   return weighted(random, [
-    [18, () => ({ _tag: "SubmitUpdate" as const, sender, at, update: through, proofHolds: true, baseFee })],
+    [18, () => ({ _tag: "SubmitUpdate" as const, sender, at, update: through, proofHolds: true, baseFee, revertIfLost })],
     [7, () => ({ _tag: "SubmitUpdate" as const, sender, at, baseFee, ...spoiltUpdate(draft, through) })],
     [1, late]
   ])()

@@ -12,14 +12,17 @@ import { provePossession } from "../../src/domain/QuorumCertificate.ts"
 import type { Emission } from "../../src/domain/contracts/Emission.ts"
 import { runningAt, mostMissed, revertDueAt } from "../../src/domain/contracts/Turns.ts"
 import { type Event, observe, type State, step } from "../../src/domain/contracts/Settlement.ts"
+import type { Candidate } from "../../src/domain/contracts/Succession.ts"
 import { emitted, written } from "../../src/devnet/replay/EventText.ts"
+import { releasedContracts } from "../l1/releasedContracts.ts"
 import { type Addresses, type Certifier, makeCertifier, type Transaction, transactionOf } from "./Calls.ts"
 import type { Compiled } from "./Compile.ts"
 import type { Coverage } from "./Coverage.ts"
 import { accounts, everybody, highestBaseFee, startingBalance, unpayable } from "./Draws.ts"
 import { type Scripted, validatorsOf } from "./History.ts"
+import { successorRules } from "./Parameters.ts"
 import { type Rpc, RpcError } from "./Rpc.ts"
-import { deployed, genesis, pairs } from "./Setting.ts"
+import { candidatesAt, deployed, genesis, pairs } from "./Setting.ts"
 import { wordsOf } from "./Words.ts"
 
 /** The contracts of a world that no deployment has. */
@@ -102,8 +105,8 @@ export const deployWorlds = async (
   const chainId = BigInt(await rpc.call<Hex>("eth_chainId"))
 
   let [nonce, at] = [0, begin]
-  const create = async (name: string, args: ReadonlyArray<unknown>): Promise<Address> => {
-    const { abi, bytecode } = contracts[name]!
+  const create = async (name: string, args: ReadonlyArray<unknown>, bytecode = contracts[name]!.bytecode): Promise<Address> => {
+    const { abi } = contracts[name]!
     const { contractAddress, status } = await mined(rpc, { from: deployer, data: encodeDeployData({ abi, bytecode, args }) }, at += 7)
     if (status !== "0x1") throw new Error(`${name} was not deployed`)
     nonce++
@@ -113,6 +116,7 @@ export const deployWorlds = async (
 
   const deployOne = async (parameters: ProtocolParameters) => {
     const given = { ...parameters, designation: designations.indexOf(parameters.designation), market: rulesOf(parameters) }
+    const [same, changed] = successorRules(parameters)
     const root = encodeCheckpoint(genesis)
     const validators = validatorsOf(pairs, 0n)
     const [keys, possessions] = [joined(validators.map(({ publicKey }) => publicKey)), joined(validators.map(provePossession))]
@@ -120,13 +124,14 @@ export const deployWorlds = async (
     const provers = await create("ProverRegistry", [given])
     const registry = await create("CheckpointRegistry", [root, keys, possessions, provers, stateUpdate, given])
     const registryAt = BigInt(at)
-    const vault = await create("RewardVault", [registry, parameters.shares, given])
-    const state = await create("StateUpdate", [registry, vault, provers, root, [plain, merging], given])
+    const older = given.market.vaultRevision && releasedContracts("8ac1db2a").contracts.RewardVault.bytecode
+    const vault = await create("RewardVault", [registry, parameters.shares, given], older)
+    const state = await create("StateUpdate", [registry, vault, provers, root, [plain, merging], given, same])
     const stateUpdateAt = BigInt(at)
     const signal = await create("FeeSignal", [vault, provers, given])
     const successors = [
-      await create("StateUpdate", [registry, vault, provers, root, [plain, merging], given]),
-      await create("StateUpdate", [registry, vault, provers, root, [plain, merging], given])
+      await create("StateUpdate", [registry, vault, provers, root, [plain, merging], given, same]),
+      await create("StateUpdate", [registry, vault, provers, root, [plain, merging], given, changed])
     ]
     return { addresses: { registry, provers, vault, state, signal }, successors, state: deployed(parameters, state, registryAt, stateUpdateAt) }
   }
@@ -144,13 +149,15 @@ const hasTurnOfNobody = (effects: ReadonlyArray<Emission>): boolean => {
 }
 
 /** What a successful call showed of the rules for expensive gas (RW-11, RW-12, FM-7). */
-const marketSights = ({ parameters }: State, event: Event, effects: ReadonlyArray<Emission>): ReadonlyArray<string> => {
-  const { refundMaxBaseFee, rollover, signalIdle } = rulesOf(parameters)
+const marketSights = ({ boundaries, parameters }: State, event: Event, effects: ReadonlyArray<Emission>): ReadonlyArray<string> => {
+  const { refundMaxBaseFee, rollover, signalIdle, vaultRevision } = rulesOf(parameters)
   const refunds = effects.filter((effect) => effect._tag === "Credited" && effect.kind === "refund").length
   const releases = effects.filter((effect) => effect._tag === "Released" && effect.reserve === "settlement").length
   const sights = {
     "a refund": refunds > 0,
     "a refund above the highest base fee": refunds > 0 && event._tag === "SubmitUpdate" && event.baseFee > refundMaxBaseFee,
+    "a refund of an older vault by other figures": refunds > 0 && vaultRevision === 2,
+    "an update that ends at a known block": effects.some((each) => each._tag === "StateUpdated" && boundaries.has(each.toHash)),
     "the fund fill a pot": releases > refunds,
     "a redundant proof under the rollover": rollover && event._tag === "SubmitRedundant",
     "a flag while blocks are late": signalIdle > 0 && event._tag === "Flag"
@@ -174,6 +181,11 @@ export class World {
     this.#addresses = addresses
     this.successors = successors
     this.#certifier = certifier
+  }
+
+  /** The successors as the pure settlement knows them. */
+  get candidates(): ReadonlyArray<Candidate> {
+    return candidatesAt(this.successors, successorRules(this.state.parameters))
   }
 
   /** L1 time after which histories begin. */

@@ -7,6 +7,7 @@ import {
   buildContracts,
   compileContract,
   compilerSettings,
+  stateUpdateOptimizer,
   contractNames,
   ContractsDoNotCompile,
   defaultBuildDirectory
@@ -78,6 +79,8 @@ describe("contract build", () => {
       assert.strictEqual(value("bytecode_hash"), JSON.stringify(compilerSettings.metadata.bytecodeHash))
       assert.strictEqual(value("cbor_metadata"), String(compilerSettings.metadata.appendCBOR))
       // Tests, which are compiled otherwise, must not bring a contract with them.
-      assert.include(toml, `{ paths = "contracts/src/{${contractNames.join(",")}}.sol", via_ir = true }`)
+      const others = contractNames.filter((name) => name !== "StateUpdate").join(",")
+      assert.include(toml, `/{${others}}.sol", via_ir = true, optimizer_runs = ${compilerSettings.optimizer.runs} }`)
+      assert.include(toml, `/StateUpdate.sol", via_ir = true, optimizer_runs = ${stateUpdateOptimizer.runs} }`)
     }))
 })

@@ -18,6 +18,15 @@ interface IFeeSignal {
     /// @param epoch The epoch.
     /// @param multiplier The new multiplier.
     event MultiplierRaised(uint40 indexed epoch, uint64 multiplier);
+    /// @notice A prover signed the petition for a higher price (FM-8).
+    /// @param round The epoch divided by six.
+    /// @param prover The prover.
+    /// @param gathered The reputation of the round's signers so far.
+    /// @param total The total reputation.
+    event Petitioned(uint40 indexed round, address indexed prover, uint256 gathered, uint256 total);
+    /// @notice The signers of a round have three fifths of all reputation (FM-8). At most once per round.
+    /// @param round The round.
+    event PetitionCarried(uint40 indexed round);
 
     /// @notice At deployment: an epoch must last at least a second.
     error FM3_NoEpoch();
@@ -43,9 +52,19 @@ interface IFeeSignal {
     error FM3_NoReputation();
     /// @notice A flag counts only after the rollup has waited `signalIdle` for an update. Flag again if it does.
     error FM7_BlocksOnTime();
+    /// @notice The prover signed the petition of this round. It may sign the next one, within six epochs.
+    error FM8_AlreadyPetitioned(uint256 round);
 
     /// @notice Flags that the price of proving is too low. The caller is a registered prover.
     function flag() external;
+
+    /// @notice Asks the provers that do not know their cost to hold their updates back, so that flags count (FM-8).
+    function petition() external;
+
+    /// @notice Whether a prover has signed the petition of the current round. Earlier fee signals have no petition.
+    /// @param prover The prover.
+    /// @return True if it has.
+    function hasPetitioned(address prover) external view returns (bool);
 
     /// @notice The current multiplier of prices.
     /// @return Millionths, from 1,000,000 to `signalMax`.

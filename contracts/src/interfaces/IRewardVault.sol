@@ -2,7 +2,7 @@
 pragma solidity 0.8.37;
 
 import {MarketRules} from "../Parameters.sol";
-import {Leaf} from "../Types.sol";
+import {Checkpoint, Leaf} from "../Types.sol";
 import {ICheckpointRegistry} from "./ICheckpointRegistry.sol";
 
 /// @notice Holds the rollup's prover fees and credits them to provers, submitters and two reserves (RW-1 to RW-7).
@@ -67,6 +67,11 @@ interface IRewardVault {
     /// @param due The whole refund in wei.
     /// @param paid The part that is paid, in wei.
     event RefundShort(uint64 indexed number, uint256 due, uint256 paid);
+    /// @notice The fund added less to an update's pots than they lack, because other blocks of their checkpoints have more
+    /// than `minPot` (RW-11).
+    /// @param number Number of the update's last block.
+    /// @param limit What the certified fees allowed, in wei.
+    event TopUpsLimited(uint64 indexed number, uint256 limit);
     /// @notice A block's proof was not its assignee's, so its prover fees go to the protocol reserve (RW-13).
     /// @param number Number of the block.
     /// @param assignee The prover that would have earned them.
@@ -144,6 +149,20 @@ interface IRewardVault {
 
     /// @notice Credits the gas of an update from the settlement fund, as far as it suffices (RW-11). Only by the state
     /// update.
+    /// @param submitter The account that the update was proven for.
+    /// @param firstNumber Number of the first new block.
+    /// @param blocks The number of new blocks.
+    /// @param gas The gas to refund.
+    /// @param passed The checkpoints of these blocks, oldest first. Their fees limit what the fund adds to pots.
+    function refundUpdate(
+        address submitter,
+        uint64 firstNumber,
+        uint64 blocks,
+        uint256 gas,
+        Checkpoint[] calldata passed
+    ) external;
+
+    /// @notice Credits a refund by the vault's own figures, for a successor that has none. Only by the state update.
     /// @param submitter The account that the update was proven for.
     /// @param firstNumber Number of the first new block.
     /// @param blocks The number of new blocks.
@@ -233,6 +252,10 @@ interface IRewardVault {
     /// @notice How many provers the blocks beyond the tip are assigned to: those registered at the last update (RW-13).
     /// @return Their number; zero if blocks are not assigned.
     function assignees() external view returns (uint32);
+
+    /// @notice The revision of the rules. Earlier vaults do not have this function.
+    /// @return 3: the vault has `refundUpdate`.
+    function revision() external view returns (uint8);
 
     /// @notice The rules for expensive gas, as deployed. The first vault of lignum does not have this function.
     /// @return The rules. The fee signal enforces `signalIdle`.

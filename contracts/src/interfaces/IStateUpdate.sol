@@ -132,11 +132,20 @@ interface IStateUpdate {
     /// @notice The validators switched off a verifier, for good (ST-11).
     /// @param system Id of its proof system.
     event VerifierSwitchedOff(uint8 indexed system);
+    /// @notice At deployment: this successor will skip all proofs up to a checkpoint if it takes office (ST-11).
+    /// @param checkpointId The checkpoint.
+    /// @param toNumber Number of its block.
+    event ResumePlanned(bytes32 indexed checkpointId, uint64 toNumber);
     /// @notice A successor left a false tip for a checkpoint (ST-11). The blocks up to there are not paid.
     /// @param checkpointId The checkpoint.
     /// @param toHash Hash of its block, the new tip.
     /// @param toNumber Number of that block.
     event Resumed(bytes32 indexed checkpointId, bytes32 toHash, uint64 toNumber);
+
+    /// @notice A prover named the account that may send the updates of its runs (ST-12).
+    /// @param prover The prover.
+    /// @param sender The account; zero for none.
+    event SenderNamed(address indexed prover, address indexed sender);
 
     /// @notice At deployment: the proof deadline must be after the end of the first turn.
     error CP4_DeadlineBeforeTurn(uint256 proofDeadline, uint256 turnsEnd);
@@ -187,6 +196,8 @@ interface IStateUpdate {
     /// @notice Under exclusive designation, only `holder` may submit now. Wait for the next turn, or give the holder
     /// the proof.
     error ST6_NotYourTurn(address holder);
+    /// @notice Another update came first, and left no blocks or too few. Start again at the tip.
+    error ST1_AlreadyProven(uint64 toNumber, uint64 tipNumber);
     /// @notice An update needs at least one block.
     error ST1_NoBlocks();
     /// @notice No update ended at `from`. Start at the tip or at the end of an earlier update.
@@ -221,6 +232,14 @@ interface IStateUpdate {
     /// @notice The successor's checkpoint was reverted, or is before the tip. Switch off all verifiers, so that neither
     /// can happen again, and name a successor with the first live checkpoint at or after the tip.
     error ST11_CannotResume(bytes32 id, uint64 tipNumber);
+    /// @notice Each run needs its own update. End this one at block `lastBlock` or before.
+    error ST12_BeyondRun(uint256 lastBlock);
+    /// @notice Until `endsAt`, only `leader` or the sender that it named may settle this run. Share the proofs, or wait.
+    error ST12_NotYourRun(address leader, uint256 endsAt);
+    /// @notice At deployment: led runs need a vault with `updateBlocks` and without assigned blocks.
+    error ST12_RulesConflict();
+    /// @notice At deployment: give the refund's figures for every verifier or for none, with `stepHeaders` above zero.
+    error RW11_FiguresInvalid();
     /// @notice At deployment: the checkpoint is neither the registry's genesis nor, for a successor, a live one.
     error GenesisMismatch(bytes32 given, bytes32 registered);
     /// @notice At deployment: `contract_` is linked with `linked` instead of `expected`.
@@ -231,6 +250,16 @@ interface IStateUpdate {
     /// little gas.
     /// @param update The transition and its proof.
     function submit(Update calldata update) external;
+
+    /// @notice Like `submit`, but reverts if the race is lost (ST-1). A private relay drops such a transaction, so the
+    /// loser pays nothing.
+    /// @param update The transition and its proof.
+    function submitOrRevert(Update calldata update) external;
+
+    /// @notice Lets one more account send the updates of the runs that the caller leads, so that the key of the bond can
+    /// stay offline (ST-12). A successor must be told again.
+    /// @param sender The account; zero for none.
+    function nameSender(address sender) external;
 
     /// @notice Accepts the caller's redundant proof of a settled transition, in its turn (RW-4). Pays the redundancy
     /// share of each block that the caller proved itself and for which another prover was paid.
@@ -305,8 +334,35 @@ interface IStateUpdate {
     /// @return True if it does.
     function refundsGas() external view returns (bool);
 
+    /// @notice The gas that the fund refunds with one verifier (RW-11). All zero without a fund.
+    /// @param system Id of the proof system.
+    /// @return updateGas Once for a full update.
+    /// @return blockGas For each new block.
+    /// @return ancestryGas Once for a full update that ends before its checkpoint.
+    /// @return stepGas For each ancestry proof.
+    /// @return stepHeaders The headers that one ancestry proof covers.
+    function refundGasOf(uint8 system)
+        external
+        view
+        returns (uint32 updateGas, uint32 blockGas, uint32 ancestryGas, uint32 stepGas, uint32 stepHeaders);
+
+    /// @notice Time in which only the leader of a run may settle it (ST-12).
+    /// @return Seconds; zero for an open race.
+    function leadTime() external view returns (uint32);
+
+    /// @notice The account that may send the updates of a prover's runs beside the prover (ST-12).
+    /// @param prover The prover.
+    /// @return The account; zero for none.
+    function senderOf(address prover) external view returns (address);
+
+    /// @notice The checkpoint up to which this successor skips all proofs when it takes office (ST-11).
+    /// @return id The checkpoint's id; zero if no proof is skipped.
+    /// @return number Number of its block.
+    function resumeAt() external view returns (bytes32 id, uint64 number);
+
     /// @notice The revision of the rules. The first state update of lignum does not have this function.
-    /// @return 2: `boundary` demands a checkpoint (ST-9), and no merge is paid twice (RW-3).
+    /// @return 2: `boundary` demands a checkpoint (ST-9), and no merge is paid twice (RW-3). 3: also has
+    /// `submitOrRevert`, led runs (ST-12), `refundGasOf` and `resumeAt`.
     function revision() external view returns (uint8);
 
     /// @notice Whether a bridge may open a block (ST-9), and whether an update may start there (ST-1).

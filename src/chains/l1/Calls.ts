@@ -24,6 +24,8 @@ export interface CallTargets {
   readonly stateUpdate: Address
   readonly vault: Address
   readonly feeSignal: Address
+  /** Whether an update reverts if it has lost the race (ST-1). A state update before the third revision cannot. */
+  readonly revertIfLost?: boolean
 }
 
 /** The target and data of a transaction. */
@@ -55,10 +57,12 @@ export const encodeRedundant = ({ mergers, proof, provers, system, transition }:
 })
 
 /** Encodes a call and adds its target. */
-export const encodeCall = ({ feeSignal, stateUpdate, vault }: CallTargets, call: Call): EncodedCall => {
+export const encodeCall = ({ feeSignal, revertIfLost, stateUpdate, vault }: CallTargets, call: Call): EncodedCall => {
   switch (call.kind) {
-    case "update":
-      return { to: stateUpdate, data: encodeFunctionData({ abi: stateUpdateAbi, functionName: "submit", args: [encodeUpdate(call.update)] }) }
+    case "update": {
+      const [functionName, args] = [revertIfLost ? "submitOrRevert" : "submit", [encodeUpdate(call.update)]] as const
+      return { to: stateUpdate, data: encodeFunctionData({ abi: stateUpdateAbi, functionName, args }) }
+    }
     case "redundant":
       return {
         to: stateUpdate,
@@ -73,7 +77,7 @@ export const encodeCall = ({ feeSignal, stateUpdate, vault }: CallTargets, call:
     case "claim":
       return { to: vault, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "claim", args: [call.account] }) }
     case "flag":
-      return { to: feeSignal, data: encodeFunctionData({ abi: feeSignalAbi, functionName: "flag" }) }
+      return { to: feeSignal, data: encodeFunctionData({ abi: feeSignalAbi, functionName: call.petition ? "petition" : "flag" }) }
   }
 }
 
@@ -87,16 +91,20 @@ export const isNodeCall = (
   { data, to }: EncodedCall
 ): boolean => {
   const functions = [
-    ...(["submit", "submitRedundant", "announceRevert", "revertUnproven"] as const).map((name) =>
+    ...(["submit", "submitOrRevert", "submitRedundant", "announceRevert", "revertUnproven"] as const).map((name) =>
       [stateUpdates, getAbiItem({ abi: stateUpdateAbi, name })] as const
     ),
     [new Set([vault]), getAbiItem({ abi: rewardVaultAbi, name: "claim" })],
-    [new Set([feeSignal]), getAbiItem({ abi: feeSignalAbi, name: "flag" })]
+    [new Set([feeSignal]), getAbiItem({ abi: feeSignalAbi, name: "flag" })],
+    [new Set([feeSignal]), getAbiItem({ abi: feeSignalAbi, name: "petition" })]
   ] as const
   return functions.some(([contracts, item]) => contracts.has(to) && data.startsWith(toFunctionSelector(item)))
 }
 
-const submit = [getAbiItem({ abi: stateUpdateAbi, name: "submit" })]
+const submit = [
+  getAbiItem({ abi: stateUpdateAbi, name: "submit" }),
+  getAbiItem({ abi: stateUpdateAbi, name: "submitOrRevert" })
+]
 
 const decodeSubmit = (data: Hex) => Result.getOrElse(Result.try(() => decodeFunctionData({ abi: submit, data }).args[0]), () => undefined)
 

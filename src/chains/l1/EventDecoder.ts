@@ -218,6 +218,10 @@ export const decodeEvents = (logs: ReadonlyArray<TimedLog>): ReadonlyArray<L1Eve
       }
       case "MultiplierRaised":
         return [new Events.MultiplierRaised({ at, epoch: BigInt(log.args.epoch), multiplier: log.args.multiplier })]
+      case "PetitionCarried":
+        return [new Events.PetitionCarried({ at })]
+      case "TopUpsLimited":
+        return [new Events.TopUpsLimited({ at, limit: Wei.make(log.args.limit) })]
       case "PotShort":
         return [
           new Events.PotShort({

@@ -230,6 +230,12 @@ export class MultiplierRaised extends Schema.TaggedClass<MultiplierRaised>()("Mu
   multiplier: Schema.BigIntFromString
 }) {}
 
+/** Most provers ask those without a cost to hold their updates back (FM-8). */
+export class PetitionCarried extends Schema.TaggedClass<PetitionCarried>()("PetitionCarried", { at: L1Position }) {}
+
+/** The certified fees limited what the settlement fund added to an update's pots (RW-11). */
+export class TopUpsLimited extends Schema.TaggedClass<TopUpsLimited>()("TopUpsLimited", { at: L1Position, limit: Wei }) {}
+
 export const L1Event = Schema.Union([
   CheckpointRegistered,
   ValidatorSetChanged,
@@ -256,6 +262,8 @@ export const L1Event = Schema.Union([
   RedundancyOpened,
   RedundancyProven,
   Flagged,
-  MultiplierRaised
+  MultiplierRaised,
+  PetitionCarried,
+  TopUpsLimited
 ])
 export type L1Event = typeof L1Event.Type

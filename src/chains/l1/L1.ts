@@ -4,6 +4,7 @@
 import { Context, Effect, type Option, Schema } from "effect"
 import type { Wei } from "../../domain/Amount.ts"
 import type { VaultBalances } from "../../domain/contracts/Audit.ts"
+import type { MarketRules } from "../../domain/contracts/MarketRules.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import type { SignalStanding } from "../../domain/fees/FlagPolicy.ts"
 import type { GasSamples } from "../../domain/fees/MeasuredGas.ts"
@@ -120,8 +121,8 @@ export type Call =
   | { readonly kind: "revert"; readonly fallback: Checkpoint; readonly oldest: Checkpoint }
   /** Pays out an account's credit from the vault (RW-5). */
   | { readonly kind: "claim"; readonly account: Address }
-  /** Flags that the price of proving is too low (FM-3). */
-  | { readonly kind: "flag" }
+  /** Flags that the price of proving is too low (FM-3), or signs the petition for a higher one (FM-8). */
+  | { readonly kind: "flag"; readonly petition?: boolean }
 
 /** A signed transaction. If several have the same nonce, L1 executes at most one of them. */
 export interface SignedTransaction {
@@ -246,6 +247,8 @@ export class L1 extends Context.Service<L1, {
    * @param stateUpdate a successor (ST-10). Default: the one in office.
    */
   readonly takesProofs: (system: number, verifyingKeys: Bytes32, stateUpdate?: Address) => Effect.Effect<boolean, L1Unavailable>
+  /** The market's rules of the contracts in office. After an upgrade, they differ from an older `join.json` (ST-10). */
+  readonly deployedRules?: Effect.Effect<MarketRules, L1Unavailable> | undefined
   /** The current race or turn, as of the time of the next block. */
   readonly turn: Effect.Effect<Turn, L1Unavailable>
   /** The commitment that L1 compares a redundant proof with, by the update's last block. Zero if L1 accepts none (RW-4). */

@@ -67,6 +67,10 @@ const UpdateFound = Schema.Struct({
   protocolReserve: Schema.BigIntFromString,
   /** What the settlement fund held. Default: 0 (RW-11). */
   settlementFund: Schema.optionalKey(Schema.BigIntFromString),
+  /** The most that the fund added to the pots, if the certified fees limited that (RW-11). */
+  topUpLimit: Schema.optionalKey(Schema.BigIntFromString),
+  /** The id of the proof system. Default: 1 (RW-11). */
+  system: Schema.optionalKey(Schema.Int),
   /** L1 time of the update before (RW-11). */
   updatedAt: Schema.optionalKey(Schema.BigIntFromString),
   /** The assignees of the new blocks. It counts only in a rollup that assigns blocks (RW-13). */
@@ -116,8 +120,12 @@ export const RollupState = Schema.Struct({
   provers: Schema.Array(Address),
   /** Their number at the last update. It counts only in a rollup that assigns blocks: use `assignmentOf` (RW-13). */
   assignees: Schema.optionalKey(Schema.Int),
+  /** Their number when a successor took office, until its first update. Use `ifLed` (ST-12). */
+  leaders: Schema.optionalKey(Schema.Int),
   /** The newest epoch whose flags reached the quorum, and the multiplier since then, in millionths (FM-3). */
   raise: Schema.NullOr(Schema.Struct({ epoch: Schema.BigIntFromString, multiplier: Schema.BigIntFromString })),
+  /** Whether a petition was carried since the last update (FM-8). */
+  isPetitioned: Schema.optionalKey(Schema.Boolean),
   books: Books,
   /** The newest blocks that the vault could not pay in full. */
   short: Schema.Array(BlockNumber),
@@ -169,6 +177,12 @@ export const beforeDeployment: RollupState = {
 export const ifAssigned = ({ assignees = 0, provers }: Pick<RollupState, "assignees" | "provers">): Assignment => ({
   order: provers,
   among: assignees
+})
+
+/** The provers that runs go round if the rollup has led runs (ST-12). */
+export const ifLed = (state: Pick<RollupState, "assignees" | "leaders" | "provers">): Assignment => ({
+  order: state.provers,
+  among: state.leaders ?? state.assignees ?? 0
 })
 
 /** Whose proofs earn the prover fees of the blocks beyond the tip (RW-13). */
@@ -224,7 +238,7 @@ const withOwnLeaf = (state: RollupState, { at, kind }: Credited): RollupState =>
 
 const isOwnDeed = ({ own: { deeds } }: RollupState, { at }: L1Event): boolean => deeds[deeds.length - 1]?.at.transaction === at.transaction
 
-const settled = (state: RollupState, event: StateUpdated, account: Address): RollupState => {
+const settled = ({ isPetitioned: _petitioned, leaders: _leaders, ...state }: RollupState, event: StateUpdated, account: Address): RollupState => {
   const passed = state.beyond.filter(({ checkpoint }) => checkpoint.number <= event.to.number)
   const continuedBy = state.beyond.find(({ checkpoint }) => checkpoint.number >= event.to.number)?.checkpoint
   const next: RollupState = {
@@ -247,6 +261,7 @@ const settled = (state: RollupState, event: StateUpdated, account: Address): Rol
       bounty: inTurn?.bounty ?? 0n,
       checkpoints: state.beyond.slice(0, passed.length + 1).map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })),
       baseFee: event.baseFee,
+      system: event.system,
       unallocated: available(state.books),
       protocolReserve: state.books.protocolReserve,
       settlementFund: state.books.settlementFund ?? 0n,
@@ -266,6 +281,7 @@ const inNewOffice = (state: RollupState, since: bigint): RollupState => ({
   predecessors: state.predecessors + 1,
   switchedOff: [],
   updatedAt: since,
+  leaders: state.provers.length,
   revertDueAt: null,
   beyond: state.beyond.map((live) => ({ ...live, registeredAt: since })),
   own: { ...state.own, turns: [] }
@@ -369,6 +385,12 @@ export const afterEvent = (state: RollupState, event: L1Event, account: Address)
             : { ...deed, update: { ...deed.update, protocolReserve: deed.update.protocolReserve + event.amount } })
         : lapsed
     }
+    case "PetitionCarried":
+      return { ...state, isPetitioned: true }
+    case "TopUpsLimited":
+      return isOwnDeed(state, event)
+        ? withDeed(state, event, (deed) => ({ ...deed, update: deed.update && { ...deed.update, topUpLimit: event.limit } }))
+        : state
     case "PotShort":
       return { ...state, short: newest(state.short, event.block), books: { ...books, debts: books.debts + event.proverFees - event.pot } }
     case "DebtPaid":

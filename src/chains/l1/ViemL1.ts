@@ -13,7 +13,7 @@ import { ask, type Contracts, makeClients } from "./viem/Clients.ts"
 import { finalizedNumber, makeReading } from "./viem/Reading.ts"
 import { makeSending } from "./viem/Sending.ts"
 import { makeSnapshot } from "./viem/Snapshot.ts"
-import { makeStateUpdate } from "./viem/StateUpdate.ts"
+import { makeDeployedRules, makeStateUpdate } from "./viem/StateUpdate.ts"
 import { makeVault } from "./viem/Vault.ts"
 import { makeEarningsSources } from "./EarningsSources.ts"
 
@@ -57,6 +57,7 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
       recentGas: Effect.promise(() => readRecentGas(clients.client, registry, deployedAt)),
       ...makeSending({ ...clients, signer, chainId, office, vault, feeSignal, relay }),
       ...makeStateUpdate(clients.client, office, !isDevelopmentChain(chainId)),
+      deployedRules: makeDeployedRules(clients.crossChecked, office, vault),
       ...money,
       earningsSources: yield* makeEarningsSources(options.url, { chainId, vault, account }),
       ...makeSnapshot({ ...options, ...clients, balances: money.balances })

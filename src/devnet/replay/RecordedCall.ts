@@ -68,7 +68,8 @@ const toRegistry: CallDecoder = ({ at, data, sender }) => {
 const toStateUpdate: CallDecoder = ({ at, baseFee, data, sender }) => {
   const call = decodeFunctionData({ abi: stateUpdateAbi, data })
   switch (call.functionName) {
-    case "submit": {
+    case "submit":
+    case "submitOrRevert": {
       const [{ checkpoints, from, leaves, mergers, submitter, system, tooFew }] = call.args
       const update = {
         system,
@@ -79,8 +80,11 @@ const toStateUpdate: CallDecoder = ({ at, baseFee, data, sender }) => {
         mergers: mergers.map(toAddress),
         checkpoints: checkpoints.map(checkpointOf)
       }
-      return { _tag: "SubmitUpdate", sender, at, update, proofHolds: true, baseFee }
+      const revertIfLost = call.functionName === "submitOrRevert"
+      return { _tag: "SubmitUpdate", sender, at, update, proofHolds: true, baseFee, revertIfLost }
     }
+    case "nameSender":
+      return { _tag: "NameSender", sender, at, account: toAddress(call.args[0]) }
     case "submitRedundant": {
       const [{ mergers, provers, system, transition: stated }] = call.args
       const from = new BlockRef({ number: BlockNumber.make(Number(stated.fromNumber)), hash: BlockHash.make(stated.from) })
@@ -133,8 +137,11 @@ const toVault: CallDecoder = ({ at, data, sender, value: amount }) => {
   }
 }
 
-const toFeeSignal: CallDecoder = ({ at, data, sender }) =>
-  decodeFunctionData({ abi: feeSignalAbi, data }).functionName === "flag" ? { _tag: "Flag", sender, at } : undefined
+const toFeeSignal: CallDecoder = ({ at, data, sender }) => {
+  const { functionName } = decodeFunctionData({ abi: feeSignalAbi, data })
+  if (functionName === "petition") return { _tag: "Petition", sender, at }
+  return functionName === "flag" ? { _tag: "Flag", sender, at } : undefined
+}
 
 /** The decoder of each contract, by its address. */
 export const decodersOf = (deployment: Deployment): ReadonlyMap<Address, CallDecoder> =>

@@ -39,7 +39,7 @@ const copy = ({ devnet: { deployment, url } }: Stage, opened: RedundancyOpened, 
     const { client, wallet } = clientsOf(url, copycatAccount)
     const { input } = await client.getTransaction({ hash: update.at.transaction })
     const { args, functionName } = decodeFunctionData({ abi: stateUpdateAbi, data: input })
-    if (functionName !== "submit") throw new Error(`the update was made by ${functionName}`)
+    if (functionName !== "submit" && functionName !== "submitOrRevert") throw new Error(`the update was made by ${functionName}`)
     const { leaves, mergers, proof, system } = args[0]
     const redundancy = {
       transition: {

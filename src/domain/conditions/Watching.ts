@@ -39,8 +39,10 @@ export const watchingConditions = {
   SuccessorPending: kind({
     severity: "warning",
     meaning: "The validators have named a contract that replaces the state update, and it is not installed yet.",
-    facts: { contract: Address, left: Schema.Finite },
-    message: ({ contract, left }) => `the validators named ${contract} as the next state update: anyone can install it ${when(left)}`,
+    facts: { contract: Address, left: Schema.Finite, skipsProofsTo: Schema.optionalKey(Schema.Int) },
+    message: ({ contract, left, skipsProofsTo }) =>
+      `the validators named ${contract} as the next state update: anyone can install it ${when(left)}` +
+      (skipsProofsTo === undefined ? "" : `. It skips the proofs up to block ${skipsProofsTo}`),
     cure: () => "If that is planned, give the provers the new `join.json`. If not, the validators must withdraw it: see docs/rollup/decisions.md."
   }),
   CheckpointsStalled: kind({

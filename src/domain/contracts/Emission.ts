@@ -78,6 +78,7 @@ interface EmissionArguments {
   readonly Lapsed: { readonly amount: bigint }
   /** RW-11 to RW-13. */
   readonly RefundShort: { readonly number: BlockNumber; readonly due: bigint; readonly paid: bigint }
+  readonly TopUpsLimited: { readonly number: BlockNumber; readonly limit: bigint }
   readonly RolledOver: { readonly amount: bigint }
   readonly Substituted: { readonly number: BlockNumber; readonly assignee: Address; readonly prover: Address }
   /** RW-1 to RW-7. */
@@ -100,6 +101,9 @@ interface EmissionArguments {
   }
   /** FM-3: in millionths. */
   readonly MultiplierRaised: { readonly epoch: bigint; readonly multiplier: bigint }
+  /** FM-8. */
+  readonly Petitioned: { readonly round: bigint; readonly prover: Address; readonly gathered: bigint; readonly total: bigint }
+  readonly PetitionCarried: { readonly round: bigint }
 }
 
 /** One event of the contracts. */

@@ -1,7 +1,7 @@
 /**
  * What the vault pays for an update and for a redundant proof (RW-1 to RW-4, RW-6, RW-10 to RW-13). Amounts are in wei.
  */
-import { min } from "effect/BigInt"
+import { max, min } from "effect/BigInt"
 import { BlockNumber, Wei } from "../Amount.ts"
 import type { Address } from "../Hash.ts"
 import type { Leaf } from "../Proof.ts"
@@ -103,6 +103,8 @@ class Pots {
   fees = 0n
   topUps = 0n
   bonuses = 0n
+  /** What the pots lacked of `minPot`. */
+  lacked = 0n
   /** Their shares that are not credited yet. */
   merge = 0n
   submission = 0n
@@ -143,9 +145,19 @@ class Pots {
     return parts.redundancy
   }
 
+  /** Books what the fund has added to all pots. Returns the allowance that is left. */
+  releaseTopUps(lastNumber: BlockNumber): Vault["allowance"] {
+    const { allowance } = this.#vault
+    if (allowance !== undefined && this.lacked > allowance.left) {
+      this.#posting.effects.push({ _tag: "TopUpsLimited", number: lastNumber, limit: allowance.left })
+    }
+    this.#posting.move("Released", "settlement", this.#payment.firstNumber, lastNumber, this.topUps)
+    return allowance && { ...allowance, left: max(0n, allowance.left - this.lacked) }
+  }
+
   /** A block's pot without its bonus. A substitute gets none of it, and is owed nothing (RW-13). */
   #feesOf({ prover, proverFees }: Payment["leaves"][number], number: BlockNumber): bigint {
-    const { assignees: among, settlementFund, unallocated } = this.#vault
+    const { allowance, assignees: among, settlementFund, unallocated } = this.#vault
     const fees = min(proverFees, unallocated - this.fees)
     this.fees += fees
     const assignee = assigneeOf({ order: this.#payment.order ?? [], among }, number)
@@ -158,7 +170,9 @@ class Pots {
       this.#posting.effects.push({ _tag: "PotShort", number, proverFees, pot: fees })
       this.#owe(number, prover, proverFees - fees)
     }
-    const topUp = min(topUpDue(rulesOf(this.#parameters), proverFees), settlementFund - this.topUps)
+    const lacked = topUpDue(rulesOf(this.#parameters), proverFees)
+    const topUp = min(lacked, min(settlementFund, allowance?.left ?? settlementFund) - this.topUps)
+    this.lacked += lacked
     this.topUps += topUp
     return fees + topUp
   }
@@ -193,7 +207,7 @@ export const reward = (
   const each = mergers.length === 0 ? 0n : pots.merge / BigInt(mergers.length)
   for (const merger of mergers) posting.credit(lastNumber, merger, "merge", each)
   const reserve = pots.reserve + pots.merge - each * BigInt(mergers.length)
-  posting.move("Released", "settlement", firstNumber, lastNumber, pots.topUps)
+  const allowance = pots.releaseTopUps(lastNumber)
   if (submitter !== undefined) posting.credit(lastNumber, submitter, "submission", pots.submission)
   posting.move("Released", "protocol", firstNumber, lastNumber, pots.bonuses)
   posting.move("Reserved", "redundancy", firstNumber, lastNumber, pots.redundancy)
@@ -218,6 +232,7 @@ export const reward = (
       young: vault.young + pots.redundancy + rolledIn,
       rolled: vault.rolled - rolledIn,
       settlementFund: vault.settlementFund - pots.topUps,
+      ...allowance && { allowance },
       assignees: assignedBlocks ? order.length : 0
     },
     effects: posting.effects,

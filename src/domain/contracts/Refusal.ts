@@ -72,6 +72,7 @@ export interface RefusalArguments {
   readonly FM3_AlreadyFlagged: readonly [epoch: bigint]
   readonly FM3_NoReputation: readonly []
   readonly FM7_BlocksOnTime: readonly []
+  readonly FM8_AlreadyPetitioned: readonly [round: bigint]
 }
 
 export type RefusalName = keyof RefusalArguments

@@ -8,24 +8,37 @@
 import { Result } from "effect"
 import type { BlockNumber } from "../Amount.ts"
 import type { Checkpoint, ProverTotals } from "../Checkpoint.ts"
-import { epochOf, type FeeSignal, flag, hasFlaggedIn, multiplierIn, quietSignal, weightIn } from "../fees/FeeSignal.ts"
+import { epochOf, type FeeSignal, flag, type Flagger, hasFlaggedIn, multiplierIn, quietSignal, weightIn } from "../fees/FeeSignal.ts"
 import { type Address, type BlockHash, type CheckpointId, zeroAddress } from "../Hash.ts"
 import type { ProtocolParameters } from "./ProtocolParameters.ts"
 import { reputationAt, totalAt } from "./Reputation.ts"
 import type { Emission, Outcome } from "./Emission.ts"
 import { rulesOf } from "./MarketRules.ts"
+import { type Petition, signPetition } from "./Petition.ts"
 import * as Provers from "./Provers.ts"
 import type { Redundancy } from "./Redundancy.ts"
 import { type Refusal, refuse } from "./Refusal.ts"
 import * as Registry from "./Registry.ts"
 import { type Candidate, installSuccessor, nameSuccessor, switchOff } from "./Succession.ts"
 import { idleClock, revertDueAt, type Turn, turnAt } from "./Turns.ts"
-import { type AllowedSystem, announceRevert, type Boundary, type Chain, nameSender, revertUnproven, type Sending, submit, submitRedundant, type Update } from "./Update.ts"
+import {
+  type AllowedSystem,
+  announceRevert,
+  type Boundary,
+  type Chain,
+  nameSender,
+  revertUnproven,
+  type Sending,
+  submit,
+  submitRedundant,
+  type Update
+} from "./Update.ts"
 import * as Vault from "./Vault.ts"
 
 /** Everything that the contracts store. */
 export interface State extends Chain {
   readonly signal: FeeSignal
+  readonly petition?: Petition | undefined
 }
 
 /** The caller and the time of a call. */
@@ -74,6 +87,7 @@ export type Event =
     | { readonly _tag: "Lapse" }
     /** `FeeSignal.flag`. */
     | { readonly _tag: "Flag" }
+    | { readonly _tag: "Petition" }
   )
 
 /** The constructors' arguments. */
@@ -115,30 +129,37 @@ export const start = ({ genesis, parameters, registryAt, stateUpdate, stateUpdat
 type Stepped = Result.Result<Outcome<State>, Refusal>
 
 /** A call's outcome for one part of the state as the outcome for all of it. */
-const within = <Part extends "registry" | "provers" | "vault">(state: State, part: Part, result: Result.Result<Outcome<State[Part]>, Refusal>): Stepped =>
-  Result.map(result, (outcome) => ({ state: { ...state, [part]: outcome.state }, effects: outcome.effects }))
+const within = <Part extends "registry" | "provers" | "vault" | "petition">(
+  state: State,
+  part: Part,
+  result: Result.Result<Outcome<State[Part]>, Refusal>
+): Stepped => Result.map(result, (outcome) => ({ state: { ...state, [part]: outcome.state }, effects: outcome.effects }))
 
 const chained = (state: State, result: Result.Result<Outcome<Chain>, Refusal>): Stepped =>
   Result.map(result, (outcome) => ({ state: { ...state, ...outcome.state }, effects: outcome.effects }))
 
-const flagPrice = (state: State, sender: Address, now: bigint): Stepped => {
-  const { parameters, provers, signal, vault } = state
+const flaggerOf = ({ parameters, provers, vault }: State, prover: Address, now: bigint): Flagger => {
   const halfLife = BigInt(parameters.reputationHalfLife)
-  const { reputation } = Vault.accountOf(vault, sender)
-  const totalReputation = totalAt(vault.totalReputation, now, halfLife)
+  const { reputation } = Vault.accountOf(vault, prover)
+  return {
+    prover,
+    registered: Provers.isRegistered(provers, prover),
+    reputation: reputationAt(reputation, now, halfLife),
+    updates: reputation.updates,
+    totalReputation: totalAt(vault.totalReputation, now, halfLife)
+  }
+}
+
+const petitionForRaise = (state: State, sender: Address, now: bigint): Stepped => {
+  const terms = { epoch: epochOf(state.parameters, now), minUpdates: state.parameters.minUpdates, now }
+  return within(state, "petition", signPetition(state.petition, flaggerOf(state, sender, now), terms))
+}
+
+const flagPrice = (state: State, sender: Address, now: bigint): Stepped => {
+  const { parameters, signal } = state
+  const flagger = flaggerOf(state, sender, now)
   const epoch = epochOf(parameters, now)
-  const flagged = flag(
-    parameters,
-    signal,
-    {
-      prover: sender,
-      registered: Provers.isRegistered(provers, sender),
-      reputation: reputationAt(reputation, now, halfLife),
-      updates: reputation.updates,
-      totalReputation
-    },
-    epoch
-  )
+  const flagged = flag(parameters, signal, flagger, epoch)
   if (Result.isFailure(flagged)) {
     const { failure } = flagged
     switch (failure.reason) {
@@ -156,7 +177,7 @@ const flagPrice = (state: State, sender: Address, now: bigint): Stepped => {
   const { since } = idleClock(state)
   if (signalIdle > 0 && (since === 0n || now < since + BigInt(signalIdle))) return refuse("FM7_BlocksOnTime")
   const { raises, signal: next, weight } = flagged.success
-  const effects: Array<Emission> = [{ _tag: "Flagged", epoch, prover: sender, weight, gathered: next.weight, total: totalReputation }]
+  const effects: Array<Emission> = [{ _tag: "Flagged", epoch, prover: sender, weight, gathered: next.weight, total: flagger.totalReputation }]
   if (raises) effects.push({ _tag: "MultiplierRaised", epoch, multiplier: next.multiplier })
   return Result.succeed({ state: { ...state, signal: next }, effects })
 }
@@ -208,6 +229,8 @@ export const step = (state: State, event: Event): Stepped => {
       return within(state, "vault", Result.succeed(Vault.lapse(vault, parameters, at)))
     case "Flag":
       return flagPrice(state, sender, at)
+    case "Petition":
+      return petitionForRaise(state, sender, at)
   }
 }
 

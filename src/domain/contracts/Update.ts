@@ -19,6 +19,7 @@ import { type Redundancy, redundancyHolder } from "./Redundancy.ts"
 import type { Office } from "./Succession.ts"
 import { type Refusal, refuse } from "./Refusal.ts"
 import { isLive, type Registry, revertTo } from "./Registry.ts"
+import { allowTopUps } from "./TopUps.ts"
 import { bountyAt, idleClock, missedAt, revertDueAt, runningAt, type RunningTurn, type Tip, turnAt } from "./Turns.ts"
 import { mergersAfterOverlap } from "./UpdateRewards.ts"
 import { refund, reward, rewardRedundancy } from "./Payout.ts"
@@ -126,7 +127,12 @@ const designate = (chain: Chain, submitter: Address, toNumber: BlockNumber, now:
 
 /** ST-12: the update ends within the tip's run, and comes from the leader while the lead lasts. */
 const requireLead = (
-chain: Chain, update: Update, toNumber: BlockNumber, sender: Address, now: bigint): Result.Result<void, Refusal> => {
+  chain: Chain,
+  update: Update,
+  toNumber: BlockNumber,
+  sender: Address,
+  now: bigint
+): Result.Result<void, Refusal> => {
   const { office, parameters, provers, registry, tip } = chain
   if ((rulesOf(parameters).leadTime ?? 0) === 0) return Result.void
   const oldest = update.checkpoints.find(({ number }) => number > tip.number)!
@@ -183,6 +189,15 @@ const newestPassed = (
   return given === newest.blockHash ? Result.succeed(newest) : refuse("ST2_NotThroughCheckpoint", given, newest.blockHash)
 }
 
+/** ST-1, ST-9: records an update's end, unless L1 knows that block already, and the newest checkpoint that it passed. */
+const boundariesAfter = (chain: Chain, toHash: BlockHash, end: Boundary, passed?: Checkpoint): Chain["boundaries"] => {
+  const boundaries = new Map(chain.boundaries)
+  if (!boundaries.has(toHash)) boundaries.set(toHash, end)
+  if (passed === undefined) return boundaries
+  const { blockHash, number } = passed
+  return boundaries.set(blockHash, { number, claim: boundaries.get(blockHash)?.claim ?? 0n, checkpointed: true })
+}
+
 /** How an update reaches L1. */
 export interface Sending {
   readonly sender: Address
@@ -231,7 +246,9 @@ export const submit = (
     const refunded = refund(forfeits.state, parameters, refundable)
     const order = chain.provers.order.map(({ prover }) => prover)
     const payment = { leaves, firstNumber, mergers, bonuses, submitter: payee, bounty, baseFee, order }
-    const paid = reward(refunded.state, parameters, payment, now)
+    const certified = update.checkpoints.filter(({ number }) => number <= continues.number)
+    const allowance = allowTopUps(chain.vault.allowance, rulesOf(parameters), tip.number, certified)
+    const paid = reward({ ...refunded.state, ...allowance && { allowance } }, parameters, payment, now)
     const holder = redundancyHolder(chain.registry, chain.provers, continues.parent, payee ?? zeroAddress)
     const opened = openRedundancy(parameters, {
       from: new BlockRef({ hash: tip.hash, number: tip.number }),
@@ -241,11 +258,7 @@ export const submit = (
       holder,
       settledAt: now
     })
-    const boundaries = new Map(chain.boundaries).set(toHash, { number: toNumber, claim: opened.state })
-    if (passed !== undefined) {
-      const { blockHash, number } = passed
-      boundaries.set(blockHash, { number, claim: boundaries.get(blockHash)?.claim ?? 0n, checkpointed: true })
-    }
+    const boundaries = boundariesAfter(chain, toHash, { number: toNumber, claim: opened.state }, passed)
     const moved: Emission = {
       _tag: "StateUpdated",
       fromHash: tip.hash,

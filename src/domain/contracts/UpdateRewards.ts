@@ -69,6 +69,8 @@ export interface UpdateFacts {
   readonly protocolReserve: bigint
   /** Default: 0 (RW-11). */
   readonly settlementFund?: bigint | undefined
+  /** The most that the fund may add to the pots. Default: no limit (RW-11). */
+  readonly topUpLimit?: bigint | undefined
   /** L1 time of the update before. Default: that of this one (RW-11). */
   readonly updatedAt?: bigint | undefined
   /** Default: blocks are not assigned (RW-13). */
@@ -93,7 +95,8 @@ export const updateCredits = (parameters: ProtocolParameters, facts: UpdateFacts
   const blocks = [first, ...rest]
   const { assignment: { among: assignees, order } = noAssignment, settlementFund = 0n } = facts
   const window = settledAt / BigInt(parameters.redundancyWindow)
-  const vault = { ...emptyVault, unallocated, protocolReserve, settlementFund, assignees, window }
+  const allowance = facts.topUpLimit === undefined ? undefined : { number: 0, fees: 0n, left: facts.topUpLimit }
+  const vault = { ...emptyVault, allowance, unallocated, protocolReserve, settlementFund, assignees, window }
   const elapsed = settledAt - (facts.updatedAt ?? settledAt)
   const end = blocks.at(-1)!.number
   const proof = { system: facts.system, distance: (checkpoints.find(({ number }) => number >= end)?.number ?? end) - end }

@@ -11,6 +11,7 @@ import type { ProtocolParameters } from "./ProtocolParameters.ts"
 import { forfeit as halve, forfeited, noReputation, type Reputation, takeLoss, type TotalReputation } from "./Reputation.ts"
 import type { Emission, Outcome } from "./Emission.ts"
 import { type Refusal, refuse } from "./Refusal.ts"
+import type { TopUpAllowance } from "./TopUps.ts"
 
 /** An account in the vault. */
 export interface Account {
@@ -49,6 +50,8 @@ export interface Vault {
   /** Redundancy shares that expired, and that no later update has taken yet (RW-12). */
   readonly rolled: bigint
   readonly settlementFund: bigint
+  /** Undefined if only the fund's balance limits what it adds to pots (RW-11). */
+  readonly allowance?: TopUpAllowance | undefined
   /** How many provers the blocks beyond the tip are assigned to (RW-13). */
   readonly assignees: number
   /** Windows since the Unix epoch. */

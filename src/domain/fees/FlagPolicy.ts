@@ -7,6 +7,7 @@ import { Result, Schema } from "effect"
 import { ProverPrice } from "../Amount.ts"
 import { type Header, signalOne } from "../Block.ts"
 import { rulesOf, type WithMarket } from "../contracts/MarketRules.ts"
+import { roundOf } from "../contracts/Petition.ts"
 import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
 import { shortAmount } from "../Ether.ts"
 import type { SignalRule } from "./FeeSignal.ts"
@@ -34,6 +35,8 @@ export interface SignalStanding {
   readonly multiplier: bigint
   /** Whether this node flagged in the running epoch. */
   readonly flagged: boolean
+  /** Whether this node signed the running petition. Absent if the contract is older than petitions (FM-8). */
+  readonly petitioned?: boolean
   /** Whether this node has a bond in the prover registry. */
   readonly registered: boolean
   /** This node's reputation, in decayed prover gas. */
@@ -173,6 +176,20 @@ export const lateFlagIn = (
   return Result.filterOrFail(flagIn(standing), () => isLate, (): NoFlag => ({ _tag: "BlocksOnTime", signalIdle }))
 }
 
+/**
+ * The round of the petition to sign (FM-8). A node signs only if an update has come although the node wanted a raise.
+ *
+ * @param updatedAt the L1 time of the last update
+ */
+export const petitionIn = (
+  { epoch, petitioned }: SignalStanding,
+  { low, reason, updatedAt }: { readonly low: LowMargin; readonly reason: NoFlag; readonly updatedAt: bigint },
+  { flagAfter }: FlagPolicy
+): bigint | undefined => {
+  const isVetoed = reason._tag === "BlocksOnTime" && updatedAt > low.since + flagAfter
+  return isVetoed && petitioned === false ? roundOf(epoch) : undefined
+}
+
 /** Whether the node's books want a flag, and only time keeps the next one from L1. */
 const willFlag = (state: Flagging): boolean => {
   switch (state._tag) {
@@ -192,15 +209,17 @@ const willFlag = (state: Flagging): boolean => {
 /**
  * Whether a node should hold its updates back, so that flags count (FM-7). `settling/RaiseHold.ts` limits the time.
  *
- * @param state undefined if the operator never flags
- * @param signal the multiplier in millionths, and the number of registered provers
+ * @param state undefined if the operator never flags. Such a node follows a petition (FM-8).
+ * @param signal the multiplier in millionths, the number of registered provers, and whether a petition was carried since
+ *   the last update
  */
 export const wantsRaise = (
   state: Flagging | undefined,
-  signal: { readonly multiplier: bigint; readonly provers: number },
+  signal: { readonly multiplier: bigint; readonly provers: number; readonly isPetitioned?: boolean | undefined },
   parameters: SignalRule & WithMarket
 ): boolean => {
-  if (state === undefined || rulesOf(parameters).signalIdle === 0 || !willFlag(state)) return false
+  const isWilling = state === undefined ? signal.isPetitioned === true : willFlag(state)
+  if (!isWilling || rulesOf(parameters).signalIdle === 0) return false
   const { signalCap, signalMax, signalQuorum, signalStep } = parameters
   const hasRoom = signal.multiplier * BigInt(signalStep) / signalOne <= signalMax
   return hasRoom && signal.provers * signalCap >= signalQuorum

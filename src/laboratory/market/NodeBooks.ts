@@ -42,7 +42,7 @@ const postL1Block = (
     if (call.kind === "fundSettlement") books.checkpoint(costOf(postingGas.deposit))
     if (nodes.some(({ operator }) => operator.account === sender)) books.post(sender, "gas", second, paid)
     if (call.kind === "update") books.counts.lostRaces++
-    if (call.kind === "flag") books.counts.flags++
+    if (call.kind === "flag" && !call.petition) books.counts.flags++
     // The proof for L1 costs as much as a merge.
     if (call.kind === "update") [sender, ...call.update.mergers].forEach(postMerge)
     if (call.kind === "redundant") [sender, ...call.redundant.mergers].forEach(postMerge)

@@ -8,7 +8,7 @@ import type { ContractName } from "../../chains/l1/contracts/ContractBuild.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { type Expected, knownContracts, type Requirement } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { attempt } from "../../chains/l1/contracts/DeploymentFailed.ts"
-import { firstRevisionCreation } from "../../chains/l1/contracts/FirstRevision.ts"
+import { earlierCreation } from "../../chains/l1/contracts/EarlierRevisions.ts"
 import { checkpointRegistryAbi } from "../../chains/l1/contracts/abi.ts"
 import { verifiersIn } from "../../chains/l1/contracts/Successors.ts"
 
@@ -53,7 +53,7 @@ export const creationOf = (
     for (const [name, address] of known) {
       const data = creations.get(address)
       if (data === undefined) return `no transaction in the ${searched} blocks from block ${deployment.block} on created ${name} (${address})`
-      const code = firstRevisionCreation(name, data) ?? contracts[name].bytecode
+      const code = earlierCreation(name, data) ?? contracts[name].bytecode
       if (!data.startsWith(code)) return `${name} (${address}) was created by other code, which can have written anything into its storage`
       given.set(name, `0x${data.slice(code.length)}`)
     }

@@ -87,6 +87,12 @@ const encodeParameters = (parameters: ProtocolParameters) => ({
   market: rulesOf(parameters)
 })
 
+/** The rules that only the state update's constructor takes. */
+const encodeUpdateRules = ({ market }: ProtocolParameters) => ({
+  leadTime: market?.leadTime ?? 0,
+  refunds: market?.refunds ?? []
+})
+
 /** The checkpoint with which a registry begins. */
 export const rootOf = ({ hash, number, stateRoot }: Genesis): Checkpoint => genesisCheckpoint(new BlockRef({ number, hash }), stateRoot)
 
@@ -183,7 +189,11 @@ export const planDeployment = (options: DeployOptions, { block, nonce }: Start):
   add("RewardVault", encodeDeployData({ abi: rewardVaultAbi, bytecode: contracts.RewardVault.bytecode, args: [registry, parameters.shares, given] }))
   add(
     "StateUpdate",
-    encodeDeployData({ abi: stateUpdateAbi, bytecode: contracts.StateUpdate.bytecode, args: [registry, vault, provers, root, verifiers, given] })
+    encodeDeployData({
+      abi: stateUpdateAbi,
+      bytecode: contracts.StateUpdate.bytecode,
+      args: [registry, vault, provers, root, verifiers, given, encodeUpdateRules(parameters)]
+    })
   )
   const feeSignal = add("FeeSignal", encodeDeployData({ abi: feeSignalAbi, bytecode: contracts.FeeSignal.bytecode, args: [vault, provers, given] }))
 
@@ -235,7 +245,7 @@ export interface SuccessorOptions extends Creator, Pick<DeployOptions, "contract
 const successorData = (options: SuccessorOptions, verifiers: ReadonlyArray<Address>): Hex => {
   const { contracts: { contracts }, deployment: { provers, registry, vault }, genesis, parameters } = options
   const root = encodeCheckpoint(options.resumeAt ?? rootOf(genesis))
-  const args = [registry, vault, provers, root, verifiers, encodeParameters(parameters)] as const
+  const args = [registry, vault, provers, root, verifiers, encodeParameters(parameters), encodeUpdateRules(parameters)] as const
   return encodeDeployData({ abi: stateUpdateAbi, bytecode: contracts.StateUpdate.bytecode, args })
 }
 

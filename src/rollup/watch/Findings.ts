@@ -27,7 +27,10 @@ function* progressConditions({ l1: { time }, settling, successor }: Summary, rol
   const interval = Duration.toMillis(rollup.blockTime) * rollup.checkpointInterval
   const patience = Math.max(5 * interval, millis(rollup.parameters.targetLag) / 2, 30_000)
   if (age > patience) yield { _tag: "CheckpointsStalled", age }
-  if (successor !== null) yield { _tag: "SuccessorPending", contract: successor.contract, left: successor.dueAt - time }
+  if (successor !== null) {
+    const { dueAt, ...named } = successor
+    yield { _tag: "SuccessorPending", ...named, left: dueAt - time }
+  }
 }
 
 function* moneyConditions(summary: Summary, rollup: RollupConfig, leastDays: number): Generator<Condition> {

@@ -6,6 +6,7 @@
  */
 import type { ContractFunctionReturnType, PublicClient } from "viem"
 import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
+import { resumeOf } from "../../chains/l1/contracts/Successors.ts"
 import { type Contracts, resultOf } from "../../chains/l1/viem/Clients.ts"
 import { type Address, CheckpointId, toAddress, zeroAddress } from "../../domain/Hash.ts"
 
@@ -14,7 +15,12 @@ interface Lasting {
   readonly stateUpdate: Address
   readonly headId: CheckpointId
   readonly reverts: number
-  readonly successor: { readonly contract: Address; readonly dueAt: number; readonly expiresAt: number } | null
+  readonly successor: {
+    readonly contract: Address
+    readonly dueAt: number
+    readonly expiresAt: number
+    readonly skipsProofsTo?: number
+  } | null
   readonly proverCount: number
   readonly multiplier: bigint
   readonly reserve: bigint
@@ -71,11 +77,13 @@ const readLasting = async (client: PublicClient, contracts: Contracts, blockNumb
   })
   const [named, dueAt] = resultOf(successor)
   const expiresAt = millis(dueAt) + millis(resultOf(delay))
+  const skipsProofsTo = named === zeroAddress ? undefined : await resumeOf(client, toAddress(named))
+  const skips = skipsProofsTo === undefined ? {} : { skipsProofsTo }
   return {
     stateUpdate: toAddress(resultOf(stateUpdate)),
     headId: CheckpointId.make(resultOf(head)),
     reverts: resultOf(reverts),
-    successor: named === zeroAddress ? null : { contract: toAddress(named), dueAt: millis(dueAt), expiresAt },
+    successor: named === zeroAddress ? null : { contract: toAddress(named), dueAt: millis(dueAt), expiresAt, ...skips },
     proverCount: Number(resultOf(count)),
     multiplier: resultOf(multiplier),
     reserve: resultOf(reserve),

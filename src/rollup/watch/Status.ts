@@ -71,7 +71,8 @@ export interface Summary {
   readonly reserve: Runway
   readonly account: Runway & { readonly address: Address } | null
   readonly owedWei: bigint
-  readonly successor: { readonly contract: Address; readonly dueAt: number } | null
+  /** `skipsProofsTo` is the block at which the successor resumes without proofs (ST-11). */
+  readonly successor: { readonly contract: Address; readonly dueAt: number; readonly skipsProofsTo?: number } | null
 }
 
 export interface Status {

@@ -1,6 +1,7 @@
 /**
  * Sums up a rollup from what was read on L1. Pure.
  */
+import { Struct } from "effect"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import type { CheckpointRegistered } from "../../chains/l1/Events.ts"
 import { signalOne } from "../../domain/Block.ts"
@@ -138,6 +139,6 @@ export const summarize = (reading: Reading, { parameters, price }: RollupConfig)
     reserve: runway(reserve, drawnFrom("protocol", events), window),
     account: account && { address: account.address, ...runway(account.balance, costOf(reading), window) },
     owedWei: standing.owed,
-    successor: isPending ? { contract: successor.contract, dueAt: successor.dueAt } : null
+    successor: isPending ? Struct.omit(successor, ["expiresAt"]) : null
   }
 }

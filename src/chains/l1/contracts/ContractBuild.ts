@@ -40,6 +40,9 @@ export const compilerSettings = {
   metadata: { bytecodeHash: "none", appendCBOR: false }
 } as const
 
+/** With the runs of the other contracts, the state update's code exceeds L1's limit of 24,576 bytes. */
+export const stateUpdateOptimizer = { enabled: true, runs: 800 } as const
+
 /** The contracts do not compile. Fix the source that the message names. If a file is missing, run `npm ci`. */
 export class ContractsDoNotCompile extends Schema.TaggedError<ContractsDoNotCompile>()("ContractsDoNotCompile", {
   /** The output of the compiler, or the error of the file system. */
@@ -100,8 +103,7 @@ const collectSources = async (files: ReadonlyArray<string>): Promise<Sources> =>
 }
 
 /**
- * solc's standard JSON input for the contracts of some files, which have the files' names. The code of a contract does not depend on which others
- * are requested.
+ * solc's standard JSON input for the contracts of some files, which have the files' names. Each contract is compiled by itself.
  */
 const standardInput = (sources: Sources, files: ReadonlyArray<string>): string =>
   JSON.stringify({
@@ -109,6 +111,7 @@ const standardInput = (sources: Sources, files: ReadonlyArray<string>): string =
     sources: Object.fromEntries(Object.entries(sources).sort(([a], [b]) => (a < b ? -1 : 1))),
     settings: {
       ...compilerSettings,
+      ...files.includes(sourceOf("StateUpdate")) ? { optimizer: stateUpdateOptimizer } : {},
       outputSelection: Object.fromEntries(files.map((file) => [file, { [path.basename(file, ".sol")]: ["abi", "evm.bytecode.object"] }]))
     }
   })
@@ -239,7 +242,8 @@ export const buildContracts = Effect.fn("buildContracts")(function*(
   const { version } = require("solc/package.json") as { readonly version: string }
   const files = contractNames.map(sourceOf)
   const sources = yield* attempt(() => collectSources(files))
-  const hash = createHash("sha256").update(`solc ${version}\n${standardInput(sources, files)}`).digest("hex")
+  const input = JSON.stringify(compilerSettings) + standardInput(sources, files)
+  const hash = createHash("sha256").update(`solc ${version}\n${input}`).digest("hex")
   const file = path.join(directory, `${hash}.json`)
 
   // A damaged cache file is ignored and replaced.

@@ -11,10 +11,10 @@ import { designations, type ProtocolParameters } from "../../../domain/contracts
 import { checkpointRegistryAbi, feeSignalAbi, groth16BatchVerifierAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "./abi.ts"
 import type { ContractBuild, ContractName } from "./ContractBuild.ts"
 import type { Deployment } from "./Deployment.ts"
-import { firstRevisionLacks, isFirstRevision } from "./FirstRevision.ts"
+import { earlierRevisionOf, revisionLacks } from "./EarlierRevisions.ts"
 import { attempt, DeploymentFailed } from "./DeploymentFailed.ts"
 import { compareMarket, shortFund } from "./MarketCheck.ts"
-import { isWindDown, readLine, verifierIn } from "./Successors.ts"
+import { isWindDown, readLine, resumeOf, verifierIn } from "./Successors.ts"
 
 /** The genesis block, which is the first proven tip. */
 export interface Genesis {
@@ -165,7 +165,7 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
     const other = await Promise.all(
       knownContracts(deployment).map(async ([name, address]) => {
         const found = await codeOf(address)
-        const isKnown = isCreatedBy(contracts[name].bytecode, found) || isFirstRevision(name, found)
+        const isKnown = isCreatedBy(contracts[name].bytecode, found) || earlierRevisionOf(name, found) !== undefined
         return found === "0x" || isKnown ? [] : [`${name} (${address})`]
       })
     )
@@ -291,7 +291,7 @@ export const fundsOf = (client: PublicClient, deployment: Deployment): Requireme
     if (owed > 0n) return `the vault owes ${ether(owed)} to provers: pay the blocks' prover fees with its function \`fund\``
     if (isWoundDown) return undefined
     return reserve >= bounty
-      ? await shortFund(client, vault)
+      ? await shortFund(client, vault, stateUpdate)
       : `the protocol reserve has ${ether(reserve)}, and a bounty is ${ether(bounty)}: run \`lignum deploy\` again, or pay with the vault's function \`endow\``
   })
 })
@@ -304,7 +304,8 @@ export const lacksOf = (client: PublicClient, { registry }: Deployment): Effect.
   attempt("checking the state update's revision", async () => {
     const address = await client.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" })
     if (await isWindDown(client, toAddress(address))) return woundDown
-    return isFirstRevision("StateUpdate", (await client.getCode({ address })) ?? "0x") ? firstRevisionLacks : undefined
+    const revision = earlierRevisionOf("StateUpdate", (await client.getCode({ address })) ?? "0x")
+    return revision && revisionLacks[revision]
   })
 
 /** What the validators have decided about the state update and its verifiers, or undefined. */
@@ -314,11 +315,17 @@ export const decidedIn = (client: PublicClient, deployment: Deployment, { contra
     const notes: Array<string> = []
     if (address !== deployment.stateUpdate) {
       const code = (await client.getCode({ address })) ?? "0x"
-      const isKnown = isCreatedBy(contracts.contracts.StateUpdate.bytecode, code) || isFirstRevision("StateUpdate", code)
+      const isKnown = isCreatedBy(contracts.contracts.StateUpdate.bytecode, code) ||
+        earlierRevisionOf("StateUpdate", code) !== undefined
       notes.push(`they are those of the successor ${address}, whose ${isKnown ? "creation is not checked here" : "code is not lignum's"}`)
     }
     for (const [system, { id }] of Object.entries(deployment.proofSystems)) {
       if (await verifierIn(client, address, id) === zeroAddress) notes.push(`${system} is switched off`)
+    }
+    const { named, served } = await readLine(client, deployment)
+    for (const successor of [...named === undefined ? [] : [named], ...served.slice(0, -1)]) {
+      const [block, skips] = [await resumeOf(client, successor), successor === named ? "will skip" : "has skipped"]
+      if (block !== undefined) notes.push(`the successor ${successor} ${skips} the proofs up to block ${block} (ST-11)`)
     }
     return notes.length === 0 ? undefined : notes.join("; ")
   })

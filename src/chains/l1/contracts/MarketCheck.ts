@@ -1,8 +1,9 @@
 /**
  * Reads which rules for expensive gas a rollup's contracts have (RW-11 to RW-13, FM-7), and checks its settlement fund.
  */
+import { Struct } from "effect"
 import { type PublicClient, toFunctionSelector } from "viem"
-import { hasFund, type MarketRules, noMarketRules } from "../../../domain/contracts/MarketRules.ts"
+import { hasFund, type MarketRules, noMarketRules, refundFigures, type RefundGas } from "../../../domain/contracts/MarketRules.ts"
 import { ether, gwei } from "../../../domain/Ether.ts"
 import { fullUpdateCost } from "../../../domain/fees/MarketSizing.ts"
 import type { Address } from "../../../domain/Hash.ts"
@@ -20,6 +21,35 @@ export const rulesIn = async (client: PublicClient, vault: Address): Promise<Mar
     ? client.readContract({ address: vault, abi: rewardVaultAbi, functionName: "market" })
     : noMarketRules
 
+/** Whether a state update has `submitOrRevert`, led runs, refund figures and `resumeAt`. */
+export const isFromThirdRevision = (client: PublicClient, stateUpdate: Address): Promise<boolean> => hasView(client, stateUpdate, "resumeAt")
+
+/** A state update does not tell the number of its verifiers, so the first id without figures ends the list. */
+const refundsIn = async (client: PublicClient, address: Address): Promise<ReadonlyArray<RefundGas>> => {
+  const refunds: Array<RefundGas> = []
+  for (let system = 1; system <= 255; system++) {
+    const call = { address, abi: stateUpdateAbi, functionName: "refundGasOf", args: [system] } as const
+    const [updateGas, blockGas, ancestryGas, stepGas, stepHeaders] = await client.readContract(call)
+    if (stepHeaders === 0) break
+    refunds.push({ updateGas, blockGas, ancestryGas, stepGas, stepHeaders })
+  }
+  return refunds
+}
+
+/** The vault's rules together with those of a state update, for contracts of any revision. */
+export const rulesInOffice = async (
+  client: PublicClient,
+  { stateUpdate: address, vault }: Pick<Deployment, "stateUpdate" | "vault">
+): Promise<MarketRules> => {
+  const ofVault = await rulesIn(client, vault)
+  if (ofVault.updateBlocks === 0) return ofVault
+  const rules: MarketRules = await hasView(client, vault, "revision") ? ofVault : { ...ofVault, vaultRevision: 2 }
+  if (!await isFromThirdRevision(client, address)) return rules
+  const leadTime = await client.readContract({ address, abi: stateUpdateAbi, functionName: "leadTime" })
+  const refunds = await refundsIn(client, address)
+  return { ...rules, ...leadTime === 0 ? {} : { leadTime }, ...refunds.length === 0 ? {} : { refunds } }
+}
+
 const signalIdleIn = async (client: PublicClient, feeSignal: Address): Promise<number> =>
   await hasView(client, feeSignal, "signalIdle")
     ? client.readContract({ address: feeSignal, abi: feeSignalAbi, functionName: "signalIdle" })
@@ -36,13 +66,17 @@ export const compareMarket = async (
   expected: MarketRules
 ): Promise<ReadonlyArray<readonly [name: string, found: unknown, expected: unknown]>> => {
   const [rules, signalIdle, refunds] = await Promise.all([
-    rulesIn(client, vault),
+    rulesInOffice(client, { stateUpdate, vault }),
     signalIdleIn(client, feeSignal),
     refundsGas(client, stateUpdate)
   ])
   const names = Object.keys(noMarketRules) as Array<keyof MarketRules>
   return [
     ...names.map((name) => [`market.${name}`, rules[name], expected[name]] as const),
+    ["market.leadTime", rules.leadTime ?? 0, expected.leadTime ?? 0],
+    ...(expected.refunds ?? []).flatMap((figures, i) =>
+      Struct.keys(figures).map((name) => [`market.refunds[${i}].${name}`, refundFigures(rules, i + 1)[name], figures[name]] as const)
+    ),
     // These two repeat what the vault says, so that one wrong value is reported once.
     ["the fee signal's signalIdle", signalIdle, rules.signalIdle],
     ["the state update's refundsGas", refunds, hasFund({ market: rules })]
@@ -50,8 +84,8 @@ export const compareMarket = async (
 }
 
 /** Says what is wrong if the settlement fund cannot pay for a full update at L1's present base fee. */
-export const shortFund = async (client: PublicClient, vault: Address): Promise<string | undefined> => {
-  const market = await rulesIn(client, vault)
+export const shortFund = async (client: PublicClient, vault: Address, stateUpdate: Address): Promise<string | undefined> => {
+  const market = await rulesInOffice(client, { stateUpdate, vault })
   if (!hasFund({ market })) return undefined
   const [held, { baseFeePerGas }] = await Promise.all([
     client.readContract({ address: vault, abi: rewardVaultAbi, functionName: "settlementFund" }),

@@ -9,7 +9,7 @@ import { parseAbi, type PublicClient } from "viem"
 import { type Address, toAddress, zeroAddress } from "../../../domain/Hash.ts"
 import { checkpointRegistryAbi, stateUpdateAbi } from "./abi.ts"
 import type { Deployment } from "./Deployment.ts"
-import { hasView } from "./MarketCheck.ts"
+import { hasView, isFromThirdRevision } from "./MarketCheck.ts"
 
 export const windDownAbi = parseAbi([
   "constructor(address vault, address to, uint8 systems)",
@@ -47,6 +47,18 @@ export const readLine = async (client: PublicClient, deployment: Deployment): Pr
 /** The zero address if the system has no verifier, or the validators have switched it off. */
 export const verifierIn = async (client: PublicClient, address: Address, system: number): Promise<Address> =>
   toAddress(await client.readContract({ address, abi: stateUpdateAbi, functionName: "verifierOf", args: [system] }))
+
+/**
+ * The block up to which a successor skips all proofs (ST-11). Undefined if it skips none, or if it is older than the
+ * third revision and does not tell.
+ */
+export const resumeOf = async (client: PublicClient, address: Address): Promise<number | undefined> => {
+  if (!await isFromThirdRevision(client, address)) return undefined
+  // A successor's code can be anything. If it refuses the call, that must not blind a watcher.
+  const contracts = [{ address, abi: stateUpdateAbi, functionName: "resumeAt" }] as const
+  const [{ result }] = await client.multicall({ contracts, deployless: true, allowFailure: true, batchSize: 0 })
+  return result === undefined || BigInt(result[0]) === 0n ? undefined : Number(result[1])
+}
 
 /** All verifiers that are on. A state update does not tell their number, so every id is tried. */
 export const verifiersIn = async (client: PublicClient, address: Address): Promise<ReadonlyArray<Address>> => {

@@ -18,6 +18,7 @@ import { emptyGas } from "../../../domain/outbox/TransactionSize.ts"
 import { signed } from "../account/Signer.ts"
 import { encodeCall, type EncodedCall, isNodeCall, revertOf, updateRange } from "../Calls.ts"
 import { stateUpdateAbi } from "../contracts/abi.ts"
+import { isFromThirdRevision } from "../contracts/MarketCheck.ts"
 import {
   type Call,
   CallRefused,
@@ -60,7 +61,30 @@ const callOf = (transaction: SignedTransaction): EncodedCall => {
   return { to: to as Address, data: data ?? "0x" }
 }
 
-const encoded = ({ feeSignal, office, vault }: Sender, call: Call): EncodedCall => encodeCall({ stateUpdate: office.last(), vault, feeSignal }, call)
+/** Encodes calls for the state update in office. A relay drops what reverts, so there a lost race should revert (ST-1). */
+class Encoder {
+  readonly #sender: Sender
+  /** Whether each state update that was looked at has `submitOrRevert`. */
+  readonly #canRevert = new Map<Address, boolean>()
+
+  constructor(sender: Sender) {
+    this.#sender = sender
+  }
+
+  /** Asks L1 what `encode` needs to know. Every call has a dry run before it is signed. */
+  readonly prepare: Effect.Effect<void, L1Unavailable> = Effect.gen({ self: this }, function*() {
+    const { crossChecked, office, relay } = this.#sender
+    const address = yield* office.present
+    if (relay === undefined || this.#canRevert.has(address)) return
+    this.#canRevert.set(address, yield* ask("eth_getCode", () => isFromThirdRevision(crossChecked, address)))
+  })
+
+  encode(call: Call): EncodedCall {
+    const { feeSignal, office, vault } = this.#sender
+    const stateUpdate = office.last()
+    return encodeCall({ stateUpdate, vault, feeSignal, revertIfLost: this.#canRevert.get(stateUpdate) ?? false }, call)
+  }
+}
 
 /** The contract accepts an update that proves too little and does nothing (ST-1), so sending it would waste gas. */
 const refuseIfProven = async (client: PublicClient, { data, to }: EncodedCall, blockTag: BlockTag): Promise<void> => {
@@ -170,7 +194,8 @@ const receipt = (client: PublicClient, hash: TransactionHash): Effect.Effect<Opt
 }
 
 export const makeSending = (sender: Sender) => {
-  const { client, office, crossChecked } = sender
+  const { client, crossChecked } = sender
+  const encoder = new Encoder(sender)
   const address = toAddress(sender.signer.address)
   const dryRuns = new DryRuns()
   const mempool: Mempool = {
@@ -182,15 +207,15 @@ export const makeSending = (sender: Sender) => {
   const route = sender.relay === undefined ? mempool : new Relay(sender.relay, mempool)
   return {
     sender: address,
-    dryRun: (call) => Effect.flatMap(office.present, () => dryRuns.run(call, (block) => estimate(sender, encoded(sender, call), block))),
+    dryRun: (call) => Effect.flatMap(encoder.prepare, () => dryRuns.run(call, (block) => estimate(sender, encoder.encode(call), block))),
     dryRunSigned: (transaction) => estimate(sender, callOf(transaction), "latest"),
     gasMarket: gasMarket(client),
     nextNonce: nonceAt(crossChecked, address, "latest"),
     pendingNonce: mempool.pendingNonce,
     balance: ask("eth_getBalance", async () => Amount.make(await crossChecked.getBalance({ address }))),
     useOf: (nonce) => useOf(client, address, nonce),
-    sizeOf: (call) => size(encoded(sender, call).data),
-    sign: (call, nonce, gas, fees) => sign(sender, encoded(sender, call), nonce, gas, fees),
+    sizeOf: (call) => size(encoder.encode(call).data),
+    sign: (call, nonce, gas, fees) => sign(sender, encoder.encode(call), nonce, gas, fees),
     checkOwn: (transaction) => checkOwn(sender, transaction),
     feesOf: (transaction) => {
       const { maxFeePerGas = 0n, maxPriorityFeePerGas = 0n } = parsed(transaction)

@@ -98,7 +98,7 @@ const readStateUpdate = async (reader: Reader, address: Address) => {
       { ...contract, functionName: "redundancyWindow" }
     ]
   })
-  // Two times have no getter. They share their slot with the tip's number, see `Turns.sol`.
+  // Two times and the number of provers have no getter. They share their slot with the tip's number, see `Turns.sol`.
   const field = await readSlot(reader, address, "0x1")
   // A successor of a later revision may have another layout. Its idle clock gives the same deadlines.
   const isKnownLayout = field(0n, 64) === number
@@ -108,6 +108,7 @@ const readStateUpdate = async (reader: Reader, address: Address) => {
     revertDueAt: revertDueAt === 0n ? null : revertDueAt,
     updatedAt: isKnownLayout ? field(64n, 64) : idleSince,
     inOfficeSince: isKnownLayout ? field(160n, 40) : 0n,
+    assignees: isKnownLayout ? Number(field(128n, 32)) : 0,
     redundancyWindow: Number(window),
     switchedOff: await readSwitchedOff(reader, address),
     predecessors: await countPredecessors(reader, address)
@@ -120,7 +121,7 @@ const readSignal = async (reader: Reader): Promise<ContractState["signal"]> => {
   return { epoch: field(0n, 40), raised: field(40n, 8) === 1n, multiplier: field(48n, 64) }
 }
 
-const readVault = async (reader: Reader): Promise<Pick<ContractState, "assignees" | "debts">> => {
+const readVault = async (reader: Reader): Promise<{ readonly assignees?: number; readonly debts: bigint }> => {
   const vault = { address: reader.vault, abi: rewardVaultAbi } as const
   const [debts, assignees] = await reader.crossChecked.multicall({
     ...together(reader),
@@ -128,7 +129,8 @@ const readVault = async (reader: Reader): Promise<Pick<ContractState, "assignees
     allowFailure: true,
     contracts: [{ ...vault, functionName: "owed" }, { ...vault, functionName: "assignees" }]
   })
-  return { debts: resultOf(debts), assignees: assignees.result ?? 0 }
+  // Only a vault that assigns blocks counts the provers. Otherwise the state update's count holds.
+  return { debts: resultOf(debts), ...assignees.result ? { assignees: assignees.result } : {} }
 }
 
 const readContracts = async (reader: Reader): Promise<Omit<ContractState, "vault">> => {

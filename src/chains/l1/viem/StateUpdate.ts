@@ -4,8 +4,10 @@
 import { Effect, Option } from "effect"
 import { BaseError, ContractFunctionRevertedError, ContractFunctionZeroDataError, type PublicClient, zeroAddress } from "viem"
 import { type Address, type BlockHash, type Bytes32, toAddress } from "../../../domain/Hash.ts"
+import type { MarketRules } from "../../../domain/contracts/MarketRules.ts"
 import type { Turn } from "../../../domain/settling/Turn.ts"
 import { groth16BatchVerifierAbi, stateUpdateAbi as abi } from "../contracts/abi.ts"
+import { rulesInOffice } from "../contracts/MarketCheck.ts"
 import type { L1, L1Unavailable } from "../L1.ts"
 import type { Office } from "../Office.ts"
 import { type BlockTag, nextTurn } from "../PendingBlock.ts"
@@ -50,6 +52,22 @@ const redundancyClaim = (client: PublicClient, address: Address, to: BlockHash):
     const [, , claim] = await client.readContract({ abi, address, functionName: "boundary", args: [to] })
     return claim
   })
+
+/** The rules of a state update never change, so L1 is asked once for each. */
+export const makeDeployedRules = (
+  client: PublicClient,
+  office: Office,
+  vault: Address
+): Effect.Effect<MarketRules, L1Unavailable> => {
+  const known = new Map<Address, MarketRules>()
+  return Effect.gen(function*() {
+    const stateUpdate = yield* office.present
+    const rules = known.get(stateUpdate) ??
+      (yield* ask("RewardVault.market", () => rulesInOffice(client, { stateUpdate, vault })))
+    known.set(stateUpdate, rules)
+    return rules
+  })
+}
 
 export const makeStateUpdate = (
   client: PublicClient,

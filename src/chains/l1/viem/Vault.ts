@@ -65,20 +65,24 @@ const signalAt = (
       { ...signal, functionName: "hasFlagged", args: [sender] },
       { ...signal, functionName: "minUpdates" },
       { address: provers, abi: proverRegistryAbi, functionName: "isRegistered", args: [sender] },
-      { address: vault, abi: rewardVaultAbi, functionName: "reputationOf", args: [sender] }
+      { address: vault, abi: rewardVaultAbi, functionName: "reputationOf", args: [sender] },
+      // A fee signal before the third revision has no petition, and reverts.
+      { ...signal, functionName: "hasPetitioned", args: [sender] }
     ] as const
-    const [epoch, multiplier, flagged, minUpdates, registered, [reputation, updates]] = await client.multicall({
+    const [epoch, multiplier, flagged, minUpdates, registered, own, petitioned] = await client.multicall({
       contracts,
       blockNumber: BigInt(number),
       deployless: true,
-      allowFailure: false
+      allowFailure: true
     })
+    const [reputation, updates] = resultOf(own)
     return {
-      epoch: BigInt(epoch),
-      multiplier,
-      flagged,
-      minUpdates: BigInt(minUpdates),
-      registered,
+      epoch: BigInt(resultOf(epoch)),
+      multiplier: resultOf(multiplier),
+      flagged: resultOf(flagged),
+      ...petitioned.result === undefined ? {} : { petitioned: petitioned.result },
+      minUpdates: BigInt(resultOf(minUpdates)),
+      registered: resultOf(registered),
       reputation,
       updates
     }

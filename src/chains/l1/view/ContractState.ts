@@ -35,7 +35,7 @@ export interface ContractState {
   readonly redundancyWindow: number
   /** In the order of turns. */
   readonly provers: ReadonlyArray<Address>
-  /** How many of them the blocks beyond the tip are assigned to. 0 if blocks are not assigned (RW-13). */
+  /** Their number at the last update. Assigned blocks and led runs go round so many (RW-13, ST-12). */
   readonly assignees: number
   readonly signal: Pick<FeeSignal, "epoch" | "raised" | "multiplier">
   readonly vault: VaultBalances

@@ -93,6 +93,9 @@ const openReverts = (block: L1Block, contracts: ContractState, { reverted }: Liv
   return [{ event, tip, oldest: reverted }]
 }
 
+const isPetitionedIn = (events: ReadonlyArray<L1Event>): boolean =>
+  events.findLast(({ _tag }) => _tag === "PetitionCarried" || _tag === "StateUpdated")?._tag === "PetitionCarried"
+
 /** An epoch without a quorum has the multiplier that a quorum in the epoch before could have left (FM-3). */
 const raiseOf = ({ epoch, multiplier, raised }: ContractState["signal"]): RollupState["raise"] =>
   raised ? { epoch, multiplier } : multiplier === signalOne ? null : { epoch: epoch - 1n, multiplier }
@@ -167,6 +170,7 @@ export const readSnapshot = Effect.fnUntraced(function*(
     provers: contracts.provers,
     assignees: contracts.assignees,
     raise: raiseOf(contracts.signal),
+    ...isPetitionedIn(events) ? { isPetitioned: true } : {},
     books: booksOf(contracts.vault, contracts.debts, before.books),
     short: before.short,
     own: { ...ownOf(contracts, before.own), turns: turnsIn(events, l1.account).slice(-kept) },

@@ -3,6 +3,7 @@
  */
 import { Result } from "effect"
 import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
+import { hasPetitioned } from "../../../domain/contracts/Petition.ts"
 import { idleClock } from "../../../domain/contracts/Turns.ts"
 import { accountOf } from "../../../domain/contracts/Vault.ts"
 import { flagGas } from "../../../domain/fees/CallGas.ts"
@@ -14,6 +15,7 @@ import {
   lateFlagIn,
   type LowMargin,
   nextLowMargin,
+  petitionIn,
   type SignalStanding,
   wantsFlag,
   wantsRaise
@@ -46,11 +48,20 @@ export class Flagging {
   /** Shows the provers new blocks, includes their flags in this L1 block, and tells their settlers whether to wait. */
   run(blocks: ReadonlyArray<Block>): void {
     const policy = this.#provers[0]!.group.flagPolicy(this.#chain.second)
-    if (policy === undefined) return
+    if (policy === undefined) return this.#followPetition()
     for (const block of blocks) this.#low = nextLowMargin(this.#low, block, policy)
     this.#newest = blocks.at(-1) ?? this.#newest
     if (this.#newest !== undefined && Result.isSuccess(wantsFlag(this.#low, policy))) return this.#flagAll(this.#newest, policy)
     for (const prover of this.#provers) prover.wantsRaise = false
+  }
+
+  /** Provers without a cost hold their updates back from a petition until the next update (FM-8). */
+  #followPetition(): void {
+    const { parameters, petition, provers, tip } = this.#chain.state
+    const isPetitioned = petition?.carriedAt !== undefined && petition.carriedAt > tip.updatedAt
+    const holds = isPetitioned &&
+      wantsRaise(undefined, { multiplier: multiplierNow(this.#chain), provers: provers.order.length, isPetitioned }, parameters)
+    for (const prover of this.#provers) prover.wantsRaise = holds && !prover.group.player.keepsSettling
   }
 
   #flagAll(header: Block, policy: FlagPolicy): void {
@@ -60,21 +71,27 @@ export class Flagging {
     const facts: LateFlagFacts = { signalIdle, now: at, idleSince: since === 0n ? undefined : since, header }
     const signal = { multiplier: multiplierNow(this.#chain), provers: state.provers.order.length }
     for (const prover of this.#provers) {
-      const epoch = lateFlagIn(this.#standingOf(prover, signal.multiplier), facts, policy)
-      const flagging = Result.isFailure(epoch) ? epoch.failure : this.#flag(prover, epoch.success)
+      const standing = this.#standingOf(prover, signal.multiplier)
+      const epoch = lateFlagIn(standing, facts, policy)
+      if (Result.isFailure(epoch)) {
+        const veto = { low: this.#low!, reason: epoch.failure, updatedAt: state.tip.updatedAt }
+        if (petitionIn(standing, veto, policy) !== undefined) this.#send("Petition", prover, standing.epoch)
+      }
+      const flagging = Result.isFailure(epoch) ? epoch.failure : this.#send("Flag", prover, epoch.success)
       prover.wantsRaise = !prover.group.player.keepsSettling && wantsRaise(flagging, signal, state.parameters)
     }
   }
 
   /** The reputation is without its decay, which is slow to compute. The contracts check it again. */
   #standingOf({ address }: Prover, multiplier: bigint): SignalStanding {
-    const { at, state: { parameters, signal, vault } } = this.#chain
+    const { at, state: { parameters, petition, signal, vault } } = this.#chain
     const epoch = epochOf(parameters, at)
     const { amount, updates } = accountOf(vault, address).reputation
     return {
       epoch,
       multiplier,
       flagged: hasFlaggedIn(signal, address, epoch),
+      petitioned: hasPetitioned(petition, address, epoch),
       registered: true,
       reputation: amount,
       updates: BigInt(updates),
@@ -82,15 +99,15 @@ export class Flagging {
     }
   }
 
-  #flag(prover: Prover, epoch: bigint): FlagState {
+  #send(_tag: "Flag" | "Petition", prover: Prover, epoch: bigint): FlagState {
     if (!prover.canSend) return { _tag: "Held", subject, hold: { _tag: "AnotherFirst", subject: "a transaction" } }
-    const event = { _tag: "Flag", sender: prover.address, at: this.#chain.at } as const
+    const event = { _tag, sender: prover.address, at: this.#chain.at } as const
     if (!this.#chain.takes(event)) return { _tag: "NoReputation" }
     const bid = prover.weigh(transaction, false)
     if (Result.isFailure(bid)) return { _tag: "Held", subject, hold: bid.failure }
     this.#chain.call(event)
     prover.send(transaction, bid.success)
-    this.#books.counts.flags++
+    if (_tag === "Flag") this.#books.counts.flags++
     return { _tag: "FlagSent", epoch, again: false }
   }
 }

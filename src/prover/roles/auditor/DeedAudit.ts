@@ -53,6 +53,8 @@ const dueOf = ({ account, parameters }: DeedRules, deed: Deed, expected: Readonl
     protocolReserve: update.protocolReserve,
     settlementFund: update.settlementFund,
     updatedAt: update.updatedAt,
+    system: update.system,
+    topUpLimit: update.topUpLimit,
     assignment: rulesOf(parameters).assignedBlocks ? update.assignment : undefined
   })
 }

@@ -28,6 +28,7 @@ import { Outbox } from "../outbox/Outbox.ts"
 import { watchProfit } from "./ProfitWatch.ts"
 import { pruneBehind } from "./Retention.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
+import { parametersInOffice } from "../../../chains/l1/RulesInOffice.ts"
 import { SettlerOptions } from "../settler/Settler.ts"
 
 /** The operator's settings for claims. */
@@ -144,13 +145,16 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       }, Effect.catch(({ message }) => Effect.succeed({ notCompared: message, differences: [] as ReadonlyArray<Difference> })))
 
       /** Compares the credits of this node's transactions with the rules, and finishes the audit of transactions that L1 can no longer drop. */
-      const auditDeeds = Effect.fnUntraced(function*({ block, own: { deeds } }: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
+      const auditDeeds = Effect.fnUntraced(function*(seen: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
+        const { block, own: { deeds } } = seen
+        const upgraded = { ...rules, parameters: yield* parametersInOffice(l1, seen, parameters) }
         let checkedBlocks = 0
         const all: Array<Difference> = []
         for (const deed of deeds) {
           const credits = expected.get(deed.at.transaction)
           if (credits === undefined) continue
-          const differences = auditDeed(rules, deed, credits)
+          // The deed may be from before an upgrade, or from after it.
+          const differences = auditDeed(rules, deed, credits).length === 0 ? [] : auditDeed(upgraded, deed, credits)
           checkedBlocks += paidBlocks(deed, credits).size
           all.push(...differences)
           if (differences.length === 0 && deed.at.block <= block.number - replaceable) {

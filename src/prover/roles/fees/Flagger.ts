@@ -4,7 +4,7 @@
  */
 import { Effect, Option, Result } from "effect"
 import type { Header } from "../../../domain/Block.ts"
-import { type Flagging, type FlagPolicy, lateFlagIn, type LowMargin, wantsFlag } from "../../../domain/fees/FlagPolicy.ts"
+import { type Flagging, type FlagPolicy, lateFlagIn, type LowMargin, petitionIn, wantsFlag } from "../../../domain/fees/FlagPolicy.ts"
 import { idleSince } from "../../../domain/settling/Settling.ts"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
@@ -38,7 +38,16 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
   // The step runs with every block of the rollup, and providers count requests.
   const signal = rollup.onceABlock(l1.signal)
 
+  const terms = { block: null, worth: options.maxCost ?? null, expiresAt: null, expected: [] }
   const orObstacle = makeOrObstacle("flag the price")
+  const petition = Effect.fnUntraced(function*(round: bigint) {
+    const key = `${l1.feeSignal}/petition/${round}`
+    if (Option.isSome(yield* store.outgoing("flag", key))) return
+    const subject = `the petition of round ${round}`
+    yield* outbox.offer({ ...terms, call: { kind: "flag", petition: true }, key, subject })
+    yield* Effect.logInfo("petitioning for a higher price: other provers settle on time, so L1 counts no flags")
+  })
+
   const look = Effect.fnUntraced(function*(low: LowMargin | undefined, header: Header) {
     // 1. Does the operator's policy want a flag?
     const wanted = wantsFlag(low, options)
@@ -56,9 +65,13 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
     const { beyond, block, updatedAt } = yield* rollup.present
     const clock = { signalIdle, now: block.timestamp, idleSince: idleSince({ open: beyond, updatedAt }) }
     const epoch = lateFlagIn(standing, { ...clock, header }, options)
-    if (Result.isFailure(epoch)) return epoch.failure
+    if (Result.isFailure(epoch)) {
+      const round = petitionIn(standing, { low: wanted.success, reason: epoch.failure, updatedAt }, options)
+      if (round !== undefined) yield* petition(round)
+      return epoch.failure
+    }
     const subject = `the flag of epoch ${epoch.success}`
-    yield* outbox.offer({ call: { kind: "flag" }, key, subject, block: null, worth: options.maxCost ?? null, expiresAt: null, expected: [] })
+    yield* outbox.offer({ ...terms, call: { kind: "flag" }, key, subject })
     yield* Effect.logInfo(
       `flagging in epoch ${epoch.success}: the price leaves a margin of ${shortAmount(wanted.success.margin)} per prover gas, below ${
         shortAmount(options.minMargin)

@@ -5,6 +5,7 @@ import { Clock, Effect } from "effect"
 import { L1, systemIdOf, type Update } from "../../../chains/l1/L1.ts"
 import { assignmentOf } from "../../../chains/l1/RollupState.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
+import { parametersInOffice } from "../../../chains/l1/RulesInOffice.ts"
 import { BlockNumber, Wei } from "../../../domain/Amount.ts"
 import { available } from "../../../domain/contracts/Audit.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
@@ -48,10 +49,13 @@ export const assemble = Effect.fnUntraced(function*(parameters: ProtocolParamete
 })
 
 /** A function that gives all credits of an update from the tip, for all accounts, if L1 included the update now. */
-export const valuation = Effect.fnUntraced(function*({ me, parameters }: SettlingPolicy, { open, terms }: Submit) {
+export const valuation = Effect.fnUntraced(function*({ me, parameters: configured }: SettlingPolicy, { open, terms }: Submit) {
   const seen = yield* (yield* RollupView).present
+  const l1 = yield* L1
+  const parameters = yield* parametersInOffice(l1, seen, configured)
   const facts = {
     submitter: me,
+    system: systemIdOf(l1, (yield* ProofSystem).id),
     terms,
     settledAt: seen.block.timestamp,
     baseFee: yield* (yield* Outbox).baseFee,

@@ -38,8 +38,8 @@ const stillHolds = ({ askedAt, causes, turn }: KnownTurn, rollup: Rollup): boole
 }
 
 export class FactReader {
-  /** The state of this node's flag, if the node holds updates back for a higher price (FM-7). */
-  flagging: Flagging | undefined
+  /** The state of this node's flag, if the node holds updates back for a higher price (FM-7). `null` without a cost. */
+  flagging: Flagging | null | undefined
   readonly #parameters: ProtocolParameters
   readonly #askTurn: Effect.Effect<Turn, L1Unavailable>
   #known: KnownTurn | undefined
@@ -67,14 +67,15 @@ export class FactReader {
       rollup: { ...chain, provers: new Set(provers), turn: this.#known.turn, verifierOn },
       heaviest,
       completeTo,
-      wantsRaiseOf: this.flagging && this.#wantedRaise(seen)
+      wantsRaiseOf: this.flagging === undefined ? undefined : this.#wantedRaise(seen)
     }
   })
 
   /** The multiplier that this node wants raised, if it does. */
-  #wantedRaise({ block, provers, raise }: Rollup): bigint | undefined {
+  #wantedRaise({ block, isPetitioned, provers, raise }: Rollup): bigint | undefined {
     const signal = raise === null ? quietSignal : { ...quietSignal, ...raise, raised: true }
     const multiplier = multiplierIn(this.#parameters, signal, epochOf(this.#parameters, block.timestamp))
-    return wantsRaise(this.flagging, { multiplier, provers: provers.length }, this.#parameters) ? multiplier : undefined
+    const facts = { multiplier, provers: provers.length, isPetitioned }
+    return wantsRaise(this.flagging ?? undefined, facts, this.#parameters) ? multiplier : undefined
   }
 }

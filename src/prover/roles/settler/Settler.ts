@@ -159,7 +159,7 @@ const settle = Effect.fnUntraced(function*(policy: SettlingPolicy, progress: Pro
   const plans = Stream.map((yield* TreePlanner).changes(), (view) => progress.hearPlanner(known = view))
   yield* fibers.fork(loop.wakeup.follow(Stream.merge(rollup.changes, plans)))
   if (holdsForRaise && rulesOf(policy.parameters).signalIdle > 0) {
-    const flags = Stream.map((yield* FeeController).changes(), ({ flagging }) => facts.flagging = flagging ?? undefined)
+    const flags = Stream.map((yield* FeeController).changes(), ({ flagging }) => facts.flagging = flagging)
     yield* fibers.fork(loop.wakeup.follow(Stream.changes(flags)))
   }
   const sent = Stream.tap((yield* Outbox).changes, (state) => hearOutbox(loop, state, show))

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+pragma solidity 0.8.37;
+
+import {FixedPointMathLib as Math} from "solady/utils/FixedPointMathLib.sol";
+import {SafeCastLib} from "solady/utils/SafeCastLib.sol";
+import {MarketRules, RefundGas} from "./Parameters.sol";
+import {Turns} from "./Turns.sol";
+import {Checkpoint} from "./Types.sol";
+import {IRewardVault} from "./interfaces/IRewardVault.sol";
+import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
+
+/// @title The gas that the settlement fund refunds (RW-11)
+/// @notice Gas differs between verifiers, and L1's forks reprice it. So the figures belong to the state update, which
+/// the validators can replace. The vault outlasts every successor, and limits the base fee.
+/// @dev The refund follows from the new blocks and from the first checkpoint at or after them, not from the gas used.
+/// So padding an update, repeating it, or naming a farther checkpoint earns nothing. Splitting earns nothing either:
+/// a small update gets only its share of the fixed part, and counts its ancestry from where a full update would end.
+abstract contract Refunds is Turns {
+    /// @inheritdoc IStateUpdate
+    bool public immutable refundsGas;
+    uint256 private immutable _updateBlocks;
+    uint256 private immutable _updateInterval;
+    /// @dev False for a vault of the second revision, which refunds only by the next two figures.
+    bool private immutable _vaultTakesGas;
+    uint256 private immutable _vaultUpdateGas;
+    uint256 private immutable _vaultBlockGas;
+    /// @dev Two figures of the first verifier, so that the usual update reads no storage for its refund.
+    uint32 private immutable _firstUpdateGas;
+    uint32 private immutable _firstBlockGas;
+    /// @inheritdoc IStateUpdate
+    mapping(uint8 system => RefundGas) public refundGasOf;
+
+    constructor(IRewardVault vault_, MarketRules memory rules, uint256 systems, RefundGas[] memory given) {
+        if (given.length != 0 && given.length != systems) revert RW11_FiguresInvalid();
+        refundsGas = rules.refundMaxBaseFee != 0;
+        (_updateBlocks, _updateInterval) = (rules.updateBlocks, rules.updateInterval);
+        (_vaultUpdateGas, _vaultBlockGas) = (rules.refundUpdateGas, rules.refundBlockGas);
+        _vaultTakesGas = _hasRevision(vault_);
+        if (!refundsGas) return;
+        RefundGas memory figures = RefundGas(rules.refundUpdateGas, rules.refundBlockGas, 0, 0, 1);
+        for (uint8 i; i < systems; ++i) {
+            if (given.length != 0) figures = given[i];
+            if (figures.stepHeaders == 0) revert RW11_FiguresInvalid();
+            refundGasOf[i + 1] = figures;
+        }
+        (_firstUpdateGas, _firstBlockGas) = (refundGasOf[1].updateGas, refundGasOf[1].blockGas);
+    }
+
+    /// @dev Refunds the blocks after the tip, up to `toNumber`. Only the last of `passed` may be beyond that block.
+    function _refund(Update calldata update, Checkpoint[] calldata passed, uint64 toNumber) internal {
+        // ST-2 has put the tip, `toNumber` and the last checkpoint in this order.
+        unchecked {
+            uint64 blocks = toNumber - _tipNumber;
+            uint256 gas = _gasOf(update.system, blocks, passed[passed.length - 1].number - toNumber);
+            if (_vaultTakesGas) {
+                return vault.refundUpdate(update.submitter, toNumber - blocks + 1, blocks, gas, passed);
+            }
+            // The vault's events name the reported blocks. They end with the update if the chain is long enough.
+            blocks = SafeCastLib.toUint64(_blocksWorth(gas));
+            vault.refund(update.submitter, blocks < toNumber ? toNumber - blocks + 1 : 1, blocks, 0);
+        }
+    }
+
+    function _gasOf(uint8 system, uint256 blocks, uint256 distance) private view returns (uint256) {
+        RefundGas storage figures = refundGasOf[system];
+        (uint256 once, uint256 each) = (_firstUpdateGas, _firstBlockGas);
+        if (system != 1) (once, each) = (figures.updateGas, figures.blockGas);
+        // No factor has more than 64 bits.
+        unchecked {
+            // A rollup that is slow, or has paused, has no full update.
+            bool isDue = _updateInterval != 0 && block.timestamp - _updatedAt >= _updateInterval;
+            uint256 lacking = isDue ? 0 : Math.zeroFloorSub(_updateBlocks, blocks);
+            if (distance > lacking) {
+                once += figures.ancestryGas + figures.stepGas * Math.divUp(distance - lacking, figures.stepHeaders);
+            }
+            return once * (_updateBlocks - lacking) / _updateBlocks + each * blocks;
+        }
+    }
+
+    /// @dev The fewest blocks for which a vault of the second revision refunds at least `gas`.
+    function _blocksWorth(uint256 gas) private view returns (uint256) {
+        // No factor has more than 128 bits.
+        unchecked {
+            uint256 full = _vaultUpdateGas + _vaultBlockGas * _updateBlocks;
+            if (gas < full) return Math.divUp(gas * _updateBlocks, full);
+            return _vaultBlockGas == 0 ? _updateBlocks : Math.divUp(gas - _vaultUpdateGas, _vaultBlockGas);
+        }
+    }
+
+    function _hasRevision(IRewardVault vault_) private view returns (bool) {
+        try vault_.revision() {
+            return true;
+        } catch {
+            return false;
+        }
+    }
+}

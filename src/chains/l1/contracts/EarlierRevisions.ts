@@ -1,0 +1,131 @@
+/**
+ * Recognises the contracts of lignum's earlier revisions, which rollups still run on. The verifiers have not changed.
+ */
+import { type Hex, hexToBytes, sha256, size, slice } from "viem"
+import type { ContractName } from "./ContractBuild.ts"
+
+/** What a state update of each revision lacks, and what to do. */
+export const revisionLacks = {
+  1: "the state update is of lignum's first revision. Nodes work with it, but it lacks two fixes: " +
+    "a broken verifier alone can make a bridge open an invented block (ST-9), and an update that overlaps proven blocks " +
+    "pays their merges again (RW-3). A successor has both fixes: see docs/rollup/deployment.md",
+  2: "the state update is of lignum's second revision. Nodes work with it, but a lost race costs gas even through a relay " +
+    "(ST-1), a broken verifier can close a header to bridges (ST-9), and the refund cannot follow L1's gas (RW-11). " +
+    "A successor has these fixes: see docs/rollup/deployment.md"
+} as const
+
+/** A released contract whose code has changed since. */
+interface Released {
+  readonly name: ContractName
+  readonly revision: keyof typeof revisionLacks
+  /** Its creation code, without the constructor's arguments. */
+  readonly creation: { readonly size: number; readonly sha256: Hex }
+  /** The hash of its code on L1 with zeros for the immutable values, and where these begin. */
+  readonly sha256: Hex
+  readonly immutables: ReadonlyArray<number>
+}
+
+// dprint-ignore
+const released: ReadonlyArray<Released> = [
+  {
+    name: "CheckpointRegistry",
+    revision: 1,
+    creation: { size: 17103, sha256: "0x92c8320c7bdc71cce8d36a4d57d0891bd9f1b262ced491a8222971a0b4665b70" },
+    sha256: "0x079995c4b31ebf8e89d07fd94c933294ea384068c01c1154e9e02a5da0025577",
+    immutables: [
+      908, 1396, 4020, 4544, 6304, 7692
+    ]
+  },
+  {
+    name: "ProverRegistry",
+    revision: 1,
+    creation: { size: 3448, sha256: "0xe6d8152d89895b28078e0e107919226ed2263f493f187b46a6b44687fcaba267" },
+    sha256: "0x2bd007756e50fd790e817fc599b3bf51256803ac0419ff58da19584711a233a5",
+    immutables: [
+      505, 1029, 1212, 1602, 1650
+    ]
+  },
+  {
+    name: "RewardVault",
+    revision: 1,
+    creation: { size: 15007, sha256: "0x0ef931a19ce8dca536831b3e831b37d0e7544b275e9cec8e3c449ea0b921ff7c" },
+    sha256: "0x95d5048e975328c1df1cb425cc0482ae5bcf77090f47f6bc664480a82465c502",
+    immutables: [
+      805, 1208, 2639, 4213, 4280, 4325, 4420, 4555, 4708, 5717, 5773, 5846, 5883, 6226, 6418, 6909, 7642, 7687,
+      7729, 7774, 7813, 8007, 9809, 9847, 10930, 10968, 11666, 13400
+    ]
+  },
+  {
+    name: "StateUpdate",
+    revision: 1,
+    creation: { size: 22145, sha256: "0x9143d3e655e03ad19b81da087790163a9436292ae8e7a3f5eefb0646536f85c0" },
+    sha256: "0xdcb351e30198f2b75e1610d6cf3e15cd7a825de72d16ce77eae5354dcd6c6a75",
+    immutables: [
+      359, 504, 575, 646, 715, 784, 853, 968, 2433, 2481, 3053, 4448, 4587, 4658, 4981, 5910, 5978, 6132, 6211,
+      6776, 6835, 6890, 7852, 7985, 9199, 9518, 9641, 10316, 11083, 13584, 13736, 14467, 15005, 15106, 15433,
+      15618, 16030, 16145, 16281, 16436, 16691, 16739, 16986, 17186, 17740, 17856, 18230, 18281, 18350, 18407,
+      18527
+    ]
+  },
+  {
+    name: "FeeSignal",
+    revision: 1,
+    creation: { size: 4855, sha256: "0xfdcb7317b2334f4ceb5c484c2a6f9097609e5be07dd1e0c9ed910e87bb939b54" },
+    sha256: "0xb7d5c5461e4644fe24ca149e71f4cb03522f393d54a7139c46019a93b72b023c",
+    immutables: [
+      197, 263, 343, 407, 574, 740, 817, 989, 1209, 1599, 1640, 1890, 2447, 2527, 2591, 2713, 3008, 3238
+    ]
+  },
+  {
+    name: "RewardVault",
+    revision: 2,
+    creation: { size: 18874, sha256: "0xb2f49757a68f27e932e6708168ba40bca14caa022c0b0df059e02dcef6652659" },
+    sha256: "0x7e42dd4ea8e28ffe5e71510766a6ea8c8f93bdd31cee51058254d4cbc4a5ce91",
+    immutables: [
+      714, 1053, 1438, 2925, 3182, 3525, 3584, 3629, 3711, 3836, 3982, 5033, 5101, 5176, 5213, 5497, 6690, 6827,
+      6879, 6924, 6969, 7014, 7060, 7112, 7154, 7205, 7481, 7767, 8147, 8873, 8918, 8960, 9005, 9044, 9225, 11028,
+      11066, 12078, 12116, 12747, 12804, 12860, 12911, 13254, 13302, 13382, 13701, 14969, 15273, 15549, 16056
+    ]
+  },
+  {
+    name: "StateUpdate",
+    revision: 2,
+    creation: { size: 24814, sha256: "0x66a7a90fa578b5c071983b05c5657897ef09a9c9e2fdb61f3b250f592407e60f" },
+    sha256: "0x83eedf545121cf7b35ae911d25a58100a41bcf8067ec111365ef5ea03fb090d9",
+    immutables: [
+      381, 526, 597, 668, 737, 806, 866, 936, 1051, 2516, 2564, 3206, 4898, 5126, 5197, 5521, 7321, 7389, 7543,
+      7622, 8187, 8246, 8303, 9279, 9394, 10013, 10703, 11107, 11221, 11755, 12532, 13002, 15147, 15299, 15918,
+      16456, 16559, 16886, 17105, 17722, 17837, 17973, 18128, 18291, 18339, 18586, 18786, 19352, 19468, 20344,
+      20395, 20464, 20521, 20641
+    ]
+  },
+  {
+    name: "FeeSignal",
+    revision: 2,
+    creation: { size: 5798, sha256: "0x24285b3954de83b00744d5632261deb41a9090b85c67f74cb1c92cd8b48b0a3a" },
+    sha256: "0x0b8014364b88a5aacf0eba3479db2776986017f5b5194f00390fa7c22fa9e894",
+    immutables: [
+      208, 274, 354, 418, 585, 751, 828, 999, 1111, 1267, 1657, 1698, 1948, 3066, 3146, 3210, 3334, 3396, 3691,
+      3921
+    ]
+  }
+]
+
+const hasCode = (contract: Released, code: Hex): boolean => {
+  const bytes = hexToBytes(code)
+  for (const start of contract.immutables) bytes.fill(0, start, start + 32)
+  return sha256(bytes) === contract.sha256
+}
+
+/** The revision of code on L1. Undefined for the contract's present code, and for unknown code. */
+export const earlierRevisionOf = (name: ContractName, code: Hex): Released["revision"] | undefined =>
+  released.find((contract) => contract.name === name && hasCode(contract, code))?.revision
+
+/** The creation code of a contract's earlier revision, if a transaction's data begins with that. */
+export const earlierCreation = (name: ContractName, data: Hex): Hex | undefined => {
+  for (const { creation } of released.filter((contract) => contract.name === name)) {
+    const code = size(data) < creation.size ? "0x" : slice(data, 0, creation.size)
+    if (sha256(code) === creation.sha256) return code
+  }
+  return undefined
+}
