@@ -13,7 +13,6 @@ import { readJson } from "../platform/config/ConfigurationFile.ts"
 import { readProofTimes } from "../proofs/KeyFolder.ts"
 import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
 import { ShowPreview } from "../rollup/deploy/Preview.ts"
-import { withMarketRules } from "../rollup/MarketTerms.ts"
 import { rollupConfigOf, type RollupTerms } from "../rollup/RollupTerms.ts"
 import { cautiousGasFor, type SystemTraits, usualSettling } from "../laboratory/market/Market.ts"
 import { readTerms } from "../laboratory/market/Study.ts"
@@ -33,10 +32,9 @@ const defaultNodes = (terms: RollupTerms, system: SystemTraits): LivenessTerms =
 })
 
 /** Its risks are settings that work on a development chain, and fail on Ethereum or under load. */
-const readOutlook = Effect.fnUntraced(function*(config: string) {
+const readOutlook = Effect.fnUntraced(function*(config: string, terms: RollupTerms) {
   const read = yield* readTerms(config)
   const system = Option.getOrUndefined(read.system)
-  const terms = system === undefined ? read.terms : withMarketRules(read.terms, system)
   const hasSource = valueAt(yield* readJson(config), "source") !== undefined
   const pace = paceWarning({ ...terms, skipsUpTo: hasSource ? terms.settling.maxBlocks : undefined })
   const turns = (yield* Effect.forEach(read.folders, readProofTimes)).map((times) => turnWarning(times, terms.parameters))
@@ -56,14 +54,15 @@ export const deploy = Command.make(
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print the content of join.json as the last line"), Flag.withDefault(false))
   },
   Effect.fn(function*({ config, dryRun, json, source }) {
-    // Advice must not fail a deployment.
-    const outlook = readOutlook(config).pipe(
-      Effect.orElseSucceed((): Outlook => ({ risks: [], nodes: undefined })),
-      Effect.provideContext(yield* Effect.context<Effect.Services<ReturnType<typeof readOutlook>>>())
-    )
+    const context = yield* Effect.context<Effect.Services<ReturnType<typeof readOutlook>>>()
     const joinFile = yield* deployRollup(config, dryRun, Option.getOrUndefined(source)).pipe(
       Effect.provideService(ShowPreview, (preview) => {
-        return Effect.map(outlook, (found) => deployLines(preview, found, dryRun).forEach(toStderr))
+        return readOutlook(config, preview.terms).pipe(
+          // Advice must not fail a deployment.
+          Effect.orElseSucceed((): Outlook => ({ risks: [], nodes: undefined })),
+          Effect.map((found) => deployLines(preview, found, dryRun).forEach(toStderr)),
+          Effect.provideContext(context)
+        )
       }),
       withSentences
     )

@@ -8,6 +8,8 @@ export interface SystemLimits {
   readonly merges: boolean
   /** The most blocks in an update. */
   readonly maxBlocks: number
+  /** With Groth16, the most headers in one ancestry proof. Default: as in usual keys. */
+  readonly headersPerProof?: number | undefined
 }
 
 /**

@@ -11,7 +11,7 @@ import type { ProofTimes } from "../domain/ProofTimes.ts"
 import type { Reach } from "../domain/settling/Reach.ts"
 import { decodeDocument } from "../platform/config/ConfigurationFile.ts"
 import { loadVerifyingKeys } from "./keys/CircuitKeys.ts"
-import { KeyFileDamaged, type KeyFileError } from "./keys/CircuitManifest.ts"
+import { KeyFileDamaged, type KeyFileError, readManifest } from "./keys/CircuitManifest.ts"
 import { proofTimesOf, readCommandManifest, readManifestDocument } from "./command/CommandManifest.ts"
 import { readHonkManifest } from "./honk/HonkManifest.ts"
 import { verifyingKeysHash } from "./keys/VerifierKeys.ts"
@@ -67,7 +67,11 @@ export const readReach = Effect.fn("readReach")(function*(directory: string, max
 /** Reads the proof system of a key folder. */
 export const readSystem = Effect.fnUntraced(function*(directory: string): Effect.fn.Return<SystemLimits, KeyFileError> {
   const { system } = yield* readKeyFolder(directory)
-  if (system === "groth16" || system === "ultrahonk") return builtInSystems[system]
+  if (system === "ultrahonk") return builtInSystems.ultrahonk
+  if (system === "groth16") {
+    const { maxHeaders } = (yield* readManifest(directory)).circuits.ancestry.parameters
+    return { ...builtInSystems.groth16, headersPerProof: maxHeaders }
+  }
   const { maxBlocks, merges } = yield* readCommandManifest(directory)
   return { id: system, merges, maxBlocks: merges ? Math.min(maxBlocks, mostMergedBlocks) : maxBlocks }
 })

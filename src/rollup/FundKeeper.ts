@@ -2,14 +2,15 @@
  * Pays for every block into the settlement fund (RW-11), before the block's checkpoint is registered. Nothing here
  * fails: a deposit that cannot be made is a warning, and a later one makes up for it.
  */
-import { Effect, Equal } from "effect"
+import { Effect, Struct } from "effect"
 import { encodeFunctionData, type PublicClient } from "viem"
 import { type Allowance, allowedFor, startAllowance, withProgress, withSigned } from "../domain/Allowance.ts"
 import type { Checkpoint } from "../domain/Checkpoint.ts"
-import { hasFund, type MarketRules, type WithMarket } from "../domain/contracts/MarketRules.ts"
+import { hasFund, type MarketRules, noMarketRules, type WithMarket } from "../domain/contracts/MarketRules.ts"
 import { ether } from "../domain/Ether.ts"
 import { type Deposit, depositDue, depositGrant, keptCheckpoints, limitDeposit } from "../domain/fees/FundDeposit.ts"
 import { advanceFor } from "../domain/fees/MarketSizing.ts"
+import { depositRules } from "../domain/fees/RefundSizing.ts"
 import { L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.ts"
 import { offerBurst } from "../chains/l1/account/Burst.ts"
 import { readerOf } from "../chains/l1/account/Inclusion.ts"
@@ -24,6 +25,8 @@ export interface FundOptions {
   readonly parameters?: WithMarket | undefined
   /** What the fund holds beyond the cost of the blocks that wait. Default: two updates at the highest base fee. */
   readonly advance?: bigint | undefined
+  /** Blocks between checkpoints. With it, deposits include the refund of ancestry proofs. */
+  readonly checkpointInterval?: number | undefined
 }
 
 /** What the account must have for a checkpoint and its payment, in gas at the base fee. An offer allows for twice it. */
@@ -46,7 +49,9 @@ const readRules = Effect.fnUntraced(function*(
 ): Effect.fn.Return<MarketRules | undefined, L1StepFailed> {
   if (parameters !== undefined && !hasFund(parameters)) return undefined
   const rules = yield* onL1Step(step, () => readFundRules(client, deployment))
-  if (parameters === undefined || Equal.equals(rules, parameters.market)) return rules
+  if (parameters === undefined) return rules
+  // Only the vault's rules are compared, because the program may start before or after a successor takes office.
+  if (Struct.keys(noMarketRules).every((name) => rules?.[name] === parameters.market?.[name])) return parameters.market
   const reason = "L1 shows other market rules than the rollup's parameters. Run `lignum check deployment`"
   return yield* new L1StepFailed({ step, reason })
 })
@@ -67,7 +72,7 @@ export class FundKeeper {
   readonly #contracts: PaidContracts & FundOptions
   readonly #client: PublicClient
   readonly #firstBlock: number
-  /** Undefined until L1 has told its rules, which never change. */
+  /** Undefined until L1 has told its rules. */
   #fund: Fund | "none" | undefined
   /** About the prover fees of one checkpoint. */
   #fees = 0n
@@ -110,9 +115,10 @@ export class FundKeeper {
   }
 
   #open(): Effect.Effect<Fund | "none", L1StepFailed> {
-    return Effect.map(readRules(this.#client, this.#contracts), (rules) => {
+    return Effect.map(readRules(this.#client, this.#contracts), (read) => {
       this.#warned = undefined
-      if (rules === undefined) return "none"
+      if (read === undefined) return "none"
+      const rules = depositRules(read, this.#contracts.checkpointInterval ?? 1)
       const advance = this.#contracts.advance ?? advanceFor(rules)
       return { rules, advance, allowance: startAllowance(BigInt(this.#firstBlock), depositGrant(rules, advance).once) }
     })

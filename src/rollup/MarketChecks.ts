@@ -5,7 +5,6 @@ import { Duration, Effect } from "effect"
 import type { MarketRules } from "../domain/contracts/MarketRules.ts"
 import { exactAmount } from "../domain/Ether.ts"
 import { isMeasured } from "../domain/fees/CallGas.ts"
-import { blockGasIn } from "../domain/fees/MarketSizing.ts"
 import { ConfigurationUnusable, type Document } from "../platform/config/ConfigurationFile.ts"
 import { lineNote } from "../platform/config/Faults.ts"
 import { type MarketFields, type MarketSection, type PreferredSystem, withMarketRules } from "./MarketTerms.ts"
@@ -19,11 +18,11 @@ export const applyMarket = <File extends MarketFields>(
   system: PreferredSystem
 ): Checked<File> => {
   const unusable = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path, reason })
-  if (file.market !== undefined && file.market.gas === undefined && !isMeasured(system.id)) {
+  if (file.market !== undefined && (file.market.gas ?? file.market.verifierGas) === undefined && !isMeasured(system.id)) {
     return Effect.fail(unusable(
       `market.gas is missing: the settlement fund refunds a fixed amount of gas, and that of ${system.id} is not ` +
-        "known. Measure two updates of different sizes on a test chain, and state the gas of an update without its " +
-        `blocks and of one block, such as "gas": { "update": 450000, "block": 14000 }`
+        `known. State what its verifier takes, such as "verifierGas": { "update": 280000 }, and lignum measures the ` +
+        `rest. Or state the gas of a whole update, such as "gas": { "update": 450000, "block": 14000 }`
     ))
   }
   return Effect.try({
@@ -51,11 +50,9 @@ const textOf = (value: Stated): string => typeof value === "bigint" ? exactAmoun
 
 /** The fields of a section that state other values than the rules have. */
 const differences = (section: MarketSection, rules: MarketRules): ReadonlyArray<string> => {
-  const { assignedBlocks, gas, highestBaseFee, minPot, rollover, signalIdle } = section
+  const { assignedBlocks, highestBaseFee, minPot, rollover, signalIdle } = section
   const compared: ReadonlyArray<readonly [field: string, stated: Stated, deployed: Stated]> = [
     ["highestBaseFee", highestBaseFee, rules.refundMaxBaseFee],
-    ["gas.update", gas?.update, rules.refundUpdateGas],
-    ["gas.block", gas?.block, blockGasIn(rules)],
     ["minPot", minPot, rules.minPot],
     ["rollover", rollover, rules.rollover],
     ["assignedBlocks", assignedBlocks, rules.assignedBlocks],
@@ -77,7 +74,7 @@ const changeOf = (section: MarketSection | undefined, rules: MarketRules | undef
   const changed = differences(section, rules)
   if (changed.length === 0) return undefined
   return `${changed.join(" at the deployment; ")} at the deployment. The deployed value counts, so put it back: ` +
-    "of this section, only `advance` can change later"
+    "not even an upgrade can change it"
 }
 
 /** @param deployed the rules that the contracts have, or undefined if they have no fund */

@@ -2,6 +2,8 @@
  * The section `market` of `rollup.json`, and the parameters that follow from it.
  */
 import { Duration, Schema } from "effect"
+import type { SystemLimits } from "../domain/BuiltInSystems.ts"
+import { type MarketRules, rulesOf } from "../domain/contracts/MarketRules.ts"
 import { ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { RewardShares } from "../domain/contracts/Rewards.ts"
 import { defaulting } from "../domain/Defaulting.ts"
@@ -9,6 +11,8 @@ import { AmountWithUnit } from "../domain/Ether.ts"
 import { type CallGas, callGasOf } from "../domain/fees/CallGas.ts"
 import type { SizingTerms, UpdateSize } from "../domain/fees/MarketSizing.ts"
 import { leadTimeFor, rulesFor, sizeWithin, updateSizeFor, withLead } from "../domain/fees/MarketSizing.ts"
+import { expectedGas, statedGas, worstShape } from "../domain/fees/ReceiptGas.ts"
+import { ancestryIn, blockGasIn, refundFor } from "../domain/fees/RefundSizing.ts"
 import { FiniteDuration } from "../domain/FiniteDuration.ts"
 import type { ProofSystemId } from "../domain/Proof.ts"
 import { field, valueAt } from "../platform/config/ConfigurationFields.ts"
@@ -33,10 +37,17 @@ export const MarketSection = Schema.Struct({
     )
   ),
   gas: field(
-    "The gas of an update. Default: measured, for the built-in proof systems",
+    "The gas of an update. Default: `lignum deploy` measures it on L1",
     Schema.optionalKey(Schema.Struct({
       update: field("Gas without the blocks", Gas),
       block: field("Gas of each block", Gas)
+    }))
+  ),
+  verifierGas: field(
+    "The gas of the rollup's own verifier, with the proof's calldata. `lignum deploy` measures the rest of an update",
+    Schema.optionalKey(Schema.Struct({
+      update: field("Gas for each update", Gas),
+      block: field("Gas for each block. Default: 0", Schema.optionalKey(Gas))
     }))
   ),
   advance: field(
@@ -134,12 +145,26 @@ const withRulesGas = (gas: CallGas, { assignedBlocks }: MarketSection): CallGas 
   block: gas.block + (assignedBlocks ? 2_900n : 700n)
 })
 
-/** The gas of the rollup's updates: as its team states it, or else as measured. */
-export const callGasFor = ({ market }: Pick<MarketFields, "market">, system: ProofSystemId): CallGas => {
+/** The gas from which the vault's own figures follow. They count under a state update that has none. */
+const vaultGasFor = ({ market }: Pick<MarketFields, "market">, system: ProofSystemId): CallGas => {
   if (market === undefined) return callGasOf(system)
   if (market.gas === undefined) return withRulesGas(callGasOf(system), market)
   const [update, block] = [BigInt(market.gas.update), BigInt(market.gas.block)]
   return { update, block, redundant: update, ancestry: 0n }
+}
+
+/** The gas of updates with the preferred proof system, from which their refund was derived. */
+export const callGasFor = (file: MarketFields, system: ProofSystemId): CallGas => {
+  const rules = rulesOf(file.parameters)
+  const refund = rules.refunds?.[0]
+  if (refund === undefined) return vaultGasFor(file, system)
+  const { headers } = worstShape(file.settling.blocksPerUpdate, file.checkpointInterval)
+  return {
+    ...vaultGasFor(file, system),
+    update: BigInt(refund.updateGas),
+    block: BigInt(Math.max(blockGasIn(rules), 0)),
+    ancestry: BigInt(ancestryIn(refund, headers))
+  }
 }
 
 /** Completes the parameters with the market's rules, for the updates of a proof system. */
@@ -149,7 +174,7 @@ export const withMarketRules = <File extends MarketFields>(file: File, system: P
   const { assignedBlocks, leadTime, ledRuns, minPot, rollover, signalIdle } = market
   const settling = sizeWithin(file.settling, system.maxBlocks, checkpointInterval)
   const sizing = sizingOf(file, market)
-  const open = rulesFor(sizing, callGasFor(file, system.id), settling.blocksPerUpdate)
+  const open = rulesFor(sizing, vaultGasFor(file, system.id), settling.blocksPerUpdate)
   const lead = Duration.toMillis(leadTime ?? leadTimeFor(settling.blocksPerUpdate, sizing.blockTime))
   const rules = {
     ...ledRuns ? withLead(open, lead) : open,
@@ -159,4 +184,20 @@ export const withMarketRules = <File extends MarketFields>(file: File, system: P
     ...signalIdle === undefined ? {} : { signalIdle: Math.ceil(Duration.toSeconds(signalIdle)) }
   }
   return { ...file, settling, parameters: new ProtocolParameters({ ...parameters, market: rules }) }
+}
+
+/** Changes the market's rules, if the rollup has any. */
+export const withChangedRules = <File extends MarketFields>(file: File, change: Partial<MarketRules>): File => {
+  const { parameters } = file
+  if (parameters.market === undefined) return file
+  return { ...file, parameters: new ProtocolParameters({ ...parameters, market: { ...parameters.market, ...change } }) }
+}
+
+/** Completes the parameters as `deploy` would on an L1 with the gas of `ReceiptGas.ts`. */
+export const withExpectedRules = <File extends MarketFields>(stated: File, system: SystemLimits): File => {
+  const file = withMarketRules(stated, system)
+  const { checkpointInterval, market, settling } = file
+  const gas = market?.gas === undefined ? expectedGas(system, market) : statedGas(market.gas)
+  const pace = { ...system, checkpointInterval, updateBlocks: settling.blocksPerUpdate }
+  return withChangedRules(file, { refunds: [refundFor(gas, pace)] })
 }

@@ -6,10 +6,11 @@
 import type { Effect } from "effect"
 import type { PublicClient } from "viem"
 import { hasFund, type MarketRules } from "../domain/contracts/MarketRules.ts"
+import { toAddress } from "../domain/Hash.ts"
 import { type L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.ts"
 import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../chains/l1/contracts/abi.ts"
 import type { Deployment } from "../chains/l1/contracts/Deployment.ts"
-import { rulesIn } from "../chains/l1/contracts/MarketCheck.ts"
+import { rulesInOffice } from "../chains/l1/contracts/MarketCheck.ts"
 import { windDownAbi } from "../chains/l1/contracts/Successors.ts"
 import { resultOf } from "../chains/l1/viem/Clients.ts"
 
@@ -48,9 +49,11 @@ export const readHeadAndFees = async (
   return { head: resultOf(head), epoch, paid: resultOf(unallocated) + settledFees - resultOf(debts) }
 }
 
-/** The market's rules, or undefined if the vault has no settlement fund. */
-export const readFundRules = async (client: PublicClient, { vault }: Deployment): Promise<MarketRules | undefined> => {
-  const market = await rulesIn(client, vault)
+/** The rules of the vault and the active state update, or undefined if the vault has no settlement fund. */
+export const readFundRules = async (client: PublicClient, deployment: Deployment): Promise<MarketRules | undefined> => {
+  const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
+  const stateUpdate = toAddress(await client.readContract({ ...registry, functionName: "stateUpdate" }))
+  const market = await rulesInOffice(client, { ...deployment, stateUpdate })
   return hasFund({ market }) ? market : undefined
 }
 

@@ -22,6 +22,7 @@ export { layerLedgerFile, type NewBlock, openLedger, type StateTables, type Stor
 export type { WitnessBytes } from "./ledger/WitnessFolder.ts"
 export { type PostOptions, postRollup } from "./PostRollup.ts"
 export { makePriceSignals, type PriceSignalReader } from "./PriceSignals.ts"
+export { measureRefunds, type Refund, type RefundOptions } from "./refund/Refunds.ts"
 export { followReverts, type RevertFollowerOptions } from "./RevertFollower.ts"
 export { type ExecutedBlock, type Sequencer, type SequencerOptions, SequencerUnfit, startSequencer } from "./Sequencer.ts"
 export { startValidator, type ValidatorOptions } from "./validator/Validator.ts"

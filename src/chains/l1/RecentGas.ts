@@ -37,18 +37,46 @@ const sample = async <Log extends Logged>(
   return samples.flat()
 }
 
+const recentSpan = async (client: PublicClient, deployedAt: number): Promise<LogRange> => {
+  const toBlock = await client.getBlockNumber()
+  return { fromBlock: BigInt(Math.max(Number(toBlock) - spans.most, deployedAt)), toBlock }
+}
+
+export interface RecentUpdate {
+  readonly gas: bigint
+  readonly blocks: number
+  readonly system: number
+  /** The number of its last block, and the id of the checkpoint that continues that block. */
+  readonly end: number
+  readonly checkpoint: Hash
+}
+
+const updatesIn = async (client: PublicClient, registry: Address, span: LogRange): Promise<Array<RecentUpdate>> => {
+  const call = { address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" } as const
+  const filter = { address: await client.readContract(call), event: updated, strict: true } as const
+  const samples = await sample(client, span, (range) => client.getLogs({ ...filter, ...range }))
+  return samples.map(({ gas, log: { args: { checkpointId, fromNumber, system, toNumber } } }) => {
+    return { gas, blocks: Number(toNumber - fromNumber), system, end: Number(toNumber), checkpoint: checkpointId }
+  })
+}
+
+/** The newest updates of the active state update. Empty if the provider does not give them. */
+export const readRecentUpdates = (
+  client: PublicClient,
+  registry: Address,
+  deployedAt: number
+): Promise<ReadonlyArray<RecentUpdate>> => {
+  return recentSpan(client, deployedAt).then((span) => updatesIn(client, registry, span)).catch(() => [])
+}
+
 const read = async (client: PublicClient, registry: Address, deployedAt: number): Promise<GasSamples> => {
-  const [toBlock, stateUpdate] = await Promise.all([
-    client.getBlockNumber(),
-    client.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" })
-  ])
-  const span = { fromBlock: BigInt(Math.max(Number(toBlock) - spans.most, deployedAt)), toBlock }
+  const span = await recentSpan(client, deployedAt)
   const [updates, checkpoints] = await Promise.all([
-    sample(client, span, (range) => client.getLogs({ address: stateUpdate, event: updated, strict: true, ...range })),
+    updatesIn(client, registry, span),
     sample(client, span, (range) => client.getLogs({ address: registry, event: registered, strict: true, ...range }))
   ])
   return {
-    updates: updates.map(({ gas, log: { args } }) => ({ blocks: Number(args.toNumber - args.fromNumber), gas })),
+    updates: updates.map(({ blocks, gas }) => ({ blocks, gas })),
     checkpoints: checkpoints.map(({ gas }) => gas)
   }
 }

@@ -6,37 +6,74 @@ import { Argument, Command, Flag } from "effect/cli"
 import type { PublicClient } from "viem"
 import { hasFund } from "../../domain/contracts/MarketRules.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
-import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import { defaultParameters, ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { creationOf } from "../../rollup/deploy/CreationCheck.ts"
 import { readerOf } from "../../chains/l1/account/Inclusion.ts"
 import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { decidedIn, deploymentRules, type Expected, fundsOf, lacksOf, type Requirement, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
-import { rulesIn } from "../../chains/l1/contracts/MarketCheck.ts"
+import { rulesIn, rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
 import { describedBy } from "../../chains/l1/contracts/Successors.ts"
-import { urlsOf } from "../../chains/l1/Providers.ts"
+import { RollupConfig } from "../../chains/JoinFile.ts"
+import { type ProviderUrls, urlsOf } from "../../chains/l1/Providers.ts"
 import { WithBootstrap } from "../../chains/Multiaddress.ts"
 import { ConfigurationUnusable, decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { editionOf } from "../../rollup/Defaults.ts"
 import { compiledContracts, configuredDeployment, readRollup } from "../../rollup/deploy/ConfiguredRollup.ts"
 import { withoutMarket } from "../../rollup/deploy/MarketSummary.ts"
 import { openConfig } from "../../rollup/decisions/RollupFiles.ts"
+import { withChangedRules } from "../../rollup/MarketTerms.ts"
+import { type GapOptions, refundWarning } from "../../rollup/refund/RefundGap.ts"
+import { gasOnL1 } from "../../rollup/refund/Refunds.ts"
+import { keptRules, statedRefund } from "../../rollup/refund/RollupRefunds.ts"
 import { ProviderList } from "../providerList.ts"
 import { findRollupFile } from "../rollupFile.ts"
 import { withSentences } from "../log.ts"
 import { type Check, Finding, report, Unchecked } from "./Findings.ts"
 
 /** The part of `join.json` that `addresses.json` does not have. */
-const Joined = Schema.Struct({ ...WithBootstrap.fields, rollup: Schema.optionalKey(Schema.Struct({ parameters: ProtocolParameters })) })
+const Joined = Schema.Struct({
+  ...WithBootstrap.fields,
+  rollup: Schema.optionalKey(Schema.Struct({
+    parameters: ProtocolParameters,
+    checkpointInterval: Schema.optionalKey(RollupConfig.fields.checkpointInterval)
+  }))
+})
+
+/** The state update that the files describe, and its rules. The checks say why the contracts do not answer. */
+const readOffice = async (client: PublicClient, deployment: Deployment) => {
+  const office = await describedBy(client, deployment).catch(() => undefined)
+  const contracts = { ...deployment, stateUpdate: office ?? deployment.stateUpdate }
+  const market = office && await rulesInOffice(client, contracts).catch(() => undefined)
+  return { office, fundRules: hasFund({ market }) ? market : undefined }
+}
 
 /** Reads what the contracts should be: by the rollup's configuration, or else by `join.json`. */
-const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Option<string>) {
-  const deployment = yield* readDeployment(file)
-  const { rollup } = yield* decodeDocument(Joined, yield* readDocument(file), "ignore")
-  const edition = editionOf(deployment.defaults, rollup?.parameters)
-  if (Option.isSome(config)) return configuredDeployment(yield* readRollup(config.value, edition), deployment)
-  const expected: Expected = { contracts: yield* compiledContracts, parameters: rollup?.parameters }
-  return { deployment, expected }
+const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Option<string>, l1: ProviderUrls) {
+  const deployed = yield* readDeployment(file)
+  const { rollup: joined } = yield* decodeDocument(Joined, yield* readDocument(file), "ignore")
+  const edition = editionOf(deployed.defaults, joined?.parameters)
+  const rollup = Option.isSome(config) ? yield* readRollup(config.value, edition) : undefined
+  const configured = rollup && configuredDeployment(rollup, deployed)
+  const deployment = configured?.deployment ?? deployed
+  const client = readerOf({ url: l1, chainId: deployment.chainId })
+  const { fundRules, office } = yield* Effect.promise(() => readOffice(client, deployment))
+  const kept = rollup && fundRules && { ...keptRules(rollup, fundRules), ...statedRefund(rollup, fundRules) }
+  const terms = rollup === undefined ? joined : withChangedRules(rollup.file, kept ?? {})
+  const stated = configured?.expected ?? { contracts: yield* compiledContracts }
+  const expected: Expected = { ...stated, parameters: terms?.parameters, office }
+  return { client, deployment, expected, fundRules, checkpointInterval: terms?.checkpointInterval }
 })
+
+const refundCheck = (rollup: GapOptions & { readonly expected: Expected }, url: string): Check => {
+  const { deployment: { chainId }, expected: { contracts, parameters: stated = defaultParameters } } = rollup
+  const measure: GapOptions["measure"] = (system, market) => {
+    const parameters = new ProtocolParameters({ ...stated, market })
+    const checkpointInterval = rollup.checkpointInterval ?? market.updateBlocks
+    return gasOnL1({ chainId, checkpointInterval, contracts, parameters, systems: [system], url }, system)
+  }
+  const caution = refundWarning({ ...rollup, measure })
+  return { subject: "the refund", needs: "their code", look: Effect.void, caution }
+}
 
 const checkOf = ({ name, needs, problem, subject }: Requirement): Check => ({
   subject,
@@ -116,11 +153,8 @@ export const checkDeployment = Command.make(
   },
   Effect.fn(function*({ asProver, json, ...given }) {
     const { config, file, l1 } = yield* withDefaults(given)
-    const { deployment, expected: stated } = yield* withSentences(readExpected(file, config))
-    const client = readerOf({ url: l1, chainId: deployment.chainId })
-    // The checks below say why the contracts do not answer.
-    const office = yield* Effect.orElseSucceed(Effect.tryPromise(() => describedBy(client, deployment)), () => undefined)
-    const expected = { ...stated, office }
+    const rollup = yield* withSentences(readExpected(file, config, l1))
+    const { client, deployment, expected, fundRules } = rollup
     const requirements = [...requirementsOf(client, deployment, expected), creationOf(client, deployment, expected)]
     const remarks: Partial<Record<Requirement["name"], Check["remark"]>> = {
       code: Effect.orElseSucceed(lacksOf(client, deployment), () => undefined),
@@ -130,7 +164,8 @@ export const checkDeployment = Command.make(
     const funds = fundsOf(client, deployment)
     const money = asProver ? yield* asRemark(funds) : checkOf(funds)
     const market = isDevelopmentChain(deployment.chainId) ? [] : [marketCheck(client, deployment)]
-    yield* report("docs/rollup/deployment.md", [...checks, money, ...market, ...uncheckedIn(expected)], json)
+    const refund = fundRules === undefined ? [] : [refundCheck(rollup, l1.join(","))]
+    yield* report("docs/rollup/deployment.md", [...checks, money, ...market, ...refund, ...uncheckedIn(expected)], json)
   })
 ).pipe(
   Command.withDescription("Compare a rollup's contracts on L1 with its files"),

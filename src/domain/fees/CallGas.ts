@@ -2,7 +2,6 @@
  * Estimates the L1 gas of a prover's calls before their proofs exist. The figures are measured on the contracts.
  */
 import type { ProofSystemId } from "../Proof.ts"
-import { settlementGasOf } from "./Quote.ts"
 
 export interface CallGas {
   /** An update without its blocks. */
@@ -21,11 +20,10 @@ export interface CallGas {
 export const isMeasured = (system: ProofSystemId): boolean => system === "groth16" || system === "ultrahonk"
 
 export const callGasOf = (system: ProofSystemId): CallGas => {
-  const { block, update } = settlementGasOf(system, { blocksPerUpdate: 1, blocksPerCheckpoint: 1 })
   // UltraHonk proves the ancestry inside the proof for L1.
   return system === "ultrahonk"
-    ? { update, block, redundant: 860_000n, ancestry: 0n }
-    : { update, block, redundant: 211_000n, ancestry: 100_000n }
+    ? { update: 967_000n, block: 13_700n, redundant: 860_000n, ancestry: 0n }
+    : { update: 340_000n, block: 57_000n, redundant: 211_000n, ancestry: 100_000n }
 }
 
 /** The gas of calls, for a node that can ask L1 where the figures are only a guess. */

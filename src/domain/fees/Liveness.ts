@@ -12,6 +12,7 @@ import { grossBudgetOf } from "../outbox/NetBudget.ts"
 import { gasLimit } from "../outbox/TransactionSize.ts"
 import { type CallGas, lateUpdateGas, redundantGas, updateGas } from "./CallGas.ts"
 import type { PriceRule } from "./ProverPrice.ts"
+import { worstShape } from "./ReceiptGas.ts"
 
 /** A rollup, and the settings that all of its provers have. */
 export interface LivenessTerms {
@@ -89,7 +90,9 @@ const worstCostOf = (gas: bigint, baseFee: bigint): bigint => costOf(gasLimit(ga
 /** What the usual update earns its submitter, if that has proven one of so many parts of its blocks. */
 const earningsOf = (terms: LivenessTerms, baseFee: bigint, parts: number): bigint => {
   const [blocks, { leaf, submission }] = [usualBlocks(terms), usualPot(terms, baseFee)]
-  return refundDue(rulesOf(terms.parameters), blocks, baseFee) + (submission + leaf / BigInt(parts)) * BigInt(blocks)
+  const distance = worstShape(blocks, terms.checkpointInterval).headers
+  const refund = refundDue(rulesOf(terms.parameters), blocks, baseFee, 0n, { distance })
+  return refund + (submission + leaf / BigInt(parts)) * BigInt(blocks)
 }
 
 /** The limits that each prover needs to keep up. */

@@ -11,6 +11,7 @@ import { day } from "../outbox/Budget.ts"
 import { usualMaxPriorityFeePerGas } from "../outbox/GasPolicy.ts"
 import { gasLimit } from "../outbox/TransactionSize.ts"
 import type { CallGas } from "./CallGas.ts"
+import { withMargin } from "./RefundSizing.ts"
 
 const minute = 60_000
 
@@ -76,8 +77,7 @@ export const withLead = (rules: MarketRules, leadTime: number): MarketRules => (
 /** The rules that pay for updates of so many blocks. */
 export const rulesFor = (terms: SizingTerms, gas: Pick<CallGas, "block" | "update">, blocks: number): MarketRules => ({
   refundMaxBaseFee: terms.highestBaseFee,
-  // An eighth on top pays for tips and claims. It is per block, so that it does not depend on the update's size.
-  refundBlockGas: Number(gas.block + (gas.block + gas.update / BigInt(blocks)) / 8n),
+  refundBlockGas: Number(withMargin(gas, blocks)),
   refundUpdateGas: Number(gas.update),
   updateBlocks: blocks,
   updateInterval: patienceFor(blocks, terms.blockTime) / 1_000,
@@ -87,10 +87,6 @@ export const rulesFor = (terms: SizingTerms, gas: Pick<CallGas, "block" | "updat
   assignedBlocks: false,
   signalIdle: Math.max(patienceFor(blocks, terms.blockTime) + 2 * minute, 10 * minute) / 1_000
 })
-
-/** The gas of a block from which {@link rulesFor} has made the rules. */
-export const blockGasIn = ({ refundBlockGas, refundUpdateGas, updateBlocks }: MarketRules): number =>
-  Math.ceil((8 * refundBlockGas - Math.floor(refundUpdateGas / updateBlocks)) / 9)
 
 /** What the fund pays for a full update of empty blocks at a base fee. */
 export const fullUpdateCost = (rules: MarketRules, baseFee: bigint): bigint =>

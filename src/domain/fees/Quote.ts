@@ -7,9 +7,12 @@ import { Schema } from "effect"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../Amount.ts"
 import { type Header, signalOne } from "../Block.ts"
 import type { ProofSystemId } from "../Proof.ts"
-import type { MarketRules } from "../contracts/MarketRules.ts"
+import { type MarketRules, refundFigures } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 import { excessBehind, highestPrice, nextExcess, priceAt, type PriceRule, proverFee, snapshotPrice } from "./ProverPrice.ts"
+import { callGasOf } from "./CallGas.ts"
+import { postingGas } from "./ReceiptGas.ts"
+import { averaged } from "./RefundSizing.ts"
 import { settlementCost } from "./SettlementCost.ts"
 
 /** L1 gas that settling takes, by what it is paid for; measured, see `npm run -s bench -- gas`. */
@@ -18,7 +21,7 @@ export interface SettlementGas {
   readonly update: bigint
   /** Gas that one more block adds to an update. */
   readonly block: bigint
-  /** Gas of registering a checkpoint. */
+  /** Gas of registering a checkpoint, and of paying its prover fees. */
   readonly checkpoint: bigint
   readonly blocksPerUpdate: number
   readonly blocksPerCheckpoint: number
@@ -29,8 +32,9 @@ export interface SettlementGas {
  * not measured count like Groth16.
  */
 export const settlementGasOf = (system: ProofSystemId, pace: Pick<SettlementGas, "blocksPerUpdate" | "blocksPerCheckpoint">): SettlementGas => ({
-  ...system === "ultrahonk" ? { update: 967_000n, block: 13_700n } : { update: 340_000n, block: 57_000n },
-  checkpoint: 196_000n,
+  update: callGasOf(system).update,
+  block: callGasOf(system).block,
+  checkpoint: postingGas.checkpoint + postingGas.payment,
   ...pace
 })
 
@@ -169,7 +173,8 @@ const settlementShare = (facts: SettlementFacts, proverGas: ProverGas, target: b
     const gasPerBlock = settlementGasPerBlock(gas)
     return new SettlementShare({ gasPerBlock, l1GasPrice, share: shareOf(gasPerBlock * l1GasPrice) })
   }
-  const refunded = { update: BigInt(market.refundUpdateGas), block: BigInt(market.refundBlockGas) }
+  const { blockGas, updateGas } = refundFigures(averaged(market, gas.blocksPerCheckpoint))
+  const refunded = { update: BigInt(updateGas), block: BigInt(blockGas) }
   const gasPerBlock = settlementGasPerBlock({ ...gas, ...refunded, blocksPerUpdate: market.updateBlocks })
   const blockCost = settlementCost(market, gas, l1GasPrice, price * target).total
   return new SettlementShare({ gasPerBlock, l1GasPrice, blockCost, share: shareOf(blockCost) })

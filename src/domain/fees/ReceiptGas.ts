@@ -1,12 +1,13 @@
 /**
  * The gas that L1 charges for a rollup's transactions, fitted to receipts under Osaka.
  *
- * `CallGas.ts` cannot tell that. A deployment derives its refund from those figures, so they never change, and a cost
- * from the same source would always equal the refund. `test/market/ReceiptGas.test.ts` checks these figures.
+ * These figures serve where no L1 can be asked, as in the simulator. Those of `CallGas.ts` can never follow the
+ * contracts, because deployed vaults were derived from them. `test/market/ReceiptGas.test.ts` checks the figures here.
  */
+import type { SystemLimits } from "../BuiltInSystems.ts"
 import type { Checkpoint } from "../Checkpoint.ts"
 import type { MarketRules } from "../contracts/MarketRules.ts"
-import { type CallGas, callGasOf } from "./CallGas.ts"
+import { type CallGas, callGasOf, isMeasured } from "./CallGas.ts"
 
 export interface UpdateShape {
   readonly blocks: number
@@ -24,8 +25,13 @@ interface GasByPart {
   readonly ancestryProof: bigint
 }
 
-export interface ReceiptGas extends CallGas, GasByPart {
+export interface UpdateGas extends GasByPart, Pick<CallGas, "ancestry"> {
   readonly headersPerProof: number
+}
+
+export const usualHeadersPerProof = 8
+
+export interface ReceiptGas extends CallGas, UpdateGas {
   /** An update that comes after a rival's pays only for its bytes. */
   readonly lost: GasByPart
 }
@@ -42,15 +48,15 @@ const groth16: ReceiptGas = {
   checkpoint: 3_350n,
   ancestry: 69_000n,
   ancestryProof: 45_100n,
-  headersPerProof: 8,
+  headersPerProof: usualHeadersPerProof,
   redundant: callGasOf("groth16").redundant,
   lost: { update: 28_600n, block: 10_740n, checkpoint: 5_120n, ancestryProof: 8_900n }
 }
 
-/** UltraHonk proves the ancestry inside the proof for L1. */
-const ultrahonk: ReceiptGas = {
+/** Merged proofs, without the gas of the proof itself. That proof includes the ancestry. */
+const merged: ReceiptGas = {
   ...groth16,
-  update: 158_000n + honkProofGas.update,
+  update: 158_000n,
   block: 15_650n,
   ancestry: 0n,
   ancestryProof: 0n,
@@ -58,12 +64,35 @@ const ultrahonk: ReceiptGas = {
   lost: { ...groth16.lost, update: 27_300n + honkProofGas.lost, block: 4_050n, ancestryProof: 0n }
 }
 
-/** The gas with a built-in proof system. Other systems count like Groth16. */
-export const builtInGas = (
-  system: { readonly id: string; readonly headersPerProof?: number | undefined },
-  market: Pick<MarketRules, "assignedBlocks"> | undefined
-): ReceiptGas => {
-  const gas = system.id === "ultrahonk" ? ultrahonk : groth16
+/** What a block adds without a merge and without a proof. */
+const unmergedBlock = 9_000n
+
+/** The fields of the section `market` that an update's gas depends on. */
+export interface GasTerms extends Pick<MarketRules, "assignedBlocks"> {
+  readonly gas?: { readonly update: number; readonly block: number } | undefined
+  readonly verifierGas?: { readonly update: number; readonly block?: number } | undefined
+}
+
+/** Adds the gas that a verifier takes for the proof itself. Groth16's figures include it. */
+export const withProofGas = <Gas extends UpdateGas>(
+  gas: Gas,
+  { id }: SystemLimits,
+  { verifierGas }: Pick<GasTerms, "verifierGas"> = {}
+): Gas => {
+  if (id === "ultrahonk") return { ...gas, update: gas.update + honkProofGas.update }
+  if (id === "groth16" || verifierGas === undefined) return gas
+  return { ...gas, update: gas.update + BigInt(verifierGas.update), block: gas.block + BigInt(verifierGas.block ?? 0) }
+}
+
+const gasWithoutRules = ({ id, merges }: SystemLimits, market: GasTerms | undefined): ReceiptGas => {
+  if (isMeasured(id) || market?.verifierGas === undefined) return id === "ultrahonk" ? merged : groth16
+  const { lost, redundant } = statedGas({ update: Number(merged.update) + market.verifierGas.update, block: 0 })
+  return { ...merged, block: merges ? merged.block : unmergedBlock, lost, redundant }
+}
+
+/** The gas with a proof system. Without `verifierGas`, a rollup's own system counts like Groth16. */
+export const expectedGas = (system: SystemLimits, market: GasTerms | undefined): ReceiptGas => {
+  const gas = withProofGas(gasWithoutRules(system, market), system, market)
   return {
     ...gas,
     update: gas.update + (market === undefined ? 0n : 13_300n),
@@ -76,7 +105,8 @@ export const builtInGas = (
 export const statedGas = (stated: { readonly update: number; readonly block: number }): ReceiptGas => {
   const [update, block] = [BigInt(stated.update), BigInt(stated.block)]
   const lost = { ...groth16.lost, ancestryProof: 0n }
-  return { ...groth16, update, block, redundant: update, checkpoint: 0n, ancestry: 0n, ancestryProof: 0n, lost }
+  const included = { checkpoint: 0n, ancestry: 0n, ancestryProof: 0n, headersPerProof: 1 }
+  return { ...included, update, block, redundant: update, lost }
 }
 
 const sumOf = (gas: GasByPart, { blocks, checkpoints, headers }: UpdateShape, headersPerProof: number): bigint => {
@@ -84,7 +114,7 @@ const sumOf = (gas: GasByPart, { blocks, checkpoints, headers }: UpdateShape, he
   return gas.update + gas.block * BigInt(blocks) + gas.checkpoint * BigInt(checkpoints) + gas.ancestryProof * proofs
 }
 
-export const gasOfUpdate = (gas: ReceiptGas, shape: UpdateShape): bigint => {
+export const gasOfUpdate = (gas: UpdateGas, shape: UpdateShape): bigint => {
   return sumOf(gas, shape, gas.headersPerProof) + (shape.headers > 0 ? gas.ancestry : 0n)
 }
 

@@ -3,6 +3,7 @@
  */
 import { type MarketRules, topUpDue } from "../contracts/MarketRules.ts"
 import { blockCost } from "./FundDeposit.ts"
+import { averaged } from "./RefundSizing.ts"
 
 /** In wei. */
 export interface SettlementCost {
@@ -24,6 +25,7 @@ export const settlementCost = (
 ): SettlementCost => {
   const blocks = BigInt(gas.blocksPerCheckpoint)
   const checkpoint = (gas.checkpoint * baseFee + blocks - 1n) / blocks
-  const [fund, topUp] = [blockCost(rules, baseFee, proverFees), topUpDue(rules, proverFees)]
+  const fund = blockCost(averaged(rules, gas.blocksPerCheckpoint), baseFee, proverFees)
+  const topUp = topUpDue(rules, proverFees)
   return { refund: fund - topUp, topUp, checkpoint, total: fund + checkpoint }
 }

@@ -12,13 +12,13 @@ import type { FlagPolicy } from "../../domain/fees/FlagPolicy.ts"
 import { limitsFor, patienceFor } from "../../domain/fees/MarketSizing.ts"
 import { highestPrice } from "../../domain/fees/ProverPrice.ts"
 import type { ReceiptGas } from "../../domain/fees/ReceiptGas.ts"
-import { builtInGas, gasOfUpdate, statedGas, worstGas, worstShape } from "../../domain/fees/ReceiptGas.ts"
+import { expectedGas, gasOfUpdate, statedGas, worstGas, worstShape } from "../../domain/fees/ReceiptGas.ts"
 import type { LivenessTerms } from "../../domain/fees/Liveness.ts"
 import { type Address, type Bytes32, toAddress, toHex32 } from "../../domain/Hash.ts"
 import type { ProofSystemId } from "../../domain/Proof.ts"
 import { defaultConfirmations, type RollupConfig } from "../../chains/JoinFile.ts"
 import { SettlingConfig, usualFlagAfter } from "../../prover/node/NodeConfig.ts"
-import { callGasFor, withMarketRules } from "../../rollup/MarketTerms.ts"
+import { callGasFor, withExpectedRules } from "../../rollup/MarketTerms.ts"
 import { advanceOf, reserveOf, rollupConfigOf, type RollupTerms } from "../../rollup/RollupTerms.ts"
 import type { BaselineName } from "./Baselines.ts"
 import { drawsOf } from "./Draws.ts"
@@ -187,7 +187,7 @@ const demandOf = (scenario: Scenario, { blockGas, blockTime, price: rule }: Roll
   }
 }
 
-export type GasSource = "proving.gas" | "market.gas" | "groth16" | "ultrahonk"
+export type GasSource = "proving.gas" | "market.gas" | "market.verifierGas" | "groth16" | "ultrahonk"
 
 const isBuiltIn = ({ id, isAssumed }: SystemTraits): boolean => isMeasured(id) && isAssumed !== true
 
@@ -197,27 +197,36 @@ type GasFacts = Pick<Setting, "scenario" | "system" | "terms">
 export const gasSourceOf = ({ scenario, system, terms }: GasFacts): GasSource => {
   if (scenario.proving.gas !== undefined) return "proving.gas"
   if (terms.market?.gas !== undefined && !isBuiltIn(system)) return "market.gas"
+  if (terms.market?.verifierGas !== undefined && !isBuiltIn(system)) return "market.verifierGas"
   return system.id === "ultrahonk" ? "ultrahonk" : "groth16"
 }
 
-/** What L1 charges a rollup, unless a scenario states otherwise. */
-const receiptGasFor = ({ market }: RollupTerms, system: SystemTraits): ReceiptGas => {
-  return market?.gas === undefined || isBuiltIn(system) ? builtInGas(system, market) : statedGas(market.gas)
+/** A file with `verifierGas` is for the rollup's own verifier, even if the simulator only assumes a proof system. */
+const verifiedBy = ({ market }: RollupTerms, system: SystemTraits): SystemTraits => {
+  return system.isAssumed && market?.verifierGas !== undefined ? { ...system, id: "own" } : system
 }
 
-/** The figures of the refund, unless an update takes more gas, as it does far from a checkpoint. */
+/** What L1 charges a rollup, unless a scenario states otherwise. */
+const receiptGasFor = (terms: RollupTerms, system: SystemTraits): ReceiptGas => {
+  const { market } = terms
+  if (market?.gas !== undefined && !isBuiltIn(system)) return statedGas(market.gas)
+  return expectedGas(verifiedBy(terms, system), market)
+}
+
+/** The figures of the refund, unless an update is known to take more gas. */
 export const cautiousGasFor = (terms: RollupTerms, system: SystemTraits): CallGas => {
   const blocks = terms.settling.blocksPerUpdate
   const refunded = callGasFor(terms, system.id)
   const charged = worstGas(receiptGasFor(terms, system), blocks, terms.checkpointInterval)
-  return updateGas(charged, blocks, true) > updateGas(refunded, blocks, true) ? charged : refunded
+  const endsAtCheckpoint = blocks % terms.checkpointInterval === 0
+  return updateGas(charged, blocks, true) > updateGas(refunded, blocks, endsAtCheckpoint) ? charged : refunded
 }
 
 /** The terms with the rules that `deploy` derives. For an unknown verifier, `proving.gas` can set the refund. */
 const ruledTerms = ({ scenario: { proving: { gas } }, system, terms }: Setting): RollupTerms => {
   const { market } = terms
-  const isComplete = market === undefined || gas === undefined || isBuiltIn(system)
-  return withMarketRules(isComplete ? terms : { ...terms, market: { gas, ...market } }, system)
+  const isComplete = market === undefined || gas === undefined || isBuiltIn(system) || "verifierGas" in market
+  return withExpectedRules(isComplete ? terms : { ...terms, market: { gas, ...market } }, verifiedBy(terms, system))
 }
 
 export const marketOf = (given: Setting): Market => {
@@ -275,8 +284,9 @@ export const usualSize = (market: Market): number => {
 /** The gas of the most expensive update of that size, and the gas that the fund refunds for it. */
 export const costAndRefund = (market: Market): { readonly cost: bigint; readonly refund: bigint } => {
   const [blocks, { checkpointInterval, parameters }] = [usualSize(market), market.rollup]
-  const cost = gasOfUpdate(market.gas, worstShape(blocks, checkpointInterval))
-  return { cost, refund: refundGas(rulesOf(parameters), blocks) }
+  const shape = worstShape(blocks, checkpointInterval)
+  const refund = refundGas(rulesOf(parameters), blocks, 0n, { distance: shape.headers })
+  return { cost: gasOfUpdate(market.gas, shape), refund }
 }
 
 /** The market's terms if all racers had the settings of the first. */

@@ -7,7 +7,6 @@ import { builtInSystems } from "../../domain/BuiltInSystems.ts"
 import { ConfigurationUnusable, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { expandPath } from "../../platform/config/TypedPath.ts"
 import { readReach, readSystem } from "../../proofs/KeyFolder.ts"
-import { readManifest } from "../../proofs/keys/CircuitManifest.ts"
 import { defaultsBeside } from "../../rollup/Defaults.ts"
 import { type Draft, draftOf, states } from "./Draft.ts"
 import { type FeesRead, type FileRead, loadFees, loadTimes } from "./Inputs.ts"
@@ -42,9 +41,7 @@ const mostBlocks = 3_000_000
 
 const readTraits = Effect.fnUntraced(function*(folder: string) {
   const system = yield* readSystem(folder)
-  const traits: SystemTraits = system.id === "groth16"
-    ? { ...system, headersPerProof: (yield* readManifest(folder)).circuits.ancestry.parameters.maxHeaders }
-    : { ...system, maxHeaders: (yield* readReach(folder, system.maxBlocks)).maxHeaders }
+  const traits: SystemTraits = { ...system, maxHeaders: (yield* readReach(folder, system.maxBlocks)).maxHeaders }
   return traits
 })
 

@@ -144,6 +144,7 @@ const gasSources: Readonly<Record<GasSource, string>> = {
   "groth16": "as measured with Groth16 under Osaka",
   "ultrahonk": "as measured with UltraHonk under Osaka",
   "proving.gas": "the scenario's `proving.gas`",
+  "market.verifierGas": "`market.verifierGas`, and lignum's contracts as measured under Osaka",
   "market.gas": "`market.gas`, which also sets the refund. To see a gap, state the real gas in `proving.gas`"
 }
 

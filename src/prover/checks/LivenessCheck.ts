@@ -2,18 +2,31 @@
  * Tells up to which base fee nodes with this configuration keep the rollup live, and warns if L1's is higher.
  */
 import { Duration, Effect } from "effect"
-import { hasFund } from "../../domain/contracts/MarketRules.ts"
+import { builtInSystems } from "../../domain/BuiltInSystems.ts"
+import { hasFund, refundFigures, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { gwei, shortAmount } from "../../domain/Ether.ts"
 import { callGasOf } from "../../domain/fees/CallGas.ts"
 import { budgetsNeeded, explainLiveness, explainProviders, type LiveLimit, type LivenessTerms, liveUpTo } from "../../domain/fees/Liveness.ts"
+import { expectedGas, gasOfUpdate, worstShape } from "../../domain/fees/ReceiptGas.ts"
+import { ancestryIn } from "../../domain/fees/RefundSizing.ts"
 import { marketOf, readerOf } from "../../chains/l1/account/Inclusion.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { confirmsEarnings } from "../../chains/l1/EarningsSources.ts"
+import { refundWarning } from "../../rollup/refund/RefundGap.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
 import { answerWithin, type Caution, type Check } from "./Check.ts"
 
 type Settings = Pick<NodeConfig, "l1" | "rollup" | "settling">
 type Contracts = Pick<Deployment, "chainId" | "proofSystems">
+
+/** What the usual update adds if it ends as far from a checkpoint as it can. */
+const worstAncestry = ({ rollup, settling }: Settings, system: string): bigint => {
+  const { headers } = worstShape(Math.min(settling.blocksPerUpdate, settling.maxBlocks), rollup.checkpointInterval)
+  const measured = BigInt(ancestryIn(refundFigures(rulesOf(rollup.parameters)), headers))
+  if (measured > 0n || system !== "groth16") return measured
+  const gas = expectedGas(builtInSystems.groth16, undefined)
+  return gasOfUpdate(gas, { blocks: 0, checkpoints: 0, headers }) - gas.update
+}
 
 const termsOf = ({ l1, rollup, settling }: Settings, { proofSystems }: Contracts): LivenessTerms => {
   const preferred = Object.keys(proofSystems).find((name) => proofSystems[name]!.id === 1) ?? "groth16"
@@ -21,7 +34,7 @@ const termsOf = ({ l1, rollup, settling }: Settings, { proofSystems }: Contracts
   return {
     ...rollup,
     blockTime: Duration.toMillis(rollup.blockTime),
-    gas: { ...callGasOf(preferred), block, update },
+    gas: { ...callGasOf(preferred), block, update, ancestry: worstAncestry({ l1, rollup, settling }, preferred) },
     confirmations: l1.confirmations,
     settling,
     confirmsEarnings: confirmsEarnings(l1.url)
@@ -68,3 +81,11 @@ export const livenessCheck = (settings: Settings, contracts: Contracts): Check =
     Effect.orElseSucceed(() => ({ problem: "L1 did not tell its base fee", cure: "Run `lignum doctor` again." }))
   )
 })
+
+/** The limits above assume that the fund refunds an update's gas. */
+export const refundChecks = ({ l1: { url }, rollup }: Settings, deployment: Deployment): ReadonlyArray<Check> => {
+  if (!hasFund(rollup.parameters)) return []
+  const client = readerOf({ url, chainId: deployment.chainId })
+  const caution = refundWarning({ client, deployment, checkpointInterval: rollup.checkpointInterval })
+  return [{ subject: "the refund", needs: "L1", look: Effect.undefined, caution }]
+}

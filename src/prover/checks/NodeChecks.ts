@@ -23,7 +23,7 @@ import { historyCheck } from "./HistoryCheck.ts"
 import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, registrationCheck, verifiersCheck } from "./L1Checks.ts"
 import { expectFree, expectFreePorts, ledgerCheck, peersCheck } from "./NetworkChecks.ts"
 import { providersCheck } from "./ProvidersCheck.ts"
-import { livenessCheck } from "./LivenessCheck.ts"
+import { livenessCheck, refundChecks } from "./LivenessCheck.ts"
 import { paceChecks } from "./PaceCheck.ts"
 import { reachCheck } from "./ReachCheck.ts"
 import { relayChecks } from "./RelayCheck.ts"
@@ -121,6 +121,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     ...yield* paceChecks(config, contracts.chainId),
     ...yield* turnChecks(config),
     livenessCheck(config, contracts),
+    ...refundChecks(config, contracts),
     costCheck(config, contracts.chainId),
     ...(Result.isSuccess(sender) ? [gasCheck(config, contracts, sender.success)] : []),
     ...(account === undefined ? [] : proverChecks(l1, contracts, account))

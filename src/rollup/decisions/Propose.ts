@@ -16,9 +16,11 @@ import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { searched } from "../deploy/CreationCheck.ts"
 import { createSuccessor, planSuccessor } from "../deploy/Deploy.ts"
 import { checkMarket, checkReach, type Deployable, fixedAmong, joinFileOf, readDeployable, withVerifiersOf } from "../deploy/DeployRollup.ts"
+import { leadWarnings } from "../deploy/MarketSummary.ts"
 import { rehearse } from "../deploy/Rehearsal.ts"
 import { refuseOtherLedger } from "../deploy/SourceTerms.ts"
 import { layerView } from "../L1Connection.ts"
+import { withSuccessorRefunds } from "../refund/RollupRefunds.ts"
 import { readRollupFile } from "../RollupFile.ts"
 import { type Created, type Decision, type DecisionRefused, refuse } from "./Proposal.ts"
 import { beside, type FileStep, nextJoinOf, upgradedJoin, type WithConfig, withTeamAccount } from "./RollupFiles.ts"
@@ -88,25 +90,27 @@ const checkpointFrom = Effect.fnUntraced(
 )
 
 /** Refuses changes of `rollup.json` that the successor cannot bring about, before any gas is spent. */
-const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, rollup: Deployable): FileStep<void> {
+const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Deployable): FileStep<Deployable> {
   const { deployment } = files
-  yield* refuseOtherLedger(files.config, files.join, joinFileOf(rollup, deployment))
-  yield* checkMarket(rollup, deployment)
+  yield* refuseOtherLedger(files.config, files.join, joinFileOf(stated, deployment))
+  const rollup = yield* checkMarket(stated, deployment, deployment.stateUpdate)
   yield* checkReach(rollup)
   const requirements = requirementsOf(clientOf(files), deployment, { parameters: rollup.file.parameters })
   const differences = yield* requirements.find(({ name }) => name === "parameters")!.problem
   const fixed = differences === undefined ? [] : fixedAmong(differences)
   if (fixed.length > 0)
     return yield* refuse(`on L1, ${fixed.join("; ")}. No upgrade can change that, so undo it in ${files.config}`)
+  for (const warning of leadWarnings(rollup.file)) yield* Effect.logWarning(warning)
+  return rollup
 })
 
 /** Deploys verifiers and a state update as `rollup.json` describes them now, and writes `join.next.json`. */
 export const draftUpgrade = Effect.fnUntraced(
   function*(files: WithConfig, registry: Registry, resumeAt?: number): FileStep<Decision> {
     const team = yield* withTeamAccount(files)
-    const rollup = yield* readDeployable(files.config, undefined, payerOf(team))
-    const deployment = yield* readDeployment(rollup.at("addresses.json"))
-    yield* checkUpgrade(files, rollup)
+    const stated = yield* readDeployable(files.config, undefined, payerOf(team))
+    const deployment = yield* readDeployment(stated.at("addresses.json"))
+    const rollup = yield* withSuccessorRefunds(yield* checkUpgrade(files, stated))
     const start = resumeAt === undefined ? {} : { resumeAt: yield* checkpointFrom(team, resumeAt) }
     const options = { ...rollup.options, deployment, ...start }
     // A rehearsal takes a creation whose nonce is used for done, and `post` uses nonces meanwhile.

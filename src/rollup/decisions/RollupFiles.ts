@@ -108,9 +108,9 @@ const notRecorded = ({ message }: Error): DecisionRefused =>
 
 /** Writes the files of the active successor. */
 export const recordUpgrade = Effect.fnUntraced(function*(files: WithConfig & Sender): FileStep<void> {
-  const rollup = yield* readDeployable(files.config, undefined, payerOf(files))
-  const addresses = rollup.at("addresses.json")
-  const deployment = yield* checkDeployed(rollup, yield* readDeployment(addresses), addresses, {
+  const stated = yield* readDeployable(files.config, undefined, payerOf(files))
+  const addresses = stated.at("addresses.json")
+  const { deployment, rollup } = yield* checkDeployed(stated, yield* readDeployment(addresses), addresses, {
     validators: undefined
   })
   const join = upgradedJoin(files, rollup, deployment)
@@ -120,4 +120,6 @@ export const recordUpgrade = Effect.fnUntraced(function*(files: WithConfig & Sen
   yield* Effect.logInfo(
     `tell the provers to restart now with ${files.join}, and the keys in ${join.proving.keys.join(", ")}`
   )
+  if (rollup.file.market === undefined) return
+  yield* Effect.logInfo("restart the program that posts checkpoints, too, so that it pays for the new refund")
 }, Effect.mapError(notRecorded))

@@ -9,10 +9,13 @@ import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { checkpointRegistryAbi, groth16BatchVerifierAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import type { ContractBuild, ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBuild.ts"
 import { successorParameters } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
 import { isWindDown, verifierIn, verifiersIn, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { revertOf } from "../../chains/l1/Calls.ts"
+import { hasFund, refundFigures } from "../../domain/contracts/MarketRules.ts"
 import { designations } from "../../domain/contracts/ProtocolParameters.ts"
 import { ether, exactEther } from "../../domain/Ether.ts"
+import { explainRefund } from "../../domain/fees/RefundSizing.ts"
 import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { compiledContracts } from "../deploy/ConfiguredRollup.ts"
 import { findCreations } from "../deploy/CreationCheck.ts"
@@ -103,7 +106,20 @@ const parameterText = (
   return typeof value === "bigint" ? spanOf(Number(value)) : String(value)
 }
 
-const describeParameters = async (subject: Subject): Promise<Lines> => {
+/** A refund decides how fast provers can empty the settlement fund, so the validators see each change. */
+const describeRules = async (subject: Subject, systems: number): Promise<Lines> => {
+  const read = (stateUpdate: Address) => rulesInOffice(clientOf(subject), { ...subject.deployment, stateUpdate })
+  const [before, after] = await Promise.all([read(subject.registry.inOffice), read(subject.contract)])
+  const [led, leads] = [before, after].map(({ leadTime }) => leadTime ? spanOf(leadTime) : "none (an open race)")
+  const changes = led === leads ? [] : [`The lead time changes from ${led} to ${leads}.`]
+  for (let id = 1; id <= systems && hasFund({ market: after }); id++) {
+    const [was, is] = [before, after].map((rules) => explainRefund(refundFigures(rules, id)))
+    if (was !== is) changes.push(`The refund for proof system ${id} changes`, `  from ${was}`, `  to ${is}.`)
+  }
+  return changes
+}
+
+const describeParameters = async (subject: Subject, systems: number): Promise<Lines> => {
   const changes: Array<string> = []
   for (const functionName of successorParameters) {
     const read = async (address: Address): Promise<string> =>
@@ -114,6 +130,7 @@ const describeParameters = async (subject: Subject): Promise<Lines> => {
     const [before, after] = await Promise.all([read(subject.registry.inOffice), read(subject.contract)])
     if (before !== after) changes.push(`The parameter ${functionName} changes from ${before} to ${after}.`)
   }
+  changes.push(...await describeRules(subject, systems))
   return changes.length === 0 ? ["No parameter changes."] : changes
 }
 
@@ -148,7 +165,7 @@ const describeUpgrade = async (subject: Subject, build: ContractBuild, data: Hex
     ...await describeStart(subject, start),
     verifiers.length === 0 ? "WARNING: it has no verifier, so nothing can be proven." : "It takes only these proofs.",
     ...systems.flat(),
-    ...await describeParameters(subject)
+    ...await describeParameters(subject, verifiers.length)
   ]
 }
 

@@ -29,7 +29,8 @@ export const readRollup = Effect.fn("readRollup")(function*(path: string, given?
   /** Where a file is that the configuration names. */
   const at = (name: string) => resolve(dirname(resolve(path)), name)
   const [first, ...others] = yield* Effect.forEach(stated.proofSystems, ({ keys }) => readVerifierCode(at(keys)))
-  const file = yield* applyMarket(path, stated, yield* readSystem(at(stated.proofSystems[0].keys)))
+  const systems = yield* Effect.forEach(stated.proofSystems, ({ keys }) => readSystem(at(keys)))
+  const file = yield* applyMarket(path, stated, systems[0])
   const contracts = {
     contracts: yield* compiledContracts,
     genesis: file.genesis,
@@ -39,7 +40,7 @@ export const readRollup = Effect.fn("readRollup")(function*(path: string, given?
     parameters: file.parameters,
     ...markOf(edition)
   } satisfies Omit<DeployOptions, keyof Creator>
-  return { at, file, contracts }
+  return { at, file, contracts, systems }
 })
 export type ConfiguredRollup = Effect.Success<ReturnType<typeof readRollup>>
 

@@ -2,10 +2,11 @@
  * Deploys a rollup as its configuration says, and writes the files that its provers need. The process can be killed at any moment: the next run
  * completes the same deployment.
  */
-import { Duration, Effect, FileSystem, Schema } from "effect"
+import { Duration, Effect, FileSystem, Schema, Struct } from "effect"
 import { dirname, join, resolve } from "node:path"
 import { concat, keccak256 } from "viem"
 import { explainCondition } from "../../domain/Condition.ts"
+import { hasFund, RefundGas, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { beyondReach } from "../../domain/settling/Reach.ts"
 import { readReach } from "../../proofs/KeyFolder.ts"
 import { ether } from "../../domain/Ether.ts"
@@ -15,6 +16,7 @@ import { rehearse } from "./Rehearsal.ts"
 import { carryOut, type DeployOptions, expectChain, planDeployment, startDeployment } from "./Deploy.ts"
 import { Deployment, readDeployment, writeDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { type Expected, findProblem, otherValidators, type Requirement, successorParameters, woundDown } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
 import { readLine, verifierIn } from "../../chains/l1/contracts/Successors.ts"
 import { readValidators } from "../Certification.ts"
 import { attempt, DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
@@ -25,7 +27,8 @@ import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import { openRollupAccount } from "../RollupAccount.ts"
 import { markOf } from "../Defaults.ts"
 import { refuseChangedMarket } from "../MarketChecks.ts"
-import { readFundRules } from "../PostingState.ts"
+import type { Refund } from "../refund/Refunds.ts"
+import { changedGas, keptRules, refundsOf, withRefunds, withRules } from "../refund/RollupRefunds.ts"
 import { advanceOf, reserveOf, rollupConfigOf } from "../RollupTerms.ts"
 import { KnownStart } from "../sources/SourceSection.ts"
 import { refuseOtherLedger, sourceFieldsOf } from "./SourceTerms.ts"
@@ -41,6 +44,8 @@ const Started = Schema.Struct({
   /** keccak256 over the data of all transactions. */
   contracts: Bytes32,
   defaults: Deployment.fields.defaults,
+  /** The refunds that were measured. Another measurement could give other transactions. */
+  refunds: Schema.optionalKey(Schema.Array(RefundGas)),
   ...KnownStart.fields
 })
 
@@ -102,16 +107,21 @@ export const joinFileOf = ({ file, options }: Deployable, deployed: Deployment):
   })
 }
 
-/** Checks that the vault has the rules that follow from the section `market`, or that neither exists. */
-export const checkMarket = Effect.fnUntraced(function*({ file, options, path }: Deployable, deployed: Deployment) {
+/**
+ * Checks that the vault has the rules that follow from the section `market`, or that neither exists.
+ * Returns the rollup with the rules that only L1 knows.
+ */
+export const checkMarket = Effect.fnUntraced(function*(stated: Deployable, { vault }: Deployment, office: Address) {
+  const { file, options, path } = stated
   const client = readerOf(options)
   const step = "reading the market's rules"
   // The general check explains contracts that are missing.
-  if ((yield* attempt(step, () => client.getCode({ address: deployed.vault }))) === undefined) return
-  const rules = yield* attempt(step, () => readFundRules(client, deployed))
-  yield* refuseChangedMarket(path, file.market, rules)
+  if ((yield* attempt(step, () => client.getCode({ address: vault }))) === undefined) return stated
+  const rules = yield* attempt(step, () => rulesInOffice(client, { vault, stateUpdate: office }))
+  yield* refuseChangedMarket(path, file.market, hasFund({ market: rules }) ? rules : undefined)
+  const rollup = withRules(stated, keptRules(stated, rules))
   const { blocksPerUpdate } = file.settling
-  if (rules === undefined || rules.updateBlocks === blocksPerUpdate) return
+  if (file.market === undefined || rules.updateBlocks === rulesOf(rollup.file.parameters).updateBlocks) return rollup
   const reason = `the settlement fund refunds updates of ${rules.updateBlocks} blocks, and this file leads to ` +
     `${blocksPerUpdate}. Undo the change, or set \`settling.blocksPerUpdate\` to ${rules.updateBlocks}`
   return yield* new ConfigurationUnusable({ path, reason })
@@ -128,31 +138,40 @@ export const withVerifiersOf = (rollup: Deployable, deployed: Deployment, succes
     return new Deployment({ ...deployed, proofSystems, developmentKeys: rollup.file.developmentKeys })
   })
 
+const changeable = [...successorParameters, "market.leadTime"]
+
 /** The differences among those of the parameters that no successor can remove. */
 export const fixedAmong = (differences: string): ReadonlyArray<string> =>
-  differences.split("; ").filter((each) => !successorParameters.some((name) => each.startsWith(`${name} `)))
+  differences.split("; ").filter((each) => !changeable.some((name) => each.startsWith(`${name} `)))
 
 const decisionFor = (name: Requirement["name"], reason: string): DeploymentDiffers["decision"] => {
   if (name === "validators") return "hand-over"
   return name === "verifiers" || (name === "parameters" && fixedAmong(reason).length === 0) ? "upgrade" : undefined
 }
 
-/** Checks that deployed contracts are those of the configured rollup. Returns the addresses after all upgrades. */
-export const checkDeployed = Effect.fnUntraced(function*(rollup: Deployable, deployed: Deployment, path: string, instead: Partial<Expected> = {}) {
-  const client = readerOf(rollup.options)
-  yield* refuseOtherLedger(rollup.path, rollup.at("join.json"), joinFileOf(rollup, deployed))
-  yield* expectChain(rollup.options)
-  yield* checkMarket(rollup, deployed)
+/** Checks that deployed contracts are those of the configured rollup. Returns it and its addresses after upgrades. */
+export const checkDeployed = Effect.fnUntraced(function*(
+  stated: Deployable,
+  deployed: Deployment,
+  path: string,
+  instead: Partial<Expected> = {}
+) {
+  const client = readerOf(stated.options)
+  yield* refuseOtherLedger(stated.path, stated.at("join.json"), joinFileOf(stated, deployed))
+  yield* expectChain(stated.options)
   // The general check explains contracts that are missing.
   const office = yield* attempt(
     "reading the active state update",
     async () => await client.getCode({ address: deployed.registry }) === undefined ? deployed.stateUpdate : (await readLine(client, deployed)).served[0]
   )
+  const rollup = yield* checkMarket(stated, deployed, office)
   const present = office === deployed.stateUpdate ? deployed : yield* withVerifiersOf(rollup, deployed, office)
   const { deployment, expected } = configuredDeployment(rollup, present)
   const found = yield* findProblem(client, deployment, { ...expected, ...instead, office })
   if (found !== undefined) return yield* new DeploymentDiffers({ path, reason: found.reason, decision: decisionFor(found.name, found.reason) })
-  return present
+  const reason = changedGas(rollup, rulesOf(rollup.file.parameters))
+  if (reason !== undefined) return yield* new DeploymentDiffers({ path, reason, decision: "upgrade" })
+  return { rollup, deployment: present }
 })
 
 /** A source's `join.json` says whom `post` asks for signatures. So the first validators do not do after a hand-over. */
@@ -174,10 +193,14 @@ export const checkReach = Effect.fnUntraced(function*({ at, file: { checkpointIn
 })
 
 /** Plans the deployment, or returns the plan of a deployment that an earlier run has started. */
-const planOrResume = Effect.fnUntraced(function*({ file, options }: Deployable, path: string) {
+const planOrResume = Effect.fnUntraced(function*(stated: Deployable, path: string) {
   const fs = yield* FileSystem.FileSystem
-  const start = yield* startDeployment(options)
+  const start = yield* startDeployment(stated.options)
   const started = (yield* fs.exists(path)) ? yield* readConfigurationFile(Started, path) : undefined
+  const refunds = started?.refunds?.map((figures): Refund => ({ figures, origin: "as in the first run" })) ??
+    (yield* refundsOf(stated))
+  const rollup = withRefunds(stated, refunds)
+  const { file, options } = rollup
   const plan = planDeployment(options, started ?? start)
   const account = toAddress(options.account.address)
   const contracts = keccak256(concat(plan.creations.map(({ data }) => data)))
@@ -191,7 +214,9 @@ const planOrResume = Effect.fnUntraced(function*({ file, options }: Deployable, 
     return yield* new DeploymentStuck({ path, reason: "a deployment has begun on another chain, or L1 has lost its newest blocks" })
   }
   const source = file.source?.start === undefined ? {} : { source: { start: file.source.start } }
-  return { plan, started: started ?? { ...start, account, contracts, ...source, ...markOf(options.defaults ?? 1) } }
+  const measured = Struct.pick(rulesOf(file.parameters), ["refunds"])
+  const begun = { ...start, account, contracts, ...source, ...measured, ...markOf(options.defaults ?? 1) }
+  return { plan, refunds, rollup, started: started ?? begun }
 })
 
 interface Files {
@@ -201,23 +226,24 @@ interface Files {
 }
 
 /** Deploys the contracts unless they exist. Returns undefined after a dry run. */
-const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addresses, started: path }: Files, dryRun: boolean) {
+const deployContracts = Effect.fnUntraced(function*(stated: Deployable, files: Files, dryRun: boolean) {
   const fs = yield* FileSystem.FileSystem
-  const { options } = rollup
+  const { addresses, started: path } = files
   if (yield* fs.exists(addresses)) {
     const before = yield* readDeployment(addresses)
-    const deployment = yield* checkDeployed(rollup, before, addresses)
+    const { deployment, rollup } = yield* checkDeployed(stated, before, addresses)
     yield* checkValidatorsOfSource(rollup, deployment, addresses)
     if (!dryRun && deployment !== before) yield* writeDeployment(addresses, deployment)
     yield* showPreview(rollup)
     yield* Effect.logInfo(`the contracts in ${addresses} are deployed already`)
-    return dryRun ? undefined : deployment
+    return dryRun ? undefined : { deployment, rollup }
   }
-  yield* checkReach(rollup)
-  const { plan, started } = yield* planOrResume(rollup, path)
+  yield* checkReach(stated)
+  const { plan, refunds, rollup, started } = yield* planOrResume(stated, path)
+  const { options } = rollup
   const cost = yield* rehearse(options, plan.creations, reserveOf(rollup.file) + advanceOf(rollup.file))
   const { contracts, maxFeePerGas } = cost
-  yield* showPreview(rollup, cost)
+  yield* showPreview(rollup, cost, refunds)
   const all = plan.creations.length
   if (contracts < all) yield* Effect.logInfo(`going on with the deployment that has begun: L1 has ${all - contracts} of ${all} contracts`)
   if (dryRun) return undefined
@@ -231,7 +257,7 @@ const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addres
     )
   )
   yield* writeDeployment(addresses, plan.deployment)
-  return plan.deployment
+  return { deployment: plan.deployment, rollup }
 })
 
 /**
@@ -243,12 +269,13 @@ const deployContracts = Effect.fnUntraced(function*(rollup: Deployable, { addres
  */
 export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dryRun = false, node?: string) {
   const fs = yield* FileSystem.FileSystem
-  const rollup = yield* readDeployable(path, node)
+  const stated = yield* readDeployable(path, node)
   const folder = dirname(resolve(path))
   const files: Files = { addresses: join(folder, "addresses.json"), join: join(folder, "join.json"), started: join(folder, "deployment.json") }
   return yield* Effect.gen(function*() {
-    const deployment = yield* deployContracts(rollup, files, dryRun)
-    if (deployment === undefined) return undefined
+    const deployed = yield* deployContracts(stated, files, dryRun)
+    if (deployed === undefined) return undefined
+    const { deployment, rollup } = deployed
     const joinFile = joinFileOf(rollup, deployment)
     yield* writeJoinFile(files.join, joinFile)
     yield* fs.remove(files.started, { force: true })
@@ -261,5 +288,5 @@ export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dr
     if (advanced > 0n) yield* Effect.logInfo(`the settlement fund got ${ether(advanced)}`)
     yield* Effect.logInfo(`provers need ${files.join}, and the proving keys at the places that it names`)
     return joinFile
-  }).pipe(withAccount(rollup.options, true))
+  }).pipe(withAccount(stated.options, true))
 })

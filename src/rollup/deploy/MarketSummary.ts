@@ -2,12 +2,14 @@
  * Tells a rollup's team what follows from its section `market`, before it deploys.
  */
 import { Duration } from "effect"
+import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { ether, gwei } from "../../domain/Ether.ts"
 import { patienceFor } from "../../domain/fees/MarketSizing.ts"
 import { settlementCost } from "../../domain/fees/SettlementCost.ts"
 import { day } from "../../domain/outbox/Budget.ts"
 import type { ProofSystemId } from "../../domain/Proof.ts"
+import type { Refund } from "../refund/Refunds.ts"
 import { rollupConfigOf, type RollupTerms } from "../RollupTerms.ts"
 
 export const withoutMarket = {
@@ -20,6 +22,7 @@ export const withoutMarket = {
 /** A row of a table. */
 export type Fact = readonly [name: string, value: string, note: string]
 
+const count = (value: number | bigint): string => value.toLocaleString("en")
 const inMinutes = (seconds: number): string => `${Number((seconds / 60).toFixed(1))} min`
 
 /** Facts about terms whose market rules are complete. */
@@ -33,15 +36,53 @@ export const summariseMarket = (terms: RollupTerms, system: ProofSystemId, baseF
     const { checkpoint, refund } = settlementCost(rules, settlementGas, fee)
     return ether(blocksADay * (checkpoint + refund))
   }
-  const count = (value: number | bigint): string => value.toLocaleString("en")
   const [highest, patience] = [rules.refundMaxBaseFee, patienceFor(blocksPerUpdate, blockTime) / 1_000]
   return [
     ["cost a day", gasADay(baseFee), `for refunds and checkpoints of ${count(blocksADay)} blocks, at ${gwei(baseFee)}`],
     ["  in a spike", gasADay(highest), `at ${gwei(highest)}, the highest base fee that the fund refunds`],
     ["  empty blocks", ether(blocksADay * rules.minPot), `more at most: the fund fills pots to ${ether(rules.minPot)}`],
     ["update", `${blocksPerUpdate} blocks`, `and up to ${maxBlocks} after a delay`],
-    ["  refund", `${count(rules.refundUpdateGas)} gas`, `if full, and ${count(rules.refundBlockGas)} for each block`],
     ["  provers wait", inMinutes(patience), "at most for a full update"],
+    ...rules.leadTime ? [["  lead time", inMinutes(rules.leadTime), "until any account may settle a run"] as const] : [],
     ["  flags count", inMinutes(rules.signalIdle), "after the last update"]
   ]
+}
+
+export function* summariseRefunds(refunds: ReadonlyArray<Refund>, systems: ReadonlyArray<SystemLimits>): Generator<Fact> {
+  for (const [index, { figures: { blockGas, stepGas, stepHeaders, updateGas }, origin }] of refunds.entries()) {
+    yield ["refund", `${count(updateGas)} gas`, `for a full update with ${systems[index]!.id}, ${origin}`]
+    yield ["  each block", `${count(blockGas)} gas`, "more, with a margin for tips"]
+    if (stepGas > 0) yield ["  ancestry", `${count(stepGas)} gas`, `for every ${stepHeaders} headers to a checkpoint`]
+  }
+}
+
+/** Why led runs would not work well (ST-12). Each run needs an update of its own. */
+export function* leadWarnings({ blockTime, checkpointInterval, parameters }: RollupTerms): Generator<string> {
+  const { leadTime = 0, signalIdle, updateBlocks, updateInterval } = rulesOf(parameters)
+  if (leadTime === 0) return
+  const run = updateBlocks * Duration.toSeconds(blockTime)
+  if (run < Math.max(120, leadTime / 4)) {
+    yield `a run of ${updateBlocks} blocks takes only ${inMinutes(run)}, so leaders can fall behind: ` +
+      "raise `settling.blocksPerUpdate`, or remove `market.ledRuns`"
+  }
+  if (updateBlocks % checkpointInterval !== 0) {
+    yield "runs end between checkpoints, which takes from their leaders' time: " +
+      "make `settling.blocksPerUpdate` a multiple of `checkpointInterval`"
+  }
+  if (leadTime <= updateInterval) {
+    yield `the lead time can end before a run is complete: raise \`market.leadTime\` above ${inMinutes(updateInterval)}`
+  }
+  if (signalIdle > 0 && leadTime >= signalIdle) {
+    yield `a leader can make flags count by waiting: keep \`market.leadTime\` below ${inMinutes(signalIdle)}`
+  }
+  if (leadTime >= parameters.targetLag) {
+    yield "a leader earns the age bonus by waiting: keep `market.leadTime` below `parameters.targetLag`"
+  }
+}
+
+const assignedWarning = "`market.assignedBlocks` does not protect honest provers: beside one that withholds its " +
+  "proofs, they earn less than in the open race. A new rollup should use `market.ledRuns` instead"
+
+export const sharingWarnings = (terms: RollupTerms): ReadonlyArray<string> => {
+  return terms.market?.assignedBlocks ? [assignedWarning] : [...leadWarnings(terms)]
 }

@@ -5,15 +5,18 @@ import { Context, Effect } from "effect"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { ether, gwei, roughEther } from "../../domain/Ether.ts"
 import { toAddress } from "../../domain/Hash.ts"
-import { advanceOf, reserveOf } from "../RollupTerms.ts"
+import type { Refund } from "../refund/Refunds.ts"
+import { advanceOf, reserveOf, type RollupTerms } from "../RollupTerms.ts"
 import type { Deployable } from "./DeployRollup.ts"
-import { type Fact, summariseMarket, withoutMarket } from "./MarketSummary.ts"
+import { type Fact, sharingWarnings, summariseMarket, summariseRefunds, withoutMarket } from "./MarketSummary.ts"
 import type { CreationCost } from "./Rehearsal.ts"
 
 export interface Preview {
   readonly isDeployed: boolean
   /** The base fee that provers face now. A development chain has none that matters. */
   readonly baseFee: bigint | undefined
+  /** With the market rules that the contracts get. */
+  readonly terms: RollupTerms
   readonly warnings: ReadonlyArray<string>
   readonly facts: ReadonlyArray<Fact>
 }
@@ -51,9 +54,15 @@ function* factsOf({ file, options }: Deployable, cost: CreationCost): Generator<
 }
 
 /** @param cost undefined if the contracts are deployed already */
-export const showPreview = (rollup: Deployable, cost?: CreationCost): Effect.Effect<void> =>
+export const showPreview = (
+  rollup: Deployable,
+  cost?: CreationCost,
+  refunds: ReadonlyArray<Refund> = []
+): Effect.Effect<void> =>
   Effect.flatMap(ShowPreview, (show) => {
-    const facts = cost === undefined ? [] : [...factsOf(rollup, cost)]
-    const baseFee = isDevelopmentChain(rollup.options.chainId) ? undefined : cost?.baseFee
-    return show({ isDeployed: cost === undefined, baseFee, warnings: warningsOf(rollup.file), facts })
+    const { file, options, systems } = rollup
+    const facts = cost === undefined ? [] : [...factsOf(rollup, cost), ...summariseRefunds(refunds, systems)]
+    const baseFee = isDevelopmentChain(options.chainId) ? undefined : cost?.baseFee
+    const warnings = [...warningsOf(file), ...sharingWarnings(file), ...refunds.flatMap(({ warning }) => warning ?? [])]
+    return show({ isDeployed: cost === undefined, baseFee, terms: file, warnings, facts })
   })

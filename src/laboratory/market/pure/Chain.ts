@@ -13,6 +13,7 @@ import { revertDueAt, turnAt } from "../../../domain/contracts/Turns.ts"
 import { depositDue } from "../../../domain/fees/FundDeposit.ts"
 import { usualMarket } from "../../../domain/fees/Liveness.ts"
 import { postingGas } from "../../../domain/fees/ReceiptGas.ts"
+import { depositRules } from "../../../domain/fees/RefundSizing.ts"
 import type { GasMarket } from "../../../domain/outbox/GasPolicy.ts"
 import { type Address, type BlockHash, type CheckpointId, StateRoot, toHex32, zeroAddress } from "../../../domain/Hash.ts"
 import type { OpenCheckpoint, RollupFacts } from "../../../domain/settling/Settling.ts"
@@ -187,7 +188,7 @@ export class Chain {
   refill(checkpointed: number): boolean {
     const { parameters, tip, vault } = this.state
     if (!hasFund(parameters)) return false
-    const due = depositDue(rulesOf(parameters), {
+    const due = depositDue(depositRules(rulesOf(parameters), this.#market.rollup.checkpointInterval), {
       fund: vault.settlementFund,
       advance: this.#market.advance,
       waitingBlocks: checkpointed - tip.number,

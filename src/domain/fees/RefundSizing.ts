@@ -1,0 +1,69 @@
+/**
+ * Turns the gas of a verifier's updates into the figures of its refund (RW-11), and those back into costs.
+ */
+import { type MarketRules, refundFigures, refundGas, type RefundGas } from "../contracts/MarketRules.ts"
+import { type UpdateGas, worstShape } from "./ReceiptGas.ts"
+
+export interface RefundPace {
+  /** The size of a full update. */
+  readonly updateBlocks: number
+  readonly checkpointInterval: number
+  /** The most blocks that the proof system takes. */
+  readonly maxBlocks: number
+}
+
+/** An eighth on top pays for tips and claims. It is per block, so that it does not depend on the update's size. */
+export const withMargin = (gas: { readonly block: bigint; readonly update: bigint }, blocks: number): bigint => {
+  return gas.block + (gas.block + gas.update / BigInt(blocks)) / 8n
+}
+
+/** The gas of a block from which {@link withMargin} has made the first verifier's refund. */
+export const blockGasIn = (rules: MarketRules): number => {
+  const { blockGas, updateGas } = refundFigures(rules)
+  return Math.ceil((8 * blockGas - Math.floor(updateGas / rules.updateBlocks)) / 9)
+}
+
+export const refundFor = (gas: UpdateGas, { checkpointInterval, maxBlocks, updateBlocks }: RefundPace): RefundGas => {
+  const blocks = Math.min(updateBlocks, maxBlocks)
+  const block = gas.block + gas.checkpoint * BigInt(Math.ceil(blocks / checkpointInterval)) / BigInt(blocks)
+  // A proof system that cannot fill an update gets only a part of the fixed gas, so its blocks get the rest.
+  const rest = gas.update / BigInt(blocks) - gas.update / BigInt(updateBlocks)
+  return {
+    updateGas: Number(gas.update),
+    blockGas: Number(withMargin({ ...gas, block }, blocks) + rest),
+    ancestryGas: Number(gas.ancestry),
+    stepGas: Number(gas.ancestryProof),
+    stepHeaders: gas.headersPerProof
+  }
+}
+
+/** The gas that a refund counts for the way from an update's end to a checkpoint so many headers later. */
+export const ancestryIn = ({ ancestryGas, stepGas, stepHeaders }: RefundGas, headers: number): number => {
+  return headers === 0 ? 0 : ancestryGas + stepGas * Math.ceil(headers / stepHeaders)
+}
+
+/** Rules that refund every update like the average one of a proof system, which ends halfway to a checkpoint. */
+export const averaged = (rules: MarketRules, checkpointInterval: number, system: number = 1): MarketRules => {
+  if (rules.refunds === undefined) return rules
+  const figures = refundFigures(rules, system)
+  const ancestry = ancestryIn(figures, worstShape(rules.updateBlocks, checkpointInterval).headers / 2)
+  return { ...rules, refunds: [{ ...figures, updateGas: figures.updateGas + ancestry, ancestryGas: 0, stepGas: 0 }] }
+}
+
+/** The rules by which a rollup fills its fund. Provers choose the proof system, so the most expensive one counts. */
+export const depositRules = (rules: MarketRules, checkpointInterval: number): MarketRules => {
+  const gasOf = (each: MarketRules): bigint => refundGas(each, rules.updateBlocks)
+  return (rules.refunds ?? [])
+    .map((_, index) => averaged(rules, checkpointInterval, index + 1))
+    .reduce((most, each) => gasOf(each) > gasOf(most) ? each : most, rules)
+}
+
+export const explainRefund = ({ ancestryGas, blockGas, stepGas, stepHeaders, updateGas }: RefundGas): string => {
+  const count = (gas: number): string => gas.toLocaleString("en")
+  return new Intl.ListFormat("en").format([
+    `${count(updateGas)} gas for a full update`,
+    `${count(blockGas)} for each block`,
+    ...ancestryGas === 0 ? [] : [`${count(ancestryGas)} for ending before a checkpoint`],
+    ...stepGas === 0 ? [] : [`${count(stepGas)} for every ${stepHeaders} headers to that checkpoint`]
+  ])
+}

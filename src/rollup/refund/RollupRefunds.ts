@@ -1,0 +1,79 @@
+/**
+ * Completes a configured rollup with the market rules that do not follow from its file.
+ *
+ * Refunds are measured, and the vault keeps the values that followed from the first proof system. So a new state update
+ * takes these rules from a measurement, and every later command takes them from L1.
+ */
+import { Effect, Option, Schema, Struct } from "effect"
+import { type MarketRules, refundFigures, RefundGas } from "../../domain/contracts/MarketRules.ts"
+import { statedGas } from "../../domain/fees/ReceiptGas.ts"
+import { blockGasIn, explainRefund, refundFor } from "../../domain/fees/RefundSizing.ts"
+import { readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import type { FileStep } from "../decisions/RollupFiles.ts"
+import type { ConfiguredRollup } from "../deploy/ConfiguredRollup.ts"
+import type { Deployable } from "../deploy/DeployRollup.ts"
+import { withChangedRules } from "../MarketTerms.ts"
+import { measureRefunds, type Refund } from "./Refunds.ts"
+
+export const withRules = (rollup: Deployable, change: Partial<MarketRules>): Deployable => {
+  const file = withChangedRules(rollup.file, change)
+  const { parameters } = file
+  const [contracts, options] = [{ ...rollup.contracts, parameters }, { ...rollup.options, parameters }]
+  return { ...rollup, file, contracts, options }
+}
+
+export const withRefunds = (rollup: Deployable, refunds: ReadonlyArray<Refund>): Deployable => {
+  return withRules(rollup, { refunds: refunds.map(({ figures }) => figures) })
+}
+
+export const refundsOf = ({ file, options, systems }: Deployable): Effect.Effect<ReadonlyArray<Refund>> => {
+  const { checkpointInterval, market } = file
+  return measureRefunds({ ...options, checkpointInterval, systems, gas: market?.gas, verifierGas: market?.verifierGas })
+}
+
+/** Those of the deployed rules that count in place of what the file leads to. */
+export const keptRules = ({ file, systems }: ConfiguredRollup, deployed: MarketRules): Partial<MarketRules> => ({
+  ...Struct.pick(deployed, ["refundBlockGas", "refundUpdateGas", "refunds"]),
+  ...file.market?.signalIdle === undefined ? Struct.pick(deployed, ["signalIdle"]) : {},
+  // A later proof system may be unable to fill the updates of the first one.
+  ...deployed.updateBlocks > systems[0].maxBlocks ? Struct.pick(deployed, ["updateBlocks", "updateInterval"]) : {}
+})
+
+/** The first verifier's refund, if the file states its gas. */
+export const statedRefund = (rollup: ConfiguredRollup, { updateBlocks }: MarketRules): Pick<MarketRules, "refunds"> => {
+  const { file: { checkpointInterval, market }, systems: [system] } = rollup
+  if (market?.gas === undefined) return {}
+  return { refunds: [refundFor(statedGas(market.gas), { ...system, checkpointInterval, updateBlocks })] }
+}
+
+/** Says how the gas that a file states differs from the deployed refund. */
+export const changedGas = (rollup: ConfiguredRollup, deployed: MarketRules): string | undefined => {
+  const gas = rollup.file.market?.gas
+  if (gas === undefined) return undefined
+  const { blockGas, updateGas } = refundFigures(deployed)
+  if (gas.update !== updateGas) return `market.gas.update is ${gas.update}, and was ${updateGas} at the deployment`
+  if (statedRefund(rollup, deployed).refunds?.[0]?.blockGas === blockGas) return undefined
+  return `market.gas.block is ${gas.block}, and was ${blockGasIn(deployed)} at the deployment`
+}
+
+/** A call's gas varies by a few units with L1's time. */
+const isAlike = (a: RefundGas, b: RefundGas): boolean => {
+  return a.stepHeaders === b.stepHeaders && Struct.keys(a).every((part) => Math.abs(a[part] - b[part]) <= 500)
+}
+
+/** Measures a successor's refunds. An earlier run's figures stay if they still hold, so no contract is made twice. */
+export const withSuccessorRefunds = Effect.fnUntraced(function*(rollup: Deployable): FileStep<Deployable> {
+  if (rollup.file.market === undefined) return rollup
+  const path = rollup.at("successor-refunds.json")
+  const earlier = Option.getOrUndefined(yield* Effect.option(readConfigurationFile(Schema.Array(RefundGas), path)))
+  const refunds: Array<RefundGas> = []
+  for (const [index, { figures, origin, warning }] of (yield* refundsOf(rollup)).entries()) {
+    const before = earlier?.[index]
+    const kept = origin === "measured on L1" && before !== undefined && isAlike(before, figures) ? before : figures
+    refunds.push(kept)
+    if (warning !== undefined) yield* Effect.logWarning(warning)
+    yield* Effect.logInfo(`the refund for ${rollup.systems[index]!.id}, ${origin}, is ${explainRefund(kept)}`)
+  }
+  yield* writeJson(path, refunds)
+  return withRules(rollup, { refunds })
+})

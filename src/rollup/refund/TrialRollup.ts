@@ -1,0 +1,119 @@
+/**
+ * The transactions of a made-up rollup with the real contracts, one validator and three provers.
+ */
+import { Array } from "effect"
+import { encodeFunctionData, type Hex, keccak256, toHex } from "viem"
+import { privateKeyToAccount } from "viem/accounts"
+import { checkpointRegistryAbi, proverRegistryAbi } from "../../chains/l1/contracts/abi.ts"
+import { rewardVaultAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
+import { certificateDomainOf } from "../../chains/l1/contracts/Deployment.ts"
+import { BlockNumber } from "../../domain/Amount.ts"
+import { Checkpoint, checkpointDigest, encodeCheckpoint } from "../../domain/Checkpoint.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { defaultParameters, ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import { type Address, BlockHash, StateRoot, toAddress, toHex32 } from "../../domain/Hash.ts"
+import { provePossession, signDigest, validatorKeyPairFrom } from "../../domain/QuorumCertificate.ts"
+import { type DeploymentPlan, type DeployOptions, planDeployment, rootOf } from "../deploy/Deploy.ts"
+import type { StandIn } from "./StandIns.ts"
+
+export type TrialOptions = Pick<DeployOptions, "chainId" | "contracts" | "parameters" | "url">
+
+export interface TrialCall {
+  readonly from: Address
+  readonly to: Address
+  readonly data: Hex
+  readonly value?: bigint
+}
+
+const drawn = (name: string): Hex => keccak256(toHex(`lignum's trial rollup: ${name}`))
+const hashOf = (number: number): BlockHash => BlockHash.make(toHex32(BigInt(drawn(`block ${number}`)) >> 4n))
+
+export const trialProvers: Array.NonEmptyReadonlyArray<Address> = Array.makeBy(3, (index) => {
+  return toAddress(`0x${drawn(`prover ${index}`).slice(-40)}`)
+})
+const [sender] = trialProvers
+
+const genesis = { number: BlockNumber.make(0), hash: hashOf(0), stateRoot: StateRoot.make(hashOf(0)) }
+const [proverFees, proverGas] = [10n ** 14n + 1n, 22_500_001n]
+
+/** Keeps the rules that take gas. No block is late, no money runs out, and all blocks are in the sender's run. */
+const trialParameters = (parameters: ProtocolParameters): ProtocolParameters => {
+  const rules = rulesOf(parameters)
+  const refunds = [{ updateGas: 1_000, blockGas: 1_000, ancestryGas: 1_000, stepGas: 1_000, stepHeaders: 1 }]
+  const market = { ...rules, refunds, updateBlocks: 1_000, minPot: rules.minPot === 0n ? 0n : proverFees / 4n }
+  return new ProtocolParameters({ ...defaultParameters, shares: parameters.shares, submissionGas: 0, market })
+}
+
+export class TrialRollup {
+  readonly plan: DeploymentPlan
+  readonly #standIn: StandIn
+  readonly #validator = validatorKeyPairFrom("trial")
+  readonly #checkpoints: Array<Checkpoint> = [rootOf(genesis)]
+  #tip = 0
+
+  constructor(options: TrialOptions, standIn: StandIn) {
+    const keys = { verifyingKeys: toHex32(0n), developmentOnly: true, forgeable: undefined, advice: undefined }
+    this.#standIn = standIn
+    this.plan = planDeployment({
+      ...options,
+      account: privateKeyToAccount(drawn("deployer")),
+      genesis,
+      validators: { publicKeys: [this.#validator.publicKey], possessions: [provePossession(this.#validator)] },
+      verifiers: [{ ...keys, system: "stand-in", contracts: standIn.contracts }],
+      parameters: trialParameters(options.parameters)
+      // The key is public, but no account reaches this nonce. So L1 has nothing at the contracts' addresses.
+    }, { block: 0, nonce: 2 ** 48 })
+  }
+
+  /** Registers the provers, and fills the vault. */
+  open(): ReadonlyArray<TrialCall> {
+    const { provers, vault } = this.plan.deployment
+    const register = encodeFunctionData({ abi: proverRegistryAbi, functionName: "register" })
+    const pay = (functionName: "fund" | "fundSettlement"): TrialCall => {
+      const data = encodeFunctionData({ abi: rewardVaultAbi, functionName })
+      return { from: sender, to: vault, data, value: 10n ** 18n }
+    }
+    const bonds = trialProvers.map((from) => ({ from, to: provers, data: register, value: defaultParameters.bond }))
+    return [...bonds, pay("fund"), pay("fundSettlement")]
+  }
+
+  /** Registers the checkpoint of a block. */
+  register(number: number): TrialCall {
+    const { deployment } = this.plan
+    const checkpoint = new Checkpoint({
+      parent: this.#checkpoints.at(-1)!.id,
+      number: BlockNumber.make(number),
+      blockHash: hashOf(number),
+      stateRoot: genesis.stateRoot,
+      totalProverFees: BigInt(number) * proverFees,
+      totalProverGas: BigInt(number) * proverGas
+    })
+    this.#checkpoints.push(checkpoint)
+    const digest = checkpointDigest(certificateDomainOf(deployment), checkpoint.id)
+    const args = [encodeCheckpoint(checkpoint), 1n, signDigest(this.#validator.secretKey, digest)] as const
+    const data = encodeFunctionData({ abi: checkpointRegistryAbi, functionName: "register", args })
+    return { from: sender, to: deployment.registry, data }
+  }
+
+  /** Settles all blocks up to a number. The update names every open checkpoint. */
+  settle(end: number, ancestryProofs: number): TrialCall {
+    const { hasSteps, merges, prove } = this.#standIn
+    const leaves = Array.range(this.#tip + 1, end).map((number) => {
+      return { blockHash: hashOf(number), prover: trialProvers[number % 3]!, proverFees, proverGas }
+    })
+    const update = {
+      system: 1,
+      submitter: sender,
+      tooFew: 0,
+      from: hashOf(this.#tip),
+      leaves,
+      mergers: merges ? leaves.slice(1).map(({ prover }) => prover) : [],
+      checkpoints: this.#checkpoints.filter(({ number }) => number > this.#tip).map(encodeCheckpoint),
+      ancestry: hasSteps ? Array.makeBy(ancestryProofs, hashOf).slice(1) : [],
+      proof: prove(leaves.length, ancestryProofs)
+    }
+    this.#tip = end
+    const data = encodeFunctionData({ abi: stateUpdateAbi, functionName: "submit", args: [update] })
+    return { from: sender, to: this.plan.deployment.stateUpdate, data }
+  }
+}
