@@ -6,6 +6,7 @@ import logUpdate from "log-update"
 import { requireFresh } from "../devnet/DataFolder.ts"
 import { type RunningDevnet, startDevnet, untilUpdates } from "../devnet/Devnet.ts"
 import { defaultDevnet, defaultPolicy, type DevnetConfig, devnetParameters, healthyLag } from "../devnet/DevnetConfig.ts"
+import { withMarket } from "../devnet/DevnetMarket.ts"
 import { emptyPicture, feed, paint } from "../devnet/Feed.ts"
 import { renderFrame } from "../devnet/LiveView.ts"
 import { plainLines, updateLine } from "../devnet/PlainView.ts"
@@ -14,7 +15,7 @@ import { welcomeLines } from "../devnet/Welcome.ts"
 import { scenarios } from "../devnet/scenarios/all.ts"
 import { playScenario } from "../devnet/scenarios/Scenario.ts"
 import { ether } from "../domain/Ether.ts"
-import { DevnetLedgerConfig, ledgerWithBlocksOf } from "../devnet/ledger/DevnetLedgerConfig.ts"
+import { DevnetLedgerConfig, ledgerWithBlocksOf, priceRuleFor } from "../devnet/ledger/DevnetLedgerConfig.ts"
 import type { DevnetFlags } from "./devnet.ts"
 import { plainLine, toStderr, withLog } from "./log.ts"
 import { endAtSecondSignal, stoppable } from "./signals.ts"
@@ -112,6 +113,7 @@ const printReport = Effect.fnUntraced(function*(report: DevnetReport, json: bool
 export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
   const ledger = new DevnetLedgerConfig({
     ...ledgerWithBlocksOf(given.transfersPerBlock),
+    price: priceRuleFor(given.transfersPerBlock, false),
     seed: given.seed,
     blockTime: given.blockTime,
     checkpointInterval: given.checkpointInterval,
@@ -144,7 +146,7 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
   }
   const scenario = Option.getOrUndefined(Option.map(given.scenario, (name) => scenarios[name]))
   if (scenario !== undefined) yield* requireFresh(asked.data, scenario.name)
-  const config = scenario === undefined ? asked : scenario.configure(asked)
+  const config = scenario === undefined ? withMarket(asked) : scenario.configure(asked)
   if (config.postgres !== undefined && config.hosts === 1) return yield* new HostsMissing()
   if (proofSystems.includes("ultrahonk") && !given.developmentCrs) return yield* new SetupMissing()
   const live = !given.json && process.stdout.isTTY

@@ -5,6 +5,8 @@
 import { Context, Deferred, Effect, Layer, Stream } from "effect"
 import { join } from "node:path"
 import type { CertificateDomain } from "../domain/Checkpoint.ts"
+import { hasFund, rulesOf } from "../domain/contracts/MarketRules.ts"
+import { advanceFor } from "../domain/fees/MarketSizing.ts"
 import { certificateDomainOf } from "../chains/l1/contracts/Deployment.ts"
 import { L1PollInterval } from "../chains/l1/view/Follower.ts"
 import { DevnetLedger } from "./ledger/DevnetLedger.ts"
@@ -16,11 +18,12 @@ import { FeeController } from "../prover/roles/fees/FeeController.ts"
 import { connectToL1 } from "../rollup/L1Connection.ts"
 import { serveLedger } from "../rollup/ledger/LedgerServer.ts"
 import { makePriceSignals } from "../rollup/PriceSignals.ts"
-import { fillReserve, registerProver, type RollupContracts } from "../chains/l1/account/Registration.ts"
+import { fillReserve, fillSettlementFund } from "../chains/l1/account/Registration.ts"
+import { registerProver, type RollupContracts } from "../chains/l1/account/Registration.ts"
 import { l1Accounts, operatorAccount, putContracts, startL1 } from "./Chain.ts"
 import { prepareProofs } from "./DevnetProofs.ts"
 import { openDataFolder, requireHosts } from "./DataFolder.ts"
-import { withDeployedTimes } from "./DeployedTimes.ts"
+import { withDeployedParameters } from "./DeployedParameters.ts"
 import type { DevnetConfig } from "./DevnetConfig.ts"
 import { openDatabase } from "./Hosts.ts"
 import { commonSettings, joinFile } from "./Joining.ts"
@@ -41,6 +44,12 @@ const processSupervision: SupervisorOptions = {
   window: "2 minutes",
   restartLimit: 6
 }
+
+/** Nodes warn of an empty settlement fund, so the fund gets its advance before they learn its address. */
+const payAdvance = (contracts: RollupContracts, { parameters }: DevnetConfig) =>
+  hasFund(parameters)
+    ? fillSettlementFund({ ...contracts, account: l1Accounts.treasury }, advanceFor(rulesOf(parameters)))
+    : Effect.succeed(0n)
 
 /** Starts a devnet, which runs until the scope closes. */
 export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
@@ -64,7 +73,7 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   }))
   const ports = yield* readPorts(folder, asked)
   const l1 = yield* startL1(ports.l1, folder)
-  const config = yield* withDeployedTimes(asked, l1)
+  const config = yield* withDeployedParameters({ ...asked, ledger: Context.get(consensus, DevnetLedger).config }, l1)
   const ledger = { url: yield* Effect.provideContext(serveLedger({ at: { host: "127.0.0.1", port: ports.ledger } }), consensus) }
   yield* keepPorts(folder, ports)
   const surroundings = { l1, ledger, gossip: ports.gossip, api: ports.api, proofs }
@@ -77,7 +86,8 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   // Register before the first checkpoint, because its redundancy turn is drawn from the provers registered by then (RW-4).
   const register = (contracts: RollupContracts) =>
     Effect.forEach(config.operators, (_, index) => registerProver({ ...contracts, account: operatorAccount(index).account }), { discard: true })
-  const contracts = yield* Effect.raceFirst(putContracts(l1, config, proofs, register), processes.run)
+  const prepare = (contracts: RollupContracts) => Effect.andThen(register(contracts), payAdvance(contracts, config))
+  const contracts = yield* Effect.raceFirst(putContracts(l1, config, proofs, prepare), processes.run)
   const { deployment, url } = contracts
   yield* writeJoinFile(joinFile(folder), new JoinFile({ ...deployment, ...commonSettings(config, surroundings) }))
 

@@ -52,8 +52,10 @@ export interface DevnetLedgerStatus {
 /** Why a devnet ledger cannot start. */
 export type DevnetLedgerError = SqliteOpenError | LedgerMismatch | LedgerDamaged
 
-const make = Effect.fnUntraced(function*(config: DevnetLedgerConfig, { domain, isProvable, signals = quiet, tamper }: DevnetLedgerInputs) {
-  const payments = yield* openPaymentTables(config)
+const make = Effect.fnUntraced(function*(asked: DevnetLedgerConfig, inputs: DevnetLedgerInputs) {
+  const { domain, isProvable, signals = quiet, tamper } = inputs
+  const payments = yield* openPaymentTables(asked)
+  const { config } = payments
   const keys = devnetValidatorKeys(config)
   const keyring = makeKeyring(config)
   const { append, blocks, present, rebuild, source, update } = yield* openLedger<PaymentState>({
@@ -79,6 +81,7 @@ const make = Effect.fnUntraced(function*(config: DevnetLedgerConfig, { domain, i
   yield* Effect.forkScoped(inEverySlot(config.blockTime, produce))
 
   const ledger = DevnetLedger.of({
+    config,
     blocks: (from) => Stream.map(blocks(from), ({ data, header }) => new PaymentBlock({ header, transfers: header.number === 0 ? [] : transfersIn(data) })),
     submit: Effect.fn("DevnetLedger.submit")((signed) =>
       update((state, { number }) =>
@@ -96,6 +99,8 @@ const make = Effect.fnUntraced(function*(config: DevnetLedgerConfig, { domain, i
 
 /** The devnet ledger's own doors, beside {@link LedgerSource}. */
 export class DevnetLedger extends Context.Service<DevnetLedger, {
+  /** The given configuration, with the price rule of a stored chain. */
+  readonly config: DevnetLedgerConfig
   /** The blocks with their transfers, as `LedgerSource.blocks` gives their headers. */
   readonly blocks: (from: BlockNumber) => Stream.Stream<PaymentBlock, LedgerUnavailable>
   /** Takes a transfer in; once this succeeds it is stored and waits for a block. */

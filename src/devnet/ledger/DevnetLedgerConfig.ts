@@ -23,11 +23,14 @@ const Pace = Schema.DurationFromMillis.check(
 )
 
 /** The price rule for blocks of so many transfers. Ten blocks are a devnet's target lag by default. */
-const priceRuleFor = (slots: number): PriceRule =>
-  usualRule(ProverPrice.make(20_000_000_000n), ProverGas.make(BigInt(slots) * devnetSchedule.transfer), { blockTime: 1n, targetLag: 10n })
+export const priceRuleFor = (slots: number, backlog: boolean = true): PriceRule => {
+  const blockGas = ProverGas.make(BigInt(slots) * devnetSchedule.transfer)
+  return usualRule(ProverPrice.make(20_000_000_000n), blockGas, { blockTime: 1n, targetLag: 10n }, backlog)
+}
 
 /**
- * The price rule of the devnet: one transfer per block holds the price, each full block of two raises it by an eighth.
+ * The devnet's price rule with the backlog term, which scenarios and simulations can exercise.
+ * One transfer per block holds the price, each full block of two raises it by an eighth.
  *
  * The backlog of ten overdue transfers raises the price by an eighth per block too, and no backlog raises it faster. Where proving stops and
  * a transfer per block goes on to be paid, the price is five times the floor 19 blocks after the first one became overdue. A backlog can lift

@@ -5,6 +5,7 @@ import { Effect, Schema } from "effect"
 import { Migrator, SqlClient, type SqlError } from "effect/sql"
 import { BlockNumber } from "../../domain/Amount.ts"
 import type { Header } from "../../domain/Block.ts"
+import { PriceRule } from "../../domain/fees/ProverPrice.ts"
 import { Account, AccountIndex } from "../payments/Account.ts"
 import type { BlockExecution } from "../payments/Execution.ts"
 import { afterRebuild, type Mempool } from "../payments/Mempool.ts"
@@ -50,6 +51,14 @@ const identityOf = (config: DevnetLedgerConfig): Record<string, unknown> => {
   return identity
 }
 
+const decodeStoredPrice = Schema.decodeUnknownSync(Schema.fromJsonString(Schema.Struct({ price: PriceRule })))
+
+/** The price rule is consensus, so a chain that began with the backlog term keeps that term. */
+const withStoredBacklog = (stored: string, config: DevnetLedgerConfig): DevnetLedgerConfig => {
+  const { backlogStep } = decodeStoredPrice(stored).price
+  return new DevnetLedgerConfig({ ...config, price: new PriceRule({ ...config.price, backlogStep }) })
+}
+
 const assertSameChain = (stored: string, config: DevnetLedgerConfig) => {
   const given = identityOf(config)
   const made: Record<string, unknown> = JSON.parse(stored)
@@ -85,11 +94,15 @@ export const openPaymentTables = Effect.fnUntraced(function*(config: DevnetLedge
   )
 
   yield* Migrator.make({})({ loader: migrations, table: "payment_migrations" }).pipe(Effect.mapError(damaged))
-  yield* sql.withTransaction(Effect.gen(function*() {
+  const kept = yield* sql.withTransaction(Effect.gen(function*() {
     const [stored] = yield* sql<{ config: string }>`SELECT config FROM config`
-    if (stored !== undefined) return yield* assertSameChain(stored.config, config)
+    if (stored !== undefined) {
+      const resumed = yield* decoded(() => withStoredBacklog(stored.config, config))
+      return yield* Effect.as(assertSameChain(stored.config, resumed), resumed)
+    }
     yield* sql`INSERT INTO config ${sql.insert({ id: 1, config: JSON.stringify(identityOf(config)) })}`
     yield* insertAccounts(BlockNumber.make(0), devnetGenesis(config).tree.accounts())
+    return config
   })).pipe(Effect.catchTag("SqlError", (error) => Effect.fail(damaged(error))))
 
   const accountsAt = (number: number) => sql<AccountRow>`SELECT leaf, account, max(number) FROM account WHERE number <= ${number} GROUP BY leaf`
@@ -103,6 +116,9 @@ export const openPaymentTables = Effect.fnUntraced(function*(config: DevnetLedge
   })
 
   return {
+    /** The configuration with which the chain goes on. */
+    config: kept,
+
     /** The account tree as it was after a block. */
     treeAt: (number: number) => Effect.flatMap(accountsAt(number), (rows) => treeOf(rows)),
 
