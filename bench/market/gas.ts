@@ -4,10 +4,11 @@
 import { Effect } from "effect"
 import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
 import type { Outcome } from "../../src/laboratory/market/Books.ts"
-import { hour, priceFor, provers, run, trial } from "../../src/laboratory/market/Experiments.ts"
+import { hour, inWei, priceFor, provers, run, trial } from "../../src/laboratory/market/Experiments.ts"
 import { type FeeSeries, feesFrom, startOf } from "../../src/laboratory/market/FeeSeries.ts"
 import { spikeWeeks } from "../../src/laboratory/market/FittedFees.ts"
-import type { Setting } from "../../src/laboratory/market/Market.ts"
+import { marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
+import { withRules } from "../../src/laboratory/market/Variants.ts"
 import type { Bar } from "../Report.ts"
 import { dollars, type Part, withoutBar } from "./Part.ts"
 
@@ -87,4 +88,17 @@ export const smallPots: Part = Effect.fnUntraced(function*(usual, fees) {
     ...yield* spikeRows(name, setting, fees),
     yield* idleRow(name, setting, 1)
   ]
+})
+
+/** The README's claim: merged proofs and a fund up to 100 gwei, in the week from 2 March 2024. */
+export const spike: Part = Effect.fnUntraced(function*(usual, fees) {
+  const terms = withRules(usual.terms, { highestBaseFee: inWei(100) })
+  const baseFees = feesFrom(fees, startOf(spikeWeeks[0]))
+  const setting = { ...usual, terms, system: builtInSystems.ultrahonk, baseFees }
+  // With one L1 provider, earnings offset no gas. So the daily budget limits all of it.
+  const limits = marketOf(setting).groups[0].settling
+  const settling = { ...limits, grossDailyBudget: limits.dailyBudget }
+  const two = yield* run(trial(setting, { hours: 168 }))
+  const one = yield* run(trial(setting, { hours: 168, provers: [provers(setting, 3, { settling })] }))
+  return [...liveRows("100 gwei, two providers", two), ...liveRows("100 gwei, one provider", one)].map(withoutBar)
 })

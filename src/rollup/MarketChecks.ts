@@ -18,7 +18,8 @@ export const applyMarket = <File extends MarketFields>(
   system: PreferredSystem
 ): Checked<File> => {
   const unusable = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path, reason })
-  if (file.market !== undefined && (file.market.gas ?? file.market.verifierGas) === undefined && !isMeasured(system.id)) {
+  const { market } = file
+  if (market !== undefined && (market.gas ?? market.verifierGas) === undefined && !isMeasured(system.id)) {
     return Effect.fail(unusable(
       `market.gas is missing: the settlement fund refunds a fixed amount of gas, and that of ${system.id} is not ` +
         `known. State what its verifier takes, such as "verifierGas": { "update": 280000 }, and lignum measures the ` +

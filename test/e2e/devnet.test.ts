@@ -80,6 +80,8 @@ describe("the devnet", () => {
       assert.isAtLeast(report.checkpoints, 2)
       assert.isAtLeast(report.blocksProven, report.updates.at(-1)!.to)
       assert.isAbove(report.credits.length, 0)
+      const { parameters, price } = JSON.parse(readFileSync(join(data, "join.json"), "utf8")).rollup
+      assert.deepStrictEqual([parameters.market.refundMaxBaseFee, price.backlogStep], ["100000000000", "0"])
 
       const slower = devnet.map((word) => word === "8 seconds" ? "10 seconds" : word)
       const again = await askedAndStopped([...slower, "--rpc-port", "0", "--proving-cost", "0"], data)

@@ -10,7 +10,7 @@ import { toAddress } from "../../src/domain/Hash.ts"
 import { signerIndices } from "../../src/domain/QuorumCertificate.ts"
 import { signTransfer, Transfer } from "../../src/devnet/payments/Transfer.ts"
 import { DevnetLedger } from "../../src/devnet/ledger/DevnetLedger.ts"
-import { DevnetLedgerConfig, devnetGenesis, devnetKey } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
+import { DevnetLedgerConfig, devnetGenesis, devnetKey, priceRuleFor } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { openPaymentTables } from "../../src/devnet/ledger/PaymentTables.ts"
 import { layerSqlite } from "../../src/platform/sql/Sqlite.ts"
@@ -271,6 +271,18 @@ describe("restart", () => {
     yield* withLedger(produce(1, faster.blockTime), { filename, config: faster })
     assert.deepStrictEqual((yield* withLedger(blocks(3, 1), { filename })).map((block) => block.header.proverGasUsed), [0n])
   }))
+
+  it.effect.each([true, false])("a chain that began with backlog %s keeps that price rule", (backlog) =>
+    Effect.gen(function*() {
+      const filename = yield* ledgerFile
+      const ruleAfterAsking = (price) =>
+        withLedger(DevnetLedger.useSync((ledger) => ledger.config.price), {
+          filename,
+          config: new DevnetLedgerConfig({ ...config, price })
+        })
+      const [first, other] = [priceRuleFor(2, backlog), priceRuleFor(2, !backlog)]
+      assert.deepStrictEqual([yield* ruleAfterAsking(first), yield* ruleAfterAsking(other)], [first, first])
+    }))
 
   it.effect("a file that is in use, or that was altered, is refused", () => Effect.gen(function*() {
     const filename = yield* ledgerFile

@@ -26,10 +26,16 @@ const [proverFees, proverGas] = [225n * 10n ** 12n, 22_500_000n]
 
 const hashOf = (number: number) => toHex32(BigInt(keccak256(toHex(number))) >> 4n)
 const refOf = (number: number) => new BlockRef({ number, hash: hashOf(number) })
-const headerOf = (number: number) => ({ ...refOf(number), stateRoot: hashOf(0), proverFees, proverGasUsed: proverGas })
+export const headerOf = (number: number) => {
+  return { ...refOf(number), stateRoot: hashOf(0), proverFees, proverGasUsed: proverGas }
+}
 
-const groth16 = Effect.map(loadVerifyingKeys(devnetKeysDirectory), (keys) => {
-  const blind = (key) => ({ ...key, IC: key.IC.map(() => ["0", "0", "1"]) })
+export const leavesOf = (numbers: ReadonlyArray<number>) =>
+  numbers.map((number) => new Leaf({ blockHash: hashOf(number), prover: provers[number % 3], proverFees, proverGas }))
+
+export const blind = (key) => ({ ...key, IC: key.IC.map(() => ["0", "0", "1"]) })
+
+export const groth16 = Effect.map(loadVerifyingKeys(devnetKeysDirectory), (keys) => {
   const pair = concat(verifyingKeyWords(keys.block).slice(0, 6).map(toHex32))
   return {
     verifier: groth16Verifier({ ...keys, block: blind(keys.block), ancestry: blind(keys.ancestry) }),
@@ -71,10 +77,7 @@ export const realRollup = Effect.fnUntraced(function*({ rollup: { parameters }, 
     }
     const checkpoints = chain.filter(({ number }) => number > from)
     const shape = { blocks, checkpoints: checkpoints.length, headers: chain.at(-1).number - end }
-    const leaves = Array.range(from + 1, end).map((number) => {
-      return new Leaf({ blockHash: hashOf(number), prover: provers[number % 3], proverFees, proverGas })
-    })
-    const statement = new Statement({ from: refOf(from), leaves })
+    const statement = new Statement({ from: refOf(from), leaves: leavesOf(Array.range(from + 1, end)) })
     const proof = prove(blocks, shape.headers)
     const sent = { statement, submitter: provers[0], system: 1, tooFew: 0, checkpoints, ...proof }
     return { shape, ...paid, checkpoint, update: yield* settle(world, sent), lost: yield* settleTooLate(world, sent) }

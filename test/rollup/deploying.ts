@@ -21,17 +21,18 @@ export const account = mnemonicToAccount("test test test test test test test tes
 /** How many transactions a deployment has: one for each contract, and the payment to the protocol reserve. */
 export const transactions = 7
 
-/** An L1, and a folder with the configuration of a rollup for it. */
-export const setting = Effect.gen(function*() {
-  const { url } = yield* Anvil.start({ port: 0, chainId: anvil.id })
+export const genesis = devnetGenesis(ledger).block.header
+
+/** A folder with the configuration of a rollup for a running L1. */
+export const settingOn = Effect.fnUntraced(function*({ chainId = anvil.id, url }: { chainId?: number; url: string }) {
   const folder = yield* Effect.acquireRelease(
     Effect.sync(() => mkdtempSync(join(tmpdir(), "lignum-deploy-"))),
     (path) => Effect.sync(() => rmSync(path, { recursive: true }))
   )
   const at = (name: string) => join(folder, name)
   const configuration = {
-    l1: { url, chainId: anvil.id, keyFile: "deployer.key" },
-    genesis: Schema.encodeSync(Header)(devnetGenesis(ledger).block.header),
+    l1: { url, chainId, keyFile: "deployer.key" },
+    genesis: Schema.encodeSync(Header)(genesis),
     validators: publicKeys.map((publicKey, i) => ({ publicKey, possession: possessions[i] })),
     proofSystems: [{ keys: devnetKeysDirectory }],
     parameters: {
@@ -63,6 +64,9 @@ export const setting = Effect.gen(function*() {
     wallet: createWalletClient({ account, chain: anvil, transport: http(url) })
   }
 })
+
+/** An L1, and a folder with the configuration of a rollup for it. */
+export const setting = Effect.flatMap(Anvil.start({ port: 0, chainId: anvil.id }), ({ url }) => settingOn({ url }))
 
 /** A test with such a setting. */
 export const live = (name: string, test: (its: Effect.Success<typeof setting>) => Effect.Effect<void, unknown, NodeServices.NodeServices>) =>

@@ -22,7 +22,7 @@ import { compiledContracts, configuredDeployment, readRollup } from "../../rollu
 import { withoutMarket } from "../../rollup/deploy/MarketSummary.ts"
 import { openConfig } from "../../rollup/decisions/RollupFiles.ts"
 import { withChangedRules } from "../../rollup/MarketTerms.ts"
-import { type GapOptions, refundWarning } from "../../rollup/refund/RefundGap.ts"
+import { type GapOptions, refundWarning } from "../../chains/l1/RefundGap.ts"
 import { gasOnL1 } from "../../rollup/refund/Refunds.ts"
 import { keptRules, statedRefund } from "../../rollup/refund/RollupRefunds.ts"
 import { ProviderList } from "../providerList.ts"

@@ -39,8 +39,8 @@ export interface ReceiptGas extends CallGas, UpdateGas {
 /** The transactions of a rollup's poster, with three signatures of four. */
 export const postingGas = { checkpoint: 210_000n, payment: 35_400n, deposit: 37_100n } as const
 
-/** What UltraHonk's proof and generated verifier add to an update, and to a lost one. From `bench transfer-cost`. */
-export const honkProofGas = { update: 726_000n, lost: 361_000n } as const
+/** What UltraHonk's proof and generated verifier add to an update, and to a lost one. */
+export const honkProofGas = { update: 796_000n, lost: 361_000n } as const
 
 const groth16: ReceiptGas = {
   update: 350_000n,

@@ -12,7 +12,7 @@ import { ancestryIn } from "../../domain/fees/RefundSizing.ts"
 import { marketOf, readerOf } from "../../chains/l1/account/Inclusion.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { confirmsEarnings } from "../../chains/l1/EarningsSources.ts"
-import { refundWarning } from "../../rollup/refund/RefundGap.ts"
+import { refundWarning } from "../../chains/l1/RefundGap.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
 import { answerWithin, type Caution, type Check } from "./Check.ts"
 

@@ -43,12 +43,15 @@ export const summariseMarket = (terms: RollupTerms, system: ProofSystemId, baseF
     ["  empty blocks", ether(blocksADay * rules.minPot), `more at most: the fund fills pots to ${ether(rules.minPot)}`],
     ["update", `${blocksPerUpdate} blocks`, `and up to ${maxBlocks} after a delay`],
     ["  provers wait", inMinutes(patience), "at most for a full update"],
-    ...rules.leadTime ? [["  lead time", inMinutes(rules.leadTime), "until any account may settle a run"] as const] : [],
+    ...rules.leadTime ? [["  lead time", inMinutes(rules.leadTime), "for the leader of a run"] as const] : [],
     ["  flags count", inMinutes(rules.signalIdle), "after the last update"]
   ]
 }
 
-export function* summariseRefunds(refunds: ReadonlyArray<Refund>, systems: ReadonlyArray<SystemLimits>): Generator<Fact> {
+export function* summariseRefunds(
+  refunds: ReadonlyArray<Refund>,
+  systems: ReadonlyArray<SystemLimits>
+): Generator<Fact> {
   for (const [index, { figures: { blockGas, stepGas, stepHeaders, updateGas }, origin }] of refunds.entries()) {
     yield ["refund", `${count(updateGas)} gas`, `for a full update with ${systems[index]!.id}, ${origin}`]
     yield ["  each block", `${count(blockGas)} gas`, "more, with a margin for tips"]

@@ -54,15 +54,18 @@ export class TrialRollup {
   constructor(options: TrialOptions, standIn: StandIn) {
     const keys = { verifyingKeys: toHex32(0n), developmentOnly: true, forgeable: undefined, advice: undefined }
     this.#standIn = standIn
-    this.plan = planDeployment({
-      ...options,
-      account: privateKeyToAccount(drawn("deployer")),
-      genesis,
-      validators: { publicKeys: [this.#validator.publicKey], possessions: [provePossession(this.#validator)] },
-      verifiers: [{ ...keys, system: "stand-in", contracts: standIn.contracts }],
-      parameters: trialParameters(options.parameters)
-      // The key is public, but no account reaches this nonce. So L1 has nothing at the contracts' addresses.
-    }, { block: 0, nonce: 2 ** 48 })
+    this.plan = planDeployment(
+      {
+        ...options,
+        account: privateKeyToAccount(drawn("deployer")),
+        genesis,
+        validators: { publicKeys: [this.#validator.publicKey], possessions: [provePossession(this.#validator)] },
+        verifiers: [{ ...keys, system: "stand-in", contracts: standIn.contracts }],
+        parameters: trialParameters(options.parameters)
+        // The key is public, but no account reaches this nonce. So L1 has nothing at the contracts' addresses.
+      },
+      { block: 0, nonce: 2 ** 48 }
+    )
   }
 
   /** Registers the provers, and fills the vault. */
