@@ -56,8 +56,8 @@ const groth16: ReceiptGas = {
 /** Merged proofs, without the gas of the proof itself. That proof includes the ancestry. */
 const merged: ReceiptGas = {
   ...groth16,
-  update: 158_000n,
-  block: 15_650n,
+  update: 164_000n,
+  block: 15_050n,
   ancestry: 0n,
   ancestryProof: 0n,
   redundant: callGasOf("ultrahonk").redundant,
@@ -65,7 +65,7 @@ const merged: ReceiptGas = {
 }
 
 /** What a block adds without a merge and without a proof. */
-const unmergedBlock = 9_000n
+const unmergedBlock = 8_400n
 
 /** The fields of the section `market` that an update's gas depends on. */
 export interface GasTerms extends Pick<MarketRules, "assignedBlocks"> {
@@ -95,7 +95,7 @@ export const expectedGas = (system: SystemLimits, market: GasTerms | undefined):
   const gas = withProofGas(gasWithoutRules(system, market), system, market)
   return {
     ...gas,
-    update: gas.update + (market === undefined ? 0n : 13_300n),
+    update: gas.update + (market === undefined ? 0n : 21_000n),
     block: gas.block + (market?.assignedBlocks ? 1_200n : 0n),
     headersPerProof: system.headersPerProof ?? gas.headersPerProof
   }
