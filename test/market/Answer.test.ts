@@ -12,6 +12,7 @@ import { outcomeOf, settingOf } from "./markets.ts"
 
 const { groth16, ultrahonk } = builtInSystems
 const market = { highestBaseFee: "100 gwei" }
+const withoutAncestry = { ...market, gas: { update: 370_000, block: 57_700 } }
 
 const answerTo = async (study) => (await Effect.runPromise(runStudy(study, pureEngine, () => {}))).answer
 const caseOf = async (setting) => (await answerTo({ cases: [{ setting }] })).cases[0]
@@ -20,7 +21,7 @@ describe("a team that follows the advice gets the promised run", () => {
   it.each([
     ["its own size of updates", { settling: { blocksPerUpdate: 4, maxBlocks: 16 } }, "market.highestBaseFee"],
     ["its own submissionGas", { parameters: { submissionGas: 50_000 } }, "parameters.submissionGas"],
-    ["distant checkpoints", { market, checkpointInterval: 320 }, "checkpointInterval"],
+    ["distant checkpoints and stated gas", { market: withoutAncestry, checkpointInterval: 320 }, "checkpointInterval"],
     ["checkpoints out of reach", { market, checkpointInterval: 896 }, "checkpointInterval", ultrahonk],
     ["too small a refund", { market: { ...market, gas: { update: 997_000, block: 14_400 } } }, "market.gas.block"]
   ])("with %s", async (_, file, advised, system = groth16) => {
@@ -46,13 +47,22 @@ describe("the cost and the refund of an update", () => {
 
   it("differ if gas is repriced after the deployment", () => {
     const repriced = marketOf(settingOf(1, { proving: { gas } }, { market }))
-    expect(costAndRefund(repriced)).toEqual({ cost: 6_760_000n, refund: 4_570_640n })
+    expect(costAndRefund(repriced)).toEqual({ cost: 6_760_000n, refund: 4_398_008n })
   })
 
-  it("differ for deploy, too, if checkpoints are distant", () => {
+  it("differ for deploy, too, if the refund leaves out the way to a distant checkpoint", () => {
     const settling = { blocksPerUpdate: 64, maxBlocks: 64 }
     const termsAt = (checkpointInterval) => settingOf(1, {}, { market, settling, checkpointInterval }).terms
-    expect([4, 320].map((each) => cautiousGasFor(termsAt(each), groth16).update)).toEqual([370_000n, 1_878_850n])
+    expect([4, 320].map((each) => cautiousGasFor(termsAt(each), groth16).update)).toEqual([370_000n, 1_886_550n])
+  })
+
+  it.each([1, 4, 320, 2_048])("RW-11: are at most an eighth apart with a checkpoint every %i blocks", (interval) => {
+    const own = { id: "zkvm", merges: true, maxBlocks: 16 }
+    const file = { market: { ...market, verifierGas: { update: 280_000 } }, checkpointInterval: interval }
+    for (const system of [groth16, ultrahonk, own]) {
+      const { cost, refund } = costAndRefund(marketOf(settingOf(1, {}, file, system)))
+      expect(refund).toSatisfy((gas) => cost < gas && 8n * gas <= 9n * cost)
+    }
   })
 
   it("both come from market.gas only for an unknown verifier", () => {

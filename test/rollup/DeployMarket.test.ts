@@ -24,7 +24,7 @@ describe("lignum deploy with a market", { tags: "heavy" }, () => {
       const log = []
       const logger = Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])
       yield* Effect.provide(deployRollup(at("rollup.json"), true), logger)
-      assert.match(log.join("\n"), /1\.835\d ETH into the settlement fund[^]* at 200 gwei[^]*\nupdate: 64 blocks/)
+      assert.match(log.join("\n"), /1\.7\d+ ETH into the settlement fund[^]* at 200 gwei[^]*\nupdate: 64 blocks/)
       assert.strictEqual(yield* sent, 0)
 
       const joinFile = yield* deploy

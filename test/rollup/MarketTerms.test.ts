@@ -6,8 +6,9 @@ import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
 import { provePossession, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
 import { readTerms } from "../../src/laboratory/market/Study.ts"
 import { editionOf } from "../../src/rollup/Defaults.ts"
-import { summariseMarket } from "../../src/rollup/deploy/MarketSummary.ts"
+import { sharingWarnings, summariseMarket } from "../../src/rollup/deploy/MarketSummary.ts"
 import { applyMarket, refuseChangedMarket } from "../../src/rollup/MarketChecks.ts"
+import { changedGas, keptRules } from "../../src/rollup/refund/RollupRefunds.ts"
 import { readRollupFile } from "../../src/rollup/RollupFile.ts"
 import { advanceOf, rollupConfigOf } from "../../src/rollup/RollupTerms.ts"
 import { refusal, run, useFolder } from "../config/files.ts"
@@ -86,14 +87,32 @@ describe("what follows from the highest base fee", () => {
     expect(rollupConfigOf(terms, own.id).settlementGas).toMatchObject({ update: 480_000n, block: 8_000n })
   })
 
+  it.each([
+    [{ ledRuns: true }, {}, /^$/],
+    [{ assignedBlocks: true }, {}, /should use `market.ledRuns`/],
+    [{ ledRuns: true }, { settling: { blocksPerUpdate: 4, maxBlocks: 16 } }, /takes only 0.8 min/],
+    [{ ledRuns: true }, { checkpointInterval: 320 }, /a multiple of `checkpointInterval`/],
+    [{ ledRuns: true, leadTime: "5 minutes" }, {}, /above 16 min/],
+    [{ ledRuns: true, leadTime: "40 minutes" }, {}, /age bonus/],
+    [{ ledRuns: true, signalIdle: "20 minutes" }, {}, /flags count/]
+  ])("%j with %j gets the warning %s", async (section, fields, warning) => {
+    expect(sharingWarnings(await termsOf({ ...fields, market: { ...market, ...section } })).join()).toMatch(warning)
+  })
+
+  it("a later proof system that cannot fill an update keeps the vault's rules", async () => {
+    const [first, file] = [await termsOf({}), await termsOf({}, { ...groth16, maxBlocks: 16 })]
+    const kept = keptRules({ file, systems: [{ maxBlocks: 16 }] }, first.parameters.market)
+    expect({ ...file.parameters.market, ...kept }).toEqual(first.parameters.market)
+  })
+
   it("the join.json of a rollup with a market has the newest defaults", async () => {
     expect(editionOf(undefined, (await termsOf({})).parameters)).toBe(2)
   })
 
   it("the summary has a day's cost at the present and at the highest base fee", async () => {
-    // A block takes 18,147 + 997,000 / 64 gas of refund, and 196,000 / 4 of its checkpoint.
+    // A block takes 18,147 + 997,000 / 64 gas of refund, and 245,400 / 4 of its checkpoint.
     expect(summariseMarket(await termsOf({}), "ultrahonk", gwei).flat().join(" "))
-      .toMatch(/0\.59562 ETH for .* 7,200 blocks, at 1 gwei .* 59\.562 ETH at 100 gwei.* 0\.396 ETH/)
+      .toMatch(/0\.68454 ETH for .* 7,200 blocks, at 1 gwei .* 68\.454 ETH at 100 gwei.* 0\.396 ETH/)
   })
 })
 
@@ -150,9 +169,11 @@ describe("a section that cannot be used", () => {
     for (let block = 8_000; block < 8_010; block++) {
       const terms = await termsOf({ market: { ...market, gas: { update: 480_000 + 7 * block, block } } }, own)
       const { market: section, parameters: { market: rules } } = terms
-      await run(refuseChangedMarket("r", section, rules))
-      expect(await refusal(refuseChangedMarket("r", { ...section, gas: { ...section.gas, block: block + 1 } }, rules)))
-        .toContain(`market.gas.block is ${block + 1}, and was ${block} at the deployment. The deployed value counts`)
+      const changeTo = (block) => {
+        return changedGas({ file: { ...terms, market: { gas: { ...section.gas, block } } }, systems: [own] }, rules)
+      }
+      expect(changeTo(block)).toBeUndefined()
+      expect(changeTo(block + 1)).toBe(`market.gas.block is ${block + 1}, and was ${block} at the deployment`)
     }
   })
 })

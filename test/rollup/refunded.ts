@@ -78,7 +78,6 @@ export const startSettling = async (url, joinFile, genesis) => {
     // The vault credits the refund before the rewards.
     const [{ args: { amount } }] = parseEventLogs({ abi: vault.abi, eventName: "Credited", logs })
     const { baseFeePerGas } = await client.getBlock({ blockNumber })
-    if (process.env.SHOW) console.log(blocks, interval, gasUsed, amount / baseFeePerGas)
     return { gas: Number(gasUsed), refund: Number(amount / baseFeePerGas) }
   }
 }
