@@ -178,6 +178,9 @@ export class ProverPool extends Context.Service<ProverPool, RoleShape<typeof Pro
 
       const startedAt = yield* uptime
       yield* cancelUseless(parts)
+      // A submission of the pool before this one may still wait for the database, and arrive later.
+      const stuck = Stream.changes(Stream.map(jobs.changes, ({ unroutable }) => unroutable.map(({ job }) => job).join()))
+      yield* fibers.fork(Stream.runForEach(Stream.filter(stuck, Boolean), () => cancelUseless(parts)))
       yield* fibers.fork(review.sweepForever())
       yield* fibers.fork(Stream.runForEach(jobs.changes, (view) => alarms.observe("the pool's jobs", stuckIn(view))))
 
