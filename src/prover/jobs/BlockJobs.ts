@@ -2,6 +2,8 @@
  * Finds and deletes the jobs that concern some blocks.
  */
 import { Effect, Option } from "effect"
+import type { PlannerView } from "../../domain/planning/PlannerView.ts"
+import { blocksTheTip } from "../../domain/settling/Stall.ts"
 import { type Job, type JobId, type Jobs, JobState } from "./Jobs.ts"
 import { aboutOf, firstBlockOf } from "./ProofJobs.ts"
 
@@ -29,6 +31,16 @@ const covers = (jobs: Jobs["Service"], id: JobId, { first, last }: Blocks): Effe
     Effect.flatMap((input) => firstBlockOf(kind, input)),
     Effect.match({ onSuccess: (itsFirst) => itsFirst <= first, onFailure: () => true })
   )
+}
+
+/** Whether the tip cannot pass a quarantined job. A merge is not needed once a peer's proof has all of its blocks. */
+export const holdsUpTip = (jobs: Jobs["Service"], id: JobId, planner: PlannerView): Effect.Effect<boolean> => {
+  const about = Option.getOrUndefined(aboutOf(id))
+  if (about === undefined || !blocksTheTip({ ...about, block: about.block.number }, planner)) return Effect.succeed(false)
+  const last = about.block.number
+  const piece = planner.heaviest.find(({ statement }) => statement.to.number >= last)
+  if (about.kind !== "merge" || piece === undefined) return Effect.succeed(true)
+  return covers(jobs, id, { first: piece.statement.from.number, last })
 }
 
 /** Stops and deletes the jobs, in any state, that cover all of these blocks and meet a condition. Returns them. */

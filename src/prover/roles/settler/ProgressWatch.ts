@@ -12,15 +12,15 @@ import type { Activity } from "../../../domain/settling/Activity.ts"
 import { awaitedBy } from "../../../domain/settling/Awaited.ts"
 import { raiseTime } from "../../../domain/settling/RaiseHold.ts"
 import type { SettlingPolicy } from "../../../domain/settling/Settling.ts"
-import { afterWaiting, blocksTheTip, noStall, type StallMemory } from "../../../domain/settling/Stall.ts"
+import { afterWaiting, noStall, type StallMemory } from "../../../domain/settling/Stall.ts"
 import { excerpt } from "../../../platform/errors/Excerpt.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
 import { Alarms, isBlocked } from "../../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
+import { holdsUpTip } from "../../jobs/BlockJobs.ts"
 import { type Job, Jobs, type JobsView } from "../../jobs/Jobs.ts"
-import { aboutOf } from "../../jobs/ProofJobs.ts"
 import { runningProofs } from "../pool/ProverPool.ts"
 
 /** The most quarantined jobs to look at, the newest first. */
@@ -114,9 +114,8 @@ export class ProgressWatch {
     const retried = last.filter(({ state }) => state !== "done" && state !== "cancelled")
     const query = { states: ["quarantined"], most: mostQuarantined } as const
     const quarantined = this.#pool.counts.quarantined === 0 ? [] : yield* jobs.list(query)
-    const job = this.#blocking = [...retried, ...quarantined].find(({ id }) =>
-      Option.exists(aboutOf(id), ({ block, kind }) => blocksTheTip({ kind, block: block.number }, planner))
-    )
+    const found = yield* Effect.findFirst([...retried, ...quarantined], ({ id }) => holdsUpTip(jobs, id, planner))
+    const job = this.#blocking = Option.getOrUndefined(found)
     const about = job && { job: job.id, subject: job.subject, failure: lastFailureOf(job) }
     yield* (yield* Alarms).observe("quarantine", about && { _tag: "JobQuarantined", ...about })
   })
