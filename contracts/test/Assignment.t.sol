@@ -16,6 +16,9 @@ contract AssignmentTest is Settlement {
     /// @dev The leaf and merge shares of a block.
     uint256 private constant PAY = uint256(FEES) * 3 / 4;
 
+    /// @dev The validators certify no fees for so many blocks.
+    uint64 private emptyBlocks;
+
     function setUp() public {
         vm.warp(START);
         MarketRules memory rules = Defaults.market();
@@ -69,6 +72,7 @@ contract AssignmentTest is Settlement {
 
     function test_RW13_theFundFillsNoPotOfASubstitute() public {
         fundSettlement(1 ether);
+        emptyBlocks = 2;
         I.Update memory update = _provenBy(THIRD, 2);
         (update.leaves[0].proverFees, update.leaves[1].proverFees) = (0, 0);
         submit(update);
@@ -135,5 +139,9 @@ contract AssignmentTest is Settlement {
         for (uint256 i; i < blocks; ++i) {
             update.leaves[i].prover = who;
         }
+    }
+
+    function totalProverFees(uint64 number) internal view override returns (uint128) {
+        return (number - emptyBlocks) * uint128(FEES);
     }
 }

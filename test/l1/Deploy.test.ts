@@ -200,6 +200,8 @@ describe("deployment on a real chain", () => {
       "deregister",
       "withdraw",
       "submit",
+      "submitOrRevert",
+      "nameSender",
       "submitRedundant",
       "announceRevert",
       "revertUnproven",
@@ -209,6 +211,7 @@ describe("deployment on a real chain", () => {
       "endow",
       "fundSettlement",
       "refund",
+      "refundUpdate",
       "reward",
       "rewardRedundancy",
       "forfeit",
@@ -216,7 +219,8 @@ describe("deployment on a real chain", () => {
       "claim",
       "payOutTo",
       "payDebts",
-      "flag"
+      "flag",
+      "petition"
     ])
   })
 

@@ -15,7 +15,7 @@ const playing = (hours, ...groups) =>
   run(trial(setting, {
     hours,
     demand: { targets: 0.8 },
-    provers: groups.map(([count, player]) => provers(setting, count, { player }))
+    provers: groups.map(([count, player, flags = false]) => provers(setting, count, { player, flags }))
   }))
 
 describe("FM-7: where only late flags count", () => {
@@ -28,13 +28,19 @@ describe("FM-7: where only late flags count", () => {
       assert.isBelow(shock.outcome.longestWait, 1.5 * hour)
     }))
 
-  it.effect("provers cannot flag while they settle, or while a rival does", () =>
+  it.effect("provers cannot flag while they settle, or while a rival with a stated cost does", () =>
     Effect.gen(function*() {
-      for (const groups of [[[3, "always-flags"]], [[2, "strikes"], [1, "honest"]]]) {
+      for (const groups of [[[3, "always-flags"]], [[2, "strikes"], [1, "honest", true]]]) {
         const { flags, longestWait } = yield* playing(4, ...groups)
         assert.strictEqual(flags, 0)
         assert.isBelow(longestWait, hour / 2)
       }
+    }))
+
+  it.effect("FM-8: nodes without a cost follow two of three provers, and not half of them", () =>
+    Effect.gen(function*() {
+      assert.isAbove((yield* playing(4, [2, "strikes"], [1, "honest"])).highestPrice, 2)
+      assert.strictEqual((yield* playing(4, [2, "strikes"], [2, "honest"])).flags, 0)
     }))
 
   it.effect("a strike of all provers raises the price, and ends before turns begin", () =>

@@ -11,6 +11,7 @@ import { certifyDigest } from "../../src/domain/QuorumCertificate.ts"
 import { contractsCheck } from "../../src/prover/checks/L1Checks.ts"
 import { layerView } from "../../src/rollup/L1Connection.ts"
 import { readHeadAndFees } from "../../src/rollup/PostingState.ts"
+import { lignumHere } from "../cli/lignum.ts"
 import { commandsIn, entries, pairs, word } from "./deciding.ts"
 import { account, live } from "./deploying.ts"
 
@@ -177,6 +178,8 @@ deployed("ST-11: a switch-off, a withdrawal, and a successor that resumes at a c
   const withdrawn = await pass("upgrade", "--resume-at", "1")
   assert.match(withdrawn.shown, /SKIPS PROOFS.*block 0.*block 1 [^]*may accept any proof/)
   const { contract } = json("proposal.json").decision
+  assert.include(await ok(checking()), `${contract} will skip the proofs up to block 1`)
+  assert.match((await lignumHere(["watch", ...its.joined, "--once"])).stdout, /skips\s+the\s+proofs\s+up\s+to\s+block\s+1/)
   assert.include((await pass("upgrade", "--withdraw")).shown, `WITHDRAWAL: the named successor ${contract}`)
   assert.include(await refused(withdrawn.deciding), "stale")
 

@@ -2,12 +2,13 @@
  * Whole nodes on a rollup that has all market rules, at a base fee of 10 gwei (RW-11 to RW-13, FM-7).
  */
 import { assert, describe } from "@effect/vitest"
-import { Duration, Effect, Logger, Ref, References, Stream } from "effect"
+import { Duration, Effect, Logger, Ref, References, Result, Stream } from "effect"
 import { L1 } from "../../src/chains/l1/L1.ts"
 import { readSnapshot } from "../../src/chains/l1/view/RollupSnapshot.ts"
 import { afterEvent, assignmentOf, beforeDeployment } from "../../src/chains/l1/RollupState.ts"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { defaultParameters, ProtocolParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
+import { installSuccessor } from "../../src/domain/contracts/Succession.ts"
 import { exactEther } from "../../src/domain/Ether.ts"
 import { sharingOf } from "../../src/domain/planning/Sharing.ts"
 import { ModelChain } from "../../src/laboratory/ModelChain.ts"
@@ -212,6 +213,53 @@ describe("a rollup with all market rules", () => {
       yield* assertSound(node)
       assert.deepStrictEqual(node.codes, new Set(["SettlementFundLow"]))
     }).pipe(Effect.provide(world("fund", { settlementFund: ether / 80n }))))
+
+  virtual("RW-11: limited top-ups, and the refund of a successor that the node was not told of, pass the audit", () =>
+    Effect.gen(function*() {
+      const node = yield* start(accounts[0], { planning: { sharing: sharingOf(defaultParameters, false) } })
+      yield* settles(2)
+      const refunds = [{ updateGas: 900_000, blockGas: 1_000, ancestryGas: 0, stepGas: 0, stepHeaders: 1 }]
+      yield* (yield* ModelChain).amend((state, now) => {
+        const named = { stateUpdate: simulatedAccount(9), systems: state.systems, rules: { refunds }, dueAt: now }
+        return Result.getOrThrow(installSuccessor({ ...state, office: { ...state.office, named } }, now))
+      })
+      yield* settles(4)
+      yield* pass(30)
+      assert.isNotEmpty(yield* said("TopUpsLimited"))
+      assert.strictEqual((yield* said("Credited")).findLast(({ kind }) => kind === "refund").amount, 902_000n * 10n * gwei)
+      yield* assertSound(node)
+      assert.deepStrictEqual(node.codes, new Set())
+    }).pipe(Effect.provide(world("upgrade", {
+      parameters: new ProtocolParameters({ ...parameters, market: { ...market, assignedBlocks: false, minPot: 1_000n } }),
+      ledger: { blockTime: Duration.minutes(1), length: 1_000, demand: (number) => BigInt(number % 2) * 1_000n }
+    }))))
+
+  virtual("FM-8: a node without a cost follows a petition, and settles again after the raise", () =>
+    Effect.gen(function*() {
+      const flagging = { costPerGas: 0n, minMargin: 0n, leafShare: 10_000, flagAfter: 120n }
+      const planning = { sharing: sharingOf(defaultParameters, false), strategy: "greedy" }
+      const signers = []
+      // Each signer settles alone until it may flag.
+      for (const account of accounts.slice(0, 2)) {
+        signers.push(yield* start(account, { planning, fees: { flagging } }))
+        yield* settles(3 * signers.length)
+        yield* signers.at(-1).stop
+      }
+      flagging.costPerGas = 6n * (yield* ModelLedger).options.price.floor / 5n
+      for (const signer of signers) yield* signer.start
+      const follower = yield* start(accounts[2], { planning })
+      yield* until("the price rises", Effect.map(said("MultiplierRaised"), ({ length }) => length > 0), 20)
+      assert.lengthOf(yield* said("PetitionCarried"), 1)
+      const before = (yield* said("StateUpdated")).length
+      yield* settles(before + 1)
+      for (const signer of signers) yield* signer.stop
+      yield* pass(5 * minute)
+      assert.strictEqual((yield* said("StateUpdated")).at(-1).submitter, follower.account)
+      assert.deepStrictEqual(follower.codes, new Set())
+    }).pipe(Effect.provide(world("petition", {
+      parameters: new ProtocolParameters({ ...parameters, market: { ...market, assignedBlocks: false } }),
+      provers: accounts.slice(0, 3)
+    }))))
 
   virtual("FM-7: after a cost shock, nodes hold their updates until flags have raised the price", () =>
     Effect.gen(function*() {

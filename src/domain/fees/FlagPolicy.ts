@@ -176,6 +176,9 @@ export const lateFlagIn = (
   return Result.filterOrFail(flagIn(standing), () => isLate, (): NoFlag => ({ _tag: "BlocksOnTime", signalIdle }))
 }
 
+/** An update that comes within so many seconds may have been sent before the hold began. */
+const updateInFlight = 120n
+
 /**
  * The round of the petition to sign (FM-8). A node signs only if an update has come although the node wanted a raise.
  *
@@ -186,7 +189,7 @@ export const petitionIn = (
   { low, reason, updatedAt }: { readonly low: LowMargin; readonly reason: NoFlag; readonly updatedAt: bigint },
   { flagAfter }: FlagPolicy
 ): bigint | undefined => {
-  const isVetoed = reason._tag === "BlocksOnTime" && updatedAt > low.since + flagAfter
+  const isVetoed = reason._tag === "BlocksOnTime" && updatedAt > low.since + flagAfter + updateInFlight
   return isVetoed && petitioned === false ? roundOf(epoch) : undefined
 }
 
