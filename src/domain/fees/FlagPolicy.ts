@@ -177,19 +177,19 @@ export const lateFlagIn = (
 }
 
 /** An update that comes within so many seconds may have been sent before the hold began. */
-const updateInFlight = 120n
+const updateInFlight = 60n
 
 /**
  * The round of the petition to sign (FM-8). A node signs only if an update has come although the node wanted a raise.
  *
- * @param updatedAt the L1 time of the last update
+ * @param times L1's time of the last update, and since when the node wants a raise
  */
 export const petitionIn = (
   { epoch, petitioned }: SignalStanding,
-  { low, reason, updatedAt }: { readonly low: LowMargin; readonly reason: NoFlag; readonly updatedAt: bigint },
-  { flagAfter }: FlagPolicy
+  reason: NoFlag,
+  times: { readonly updatedAt: bigint; readonly wantedSince: bigint }
 ): bigint | undefined => {
-  const isVetoed = reason._tag === "BlocksOnTime" && updatedAt > low.since + flagAfter + updateInFlight
+  const isVetoed = reason._tag === "BlocksOnTime" && times.updatedAt > times.wantedSince + updateInFlight
   return isVetoed && petitioned === false ? roundOf(epoch) : undefined
 }
 

@@ -37,6 +37,7 @@ export class Flagging {
   readonly #chain: Chain
   readonly #books: Books
   #low: LowMargin | undefined
+  #wantedSince: bigint | undefined
   #newest: Block | undefined
 
   constructor(provers: ReadonlyArray<Prover>, chain: Chain, books: Books) {
@@ -52,6 +53,7 @@ export class Flagging {
     for (const block of blocks) this.#low = nextLowMargin(this.#low, block, policy)
     this.#newest = blocks.at(-1) ?? this.#newest
     if (this.#newest !== undefined && Result.isSuccess(wantsFlag(this.#low, policy))) return this.#flagAll(this.#newest, policy)
+    this.#wantedSince = undefined
     for (const prover of this.#provers) prover.wantsRaise = false
   }
 
@@ -69,13 +71,14 @@ export class Flagging {
     const { since } = idleClock(state)
     const { signalIdle } = rulesOf(state.parameters)
     const facts: LateFlagFacts = { signalIdle, now: at, idleSince: since === 0n ? undefined : since, header }
+    this.#wantedSince ??= at
+    const times = { updatedAt: state.tip.updatedAt, wantedSince: this.#wantedSince }
     const signal = { multiplier: multiplierNow(this.#chain), provers: state.provers.order.length }
     for (const prover of this.#provers) {
       const standing = this.#standingOf(prover, signal.multiplier)
       const epoch = lateFlagIn(standing, facts, policy)
-      if (Result.isFailure(epoch)) {
-        const veto = { low: this.#low!, reason: epoch.failure, updatedAt: state.tip.updatedAt }
-        if (petitionIn(standing, veto, policy) !== undefined) this.#send("Petition", prover, standing.epoch)
+      if (Result.isFailure(epoch) && petitionIn(standing, epoch.failure, times) !== undefined) {
+        this.#send("Petition", prover, standing.epoch)
       }
       const flagging = Result.isFailure(epoch) ? epoch.failure : this.#send("Flag", prover, epoch.success)
       prover.wantsRaise = !prover.group.player.keepsSettling && wantsRaise(flagging, signal, state.parameters)

@@ -48,10 +48,15 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
     yield* Effect.logInfo("petitioning for a higher price: other provers settle on time, so L1 counts no flags")
   })
 
+  /** In L1's time, which may differ from the headers'. */
+  let wantedSince: bigint | undefined
   const look = Effect.fnUntraced(function*(low: LowMargin | undefined, header: Header) {
     // 1. Does the operator's policy want a flag?
     const wanted = wantsFlag(low, options)
-    if (Result.isFailure(wanted)) return wanted.failure
+    if (Result.isFailure(wanted)) {
+      wantedSince = undefined
+      return wanted.failure
+    }
 
     // 2. Was a flag sent in this epoch that L1 has not counted?
     const standing = yield* signal
@@ -63,10 +68,11 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
 
     // 3. Would the signal count a flag now?
     const { beyond, block, updatedAt } = yield* rollup.present
+    wantedSince ??= block.timestamp
     const clock = { signalIdle, now: block.timestamp, idleSince: idleSince({ open: beyond, updatedAt }) }
     const epoch = lateFlagIn(standing, { ...clock, header }, options)
     if (Result.isFailure(epoch)) {
-      const round = petitionIn(standing, { low: wanted.success, reason: epoch.failure, updatedAt }, options)
+      const round = petitionIn(standing, epoch.failure, { updatedAt, wantedSince })
       if (round !== undefined) yield* petition(round)
       return epoch.failure
     }
