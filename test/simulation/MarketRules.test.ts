@@ -287,7 +287,7 @@ describe("a rollup with all market rules", () => {
       assert.isAtLeast(updates[before].time, raises[1].time)
       assert.isAtMost(updates[before].time, raises[1].time + 2 * minute + 10)
       for (const node of nodes) {
-        assert.deepStrictEqual((yield* deedsOf(node.account)).filter((deed) => !/^(update to \d+|claim)$/.test(deed)), ["flag", "flag"])
+        assert.deepStrictEqual((yield* deedsOf(node.account)).filter((deed) => !/^(update to \d+|claim|petition)$/.test(deed)), ["flag", "flag"])
         yield* assertSound(node)
         assert.deepStrictEqual(node.codes, new Set())
       }

@@ -57,7 +57,8 @@ export const deedsOf = (account: Address) =>
             if (sender !== account) return []
             const to = call.kind === "update" ? call.update.statement.to : call.kind === "redundant" ? call.redundant.transition.to : undefined
             const about = to === undefined ? "" : ` to ${to.number}`
-            return [`${call.kind}${about}${error === undefined ? "" : `: ${error}`}`]
+            const name = call.kind === "flag" && call.petition ? "petition" : call.kind
+            return [`${name}${about}${error === undefined ? "" : `: ${error}`}`]
           })
         ))
   )

@@ -100,7 +100,7 @@ const tradeOffCharts = Effect.fnUntraced(function*(setting: Setting): Effect.fn.
       { label: "users' longest wait", values: points.map(({ shock }) => shock.outcome.longestWait / 60) }
     ]
   }, {
-    title: "Late flags stop a cartel that lacks one prover",
+    title: "What a cartel gains if its rival states no cost",
     x,
     y: { label: "gain in 12 hours, %" },
     lines: [
