@@ -13,10 +13,11 @@ import { Scenario } from "../src/laboratory/market/Scenario.ts"
 import { withDefaults } from "../src/rollup/Defaults.ts"
 import { RollupTerms } from "../src/rollup/RollupTerms.ts"
 import { engines, replay, speed } from "./market/engines.ts"
-import { gas, smallPots } from "./market/gas.ts"
+import { gas, smallPots, spike } from "./market/gas.ts"
+import { led, ledEngines, ledMarch, ledScarce } from "./market/led.ts"
 import type { Part } from "./market/Part.ts"
 import { price } from "./market/price.ts"
-import { sharing } from "./market/sharing.ts"
+import { relay, sharing } from "./market/sharing.ts"
 import { BadInput, type Bar, type Bench } from "./Report.ts"
 
 /** A pot of 0.000225 ETH at the target, as in the example of `docs/rollup/deployment.md`. */
@@ -37,10 +38,24 @@ const settingOf = (seed: number): Setting => ({
   baseFees: () => 0n
 })
 
-const parts: Readonly<Record<string, Part>> = { gas, "small-pots": smallPots, price, sharing, speed, engines, replay }
+const parts: Readonly<Record<string, Part>> = {
+  gas,
+  "small-pots": smallPots,
+  spike,
+  price,
+  sharing,
+  relay,
+  led,
+  "led-march": ledMarch,
+  "led-scarce": ledScarce,
+  "led-engines": ledEngines,
+  speed,
+  engines,
+  replay
+}
 
 /** These take long, and chance hardly changes them. */
-const runOnce: ReadonlyArray<string> = ["speed", "engines", "replay"]
+const runOnce: ReadonlyArray<string> = ["led-scarce", "led-engines", "speed", "engines", "replay"]
 
 const readWeeks = async (csv: string): Promise<FeeSeries> => {
   const fees = await Effect.runPromise(Effect.mapError(readFees(csv), ({ message }) => new BadInput(message)))
@@ -51,7 +66,7 @@ const readWeeks = async (csv: string): Promise<FeeSeries> => {
 const worstOf = (runs: ReadonlyArray<ReadonlyArray<Bar>>): ReadonlyArray<Bar> =>
   runs[0]!.map((bar, row) => {
     const values = runs.map((bars) => bars[row]!.value)
-    const isLowWorse = bar.atLeast !== undefined || /settled|worst week/.test(bar.id)
+    const isLowWorse = bar.atLeast !== undefined || /settled|worst week|honest pro/.test(bar.id)
     return { ...bar, value: isLowWorse ? Math.min(...values) : Math.max(...values) }
   })
 

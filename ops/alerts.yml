@@ -106,6 +106,14 @@ groups:
           summary: "The rollup assigns its blocks to registered provers, and this prover is not registered. Its proofs earn no prover fees."
           description: "Run `lignum register` with the node's configuration. This locks a bond. Blocks are assigned to it from the next update on."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumLeaderShunned
+        expr: "lignum_condition{code=\"LeaderShunned\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A run's leader has replaced this node's proofs. The node proves nothing for that leader for some hours."
+          description: "Check that the node has peers. It tries again by itself after at most 16 of the leader's runs."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumLedgerUnavailable
         expr: "lignum_condition{code=\"LedgerUnavailable\"} == 1"
         labels:

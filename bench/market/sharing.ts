@@ -3,14 +3,14 @@
  */
 import { Duration, Effect } from "effect"
 import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
-import { deviation, provers, run, trial } from "../../src/laboratory/market/Experiments.ts"
+import { deviation, deviations, provers, run, trial, withRelay } from "../../src/laboratory/market/Experiments.ts"
 import type { Setting } from "../../src/laboratory/market/Market.ts"
 import type { PlayerName } from "../../src/laboratory/market/Players.ts"
 import { withRules } from "../../src/laboratory/market/Variants.ts"
 import type { Bar } from "../Report.ts"
 import { dollars, type Part } from "./Part.ts"
 
-const players: ReadonlyArray<PlayerName> = [
+export const players: ReadonlyArray<PlayerName> = [
   "no-head-start",
   "gives-none",
   "no-gossip",
@@ -31,10 +31,11 @@ export const sharing: Part = Effect.fnUntraced(function*(usual) {
   const open = { ...usual, system: builtInSystems.ultrahonk }
   const assigned = { ...open, terms: withRules(open.terms, { assignedBlocks: true }) }
   const rows: Array<Bar> = []
-  for (const player of players) {
-    for (const baseFee of [0.1, 1, 10]) {
-      const [name, given] = [`${player}, ${baseFee} gwei`, { hours: 24, baseFee }]
-      const [race, ruled] = [yield* deviation(open, player, given), yield* deviation(assigned, player, given)]
+  for (const baseFee of [0.1, 1, 10]) {
+    const given = { hours: 24, baseFee }
+    const [inRace, withRule] = [yield* deviations(open, given), yield* deviations(assigned, given)]
+    for (const player of players) {
+      const [name, race, ruled] = [`${player}, ${baseFee} gwei`, yield* inRace(player), yield* withRule(player)]
       const honest = { id: `${name}: honest profit`, value: dollars(race.honestProfit), unit: "$ a day" }
       rows.push(
         // This one needs a changed node that watches its rivals. `docs/spec/mechanism.md` has what it costs them.
@@ -43,9 +44,26 @@ export const sharing: Part = Effect.fnUntraced(function*(usual) {
         { id: `${name}: gain with assigned blocks`, value: ruled.gain, unit: "%", atMost: 10 }
       )
     }
+  }
+  for (const player of players) {
     rows.push({ id: `${player} stops: others prove after`, value: yield* comeback(open, player), unit: "min", atMost: 30 })
   }
   // It pays a second bond for its gain.
   const { gain } = yield* deviation(assigned, "registers-twice", { hours: 24, baseFee: 0.1 })
   return [...rows, { id: "registers-twice: gain with assigned blocks", value: gain, unit: "%" }]
+})
+
+/** The open race, in which a relay drops the updates that have lost. */
+export const relay: Part = Effect.fnUntraced(function*(usual) {
+  const rows: Array<Bar> = []
+  for (const baseFee of [0.1, 10, 30]) {
+    const beside = yield* deviations(withRelay({ ...usual, system: builtInSystems.ultrahonk }), { hours: 24, baseFee })
+    for (const player of players) {
+      const [name, { gain, honestProfit }] = [`relay, ${player}, ${baseFee} gwei`, yield* beside(player)]
+      const honest = { id: `${name}: honest profit`, value: dollars(honestProfit), unit: "$ a day" }
+      rows.push(player === "withholds" ? { ...honest, atLeast: -50 } : honest)
+      rows.push({ id: `${name}: gain`, value: gain, unit: "%" })
+    }
+  }
+  return rows
 })

@@ -4,9 +4,9 @@ import { builtInSystems } from "../../src/laboratory/market/Study.ts"
 import { withRules } from "../../src/laboratory/market/Variants.ts"
 import { dollars, hour, outcomeOf, settingOf } from "./markets.ts"
 
-const beside = async (player, { assignedBlocks = false, duration = "12 hours", honest = {} } = {}) => {
-  const setting = settingOf(0.1, { duration, provers: [{ count: 2, ...honest }, player] }, {}, builtInSystems.ultrahonk)
-  const outcome = await outcomeOf({ ...setting, terms: withRules(setting.terms, { assignedBlocks }) })
+const beside = async (player, { duration = "12 hours", honest = {}, relay = false, ...rules } = {}) => {
+  const setting = settingOf(0.1, { duration, l1: { relay }, provers: [{ count: 2, ...honest }, player] }, {}, builtInSystems.ultrahonk)
+  const outcome = await outcomeOf({ ...setting, terms: withRules(setting.terms, rules) })
   const [others, own] = outcome.provers.map(({ profitPerDay }) => dollars(profitPerDay))
   return { ...outcome, others, own }
 }
@@ -72,4 +72,31 @@ describe("RW-13: assigned blocks", { tags: ["heavy"] }, () => {
     expect(longestWait).toBeLessThan(0.6 * hour)
     expect(medianWait).toBeLessThan(honest.medianWait + 120)
   })
+})
+
+describe("ST-12: led runs", () => {
+  /** Each of three provers leads three runs. */
+  const led = { ledRuns: true, duration: "2 hours" }
+
+  it.each(["lone-racer", "withholds", "changes-accounts", "snipes"])("%s gains under 10 percent, and harms little", async (player) => {
+    const [honest, { others, own }] = [await beside({}, led), await beside({ player }, led)]
+    expect(own).toBeLessThan(1.1 * honest.own)
+    expect(others).toBeGreaterThan(0.95 * honest.others)
+  })
+
+  it("an absent leader delays users by the lead", async () => {
+    const { longestWait } = await beside({ stopsAt: "1 minute" }, led)
+    expect(longestWait / 60).toBeGreaterThan(24)
+    expect(longestWait / 60).toBeLessThan(27)
+  })
+})
+
+it("ST-5: with a relay, a lost race costs only its cancellation", async () => {
+  const gasWith = async (relay) => {
+    const given = { duration: "3 hours", honest: { settling: { redundancy: false } }, relay }
+    const { lostRaces, provers } = await beside({ player: "no-head-start" }, given)
+    return Number(2n * provers[0].gas) / lostRaces / 1.1e8
+  }
+  expect(await gasWith(false)).toBeGreaterThan(500_000)
+  expect(await gasWith(true)).toBeCloseTo(21_000)
 })

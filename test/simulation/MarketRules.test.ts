@@ -96,30 +96,33 @@ describe("a rollup with all market rules", () => {
       ledger: { blockTime: Duration.seconds(10), length: 4, demand: () => 1_000n }
     }))))
 
-  virtual("ST-5: a node stops paying for races that a rival always wins", () =>
-    Effect.gen(function*() {
-      const settling = { blocksPerUpdate: 2, maxBlocks: 16, redundancy: false, dailyBudget: 10n * ether }
-      const planning = { sharing: sharingOf(defaultParameters, false), strategy: "greedy" }
-      const both = { planning, tick: "2 seconds", l1Poll: "2 seconds" }
-      const outbids = { headStart: Duration.zero, minPriorityFeePerGas: 3n * gwei, profitableOnly: false }
-      yield* start(accounts[0], { ...both, settling: { ...settling, ...outbids } })
-      const logged = []
-      const logger = Logger.make(({ fiber }) => void logged.push(fiber.getRef(References.CurrentLogAnnotations)))
-      yield* start(accounts[1], { ...both, settling: { ...settling, scalesHeadStart: true } }).pipe(Effect.provide(Logger.layer([logger])))
-      yield* until("it settles", Effect.map(said("StateUpdated"), ({ length }) => length >= 18), 40)
-      const sent = (yield* (yield* ModelChain).blocks).flatMap(({ transactions }) => transactions)
-        .filter(({ transaction: { call, sender } }) => call.kind === "update" && sender === accounts[1])
-      const won = (yield* said("StateUpdated")).filter(({ submitter }) => submitter === accounts[1])
-      assert.deepStrictEqual([sent.length, won.length], [2, 0])
-      assert.deepStrictEqual(
-        logged.filter(({ code }) => code === "RaceLost").map(({ cost, winner }) => [winner, cost]),
-        sent.map(({ paid }) => [accounts[0], exactEther(paid)])
-      )
-    }).pipe(Effect.provide(world("outbid", {
-      parameters: new ProtocolParameters({ ...parameters, market: { ...market, assignedBlocks: false } }),
-      chain: { gasPrice: 11n * gwei, emptyBlocks: Duration.seconds(12), inclusionDelay: Duration.seconds(6), visibleAfter: Duration.minutes(1) },
-      provers: accounts.slice(0, 2)
-    }))))
+  // A relay drops the update, and the node frees its nonce with an empty transaction.
+  for (const [relay, lost] of [[false, "update"], [true, "nothing"]]) {
+    virtual(`ST-5: a node stops paying for races that a rival always wins (relay: ${relay})`, () =>
+      Effect.gen(function*() {
+        const settling = { blocksPerUpdate: 2, maxBlocks: 16, redundancy: false, dailyBudget: 10n * ether }
+        const planning = { sharing: sharingOf(defaultParameters, false), strategy: "greedy" }
+        const both = { planning, tick: "2 seconds", l1Poll: "2 seconds" }
+        const outbids = { headStart: Duration.zero, minPriorityFeePerGas: 3n * gwei, profitableOnly: false }
+        yield* start(accounts[0], { ...both, settling: { ...settling, ...outbids } })
+        const logged = []
+        const logger = Logger.make(({ fiber }) => void logged.push(fiber.getRef(References.CurrentLogAnnotations)))
+        yield* start(accounts[1], { ...both, settling: { ...settling, scalesHeadStart: true } }).pipe(Effect.provide(Logger.layer([logger])))
+        yield* until("it settles", Effect.map(said("StateUpdated"), ({ length }) => length >= 18), 40)
+        const sent = (yield* (yield* ModelChain).blocks).flatMap(({ transactions }) => transactions)
+          .filter(({ transaction: { call, sender } }) => call.kind !== "claim" && sender === accounts[1])
+        const won = (yield* said("StateUpdated")).filter(({ submitter }) => submitter === accounts[1])
+        assert.deepStrictEqual([sent.map(({ transaction }) => transaction.call.kind), won], [[lost, lost], []])
+        assert.deepStrictEqual(
+          logged.filter(({ code }) => code === "RaceLost").map(({ cost, winner }) => [winner, cost]),
+          sent.map(({ paid }) => [accounts[0], exactEther(paid)])
+        )
+      }).pipe(Effect.provide(world("outbid", {
+        parameters: new ProtocolParameters({ ...parameters, market: { ...market, assignedBlocks: false } }),
+        chain: { gasPrice: 11n * gwei, emptyBlocks: Duration.seconds(12), inclusionDelay: Duration.seconds(6), visibleAfter: Duration.minutes(1), relay },
+        provers: accounts.slice(0, 2)
+      }))))
+  }
 
   virtual("ST-5: when a spike of gas ends, only one node sends its update", () =>
     Effect.gen(function*() {

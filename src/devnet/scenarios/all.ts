@@ -6,6 +6,7 @@ import { costShock } from "./costShock.ts"
 import { fallback } from "./fallback.ts"
 import { hostChaos } from "./hostChaos.ts"
 import { hostLoss } from "./hostLoss.ts"
+import { ledRuns } from "./ledRuns.ts"
 import { otherRedundancy, redundancy } from "./redundancy.ts"
 import { refund } from "./refund.ts"
 import { reorg } from "./reorg.ts"
@@ -21,6 +22,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   redundancy,
   "other-redundancy": otherRedundancy,
   refund,
+  "led-runs": ledRuns,
   copycat,
   unprovable,
   successor,

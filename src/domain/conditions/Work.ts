@@ -85,6 +85,13 @@ export const workConditions = {
     message: ({ account }) => `the rollup pays a block's fees only to its assignee, and ${account} gets no blocks because it is not registered`,
     cure: () => "Run `lignum register` with the node's configuration. This locks a bond. Blocks are assigned to it from the next update on."
   }),
+  LeaderShunned: kind({
+    severity: "warning",
+    meaning: "A run's leader has replaced this node's proofs. The node proves nothing for that leader for some hours.",
+    facts: { leaders: Schema.Array(Address) },
+    message: ({ leaders }) => `the node leaves the runs of ${leaders.join(", ")} alone: its proofs were replaced`,
+    cure: () => "Check that the node has peers. It tries again by itself after at most 16 of the leader's runs."
+  }),
   LedgerUnavailable: kind({
     severity: "blocking",
     after: "30 seconds",

@@ -4,6 +4,7 @@
  */
 import { BlockNumber, ProverPrice, Wei } from "../Amount.ts"
 import type { Assignment } from "../contracts/Assignment.ts"
+import type { MarketRules } from "../contracts/MarketRules.ts"
 import { defaultParameters } from "../contracts/ProtocolParameters.ts"
 import type { RegisteredCheckpoint } from "../fees/Backlog.ts"
 import { BlockRef, type Header } from "../Block.ts"
@@ -129,21 +130,29 @@ export class LedgerPlanner {
   /** Has neither tip nor blocks until {@link startOver} is called. */
   constructor(settings: LedgerPlannerSettings, now: number) {
     this.#settings = settings
-    const sharing = this.#sharing = new Sharing(settings.me, settings.sharing ?? usualSharing, (number) => {
+    const lateOnL1 = (number: number): number | undefined => {
       const since = this.#registeredAt(number)
       return since === undefined ? undefined : 1_000 * (Number(since) + settings.pay.bonus.targetLag) - this.skew
-    })
+    }
+    const progressOf = (range: Range) => this.#planner.progressOf(range)
+    const sharing = this.#sharing = new Sharing(settings.me, settings.sharing ?? usualSharing, lateOnL1, progressOf)
     this.#planner = new Planner<KnownProof>(
       {
         me: { prover: settings.me, capacity: this.#hosts.capacity },
         strategy: settings.strategy,
         mergeUpTo: settings.mergeUpTo,
         maxAppended: settings.maxAppended,
+        runBlocks: () => sharing.leaders?.rules.updateBlocks,
         peers: settings.peers,
         rules: settings.rules,
         passesOver: (number) => this.#passesOver(number),
         isQuarantined: (work) => this.#quarantineOf(work)?.isDue === false,
-        own: { exist: () => sharing.isAssignee, has: (number) => sharing.isOwn(number), horizon: settings.maxLeaves },
+        own: {
+          exist: () => sharing.hasOwnBlocks,
+          has: ({ kind, to }) => (kind === "block" || sharing.leaders !== undefined) && sharing.isOwn(to),
+          insistsOn: (atom, at) => sharing.insistsOn(atom, at),
+          firstTo: (tip) => sharing.leaders?.ownFirstTo(tip) ?? tip + settings.maxLeaves
+        },
         leaves: (atom, at) => sharing.obstacle(atom, at)
       },
       nowhere.number,
@@ -169,6 +178,12 @@ export class LedgerPlanner {
   /** Whether L1 assigns blocks, and none to this node (RW-13). */
   get isLeftOut(): boolean {
     return this.#sharing.isLeftOut
+  }
+
+  /** The provers that this node shuns (OC-6). */
+  get shunned(): ReadonlyArray<Address> {
+    const { leaders } = this.#sharing
+    return leaders?.assignment.order.filter((prover) => leaders.shuns(prover, this.#tip.number + 1)) ?? []
   }
 
   /** The hash of the ledger's block with this number, if it is beyond the tip and known. */
@@ -228,8 +243,14 @@ export class LedgerPlanner {
     for (const update of updates) this.#sharing.hearPayments(update, now)
   }
 
-  /** Sets the assignees of the blocks beyond the tip (RW-13). Other assignees make other proofs the better ones. */
-  assign(assignment: Assignment, now: number): void {
+  /** Adopts the rules of a new state update (ST-10). Returns whether the caller has to {@link startOver}. */
+  follow(rules: MarketRules): boolean {
+    return this.#sharing.follow(rules)
+  }
+
+  /** Sets the blocks' assignees (RW-13) and leaders (ST-12). Other assignees make other proofs the better ones. */
+  assign(assignment: Assignment, now: number, leaders = assignment): void {
+    if (this.#sharing.leaders !== undefined) this.#sharing.leaders.assignment = leaders
     const heldBack = this.#sharing.assign(assignment)
     if (heldBack === undefined) return
     for (const proof of [...this.#planner.takeProofs().map((piece) => piece.proof), ...heldBack]) {
@@ -270,13 +291,13 @@ export class LedgerPlanner {
 
   #admit(proof: Proof, maker: Address | undefined, now: number): boolean {
     const { from, to } = proof.statement
-    this.#sharing.admit(proof)
+    this.#sharing.admit(proof, now)
     this.#quarantined.delete(atomKey({ from: from.number, to: to.number }))
     return this.#planner.add({ id: this.#sharing.rankedId(proof), from: from.number, to: to.number, proof }, maker, now)
   }
 
   hear(hint: Hint, now: number): boolean {
-    return this.#planner.hear(hint, now)
+    return !this.#sharing.leaders?.shuns(hint.prover, this.#head.number) && this.#planner.hear(hint, now)
   }
 
   /**
@@ -323,6 +344,13 @@ export class LedgerPlanner {
   /** Records that this node's work on an atom has ended, with or without a proof. */
   ended(atom: Range): void {
     this.#planner.ended(atom)
+  }
+
+  /** Whether a redundant proof may begin now. With led runs, a queue of them would hold up the node's next run. */
+  get hasTimeForTurn(): boolean {
+    const { leaders } = this.#sharing
+    if (leaders === undefined) return true
+    return !leaders.isBusy(this.#tip.number, this.#head.number) && this.#planner.running.length < this.#hosts.capacity
   }
 
   /** Records that this node makes a redundant proof of a settled block (RW-4). */

@@ -40,14 +40,17 @@ export class MergePieces<P extends Piece> {
   readonly window: number
 
   readonly #maxAppended: number
+  readonly #runBlocks: number
 
   /**
    * @param most the most blocks in one proof
    * @param maxAppended the most blocks that one proof adds to another, or 0 if it only merges two
+   * @param runBlocks the blocks of a led run. A run's end also ends a window, because no update goes beyond it (ST-12).
    */
-  constructor(most: number, maxAppended = 0) {
+  constructor(most: number, maxAppended = 0, runBlocks?: number) {
     this.#maxAppended = maxAppended
     this.window = 2 ** Math.floor(Math.log2(Math.max(most, 1)))
+    this.#runBlocks = runBlocks ?? this.window
   }
 
   add(piece: P): void {
@@ -94,13 +97,18 @@ export class MergePieces<P extends Piece> {
 
   /** The end of the window of which a block is the start, or within which it lies. */
   endOf(from: number): number {
-    return (Math.floor(from / this.window) + 1) * this.window
+    return from + Math.min(this.window - from % this.window, this.#runBlocks - from % this.#runBlocks)
+  }
+
+  /** The start of that window. */
+  startOf(from: number): number {
+    return from - Math.min(from % this.window, from % this.#runBlocks)
   }
 
   /** The end of the last window that one piece from a block covers: `from` if there is none. Another prover may merge more than one window. */
   wholeFrom(from: number): number {
     const furthest = this.#furthest(from)?.to ?? from
-    return furthest < this.endOf(from) ? from : Math.floor(furthest / this.window) * this.window
+    return furthest < this.endOf(from) ? from : this.startOf(furthest)
   }
 
   /** The way from a block to the end of its window: at each step the piece that reaches furthest without leaving the window. */
@@ -158,7 +166,8 @@ export class MergePieces<P extends Piece> {
         const [left, right] = [run[i - 1]!, run[i]!]
         const rank = rulerRank(left.to)
         // If ranks are equal, which happens only with other provers' pieces, the left pair is merged first.
-        const isLowest = (left.from === from || rank < rulerRank(left.from)) && rank <= rulerRank(right.to)
+        const isLowest = (left.from === from || rank < rulerRank(left.from)) &&
+          (right.to === this.endOf(from) || rank <= rulerRank(right.to))
         if (isLowest) merges.push(mergeAtom(left, right))
       }
       run = []

@@ -18,10 +18,11 @@ export class OpenAtoms<P extends Piece> {
   /**
    * @param mergeUpTo the most blocks in a merged proof; 0 if the proof system does not merge
    * @param maxAppended the most blocks that one proof adds to another
+   * @param runBlocks the blocks of a led run
    */
-  constructor(tip: number, mergeUpTo: number, maxAppended: number | undefined) {
+  constructor(tip: number, mergeUpTo: number, maxAppended: number | undefined, runBlocks?: number) {
     this.forest = new Forest(tip)
-    this.#pieces = mergeUpTo > 1 ? new MergePieces(mergeUpTo, maxAppended) : undefined
+    this.#pieces = mergeUpTo > 1 ? new MergePieces(mergeUpTo, maxAppended, runBlocks) : undefined
     this.#wholeTo = tip
   }
 
@@ -70,7 +71,7 @@ export class OpenAtoms<P extends Piece> {
   #lacks(number: number): boolean {
     const pieces = this.#pieces
     if (pieces === undefined || number <= this.#wholeTo || pieces.isWhole(number - 1, number)) return false
-    return pieces.lacking(Math.max(this.#wholeTo, pieces.endOf(number - 1) - pieces.window)).includes(number)
+    return pieces.lacking(Math.max(this.#wholeTo, pieces.startOf(number - 1))).includes(number)
   }
 
   /** The starts of windows without a single proof, from the tip on, until they contain `blocks` blocks. */

@@ -22,6 +22,8 @@ export interface PlannerSettings {
   readonly mergeUpTo: number
   /** The most blocks that one proof adds to another; 0, the default, if only two proofs can be merged. */
   readonly maxAppended?: number
+  /** The blocks of a led run. No merge crosses a run's end (ST-12). */
+  readonly runBlocks?: () => number | undefined
   /** Provers to expect before their first hint, for the lifetime of one hint. */
   readonly peers?: ReadonlyArray<Member>
   readonly rules?: HintRules
@@ -29,7 +31,7 @@ export interface PlannerSettings {
   readonly passesOver?: (number: number) => PassedOver | undefined
   /** Whether work is quarantined (ND-4). */
   readonly isQuarantined?: (work: Range) => boolean
-  /** The blocks that L1 assigns to this node (RW-13). */
+  /** The work that L1 gives to this node (RW-13, ST-12). */
   readonly own?: OwnBlocks
   /** The reason to leave an atom to others, if L1 would not pay this node for it. */
   readonly leaves?: (atom: Atom, now: number) => Reason | undefined
@@ -85,7 +87,7 @@ export class Planner<P extends Piece> {
       proverGas: ({ from, to }) => to - from === 1 ? this.forest.proverGas(from, to) : 0n,
       begunAt: () => this.#running.values().next().value?.since
     }, now)
-    this.#open = new OpenAtoms(tip, settings.mergeUpTo, settings.maxAppended)
+    this.#open = new OpenAtoms(tip, settings.mergeUpTo, settings.maxAppended, settings.runBlocks?.())
     this.#members = this.#peers.members(now)
     this.#rendezvous = new Rendezvous(this.#members)
   }
@@ -109,7 +111,7 @@ export class Planner<P extends Piece> {
    */
   startOver(tip: number): void {
     this.#running.clear()
-    this.#open = new OpenAtoms(tip, this.#settings.mergeUpTo, this.#settings.maxAppended)
+    this.#open = new OpenAtoms(tip, this.#settings.mergeUpTo, this.#settings.maxAppended, this.#settings.runBlocks?.())
   }
 
   /** Sets the number of concurrent proofs, which is 0 while no host proves. Peers still see this node as a prover. */
@@ -222,6 +224,12 @@ export class Planner<P extends Piece> {
     return [...this.#running.values(), ...this.#turns.values()]
   }
 
+  /** Whether some work needs no proof any more, or this node is making one. */
+  progressOf(range: Range): "none" | "running" | "done" {
+    if (!this.#open.has(range)) return "done"
+    return this.#running.has(atomKey(range)) ? "running" : "none"
+  }
+
   /** Number of idle workers. */
   get free(): number {
     return Math.max(this.#capacity - this.#running.size - Math.min(this.#turns.size, Math.ceil(this.#capacity / 2)), 0)
@@ -326,7 +334,7 @@ export class Planner<P extends Piece> {
   /** Whether a peer works on the same and this node is the one to stop. What is half done is worth ending, and help goes on beside the peer. */
   #yields(running: RunningAtom<P>, now: number): boolean {
     const { atom, reason, since } = running
-    if (atom.kind === "block" && this.#settings.own?.has(atom.to)) return false
+    if (this.#settings.own?.has(atom) && this.#settings.own.insistsOn(atom, since)) return false
     if (!this.#strategy.listens || reason._tag === "Overdue" || (now - since) / this.#peers.expected(atom) > 0.5) return false
     // A peer knows only the time of this node's hint. If each compared that with its own start, both could be first.
     const me = { prover: this.#settings.me.prover, since: Math.max(this.#announcedAt.get(running) ?? since, since) }

@@ -1,14 +1,15 @@
 /**
- * What a planner knows about who is paid for which block. It applies `StandingBack.ts` and `Assignees.ts` to the
- * ledger's blocks and their proofs. Times are in milliseconds since 1970.
+ * What a planner knows about who is paid for which block. It applies `StandingBack.ts`, `Assignees.ts` and
+ * `Leaders.ts` to the ledger's blocks and their proofs. Times are in milliseconds since 1970.
  */
 import type { Assignment } from "../contracts/Assignment.ts"
-import { rulesOf } from "../contracts/MarketRules.ts"
+import { type MarketRules, rulesOf } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 import { type Address, ProofId } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
 import { Assignees, type WaitingBlock } from "./Assignees.ts"
-import type { Atom } from "./Atom.ts"
+import type { Atom, Range } from "./Atom.ts"
+import { Leaders, type LedWork, type Offer } from "./Leaders.ts"
 import { afterUpdate, longestWaitOf, proving, type Standing, standsBackUntil } from "./StandingBack.ts"
 import type { Reason } from "./Strategy.ts"
 
@@ -19,12 +20,15 @@ export interface SharingSettings extends Pick<ProtocolParameters, "idleFallback"
   readonly paysEmptyBlocks: boolean
   /** Whether the rollup assigns its blocks (RW-13). */
   readonly assignedBlocks: boolean
+  /** The rollup's rules, if its runs are led (ST-12). */
+  readonly ledRuns?: MarketRules | undefined
 }
 
 export const sharingOf = (parameters: ProtocolParameters, standsBack: boolean): SharingSettings => {
   const { idleFallback, targetLag } = parameters
-  const { assignedBlocks, minPot } = rulesOf(parameters)
-  return { idleFallback, targetLag, standsBack, paysEmptyBlocks: minPot > 0n, assignedBlocks }
+  const { assignedBlocks, leadTime = 0, minPot } = rulesOf(parameters)
+  const ledRuns = leadTime > 0 ? parameters.market : undefined
+  return { idleFallback, targetLag, standsBack, paysEmptyBlocks: minPot > 0n, assignedBlocks, ledRuns }
 }
 
 /** Whom L1 paid for the blocks after `from`, up to `to`. */
@@ -40,27 +44,37 @@ interface SharedBlock extends WaitingBlock {
   readonly hasFees: boolean
   /** The provers of its known proofs. */
   readonly provers: Set<Address>
+  /** When the first of those proofs came. */
+  provenAt?: number
 }
 
 /** Returns when L1 has a block as late, if a checkpoint has reached it (RW-6). */
 type LateOnL1 = (number: number) => number | undefined
 
+/** Returns how far the planner is with some work. */
+type Progress = (range: Range) => Offer["rival"]
+
 export class Sharing {
   readonly assignees: Assignees
+  /** Undefined unless runs are led. */
+  leaders: Leaders | undefined
   readonly #me: Address
   readonly #settings: SharingSettings
   readonly #lateOnL1: LateOnL1
+  readonly #progress: Progress
   /** The blocks beyond the tip, oldest first. */
   readonly #blocks = new Map<number, SharedBlock>()
-  /** Proofs that would take a block's fees from its assignee. They stay out of the forest. */
+  /** Proofs that would take a block's fees from its assignee or its leader. They stay out of the forest. */
   readonly #heldBack = new Map<ProofId, Proof>()
   #standing: Standing = proving
 
-  constructor(me: Address, settings: SharingSettings, lateOnL1: LateOnL1) {
+  constructor(me: Address, settings: SharingSettings, lateOnL1: LateOnL1, progress: Progress) {
+    this.leaders = settings.ledRuns && new Leaders(me, settings.ledRuns)
     this.assignees = new Assignees(settings.targetLag)
     this.#me = me
     this.#settings = settings
     this.#lateOnL1 = lateOnL1
+    this.#progress = progress
   }
 
   get standing(): Standing {
@@ -71,7 +85,8 @@ export class Sharing {
     return this.#heldBack.size > 0
   }
 
-  get isAssignee(): boolean {
+  get hasOwnBlocks(): boolean {
+    if (this.leaders !== undefined) return this.leaders.assignment.order.includes(this.#me)
     const { among, order } = this.assignees.assignment
     return order.slice(0, among).includes(this.#me)
   }
@@ -83,7 +98,12 @@ export class Sharing {
   }
 
   isOwn(number: number): boolean {
-    return this.assignees.of(number) === this.#me
+    return (this.leaders ?? this.assignees).of(number) === this.#me
+  }
+
+  /** Whether the node does its own work even if a peer has begun it. A leader does only during its first call. */
+  insistsOn(range: Range, now: number): boolean {
+    return this.leaders === undefined || now < this.leaders.opensAt(this.#workOf(range))
   }
 
   /** Whether this node's proof of a block would earn only the age bonus. */
@@ -124,10 +144,12 @@ export class Sharing {
     const withFees = blocks.filter(({ hasFees }) => hasFees)
     const withPot = withFees.length === 0 && this.#settings.paysEmptyBlocks ? blocks : withFees
     const proofs = withPot.filter((block) => block.provers.has(this.#me) && !this.substitutes(block.number)).length
+    const paid = ownLeaves ?? (provers.includes(this.#me) ? blocks.length : 0)
+    if (this.leaders !== undefined) return this.leaders.judge(blocks[0], { proofs, paid }, now)
     const shared = withPot.filter((block) => provers.some((paid) => paid !== this.#me && block.provers.has(paid)))
     this.#standing = afterUpdate(this.#standing, {
       proofs,
-      paid: ownLeaves ?? (provers.includes(this.#me) ? blocks.length : 0),
+      paid,
       waited: now - blocks[0].seenAt,
       isShared: 2 * shared.length > withPot.length
     }, now)
@@ -142,13 +164,23 @@ export class Sharing {
     this.#take(({ statement }) => statement.from.number < tip)
   }
 
+  /** Adopts the rules of a new state update (ST-10). Returns whether they have another lead. */
+  follow(rules: MarketRules): boolean {
+    const { leadTime = 0 } = rules
+    if (leadTime === (this.leaders?.rules.leadTime ?? 0)) return false
+    this.leaders = leadTime > 0 ? new Leaders(this.#me, rules) : undefined
+    return true
+  }
+
   /** Returns the proofs that were held back if blocks have other assignees now, and otherwise undefined. */
   assign(assignment: Assignment): ReadonlyArray<Proof> | undefined {
     return this.#settings.assignedBlocks && this.assignees.assign(assignment) ? this.#take(() => true) : undefined
   }
 
   /** Whether a proof may enter the forest now. If so, the caller must {@link admit} it. */
-  admits({ statement: { from, leaves } }: Proof, now: number): boolean {
+  admits(proof: Proof, now: number): boolean {
+    if (this.leaders !== undefined) return now >= this.#usedAt(proof, this.leaders)
+    const { from, leaves } = proof.statement
     return leaves.every(({ prover }, i) => {
       const number = from.number + 1 + i
       if (!this.assignees.isSubstitute(number, prover)) return true
@@ -156,10 +188,12 @@ export class Sharing {
     })
   }
 
-  admit({ id, statement: { from, leaves } }: Proof): void {
+  admit({ id, statement: { from, leaves } }: Proof, now: number): void {
     this.#heldBack.delete(id)
     leaves.forEach(({ prover }, i) => {
-      this.#blocks.get(from.number + 1 + i)?.provers.add(prover)
+      const block = this.#blocks.get(from.number + 1 + i)
+      block?.provers.add(prover)
+      if (block !== undefined) block.provenAt ??= now
       this.assignees.deliver(from.number + 1 + i, prover)
     })
   }
@@ -186,22 +220,52 @@ export class Sharing {
   }
 
   /** The reason to leave an atom to others for now. */
-  obstacle({ kind, to }: Atom, now: number): Reason | undefined {
+  obstacle(atom: Atom, now: number): Reason | undefined {
+    if (this.leaders !== undefined) return this.#leftToLeader(atom, this.leaders, now)
+    const { kind, to } = atom
     const backUntil = this.#standsBackUntil(now)
     if (backUntil !== undefined) return { _tag: "StandsBack", until: backUntil }
     const until = kind === "block" && this.substitutes(to) ? this.#leftUntil(to, now) : undefined
     return until === undefined ? undefined : { _tag: "AssignedTo", assignee: this.assignees.of(to)!, until }
   }
 
-  /** The next time at which an assignee loses its claim to a block. Infinity if there is none. */
+  /** The next time at which an assignee or a leader loses its claim to a block. Infinity if there is none. */
   nextOpening(now: number): number {
-    let next = Infinity
+    const { leaders } = this
+    const uses = leaders === undefined ? [] : Array.from(this.#heldBack.values(), (held) => this.#usedAt(held, leaders))
+    let next = uses.reduce((first, at) => at > now ? Math.min(first, at) : first, Infinity)
     for (const block of this.assignees.assignment.among === 0 ? [] : this.#blocks.values()) {
       const lateOnL1 = this.#lateOnL1(block.number) ?? Infinity
       const times = [this.assignees.opensAt(block), this.assignees.lateAt(block), lateOnL1]
       next = Math.min(next, ...times.filter((time) => time > now))
     }
     return Math.ceil(next)
+  }
+
+  #leftToLeader(atom: Atom, leaders: Leaders, now: number): Reason | undefined {
+    const [leader, until] = [leaders.of(atom.to), leaders.beginsAt(this.#workOf(atom))]
+    if (leader === undefined || now >= until) return undefined
+    return { _tag: "LedBy", leader, isShunned: leaders.shuns(leader, atom.to), until }
+  }
+
+  #usedAt({ statement: { from, leaves } }: Proof, leaders: Leaders): number {
+    const range = { from: from.number, to: from.number + leaves.length }
+    // L1 refuses an update beyond a run's end. In the forest, the proof would hide those that L1 accepts.
+    if (range.to > leaders.endOf(range.from + 1)) return Infinity
+    if (leaves.length === 1 && leaves[0].prover === this.#me) return -Infinity
+    const unused = leaves.map(({ prover }, i) => ({ prover, used: this.#blocks.get(range.from + 1 + i)?.provers }))
+      .filter(({ prover, used }) => !used?.has(prover))
+    const rival = unused.some(({ used }) => used?.size !== 0) ? "done" : this.#progress(range)
+    return leaders.usesAt({ ...this.#workOf(range), provers: unused.map(({ prover }) => prover), rival })
+  }
+
+  #workOf({ from, to }: Range): LedWork {
+    const seenAt = this.#blocks.get(to)?.seenAt ?? -Infinity
+    let readyAt = seenAt
+    for (let number = from + 1; number <= to; number++) {
+      readyAt = Math.max(readyAt, this.#blocks.get(number)?.provenAt ?? seenAt)
+    }
+    return { number: to, seenAt, readyAt }
   }
 
   #standsBackUntil(now: number): number | undefined {

@@ -27,10 +27,12 @@ export const Reason = Schema.TaggedUnion({
   Begun: {},
   /** Taken although it is proven, because this node's own proof earns the redundancy share (RW-4). */
   Turn: {},
-  /** Taken: L1 assigns it to this node (RW-13). */
+  /** Taken: L1 assigns it to this node (RW-13), or this node leads its run (ST-12). */
   Own: {},
   /** Skipped: L1 assigns it to another prover, which has time until then (RW-13). */
   AssignedTo: { assignee: Address, until: Schema.Finite },
+  /** Skipped until then, because another prover leads its run (OC-6). */
+  LedBy: { leader: Address, isShunned: Schema.Boolean, until: Schema.Finite },
   /** Skipped until then, because another prover replaces this node's proofs. */
   StandsBack: { until: Schema.Finite },
   /** Skipped: this node already works on it. */
@@ -67,6 +69,8 @@ export const explain = (reason: Reason): string => {
       return "L1 assigns it to this node"
     case "AssignedTo":
       return `L1 assigns it to ${reason.assignee}, and would not pay this node its fees`
+    case "LedBy":
+      return `${reason.leader} leads its run, and ${reason.isShunned ? "replaced this node's proofs" : "goes first"}`
     case "StandsBack":
       return "this node stands back, because another prover replaces its proofs"
     case "Running":

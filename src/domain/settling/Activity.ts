@@ -23,6 +23,8 @@ export const Waiting = Schema.Union([
     VerifierOff: {},
     /** Only the holder of the turn may submit (ST-6). */
     AnotherProversTurn: { holder: Address },
+    /** Only the leader may settle this run until a time in milliseconds since 1970, by L1's clock (ST-12). */
+    AnotherProversRun: { ...blocks, leader: Address, until: Schema.Finite },
     /** The price does not cover this node's cost, and flags count only while blocks wait (FM-7). In millionths. */
     AwaitsRaise: { ...blocks, multiplier: Schema.BigIntFromString },
     /** The provers that are drawn before this one have a head start; it ends at a time in milliseconds since 1970. */
@@ -60,6 +62,8 @@ export const explainActivity = (activity: Activity): string => {
       return "the verifier of this node's proofs is switched off on L1: waiting for a new state update"
     case "AnotherProversTurn":
       return `only ${activity.holder} may submit in its turn: waiting for the next one`
+    case "AnotherProversRun":
+      return `${activity.leader} leads blocks ${activity.first} to ${activity.last}: waiting for its update`
     case "AwaitsRaise":
       return `holds blocks ${activity.first} to ${activity.last} back: the price is too low for this node, ` +
         "and flags count only while blocks wait"

@@ -124,7 +124,7 @@ const forProof = (facts: WaitFacts): Awaited => {
   }
   const why = planner.next.find(({ from, to }) => from === tip && to === block)?.reason
   if (why?._tag === "DoesNotPay") return awaited("price", limits.others, `${lacking}: ${explain(why)}`, cures.price)
-  if (why?._tag === "AssignedTo" || why?._tag === "StandsBack") {
+  if (why?._tag === "AssignedTo" || why?._tag === "LedBy" || why?._tag === "StandsBack") {
     // That wait ends by itself.
     const allowed = facts.now < why.until + limits.node ? Infinity : limits.node
     return awaited("others", allowed, `${lacking}: ${explain(why)}`, cures.node)
@@ -177,6 +177,9 @@ export const awaitedBy = (facts: WaitFacts): Awaited => {
       return awaited("race", raceLength + forRival, said, cures.others)
     case "AnotherProversTurn":
       return awaited("turn", forRival, said, cures.others)
+    case "AnotherProversRun":
+      // The lead ends by L1's clock. If that clock stands still, L1's own alarm says so.
+      return awaited("lead", Infinity, said, cures.others)
     case "Assembling":
       return forAssembly(facts, activity.last)
     case "Held":

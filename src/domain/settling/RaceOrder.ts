@@ -6,6 +6,7 @@
  * but the others' patience.
  */
 import { concat, keccak256 } from "viem/utils"
+import type { Lead } from "../contracts/Lead.ts"
 import { hasFund, type WithMarket } from "../contracts/MarketRules.ts"
 import type { FirstSeen } from "../FirstSeen.ts"
 import type { Address, BlockHash } from "../Hash.ts"
@@ -26,6 +27,10 @@ export const startsBehind = (prover: Address, tip: BlockHash, registered: Readon
   const before = registered.has(prover) ? [...registered].filter((other) => draw(tip, other) < own).length : registered.size
   return headStartsBehind(before)
 }
+
+/** A run's leader goes first even after its lead has ended, as it does in a spike of fees (ST-12). */
+export const startsInRun = (lead: Lead | undefined, prover: Address, startsInRace: number): number =>
+  lead === undefined ? startsInRace : lead.leader === prover ? 0 : 1 + startsInRace
 
 /** The head start where the proof for L1 takes no time, in milliseconds. */
 const usualHeadStart = 3_000

@@ -1,5 +1,5 @@
 /**
- * The settler's decisions (ST-1 to ST-6, CP-4). Pure: facts go in, and out comes the next step, or the reason for none, with what must be
+ * The settler's decisions (ST-1 to ST-6, ST-12, CP-4). Pure: facts go in, and out comes the next step, or the reason for none, with what must be
  * remembered until the next look. The settler gathers the facts and does what is decided.
  */
 import { Option, Result } from "effect"
@@ -9,10 +9,11 @@ import type { Checkpoint } from "../Checkpoint.ts"
 import { type FirstSeen, firstSeen } from "../FirstSeen.ts"
 import type { Address, BlockHash } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
+import type { Lead } from "../contracts/Lead.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
-import { leastHeadStart, type Readiness, scaledHeadStart, startsBehind } from "./RaceOrder.ts"
+import { leastHeadStart, type Readiness, scaledHeadStart, startsBehind, startsInRun } from "./RaceOrder.ts"
 import { nextHold, type RaiseHold } from "./RaiseHold.ts"
-import { planUpdate, type UpdatePlan, type UpdatePolicy } from "./UpdatePlan.ts"
+import { type NoUpdate, planUpdate, type UpdatePlan, type UpdatePolicy } from "./UpdatePlan.ts"
 import { bountyAt } from "../contracts/Turns.ts"
 import { raceTerms, type SubmissionTerms, turnTerms } from "../contracts/UpdateRewards.ts"
 import { type LostRaces, startsYielded } from "./LostRaces.ts"
@@ -39,6 +40,8 @@ export interface RollupFacts {
   /** The registered provers. */
   readonly provers: ReadonlySet<Address>
   readonly turn: Turn
+  /** The limits of the next update, if its run is led (ST-12). */
+  readonly lead?: Lead | undefined
   /** Whether L1 verifies this node's proofs. The validators can switch the verifier off (ST-11). */
   readonly verifierOn: boolean
   /** L1 time of the last update in seconds. */
@@ -74,7 +77,7 @@ export interface SettlingPolicy extends UpdatePolicy {
   readonly scalesHeadStart?: boolean
   /** How long the proof system says that the proof for L1 takes. A head start that grows is at least as long. */
   readonly statedAssembly?: number | undefined
-  /** Whether this node brings updates outside its own turns. */
+  /** Whether this node brings updates outside its own turns and runs. */
   readonly races: boolean
   readonly revertsUnproven: boolean
 }
@@ -167,11 +170,31 @@ const settlableSince = (before: SettlingMemory, { heaviest, now, rollup }: Settl
   return firstSeen(before.settlable, rollup.tip.hash, now - 1_000 * Math.max(waited, 0))
 }
 
+/** The largest update that the policy allows. In a led run, the rest of the run is a full update. */
+const planFor = (facts: SettlingFacts, policy: UpdatePolicy, overdue: boolean): Result.Result<UpdatePlan, NoUpdate> => {
+  const { completeTo, heaviest, rollup: { lead, open, settled, tip } } = facts
+  const rest = (lead?.lastBlock ?? Infinity) - tip.number
+  const { blocksPerUpdate, maxBlocks, maxHeaders } = policy
+  const sizes = { blocksPerUpdate: Math.min(blocksPerUpdate, rest), maxBlocks: Math.min(maxBlocks, rest), maxHeaders }
+  // The first update ends at a multiple, regardless of the number of genesis. Otherwise every later one might miss the
+  // checkpoints (ST-2).
+  const isFirst = lead === undefined && settled?.number === tip.number && BigInt(settled.parent) === 0n
+  const checkpoints = open.map(({ checkpoint }) => checkpoint)
+  return planUpdate(tip, checkpoints, heaviest, sizes, overdue, completeTo, isFirst ? 0 : tip.number)
+}
+
+/** The reason to wait while only another prover may settle the next blocks. */
+const anotherProversRun = ({ lead, timestamp, tip }: RollupFacts, me: Address): Waiting | undefined => {
+  if (lead === undefined || lead.leader === me || timestamp >= lead.endsAt) return undefined
+  const [first, last] = [BlockNumber.make(tip.number + 1), BlockNumber.make(lead.lastBlock)]
+  return { _tag: "AnotherProversRun", first, last, leader: lead.leader, until: 1_000 * Number(lead.endsAt) }
+}
+
 /** The next step, by what L1, the proofs and the operator say. */
 export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, policy: SettlingPolicy): SettlingDecision => {
-  const { completeTo, heaviest, now, rollup, wantsRaiseOf } = facts
+  const { now, rollup, wantsRaiseOf } = facts
   const { me, parameters, patience } = policy
-  const { open, provers, settled, tip, turn } = rollup
+  const { lead, open, provers, tip, turn } = rollup
   // A node that cannot prove does not revert what others may be able to prove.
   if (!rollup.verifierOn) return { step: { _tag: "Wait", because: { _tag: "VerifierOff" } }, atAnyPrice: false, memory: before }
 
@@ -188,9 +211,9 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   })
 
   // 2. The update. Without one, a revert may have to be announced or carried out.
-  // The first update ends at a multiple, regardless of the number of genesis. Otherwise every later one might miss the checkpoints (ST-2).
-  const isFirst = settled !== undefined && settled.number === tip.number && BigInt(settled.parent) === 0n
-  const planned = planUpdate(tip, open.map(({ checkpoint }) => checkpoint), heaviest, policy, atAnyPrice, completeTo, isFirst ? 0 : tip.number)
+  const led = anotherProversRun(rollup, me)
+  if (led !== undefined) return decided({ _tag: "Wait", because: led })
+  const planned = planFor(facts, policy, atAnyPrice)
   if (Result.isFailure(planned)) {
     const because = planned.failure
     if (revert === undefined || !policy.revertsUnproven) return decided({ _tag: "Wait", because })
@@ -203,7 +226,8 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   const plan = planned.success
 
   // 3. Whether this node may bring it now, and how it is paid.
-  if (!policy.races && !urgent) return decided({ _tag: "Wait", because: { _tag: "RacingDisabled" } })
+  const isDesignated = urgent || lead?.leader === me
+  if (!policy.races && !isDesignated) return decided({ _tag: "Wait", because: { _tag: "RacingDisabled" } })
   const bounty = bountyAt(parameters, Option.getOrElse(turn.endsAt, () => 0n), rollup.timestamp)
   const terms = turn.inFallback ? turnTerms(parameters, holder, me, bounty) : Result.succeed(raceTerms)
   if (Result.isFailure(terms)) return decided({ _tag: "Wait", because: terms.failure })
@@ -219,7 +243,7 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   // 5. In a race, the provers that are drawn before this one go first.
   const ready: Readiness = firstSeen(before.ready, tip.hash, now)
   const starts = startsBehind(me, tip.hash, provers) + startsYielded(parameters, before.lostRaces, provers.size, now)
-  const until = Math.ceil(ready.at + starts * headStartOf(before, policy, atAnyPrice))
+  const until = Math.ceil(ready.at + startsInRun(lead, me, starts) * headStartOf(before, policy, atAnyPrice))
   const because = { _tag: "OthersGoFirst", first, last, until: until - now + (facts.timeOfDay ?? now) } as const
   const submit = { _tag: "Submit", plan, open, terms: terms.success } as const
   const decision = decided(urgent || until <= now ? submit : { _tag: "Wait", because }, { hold, ready })

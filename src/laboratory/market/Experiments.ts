@@ -133,21 +133,38 @@ export const costShock = Effect.fnUntraced(function*(setting: Setting, shock: Co
   }
 })
 
-/** The daily profit of a prover that plays beside others, and of each of those, and of each if all are honest. */
-export const deviation = Effect.fnUntraced(
-  function*(setting: Setting, player: PlayerName, given: Trial, [playing, all] = [1, 3]) {
-    const honest = yield* run(trial(setting, { ...given, provers: [provers(setting, all)] }))
-    const others = playing < all ? [provers(setting, all - playing)] : []
-    const outcome = yield* run(
-      trial(setting, { ...given, provers: [provers(setting, playing, { player }), ...others] })
-    )
-    const [usual, own, other] = [honest.provers[0], ...outcome.provers].map((each) => Number(each?.profitPerDay))
-    return {
-      outcome,
-      /** Against an honest prover's profit, in percent. */
-      gain: 100 * (own! - usual!) / Math.abs(usual!),
-      /** In wei a day. */
-      honestProfit: other ?? Number.NaN
-    }
-  }
-)
+export interface Deviation {
+  readonly outcome: Outcome
+  /** The player's gain over an honest prover among honest ones, in percent. */
+  readonly gain: number
+  /** The profit of an honest prover beside the player: in wei a day, and in percent of that among honest ones. */
+  readonly honestProfit: number
+  readonly kept: number
+}
+
+/** Runs a market of honest provers once, and returns a function that compares a player with it. */
+export const deviations = Effect.fnUntraced(function*(setting: Setting, given: Trial, [playing, all] = [1, 3]) {
+  const honest = yield* run(trial(setting, { ...given, provers: [provers(setting, all)] }))
+  const usual = Number(honest.provers[0]!.profitPerDay)
+  const others = playing < all ? [provers(setting, all - playing)] : []
+  return Effect.fnUntraced(function*(player: PlayerName): Effect.fn.Return<Deviation> {
+    const group = provers(setting, playing, { player })
+    const outcome = yield* run(trial(setting, { ...given, provers: [group, ...others] }))
+    const [own = NaN, honestProfit = NaN] = outcome.provers.map(({ profitPerDay }) => Number(profitPerDay))
+    return { outcome, gain: 100 * (own - usual) / Math.abs(usual), honestProfit, kept: 100 * honestProfit / usual }
+  })
+})
+
+/** The same for a single player. */
+export const deviation = (
+  setting: Setting,
+  player: PlayerName,
+  given: Trial,
+  of?: [number, number]
+): Effect.Effect<Deviation> => Effect.flatMap(deviations(setting, given, of), (beside) => beside(player))
+
+/** The setting with nodes that send their updates through a relay. */
+export const withRelay = ({ scenario, ...setting }: Setting): Setting => ({
+  ...setting,
+  scenario: { ...scenario, l1: { ...scenario.l1, relay: true } }
+})

@@ -78,12 +78,16 @@ export const deviationChart = Effect.fnUntraced(function*(setting: Setting, titl
 })
 
 const deviations = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Figure> {
-  const ruled = (assignedBlocks: boolean) => ({ ...setting, terms: withRules(setting.terms, { assignedBlocks }) })
+  const rules = { "Open race": {}, "Assigned blocks": { assignedBlocks: true }, "Led runs": { ledRuns: true } }
+  const charts = yield* Effect.forEach(Object.entries(rules), ([title, rule]) => {
+    const terms = withRules(setting.terms, { assignedBlocks: false, ledRuns: false, ...rule })
+    return deviationChart({ ...setting, terms }, title)
+  })
   return {
     title: "What one of three provers gains if it does not share",
     caption: "The base fee is 0.01 gwei, and the rollup has a settlement fund. " +
       "The lone racer has no gossip and no head start, and sends updates of 4 blocks.",
-    charts: [yield* deviationChart(ruled(false), "Open race"), yield* deviationChart(ruled(true), "Assigned blocks")]
+    charts
   }
 })
 

@@ -91,6 +91,7 @@ export interface Market {
   readonly baseFee: BaseFees
   readonly baseline: BaselineName | undefined
   readonly seesPending: boolean
+  readonly hasRelay: boolean
   /** The prover gas that users buy in a block at its price. */
   readonly demand: (block: number, price: bigint) => ProverGas
   /** Seconds of work at speed 1: for a block, for a block at the target on average, and for a merge. */
@@ -252,7 +253,8 @@ export const marketOf = (given: Setting): Market => {
     groups: Array.map(scenario.provers, (_, index) => groupOf(setting, rollup, usualTime, index)),
     baseFee: (second) => BigInt(Math.round(Number(baseFees(second)) * feeFactor(second))),
     baseline: setting.baseline,
-    seesPending: scenario.l1.seesPending,
+    seesPending: scenario.l1.seesPending && !scenario.l1.relay,
+    hasRelay: scenario.l1.relay,
     demand: demandOf(scenario, rollup),
     provingTime: (block, gas) => times[block % times.length]! * partOfTime(gas),
     usualTime,

@@ -48,6 +48,7 @@ const worldOf = (market: Market) => {
     chain: {
       gasPrice: gasPriceAt(market, 0),
       gas: gasOf(market),
+      relay: market.hasRelay,
       proofSystems: [systemOf(market)],
       ...(market.seesPending ? { visibleAfter: Duration.zero } : {})
     }
@@ -60,9 +61,11 @@ const settingsOf = (
   group: Group,
   now: () => number
 ): Omit<OperatorOptions, "name" | "account"> => {
-  const { flagPolicy, reservationPrice, settling, speed, workers } = group
+  const { flagPolicy, player, reservationPrice, settling, speed, workers } = group
   const lasting = (work: number) => Duration.millis(Math.round(1_000 * work / speed))
   const flagging = flagPolicy(0)
+  const sharing = sharingOf(market.rollup.parameters, group.standsBack)
+  const eager = sharing.ledRuns && { ...sharing.ledRuns, leadTime: 0 }
   return {
     proofs: {
       system: systemOf(market),
@@ -80,7 +83,8 @@ const settingsOf = (
     ...settling.claimAtLeast === undefined ? {} : { auditing: { claimAtLeast: settling.claimAtLeast } },
     planning: {
       reservationPrice: Effect.sync(() => ProverPrice.make(reservationPrice(now()))),
-      sharing: sharingOf(market.rollup.parameters, group.standsBack)
+      // A player that takes no proofs leaves no block to a leader.
+      sharing: player.isAlone && !player.takesProofs ? { ...sharing, ledRuns: eager } : sharing
     },
     fees: flagging === undefined ? {} : {
       flagging: {

@@ -14,8 +14,21 @@ export interface Player {
   readonly takesProofs?: boolean
   /** It names itself as the prover of the blocks that it appends to a merged proof (RW-3). */
   readonly renames?: boolean
-  /** It settles only when blocks are late or the others could. It shares one proof after each update, to seem alive. */
+  /**
+   * It settles only when blocks are late or the others could. It shares one proof after each update, to seem alive.
+   * With led runs, it shares none, and settles as soon as L1 allows.
+   */
   readonly withholds?: boolean
+  /** As a leader, it proves one block in so many itself, even if a helper has proven that block. */
+  readonly replacesOneIn?: number
+  /** The blocks of other leaders that it proves. It keeps its proofs of a late run to itself, to settle that run. */
+  readonly takes?: "all" | "late" | "none"
+  /** Its proofs name a new account without a bond each time. */
+  readonly changesNames?: boolean
+  /** Its hints claim the blocks that leaders leave, so that their runs become late. */
+  readonly claimsFalsely?: boolean
+  /** It settles its runs at the end of its lead, so that the next leader has little time. */
+  readonly settlesLate?: boolean
   /** The accounts that one operator registers, each with a bond and a node. Default: 1. */
   readonly registrations?: number
   /** It wants a higher price, whatever the price is. */
@@ -28,6 +41,8 @@ export interface Player {
 
 const hour = 3_600
 
+const outbids = { settling: { headStart: Duration.zero } }
+
 const all = {
   "honest": {},
   "no-head-start": { settling: { headStart: Duration.zero } },
@@ -36,6 +51,13 @@ const all = {
   "gives-none": { isAlone: true, takesProofs: true },
   "renames": { renames: true },
   "withholds": { isAlone: true, withholds: true, settling: { headStart: Duration.zero } },
+  "leads-alone": { ...outbids, replacesOneIn: 1, takes: "none" },
+  "replaces": { ...outbids, replacesOneIn: 1 },
+  "skims": { ...outbids, replacesOneIn: 5 },
+  "grabs": { ...outbids, takes: "all", changesNames: true },
+  "changes-accounts": { ...outbids, replacesOneIn: 1, changesNames: true },
+  "snipes": { ...outbids, takes: "late" },
+  "obstructs": { ...outbids, takes: "late", claimsFalsely: true, settlesLate: true },
   "registers-twice": { registrations: 2 },
   "turns-only": { settling: { when: "turns" } },
   "always-flags": { alwaysFlags: true, keepsSettling: true },
@@ -48,6 +70,7 @@ export type PlayerName = keyof typeof all
 export const players: Readonly<Record<PlayerName, Player>> = all
 
 /** Whether a player needs a changed node, so that only the pure engine plays it. */
-export const needsPureEngine = ({ renames, withholds }: Player): boolean => renames === true || withholds === true
+export const needsPureEngine = ({ renames, replacesOneIn, takes, withholds }: Player): boolean =>
+  [renames, replacesOneIn, takes, withholds].some((change) => change !== undefined)
 
 export const playerNames = Object.keys(all) as ReadonlyArray<PlayerName>

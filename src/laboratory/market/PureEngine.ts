@@ -4,13 +4,16 @@
  */
 import { Effect } from "effect"
 import { BlockRef } from "../../domain/Block.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { Books, type Outcome } from "./Books.ts"
+import { drawsOf } from "./Draws.ts"
 import type { Market } from "./Market.ts"
 import { Chain, slot } from "./pure/Chain.ts"
 import { Deviator } from "./pure/Deviator.ts"
 import { Flagging } from "./pure/Flagging.ts"
 import { Ledger } from "./pure/Ledger.ts"
-import { Network, type World } from "./pure/Network.ts"
+import { type Gossip, LedNode } from "./pure/LedNode.ts"
+import { Network, type Proofs, type World } from "./pure/Network.ts"
 import { Prover } from "./pure/Prover.ts"
 import { Race, type Team } from "./pure/Race.ts"
 import { Redundancy } from "./pure/Redundancy.ts"
@@ -18,22 +21,38 @@ import { Redundancy } from "./pure/Redundancy.ts"
 /** Runs a market to its end, and reports the part that is done, from 0 to 1. */
 export type Engine = (market: Market, onProgress?: (done: number) => void) => Effect.Effect<Outcome>
 
+interface Field {
+  readonly teams: ReadonlyArray<Team>
+  /** Returns all networks, in the order in which they take work in this L1 block. */
+  readonly networks: () => ReadonlyArray<Proofs>
+}
+
 /** Provers that keep proofs to themselves are teams of one, each with a network of its own. */
-const teamsOf = (groups: ReadonlyArray<ReadonlyArray<Prover>>, world: World): ReadonlyArray<Team> => {
+const openField = (groups: ReadonlyArray<ReadonlyArray<Prover>>, world: World): Field => {
   const shared = new Network(groups.flat().filter(({ group }) => group.player.isAlone !== true), world)
-  return groups.flatMap((provers): ReadonlyArray<Team> =>
+  const teams = groups.flatMap((provers): ReadonlyArray<Team> =>
     provers.some(({ group: { player } }) => player.isAlone || player.renames)
       ? provers.map((prover) => ({ provers: [prover], network: new Deviator(prover, shared, world) }))
       : [{ provers, network: shared }]
   )
+  const networks = [...new Set([shared, ...teams.map(({ network }) => network)])]
+  return { teams, networks: () => networks }
+}
+
+/** With led runs, each prover chooses its own proofs. A draw stands in for the rendezvous of helpers. */
+const ledField = (groups: ReadonlyArray<ReadonlyArray<Prover>>, world: World): Field => {
+  const gossip: Gossip = new Map()
+  const teams = groups.flat().map((prover) => ({ provers: [prover], network: new LedNode(prover, gossip, world) }))
+  const draws = drawsOf(world.market.seed, "helpers")
+  const drawn = ({ network }: Team, i: number) => ({ network, rank: draws(world.chain.second * teams.length + i) })
+  return { teams, networks: () => teams.map(drawn).sort((a, b) => a.rank - b.rank).map(({ network }) => network) }
 }
 
 class Run {
   readonly books: Books
   readonly chain: Chain
   readonly #ledger: Ledger
-  readonly #teams: ReadonlyArray<Team>
-  readonly #networks: ReadonlyArray<Network>
+  readonly #field: Field
   readonly #race: Race
   readonly #redundancy: Redundancy
   readonly #flagging: ReadonlyArray<Flagging>
@@ -43,9 +62,8 @@ class Run {
     const chain = this.chain = new Chain(market, books)
     const ledger = this.#ledger = new Ledger(market, chain, books)
     const groups = market.groups.map((group) => group.accounts.map(({ address }) => new Prover(address, group, chain, books)))
-    this.#teams = teamsOf(groups, { market, chain, ledger })
-    this.#networks = [...new Set(this.#teams.flatMap(({ network }) => [network.shared, network]))]
-    this.#race = new Race(this.#teams, market, chain, books)
+    this.#field = (rulesOf(market.rollup.parameters).leadTime ? ledField : openField)(groups, { market, chain, ledger })
+    this.#race = new Race(this.#field.teams, market, chain, books)
     this.#redundancy = new Redundancy(market, chain, books)
     this.#flagging = groups.map((provers) => new Flagging(provers, chain, books))
   }
@@ -54,7 +72,7 @@ class Run {
   next(): void {
     this.chain.advance()
     const blocks = this.#ledger.grow()
-    for (const network of this.#networks) network.work()
+    for (const network of this.#field.networks()) network.work()
     this.#settle()
     this.#redundancy.run()
     for (const flagging of this.#flagging) flagging.run(blocks)
@@ -66,7 +84,7 @@ class Run {
     const won = this.#race.run()
     if (won === undefined) return
     const opened = won.effects.find((effect) => effect._tag === "RedundancyOpened")
-    for (const { network, provers } of this.#teams) {
+    for (const { network, provers } of this.#field.teams) {
       const holder = provers.find(({ address }) => address === opened?.holder)
       if (opened === undefined || holder === undefined) continue
       const update = {
@@ -75,9 +93,9 @@ class Run {
       }
       this.#redundancy.open(opened, update, holder, network)
     }
-    for (const network of this.#networks) network.settle(before, won.proofs)
+    for (const network of this.#field.networks()) network.settle(before, won.proofs)
     for (let number = before + 1; number <= this.chain.state.tip.number; number++) this.#ledger.forget(number)
-    for (const { provers } of this.#teams) for (const prover of provers) prover.claim()
+    for (const { provers } of this.#field.teams) for (const prover of provers) prover.claim()
     this.chain.forgetBefore(this.#redundancy.oldestBlock ?? before)
   }
 }

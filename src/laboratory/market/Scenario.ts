@@ -76,6 +76,10 @@ const L1 = Schema.Struct({
   seesPending: field(
     "Whether a node sees its rivals' pending updates. If not, it may pay for an update that comes too late",
     defaulting(Schema.Boolean, false)
+  ),
+  relay: field(
+    "Whether nodes have `l1.sendUrl`. The relay drops an update that comes too late, and the node pays to cancel it",
+    defaulting(Schema.Boolean, false)
   )
 })
 

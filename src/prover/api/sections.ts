@@ -86,7 +86,7 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
     return {
       activity: explainActivity(activity),
       waits: isWaiting(activity),
-      until: activity._tag === "OthersGoFirst" ? activity.until : activity._tag === "AnotherProversTurn" ? phaseEndsAt : null,
+      until: "until" in activity ? activity.until : activity._tag === "AnotherProversTurn" ? phaseEndsAt : null,
       phase,
       ...turn === null ? { isPhaseUnknown: true } : {},
       phaseEndsAt,

@@ -1,5 +1,6 @@
-/** A planner beside provers that replace its proofs, and with assigned blocks. */
+/** A planner beside provers that replace its proofs, with assigned blocks, and with led runs. */
 import { describe, expect, it } from "vitest"
+import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { blockAtom } from "../../../src/domain/planning/Atom.ts"
 import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
@@ -211,5 +212,120 @@ describe("RW-13: a planner with assigned blocks", () => {
   it("knows that it is left out if it is not registered", () => {
     const planner = assigned(2, {}, [bob, carol])
     expect([planner.isLeftOut, starts(planner, 0), assigned(1).isLeftOut]).toEqual([true, [], false])
+  })
+})
+
+describe("OC-6: led runs", () => {
+  const lead = 24 * minute
+  const stranger = prover(9)
+
+  /** Runs of 8 blocks go round the provers, and the first run's blocks are there. */
+  const led = (order, more = {}, updateBlocks = 8) => {
+    const planner = plannerOf({ ledRuns: { ...noMarketRules, updateBlocks, leadTime: lead / 1_000 } }, more)
+    planner.assign({ order, among: order.length }, 0)
+    grow(planner, 8)
+    return planner
+  }
+  const claims = (planner, who, to, now) => planner.hear({ prover: who, capacity: 1, atoms: [blockAtom(to)], issuedAt: now, expiresAt: now + minute }, now)
+
+  /** This node proves Bob's run, and an update pays it for so many blocks. */
+  const helped = (ownLeaves, now = 2 * minute) => {
+    const planner = led([bob, me])
+    for (let from = 0; from < 8; from++) planner.add(by(from, me), minute, true)
+    settle(planner, 8, now, { provers: [bob], ownLeaves })
+    return planner
+  }
+
+  it("a helper begins what the leader has not begun within a minute", () => {
+    const planner = led([bob, me])
+    planner.add(by(0, bob), 0)
+    expect(starts(planner, 0)).toEqual([])
+    expect(planner.look(0).deadline).toBe(minute)
+    expect(starts(planner, minute)).toEqual([2, 3, 4, 5, 6, 7, 8])
+  })
+
+  it("a leader loses no block to a rival that claims it or proves it first, under any name", () => {
+    const planner = led([me, bob], { capacity: 2 })
+    claims(planner, bob, 1, 0)
+    planner.add(by(1, stranger), 0)
+    expect(starts(planner, 0)).toEqual([1, 2])
+    expect(planner.decide(2 * minute, 0n).stop).toEqual([])
+    for (const from of [0, 1]) planner.add(by(from, me), 2 * minute, true)
+    expect(leavesOf(planner, lead)).toEqual([me, me])
+  })
+
+  it("a leader uses help for the blocks that it has not begun, and in the end for a proof that hangs", () => {
+    const planner = led([me, bob], { capacity: 1 })
+    expect(starts(planner, 0)).toEqual([1])
+    for (const from of [0, 1]) planner.add(by(from, bob), minute)
+    expect(leavesOf(planner, minute)).toEqual([])
+    expect(planner.look(minute).deadline).toBe(lead / 4)
+    expect(leavesOf(planner, lead / 4)).toEqual([bob, bob])
+  })
+
+  it("a leader leaves a block to a helper that has begun it after the first call", () => {
+    const planner = led([me, bob], { capacity: 1 })
+    claims(planner, bob, 1, minute)
+    expect(starts(planner, minute)).toEqual([2])
+  })
+
+  it("in a backlog, only the node's next run comes before that of an absent leader", () => {
+    const planner = led([bob, me], { capacity: 9, maxLeaves: 64 })
+    grow(planner, 64)
+    expect(starts(planner, minute)).toEqual([9, 10, 11, 12, 13, 14, 15, 16, 1])
+  })
+
+  it("a leader makes its own merges, and refuses one that renames its blocks", () => {
+    const planner = led([me, bob], { mergeUpTo: 8, capacity: 1 })
+    for (const from of [0, 1]) planner.add(by(from, me), 2 * minute, true)
+    planner.add(by(0, bob, bob), 2 * minute)
+    planner.add(by(0, me, me), 2 * minute)
+    expect(planner.decide(2 * minute, 0n).start).toMatchObject([{ atom: { kind: "merge", to: 2 } }])
+    expect(leavesOf(planner, lead)).toEqual([me, me])
+  })
+
+  it.each([[3, 0], [5, 0], [6, 0], [7, 0], [6, 2]])("merges complete runs of %i blocks and cross no end (appending %i)", (size, maxAppended) => {
+    const planner = led([me], { mergeUpTo: size, maxAppended, maxLeaves: 64 }, size)
+    grow(planner, 4 * size)
+    planner.add(by(size - 1, me, me), 0)
+    for (let round = 0; round < 20; round++) {
+      for (const { atom } of planner.decide(lead, 0n).start) {
+        planner.add(by(atom.from, ...Array(atom.to - atom.from).fill(me)), lead, true)
+        planner.ended(atom)
+      }
+    }
+    const { completeTo, heaviest } = planner.look(lead).view
+    expect(completeTo).toBe(4 * size)
+    expect(heaviest.map(({ statement }) => statement.to.number)).toEqual(expect.arrayContaining([size, 2 * size, 3 * size]))
+  })
+
+  it.each([
+    ["replaces its proofs", 0, 2 * minute, [bob]],
+    ["misses a few of them", 5, 2 * minute, []],
+    ["may not have sent the update, because its lead was over", 0, lead, []]
+  ])("the node judges a leader that %s", (_, paid, now, shunned) => expect(helped(paid, now).shunned).toEqual(shunned))
+
+  it("the node does without a shunned leader's proofs under any name, and proves its run only when the lead is over", () => {
+    const planner = helped(0)
+    grow(planner, 9, lead)
+    for (const name of [bob, stranger]) planner.add(by(8, name), lead + minute)
+    claims(planner, bob, 9, lead + minute)
+    expect(starts(planner, lead + minute)).toEqual([9])
+    grow(planner, 17, lead)
+    settle(planner, 16, lead + minute)
+    expect([starts(planner, 2 * lead - 1), starts(planner, 2 * lead)]).toEqual([[], [17]])
+
+    planner.add(by(16, me), 2 * lead, true)
+    settle(planner, 17, 2 * lead, { provers: [me], ownLeaves: 1 })
+    expect(planner.shunned, "an absent leader is forgiven").toEqual([])
+  })
+
+  it.each([2 * minute, 20 * minute])("the node forgives at the end of the term, whenever the offence was", (now) => {
+    const planner = helped(0, now)
+    grow(planner, 256, now)
+    settle(planner, 255, now)
+    expect(planner.shunned).toEqual([bob])
+    settle(planner, 256, now)
+    expect(planner.shunned).toEqual([])
   })
 })

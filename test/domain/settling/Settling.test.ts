@@ -274,3 +274,17 @@ describe("FM-7: a node that wants a higher price", () => {
     assert.strictEqual(look(held, 1, { ...given, wants: null }).does, "OthersGoFirst")
   })
 })
+
+describe("ST-12: led runs", () => {
+  const led = (leader: typeof me, endsAt: bigint) => ({ lead: { leader, lastBlock: 2, endsAt }, provers: new Set([other]) })
+
+  it.each<[string, Case, string]>([
+    ["the leader settles the rest of its run at once", { rollup: led(me, 61n), policy: { headStart: 9 } }, "Submit to 2"],
+    ["and still goes first after its lead", { rollup: led(me, 60n), policy: { headStart: 9 } }, "Submit to 2"],
+    ["even if it does not race", { rollup: led(me, 61n), policy: { races: false } }, "Submit to 2"],
+    ["the others wait for it", { rollup: led(other, 61n) }, "AnotherProversRun"],
+    ["also without proofs, so that they see no stall", { rollup: led(other, 61n), proven: 0 }, "AnotherProversRun"],
+    ["after the lead they settle no more than the run", { rollup: led(other, 60n) }, "Submit to 2"],
+    ["and even the first of them waits", { rollup: { lead: led(other, 60n).lead }, policy: { headStart: 9 } }, "OthersGoFirst"]
+  ])("%s", (_, given, expected) => assert.strictEqual(word(decide(given).step), expected))
+})

@@ -5,7 +5,9 @@ import { Option, Result } from "effect"
 import { BlockNumber } from "../../../domain/Amount.ts"
 import { BlockRef } from "../../../domain/Block.ts"
 import { Checkpoint, genesisCheckpoint, type ProverTotals, QuorumCertificate } from "../../../domain/Checkpoint.ts"
+import type { Assignment } from "../../../domain/contracts/Assignment.ts"
 import type { Emission } from "../../../domain/contracts/Emission.ts"
+import { type Lead, leadAt } from "../../../domain/contracts/Lead.ts"
 import { hasFund, rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import type { CheckpointRecord } from "../../../domain/contracts/Registry.ts"
 import { type Event, start, type State, step } from "../../../domain/contracts/Settlement.ts"
@@ -30,6 +32,13 @@ export const systemId = 1
 /** A stand-in for a block's hash: its number. */
 export const hashOf = (number: number): BlockHash => toHex32(BigInt(number)) as BlockHash
 
+/** A checkpoint with a stand-in for its id: its number. To hash every checkpoint takes an eighth of a run's time. */
+class NumberedCheckpoint extends Checkpoint {
+  override get id(): CheckpointId {
+    return this.blockHash as string as CheckpointId
+  }
+}
+
 const stateRoot = StateRoot.make(toHex32(0n))
 const certificate = new QuorumCertificate({ signature: "0x", signers: 1n })
 
@@ -43,6 +52,8 @@ export class Chain {
   state: State
   /** All checkpoints after genesis, oldest first. */
   readonly checkpoints: Array<OpenCheckpoint> = []
+  /** The order of the provers. None joins or leaves during a run. */
+  readonly assignment: Assignment
   readonly #market: Market
   readonly #books: Books
   readonly #credits = new Map<Address, Credits>()
@@ -74,10 +85,20 @@ export class Chain {
     for (const { address } of market.groups.flatMap(({ accounts }) => accounts)) {
       this.call({ _tag: "RegisterProver", sender: address, at: deployedAt, value: parameters.bond })
     }
+    const order = this.state.provers.order.map(({ prover }) => prover)
+    this.assignment = { order, among: order.length }
   }
 
   get at(): bigint {
     return BigInt(this.second)
+  }
+
+  /** The limits of the next update, if its run is led. */
+  get lead(): Lead | undefined {
+    const { assignment, at, state: { parameters, tip: { number: tip, updatedAt } } } = this
+    const since = this.checkpointOf(tip + 1)?.registeredAt
+    if (since === undefined || !rulesOf(parameters).leadTime) return undefined
+    return leadAt(parameters, { tip, updatedAt, since, assignment, inFallback: turnAt(this.state, at).inFallback }, at)
   }
 
   /** What a transaction of so much gas costs in this block. */
@@ -123,7 +144,7 @@ export class Chain {
   /** Registers the checkpoint of a block, and pays the prover fees up to it into the vault. */
   register(number: number, totals: ProverTotals): void {
     const parent = this.checkpoints.at(-1)?.checkpoint ?? this.#genesis
-    const checkpoint = new Checkpoint(
+    const checkpoint = new NumberedCheckpoint(
       {
         parent: parent.id,
         number: BlockNumber.make(number),
@@ -178,6 +199,7 @@ export class Chain {
         holder: turn.holder === zeroAddress ? Option.none() : Option.some(turn.holder),
         endsAt: turn.endsAt === 0n ? Option.none() : Option.some(turn.endsAt)
       },
+      lead: this.lead,
       verifierOn: true,
       updatedAt: tip.updatedAt,
       revertDueAt: null

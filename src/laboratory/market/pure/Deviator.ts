@@ -27,10 +27,6 @@ export class Deviator extends Network {
     this.#provers = all.length
   }
 
-  override get shared(): Network {
-    return this.#shared
-  }
-
   override proofOf(number: number): BlockProof | undefined {
     const { renames, takesProofs } = this.#prover.group.player
     return super.proofOf(number) ?? (renames || takesProofs ? this.#shared.proofOf(number) : undefined)

@@ -41,11 +41,38 @@ const pieceOf = ({ hash, number }: Block): Proof => {
   return { statement: { from, to: { number, hash } } } as Proof
 }
 
+export const proofBy = (prover: Prover, block: Block, doneAt: number): BlockProof => {
+  const { hash: blockHash, proverFees, proverGas } = block
+  return { prover, doneAt, leaf: { blockHash, prover: prover.address, proverFees, proverGas }, piece: pieceOf(block) }
+}
+
+/** Whether a block pays a group's reservation price. */
+export const wants = ({ chain, market }: World, group: Group, block: Block): boolean => {
+  const { at, second, state: { parameters, tip, vault } } = chain
+  const reservationPrice = group.reservationPrice(second)
+  if (reservationPrice === 0n) return true
+  const registeredAt = chain.checkpointOf(block.number)?.registeredAt
+  return passesOver(block, registeredAt === undefined ? undefined : at - registeredAt, {
+    reservationPrice: ProverPrice.make(reservationPrice),
+    shares: parameters.shares,
+    mergeWork: market.system.merges,
+    bonus: parameters,
+    reserve: { amount: vault.protocolReserve, tip: tip.number },
+    minPot: parameters.market?.minPot,
+    fund: { amount: vault.settlementFund, tip: tip.number }
+  }) === undefined
+}
+
 const waitingOf = ({ number, second }: Block): WaitingBlock => ({ number, seenAt: 1_000 * second })
 
 type Start = "started" | "busy" | "unwanted"
 
+/** What the engine needs of the proofs of some provers. */
+export type Proofs = Pick<Network, "hasTimeForTurn" | "proofOf" | "provenFromTip" | "settle" | "work">
+
 export class Network {
+  /** Whether a redundant proof may begin now. */
+  readonly hasTimeForTurn: boolean = true
   protected readonly world: World
   protected readonly assignees: Assignees
   readonly #provers: ReadonlyMap<Address, Prover>
@@ -71,11 +98,6 @@ export class Network {
     this.#workers = provers.flatMap((prover) => prover.workers.map((_, index) => ({ prover, index })))
       .toSorted((a, b) => a.index - b.index)
     this.#standings = new Standings(world.market)
-  }
-
-  /** The network of the provers that share. */
-  get shared(): Network {
-    return this
   }
 
   proofOf(number: number): BlockProof | undefined {
@@ -187,8 +209,8 @@ export class Network {
     if (assignee === undefined) return this.#startAmong(block, this.#wanting(block))
 
     const own = this.#provers.get(assignee)
-    const wants = own !== undefined && this.#wanting(block).includes(own.group)
-    if (wants && this.#startAmong(block, [own.group], own) === "started") return "started"
+    const isWanted = own !== undefined && this.#wanting(block).includes(own.group)
+    if (isWanted && this.#startAmong(block, [own.group], own) === "started") return "started"
     const [waiting, now] = [waitingOf(block), 1_000 * this.world.chain.second]
     if (now < this.assignees.opensAt(waiting)) return "unwanted"
     this.assignees.review([waiting], now)
@@ -204,31 +226,14 @@ export class Network {
     const worker = this.#choose(isWilling, from)
     if (worker === undefined) return "busy"
     const { index, prover } = worker
-    const { hash: blockHash, number, proverFees, proverGas } = block
+    const { number, proverGas } = block
     const doneAt = prover.prove(market.provingTime(number, proverGas), from, index)
-    const leaf = { blockHash, prover: prover.address, proverFees, proverGas }
-    this.receive(number, { prover, doneAt, leaf, piece: pieceOf(block) })
+    this.receive(number, proofBy(prover, block, doneAt))
     return "started"
   }
 
   #wanting(block: Block): ReadonlyArray<Group> {
-    return this.#present.filter((group) => this.#wants(group, block))
-  }
-
-  #wants(group: Group, block: Block): boolean {
-    const { at, second, state: { parameters, tip, vault } } = this.world.chain
-    const reservationPrice = group.reservationPrice(second)
-    if (reservationPrice === 0n) return true
-    const registeredAt = this.world.chain.checkpointOf(block.number)?.registeredAt
-    return passesOver(block, registeredAt === undefined ? undefined : at - registeredAt, {
-      reservationPrice: ProverPrice.make(reservationPrice),
-      shares: parameters.shares,
-      mergeWork: this.world.market.system.merges,
-      bonus: parameters,
-      reserve: { amount: vault.protocolReserve, tip: tip.number },
-      minPot: parameters.market?.minPot,
-      fund: { amount: vault.settlementFund, tip: tip.number }
-    }) === undefined
+    return this.#present.filter((group) => wants(this.world, group, block))
   }
 
   /** The next worker in turn that is free at a time, or else the first one that becomes free before this L1 block. */

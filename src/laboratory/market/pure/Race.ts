@@ -7,9 +7,10 @@ import type { Emission } from "../../../domain/contracts/Emission.ts"
 import { type CreditLine, earningsOf, updateCredits } from "../../../domain/contracts/UpdateRewards.ts"
 import { gasOfLostRace, gasOfUpdate, shapeOf, type UpdateShape } from "../../../domain/fees/ReceiptGas.ts"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
+import { emptyGas } from "../../../domain/outbox/TransactionSize.ts"
 import { remembered } from "../../../domain/Remembered.ts"
 import { afterRace, startsYielded } from "../../../domain/settling/LostRaces.ts"
-import { headStartsBehind, heldBack, leastHeadStart, released } from "../../../domain/settling/RaceOrder.ts"
+import { headStartsBehind, heldBack, leastHeadStart, released, startsInRun } from "../../../domain/settling/RaceOrder.ts"
 import { decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type Submit } from "../../../domain/settling/Settling.ts"
 import { chooseUpdate, type UpdateChoice } from "../../../domain/settling/UpdateChoice.ts"
 import type { UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
@@ -18,13 +19,13 @@ import { type Draws, drawsOf } from "../Draws.ts"
 import type { Market } from "../Market.ts"
 import { type Chain, slot, systemId } from "./Chain.ts"
 import { multiplierNow } from "./Flagging.ts"
-import type { BlockProof, Network } from "./Network.ts"
+import type { BlockProof, Proofs } from "./Network.ts"
 import type { Prover } from "./Prover.ts"
 
 /** Provers with the same settings and the same proofs. They decide alike, except for the holder of a turn. */
 export interface Team {
   readonly provers: ReadonlyArray<Prover>
-  readonly network: Network
+  readonly network: Proofs
 }
 
 interface Settler extends Team {
@@ -116,7 +117,9 @@ export class Race {
         continue
       }
       prover.payFor(this.#market.mergeTime)
-      prover.send(weight, bid.success, winner && gasOfLostRace(this.#market.gas, shapeIn(plan)))
+      // A relay drops the loser's update. The node then frees its nonce with an empty transaction.
+      const lostGas = this.#market.hasRelay ? emptyGas : gasOfLostRace(this.#market.gas, shapeIn(plan))
+      prover.send(weight, bid.success, winner && lostGas)
       if (winner !== undefined) this.#books.counts.lostRaces++
       prover.lostRaces = afterRace(prover.lostRaces, winner === undefined, 1_000 * this.#chain.second)
       winner ??= { ...racer, plan, proofs: racer.proofs.slice(0, plan.pieces.length) }
@@ -176,7 +179,7 @@ export class Race {
   /** When each prover would send the update. The order of the race begins at a place that is drawn for each tip. */
   #racersOf(proposal: Proposal): ReadonlyArray<Racer> {
     const { atAnyPrice, proofs, provers } = proposal
-    const { second, state: { parameters, tip } } = this.#chain
+    const { lead, second, state: { parameters, tip } } = this.#chain
     const earliest = Math.max(second - slot + noticeTime, ...proofs.map(({ doneAt }) => doneAt))
     const { headStart: given } = provers[0]!.group.settling
     const headStart = leastHeadStart(parameters, given && Duration.toMillis(given), atAnyPrice) / 1_000
@@ -190,7 +193,8 @@ export class Race {
       const isReleased = ready.isHeld && prover.canSend && Result.isSuccess(this.#choose(proposal, prover).bid)
       prover.ready = isReleased ? released(ready, earliest) : ready
       const starts = headStartsBehind(before) + startsYielded(parameters, prover.lostRaces, all, 1_000 * second)
-      const sendsAt = Math.max(earliest, prover.ready.at + starts * headStart) + moment * tie
+      const wait = startsInRun(lead, prover.address, starts) * headStart
+      const sendsAt = Math.max(earliest, prover.ready.at + wait) + moment * tie
       return { ...proposal, prover, sendsAt }
     })
   }

@@ -9,17 +9,20 @@ import type { Leaf } from "../../../domain/Proof.ts"
 import { worthBeforeProving } from "../../../domain/settling/RedundantProof.ts"
 import type { Books } from "../Books.ts"
 import type { Market } from "../Market.ts"
-import { type Chain, systemId } from "./Chain.ts"
-import type { Network } from "./Network.ts"
+import { type Chain, slot, systemId } from "./Chain.ts"
+import type { Proofs } from "./Network.ts"
 import type { Prover } from "./Prover.ts"
 
 interface OpenTurn {
   readonly holder: Prover
+  readonly network: Proofs
   readonly transition: StatedTransition
   readonly closesAt: number
   readonly prize: bigint
-  /** The blocks that the holder has yet to prove. Undefined once it has begun. */
-  missing: ReadonlyArray<{ readonly number: number; readonly gas: bigint }> | undefined
+  /** The blocks that the holder has yet to begin. */
+  readonly missing: Array<{ readonly number: number; readonly gas: bigint }>
+  /** When the proofs that it has begun are done. Undefined until it has decided to use the turn. */
+  provenAt?: number
   looksAt: number
 }
 
@@ -48,7 +51,7 @@ export class Redundancy {
     opened: Extract<Emission, { readonly _tag: "RedundancyOpened" }>,
     { from, leaves }: { readonly from: BlockRef; readonly leaves: ReadonlyArray<Leaf> },
     holder: Prover,
-    network: Network
+    network: Proofs
   ): void {
     const { at, second, state: { parameters } } = this.#chain
     // The market has one proof system.
@@ -65,7 +68,8 @@ export class Redundancy {
     if (prize === 0n) return
     const missing = leaves.map(({ proverGas }, i) => ({ number: from.number + 1 + i, gas: proverGas }))
       .filter(({ number }) => network.proofOf(number)?.prover !== holder)
-    this.#turns.push({ holder, transition, closesAt: Number(opened.closesAt), prize, missing, looksAt: second })
+    const closesAt = Number(opened.closesAt)
+    this.#turns.push({ holder, network, transition, closesAt, prize, missing, looksAt: second })
   }
 
   /** Lets the holders work on their turns in this L1 block. */
@@ -75,26 +79,37 @@ export class Redundancy {
     this.#turns = this.#turns.filter((turn) => second <= turn.closesAt && (!isDue(turn) || this.#look(turn) === "open"))
   }
 
+  /** Begins as many proofs as the holder has time for. A worker may have become free since the last L1 block. */
+  #prove(turn: OpenTurn): "open" {
+    const [{ holder, missing, network }, { second }] = [turn, this.#chain]
+    const from = turn.provenAt === undefined ? second : second - slot
+    turn.provenAt ??= second
+    while (missing.length > 0 && network.hasTimeForTurn) {
+      const { gas, number } = missing.shift()!
+      turn.provenAt = Math.max(turn.provenAt, holder.prove(this.#market.provingTime(number, gas), from))
+    }
+    if (missing.length === 0) turn.looksAt = turn.provenAt
+    return "open"
+  }
+
   #look(turn: OpenTurn): "open" | "used" {
-    const { holder, missing, prize, transition } = turn
+    const { holder, missing, prize, provenAt, transition } = turn
+    if (provenAt !== undefined && missing.length > 0) return this.#prove(turn)
     const { at, second } = this.#chain
-    const { gas, mergeTime, provingTime, system } = this.#market
+    const { gas, mergeTime, system } = this.#market
     const blocks = transition.leaves.length
     const { flagPolicy, reservationPrice } = holder.group
     const costPerGas = flagPolicy(second)?.costPerGas ?? reservationPrice(second)
-    const worth = missing === undefined ? prize : worthBeforeProving(transition, prize, costPerGas)
+    const worth = provenAt !== undefined ? prize : worthBeforeProving(transition, prize, costPerGas)
     const transaction = { kind: "redundant", gas: redundantGas(gas, blocks), worth } as const
     const bid = holder.offer(transaction)
     if (bid === undefined) {
       turn.looksAt = second + restTime
       return "open"
     }
-    if (missing !== undefined) {
-      const doneAt = missing.map(({ gas, number }) => holder.prove(provingTime(number, gas), second))
+    if (provenAt === undefined) {
       holder.payFor(blocks * mergeTime)
-      turn.missing = undefined
-      turn.looksAt = Math.max(second, ...doneAt)
-      return "open"
+      return this.#prove(turn)
     }
     const provers = transition.leaves.map(() => holder.address)
     const redundancy = { transition, system: systemId, provers, mergers: system.merges ? provers.slice(1) : [] }

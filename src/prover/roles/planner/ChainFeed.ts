@@ -2,6 +2,7 @@
  * Feeds the planner with the ledger's blocks, and with L1's tip and checkpoints.
  */
 import { Effect, type Scope, Semaphore } from "effect"
+import { L1 } from "../../../chains/l1/L1.ts"
 import { CheckedReader } from "../../../chains/ledger/CheckedReader.ts"
 import type { LedgerSource } from "../../../chains/ledger/LedgerSource.ts"
 import { BlockNumber } from "../../../domain/Amount.ts"
@@ -15,6 +16,7 @@ import { certifiedBlocks, type L1View } from "../watcher/CheckpointWatcher.ts"
 import type { Planning } from "./Planning.ts"
 
 interface Sources {
+  readonly l1: L1["Service"]
   readonly store: Store["Service"]
   readonly proofs: ProofSystem["Service"]
   readonly reader: CheckedReader
@@ -47,12 +49,12 @@ export class ChainFeed {
     this.#sources = sources
   }
 
-  static make(planning: Planning): Effect.Effect<ChainFeed, never, LedgerSource | Store | ProofSystem | Scope.Scope> {
+  static make(planning: Planning): Effect.Effect<ChainFeed, never, L1 | LedgerSource | Store | ProofSystem | Scope.Scope> {
     const reader = CheckedReader.make({
       from: () => BlockNumber.make(planning.parts.planner.tip.number + 1),
       onChange: (change, chain) => applyChange(planning.parts, change, chain)
     })
-    const sources = Effect.all({ store: Store, proofs: ProofSystem, reader })
+    const sources = Effect.all({ l1: L1, store: Store, proofs: ProofSystem, reader })
     return Effect.map(sources, (made) => new ChainFeed(planning, made))
   }
 
@@ -100,8 +102,17 @@ export class ChainFeed {
     yield* this.#sources.reader.hear(certifiedBlocks(view))
     if (planner.hashAt(tip.number) === tip.hash) planner.hearPayments(payments, now)
     if (tip.hash !== planner.tip.hash) yield* this.#moveTip(view)
-    planner.assign(assignment, now)
+    yield* this.#followRules(view)
+    planner.assign(assignment, now, view.leaders)
     yield* pace.soon
+  })
+
+  /** A successor can switch led runs on or off (ST-10). If L1 does not answer, the next view asks again. */
+  readonly #followRules = Effect.fnUntraced(function*(this: ChainFeed, view: L1View) {
+    const { deployedRules } = this.#sources.l1
+    if (!view.predecessors || deployedRules === undefined) return
+    const rules = yield* Effect.orElseSucceed(deployedRules, () => undefined)
+    if (rules !== undefined && this.#planning.planner.follow(rules)) yield* this.startAt(view)
   })
 
   readonly #moveTip = Effect.fnUntraced(function*(this: ChainFeed, view: L1View) {

@@ -2,7 +2,7 @@
  * Performs the planner's decisions: asks the pool for proofs, cancels them, keeps the results, and
  * publishes the view.
  */
-import { Effect, FiberMap, PubSub, Schema, type Scope, SubscriptionRef } from "effect"
+import { Effect, FiberMap, PubSub, Schema, type Scope, Semaphore, SubscriptionRef } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
 import type { BlockRef } from "../../../domain/Block.ts"
 import type { Condition } from "../../../domain/Condition.ts"
@@ -67,6 +67,8 @@ interface Parts {
 
 export class Planning {
   readonly parts: Parts
+  /** Of the redundant proofs that wait for a worker, only the first one polls. */
+  readonly #turnLine = Semaphore.makeUnsafe(1)
   #failuresInRow = 0
 
   constructor(parts: Parts) {
@@ -122,10 +124,12 @@ export class Planning {
       asked.leave(block)
       return pace.now
     })
-    return Effect.acquireUseRelease(begin, () => pool.proveBlock({ block, system }), () => {
-      planner.endTurn(block.number)
-      return pace.now
-    })
+    const end = Effect.andThen(Effect.sync(() => planner.endTurn(block.number)), pace.now)
+    const inLine = this.#turnLine.withPermit(Effect.gen(function*() {
+      while (!planner.hasTimeForTurn) yield* Effect.sleep("1 second")
+      yield* Effect.acquireRelease(begin, () => end)
+    }))
+    return Effect.scoped(Effect.andThen(inLine, () => pool.proveBlock({ block, system })))
   }
 
   /** Plans now, and then whenever a plan is due. */

@@ -3,7 +3,10 @@
  */
 import { Clock, Effect, Option } from "effect"
 import { L1, type L1Unavailable, systemIdOf } from "../../../chains/l1/L1.ts"
+import { ifLed } from "../../../chains/l1/RollupState.ts"
 import type { Rollup } from "../../../chains/l1/RollupView.ts"
+import { parametersInOffice } from "../../../chains/l1/RulesInOffice.ts"
+import { type Lead, leadAt } from "../../../domain/contracts/Lead.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import { epochOf, multiplierIn, quietSignal } from "../../../domain/fees/FeeSignal.ts"
 import { type Flagging, wantsRaise } from "../../../domain/fees/FlagPolicy.ts"
@@ -37,6 +40,12 @@ const stillHolds = ({ askedAt, causes, turn }: KnownTurn, rollup: Rollup): boole
   })
 }
 
+const leadIn = (seen: Rollup, { inFallback }: Turn, parameters: ProtocolParameters): Lead | undefined => {
+  const { beyond: [oldest], block: { timestamp }, tip, updatedAt } = seen
+  const facts = { tip: tip.number, updatedAt, assignment: ifLed(seen), inFallback }
+  return oldest && leadAt(parameters, { ...facts, since: oldest.registeredAt }, timestamp)
+}
+
 export class FactReader {
   /** The state of this node's flag, if the node holds updates back for a higher price (FM-7). `null` without a cost. */
   flagging: Flagging | null | undefined
@@ -59,7 +68,8 @@ export class FactReader {
       const askTurn = this.#askTurn
       this.#known = { turn: yield* askTurn, causes: causesOf(seen), askedAt: timestamp }
     }
-    const chain = { timestamp, tip, open: checkpoints, settled: behind, updatedAt, revertDueAt }
+    const lead = leadIn(seen, this.#known.turn, yield* parametersInOffice(yield* L1, seen, this.#parameters))
+    const chain = { timestamp, tip, lead, open: checkpoints, settled: behind, updatedAt, revertDueAt }
     const verifierOn = !switchedOff.includes(systemIdOf(yield* L1, (yield* ProofSystem).id))
     return {
       now: yield* uptime,

@@ -195,8 +195,10 @@ const hearEnd = Effect.fnUntraced(function*(loop: SettlerLoop, ended: Ended, sho
   if (succeeded) yield* show({ lastSettled: outgoing.block })
   const events = (yield* (yield* RollupView).present).updates.map(({ event }) => event)
   const won = events.some(({ at }) => outgoing.variants.some(({ hash }) => hash === at.transaction))
-  if (succeeded && hasFund((yield* SettlerOptions).parameters)) loop.countRace(won, yield* uptime)
   const rival = events.findLast(({ from }) => outgoing.key.startsWith(from.hash))
+  // A relay drops an update that has lost. Its cancellation still costs gas.
+  const hasRaced = succeeded || rival !== undefined
+  if (hasRaced && hasFund((yield* SettlerOptions).parameters)) loop.countRace(won, yield* uptime)
   if (won || rival === undefined || paid === 0n) return
   const { newest: { hash: transaction }, subject } = outgoing
   const facts = { subject, winner: rival.submitter, cost: exactEther(paid), transaction }

@@ -107,7 +107,7 @@ export class SettlerLoop {
     return ended
   }
 
-  /** Counts an update that L1 has included. It has won if it moved the tip. */
+  /** Counts an update that has ended. It has won if it moved the tip. */
   countRace(won: boolean, now: number): void {
     this.#memory = { ...this.#memory, lostRaces: afterRace(this.#memory.lostRaces, won, now) }
   }

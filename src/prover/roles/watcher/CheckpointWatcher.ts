@@ -9,7 +9,7 @@ import { Checkpoint } from "../../../domain/Checkpoint.ts"
 import { Assignment } from "../../../domain/contracts/Assignment.ts"
 import { Address, TransactionHash } from "../../../domain/Hash.ts"
 import type { CertifiedBlock } from "../../../domain/planning/CheckedChain.ts"
-import { ifAssigned, type SeenUpdate } from "../../../chains/l1/RollupState.ts"
+import { ifAssigned, ifLed, type SeenUpdate } from "../../../chains/l1/RollupState.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
 import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
 import type { RoleTransport } from "../../rpc/RoleTransport.ts"
@@ -92,7 +92,11 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   /** Whom the newest updates paid for their blocks, and for how many they paid this node. */
   payments: Schema.optionalKey(Schema.Array(LeafPayments)),
   /** The assignees of the blocks beyond the tip, if the rollup assigns blocks (RW-13). */
-  assignment: Schema.optionalKey(Assignment)
+  assignment: Schema.optionalKey(Assignment),
+  /** The leaders of their runs, if the rollup's runs are led (ST-12). */
+  leaders: Schema.optionalKey(Assignment),
+  /** How many state updates there were before the one in office (ST-10). */
+  predecessors: Schema.optionalKey(Schema.Int)
 }) {}
 
 /** The blocks that validators have certified, from the tip on, oldest first. */
@@ -156,7 +160,9 @@ export class CheckpointWatcher extends Context.Service<CheckpointWatcher, RoleSh
               disbelieved,
               protocolReserve: books.protocolReserve,
               settlementFund: books.settlementFund ?? 0n,
-              assignment: ifAssigned(rest)
+              assignment: ifAssigned(rest),
+              leaders: ifLed(rest),
+              predecessors: rest.predecessors
             }))
       })
     })

@@ -1,0 +1,141 @@
+/**
+ * Decides who proves the blocks of a led run (ST-12, OC-6). Times are in milliseconds, by the node's own clock.
+ *
+ * L1 lets a run's leader choose the proofs, and pays whoever made them. If leaders shared out their runs evenly, a
+ * rival could prove every block first, under any number of names, and give nothing back. So a leader has the first
+ * call on the work of its run. The others are helpers: they prove what the leader has not begun, and are paid for it.
+ *
+ * A leader can still replace its helpers' proofs. A node then shuns that leader: it proves nothing for the leader,
+ * and prefers any other proof to the leader's. To the shunned node, that looks like replacing, so it answers in kind.
+ * If each node forgave at a time of its own, one lost connection would start a feud without end. So all nodes forgive
+ * at the same block.
+ *
+ * Example, with a lead of 24 minutes. A leads blocks 65 to 128, and has not begun block 70 after a minute. So B proves
+ * it, and 15 more. A's update pays B for none. B leaves A's later runs alone until block 3,072, where the term ends.
+ */
+import { type Assignment, noAssignment } from "../contracts/Assignment.ts"
+import { leaderOf } from "../contracts/Lead.ts"
+import type { MarketRules } from "../contracts/MarketRules.ts"
+import type { Address } from "../Hash.ts"
+
+/** A block's proof, or a merge that ends with the block. */
+export interface LedWork {
+  readonly number: number
+  /** When the node first saw the block. */
+  readonly seenAt: number
+  /** Since when the work can be done. A merge needs the proofs of its blocks. */
+  readonly readyAt: number
+}
+
+/** Another prover's proof of some work. */
+export interface Offer extends LedWork {
+  /** The provers of those of its blocks' proofs that the node does not use yet. */
+  readonly provers: ReadonlyArray<Address>
+  /** How far the node is without it. */
+  readonly rival: "none" | "running" | "done"
+}
+
+/** The number of this node's proofs for a leader, and of those that L1 paid for. */
+export interface Help {
+  readonly proofs: number
+  readonly paid: number
+}
+
+/** In parts of the lead: the first call, and the longest time for which a node does without a proof that it needs. */
+const [firstCall, longestRefusal] = [1 / 24, 1 / 4]
+
+/** A leader is shunned for so many replaced proofs, if they are this part of all. Fewer can be ordinary duplicates. */
+const evidence = { proofs: 8, part: 1 / 4 }
+
+/** In a term, each prover leads so many runs. */
+const roundsInTerm = 16
+
+const noHelp: Help = { proofs: 0, paid: 0 }
+
+const isAbused = ({ paid, proofs }: Help): boolean => proofs - paid >= Math.max(evidence.proofs, evidence.part * proofs)
+
+const roundUp = (number: number, step: number): number => Math.ceil(number / step) * step
+
+export class Leaders {
+  assignment: Assignment = noAssignment
+  readonly rules: MarketRules
+  readonly #me: Address
+  readonly #leadTime: number
+  /** The help that each leader has had in the term that ends with `lastBlock`. */
+  #term = { lastBlock: 0, help: new Map<Address, Help>() }
+
+  constructor(me: Address, rules: MarketRules) {
+    this.#me = me
+    this.rules = rules
+    this.#leadTime = 1_000 * (rules.leadTime ?? 0)
+  }
+
+  of(number: number): Address | undefined {
+    return leaderOf(this.assignment, this.rules.updateBlocks, number)
+  }
+
+  /** The last block of a block's run. */
+  endOf(number: number): number {
+    return roundUp(number, this.rules.updateBlocks)
+  }
+
+  /** The last block at which the node's own work comes before help. In a backlog, help must not wait for ever. */
+  ownFirstTo(tip: number): number {
+    return this.endOf(tip + 1) + this.rules.updateBlocks
+  }
+
+  /** Whether the node needs its workers for its own run. Redundant proofs wait meanwhile (RW-4). */
+  isBusy(tip: number, head: number): boolean {
+    return head > tip && this.of(head) === this.#me
+  }
+
+  /** Whether the node shuns a prover at a block. Any account without a bond may be a shunned leader's new name. */
+  shuns(prover: Address, number: number): boolean {
+    const { help, lastBlock } = this.#term
+    if (number > lastBlock || prover === this.#me) return false
+    if (this.assignment.order.includes(prover)) return isAbused(help.get(prover) ?? noHelp)
+    return [...help.values()].some(isAbused)
+  }
+
+  /** The end of the leader's first call. */
+  opensAt({ readyAt }: LedWork): number {
+    return Math.ceil(readyAt + firstCall * this.#leadTime)
+  }
+
+  /** The time from which this node may begin some work. It takes over even a shunned leader's run in the end. */
+  beginsAt(work: LedWork): number {
+    const leader = this.of(work.number) ?? this.#me
+    if (leader === this.#me) return -Infinity
+    return Math.max(this.opensAt(work), this.shuns(leader, work.number) ? work.seenAt + this.#leadTime : -Infinity)
+  }
+
+  /** The time from which this node uses another prover's proof. */
+  usesAt(offer: Offer): number {
+    const { number, provers, readyAt, rival } = offer
+    const leader = this.of(number)
+    const isShunned = provers.some((prover) => prover !== leader && this.shuns(prover, number))
+    if (leader !== this.#me && !isShunned) return -Infinity
+    if (rival === "done") return Infinity
+    return isShunned || rival === "running" ? readyAt + longestRefusal * this.#leadTime : this.opensAt(offer)
+  }
+
+  /** Judges the leader of an update that begins with a block. */
+  judge({ number, seenAt }: Pick<LedWork, "number" | "seenAt">, { paid, proofs }: Help, now: number): void {
+    const leader = this.of(number) ?? this.#me
+    if (leader === this.#me || proofs === 0) return
+    if (number > this.#term.lastBlock) this.#term = { lastBlock: this.#termEnd(number), help: new Map() }
+    const { help } = this.#term
+    // After the lead, any account may have sent the update, even to frame the leader.
+    if (now >= seenAt + this.#leadTime) {
+      // The leader needs help after all, and users would wait for each of its runs.
+      if (2 * paid > proofs) help.delete(leader)
+      return
+    }
+    const before = help.get(leader) ?? noHelp
+    help.set(leader, { paid: before.paid + paid, proofs: before.proofs + proofs })
+  }
+
+  #termEnd(number: number): number {
+    return roundUp(number, roundsInTerm * this.assignment.order.length * this.rules.updateBlocks)
+  }
+}

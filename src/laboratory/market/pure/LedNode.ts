@@ -1,0 +1,164 @@
+/**
+ * One prover's proofs in a rollup with led runs. This stands in for a planner and its gossip: all provers learn at
+ * once of each proof that is begun in public. The node's own `Leaders` decides what the prover begins and uses, unless
+ * its player has changed the node.
+ */
+import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
+import { type Address, zeroAddress } from "../../../domain/Hash.ts"
+import { Leaders, type LedWork } from "../../../domain/planning/Leaders.ts"
+import type { Player } from "../Players.ts"
+import { slot } from "./Chain.ts"
+import { type BlockProof, proofBy, type Proofs, wants, type World } from "./Network.ts"
+import type { Prover } from "./Prover.ts"
+
+/** What the provers have heard of each unsettled block's proofs. */
+export type Gossip = Map<number, ReadonlyArray<{ readonly name: Address; readonly proof: BlockProof }>>
+
+/** A false claim keeps others off for the time of so many proofs: see `domain/planning/Peers.ts`. */
+const believedProofs = 3
+
+/** A player that waits for the end of a lead acts so many seconds before it. */
+const lastMoment = 5 * slot
+
+export class LedNode implements Proofs {
+  readonly #prover: Prover
+  readonly #player: Player
+  readonly #world: World
+  readonly #gossip: Gossip
+  readonly #leaders: Leaders
+  /** The seconds for which other players' false claims delay this prover's help. */
+  readonly #heldUp: number
+  readonly #made = new Map<number, BlockProof>()
+  /** The blocks that the prover may still prove, oldest first: in its own runs, and in the others. */
+  readonly #open = { own: new Set<number>(), others: new Set<number>() }
+  /** The proofs that the prover has chosen for the blocks after the tip. */
+  #chosen: Array<BlockProof> = []
+  #nextBlock = 1
+
+  constructor(prover: Prover, gossip: Gossip, world: World) {
+    const { groups, rollup, usualTime } = world.market
+    this.#prover = prover
+    this.#player = prover.group.player
+    this.#world = world
+    this.#gossip = this.#player.isAlone && !this.#player.takesProofs ? new Map() : gossip
+    this.#leaders = new Leaders(prover.address, rulesOf(rollup.parameters))
+    this.#leaders.assignment = world.chain.assignment
+    const isDeceived = groups.some((group) => group !== prover.group && group.player.claimsFalsely)
+    this.#heldUp = isDeceived ? believedProofs * usualTime : 0
+  }
+
+  get hasTimeForTurn(): boolean {
+    const { chain, ledger } = this.#world
+    return this.#hasWorker && !this.#leaders.isBusy(chain.state.tip.number, ledger.head)
+  }
+
+  proofOf(number: number): BlockProof | undefined {
+    return this.#made.get(number)
+  }
+
+  provenFromTip(most: number): ReadonlyArray<BlockProof> {
+    const { chain } = this.#world
+    while (this.#chosen.length < most) {
+      const proof = this.#choose(chain.state.tip.number + 1 + this.#chosen.length)
+      if (proof === undefined) break
+      this.#chosen.push(proof)
+    }
+    const waits = this.#player.settlesLate && chain.second < Number(chain.lead?.endsAt ?? 0) - lastMoment
+    return waits ? [] : this.#chosen
+  }
+
+  work(): void {
+    const [{ chain: { second, state }, ledger }, { group }] = [this.#world, this.#prover]
+    for (; this.#nextBlock <= ledger.head; this.#nextBlock++) {
+      this.#open[this.#leads(this.#nextBlock) ? "own" : "others"].add(this.#nextBlock)
+    }
+    if (group.isAway(second)) return
+    this.#begin(this.#open.own, this.#leaders.ownFirstTo(state.tip.number))
+    this.#begin(this.#open.others)
+    this.#begin(this.#open.own)
+  }
+
+  settle(from: number, proofs: ReadonlyArray<BlockProof>): void {
+    const [{ second }, { address, group }] = [this.#world.chain, this.#prover]
+    const made = proofs.filter((_, i) => (this.#made.get(from + 1 + i)?.doneAt ?? Infinity) <= second)
+    const help = { proofs: made.length, paid: made.filter(({ leaf }) => leaf.prover === address).length }
+    if (group.standsBack) this.#leaders.judge(this.#workOf(from + 1), help, 1_000 * second)
+    for (let number = from + 1; number <= from + proofs.length; number++) {
+      for (const each of [this.#made, this.#gossip, this.#open.own, this.#open.others]) each.delete(number)
+    }
+    this.#chosen = []
+  }
+
+  get #hasWorker(): boolean {
+    return this.#prover.workers.some((freeAt) => freeAt <= this.#world.chain.second)
+  }
+
+  #leads(number: number): boolean {
+    return this.#leaders.of(number) === this.#prover.address
+  }
+
+  /** Whether the player settles no other prover's proof of a block. */
+  #replaces(number: number): boolean {
+    const { replacesOneIn } = this.#player
+    return replacesOneIn !== undefined && number % replacesOneIn === 0 && this.#leads(number)
+  }
+
+  #workOf(number: number): LedWork {
+    const seenAt = 1_000 * this.#world.ledger.block(number).second
+    return { number, seenAt, readyAt: seenAt }
+  }
+
+  /** The second from which the prover begins a block. Infinity if it never will. */
+  #beginsAt(number: number): number {
+    const [{ chain, market }, leaders, work] = [this.#world, this.#leaders, this.#workOf(number)]
+    const { isAlone, takesProofs, takes = isAlone && !takesProofs ? "all" : undefined } = this.#player
+    const leads = this.#leads(number)
+    if (takes === "all" || this.#replaces(number) || (leads && 1_000 * chain.second < leaders.opensAt(work))) return 0
+    if (takes === "none" && !leads) return Infinity
+    if (takes === "late" && !leads) {
+      const { updateBlocks, updateInterval } = rulesOf(market.rollup.parameters)
+      return (leaders.endOf(number) - updateBlocks) * market.blockTime + updateInterval
+    }
+    const heard = this.#gossip.get(number) ?? []
+    const isTaken = heard.some(({ name }) => name === leaders.of(number) || !leaders.shuns(name, number))
+    return isTaken ? Infinity : leaders.beginsAt(work) / 1_000 + this.#heldUp
+  }
+
+  /** Gives open blocks to the free workers. */
+  #begin(open: Set<number>, last = Infinity): void {
+    const { chain: { second }, ledger } = this.#world
+    for (const number of open) {
+      if (number > last || !this.#hasWorker) return
+      const beginsAt = this.#beginsAt(number)
+      const begins = beginsAt <= second && wants(this.#world, this.#prover.group, ledger.block(number))
+      if (begins) this.#prove(number, beginsAt)
+      if (begins || beginsAt === Infinity) open.delete(number)
+    }
+  }
+
+  #prove(number: number, beginsAt: number): void {
+    const [{ chain, ledger, market }, prover] = [this.#world, this.#prover]
+    const { changesNames, isAlone, takes } = this.#player
+    const block = ledger.block(number)
+    const from = Math.max(beginsAt, block.second, chain.second - slot)
+    const proof = proofBy(prover, block, prover.prove(market.provingTime(number, block.proverGas), from))
+    this.#made.set(number, proof)
+    if (isAlone || (takes === "late" && !this.#leads(number))) return
+    // The zero address has no bond and never leads, so it stands for any new account.
+    const name = changesNames ? zeroAddress : prover.address
+    this.#gossip.set(number, [...this.#gossip.get(number) ?? [], { name, proof }])
+  }
+
+  /** The finished proof that the prover would settle. */
+  #choose(number: number): BlockProof | undefined {
+    const [{ chain: { second }, market }, own] = [this.#world, this.#made.get(number)]
+    if (own !== undefined && own.doneAt <= second) return own
+    if (this.#replaces(number) || (this.#player.takes === "late" && !this.#leads(number))) return undefined
+    const rival = own === undefined ? "none" : "running"
+    const usesAt = (name: Address): number => this.#leaders.usesAt({ ...this.#workOf(number), provers: [name], rival })
+    const found = this.#gossip.get(number)
+      ?.find(({ name, proof }) => proof.doneAt <= second && usesAt(name) <= 1_000 * second)
+    if (found === undefined || !this.#player.renames || !market.system.merges) return found?.proof
+    return { ...found.proof, leaf: { ...found.proof.leaf, prover: this.#prover.address } }
+  }
+}
