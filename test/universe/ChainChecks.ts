@@ -2,6 +2,7 @@
  * The invariants that L1's blocks show: money is conserved, nothing happens twice, and no transaction
  * exceeds its operator's limits. The checks are pure.
  */
+import { roundOf } from "../../src/domain/contracts/Petition.ts"
 import { sumOf } from "../../src/domain/Amount.ts"
 import type { Address } from "../../src/domain/Hash.ts"
 import { grossBudgetOf } from "../../src/domain/outbox/NetBudget.ts"
@@ -41,8 +42,10 @@ const actionOf = ({ transaction: { call, sender } }: Mined, { timestamp }: Model
     }
     case "redundant":
       return `${sender} sent a redundant proof of ${call.redundant.transition.to.hash}`
-    case "flag":
-      return `${sender} flagged in epoch ${timestamp / BigInt(parameters.signalEpoch)}`
+    case "flag": {
+      const epoch = timestamp / BigInt(parameters.signalEpoch)
+      return call.petition ? `${sender} petitioned in round ${roundOf(epoch)}` : `${sender} flagged in epoch ${epoch}`
+    }
     default:
       return undefined
   }
