@@ -2,15 +2,18 @@
 import { Effect, Schedule } from "effect"
 import { execFile, spawn } from "node:child_process"
 import { once } from "node:events"
-import { mkdtempSync, rmSync } from "node:fs"
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { promisify } from "node:util"
-import { createWalletClient, http, parseEther, publicActions } from "viem"
+import { createWalletClient, http, parseEther, publicActions, toHex } from "viem"
 import { freePorts } from "../../src/platform/net/FreePorts.ts"
 import { buildFolder, packageRoot } from "../../src/platform/process/Folders.ts"
 
 const folder = join(buildFolder, "geth")
+
+/** The account that geth unlocks in development mode. */
+const developer = "0x71562b71999873DB5b286dF957af199Ec94617F7"
 
 let built
 
@@ -25,13 +28,24 @@ const patiently = { schedule: Schedule.spaced("250 millis"), times: 480 }
 
 const isRunning = (child) => child !== undefined && child.exitCode === null && child.signalCode === null
 
+/** geth's development chain begins with the gas prices of forks that Ethereum does not have yet. */
+const initAtOsaka = async (data) => {
+  const geth = (...args) => promisify(execFile)(join(folder, "geth"), args)
+  const genesis = JSON.parse((await geth("--dev", "dumpgenesis")).stdout)
+  const { amsterdamTime: _amsterdam, bogotaTime: _bogota, ...config } = genesis.config
+  const alloc = { ...genesis.alloc, [developer]: { balance: toHex(parseEther("1000000")) } }
+  writeFileSync(join(data, "genesis.json"), JSON.stringify({ ...genesis, config, alloc, gasLimit: toHex(60_000_000) }))
+  await geth("init", `--datadir=${data}`, join(data, "genesis.json"))
+}
+
 /** Runs geth until the scope closes. It makes a block each second. */
-export const startGeth = Effect.fnUntraced(function*(rules: ReadonlyArray<string> = []) {
+export const startGeth = Effect.fnUntraced(function*(rules: ReadonlyArray<string> = [], { atOsaka = false } = {}) {
   yield* build
   const data = yield* Effect.acquireRelease(
     Effect.sync(() => mkdtempSync(join(tmpdir(), "lignum-geth-"))),
     (data) => Effect.sync(() => rmSync(data, { recursive: true }))
   )
+  if (atOsaka) yield* Effect.promise(() => initAtOsaka(data))
   const [port] = yield* freePorts(1)
   const url = `http://127.0.0.1:${port}`
   const client = createWalletClient({ transport: http(url, { timeout: 60_000 }), cacheTime: 0, pollingInterval: 200 }).extend(publicActions)

@@ -1,4 +1,5 @@
 // @module-tag heavy
+// @module-tag long
 /** Real geth switches to the Amsterdam rules under a deployed rollup. `rollup/refunded.ts` names the stand-ins. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
@@ -42,7 +43,7 @@ const outliveRepricing = async (geth, its) => {
 
 it.live.skipIf(!hasGo)("RW-11: after L1 has repriced gas, a successor's refund covers an update again", () =>
   Effect.gen(function*() {
-    const geth = yield* startGeth()
+    const geth = yield* startGeth([], { atOsaka: true })
     for (const { address } of accounts) yield* geth.fund(address)
     const its = yield* settingOn(geth)
     yield* Effect.promise(() => outliveRepricing(geth, its))
