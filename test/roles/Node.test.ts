@@ -290,9 +290,9 @@ describe("a node under a virtual clock", () => {
       yield* Effect.provideService(startRoles(), L1, L1.of({ ...yield* L1, recentGas }))
       yield* pass(7)
       const gasPerBlock = Effect.map((yield* FeeController).quote({ proverGas: 11_000n as never, blocks: 1 }), ({ parts }) => parts.settlement?.gasPerBlock)
-      assert.deepStrictEqual([yield* gasPerBlock, yield* gasPerBlock, asked], [520_000n, 520_000n, 1])
+      assert.deepStrictEqual([yield* gasPerBlock, yield* gasPerBlock, asked], [537_700n, 537_700n, 1])
       yield* pass(6)
-      assert.strictEqual(yield* gasPerBlock, 620_000n)
+      assert.strictEqual(yield* gasPerBlock, 637_700n)
     }).pipe(Effect.provide(world)))
 
   virtual("FM-5: a quote's cap covers the dearest course of the next blocks", () =>

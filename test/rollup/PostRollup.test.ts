@@ -16,6 +16,7 @@ import { layerLedgerFile, openLedger } from "../../src/rollup/ledger/StoredLedge
 import { readValidators } from "../../src/rollup/Certification.ts"
 import { deployRollup } from "../../src/rollup/deploy/DeployRollup.ts"
 import { serveLedger } from "../../src/rollup/ledger/LedgerServer.ts"
+import { readFundRules } from "../../src/rollup/PostingState.ts"
 import { postRollup } from "../../src/rollup/PostRollup.ts"
 import type { RollupContracts } from "../../src/chains/l1/account/Registration.ts"
 import { RpcRefusal, startHostileProvider } from "../attacks/hostileProvider.ts"
@@ -175,6 +176,7 @@ describe("RW-11: lignum post with a settlement fund", { tags: "heavy" }, () => {
   const advance = 10n ** 16n
   const read = ({ chain, deployment }, functionName) =>
     Effect.promise(() => chain.readContract({ address: deployment.vault, abi: rewardVaultAbi, functionName }))
+  const rulesIn = ({ chain, deployment }) => Effect.promise(() => readFundRules(chain, deployment))
   const asks = (call, signature) => call.data === toFunctionSelector(signature)
   const honest = () => Effect.void
 
@@ -183,7 +185,7 @@ describe("RW-11: lignum post with a settlement fund", { tags: "heavy" }, () => {
     honest,
     Effect.fnUntraced(function*(its) {
       const { chain, deployment, makeBlocks, registers, url } = its
-      const rules = yield* read(its, "market")
+      const rules = yield* rulesIn(its)
       yield* makeBlocks(6)
       yield* registers(6n)
       const { baseFeePerGas } = yield* Effect.promise(() => chain.getBlock())
@@ -198,7 +200,7 @@ describe("RW-11: lignum post with a settlement fund", { tags: "heavy" }, () => {
         Effect.repeat({ until: (answer) => "total" in answer })
       )
       const baseFee = BigInt(cost.baseFee)
-      assert.strictEqual(BigInt(cost.total), blockCost(rules, baseFee) + 98_000n * baseFee)
+      assert.strictEqual(BigInt(cost.total), blockCost(rules, baseFee) + 122_700n * baseFee)
     }),
     { market }
   )
@@ -207,7 +209,7 @@ describe("RW-11: lignum post with a settlement fund", { tags: "heavy" }, () => {
     "pays no more than its blocks allow if the provider shows an empty fund",
     (provider) => Effect.sync(() => provider.lie("eth_call", ([call], ask) => asks(call, "settlementFund()") ? pad("0x00") : ask())),
     Effect.fnUntraced(function*(its) {
-      const rules = yield* read(its, "market")
+      const rules = yield* rulesIn(its)
       for (let block = 2n; block <= 12n; block += 2n) yield* Effect.andThen(its.makeBlocks(2), its.registers(block))
       yield* its.heard("this program's blocks can cost no more")
       const allowed = advance + 2n * depositBatch(rules, 10n * gwei) + 2n * 12n * blockCost(rules, 10n * gwei)

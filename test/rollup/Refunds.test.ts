@@ -5,8 +5,12 @@ import { Effect, Fiber } from "effect"
 import { readFileSync } from "node:fs"
 import { toHex } from "viem"
 import { readJoinFile } from "../../src/chains/JoinFile.ts"
+import { writeDeployment } from "../../src/chains/l1/contracts/Deployment.ts"
 import { refundChecks } from "../../src/prover/checks/LivenessCheck.ts"
+import { deploy } from "../../src/rollup/deploy/Deploy.ts"
+import { readDeployable } from "../../src/rollup/deploy/DeployRollup.ts"
 import { RpcRefusal, startHostileProvider } from "../attacks/hostileProvider.ts"
+import { releasedContracts } from "../l1/releasedContracts.ts"
 import { commandsIn } from "./deciding.ts"
 import { account, genesis, live } from "./deploying.ts"
 import { assertCovered, startSettling, usual, writeBlindKeys } from "./refunded.ts"
@@ -68,6 +72,28 @@ live("stated gas counts, `doctor` finds it too low, and an upgrade changes it an
       for (const command of [deciding, deploying, checking()]) await ok(command)
     })
     assert.isUndefined(yield* doctor)
+  }))
+
+live("a rollup of version 0.2.0 keeps its refund, until a successor also refunds the ancestry", (its) =>
+  Effect.gen(function*() {
+    const { checking, deploying, json, ok, pass, passDays } = commandsIn(its)
+    const proofSystems = yield* Effect.promise(() => writeBlindKeys(its.at("keys")))
+    const parameters = { successionDelay: "10 minutes" }
+    its.configure({ ...usual, market, parameters, proofSystems, checkpointInterval: 64 })
+    const { options } = yield* readDeployable(its.at("rollup.json"))
+    const deployment = yield* deploy({ ...options, contracts: releasedContracts("8ac1db2a") })
+    yield* writeDeployment(its.at("addresses.json"), deployment)
+    yield* Effect.promise(async () => {
+      await ok(deploying)
+      assert.doesNotHaveAnyKeys(json("join.json").rollup.parameters.market, ["refunds", "vaultRevision"])
+      assert.include(await ok(checking()), "the refund does not cover an update")
+      const settle = await startSettling(its.url, deployment, genesis)
+      await settle(4, 4)
+      const { deciding } = await pass("upgrade")
+      await passDays(1 / 144)
+      await ok(deciding)
+      for (const interval of [8, 64]) assertCovered(await settle(8, interval))
+    })
   }))
 
 const withGasTimes = (factor) => async (_, ask) =>

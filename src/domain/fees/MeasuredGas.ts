@@ -3,6 +3,7 @@
  * the verifier and the validators, and change with L1's upgrades. Pure.
  */
 import type { SettlementGas } from "./Quote.ts"
+import { postingGas } from "./ReceiptGas.ts"
 
 /** The gas of recent transactions of any account. */
 export interface GasSamples {
@@ -25,7 +26,8 @@ const median = <A>(all: ReadonlyArray<A>, sizeOf: (one: A) => number): A | undef
  * A figure without a sample stays as it is.
  */
 export const measuredGas = (figures: SettlementGas, { checkpoints, updates }: GasSamples): SettlementGas => {
-  const checkpoint = median(checkpoints, Number) ?? figures.checkpoint
+  const registration = median(checkpoints, Number)
+  const checkpoint = registration === undefined ? figures.checkpoint : registration + postingGas.payment
   const sample = median(updates, ({ blocks, gas }) => Number(gas) / Number(updateGasOf(figures, blocks) + 1n))
   if (sample === undefined) return { ...figures, checkpoint }
   const block = (figures.block * sample.gas) / (updateGasOf(figures, sample.blocks) || 1n)

@@ -7,7 +7,7 @@ import { BlockRef, type Header } from "../../domain/Block.ts"
 import { type Checkpoint, encodeCheckpoint, genesisCheckpoint } from "../../domain/Checkpoint.ts"
 import { type Address, type HexBytes, toAddress } from "../../domain/Hash.ts"
 import { type ValidatorKey, verifyPossession } from "../../domain/QuorumCertificate.ts"
-import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { hasFund, refundFigures, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { designations, type ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
 import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
@@ -87,11 +87,12 @@ const encodeParameters = (parameters: ProtocolParameters) => ({
   market: rulesOf(parameters)
 })
 
-/** The rules that only the state update's constructor takes. */
-const encodeUpdateRules = ({ market }: ProtocolParameters) => ({
-  leadTime: market?.leadTime ?? 0,
-  refunds: market?.refunds ?? []
-})
+/** The rules that only the state update's constructor takes. Without figures, it would use those of the old vault. */
+const encodeUpdateRules = (parameters: ProtocolParameters, verifiers: ReadonlyArray<Address>) => {
+  const rules = rulesOf(parameters)
+  const refunds = rules.refunds ?? (hasFund(parameters) ? verifiers.map(() => refundFigures(rules)) : [])
+  return { leadTime: rules.leadTime ?? 0, refunds }
+}
 
 /** The checkpoint with which a registry begins. */
 export const rootOf = ({ hash, number, stateRoot }: Genesis): Checkpoint => genesisCheckpoint(new BlockRef({ number, hash }), stateRoot)
@@ -192,7 +193,7 @@ export const planDeployment = (options: DeployOptions, { block, nonce }: Start):
     encodeDeployData({
       abi: stateUpdateAbi,
       bytecode: contracts.StateUpdate.bytecode,
-      args: [registry, vault, provers, root, verifiers, given, encodeUpdateRules(parameters)]
+      args: [registry, vault, provers, root, verifiers, given, encodeUpdateRules(parameters, verifiers)]
     })
   )
   const feeSignal = add("FeeSignal", encodeDeployData({ abi: feeSignalAbi, bytecode: contracts.FeeSignal.bytecode, args: [vault, provers, given] }))
@@ -245,7 +246,8 @@ export interface SuccessorOptions extends Creator, Pick<DeployOptions, "contract
 const successorData = (options: SuccessorOptions, verifiers: ReadonlyArray<Address>): Hex => {
   const { contracts: { contracts }, deployment: { provers, registry, vault }, genesis, parameters } = options
   const root = encodeCheckpoint(options.resumeAt ?? rootOf(genesis))
-  const args = [registry, vault, provers, root, verifiers, encodeParameters(parameters), encodeUpdateRules(parameters)] as const
+  const rules = encodeUpdateRules(parameters, verifiers)
+  const args = [registry, vault, provers, root, verifiers, encodeParameters(parameters), rules] as const
   return encodeDeployData({ abi: stateUpdateAbi, bytecode: contracts.StateUpdate.bytecode, args })
 }
 
@@ -275,7 +277,7 @@ export const planSuccessor = Effect.fnUntraced(function*(options: SuccessorOptio
 
 /**
  * Deploys a state update that can replace the one in office, with verifiers of its own (ST-10). It does nothing until the validators name it
- * and the succession delay is over.
+ * and the succession delay is over. It refunds the gas in `parameters.market`, which `measureRefunds` finds.
  *
  * @returns its address
  */
