@@ -1,15 +1,16 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
-import { encodeFunctionResult, getAbiItem, toFunctionSelector } from "viem"
+import { createWalletClient, encodeFunctionResult, getAbiItem, http, publicActions, toFunctionSelector } from "viem"
 import { fullBlocks } from "../../bench/Blocks.ts"
 import { freshWorld } from "../../bench/L1World.ts"
 import { operatorAccount } from "../../src/devnet/Chain.ts"
 import { l1ChainId } from "../../src/devnet/DevnetConfig.ts"
 import { type Address, toAddress } from "../../src/domain/Hash.ts"
-import { checkpointRegistryAbi } from "../../src/chains/l1/contracts/abi.ts"
+import { checkpointRegistryAbi, stateUpdateAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { L1 } from "../../src/chains/l1/L1.ts"
 import * as ViemL1 from "../../src/chains/l1/ViemL1.ts"
+import { leadChecks } from "../../src/prover/checks/NodeChecks.ts"
 import { startHostileProvider } from "../attacks/hostileProvider.ts"
 
 const abi = checkpointRegistryAbi
@@ -65,3 +66,19 @@ describe("ST-10: the state update in office", () => {
       assert.isFalse(called.has(other))
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 })
+
+it.live("ST-12: a node whose key is not the leader's warns until the leader has named that key", () =>
+  Effect.gen(function*() {
+    const { deployment, url } = yield* freshWorld("office", fullBlocks("office", 1).genesis, 4)
+    const { account } = operatorAccount(0)
+    const l1 = { url, prover: { account: toAddress(account.address) } }
+    const checksOf = (key, leadTime) => leadChecks({ l1, rollup: { parameters: { market: { leadTime } } } }, deployment, key)
+    assert.isEmpty([...checksOf(other, 0), ...checksOf(l1.prover.account, 60)])
+    const [{ look }] = checksOf(other, 60)
+    assert.include(yield* look, { _tag: "SenderNotNamed", sender: other, stateUpdate: deployment.stateUpdate })
+
+    const wallet = createWalletClient({ account, transport: http(url), pollingInterval: 20 }).extend(publicActions)
+    const call = { address: deployment.stateUpdate, abi: stateUpdateAbi, functionName: "nameSender", args: [other] }
+    yield* Effect.promise(async () => wallet.waitForTransactionReceipt({ hash: await wallet.writeContract(call) }))
+    assert.isUndefined(yield* look)
+  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))

@@ -114,6 +114,14 @@ export const setupConditions = {
     message: ({ account }) => `the prover ${account} is not registered on L1: it gets no turns, and other provers ignore its hints`,
     cure: ({ flags }) => `Run ${shellCommand("lignum", "register", ...flags)}. This locks a bond.`
   }),
+  SenderNotNamed: kind({
+    severity: "warning",
+    meaning: "The prover leads runs, but has not named the node's key as its sender. Its runs wait, and go to others.",
+    facts: { account: Address, sender: Address, stateUpdate: Address },
+    message: ({ account, sender }) => `L1 refuses the updates of this node's key ${sender} while ${account} leads a run`,
+    cure: ({ account, sender, stateUpdate }) => `From ${account}, call nameSender(${sender}) on ${stateUpdate}.`,
+    usualCure: "From the registered account, call `nameSender` on the state update contract, with the key's address."
+  }),
   EarningsElsewhere: kind({
     severity: "warning",
     meaning: "L1 does not pay out the prover's rewards to the address in `l1.earnings`, by default the prover's account.",

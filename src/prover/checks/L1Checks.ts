@@ -11,7 +11,7 @@ import { measuredGas, updateGasOf } from "../../domain/fees/MeasuredGas.ts"
 import { fewUpdates, updatesAt } from "../../domain/outbox/Budget.ts"
 import { firstOffer } from "../../domain/outbox/NextStep.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
-import { checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi } from "../../chains/l1/contracts/abi.ts"
+import { checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { lacksOf, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { marketOf, readerOf } from "../../chains/l1/account/Inclusion.ts"
@@ -96,6 +96,19 @@ export const registrationCheck = (urls: Urls, deployment: Deployment, account: A
       client.readContract({ address: deployment.provers, abi: proverRegistryAbi, functionName: "isRegistered", args: [account] })
     )
     return registered ? undefined : { _tag: "NotRegistered", account, flags: yield* ConfigFlags }
+  }))
+})
+
+/** Checks whether another key than the prover's may send the updates of the prover's runs (ST-12). */
+export const senderCheck = (urls: Urls, deployment: Deployment, account: Address, sender: Address): Check => ({
+  subject: "the sender of led runs",
+  needs: "the contracts",
+  look: answered(urls, deployment, (client) => ask(async () => {
+    const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
+    const stateUpdate = toAddress(await client.readContract({ ...registry, functionName: "stateUpdate" }))
+    const inOffice = { address: stateUpdate, abi: stateUpdateAbi } as const
+    const named = await client.readContract({ ...inOffice, functionName: "senderOf", args: [account] })
+    return toAddress(named) === sender ? undefined : { _tag: "SenderNotNamed", account, sender, stateUpdate } as const
   }))
 })
 

@@ -20,7 +20,7 @@ import { costCheck } from "./CostCheck.ts"
 import { databaseCheck } from "./DatabaseCheck.ts"
 import { attemptCheck, diskCheck, fileChecks } from "./FileChecks.ts"
 import { historyCheck } from "./HistoryCheck.ts"
-import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, registrationCheck, verifiersCheck } from "./L1Checks.ts"
+import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, registrationCheck, senderCheck, verifiersCheck } from "./L1Checks.ts"
 import { expectFree, expectFreePorts, ledgerCheck, peersCheck } from "./NetworkChecks.ts"
 import { providersCheck } from "./ProvidersCheck.ts"
 import { livenessCheck, refundChecks } from "./LivenessCheck.ts"
@@ -56,6 +56,12 @@ export const proverChecks = ({ earnings, url }: Surroundings["l1"], deployment: 
   registrationCheck(url, deployment, account),
   earningsCheck(url, deployment, account, earnings ?? account)
 ]
+
+/** Returns a check if runs are led, and the bond's key is not the node's. */
+export const leadChecks = ({ l1, rollup }: Surroundings, deployment: Deployment, key: Address): ReadonlyArray<Check> => {
+  const account = l1.prover?.account ?? key
+  return account !== key && rollup.parameters.market?.leadTime ? [senderCheck(l1.url, deployment, account, key)] : []
+}
 
 const readIn = (data: string, file: string) => Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(join(data, file)))
 
@@ -124,6 +130,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     ...refundChecks(config, contracts),
     costCheck(config, contracts.chainId),
     ...(Result.isSuccess(sender) ? [gasCheck(config, contracts, sender.success)] : []),
+    ...(Result.isSuccess(sender) ? leadChecks(config, contracts, sender.success) : []),
     ...(account === undefined ? [] : proverChecks(l1, contracts, account))
   ]
 })
@@ -147,7 +154,8 @@ export const watchNode = (
     // One provider of the right chain is enough to go on. The others are checked when they answer.
     yield* awaitSound({ ...providers, look: Effect.map(providers.look, (found) => found?._tag === "ProviderFailing" ? undefined : found) })
     if (!shared) yield* awaitSound(accountCheck(l1.url, sender))
-    const prover = Effect.forEach(proverChecks(l1, deployment, l1.prover?.account ?? sender), keepWatching, together)
+    const checks = proverChecks(l1, deployment, l1.prover?.account ?? sender)
+    const prover = Effect.forEach([...checks, ...leadChecks(config, deployment, sender)], keepWatching, together)
     yield* Effect.all([awaitSound(providers), Effect.andThen(awaitSound(contracts), prover)], together)
   })
   const watchPeers = Effect.flatMap(peerIdOf(config), (peerId) => keepWatching(peersCheck(gossip, peerId)))
