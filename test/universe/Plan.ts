@@ -113,8 +113,8 @@ const Fields = Schema.Struct({
   checkpointInterval: between(1, 16),
   /** The lowest price of prover gas in gwei. A high one makes nodes claim within a run. */
   priceFloor: between(1, 100_000),
-  /** Switches the market's rules on (RW-11, RW-12, FM-7), with or without assigned blocks (RW-13). */
-  market: Schema.optionalKey(Schema.Struct({ assignedBlocks: Schema.Boolean })),
+  /** Switches the market's rules on (RW-11, RW-12, FM-7), perhaps with assigned blocks or led runs. */
+  market: Schema.optionalKey(Schema.Struct({ assignedBlocks: Schema.Boolean, leadTime: Schema.optionalKey(Schema.Int) })),
   /** The least time from a transaction's sender into a block. */
   inclusionDelay: between(0, 60),
   /** Lost gossip messages per thousand. */

@@ -188,6 +188,6 @@ export const planOf = (seed: number): Plan => {
     ...plan,
     faults: plan.faults.filter((fault) => !isUnopposedLie(fault, plan.faults)),
     ...seed % 7 === 0 && { faults: [], gossipLoss: 0 },
-    ...seed % 11 === 0 && { market: { assignedBlocks: seed % 22 === 0 } }
+    ...seed % 11 === 0 && { market: { assignedBlocks: seed % 22 === 0, ...seed % 44 === 33 && { leadTime: 60 } } }
   }
 }
