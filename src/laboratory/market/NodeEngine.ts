@@ -3,7 +3,8 @@
  */
 import { Clock, Duration, Effect, Layer, Logger, Redacted, Ref } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
-import { hasFund } from "../../domain/contracts/MarketRules.ts"
+import { hasFund, refundFigures } from "../../domain/contracts/MarketRules.ts"
+import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { redundantGas } from "../../domain/fees/CallGas.ts"
 import { usualMarket } from "../../domain/fees/Liveness.ts"
 import { gasOfLostRace, gasOfUpdate, shapeOf } from "../../domain/fees/ReceiptGas.ts"
@@ -13,6 +14,7 @@ import { ProofGossip } from "../../prover/gossip/ProofGossip.ts"
 import { layerNetwork, MemoryNetwork } from "../MemoryGossip.ts"
 import { ModelChain, modelContracts } from "../ModelChain.ts"
 import { ModelLedger } from "../ModelLedger.ts"
+import { modelProofSystems } from "../ModelProofs.ts"
 import { modelGas } from "../ModelTransaction.ts"
 import { layer, makeOperator, type Operator, type OperatorOptions } from "../Simulation.ts"
 import { runVirtual } from "../VirtualTime.ts"
@@ -35,11 +37,19 @@ const gasOf = ({ gas }: Market): typeof modelGas => (call, isLate) => {
   return (isLate ? gasOfLostRace : gasOfUpdate)(gas, shapeOf(leaves.length, to.number, checkpoints))
 }
 
+/** The market's only proof system has the first refund. The model's L1 gives UltraHonk the second id. */
+const onModelL1 = (parameters: ProtocolParameters): ProtocolParameters => {
+  const { market } = parameters
+  if (market?.refunds === undefined) return parameters
+  const refunds = Object.values(modelProofSystems).map(() => refundFigures(market))
+  return new ProtocolParameters({ ...parameters, market: { ...market, refunds } })
+}
+
 const worldOf = (market: Market) => {
   const { blockTime, checkpointInterval, parameters, price } = market.rollup
   const simulation = layer({
     seed: `${market.seed}`,
-    parameters,
+    parameters: onModelL1(parameters),
     provers: market.groups.flatMap(({ accounts }) => accounts.map(({ address }) => address)),
     endowment: market.reserve,
     ...hasFund(parameters) ? { consensus: { advance: market.advance } } : {},
