@@ -10,6 +10,14 @@ groups:
           summary: "The prover is not registered on L1. It gets no turns, and other provers ignore its hints."
           description: "Run `lignum register --config FILE`. This locks a bond."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSenderNotNamed
+        expr: "lignum_condition{code=\"SenderNotNamed\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The prover leads runs, but has not named the node's key as its sender. Its runs wait, and go to others."
+          description: "From the registered account, call `nameSender` on the state update contract, with the key's address."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumEarningsElsewhere
         expr: "lignum_condition{code=\"EarningsElsewhere\"} == 1"
         labels:
