@@ -7,7 +7,7 @@ import { liveUpTo } from "../../domain/fees/Liveness.ts"
 import { worstShape, gasOfUpdate, postingGas } from "../../domain/fees/ReceiptGas.ts"
 import type { Outcome } from "./Books.ts"
 import { baseFeeAxis, type Chart, type Figure, lineOf } from "./Chart.ts"
-import { deviation, hour, priceFor, provers, provingCostOf, run, trial } from "./Experiments.ts"
+import { hour, priceFor, provers, provingCostOf, run, trial } from "./Experiments.ts"
 import { feesFrom, startOf } from "./FeeSeries.ts"
 import { fittedFees, spikeWeeks } from "./FittedFees.ts"
 import { livenessTermsOf, marketOf, type Setting } from "./Market.ts"
@@ -63,11 +63,17 @@ const cost = (setting: Setting): Effect.Effect<Figure> => {
 
 export const deviationChart = Effect.fnUntraced(function*(setting: Setting, title: string): Effect.fn.Return<Chart> {
   const pots = [3, 5, 10, 25, 100]
-  const gainOf = (player: PlayerName) => (pot: number) =>
-    Effect.map(
-      deviation(setting, player, { hours: 6, baseFee: 0.01, terms: { price: priceFor(setting, pot) } }),
-      ({ gain }) => gain
-    )
+  const profitOf = (player: PlayerName, pot: number) => {
+    const groups = [provers(setting, 1, { player }), provers(setting, 2)] as const
+    const given = { hours: 6, baseFee: 0.01, provers: groups, terms: { price: priceFor(setting, pot) } }
+    return Effect.map(run(trial(setting, given)), (outcome) => Number(outcome.provers[0]!.profitPerDay))
+  }
+  // The honest prover has the player's place in the order, because that place may lead one run more than the others.
+  const honest = yield* Effect.forEach(pots, (pot) => profitOf("honest", pot))
+  const gainOf = (player: PlayerName) => (pot: number) => {
+    const usual = honest[pots.indexOf(pot)]!
+    return Effect.map(profitOf(player, pot), (own) => 100 * (own - usual) / Math.abs(usual))
+  }
   const players = ["lone-racer", "no-gossip", "no-head-start", "turns-only"] as const
   return {
     title,
