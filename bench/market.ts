@@ -13,7 +13,7 @@ import { Scenario } from "../src/laboratory/market/Scenario.ts"
 import { withDefaults } from "../src/rollup/Defaults.ts"
 import { RollupTerms } from "../src/rollup/RollupTerms.ts"
 import { engines, replay, speed } from "./market/engines.ts"
-import { gas, smallPots, spike } from "./market/gas.ts"
+import { gas, oneProvider, smallPots, spike } from "./market/gas.ts"
 import { led, ledEngines, ledMarch, ledScarce } from "./market/led.ts"
 import type { Part } from "./market/Part.ts"
 import { price } from "./market/price.ts"
@@ -42,6 +42,7 @@ const parts: Readonly<Record<string, Part>> = {
   gas,
   "small-pots": smallPots,
   spike,
+  "one-provider": oneProvider,
   price,
   sharing,
   relay,
@@ -55,7 +56,7 @@ const parts: Readonly<Record<string, Part>> = {
 }
 
 /** These take long, and chance hardly changes them. */
-const runOnce: ReadonlyArray<string> = ["led-scarce", "led-engines", "speed", "engines", "replay"]
+const runOnce: ReadonlyArray<string> = ["one-provider", "led-scarce", "led-engines", "speed", "engines", "replay"]
 
 const readWeeks = async (csv: string): Promise<FeeSeries> => {
   const fees = await Effect.runPromise(Effect.mapError(readFees(csv), ({ message }) => new BadInput(message)))

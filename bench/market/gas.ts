@@ -90,15 +90,24 @@ export const smallPots: Part = Effect.fnUntraced(function*(usual, fees) {
   ]
 })
 
-/** The README's claim: merged proofs and a fund up to 100 gwei, in the week from 2 March 2024. */
+/** The README's rollup: merged proofs and a fund up to 100 gwei, in the week from 2 March 2024. */
+const inMarch = (usual: Setting, fees: FeeSeries): Setting => ({
+  ...usual,
+  terms: withRules(usual.terms, { highestBaseFee: inWei(100) }),
+  system: builtInSystems.ultrahonk,
+  baseFees: feesFrom(fees, startOf(spikeWeeks[0]))
+})
+
 export const spike: Part = Effect.fnUntraced(function*(usual, fees) {
-  const terms = withRules(usual.terms, { highestBaseFee: inWei(100) })
-  const baseFees = feesFrom(fees, startOf(spikeWeeks[0]))
-  const setting = { ...usual, terms, system: builtInSystems.ultrahonk, baseFees }
-  // With one L1 provider, earnings offset no gas. So the daily budget limits all of it.
+  const outcome = yield* run(trial(inMarch(usual, fees), { hours: 168 }))
+  return liveRows("100 gwei, two providers", outcome).map(withoutBar)
+})
+
+/** With one L1 provider, earnings offset no gas. So the daily budget limits all of it. */
+export const oneProvider: Part = Effect.fnUntraced(function*(usual, fees) {
+  const setting = inMarch(usual, fees)
   const limits = marketOf(setting).groups[0].settling
-  const settling = { ...limits, grossDailyBudget: limits.dailyBudget }
-  const two = yield* run(trial(setting, { hours: 168 }))
-  const one = yield* run(trial(setting, { hours: 168, provers: [provers(setting, 3, { settling })] }))
-  return [...liveRows("100 gwei, two providers", two), ...liveRows("100 gwei, one provider", one)].map(withoutBar)
+  const group = provers(setting, 3, { settling: { ...limits, grossDailyBudget: limits.dailyBudget } })
+  const outcome = yield* run(trial(setting, { hours: 168, provers: [group] }))
+  return liveRows("100 gwei, one provider", outcome).map(withoutBar)
 })

@@ -34,6 +34,14 @@ describe("a team that follows the advice gets the promised run", () => {
   })
 })
 
+it.each([false, true])("beside a withholder, and with assignedBlocks %s, the advice is led runs", async (assigned) => {
+  const scenario = { duration: "2 hours", provers: [{ player: "withholds" }, { count: 2 }] }
+  const file = { market: { ...market, assignedBlocks: assigned } }
+  const { changed, changes, losesMoney } = await caseOf(settingOf(10, scenario, file, ultrahonk))
+  expect(changes[0]).toMatchObject({ field: "market.ledRuns", value: true })
+  expect([losesMoney, changed.losesMoney]).toEqual([true, false])
+})
+
 it.each([[10, 0n, "150 gwei"], [200, 0n, "300 gwei"], [10, 400n, "400 gwei"]])(
   "after a run at %i gwei from a file with up to %s, the advised highest base fee is %s",
   async (gwei, peak, value) => {

@@ -9,6 +9,7 @@ import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { budgetsNeeded, budgetsOf, keepsPace, liveUpTo, paysUpTo, usualMarket } from "../../domain/fees/Liveness.ts"
 import { advanceFor } from "../../domain/fees/MarketSizing.ts"
 import { highestPrice } from "../../domain/fees/ProverPrice.ts"
+import { leadWarnings } from "../../rollup/deploy/MarketSummary.ts"
 import { highestBaseFeeLimit } from "../../rollup/MarketTerms.ts"
 import type { Outcome } from "./Books.ts"
 import { revised, states } from "./Draft.ts"
@@ -23,7 +24,7 @@ export interface Change {
   /** Where the field is: in the rollup's file, or in each prover's configuration. */
   readonly file: "rollup.json" | "prover.json"
   readonly field: string
-  readonly value: string | number
+  readonly value: string | number | boolean
   readonly because: string
 }
 
@@ -81,7 +82,7 @@ const peakFee = ({ baseFee, seconds }: Market): bigint => {
   return highestOf(Array.makeBy(seconds / 60, (minute) => baseFee(60 * minute)))
 }
 
-const inRollup = (field: string, value: string | number, because: string): Change => {
+const inRollup = (field: string, value: Change["value"], because: string): Change => {
   return { file: "rollup.json", field, value, because }
 }
 
@@ -198,6 +199,23 @@ const largerUpdates: Remedy = (setting, market) => {
       }
     ],
     provers: withSettling({ patience: Duration.minutes(minutes) })
+  }
+}
+
+/** A higher price does not help honest provers whose work a rival takes. */
+const ledRuns: Remedy = (setting, { groups }, outcome) => {
+  const { market } = setting.terms
+  const isContested = groups.some(({ player }) => player.isAlone || player.renames)
+  if (market === undefined || market.ledRuns || !isContested || !losesMoney(outcome)) return undefined
+  const terms = { ...setting.terms, market: { ...market, assignedBlocks: false, ledRuns: true } }
+  if (leadWarnings({ ...terms, parameters: marketOf({ ...setting, terms }).rollup.parameters }).some(Boolean)) {
+    return undefined
+  }
+  return {
+    changes: [
+      inRollup("market.ledRuns", true, "a prover that keeps its proofs to itself takes the others' pay"),
+      ...market.assignedBlocks ? [inRollup("market.assignedBlocks", false, "led runs replace them")] : []
+    ]
   }
 }
 
@@ -321,6 +339,7 @@ const remedies = [
   largerUpdates,
   nearerCheckpoints,
   largerRefund,
+  ledRuns,
   higherStopLoss,
   higherFloor,
   largerBudget("dailyBudget"),

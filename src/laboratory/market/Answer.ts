@@ -51,6 +51,7 @@ export interface Answer extends Pick<Study, "notes" | "read" | "warnings"> {
   readonly provingCost: bigint
   readonly gasSource: GasSource
   readonly seesPending: boolean
+  readonly hasRelay: boolean
   /** What stalls the rollup at any base fee. */
   readonly obstacle: string | null
   /** With two L1 providers for each node, as in the runs, and with one. */
@@ -130,6 +131,7 @@ export const runStudy = Effect.fnUntraced(function*(
     provingCost,
     gasSource: gasSourceOf(setting),
     seesPending: market.seesPending,
+    hasRelay: market.hasRelay,
     obstacle,
     liveUpTo: limitWith(true),
     liveWithOneProvider: limitWith(false),

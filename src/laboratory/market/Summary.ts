@@ -152,9 +152,10 @@ export const assumedRows = (answer: Answer): Rows => {
   const { cases, etherPrice, gasSource, provingCost, provingTime, seconds, seed, seesPending, system } = answer
   const provers = listOf(cases[0]!.provers.map(({ count, player }) => `${count} ${player}`))
   const [checkpoint, payment] = [postingGas.checkpoint, postingGas.payment].map((gas) => threeDigits(Number(gas)))
+  const sending = answer.hasRelay ? "send through a relay" : `${seesPending ? "see" : "do not see"} pending updates`
   return [
     ["run", `${timeOf(seconds)}, seed ${seed}`],
-    ["provers", `${provers}, each with two L1 providers; they ${seesPending ? "see" : "do not see"} pending updates`],
+    ["provers", `${provers}, each with two L1 providers; they ${sending}`],
     ["proving", `${system}; a block takes ${timeOf(provingTime)} and costs ${moneyOf(answer, provingCost)}`],
     ["gas of updates", gasSources[gasSource]],
     ["gas of checkpoints", `${checkpoint} with four validators, and ${payment} to pay the prover fees`],
