@@ -51,8 +51,8 @@ abstract contract Accounts is IReputation {
     // Every narrowed value below is a time, has only decayed, or was just compared with the type's maximum.
     // forge-lint: disable-start(unsafe-typecast)
 
-    /// @dev Adds wei to a credit, and prover gas to a reputation. The caller must add the same gas to the total, once for
-    /// all accounts.
+    /// @dev Adds wei to a credit, and prover gas to a reputation. The caller must add the same gas to the total,
+    /// once for all accounts.
     function _credit(address who, uint256 amount, uint256 gas) internal {
         Account storage account = _accounts[who];
         // The leaves of one update have the same timestamp and count as one update.

@@ -43,8 +43,8 @@ abstract contract Boundaries is Verifiers {
         }
     }
 
-    /// @dev ST-9: only a broken verifier can end an update at a known block. Overwriting that block's word would close it
-    /// to bridges, and end its redundancy turn.
+    /// @dev ST-9: only a broken verifier can end an update at a known block. Overwriting that block's word would
+    /// close it to bridges, and end its redundancy turn.
     function _markAccepted(bytes32 blockHash, uint64 number, uint184 claim) internal {
         if (_boundaries[blockHash].standing != Standing.Unknown) return;
         _boundaries[blockHash] = Boundary({standing: Standing.Accepted, number: number, claim: claim});

@@ -94,7 +94,8 @@ abstract contract SettlementFund is Balances {
             Allowance(number, uint112(Math.min(fees, type(uint112).max)), uint80(Math.min(left, type(uint80).max)));
     }
 
-    /// @dev The most that the pots from block `firstNumber` on may get. A successor that reports no checkpoints has no limit.
+    /// @dev The most that the pots from block `firstNumber` on may get. A successor that reports no checkpoints
+    /// has no limit.
     function _topUpLimit(uint64 firstNumber) internal view returns (uint256) {
         return _allowance.number < firstNumber ? type(uint256).max : _allowance.left;
     }

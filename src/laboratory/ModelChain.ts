@@ -45,7 +45,7 @@ export interface ModelChainOptions {
   readonly gasPrice: bigint
   /** Builders take no transaction with a lower tip, in wei per gas. It stays in the pending block. */
   readonly leastTip: bigint
-  /** Whether updates go through a private relay, which leaves out those that have lost the race or would revert (ST-1). */
+  /** Whether updates go through a private relay, which leaves out those that are late or would revert (ST-1). */
   readonly relay: boolean
   /** The base fee in a price of gas. The rest is the tip. */
   readonly baseFeeOf: (gasPrice: bigint) => bigint

@@ -67,8 +67,8 @@ interface IRewardVault {
     /// @param due The whole refund in wei.
     /// @param paid The part that is paid, in wei.
     event RefundShort(uint64 indexed number, uint256 due, uint256 paid);
-    /// @notice The fund added less to an update's pots than they lack, because other blocks of their checkpoints have more
-    /// than `minPot` (RW-11).
+    /// @notice The fund added less to an update's pots than they lack, because other blocks of their checkpoints
+    /// have more than `minPot` (RW-11).
     /// @param number Number of the update's last block.
     /// @param limit What the certified fees allowed, in wei.
     event TopUpsLimited(uint64 indexed number, uint256 limit);

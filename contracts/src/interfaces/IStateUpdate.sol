@@ -234,7 +234,7 @@ interface IStateUpdate {
     error ST11_CannotResume(bytes32 id, uint64 tipNumber);
     /// @notice Each run needs its own update. End this one at block `lastBlock` or before.
     error ST12_BeyondRun(uint256 lastBlock);
-    /// @notice Until `endsAt`, only `leader` or the sender that it named may settle this run. Share the proofs, or wait.
+    /// @notice Until `endsAt`, only `leader` or its named sender may settle this run. Share the proofs, or wait.
     error ST12_NotYourRun(address leader, uint256 endsAt);
     /// @notice At deployment: led runs need a vault with `updateBlocks` and without assigned blocks.
     error ST12_RulesConflict();
@@ -256,8 +256,8 @@ interface IStateUpdate {
     /// @param update The transition and its proof.
     function submitOrRevert(Update calldata update) external;
 
-    /// @notice Lets one more account send the updates of the runs that the caller leads, so that the key of the bond can
-    /// stay offline (ST-12). A successor must be told again.
+    /// @notice Lets one more account send the updates of the runs that the caller leads, so that the key of the bond
+    /// can stay offline (ST-12). A successor must be told again.
     /// @param sender The account; zero for none.
     function nameSender(address sender) external;
 

@@ -77,7 +77,10 @@ export const encodeCall = ({ feeSignal, revertIfLost, stateUpdate, vault }: Call
     case "claim":
       return { to: vault, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "claim", args: [call.account] }) }
     case "flag":
-      return { to: feeSignal, data: encodeFunctionData({ abi: feeSignalAbi, functionName: call.petition ? "petition" : "flag" }) }
+      return {
+        to: feeSignal,
+        data: encodeFunctionData({ abi: feeSignalAbi, functionName: call.petition ? "petition" : "flag" })
+      }
   }
 }
 

@@ -234,7 +234,10 @@ export class MultiplierRaised extends Schema.TaggedClass<MultiplierRaised>()("Mu
 export class PetitionCarried extends Schema.TaggedClass<PetitionCarried>()("PetitionCarried", { at: L1Position }) {}
 
 /** The certified fees limited what the settlement fund added to an update's pots (RW-11). */
-export class TopUpsLimited extends Schema.TaggedClass<TopUpsLimited>()("TopUpsLimited", { at: L1Position, limit: Wei }) {}
+export class TopUpsLimited extends Schema.TaggedClass<TopUpsLimited>()("TopUpsLimited", {
+  at: L1Position,
+  limit: Wei
+}) {}
 
 export const L1Event = Schema.Union([
   CheckpointRegistered,

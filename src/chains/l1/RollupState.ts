@@ -4,7 +4,7 @@
  * The state has a bounded size. It has counters instead of growing lists, and other lists keep only their newest entries. So it can be kept
  * for each of the newest L1 blocks and written to the store.
  */
-import { Schema } from "effect"
+import { Schema, Struct } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { Assignment, assignmentWithin, noAssignment } from "../../domain/contracts/Assignment.ts"
 import { available, Books, emptyBooks, lapse, reserve } from "../../domain/contracts/Audit.ts"
@@ -238,7 +238,8 @@ const withOwnLeaf = (state: RollupState, { at, kind }: Credited): RollupState =>
 
 const isOwnDeed = ({ own: { deeds } }: RollupState, { at }: L1Event): boolean => deeds[deeds.length - 1]?.at.transaction === at.transaction
 
-const settled = ({ isPetitioned: _petitioned, leaders: _leaders, ...state }: RollupState, event: StateUpdated, account: Address): RollupState => {
+const settled = (before: RollupState, event: StateUpdated, account: Address): RollupState => {
+  const state = Struct.omit(before, ["isPetitioned", "leaders"])
   const passed = state.beyond.filter(({ checkpoint }) => checkpoint.number <= event.to.number)
   const continuedBy = state.beyond.find(({ checkpoint }) => checkpoint.number >= event.to.number)?.checkpoint
   const next: RollupState = {
@@ -389,7 +390,10 @@ export const afterEvent = (state: RollupState, event: L1Event, account: Address)
       return { ...state, isPetitioned: true }
     case "TopUpsLimited":
       return isOwnDeed(state, event)
-        ? withDeed(state, event, (deed) => ({ ...deed, update: deed.update && { ...deed.update, topUpLimit: event.limit } }))
+        ? withDeed(state, event, (deed) => ({
+          ...deed,
+          update: deed.update && { ...deed.update, topUpLimit: event.limit }
+        }))
         : state
     case "PotShort":
       return { ...state, short: newest(state.short, event.block), books: { ...books, debts: books.debts + event.proverFees - event.pot } }

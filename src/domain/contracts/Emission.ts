@@ -102,7 +102,12 @@ interface EmissionArguments {
   /** FM-3: in millionths. */
   readonly MultiplierRaised: { readonly epoch: bigint; readonly multiplier: bigint }
   /** FM-8. */
-  readonly Petitioned: { readonly round: bigint; readonly prover: Address; readonly gathered: bigint; readonly total: bigint }
+  readonly Petitioned: {
+    readonly round: bigint
+    readonly prover: Address
+    readonly gathered: bigint
+    readonly total: bigint
+  }
   readonly PetitionCarried: { readonly round: bigint }
 }
 

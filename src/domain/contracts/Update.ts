@@ -189,7 +189,7 @@ const newestPassed = (
   return given === newest.blockHash ? Result.succeed(newest) : refuse("ST2_NotThroughCheckpoint", given, newest.blockHash)
 }
 
-/** ST-1, ST-9: records an update's end, unless L1 knows that block already, and the newest checkpoint that it passed. */
+/** ST-1, ST-9: records an update's end, unless L1 knows that block, and the newest checkpoint that it passed. */
 const boundariesAfter = (chain: Chain, toHash: BlockHash, end: Boundary, passed?: Checkpoint): Chain["boundaries"] => {
   const boundaries = new Map(chain.boundaries)
   if (!boundaries.has(toHash)) boundaries.set(toHash, end)

@@ -213,8 +213,8 @@ const willFlag = (state: Flagging): boolean => {
  * Whether a node should hold its updates back, so that flags count (FM-7). `settling/RaiseHold.ts` limits the time.
  *
  * @param state undefined if the operator never flags. Such a node follows a petition (FM-8).
- * @param signal the multiplier in millionths, the number of registered provers, and whether a petition was carried since
- *   the last update
+ * @param signal the multiplier in millionths, the number of registered provers, and whether a petition was carried
+ *   since the last update
  */
 export const wantsRaise = (
   state: Flagging | undefined,

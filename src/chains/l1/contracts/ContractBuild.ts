@@ -103,7 +103,8 @@ const collectSources = async (files: ReadonlyArray<string>): Promise<Sources> =>
 }
 
 /**
- * solc's standard JSON input for the contracts of some files, which have the files' names. Each contract is compiled by itself.
+ * solc's standard JSON input for the contracts of some files, which have the files' names.
+ * Each contract is compiled by itself.
  */
 const standardInput = (sources: Sources, files: ReadonlyArray<string>): string =>
   JSON.stringify({

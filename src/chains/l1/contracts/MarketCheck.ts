@@ -22,7 +22,10 @@ export const rulesIn = async (client: PublicClient, vault: Address): Promise<Mar
     : noMarketRules
 
 /** Whether a state update has `submitOrRevert`, led runs, refund figures and `resumeAt`. */
-export const isFromThirdRevision = (client: PublicClient, stateUpdate: Address): Promise<boolean> => hasView(client, stateUpdate, "resumeAt")
+export const isFromThirdRevision = (
+  client: PublicClient,
+  stateUpdate: Address
+): Promise<boolean> => hasView(client, stateUpdate, "resumeAt")
 
 /** A state update does not tell the number of its verifiers, so the first id without figures ends the list. */
 const refundsIn = async (client: PublicClient, address: Address): Promise<ReadonlyArray<RefundGas>> => {
@@ -75,7 +78,13 @@ export const compareMarket = async (
     ...names.map((name) => [`market.${name}`, rules[name], expected[name]] as const),
     ["market.leadTime", rules.leadTime ?? 0, expected.leadTime ?? 0],
     ...(expected.refunds ?? []).flatMap((figures, i) =>
-      Struct.keys(figures).map((name) => [`market.refunds[${i}].${name}`, refundFigures(rules, i + 1)[name], figures[name]] as const)
+      Struct.keys(figures).map((name) =>
+        [
+          `market.refunds[${i}].${name}`,
+          refundFigures(rules, i + 1)[name],
+          figures[name]
+        ] as const
+      )
     ),
     // These two repeat what the vault says, so that one wrong value is reported once.
     ["the fee signal's signalIdle", signalIdle, rules.signalIdle],
@@ -84,7 +93,11 @@ export const compareMarket = async (
 }
 
 /** Says what is wrong if the settlement fund cannot pay for a full update at L1's present base fee. */
-export const shortFund = async (client: PublicClient, vault: Address, stateUpdate: Address): Promise<string | undefined> => {
+export const shortFund = async (
+  client: PublicClient,
+  vault: Address,
+  stateUpdate: Address
+): Promise<string | undefined> => {
   const market = await rulesInOffice(client, { stateUpdate, vault })
   if (!hasFund({ market })) return undefined
   const [held, { baseFeePerGas }] = await Promise.all([

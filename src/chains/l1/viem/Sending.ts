@@ -61,7 +61,7 @@ const callOf = (transaction: SignedTransaction): EncodedCall => {
   return { to: to as Address, data: data ?? "0x" }
 }
 
-/** Encodes calls for the state update in office. A relay drops what reverts, so there a lost race should revert (ST-1). */
+/** Encodes calls for the state update in office. A relay drops what reverts, so a lost race should (ST-1). */
 class Encoder {
   readonly #sender: Sender
   /** Whether each state update that was looked at has `submitOrRevert`. */

@@ -61,8 +61,8 @@ export class Flagging {
   #followPetition(): void {
     const { parameters, petition, provers, tip } = this.#chain.state
     const isPetitioned = petition?.carriedAt !== undefined && petition.carriedAt > tip.updatedAt
-    const holds = isPetitioned &&
-      wantsRaise(undefined, { multiplier: multiplierNow(this.#chain), provers: provers.order.length, isPetitioned }, parameters)
+    const signal = isPetitioned && { multiplier: multiplierNow(this.#chain), provers: provers.order.length }
+    const holds = signal && wantsRaise(undefined, { ...signal, isPetitioned }, parameters)
     for (const prover of this.#provers) prover.wantsRaise = holds && !prover.group.player.keepsSettling
   }
 
