@@ -104,7 +104,12 @@ export const installSuccessor = (chain: Chain, now: bigint): Result.Result<Outco
       },
       boundaries: new Map([[hash, { number, claim: 0n, checkpointed }]]),
       office: {
- decisions: office.decisions, stateUpdate: named.stateUpdate, since: now, predecessors: [...office.predecessors, stateUpdate], named: undefined }
+        decisions: office.decisions,
+        stateUpdate: named.stateUpdate,
+        since: now,
+        predecessors: [...office.predecessors, stateUpdate],
+        named: undefined
+      }
     },
     effects: [
       { _tag: "SuccessorInstalled", predecessor: stateUpdate, successor: named.stateUpdate },

@@ -208,9 +208,8 @@ const ledRuns: Remedy = (setting, { groups }, outcome) => {
   const isContested = groups.some(({ player }) => player.isAlone || player.renames)
   if (market === undefined || market.ledRuns || !isContested || !losesMoney(outcome)) return undefined
   const terms = { ...setting.terms, market: { ...market, assignedBlocks: false, ledRuns: true } }
-  if (leadWarnings({ ...terms, parameters: marketOf({ ...setting, terms }).rollup.parameters }).some(Boolean)) {
-    return undefined
-  }
+  const [warning] = leadWarnings({ ...terms, parameters: marketOf({ ...setting, terms }).rollup.parameters })
+  if (warning !== undefined) return undefined
   return {
     changes: [
       inRollup("market.ledRuns", true, "a prover that keeps its proofs to itself takes the others' pay"),
