@@ -1,7 +1,7 @@
 /**
  * Scenarios in which a node's own machine fails: its disk, its clock or its prover.
  */
-import { Effect, Option, Ref, Schedule } from "effect"
+import { Effect, Option, Ref, Schedule, Stream } from "effect"
 import { HexBytes, toHex32, TransactionHash } from "../../../src/domain/Hash.ts"
 import { Outgoing, Variant } from "../../../src/domain/outbox/Outgoing.ts"
 import { ProvingFailed } from "../../../src/proofs/ProofSystem.ts"
@@ -44,18 +44,14 @@ const brokenProver = ({ node: { operator: { prover } } }: Stage): Episode => ({
 /** A job needs more memory than the host has. */
 const hugeJob = ({ node: { operator: { jobs } } }: Stage): Episode => {
   const id = JobId.make("huge")
-  const requires = { proofSystem: "another", cores: 1, memory: 10 ** 9 }
-  const job = new JobSpec({
-    id,
-    kind: "block",
-    subject: "a huge proof",
-    size: "big",
-    requires,
-    priority: 0,
-    input: Uint8Array.of(0)
+  const submit = Effect.gen(function*() {
+    const [{ hosts }] = yield* Stream.runCollect(Stream.take(Stream.filter(jobs.changes, (view) => view.hosts.length > 0), 1))
+    const requires = { proofSystem: hosts[0].can.proofSystems[0], cores: 1, memory: 10 ** 9 }
+    const about = { id, kind: "block", subject: "a huge proof", size: "big" } as const
+    yield* jobs.submit([new JobSpec({ ...about, requires, priority: 0, input: Uint8Array.of(0) })])
   })
   return {
-    fault: soon(lasting(jobs.submit([job]), jobs.cancel([id], "no host can do it"))),
+    fault: soon(lasting(submit, jobs.cancel([id], "no host can do it"))),
     alarms: ["JobsStuck"],
     within: 2
   }
