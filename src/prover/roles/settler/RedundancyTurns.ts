@@ -162,8 +162,8 @@ export class RedundancyTurns {
       gas: expectedRedundantGas(system.id, transition.leaves.length, this.#lastWeighed.get(system.id))
     }
     const subject = Redundant.redundantSubject(blocks)
-    yield* (yield* Outbox).weigh({ kind: "redundant", subject, ...expected })
     if (turn.weighed !== undefined) yield* expectFreeOutbox(subject)
+    yield* (yield* Outbox).weigh({ kind: "redundant", subject, ...expected })
 
     // 3. Get the proofs, and offer them.
     yield* this.#show({ activity: { _tag: "Gathering", ...blocks }, closesAt })
