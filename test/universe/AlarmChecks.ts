@@ -90,6 +90,9 @@ const hasCause = ({ now, plan, prover, stalledUntil, stallsSince }: Moment, { ca
   const mayMissRevert = () => recently({ by: ["UnprovableBlock"], lingers: Infinity }) && recently({ by: ["Provider"], lingers: 6 * minute })
   if (missesCheckpoint && mayMissRevert()) return true
   if (cause._tag === "ProviderFailing" && cause.provider !== "provider-0" && recently(spareRefusal)) return true
+  // A host whose roles have moved no longer makes the request that failed, so its warning ends only by expiring.
+  const mayBeIdle = cause._tag === "ProviderFailing" && plan.provers[prover]!.twoHosts
+  if (mayBeIdle && recently({ ...spareRefusal, by: ["Provider"] })) return true
   // The pool finds that a proof is invalid which its host has accepted. A resident program may outlast its fault.
   const blamesProver = cause._tag === "StepFailing" && /prove|proof/.test(cause.step)
   if (blamesProver && recently({ by: ["ProverWrong"], lingers: 15 * minute })) return true
