@@ -68,6 +68,19 @@ const start = Effect.fnUntraced(function*(account, options = {}) {
 const settles = (count) => until("it settles", Effect.map(said("StateUpdated"), ({ length }) => length >= count), 10)
 
 describe("a rollup with all market rules", () => {
+  virtual("RW-11: merged proofs fill updates whose size is no power of two", () => {
+    const sized = new ProtocolParameters({ ...parameters, market: { ...market, assignedBlocks: false, updateBlocks: 6 } })
+    const ledger = { blockTime: Duration.minutes(1), length: 24, checkpointInterval: 6, demand: () => 1_000n }
+    return Effect.gen(function*() {
+      yield* start(accounts[4], {
+        proofs: { blockTime: () => Duration.seconds(10), mergeTime: Duration.seconds(10), capacity: 1 },
+        settling: { blocksPerUpdate: 6, maxBlocks: 6, patience: "8 minutes", redundancy: false, dailyBudget: 10n * ether }
+      })
+      yield* settles(3)
+      assert.deepStrictEqual((yield* said("StateUpdated")).map(({ to }) => to.number), [6, 12, 18])
+    }).pipe(Effect.provide(world("six", { parameters: sized, ledger })))
+  })
+
   virtual("RW-11: consensus pays for every block, so that no refund is short even without an advance", () =>
     Effect.gen(function*() {
       const node = yield* start(accounts[4])

@@ -142,7 +142,8 @@ export class LedgerPlanner {
         strategy: settings.strategy,
         mergeUpTo: settings.mergeUpTo,
         maxAppended: settings.maxAppended,
-        runBlocks: () => sharing.leaders?.rules.updateBlocks,
+        // Merges cover powers of two. Without this limit, updates of 10 blocks would always end at 8, and lose money.
+        runBlocks: () => sharing.leaders?.rules.updateBlocks ?? settings.sharing?.fullUpdate,
         peers: settings.peers,
         rules: settings.rules,
         passesOver: (number) => this.#passesOver(number),

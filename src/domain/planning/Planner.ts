@@ -22,7 +22,7 @@ export interface PlannerSettings {
   readonly mergeUpTo: number
   /** The most blocks that one proof adds to another; 0, the default, if only two proofs can be merged. */
   readonly maxAppended?: number
-  /** The blocks of a led run. No merge crosses a run's end (ST-12). */
+  /** The blocks of a led run (ST-12), or of a full update (RW-11). No merge crosses a multiple of them. */
   readonly runBlocks?: () => number | undefined
   /** Provers to expect before their first hint, for the lifetime of one hint. */
   readonly peers?: ReadonlyArray<Member>

@@ -3,7 +3,7 @@
  * `Leaders.ts` to the ledger's blocks and their proofs. Times are in milliseconds since 1970.
  */
 import type { Assignment } from "../contracts/Assignment.ts"
-import { type MarketRules, rulesOf } from "../contracts/MarketRules.ts"
+import { hasFund, type MarketRules, rulesOf } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 import { type Address, ProofId } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
@@ -20,6 +20,8 @@ export interface SharingSettings extends Pick<ProtocolParameters, "idleFallback"
   readonly paysEmptyBlocks: boolean
   /** Whether the rollup assigns its blocks (RW-13). */
   readonly assignedBlocks: boolean
+  /** The size of the update that a settlement fund refunds in full (RW-11). */
+  readonly fullUpdate?: number | undefined
   /** The rollup's rules, if its runs are led (ST-12). */
   readonly ledRuns?: MarketRules | undefined
 }
@@ -28,7 +30,8 @@ export const sharingOf = (parameters: ProtocolParameters, standsBack: boolean): 
   const { idleFallback, targetLag } = parameters
   const { assignedBlocks, leadTime = 0, minPot } = rulesOf(parameters)
   const ledRuns = leadTime > 0 ? parameters.market : undefined
-  return { idleFallback, targetLag, standsBack, paysEmptyBlocks: minPot > 0n, assignedBlocks, ledRuns }
+  const fullUpdate = hasFund(parameters) ? rulesOf(parameters).updateBlocks : undefined
+  return { idleFallback, targetLag, standsBack, paysEmptyBlocks: minPot > 0n, assignedBlocks, fullUpdate, ledRuns }
 }
 
 /** Whom L1 paid for the blocks after `from`, up to `to`. */
