@@ -23,7 +23,7 @@ export const withoutMarket = {
 export type Fact = readonly [name: string, value: string, note: string]
 
 const count = (value: number | bigint): string => value.toLocaleString("en")
-const inMinutes = (seconds: number): string => `${Number((seconds / 60).toFixed(1))} min`
+const inMinutes = (seconds: number): string => seconds < 6 ? `${seconds} s` : `${Number((seconds / 60).toFixed(1))} min`
 
 /** Facts about terms whose market rules are complete. */
 export const summariseMarket = (terms: RollupTerms, system: ProofSystemId, baseFee: bigint): ReadonlyArray<Fact> => {
@@ -66,7 +66,7 @@ export function* leadWarnings({ blockTime, checkpointInterval, parameters }: Rol
   const run = updateBlocks * Duration.toSeconds(blockTime)
   if (run < Math.max(120, leadTime / 4)) {
     yield `a run of ${updateBlocks} blocks takes only ${inMinutes(run)}, so leaders can fall behind: ` +
-      "raise `settling.blocksPerUpdate`, or remove `market.ledRuns`"
+      `raise \`settling.blocksPerUpdate\`, or ${run < 120 ? "remove `market.ledRuns`" : "lower `market.leadTime`"}`
   }
   if (updateBlocks % checkpointInterval !== 0) {
     yield "runs end between checkpoints, which takes from their leaders' time: " +

@@ -9,6 +9,7 @@ import { isMeasured } from "../../domain/fees/CallGas.ts"
 import { expectedGas, gasOfUpdate, type GasTerms, statedGas, type UpdateGas } from "../../domain/fees/ReceiptGas.ts"
 import { withProofGas } from "../../domain/fees/ReceiptGas.ts"
 import { refundFor } from "../../domain/fees/RefundSizing.ts"
+import { gasCap } from "../../domain/outbox/TransactionSize.ts"
 import { measureGas } from "./GasTrial.ts"
 import type { TrialOptions } from "./TrialRollup.ts"
 
@@ -48,12 +49,28 @@ export const gasOnL1 = Effect.fnUntraced(function*(
   return gas
 })
 
+const shortfallOf = ({ blockGas, updateGas }: RefundGas, gas: UpdateGas, blocks: number): string | undefined => {
+  const [refunded, needed] = [updateGas + blockGas * blocks, gasOfUpdate(gas, { blocks, headers: 0, checkpoints: 1 })]
+  if (refunded >= needed) return undefined
+  return `\`market.gas\` leads to a refund of ${refunded} gas, and an update takes about ${needed}. ` +
+    "Provers will stop settling when gas is expensive. Remove `market.gas`, so that lignum measures the gas"
+}
+
+const checkedAgainstCap = (refund: Refund): Refund => {
+  const { updateGas } = refund.figures
+  const warning = `an update takes ${updateGas} gas, and Ethereum allows a transaction ${gasCap}. ` +
+    "Check `market.verifierGas` and `market.gas`"
+  return updateGas > gasCap ? { ...refund, warning } : refund
+}
+
 const refundOf = (options: RefundOptions, system: SystemLimits, isFirst: boolean): Effect.Effect<Refund> => {
   const { checkpointInterval, gas: stated, parameters, verifierGas } = options
   const pace = { ...system, checkpointInterval, updateBlocks: rulesOf(parameters).updateBlocks }
   const isKnown = isMeasured(system.id) || verifierGas !== undefined
   if (stated !== undefined && (isFirst || !isKnown)) {
-    return Effect.succeed({ figures: refundFor(statedGas(stated), pace), origin: "as market.gas states" })
+    const figures = refundFor(statedGas(stated), pace)
+    const warning = isKnown ? shortfallOf(figures, tableOf(options, system), pace.updateBlocks) : undefined
+    return Effect.succeed({ figures, origin: "as market.gas states", ...warning && { warning } })
   }
   const assumed = (like: SystemLimits, warning: string): Refund => {
     return { figures: refundFor(tableOf(options, like), pace), origin: "assumed", warning }
@@ -77,5 +94,5 @@ const refundOf = (options: RefundOptions, system: SystemLimits, isFirst: boolean
 /** The refund of each verifier, for `parameters.market.refunds`. Empty if the rollup has no settlement fund. */
 export const measureRefunds = (options: RefundOptions): Effect.Effect<ReadonlyArray<Refund>> => {
   const systems = hasFund(options.parameters) ? options.systems : []
-  return Effect.forEach(systems, (system, index) => refundOf(options, system, index === 0))
+  return Effect.forEach(systems, (system, i) => Effect.map(refundOf(options, system, i === 0), checkedAgainstCap))
 }

@@ -3,6 +3,7 @@
  */
 import { Effect, Result, Schema } from "effect"
 import { BaseError, ContractFunctionExecutionError, ContractFunctionZeroDataError, decodeErrorResult, type Hex, HttpRequestError, isHex } from "viem"
+import { toFunctionSelector } from "viem/utils"
 import { defaulting } from "../../../domain/Defaulting.ts"
 import { excerpt } from "../../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../../platform/errors/InnermostReason.ts"
@@ -24,6 +25,8 @@ export class DeploymentFailed extends Schema.TaggedError<DeploymentFailed>()("De
 
 const errorsAbi = [...[...checkpointRegistryAbi, ...proverRegistryAbi, ...feeSignalAbi].filter((item) => item.type === "error"), ...settlementErrorsAbi]
 
+const developmentOnly = toFunctionSelector("ST3_DevelopmentOnly(uint256)")
+
 /** Extracts the reason of an L1 error, as the contract's custom error if there is one. */
 export const reasonOf = (error: unknown): string => {
   if (!(error instanceof BaseError)) return error instanceof Error ? error.message : String(error)
@@ -38,6 +41,7 @@ export const reasonOf = (error: unknown): string => {
   if (refused instanceof HttpRequestError && refused.status !== undefined) return `the provider answers with HTTP status ${refused.status}`
   const reverted = error.walk((each) => each !== null && typeof each === "object" && "data" in each && isHex(each.data))
   const data = reverted === null ? "0x" : (reverted as unknown as { readonly data: Hex }).data
+  if (data.startsWith(developmentOnly)) return "the verifier is a stand-in, which deploys only on a development chain"
   return Result.getOrElse(
     Result.try(() => {
       const { args, errorName } = decodeErrorResult({ abi: errorsAbi, data })
