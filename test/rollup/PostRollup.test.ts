@@ -411,8 +411,9 @@ describe("lignum post", () => {
       const { config, deployment, l1, registers } = yield* deployCounter(ledger)
       yield* deployed({ deployment, url: l1 })
       const { url } = yield* postRollup(config, loopback)
-      yield* Effect.forkScoped(Effect.repeat(makeBlock(url), Schedule.spaced("100 millis")))
+      yield* Effect.replicateEffect(makeBlock(url), 2)
       yield* registers(2n)
+      yield* Effect.forkScoped(Effect.repeat(makeBlock(url), Schedule.spaced("100 millis")))
 
       const folder = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
       for (const name of ["rollup.json", "l1.key"]) copyFileSync(join(dirname(config), name), join(folder, name))
