@@ -103,7 +103,7 @@ const calls = new Map(([
   return [`eth_call ${toFunctionSelector(item)}`, { functionName, result: encodeFunctionResult({ abi, functionName, result } as never) }] as const
 }))
 
-/** Several questions in one, to no contract: four about the vault, or six about the fee signal. */
+/** Several questions in one, to no contract: four about the vault, or seven about the fee signal. */
 const multicall = "eth_call 0x60806040"
 const signalCall = "eth_call signal"
 const hasFlagged = toFunctionSelector("hasFlagged(address)").slice(2)
@@ -127,7 +127,7 @@ const answers: Readonly<Record<string, unknown>> = {
   eth_sendRawTransaction: hash,
   eth_getBalance: "0xde0b6b3a7640000",
   [multicall]: answerToAll([5n], [5n], [5n], [5n], [5n]),
-  [signalCall]: answerToAll([12n], [1_000_000n], [0n], [3n], [1n], [16_000n, 3n]),
+  [signalCall]: answerToAll([12n], [1_000_000n], [0n], [3n], [1n], [16_000n, 3n], [0n]),
   ...Object.fromEntries([...calls].map(([key, { result }]) => [key, result]))
 }
 
