@@ -6,7 +6,6 @@ import { assert, expect } from "vitest"
 import { shortAmount } from "../../src/domain/Ether.ts"
 import type { NodeState } from "../../src/prover/api/NodeState.ts"
 import { apiFile, apiTokenFile } from "../../src/prover/node/NodeFiles.ts"
-import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { lignumHere } from "../cli/lignum.ts"
 import { startChromium } from "./Chromium.ts"
 import { complaintsOf, violationsOn } from "./Complaints.ts"
@@ -65,8 +64,7 @@ const checkPanels = async (page: Page, folder: string) => {
 }
 
 /**
- * Opens the page of a race's winner in a browser. Checks the race, every panel, and a role that restarts. With `LIGNUM_TEST_PICTURES` set,
- * it replaces the picture in docs/prover/join.md.
+ * Opens the page of a race's winner in a browser. Checks the race, every panel, and a role that restarts.
  *
  * @param folders the nodes' data folders
  */
@@ -81,7 +79,6 @@ export const checkLivePage = async (folders: ReadonlyArray<string>) => {
     await page.goto(address)
     assert.match(await storyOf(page, update.to), new RegExp(`in L1 block ${update.l1Block}, by\\s+this node`))
     await checkPanels(page, folder)
-    if (process.env.LIGNUM_TEST_PICTURES) await page.screenshot({ path: join(packageRoot, "docs/images/page-devnet.webp"), quality: 80, fullPage: true })
 
     await fetch(`${address}/api/v1/roles/settler/restart`, { method: "POST", headers: { authorization: `Bearer ${read(folder, apiTokenFile)}` } })
     await page.getByText(/^Settler restarted .*: the operator asked for it$/).waitFor()

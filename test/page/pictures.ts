@@ -1,5 +1,5 @@
 /**
- * Takes the pictures of the page in `docs/images/`: `node test/page/pictures.ts`.
+ * Takes the picture of the page in `docs/images/`: `node test/page/pictures.ts`.
  */
 import { join } from "node:path"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
@@ -11,13 +11,11 @@ const model = new ModelRollup({ seed: "pictures", startedAt: Date.now() - 312_00
 for (let i = 0; i < 156; i++) model.advance(2_000)
 const server = await serveModel(() => model.state)
 const browser = await startChromium()
-for (const colorScheme of ["light", "dark"] as const) {
-  const page = await browser.newPage({ viewport: { width: 1_280, height: 950 }, colorScheme })
-  await page.goto(server.url)
-  await page.getByRole("slider").waitFor()
-  // The fonts and the first frame.
-  await page.waitForTimeout(500)
-  await page.screenshot({ path: join(packageRoot, "docs", "images", `page-${colorScheme}.webp`), quality: 80 })
-}
+const page = await browser.newPage({ viewport: { width: 1_280, height: 950 }, colorScheme: "light" })
+await page.goto(server.url)
+await page.getByRole("slider").waitFor()
+// The fonts and the first frame.
+await page.waitForTimeout(500)
+await page.screenshot({ path: join(packageRoot, "docs", "images", "page-light.webp"), quality: 80 })
 await browser.close()
 await server.close()
