@@ -55,7 +55,8 @@ export const stories = {
     twoHosts: true
   },
   parkedUpdate: { faults: [{ _tag: "ParkedUpdate", at, lasts: 10 * 60 }] },
-  twoHosts: { faults: [hostDown(0, at, 60), hostDown(1, 150, 4 * 60)], twoHosts: true }
+  // The last block may miss an update, and then waits out the patience of two minutes.
+  twoHosts: { faults: [hostDown(0, at, 60), hostDown(1, 150, 6 * 60)], twoHosts: true }
 } satisfies Readonly<Record<string, Story>>
 
 const blocks = 8
