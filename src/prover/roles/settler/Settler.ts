@@ -10,9 +10,8 @@ import { Rpc, RpcGroup } from "effect/rpc"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
 import { BlockNumber } from "../../../domain/Amount.ts"
-import { hasFund, rulesOf } from "../../../domain/contracts/MarketRules.ts"
+import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
-import { exactEther } from "../../../domain/Ether.ts"
 import { Address, TransactionHash } from "../../../domain/Hash.ts"
 import { OutgoingKind } from "../../../domain/outbox/Outgoing.ts"
 import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
@@ -25,14 +24,12 @@ import type { Turn } from "../../../domain/settling/Turn.ts"
 import type { UpdatePolicy } from "../../../domain/settling/UpdatePlan.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
-import { logEvent } from "../../../platform/telemetry/Log.ts"
-import { uptime } from "../../../platform/time/Uptime.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
 import type { RoleTransport } from "../../rpc/RoleTransport.ts"
 import { Store } from "../../store/Store.ts"
 import { FeeController } from "../fees/FeeController.ts"
-import { type Ended, Outbox, type OutboxOptions, type OutboxState } from "../outbox/Outbox.ts"
+import { Outbox, type OutboxOptions } from "../outbox/Outbox.ts"
 import { TreePlanner } from "../planner/TreePlanner.ts"
 import { FactReader } from "./FactReader.ts"
 import { watchOffice } from "./OfficeWatch.ts"
@@ -125,7 +122,7 @@ export const SettlerRpcs = RpcGroup.make(
   Rpc.make("changes", { success: SettlerStatus, stream: true })
 )
 
-type Show = (part: Partial<typeof SettlerStatus.Type>) => Effect.Effect<void>
+export type Show = (part: Partial<typeof SettlerStatus.Type>) => Effect.Effect<void>
 
 const policyOf = Effect.fnUntraced(function*(options: SettlerOptions) {
   const { maxHeaders, maxLeaves, updateWork, usualTimes = {} } = yield* ProofSystem
@@ -153,7 +150,7 @@ const settle = Effect.fnUntraced(function*(policy: SettlingPolicy, progress: Pro
   const facts = new FactReader(policy.parameters, askTurn)
   const { tip } = yield* rollup.present
   const [proof] = yield* (yield* Store).proofPage(tip.number, undefined, 1, id)
-  const loop = new SettlerLoop(policy, facts, { provenAtStart: proof && tip.hash })
+  const loop = new SettlerLoop(policy, facts, { provenAtStart: proof && tip.hash }, show)
 
   let known: PlannerView | undefined
   const plans = Stream.map((yield* TreePlanner).changes(), (view) => progress.hearPlanner(known = view))
@@ -162,47 +159,15 @@ const settle = Effect.fnUntraced(function*(policy: SettlingPolicy, progress: Pro
     const flags = Stream.map((yield* FeeController).changes(), ({ flagging }) => facts.flagging = flagging)
     yield* fibers.fork(loop.wakeup.follow(Stream.changes(flags)))
   }
-  const sent = Stream.tap((yield* Outbox).changes, (state) => hearOutbox(loop, state, show))
-  yield* fibers.fork(loop.wakeup.follow(sent))
+  yield* fibers.fork(loop.wakeup.follow(Stream.tap((yield* Outbox).changes, (state) => loop.hearOutbox(state))))
 
   return yield* loop.wakeup.loop(Effect.gen(function*() {
     if (known === undefined) return Duration.infinity
     const seen = yield* rollup.present
     const distance = (seen.checkpoints[0]?.checkpoint.number ?? 0) - seen.tip.number
     yield* alarms.observe("settler's reach", beyondReach({ ...policy, system: id }, distance))
-    const sleep = yield* loop.step(seen, known, tick)
-    return yield* Effect.as(show({ activity: loop.activity }), sleep)
+    return yield* loop.step(seen, known, Duration.toMillis(tick))
   }))
-})
-
-const hearOutbox = Effect.fnUntraced(function*(loop: SettlerLoop, state: OutboxState, show: Show) {
-  const { balance = null, obstacle, pending } = state
-  const ended = loop.hearOutbox(state, yield* uptime)
-  if (ended !== undefined) yield* hearEnd(loop, ended, show)
-  const { outgoing } = pending ?? {}
-  const inFlight = outgoing && { kind: outgoing.kind, subject: outgoing.subject, hash: outgoing.newest.hash }
-  // Once the outbox is free, the loop's next step tells what the settler does.
-  const isBusy = pending !== undefined || obstacle !== undefined
-  yield* show({ balance, inFlight: inFlight ?? null, ...isBusy ? { activity: loop.activity } : {} })
-  if (pending !== undefined) yield* loop.trace.waits(pending.outgoing, pending.activity)
-})
-
-/** Counts the race of an update that has ended, and logs its cost if a rival has continued its tip instead. */
-const hearEnd = Effect.fnUntraced(function*(loop: SettlerLoop, ended: Ended, show: Show) {
-  const { outgoing, paid, succeeded } = ended
-  yield* loop.trace.ended(outgoing, succeeded)
-  if (outgoing.kind !== "update") return
-  if (succeeded) yield* show({ lastSettled: outgoing.block })
-  const events = (yield* (yield* RollupView).present).updates.map(({ event }) => event)
-  const won = events.some(({ at }) => outgoing.variants.some(({ hash }) => hash === at.transaction))
-  const rival = events.findLast(({ from }) => outgoing.key.startsWith(from.hash))
-  // A relay drops an update that has lost. Its cancellation still costs gas.
-  const hasRaced = succeeded || rival !== undefined
-  if (hasRaced && hasFund((yield* SettlerOptions).parameters)) loop.countRace(won, yield* uptime)
-  if (won || rival === undefined || paid === 0n) return
-  const { newest: { hash: transaction }, subject } = outgoing
-  const facts = { subject, winner: rival.submitter, cost: exactEther(paid), transaction }
-  yield* logEvent("RaceLost", "race is lost: another prover's update came first", facts)
 })
 
 export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRpcs>>()("lignum/Settler") {

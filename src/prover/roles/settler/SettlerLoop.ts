@@ -15,9 +15,11 @@
  * ready, so the update stays Assembled, although blocks 9 and 10 are proven by now. When the claim is confirmed,
  * L1 estimates the update, `chooseUpdate` agrees, and the settler offers it.
  */
-import { Duration, Effect, type Exit, Fiber, Result } from "effect"
-import type { Rollup } from "../../../chains/l1/RollupView.ts"
+import { Effect, type Exit, Fiber, Result } from "effect"
+import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
 import { BlockNumber } from "../../../domain/Amount.ts"
+import { hasFund } from "../../../domain/contracts/MarketRules.ts"
+import { exactEther } from "../../../domain/Ether.ts"
 import { explainHold, type OutboxBusy } from "../../../domain/outbox/Activity.ts"
 import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import type { Activity } from "../../../domain/settling/Activity.ts"
@@ -35,6 +37,7 @@ import {
 } from "../../../domain/settling/Settling.ts"
 import type { UpdateChoice } from "../../../domain/settling/UpdateChoice.ts"
 import { startOf, type UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
+import { logEvent } from "../../../platform/telemetry/Log.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { type Failure, makeOrObstacle } from "../outbox/OrObstacle.ts"
@@ -42,6 +45,7 @@ import { type Ended, Outbox, type OutboxState } from "../outbox/Outbox.ts"
 import { assemble, type Draft, expectedOf, valuation } from "./Assembly.ts"
 import { Estimates, subjectOf } from "./Estimates.ts"
 import type { FactReader } from "./FactReader.ts"
+import type { Show } from "./Settler.ts"
 import { makeUpdateTrace } from "./UpdateTrace.ts"
 
 type Outcome = Exit.Exit<Draft, Failure>
@@ -73,10 +77,11 @@ const assembling = ({ continuedBy, end, endIsCheckpoint, pieces }: UpdatePlan): 
 
 export class SettlerLoop {
   readonly wakeup = new Wakeup()
-  readonly trace = makeUpdateTrace()
+  readonly #trace = makeUpdateTrace()
   readonly #policy: SettlingPolicy
   readonly #facts: FactReader
   readonly #estimates: Estimates
+  readonly #show: Show
   readonly #orObstacle = makeOrObstacle("settle")
   #state: State = waiting
   #memory: SettlingMemory
@@ -84,42 +89,61 @@ export class SettlerLoop {
   #activity: Activity = { _tag: "Starting" }
   #updateEndedAt = -Infinity
 
-  constructor(policy: SettlingPolicy, facts: FactReader, memory: SettlingMemory) {
+  constructor(policy: SettlingPolicy, facts: FactReader, memory: SettlingMemory, show: Show) {
     this.#policy = policy
     this.#facts = facts
     this.#estimates = new Estimates(policy)
     this.#memory = memory
+    this.#show = show
   }
 
+  /** Takes the next step. Returns the most milliseconds until the next one: `tick` if something must be tried again. */
+  readonly step = Effect.fnUntraced(function*(this: SettlerLoop, seen: Rollup, known: PlannerView, tick: number) {
+    const outcome = yield* this.#orObstacle(this.#step(seen, known, tick))
+    if (typeof outcome !== "number") this.#activity = outcome
+    yield* this.#show({ activity: this.#shownActivity })
+    if (typeof outcome === "number") return outcome
+    // L1's refusal seldom ends before the next block, which wakes the loop. Providers count each estimate.
+    return outcome._tag === "Failed" && outcome.error === "CallRefused" ? 3 * tick : tick
+  })
+
+  readonly hearOutbox = Effect.fnUntraced(function*(this: SettlerLoop, outbox: OutboxState) {
+    const { balance = null, lastEnded, obstacle, pending } = outbox
+    // The first state's transaction has ended before this settler began.
+    if (lastEnded !== undefined && lastEnded !== (this.#outbox ?? outbox).lastEnded) yield* this.#conclude(lastEnded)
+    this.#outbox = outbox
+    const { outgoing } = pending ?? {}
+    const inFlight = outgoing && { kind: outgoing.kind, subject: outgoing.subject, hash: outgoing.newest.hash }
+    // Once the outbox is free, the next step tells what the settler does.
+    const isBusy = pending !== undefined || obstacle !== undefined
+    yield* this.#show({ balance, inFlight: inFlight ?? null, ...isBusy ? { activity: this.#shownActivity } : {} })
+    if (pending !== undefined) yield* this.#trace.waits(pending.outgoing, pending.activity)
+  })
+
+  /** Counts the race of an update that has ended, and logs its cost if a rival has continued its tip instead. */
+  readonly #conclude = Effect.fnUntraced(function*(this: SettlerLoop, { outgoing, paid, succeeded }: Ended) {
+    if (this.#state._tag === "Offered") this.#state = waiting
+    yield* this.#trace.ended(outgoing, succeeded)
+    if (outgoing.kind !== "update") return
+    const now = this.#updateEndedAt = yield* uptime
+    if (succeeded) yield* this.#show({ lastSettled: outgoing.block })
+    const events = (yield* (yield* RollupView).present).updates.map(({ event }) => event)
+    const won = events.some(({ at }) => outgoing.variants.some(({ hash }) => hash === at.transaction))
+    const rival = events.findLast(({ from }) => outgoing.key.startsWith(from.hash))
+    // A relay drops an update that has lost. Its cancellation still costs gas.
+    const counts = (succeeded || rival !== undefined) && hasFund(this.#policy.parameters)
+    if (counts) this.#memory = { ...this.#memory, lostRaces: afterRace(this.#memory.lostRaces, won, now) }
+    if (won || rival === undefined || paid === 0n) return
+    const { newest: { hash: transaction }, subject } = outgoing
+    const facts = { subject, winner: rival.submitter, cost: exactEther(paid), transaction }
+    yield* logEvent("RaceLost", "race is lost: another prover's update came first", facts)
+  })
+
   /** What the operator sees (ND-5). Unless the settler assembles, the outbox's work is what it waits for. */
-  get activity(): Activity {
+  get #shownActivity(): Activity {
     const { obstacle, pending } = this.#outbox ?? {}
     if (this.#state._tag === "Assembling") return this.#activity
     return obstacle ?? (pending === undefined ? this.#activity : { _tag: "Sending", transaction: pending.activity })
-  }
-
-  /** Returns the transaction that has just ended. The first state's one has ended before this settler began. */
-  hearOutbox(outbox: OutboxState, now: number): Ended | undefined {
-    const ended = outbox.lastEnded === (this.#outbox ?? outbox).lastEnded ? undefined : outbox.lastEnded
-    if (ended?.outgoing.kind === "update") this.#updateEndedAt = now
-    if (ended !== undefined && this.#state._tag === "Offered") this.#state = waiting
-    this.#outbox = outbox
-    return ended
-  }
-
-  /** Counts an update that has ended. It has won if it moved the tip. */
-  countRace(won: boolean, now: number): void {
-    this.#memory = { ...this.#memory, lostRaces: afterRace(this.#memory.lostRaces, won, now) }
-  }
-
-  /** Takes the next step. Returns the longest time until the next one: `tick` if something must be tried again. */
-  step(seen: Rollup, known: PlannerView, tick: Duration.Input) {
-    return Effect.map(this.#orObstacle(this.#step(seen, known, Duration.toMillis(tick))), (outcome) => {
-      if (typeof outcome === "number") return outcome
-      this.#activity = outcome
-      // L1's refusal seldom ends before the next block, which wakes the loop. Providers count each estimate.
-      return outcome._tag === "Failed" && outcome.error === "CallRefused" ? 3 * Duration.toMillis(tick) : tick
-    })
   }
 
   readonly #step = Effect.fnUntraced(function*(this: SettlerLoop, seen: Rollup, known: PlannerView, tick: number) {
@@ -165,7 +189,7 @@ export class SettlerLoop {
   readonly #begin = Effect.fnUntraced(function*(this: SettlerLoop, step: Submit, decision: SettlingDecision) {
     const { plan, price } = yield* this.#estimates.choose(step)
     if (price !== undefined && !(yield* this.#mayGo(price, decision))) return
-    yield* this.trace.begins(plan)
+    yield* this.#trace.begins(plan)
     const since = yield* uptime
     const finish = (draft: Outcome, until: number): void => {
       this.#state = { _tag: "Assembled", step, since: until, draft }
