@@ -45,6 +45,12 @@ describe("the metrics of a node", () => {
       assert.strictEqual(series["prover_proofs_total{kind=\"block\",outcome=\"failed\"}"], "0")
     }).pipe(fresh))
 
+  it.effect("do not call an unknown phase idle", () =>
+    Effect.gen(function*() {
+      const settling = { ...state.settling!, phase: "idle", isPhaseUnknown: true } as const
+      assert.isUndefined(seriesOf(yield* metricsOf({ ...state, settling }))["lignum_settling_phase{phase=\"idle\"}"])
+    }).pipe(fresh))
+
   it.effect("count proofs by outcome with their time, transactions with their cost, and messages of peers", () =>
     Effect.gen(function*() {
       yield* measureProof("block")(TestClock.adjust("2 seconds"))

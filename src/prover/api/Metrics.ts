@@ -7,6 +7,7 @@ import { Effect } from "effect"
 import { conditionFamily, counter, type Families, formatMetrics, gauge, type Labels, processFamilies } from "../../platform/monitor/Metrics.ts"
 import { countFromZero, measures } from "../../platform/telemetry/Measures.ts"
 import type { NodeState } from "./NodeState.ts"
+import { knowsPhase } from "./Verdict.ts"
 
 /** Age in seconds of the oldest block after a number, or 0 if there is none. */
 const ageAfter = (number: number | undefined, { forest: { blocks } }: NodeState, now: number): number | undefined => {
@@ -60,7 +61,10 @@ const families: Families<NodeState> = {
 
   lignum_settling_phase: gauge(
     "What L1 allows: race, turn or idle. The present phase has the value 1.",
-    ({ settling }) => settling === null ? undefined : countBy([settling.phase], "phase", ["idle", "race", "turn"], (phase) => phase)
+    ({ chain, node, settling }) => {
+      if (settling === null || !knowsPhase(node, settling, chain?.waiting ?? 0)) return undefined
+      return countBy([settling.phase], "phase", ["idle", "race", "turn"], (phase) => phase)
+    }
   ),
 
   lignum_price_wei: gauge("Price of one unit of prover gas in the newest block.", ({ price }) => price?.price),
