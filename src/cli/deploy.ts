@@ -8,15 +8,17 @@ import type { LivenessTerms } from "../domain/fees/Liveness.ts"
 import { turnWarning } from "../domain/ProofTimes.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { defaultConfirmations, JoinFile } from "../chains/JoinFile.ts"
+import { DeploymentFailed } from "../chains/l1/contracts/DeploymentFailed.ts"
 import { valueAt } from "../platform/config/ConfigurationFields.ts"
 import { readJson } from "../platform/config/ConfigurationFile.ts"
 import { readProofTimes } from "../proofs/KeyFolder.ts"
 import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
-import { ShowPreview } from "../rollup/deploy/Preview.ts"
+import { type Preview, ShowPreview } from "../rollup/deploy/Preview.ts"
 import { rollupConfigOf, type RollupTerms } from "../rollup/RollupTerms.ts"
 import { cautiousGasFor, type SystemTraits, usualSettling } from "../laboratory/market/Market.ts"
 import { readTerms } from "../laboratory/market/Study.ts"
-import { deployLines, type Outlook } from "./deployLines.ts"
+import { deployLines, deployWarnings, type Outlook } from "./deployLines.ts"
+import { mayGoOn } from "./goOn.ts"
 import { toStderr, withSentences } from "./log.ts"
 import { rollupFile } from "./rollupFile.ts"
 
@@ -45,6 +47,23 @@ const readOutlook = Effect.fnUntraced(function*(config: string, terms: RollupTer
   return { risks, nodes: system && defaultNodes(terms, system) } satisfies Outlook
 })
 
+interface Given {
+  readonly config: string
+  readonly dryRun: boolean
+  readonly json: boolean
+}
+
+/** Prints the preview. Most values are final, so a warning outside development chains comes with a question. */
+const review = Effect.fnUntraced(function*(preview: Preview, { config, dryRun, json }: Given) {
+  // Advice must not fail a deployment.
+  const none = (): Outlook => ({ risks: [], nodes: undefined })
+  const outlook = yield* Effect.orElseSucceed(readOutlook(config, preview.terms), none)
+  deployLines(preview, outlook, dryRun).forEach(toStderr)
+  const isRisky = preview.baseFee !== undefined && deployWarnings(preview, outlook).length > 0
+  if (!isRisky || dryRun || json || (yield* mayGoOn("Deploy in spite of the warnings?"))) return
+  return yield* new DeploymentFailed({ step: "its warnings", reason: "you declined, and this run has sent nothing" })
+})
+
 export const deploy = Command.make(
   "deploy",
   {
@@ -54,16 +73,10 @@ export const deploy = Command.make(
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print the content of join.json as the last line"), Flag.withDefault(false))
   },
   Effect.fn(function*({ config, dryRun, json, source }) {
-    const context = yield* Effect.context<Effect.Services<ReturnType<typeof readOutlook>>>()
+    const context = yield* Effect.context<Effect.Services<ReturnType<typeof review>>>()
+    const show = (preview: Preview) => Effect.provideContext(review(preview, { config, dryRun, json }), context)
     const joinFile = yield* deployRollup(config, dryRun, Option.getOrUndefined(source)).pipe(
-      Effect.provideService(ShowPreview, (preview) => {
-        return readOutlook(config, preview.terms).pipe(
-          // Advice must not fail a deployment.
-          Effect.orElseSucceed((): Outlook => ({ risks: [], nodes: undefined })),
-          Effect.map((found) => deployLines(preview, found, dryRun).forEach(toStderr)),
-          Effect.provideContext(context)
-        )
-      }),
+      Effect.provideService(ShowPreview, show),
       withSentences
     )
     const simulate = shellCommand("lignum", "simulate", "--config", config)

@@ -40,9 +40,13 @@ const livenessNote: ReadonlyArray<string> = [
   "Earnings offset a node's budget only if two L1 providers confirm them."
 ]
 
-export const deployLines = (preview: Preview, { nodes, risks }: Outlook, dryRun: boolean): ReadonlyArray<string> => {
+export const deployWarnings = (preview: Preview, { nodes, risks }: Outlook): ReadonlyArray<string> => {
+  return [...preview.warnings, ...risks, ...nodes === undefined ? [] : lagWarnings(nodes, preview)]
+}
+
+export const deployLines = (preview: Preview, outlook: Outlook, dryRun: boolean): ReadonlyArray<string> => {
+  const [{ nodes }, warnings] = [outlook, deployWarnings(preview, outlook)]
   const isLive = nodes !== undefined && keepsPace(nodes, 3)
-  const warnings = [...preview.warnings, ...risks, ...nodes === undefined ? [] : lagWarnings(nodes, preview)]
   const state = preview.isDeployed ? "The deployed contracts match the file" : "The rollup can be deployed"
   const verdict = warnings.length === 0 ? `✓ ${state}.` : `▲ ${state}, with ${counted(warnings.length, "warning")}.`
   const paragraphs = [

@@ -2,12 +2,13 @@
  * `lignum register`: registers a prover on L1, so that it gets turns and other provers follow its hints.
  */
 import { Effect, Schema } from "effect"
-import { Command, Flag, Prompt, TerminalCapabilities } from "effect/cli"
+import { Command, Flag } from "effect/cli"
 import { AmountWithUnit, exactEther } from "../domain/Ether.ts"
 import { toAddress } from "../domain/Hash.ts"
 import { defaultParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { expectRegistrable, payEarningsTo, registerProver } from "../chains/l1/account/Registration.ts"
 import { readConfiguration } from "./configuration.ts"
+import { mayGoOn } from "./goOn.ts"
 import { withPlainLog } from "./log.ts"
 import { json, print } from "./output.ts"
 import { contractsOf, proverAccount } from "./proverAccount.ts"
@@ -23,10 +24,7 @@ class RegistrationDeclined extends Schema.TaggedError<RegistrationDeclined>()("R
 /** Warns of unfit proving keys. A script may register where no node runs, so it goes on unless a person declines. */
 const confirmWithoutKeys = Effect.fnUntraced(function*(fault: string, mayAsk: boolean) {
   yield* Effect.logWarning(fault)
-  if (!mayAsk || !(yield* TerminalCapabilities.TerminalCapabilities).canPrompt) return
-  const question = Prompt.Confirm({ message: "Lock the bond all the same? Without an answer in a minute: yes" })
-  const answer = Effect.timeoutOrElse(Prompt.run(question), { duration: "1 minute", orElse: () => Effect.succeed(true) })
-  if (!(yield* Effect.orElseSucceed(answer, () => false))) return yield* new RegistrationDeclined()
+  if (mayAsk && !(yield* mayGoOn("Lock the bond all the same?"))) return yield* new RegistrationDeclined()
 })
 
 export const register = Command.make(

@@ -1,14 +1,15 @@
 /**
  * The flags of `lignum simulate` that describe the market. Each replaces a field of the scenario.
  */
-import { Console, Effect, Option, Record, Struct } from "effect"
-import { Flag, Prompt, TerminalCapabilities } from "effect/cli"
+import { Console, Effect, Record, Struct } from "effect"
+import { Flag } from "effect/cli"
 import { Scenario } from "../laboratory/market/Scenario.ts"
 import { type Study, withPathsOf } from "../laboratory/market/Study.ts"
 import { readRows } from "../laboratory/market/Summary.ts"
 import { complete, objectWith, valueAt } from "../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeConfiguration, readConfigurationFile } from "../platform/config/ConfigurationFile.ts"
 import { plainText } from "../platform/errors/PlainText.ts"
+import { canAsk, mayGoOn } from "./goOn.ts"
 import { table } from "./output.ts"
 
 export const optional = (name: string, description: string) => {
@@ -67,10 +68,8 @@ export const scenarioOf = Effect.fnUntraced(function*(given: Inputs) {
 /** Warns of doubtful files. Scripts depend on such files, so the run goes on unless a person declines. */
 export const confirmInputs = Effect.fnUntraced(function*({ read, warnings }: Study, mayAsk: boolean) {
   for (const warning of warnings) yield* Console.error(plainText(`WARN ${warning}`))
-  if (warnings.length === 0 || !mayAsk || !(yield* TerminalCapabilities.TerminalCapabilities).canPrompt) return
+  if (warnings.length === 0 || !mayAsk || !(yield* canAsk)) return
   for (const line of table(readRows(read))) yield* Console.error(plainText(line))
-  const question = Prompt.Confirm({ message: "Simulate with these values? Without an answer in a minute: yes" })
-  const answer = Effect.map(Effect.timeoutOption(Prompt.run(question), "1 minute"), Option.getOrElse(() => true))
-  if (yield* Effect.orElseSucceed(answer, () => false)) return
+  if (yield* mayGoOn("Simulate with these values?")) return
   return yield* new ConfigurationUnusable({ path: "these values", reason: "follow the warning, and run this again" })
 })

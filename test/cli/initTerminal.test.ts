@@ -1,30 +1,11 @@
 /** The questions of `lignum init`, in a pseudo-terminal. */
-import { spawn, spawnSync } from "node:child_process"
-import { once } from "node:events"
-import { join } from "node:path"
-import { describe, expect, it, onTestFinished } from "vitest"
-import { packageRoot } from "../../src/platform/process/Folders.ts"
+import { describe, expect, it } from "vitest"
 import { commandManifest, enterOperatorFolder, newFiles, writtenConfig } from "./operatorFolder.ts"
+import { hasScript, inTerminal } from "./terminal.ts"
 
-const hasScript = spawnSync("script", ["--version"]).status === 0
 const [enter, ctrlC] = ["\r", "\u0003"]
 
-/** Types each answer once its question shows. Returns the exit code. */
-const converse = async (flags: string, answers: Readonly<Record<string, string>>): Promise<number> => {
-  const lignum = `"${process.execPath}" "${join(packageRoot, "src", "main.ts")}"`
-  const command = `stty cols 200; exec ${lignum} init --join join.json --l1 https://l1.example ${flags}`
-  const child = spawn("script", ["-qec", command, "/dev/null"], { env: { ...process.env, TERM: "xterm" } })
-  onTestFinished(() => void child.kill())
-  const open = Object.entries(answers)
-  let shown = ""
-  child.stdout.on("data", (chunk) => {
-    shown += chunk
-    if (open.length > 0 && shown.includes(open[0][0])) child.stdin.write(open.shift()[1])
-  })
-  const [code] = await once(child, "close")
-  expect(open, shown).toEqual([])
-  return code
-}
+const converse = (flags, answers) => inTerminal(`init --join join.json --l1 https://l1.example ${flags}`, answers)
 
 describe.skipIf(!hasScript)("lignum init in a terminal (needs the program `script`)", () => {
   it("asks about the command, the cost of proving and a large budget", async () => {

@@ -7,6 +7,7 @@ import { provePossession, validatorKeyPairFrom } from "../../src/domain/QuorumCe
 import { readTerms } from "../../src/laboratory/market/Study.ts"
 import { editionOf } from "../../src/rollup/Defaults.ts"
 import { sharingWarnings, summariseMarket } from "../../src/rollup/deploy/MarketSummary.ts"
+import { marketWarnings } from "../../src/rollup/deploy/MarketWarnings.ts"
 import { applyMarket, refuseChangedMarket } from "../../src/rollup/MarketChecks.ts"
 import { changedGas, keptRules } from "../../src/rollup/refund/RollupRefunds.ts"
 import { readRollupFile } from "../../src/rollup/RollupFile.ts"
@@ -97,6 +98,17 @@ describe("what follows from the highest base fee", () => {
     [{ ledRuns: true, signalIdle: "20 minutes" }, {}, /flags count/]
   ])("%j with %j gets the warning %s", async (section, fields, warning) => {
     expect(sharingWarnings(await termsOf({ ...fields, market: { ...market, ...section } })).join()).toMatch(warning)
+  })
+
+  it.each([
+    [{}, /^$/],
+    [{ ledRuns: true }, /^$/],
+    [{ highestBaseFee: "1.000 gwei" }, /^`market.highestBaseFee` is 1 gwei/],
+    [{ minPot: "0.5 ETH" }, /^`market.minPot` is 0.5 ETH/],
+    [{ signalIdle: "10 seconds" }, /^`market.signalIdle`.* 16m /],
+    [{ advance: "0 ETH" }, /^`market.advance` is 0 ETH/]
+  ])("%j gets the warning %s with real money", async (section, warning) => {
+    expect([...marketWarnings(await termsOf({ market: { ...market, ...section } }), gwei)].join()).toMatch(warning)
   })
 
   it("a later proof system that cannot fill an update keeps the vault's rules", async () => {

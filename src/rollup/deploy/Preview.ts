@@ -2,6 +2,7 @@
  * What a rollup's team learns before a deployment sends anything.
  */
 import { Context, Effect } from "effect"
+import type { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { ether, gwei, roughEther } from "../../domain/Ether.ts"
 import { toAddress } from "../../domain/Hash.ts"
@@ -9,6 +10,7 @@ import type { Refund } from "../refund/Refunds.ts"
 import { advanceOf, reserveOf, type RollupTerms } from "../RollupTerms.ts"
 import type { Deployable } from "./DeployRollup.ts"
 import { type Fact, sharingWarnings, summariseMarket, summariseRefunds, withoutMarket } from "./MarketSummary.ts"
+import { marketWarnings } from "./MarketWarnings.ts"
 import type { CreationCost } from "./Rehearsal.ts"
 
 export interface Preview {
@@ -21,7 +23,8 @@ export interface Preview {
   readonly facts: ReadonlyArray<Fact>
 }
 
-type Show = (preview: Preview) => Effect.Effect<void>
+/** A failure stops the deployment. */
+type Show = (preview: Preview) => Effect.Effect<void, DeploymentFailed>
 
 const logPreview: Show = Effect.fnUntraced(function*({ facts, warnings }) {
   for (const warning of warnings) yield* Effect.logWarning(warning)
@@ -58,11 +61,16 @@ export const showPreview = (
   rollup: Deployable,
   cost?: CreationCost,
   refunds: ReadonlyArray<Refund> = []
-): Effect.Effect<void> =>
+): Effect.Effect<void, DeploymentFailed> =>
   Effect.flatMap(ShowPreview, (show) => {
     const { file, options, systems } = rollup
     const facts = cost === undefined ? [] : [...factsOf(rollup, cost), ...summariseRefunds(refunds, systems)]
     const baseFee = isDevelopmentChain(options.chainId) ? undefined : cost?.baseFee
-    const warnings = [...warningsOf(file), ...sharingWarnings(file), ...refunds.flatMap(({ warning }) => warning ?? [])]
+    const warnings = [
+      ...warningsOf(file),
+      ...baseFee === undefined ? [] : marketWarnings(file, baseFee),
+      ...sharingWarnings(file),
+      ...refunds.flatMap(({ warning }) => warning ?? [])
+    ]
     return show({ isDeployed: cost === undefined, baseFee, terms: file, warnings, facts })
   })

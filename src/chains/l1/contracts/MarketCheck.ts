@@ -108,5 +108,6 @@ export const shortFund = async (
   const cost = fullUpdateCost(market, baseFee)
   if (held >= cost) return undefined
   return `the settlement fund has ${ether(held)}, and a full update takes up to ${ether(cost)} at a base fee of ` +
-    `${gwei(baseFee)}: run \`lignum deploy\` again, or pay with the vault's function \`fundSettlement\``
+    `${gwei(baseFee)}: run \`lignum deploy\` again, with a \`market.advance\` of at least that, ` +
+    "or pay with the vault's function `fundSettlement`"
 }

@@ -1,0 +1,37 @@
+/**
+ * Warns of values in the section `market` that the contracts accept, and that a rollup with real money would regret.
+ */
+import { Duration } from "effect"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { ether, gwei } from "../../domain/Ether.ts"
+import { fullUpdateCost } from "../../domain/fees/MarketSizing.ts"
+import { advanceOf, type RollupTerms } from "../RollupTerms.ts"
+
+/** Ethereum's median base fee in the week from 2 March 2024. */
+export const expensiveWeek: bigint = 60n * 10n ** 9n
+
+/** @param baseFee L1's present base fee */
+export function* marketWarnings(terms: RollupTerms, baseFee: bigint): Generator<string> {
+  const { blockGas, market, parameters, price } = terms
+  if (market === undefined) return
+  const rules = rulesOf(parameters)
+  if (market.highestBaseFee < expensiveWeek) {
+    yield `\`market.highestBaseFee\` is ${gwei(market.highestBaseFee)}, and can never change. Blocks wait while gas ` +
+      `costs more, and Ethereum's base fee stayed near ${gwei(expensiveWeek)} in early March 2024: raise the value`
+  }
+  const fullPot = price.floor * BigInt(blockGas)
+  if (rules.minPot > 10n * fullPot) {
+    yield `\`market.minPot\` is ${ether(rules.minPot)}, and can never change. A full block's fees are only ` +
+      `${ether(fullPot)}, and the fund adds the rest to every block: lower the value, unless you mean that`
+  }
+  if (rules.signalIdle <= rules.updateInterval) {
+    const patience = Duration.format(Duration.seconds(rules.updateInterval))
+    yield `\`market.signalIdle\` can never change, and is no longer than the ${patience} that provers wait for an ` +
+      "update. So provers can raise the price while they settle on time: remove the value"
+  }
+  const [advance, update] = [advanceOf(terms), fullUpdateCost(rules, baseFee)]
+  if (advance < update) {
+    yield `\`market.advance\` is ${ether(advance)}, and a full update takes up to ${ether(update)} at the present ` +
+      "base fee. The fund may refund too little: raise or remove the value"
+  }
+}
