@@ -11,6 +11,7 @@ import { withProofGas } from "../../domain/fees/ReceiptGas.ts"
 import { refundFor } from "../../domain/fees/RefundSizing.ts"
 import { gasCap } from "../../domain/outbox/TransactionSize.ts"
 import { measureGas } from "./GasTrial.ts"
+import { statedGasWarning } from "./StatedGas.ts"
 import type { TrialOptions } from "./TrialRollup.ts"
 
 export interface RefundOptions extends TrialOptions, Pick<GasTerms, "gas" | "verifierGas"> {
@@ -49,13 +50,6 @@ export const gasOnL1 = Effect.fnUntraced(function*(
   return gas
 })
 
-const shortfallOf = ({ blockGas, updateGas }: RefundGas, gas: UpdateGas, blocks: number): string | undefined => {
-  const [refunded, needed] = [updateGas + blockGas * blocks, gasOfUpdate(gas, { blocks, headers: 0, checkpoints: 1 })]
-  if (refunded >= needed) return undefined
-  return `\`market.gas\` leads to a refund of ${refunded} gas, and an update takes about ${needed}. ` +
-    "Provers will stop settling when gas is expensive. Remove `market.gas`, so that lignum measures the gas"
-}
-
 const checkedAgainstCap = (refund: Refund): Refund => {
   const { updateGas } = refund.figures
   const warning = `an update takes ${updateGas} gas, and Ethereum allows a transaction ${gasCap}. ` +
@@ -69,7 +63,7 @@ const refundOf = (options: RefundOptions, system: SystemLimits, isFirst: boolean
   const isKnown = isMeasured(system.id) || verifierGas !== undefined
   if (stated !== undefined && (isFirst || !isKnown)) {
     const figures = refundFor(statedGas(stated), pace)
-    const warning = isKnown ? shortfallOf(figures, tableOf(options, system), pace.updateBlocks) : undefined
+    const warning = statedGasWarning({ ...rulesOf(parameters), gas: stated, verifierGas }, pace)
     return Effect.succeed({ figures, origin: "as market.gas states", ...warning && { warning } })
   }
   const assumed = (like: SystemLimits, warning: string): Refund => {

@@ -1,0 +1,29 @@
+/**
+ * Checks the gas that a team states in `market.gas`. The fund refunds what the file says, whatever an update takes.
+ */
+import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
+import { isMeasured } from "../../domain/fees/CallGas.ts"
+import { expectedGas, gasOfUpdate, type GasTerms, statedGas } from "../../domain/fees/ReceiptGas.ts"
+import { refundFor, type RefundPace } from "../../domain/fees/RefundSizing.ts"
+
+/** A repricing of L1's gas can justify a higher figure than lignum knows, but not by this factor. */
+const mostExcess = 3n
+
+/** The gas of a rollup's own verifier may be unknown. An update then takes at least that of lignum's contracts. */
+export const statedGasWarning = (market: GasTerms, system: SystemLimits & RefundPace): string | undefined => {
+  if (market.gas === undefined) return undefined
+  const isKnown = isMeasured(system.id) || market.verifierGas !== undefined
+  const known = expectedGas(system, { ...market, verifierGas: market.verifierGas ?? { update: 0 } })
+  const { blockGas, updateGas } = refundFor(statedGas(market.gas), system)
+  const refunded = BigInt(updateGas + blockGas * system.updateBlocks)
+  const needed = gasOfUpdate(known, { blocks: system.updateBlocks, headers: 0, checkpoints: 1 })
+  const isShort = refunded < needed
+  if (!isShort && (!isKnown || refunded <= mostExcess * needed)) return undefined
+  return [
+    `\`market.gas\` leads to a refund of ${refunded} gas, and an update takes ${isKnown ? "about" : "over"} ${needed}`,
+    isShort ? "Provers will stop settling when gas is expensive" : "The fund will pay for gas that provers never use",
+    isKnown
+      ? "Remove `market.gas`, so that lignum measures the gas"
+      : "State `market.verifierGas` in its place, so that lignum measures the rest"
+  ].join(". ")
+}
