@@ -7,7 +7,9 @@ import { cautiousGasFor, costAndRefund, gasSourceOf, marketOf } from "../../src/
 import { pureEngine } from "../../src/laboratory/market/PureEngine.ts"
 import { Scenario } from "../../src/laboratory/market/Scenario.ts"
 import { builtInSystems, readStudy } from "../../src/laboratory/market/Study.ts"
+import { limitsOf } from "../../src/laboratory/market/Summary.ts"
 import { complete, objectWith } from "../../src/platform/config/ConfigurationFields.ts"
+import { run, useFolder } from "../config/files.ts"
 import { outcomeOf, settingOf } from "./markets.ts"
 
 const { groth16, ultrahonk } = builtInSystems
@@ -25,12 +27,12 @@ describe("a team that follows the advice gets the promised run", () => {
     ["checkpoints out of reach", { market, checkpointInterval: 896 }, "checkpointInterval", ultrahonk],
     ["too small a refund", { market: { ...market, gas: { update: 997_000, block: 14_400 } } }, "market.gas.block"]
   ])("with %s", async (_, file, advised, system = groth16) => {
-    const run = (json) => caseOf(settingOf(30, { duration: "130 minutes" }, json, system))
-    const { changed, changes, isLate } = await run(file)
+    const runWith = (json) => caseOf(settingOf(30, { duration: "130 minutes" }, json, system))
+    const { changed, changes, isLate } = await runWith(file)
     expect([isLate, changed.isLate, changed.losesMoney]).toEqual([true, false, false])
     expect(changes.map(({ field }) => field)).toContain(advised)
     const followed = changes.reduce((json, { field, value }) => complete(objectWith(field, value), json), file)
-    expect(await run(followed)).toMatchObject(changed)
+    expect(await runWith(followed)).toMatchObject(changed)
   })
 })
 
@@ -49,6 +51,30 @@ it.each([[10, 0n, "150 gwei"], [200, 0n, "300 gwei"], [10, 400n, "400 gwei"]])(
     expect(changes[0]).toMatchObject({ field: "market.highestBaseFee", value })
   }
 )
+
+describe("a live run still says", () => {
+  const { write } = useFolder()
+  const studyOf = (file, l1) => {
+    const rollup = { blockGas: 45_000_000, blockTime: "12 seconds", checkpointInterval: 4, market, ...file }
+    const scenario = Schema.decodeSync(Scenario)({ duration: "20 minutes", l1 })
+    return run(readStudy(write("rollup.json", rollup), scenario))
+  }
+
+  it("that its fees reach beyond the highest base fee on other days", async () => {
+    const answer = await answerTo(await studyOf({}, { fees: "fitted", from: "2024-08-01" }))
+    expect(answer.cases[0].isLate).toBe(false)
+    expect(limitsOf(answer).join()).toMatch(/can never change, and its 100 gwei are below/)
+  })
+
+  it("that no update can take as little gas as the file states", async () => {
+    const { warnings } = await studyOf({ market: { ...market, gas: { update: 450, block: 14 } } }, {})
+    expect(warnings).toEqual([expect.stringContaining("`market.gas` leads to a refund of")])
+  })
+
+  it("which keys it could not read", async () => {
+    expect((await studyOf({ proofSystems: [{ keys: "keyz" }] }, {})).notes[0]).toMatch(/keyz cannot be read/)
+  })
+})
 
 describe("the cost and the refund of an update", () => {
   const gas = { update: 1_000_000, block: 90_000 }
@@ -102,5 +128,5 @@ describe("checkpoints", () => {
 it.each(["bridge", "cometbft", "evm", "python"])("examples/%s is live", async (name) => {
   const scenario = Schema.decodeSync(Scenario)({ duration: "45 minutes", l1: { baseFees: ["0.01 gwei"] } })
   const study = Effect.provide(readStudy(`examples/${name}/rollup.json`, scenario), NodeServices.layer)
-  expect((await answerTo(await Effect.runPromise(study))).cases[0].isLate).toBe(false)
+  expect(await answerTo(await Effect.runPromise(study))).toMatchObject({ cases: [{ isLate: false }], warnings: [] })
 })

@@ -43,9 +43,30 @@ describe("a file of base fees", () => {
     ["a gap", hourly(600, (time, hour) => hour > 0 && hour < 480 ? [] : `${time},45`), /no fee for 20 days/],
     ["an early end", hourly(3, (time) => `${time},45`), /no fee for 22 h/],
     ["ether for gwei", hourly(72, (time) => `${time},0.000000045`), /median fee of 45 wei/],
+    ["a stray value", hourly(72, (time, hour) => `${time},${hour === 50 ? 4550 : 45.5}`), /one fee of 4,?550 gwei/],
     ["zeros", hourly(72, (time, hour) => `${time},${hour < 8 ? 0 : 45}`), /8 fees near 0/]
   ])("gets a warning for %s", async (_, rows, warning) => {
     expect((await feesOf(rows)).warnings).toEqual([expect.stringMatching(warning)])
+  })
+
+  it.each([
+    ["arbitrum_base_fee_gwei", "ethereum_base_fee_gwei"],
+    ["gas_price_gwei", "l1_gas_price_gwei"],
+    ["p10_base_fee_gwei", "p90_base_fee_gwei"]
+  ])("gets a warning for %s beside %s, until one is chosen", async (first, second) => {
+    const load = (format) => feesOf(hourly(72, (time) => `${time},0.5,45`), `time,${first},${second}`, format)
+    expect((await load({})).warnings).toEqual([expect.stringContaining(`"${second}", and the run takes "${first}"`)])
+    expect(await load({ feeColumn: second })).toMatchObject({ read: { lowest: 45n * gwei }, warnings: [] })
+  })
+
+  it("gets a warning if its only chain is not Ethereum, until that chain is chosen", async () => {
+    const load = (format) => feesOf(hourly(72, (time) => `gnosis,${time},2`), "chain,time,base_fee_gwei", format)
+    expect((await load({})).warnings).toEqual([expect.stringContaining(`only the chain "gnosis"`)])
+    expect((await load({ chain: "gnosis" })).warnings).toEqual([])
+  })
+
+  it("is refused with the flag for a heading in another language", async () => {
+    await expect(feesOf(["01.03.2024;45,1"], "Datum;Basisgebühr (Gwei)")).rejects.toThrow(/--time-column.* "Datum"/)
   })
 
   it("gives Ethereum's rows, or those of the chosen chain", async () => {
@@ -72,4 +93,10 @@ it("proving times in seconds under a heading in milliseconds get a warning, unti
   const load = (format) => Effect.runPromise(loadTimes(Schema.decodeSync(Scenario)({ proving: { times, ...format } })))
   expect((await load({})).warnings).toEqual([expect.stringContaining("median time of 0.02 s")])
   expect(await load({ unit: "s" })).toMatchObject({ read: { lowest: 16, median: 20, highest: 31 }, warnings: [] })
+})
+
+it("proving times get a warning if two columns could be meant", async () => {
+  const proving = { times: fileWith(["proving_seconds,total_proving_ms", "16,31000"]) }
+  const { warnings } = await Effect.runPromise(loadTimes(Schema.decodeSync(Scenario)({ proving })))
+  expect(warnings).toEqual([expect.stringContaining("choose with --proving-column")])
 })

@@ -28,9 +28,17 @@ const differsBy = (factor: bigint) => ([{ baseFee: a }, { baseFee: b }]: Step): 
   return a > factor * b || b > factor * a
 }
 
-const mixedChains: Check = ({ chain, chains }) => {
-  if (chain !== undefined || chains.length < 2) return undefined
-  return `mixes the chains ${quoted(chains)}: choose L1 with --chain.`
+/** Headings do not tell which of two columns is L1's, or which percentile the user means. */
+export const rivalColumns = (file: Pick<FeeFile, "columns" | "rivals">, flag: string): string | undefined => {
+  if (file.rivals.length === 0) return undefined
+  return `also has ${quoted(file.rivals)}, and the run takes ${quoted(file.columns.slice(-1))}: choose with ${flag}.`
+}
+
+const rivalFees: Check = (file) => rivalColumns(file, "--fee-column")
+
+const foreignChains: Check = ({ chain, chains }) => {
+  if (chain !== undefined || chains.every((name) => name === "")) return undefined
+  return `${chains.length > 1 ? "mixes the chains" : "has only the chain"} ${quoted(chains)}: choose L1 with --chain.`
 }
 
 /** Spreadsheets drop the seconds, so that the blocks of a minute share a time. Such fees hardly differ. */
@@ -52,6 +60,15 @@ const jumps: Check = ({ series }) => {
   if (jump === undefined) return undefined
   return `jumps from ${feeOf(jump[0].baseFee)} to ${feeOf(jump[1].baseFee)} at ${minuteOf(jump[1].at)}. ` +
     "Check that all rows are of one chain, and in one unit."
+}
+
+/** The advice follows a file's highest fee, so one lost decimal mark would set a value that can never change. */
+const strayPeak: Check = ({ series }) => {
+  const peak = peakOf(series)
+  const others = series.filter((sample) => sample !== peak)
+  if (others.length < 10 || peak.baseFee <= 20n * peakOf(others).baseFee) return undefined
+  return `has one fee of ${feeOf(peak.baseFee)} at ${minuteOf(peak.at)}, and no other above ` +
+    `${feeOf(peakOf(others).baseFee)}. The advice follows the highest fee, so correct that row if it is a mistake.`
 }
 
 const wrongUnit: Check = ({ series }, run) => {
@@ -97,7 +114,7 @@ const findingsOf = (checks: ReadonlyArray<Check>) => (file: FeeFile, run: Period
 }
 
 /** Signs that the run does not have the fees that the user means. */
-export const feeWarnings = findingsOf([mixedChains, repeatedTimes, jumps, wrongUnit, gaps])
+export const feeWarnings = findingsOf([rivalFees, foreignChains, repeatedTimes, jumps, strayPeak, wrongUnit, gaps])
 
 /** What the run does not see of a sound file. */
 export const feeNotes = findingsOf([otherChains, coarseSteps, missedPeak])

@@ -5,7 +5,7 @@ import { Duration, Effect } from "effect"
 import { formatGwei } from "viem/utils"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import type { CsvUnusable } from "../../platform/files/CsvFile.ts"
-import { feeNotes, feeWarnings } from "./FeeChecks.ts"
+import { feeNotes, feeWarnings, rivalColumns } from "./FeeChecks.ts"
 import { type BaseFees, covers, type FeeSeries, feesFrom, samplesIn, startOf } from "./FeeSeries.ts"
 import { type Period, type Spread, spreadOf } from "./FeeSeries.ts"
 import { fittedFees } from "./FittedFees.ts"
@@ -92,13 +92,14 @@ export const loadTimes = Effect.fnUntraced(function*(
 ): Effect.fn.Return<LoadedTimes, CsvUnusable> {
   const { client, times: file } = proving
   if (file === undefined) return { seconds: undefined, read: null, notes: [], warnings: [] }
-  const { clients, columns, failed, footer, seconds } = yield* readProvingTimes(file, client, proving)
+  const { clients, columns, failed, footer, rivals, seconds } = yield* readProvingTimes(file, client, proving)
   const spread = spreadOf(seconds)
   return {
     seconds,
     read: { file, columns, rows: seconds.length, ...spread },
     notes: about(file, leftOut(failed, "a time", footer)),
     warnings: about(file, [
+      rivalColumns({ columns, rivals }, "--proving-column") ?? false,
       clients.length > 1 && `mixes the clients ${quoted(clients)}: \`proving.client\` chooses one.`,
       (spread.median < 0.5 || spread.median > 3_600) &&
       `has a median time of ${timeOf(spread.median)} for a block. If the unit is wrong, state it with --proving-unit.`,

@@ -45,7 +45,7 @@ const isMissing = (text: string): boolean => /^(|[-–—]|n\/?a|#n\/a|nan|none|
 
 /** Matches headings with these words, unless a further word shows that the column holds something else. */
 const feeHeading = (words: string): RegExp => {
-  const others = "blob|priority|tip|min|minimum|low|lowest|l2|usd|eth|total|sum|burne?[dt]|used|limit|change"
+  const others = "blob|priority|tip|min|minimum|low|lowest|l2|usd|eth|total|sum|burne?[dt]|used|limit|change|std|stddev"
   return new RegExp(`^(?!(.*_)?(${others})(_|$))(.*_)?(${words})(_|$)`)
 }
 
@@ -93,6 +93,8 @@ const feeIn = (row: CsvRow<FeeKey>, unit: string | undefined): bigint => {
 interface Recording {
   /** The headings of the columns that were read. */
   readonly columns: ReadonlyArray<string>
+  /** The other headings that could be those of the values. */
+  readonly rivals: ReadonlyArray<string>
   /** The first line of a text below the table. */
   readonly footer: number | undefined
 }
@@ -128,7 +130,7 @@ export const readFeeFile = Effect.fnUntraced(function*(
     byChain.get(name)!.push(sample)
   }
   const dayFirst = format.dateOrder && format.dateOrder === "day-first"
-  const { footer, headings } = yield* readCsv(path, feeColumns(format), add, dayFirst)
+  const { footer, headings, rivals } = yield* readCsv(path, feeColumns(format), add, dayFirst)
   const [chains, columns] = [[...byChain.keys()], [...headings.time, ...headings.fee]]
   const chain = format.chain?.toLowerCase() ?? chains.find(isEthereum)
   const rows = chain === undefined ? [...byChain.values()].flat() : byChain.get(chain) ?? []
@@ -140,7 +142,7 @@ export const readFeeFile = Effect.fnUntraced(function*(
   }
   rows.sort((a, b) => a.at - b.at || Number(a.baseFee - b.baseFee))
   const series = rows.filter(({ at }, i) => at !== rows[i + 1]?.at)
-  return { columns, footer, rows, series, incomplete, chains, chain }
+  return { columns, rivals: rivals.fee, footer, rows, series, incomplete, chains, chain }
 })
 
 export const readFees = (path: string): Effect.Effect<FeeSeries, CsvUnusable> => {
@@ -180,7 +182,7 @@ export const readProvingTimes = Effect.fnUntraced(function*(
 ): Effect.fn.Return<ProvingTimes, CsvUnusable> {
   const [seconds, clients] = [[] as Array<number>, new Set<string>()]
   let failed = 0
-  const { footer, headings } = yield* readCsv(path, timeColumns(format), (row) => {
+  const { footer, headings, rivals } = yield* readCsv(path, timeColumns(format), (row) => {
     if (!row.text("client").toLowerCase().startsWith(client.toLowerCase())) return
     if (isMissing(row.text("time"))) return void failed++
     const time = quantityIn(row, "time", timeUnits, format.unit, () => {
@@ -190,7 +192,8 @@ export const readProvingTimes = Effect.fnUntraced(function*(
     seconds.push(time)
     clients.add(row.text("client"))
   })
-  if (seconds.length > 0) return { columns: headings.time, footer, seconds, failed, clients: [...clients] }
+  const recording = { columns: headings.time, rivals: rivals.time, footer }
+  if (seconds.length > 0) return { ...recording, seconds, failed, clients: [...clients] }
   const reason = client === ""
     ? "it has no proving time: add rows below its header"
     : `it has no time of the client ${client}`

@@ -8,6 +8,7 @@ import { ConfigurationUnusable, readDocument } from "../../platform/config/Confi
 import { expandPath } from "../../platform/config/TypedPath.ts"
 import { readReach, readSystem } from "../../proofs/KeyFolder.ts"
 import { defaultsBeside } from "../../rollup/Defaults.ts"
+import { statedGasWarning } from "../../rollup/refund/StatedGas.ts"
 import { type Draft, draftOf, states } from "./Draft.ts"
 import { type FeesRead, type FileRead, loadFees, loadTimes } from "./Inputs.ts"
 import { gasSourceOf, type Setting, type SystemTraits } from "./Market.ts"
@@ -78,9 +79,18 @@ const afterTheEnd = ({ duration, provers, shocks }: Scenario): ReadonlyArray<str
   ]
 }
 
+/** A run believes `market.gas` if it knows no other gas, and an impossible figure would make any rollup look live. */
+const gasWarnings = (setting: Pick<Setting, "scenario" | "system" | "terms">): ReadonlyArray<string> => {
+  const { system, terms: { checkpointInterval, market, settling } } = setting
+  if (market === undefined || gasSourceOf(setting) !== "market.gas") return []
+  const pace = { checkpointInterval, updateBlocks: Math.min(settling.blocksPerUpdate, system.maxBlocks) }
+  const warning = statedGasWarning(market, { ...system, ...pace, id: "own" })
+  return warning === undefined ? [] : [`${warning}.`]
+}
+
 /** @param config the path of `rollup.json` */
 export const readStudy = Effect.fnUntraced(function*(config: string, scenario: Scenario) {
-  const { draft, system: ofKeys, terms } = yield* readTerms(config)
+  const { draft, folders: [keys], system: ofKeys, terms } = yield* readTerms(config)
   if (Duration.toMillis(scenario.duration) > mostBlocks * Duration.toMillis(terms.blockTime)) {
     const hours = Math.floor(mostBlocks * Duration.toHours(terms.blockTime))
     const reason = `a run has at most ${mostBlocks} blocks, ` +
@@ -94,18 +104,17 @@ export const readStudy = Effect.fnUntraced(function*(config: string, scenario: S
   })
   const times = yield* loadTimes(scenario)
   const fees = yield* loadFees(scenario)
-  const warnings = [...fees.warnings, ...times.warnings]
   const [provingTimes, recordedPeak] = [times.seconds, scenario.l1.fees === "fitted" ? undefined : fees.read?.highest]
   const common = { draft, terms, system, scenario, provingTimes, recordedPeak, hasSource: states(draft, "source") }
+  const warnings = [...fees.warnings, ...times.warnings, ...gasWarnings(common)]
+  const noKeys = keys === undefined ? "No proving keys are named" : `The proving keys in ${keys} cannot be read`
   const study: Study = {
     cases: fees.cases.map(({ baseFees, name }) => ({ name, setting: { ...common, baseFees } })),
     read: { fees: fees.read, provingTimes: times.read },
     warnings,
     notes: [
       ...warnings,
-      ...system.isAssumed
-        ? ["No proving keys were read, so the run assumes Groth16: `proving.system` changes that."]
-        : [],
+      ...system.isAssumed ? [`${noKeys}, so the run assumes Groth16: \`proving.system\` changes that.`] : [],
       ...gasSourceOf(common) === "groth16" && system.id !== "groth16"
         ? [`${system.id} counts with the gas of Groth16: \`proving.gas\` states its own.`]
         : [],

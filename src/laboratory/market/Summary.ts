@@ -3,6 +3,7 @@
  */
 import { Array } from "effect"
 import { postingGas } from "../../domain/fees/ReceiptGas.ts"
+import { expensiveWeek } from "../../rollup/deploy/MarketWarnings.ts"
 import type { Change } from "./Advice.ts"
 import type { Answer, Verdict } from "./Answer.ts"
 import { usersPay } from "./Books.ts"
@@ -56,9 +57,6 @@ export const verdictOf = ({ cases, read }: Answer): string => {
     (losing.length === 0 ? "" : ` Honest provers lose money${cases.length > 1 ? ` ${where(losing)}` : ""}.`)
 }
 
-/** Ethereum's median base fee in the week from 2 March 2024. */
-const expensiveWeek = 60n * 10n ** 9n
-
 const liveLines = (answer: Answer): ReadonlyArray<string> => {
   const { liveUpTo: { baseFee, limitedBy }, liveWithOneProvider, obstacle } = answer
   if (obstacle !== null) return [`It stalls at any base fee: ${obstacle}.`]
@@ -68,6 +66,16 @@ const liveLines = (answer: Answer): ReadonlyArray<string> => {
     `The limit is the nodes' settling.${limitedBy}.`,
     `That needs two L1 providers for each node. With one, the limit is ${feeOf(liveWithOneProvider.baseFee)}.`,
     ...baseFee < expensiveWeek ? [`Ethereum's base fee stayed near ${feeOf(expensiveWeek)} in early March 2024.`] : []
+  ]
+}
+
+/** A run can be live although its fee file has a spike that the rollup would not survive. */
+const headroomLines = ({ cases, read: { fees } }: Answer): ReadonlyArray<string> => {
+  const { highestBaseFee } = (cases[0]!.changed ?? cases[0]!).values
+  if (fees === null || highestBaseFee === 0n || fees.highest <= highestBaseFee) return []
+  return [
+    `market.highestBaseFee can never change, and its ${feeOf(highestBaseFee)} are below the ${feeOf(fees.highest)} ` +
+    "that these fees reach. Users wait during such a spike: run its days with --from."
   ]
 }
 
@@ -81,6 +89,7 @@ export const limitsOf = (answer: Answer): ReadonlyArray<string> => {
     seconds < Math.max(86_400, 2 * allowedWait) &&
     `A run of ${timeOf(seconds)} can end before a backlog shows, or a daily budget runs out.`,
     ...liveLines(answer),
+    ...headroomLines(answer),
     paysUpTo === 0n
       ? "At the floor, provers lose money at any base fee."
       : `At the floor, provers earn money up to a base fee of ${feeOf(paysUpTo)}.`,
@@ -106,7 +115,7 @@ export const serviceRows = (answer: Answer): Rows => {
     ["blocks settled", ({ blocks, settledBlocks }) => `${(100 * settledBlocks / Math.max(blocks, 1)).toFixed(1)} %`],
     ["users wait, median", ({ medianWait }) => timeOf(medianWait)],
     ["users wait, longest", ({ longestWait }) => timeOf(longestWait)],
-    ["a revert is possible", ({ revertPossibleAt: at }) => at === null ? "never" : `after ${timeOf(at)}`],
+    ["a revert was possible", ({ revertPossibleAt: at }) => at === null ? "no" : `after ${timeOf(at)}`],
     ["highest price, in floors", ({ highestPrice }) => threeDigits(highestPrice)],
     ["updates a day", ({ updates }) => aDay(updates)],
     ["redundant proofs a day", ({ redundantProofs }) => aDay(redundantProofs)],

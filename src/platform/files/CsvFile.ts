@@ -65,6 +65,8 @@ interface Layout<Key extends string> {
 export interface CsvRead<Key extends string> {
   /** The headings that were taken for each column, as the file spells them. */
   readonly headings: Readonly<Record<Key, ReadonlyArray<string>>>
+  /** The headings that fit a column as well, and were not taken. Empty if the user has named the column. */
+  readonly rivals: Readonly<Record<Key, ReadonlyArray<string>>>
   /** The first line of a text below the table, such as "Source: …". */
   readonly footer: number | undefined
 }
@@ -208,7 +210,10 @@ const noHeader = (head: string, columns: Columns<string>): string => {
   if (head.includes("\0")) return "it is not text: unpack it, or save the sheet as CSV"
   const needed = Object.values(columns).filter(({ isOptional }) => !isOptional)
   const names = needed.map(nameOf)
-  const partial = [...candidatesIn(head, columns)].find((header) => missingIn(header, columns).length < names.length)
+  // With a wrong delimiter, a whole line is one heading, which can fit as well.
+  const [partial] = [...candidatesIn(head, columns)]
+    .filter((header) => missingIn(header, columns).length < names.length)
+    .toSorted((a, b) => a.line - b.line || b.cells.length - a.cells.length)
   if (partial !== undefined) return incomplete(partial, columns)
   return `line 1: expected a header that names the columns ${names.join(", ")}, and no line does: add it` +
     orChoose(needed)
@@ -278,6 +283,12 @@ const layoutOf = <Key extends string>(
   }
 }
 
+const rivalsIn = <Key extends string>(header: Header<Key>, { places }: Layout<Key>, columns: Columns<Key>) =>
+  Record.map(header.fitting, (found, key): ReadonlyArray<string> => {
+    const others = columns[key].choice?.heading === undefined ? found : []
+    return others.flatMap((place) => places[key].includes(place) ? [] : [header.cells[place]!])
+  })
+
 const isProse = ({ cells: [first = ""] }: Line, style: CsvStyle): boolean => {
   return /\p{L}{4}/u.test(first) && /[\s:]/.test(first) && Result.isFailure(readTime(first, style))
 }
@@ -337,7 +348,7 @@ export const readCsv = <Key extends string>(
           signal.throwIfAborted()
           onRow(row)
         })
-        return { headings: layout.headings, footer }
+        return { headings: layout.headings, rivals: rivalsIn(header, layout, columns), footer }
       } finally {
         await source.return(undefined)
       }
