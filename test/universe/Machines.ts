@@ -15,7 +15,7 @@ import { firstSystemOf } from "./World.ts"
 
 type System = ProofSystem["Service"]
 
-const provingTime = Duration.seconds(16)
+export const provingTime = Duration.seconds(16)
 
 /** The faults that give a program other keys than it claims to have. */
 const wrongKeys: Readonly<Record<SystemPart, ReadonlyArray<ProverFault>>> = {

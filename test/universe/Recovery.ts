@@ -9,6 +9,7 @@ import { atRest } from "./Agreement.ts"
 import { spareRefusal } from "./AlarmChecks.ts"
 import { calm } from "./Calm.ts"
 import type { Invariant } from "./Journal.ts"
+import { provingTime } from "./Machines.ts"
 import type { Node, Run } from "./Node.ts"
 import { endOf, faultsOf } from "./Plan.ts"
 import { reports } from "./Reports.ts"
@@ -23,7 +24,7 @@ const shortestRun = 4 * minute
 /** After so long, the ledger makes no blocks until the faults are over. */
 const longestBusyRun = 8 * minute
 
-/** The time to prove and settle what the faults have left. No operator helps. */
+/** The time to settle what the faults have left, without the time of proving. No operator helps. */
 const catchUpTime = 15 * minute
 
 /** The time for one revert: the deadline, the announcement's turn, and the nodes' patience (CP-4). */
@@ -75,6 +76,14 @@ const unsettled = Effect.gen(function*() {
   return tip.number >= goal ? undefined : `the tip is at block ${tip.number} of ${goal}`
 })
 
+/** The least time in which all workers together can prove the unsettled blocks. */
+const backlogTime = Effect.fnUntraced(function*({ plan }: Run) {
+  const newest = (yield* (yield* ModelLedger).rollup).blocks.length - 1
+  const { tip } = (yield* (yield* ModelChain).head).state
+  const workers = plan.provers.reduce((sum, prover) => sum + prover.workers, 0)
+  return Math.ceil((newest - tip.number) * Duration.toSeconds(provingTime) / workers)
+})
+
 const unreplaced = Effect.fnUntraced(function*({ unprovable }: Run) {
   const { length } = (yield* (yield* ModelLedger).rollup).blocks
   const block = [...unprovable].find((number) => number < length)
@@ -97,7 +106,7 @@ const expectRest = Effect.fnUntraced(function*(
   run: Run,
   nodes: ReadonlyArray<Node>
 ): Effect.fn.Return<void, never, World> {
-  yield* expectWithin(run, catchUpTime, "progress", unsettled)
+  yield* expectWithin(run, catchUpTime + (yield* backlogTime(run)), "progress", unsettled)
   run.journal.write("RUN", "all checkpoints are settled")
   const mayLinger = faultsOf(run.plan, "Provider").some(({ how }) => spareRefusal.by.includes(how))
   const limit = mayLinger ? spareRefusal.lingers : restTime
