@@ -60,7 +60,8 @@ export const balance = Command.make(
         ["ether", payer === prover ? ether(balance) : `${ether(balance)} for gas, on ${payer}`],
         ["bond", bondText(bond)],
         ["credit", payee === account ? ether(claimable) : `${ether(claimable)}, paid out to ${payee}`],
-        ["budget", `${ether(dailyBudget)} a day for gas: some ${updates} updates at ${gwei(gasPrice)}`]
+        ["budget", `${ether(dailyBudget)} a day for gas`],
+        ["updates", `some ${updates} at ${gwei(gasPrice)}, by the ${balance < dailyBudget ? "account's ether" : "budget"}`]
       ]),
       // The suggested commands act on the node's account, not on that of another prover.
       ...(Option.isSome(given.account) ? [] : nextStep(funds, shortage, flagsOf(given)))
