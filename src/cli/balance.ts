@@ -47,6 +47,7 @@ export const balance = Command.make(
     const samples = yield* Effect.promise(() => readRecentGas(readerOf({ chainId, url: contracts.url }), registry, block))
     const updateGas = updateGasOf(measuredGas(node.rollup.settlementGas, samples), node.settling.blocksPerUpdate)
     const updates = (balance < dailyBudget ? balance : dailyBudget) / (updateGas * gasPrice || 1n)
+    const limit = balance < dailyBudget ? "account's ether" : "budget"
     const lacksBond = bond.state === "none" && payer === prover && balance <= node.rollup.parameters.bond
     const sendEther = (what: string) => `send ether to ${payer}, because it has too little for ${what}`
     const forUpdate = balance < updateGas * gasPrice
@@ -61,7 +62,7 @@ export const balance = Command.make(
         ["bond", bondText(bond)],
         ["credit", payee === account ? ether(claimable) : `${ether(claimable)}, paid out to ${payee}`],
         ["budget", `${ether(dailyBudget)} a day for gas`],
-        ["updates", `some ${updates} at ${gwei(gasPrice)}, by the ${balance < dailyBudget ? "account's ether" : "budget"}`]
+        ["updates", `some ${updates} at ${gwei(gasPrice)}, limited by the ${limit}`]
       ]),
       // The suggested commands act on the node's account, not on that of another prover.
       ...(Option.isSome(given.account) ? [] : nextStep(funds, shortage, flagsOf(given)))
