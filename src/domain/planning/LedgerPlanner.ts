@@ -347,11 +347,11 @@ export class LedgerPlanner {
     this.#planner.ended(atom)
   }
 
-  /** Whether a redundant proof may begin now. With led runs, a queue of them would hold up the node's next run. */
+  /** Whether a redundant proof may begin now. A queue of them would hold up the blocks that are left to this node. */
   get hasTimeForTurn(): boolean {
-    const { leaders } = this.#sharing
-    if (leaders === undefined) return true
-    return !leaders.isBusy(this.#tip.number, this.#head.number) && this.#planner.running.length < this.#hosts.capacity
+    const { hasOwnBlocks, leaders } = this.#sharing
+    if (leaders === undefined && !hasOwnBlocks) return true
+    return !leaders?.isBusy(this.#tip.number, this.#head.number) && this.#planner.running.length < this.#hosts.capacity
   }
 
   /** Records that this node makes a redundant proof of a settled block (RW-4). */
