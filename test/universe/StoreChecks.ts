@@ -102,7 +102,9 @@ const work: Part = Effect.fnUntraced(function*(truth) {
     .filter(({ id }) => Option.exists(aboutOf(id), ({ block }) => block.number <= before))
   return {
     "rows of deleted transactions": [orphans.length, 0],
-    "count of proven blocks covers the paid ones": [(yield* store.blocksProven(account)) >= paid.length, true],
+    // A wrong verifier makes a node delete proofs, and its peers may still settle their copies.
+    ...!hadWrongVerifier(truth.plan, truth.node.prover) &&
+      { "count of proven blocks covers the paid ones": [(yield* store.blocksProven(account)) >= paid.length, true] },
     ...truth.plan.provers.length === 1 && { "finished jobs of settled blocks": [old.length, 0] }
   } as const
 })

@@ -17,6 +17,8 @@ const fewestBlocks = 3
 const timeLifetime = 5 * 60_000
 /** The alarm rounds the error to this many seconds, because each block gives a slightly different value. */
 const step = 10
+/** The clock can be set while L1 sends no block, and the alarm must follow. */
+const longestPause = "30 seconds"
 
 export const makeClockWatch = Effect.gen(function*() {
   const alarms = yield* Alarms
@@ -25,10 +27,10 @@ export const makeClockWatch = Effect.gen(function*() {
   const provers = new Map<Address, { readonly offset: number; readonly at: number }>()
   let blocks: ReadonlyArray<number> = []
 
-  const compare = Effect.fnUntraced(function*({ timestamp }: L1Block) {
+  const compare = Effect.fnUntraced(function*(block: L1Block | void) {
     const now = yield* uptime
     const own = (yield* Clock.currentTimeMillis) - now
-    blocks = [...blocks, Number(timestamp) * 1_000 - now].slice(-blocksCompared)
+    if (block) blocks = [...blocks, Number(block.timestamp) * 1_000 - now].slice(-blocksCompared)
     if (blocks.length < fewestBlocks) return
     for (const [prover, { at }] of provers) if (now - at > timeLifetime) provers.delete(prover)
     const error = clockError({
@@ -45,11 +47,12 @@ export const makeClockWatch = Effect.gen(function*() {
       Effect.map(uptime, (now) => {
         provers.set(prover, { offset: time - now, at: now })
       }),
-    /** Compares the clocks at every new L1 block. The first one is skipped, because it may be old. */
+    /** Compares the clocks at each new L1 block, and in between. The first block is skipped, because it may be old. */
     follow: rollup.changes.pipe(
       Stream.map(({ block }) => block),
       Stream.changesWith((left, right) => left.hash === right.hash),
       Stream.drop(1),
+      Stream.merge(Stream.tick(longestPause)),
       Stream.runForEach(compare)
     )
   }
