@@ -1,12 +1,13 @@
 /** Runs the `lignum` command, in a process group of its own as a person would, or in this process. */
 import { Context, Effect } from "effect"
-import { spawn, spawnSync } from "node:child_process"
+import { spawn } from "node:child_process"
 import { existsSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
 import { fileURLToPath } from "node:url"
 import { vi } from "vitest"
 import { exitCode, runCommandLine } from "../../src/cli/commandLine.ts"
+import { childrenOf } from "../process/children.ts"
 
 const root = fileURLToPath(new URL("../..", import.meta.url))
 
@@ -31,7 +32,7 @@ export interface Running {
 
 /** Processes that a process has started, and those that they have: some are in groups of their own. */
 export const descendants = (pid: number): ReadonlyArray<number> => {
-  const children = spawnSync("ps", ["-o", "pid=", "--ppid", String(pid)], { encoding: "utf8" }).stdout.split("\n").map(Number).filter((each) => each > 0)
+  const children = childrenOf(pid).map((child) => child.pid)
   return [...children, ...children.flatMap(descendants)]
 }
 

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Result } from "effect"
-import { spawnSync } from "node:child_process"
 import { blockInput } from "../../src/proofs/circom/CircuitInputs.ts"
 import { devnetParameters } from "../../src/proofs/circom/CircuitParameters.ts"
 import { makeBlockProver } from "../../src/proofs/honk/HonkProver.ts"
+import { childrenOf } from "../process/children.ts"
 import { alice, bob, witnesses } from "./fixture.ts"
 
 const parameters = devnetParameters.block
@@ -16,7 +16,7 @@ const signalsOf = (prover: typeof alice): ReadonlyArray<bigint> => {
 }
 
 /** Child processes of this one that run `bb`. */
-const running = () => spawnSync("ps", ["-o", "comm=", "--ppid", String(process.pid)], { encoding: "utf8" }).stdout.split("\n").filter((name) => name === "bb")
+const running = () => childrenOf(process.pid).map(({ name }) => name).filter((name) => name === "bb")
 
 describe("UltraHonk proofs of blocks", () => {
   it.live("are valid for their own block and prover, and for nothing else", () =>
