@@ -38,7 +38,12 @@ describe("a program", () => {
 
   it.live("gives its result although a process that left its group keeps its output open", () =>
     Effect.gen(function*() {
-      const { output } = yield* runProgram(shell("echo $(setsid sh -c 'sleep 1000 >&2 & echo $!')"))
+      const leave = `const child = child_process.spawn("sleep", ["1000"], { detached: true, stdio: [0, 2, 2] })
+        console.log(String(child.pid))
+        child.unref()`
+      const { output } = yield* runProgram([process.execPath, "-e", leave])
+      // The id 0 would kill the test run's own process group.
+      assert.isAbove(Number(output), 0)
       assert.isTrue(process.kill(Number(output), "SIGKILL"))
     }))
 
