@@ -1,5 +1,5 @@
 /**
- * Checks the gas that a team states in `market.gas`. The fund refunds what the file says, whatever an update takes.
+ * Checks the gas that a team states in `market.gas`. The fund refunds that figure, and not the gas that is used.
  */
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { isMeasured } from "../../domain/fees/CallGas.ts"
