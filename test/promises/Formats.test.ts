@@ -119,10 +119,10 @@ describe("format 1", () => {
   })
 })
 
-describe("format 2", () => {
+describe.each([2, 3])("format %i", (format) => {
   it.each(endings)("a node that was %s finds its proofs, transactions and jobs, and gets its marks", async (_, options) => {
-    const copy = restoreDevnet(2, at("copy")).store
-    const { config, data, devnet, store } = restoreDevnet(2, at("devnet"), options)
+    const copy = restoreDevnet(format, at("copy")).store
+    const { config, data, devnet, store } = restoreDevnet(format, at("devnet"), options)
     await run(makeDataFolder(data))
     const deployment = await run(readDeployment(join(devnet, "addresses.json")))
     const check = Effect.andThen(expectStoreOf(deployment, data), expectStored(querySqlite(copy, selectStored)[0]))
@@ -132,7 +132,7 @@ describe("format 2", () => {
   })
 
   it("a devnet's ledger continues its chain, and gets its marks", async () => {
-    const { devnet, ledger } = restoreDevnet(2, at("devnet"))
+    const { devnet, ledger } = restoreDevnet(format, at("devnet"))
     const [{ newest }] = querySqlite(ledger, "SELECT max(number) AS newest FROM block")
     await run(Effect.scoped(openDataFolder(devnet)))
     const config = new DevnetLedgerConfig({ blockTime: Duration.millis(10) })
@@ -203,9 +203,9 @@ describe("Postgres", { tags: ["postgres"] }, () => {
         yield* expectUntouched(url, needsRevision)
       }))
 
-    it.effect("hosts find the proofs, transactions, jobs and settings of format 2, and mark it", () =>
+    it.effect.each([2, 3])("hosts find the proofs, transactions, jobs and settings of format %i, and mark it", (format) =>
       Effect.gen(function*() {
-        const url = yield* restorePostgres(2)
+        const url = yield* restorePostgres(format)
         const [[stored], jobs] = yield* Effect.all([queryPostgres(url, selectStored), queryPostgres(url, selectJobs)])
         const host = Effect.gen(function*() {
           yield* expectStored(stored)

@@ -4,6 +4,7 @@
  *
  *     npx node test/promises/makeFormat.ts 1 f19dd54
  *     npx node test/promises/makeFormat.ts 2 a59f82e
+ *     npx node test/promises/makeFormat.ts 3 1622caf2
  *
  * Run it for each release that has a new format. All keys and secrets in the result are a devnet's.
  */
