@@ -102,7 +102,7 @@
 
           commit = self.rev or self.dirtyRev or "unknown";
 
-          # The npm package with its dependencies. test/install/nix.test.ts reads the phases from here, and runs them.
+          # The npm package with its dependencies. test/e2e/install/nix.long.test.ts reads the phases from here, and runs them.
           lignum = buildWithModules {
             pname = "lignum";
             nativeBuildInputs = [ pkgs.makeWrapper ];

@@ -6,7 +6,7 @@
  */
 import { Effect, Number as Numbers } from "effect"
 import { type SeededRandom, seededRandom } from "../src/devnet/ledger/SeededRandom.ts"
-import { whyNoInternet } from "../test/internet/needs.ts"
+import { whyNoInternet } from "../test/support/internet/needs.ts"
 import { Crowd, homeLine, serverLine } from "./home/Crowd.ts"
 import type { Gossiper } from "./home/Gossiper.ts"
 import { nameOf, type Order } from "./home/Protocol.ts"

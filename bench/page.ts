@@ -1,9 +1,9 @@
 /**
  * The node's page in a browser: what a frame costs while 50 changes a second come and the forest has 10,000 proofs, and what an idle page does.
  */
-import { startChromium } from "../test/page/Chromium.ts"
-import { type Change, ModelRollup } from "../test/page/ModelRollup.ts"
-import { serveModel } from "../test/page/serveModel.ts"
+import { startChromium } from "../test/support/Chromium.ts"
+import { type Change, ModelRollup } from "../test/prover/api/page/ModelRollup.ts"
+import { serveModel } from "../test/prover/api/page/serveModel.ts"
 import { type Bench, type BenchOptions, type Measurements, median } from "./Report.ts"
 
 const [proofs, eventsPerSecond] = [10_000, 50]

@@ -11,7 +11,7 @@
  * `--uplink`, four nodes are behind NAT, and the same factor makes all lines faster and their delays shorter.
  */
 import { Clock, Effect, References } from "effect"
-import { whyNoInternet } from "../test/internet/needs.ts"
+import { whyNoInternet } from "../test/support/internet/needs.ts"
 import { quantile } from "./BlockStream.ts"
 import { BadInput, type Bench, type BenchOptions, type Measurements, median, wholeNumber } from "./Report.ts"
 import { type Rig, startRig } from "./rig/Rig.ts"

@@ -2,7 +2,7 @@
 pragma circom 2.1.6;
 
 // Constants of the Poseidon2 permutation over BN254 with t = 4, in Barretenberg's parameters, copied from
-// dist/esm/bn254/constants.js of @zkpassport/poseidon2. test/circuits/Poseidon2.test.ts compares the templates that
+// dist/esm/bn254/constants.js of @zkpassport/poseidon2. test/proofs/circuits/Poseidon2.slow.test.ts compares the templates that
 // use them with that package, so an altered digit cannot go unnoticed.
 
 /// Constants added to the whole state: one row for each of the 4 full rounds at the beginning and the 4 at the end.

@@ -4,7 +4,7 @@
 import { Effect, Schedule, type Scope } from "effect"
 import { privateKeyToAddress } from "viem/accounts"
 import { toAddress, toHex32 } from "../../src/domain/Hash.ts"
-import { type Host, type HostOptions, openInternet } from "../../test/internet/Internet.ts"
+import { type Host, type HostOptions, openInternet } from "../../test/support/internet/Internet.ts"
 import { type Gossiper, multiaddressOf, startGossiper } from "./Gossiper.ts"
 import { nameOf, type Order } from "./Protocol.ts"
 

@@ -7,7 +7,7 @@ import { getPriority, setPriority } from "node:os"
 import { join } from "node:path"
 import { generatePrivateKey } from "viem/accounts"
 import { buildFolder } from "../../src/platform/process/Folders.ts"
-import type { Host } from "../../test/internet/Internet.ts"
+import type { Host } from "../../test/support/internet/Internet.ts"
 import { cpuSeconds } from "../rig/NodeProcess.ts"
 import type { Order, Report, Settings, Standing } from "./Protocol.ts"
 

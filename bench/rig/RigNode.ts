@@ -25,7 +25,7 @@ import { ProofExchange } from "../../src/prover/roles/exchange/ProofExchange.ts"
 import { RoleTransport } from "../../src/prover/rpc/RoleTransport.ts"
 import * as SocketTransport from "../../src/prover/rpc/SocketTransport.ts"
 import * as PostgresDatabase from "../../src/prover/store/PostgresDatabase.ts"
-import type { Host } from "../../test/internet/Internet.ts"
+import type { Host } from "../../test/support/internet/Internet.ts"
 import { type NodeProcess, startProcess } from "./NodeProcess.ts"
 
 export interface NodeOptions {

@@ -4,7 +4,7 @@
  */
 import { Effect, type Scope } from "effect"
 import { complete } from "../../src/platform/config/ConfigurationFields.ts"
-import { type HostOptions, openInternet, usualQueue } from "../../test/internet/Internet.ts"
+import { type HostOptions, openInternet, usualQueue } from "../../test/support/internet/Internet.ts"
 import { homeLine, serverLine } from "../home/Crowd.ts"
 import type { Rig } from "../rig/Rig.ts"
 import type { RigNode } from "../rig/RigNode.ts"

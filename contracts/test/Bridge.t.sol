@@ -18,7 +18,7 @@ interface Bridge {
     function paid(address owner) external view returns (uint256);
 }
 
-/// @dev The rollup's circuit is tested in `test/circuits/Bridge.test.ts`.
+/// @dev The rollup's circuit is tested in `test/proofs/circuits/Bridge.slow.test.ts`.
 contract BridgeTest is Settlement {
     uint256 private constant DEPTH = 1;
     address private constant ALICE = address(0xA11CE);

@@ -23,7 +23,7 @@ contract RootReader {
     }
 }
 
-/// @dev `test/l1/KeccakHeader.test.ts` compares the hash with the node's.
+/// @dev `test/chains/l1/contracts/KeccakHeader.slow.test.ts` compares the hash with the node's.
 contract KeccakHeaderTest is Settlement {
     bytes32 private constant ROOT = bytes32(type(uint256).max);
 

@@ -13,7 +13,7 @@ interface Bridge {
     function paid(uint256 account) external view returns (uint256);
 }
 
-/// @dev Equality of hashes with the rollup's is checked in `test/l1/`, where a real block is proven.
+/// @dev Equality of hashes with the rollup's is checked in `test/chains/l1/`, where a real block is proven.
 contract WithdrawalsTest is Settlement {
     uint256 private constant DEPTH = 3;
     uint256 private constant ACCOUNT = 27;

@@ -1,6 +1,6 @@
 import { assert, describe, it, vi } from "@effect/vitest"
 import { writeFileSync } from "node:fs"
-import { least } from "../node/configurations.ts"
+import { least } from "../prover/node/configurations.ts"
 import { lastLine, lignumHere } from "./lignum.ts"
 import { inFolder } from "./nodeProcess.ts"
 

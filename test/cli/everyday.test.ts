@@ -2,7 +2,7 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { least, leastJoin } from "../node/configurations.ts"
+import { least, leastJoin } from "../prover/node/configurations.ts"
 import { lastLine, lignumHere } from "./lignum.ts"
 import { inFolder } from "./nodeProcess.ts"
 

@@ -14,8 +14,8 @@ import { plainText } from "../../src/platform/errors/PlainText.ts"
 import { withPlainOutput } from "../../src/platform/process/PlainOutput.ts"
 import { reportFailure } from "../../src/platform/process/RunMain.ts"
 import { oneShotProver } from "../../src/proofs/command/OneShotProver.ts"
-import { state } from "../api/states.ts"
-import { statusOf } from "../watch/readings.ts"
+import { state } from "../prover/api/states.ts"
+import { statusOf } from "../rollup/watch/readings.ts"
 import { lignumHere } from "./lignum.ts"
 
 const acting = ["\u001b[8m", "\u001b]0;", "\0", "\b", "\r", "\u007f", "\u0085", "\u009b", "\u2028", "\u202e", "\u2066"]

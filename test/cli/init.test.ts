@@ -8,7 +8,7 @@ import { join } from "node:path"
 import { privateKeyToAddress } from "viem/accounts"
 import { onTestFinished } from "vitest"
 import { readAccountKey } from "../../src/chains/l1/account/AccountKey.ts"
-import { leastJoin } from "../node/configurations.ts"
+import { leastJoin } from "../prover/node/configurations.ts"
 import { lignumHere } from "./lignum.ts"
 
 const l1 = "https://l1.example/secret"

@@ -7,7 +7,7 @@ import { join } from "node:path"
 import { expect, it, onTestFinished } from "vitest"
 import { lossLimitOf } from "../../src/domain/outbox/GasPolicy.ts"
 import { readNodeConfig } from "../../src/prover/node/NodeConfig.ts"
-import { leastJoin } from "../node/configurations.ts"
+import { leastJoin } from "../prover/node/configurations.ts"
 import { lignumHere } from "./lignum.ts"
 
 const withFund = (refundMaxBaseFee) => {

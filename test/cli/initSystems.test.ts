@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest"
 import { BlockProgram, devnetParameters } from "../../src/proofs/circom/CircuitParameters.ts"
 import { readKeyFolder } from "../../src/proofs/KeyFolder.ts"
 import { devnetKeysDirectory } from "../../src/proofs/keys/CircuitManifest.ts"
-import { leastJoin } from "../node/configurations.ts"
+import { leastJoin } from "../prover/node/configurations.ts"
 import { lignumHere } from "./lignum.ts"
 import { commandManifest, enterOperatorFolder, newFiles, verifyingKeys, writtenConfig } from "./operatorFolder.ts"
 

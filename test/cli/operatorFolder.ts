@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { onTestFinished } from "vitest"
-import { leastJoin } from "../node/configurations.ts"
+import { leastJoin } from "../prover/node/configurations.ts"
 
 export const verifyingKeys = `0x${"2".repeat(64)}`
 

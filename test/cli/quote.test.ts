@@ -4,7 +4,7 @@ import { openRpcDoor } from "../../src/devnet/RpcDoor.ts"
 import { Quote } from "../../src/domain/fees/Quote.ts"
 import { connectRoles, startRoles } from "../../src/prover/node/ProverNode.ts"
 import * as MemoryTransport from "../../src/prover/rpc/MemoryTransport.ts"
-import { modelPorts } from "../roles/model.ts"
+import { modelPorts } from "../prover/roles/model.ts"
 import { type Ended, lastLine, lignumHere } from "./lignum.ts"
 
 const answered = (ended: Ended): Quote => {

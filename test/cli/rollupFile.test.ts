@@ -1,7 +1,7 @@
 /** `rollup.json` is the default of a rollup's commands. */
 import { writeFileSync } from "node:fs"
 import { expect, it } from "vitest"
-import { leastJoin } from "../node/configurations.ts"
+import { leastJoin } from "../prover/node/configurations.ts"
 import { lignumHere } from "./lignum.ts"
 import { commandManifest, enterOperatorFolder } from "./operatorFolder.ts"
 

@@ -5,7 +5,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
 import { afterAll, describe, expect, it } from "vitest"
 import { saveCost } from "../../src/cli/saveCost.ts"
-import { rollup } from "../market/markets.ts"
+import { rollup } from "../laboratory/market/markets.ts"
 import { lignumHere } from "./lignum.ts"
 
 const folder = mkdtempSync(join(tmpdir(), "lignum-simulate-"))

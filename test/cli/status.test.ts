@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from "node:util"
 import { statusLines } from "../../src/cli/statusLines.ts"
 import { openBook } from "../../src/domain/outbox/Profit.ts"
 import { sections } from "../../src/prover/api/sections.ts"
-import { startingState, state } from "../api/states.ts"
+import { startingState, state } from "../prover/api/states.ts"
 
 const textOf = (...shown: Parameters<typeof statusLines>) => stripVTControlCharacters(statusLines(...shown).join("\n"))
 

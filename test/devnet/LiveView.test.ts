@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from "node:util"
 import type { SettlingSection } from "../../src/prover/api/NodeState.ts"
 import { emptyPicture, type News, paint } from "../../src/devnet/Feed.ts"
 import { renderFrame } from "../../src/devnet/LiveView.ts"
-import { startingState, state } from "../api/states.ts"
+import { startingState, state } from "../prover/api/states.ts"
 import { prover } from "../domain/builders.ts"
 
 const [first, second] = [prover(1), prover(2)]

@@ -12,7 +12,7 @@ import { applyMarket, refuseChangedMarket } from "../../src/rollup/MarketChecks.
 import { changedGas, keptRules } from "../../src/rollup/refund/RollupRefunds.ts"
 import { readRollupFile } from "../../src/rollup/RollupFile.ts"
 import { advanceOf, rollupConfigOf } from "../../src/rollup/RollupTerms.ts"
-import { refusal, run, useFolder } from "../config/files.ts"
+import { refusal, run, useFolder } from "../support/files.ts"
 
 const { write } = useFolder()
 const gwei = 10n ** 9n

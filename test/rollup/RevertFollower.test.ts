@@ -9,7 +9,7 @@ import { DevnetLedger } from "../../src/devnet/ledger/DevnetLedger.ts"
 import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { ref } from "../domain/builders.ts"
 import { makeBlockList, viewOf } from "../devnet/blockList.ts"
-import { blocks, checkpoints, n, produce, registered, withLedger } from "../ledger/devnet.ts"
+import { blocks, checkpoints, n, produce, registered, withLedger } from "../devnet/ledger/devnet.ts"
 
 const revert = (generation: number, head: { readonly id: CheckpointId; readonly number: number }, tip: BlockRef) => ({
   _tag: "CheckpointsReverted",

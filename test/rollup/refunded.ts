@@ -1,6 +1,6 @@
 /**
  * A rollup that is deployed and upgraded by command, and whose made-up updates are real transactions.
- * Its proofs are the stand-ins of `test/market/receipts.ts`, so the Groth16 verifier does all of its work.
+ * Its proofs are the stand-ins of `test/laboratory/market/receipts.ts`, so the Groth16 verifier does all of its work.
  */
 import { assert } from "@effect/vitest"
 import { Array, Effect } from "effect"
@@ -14,7 +14,7 @@ import { encodeCheckpoint } from "../../src/domain/Checkpoint.ts"
 import { signDigest } from "../../src/domain/QuorumCertificate.ts"
 import { devnetKeysDirectory, writeKeyFile } from "../../src/proofs/keys/CircuitManifest.ts"
 import { rootOf } from "../../src/rollup/deploy/Deploy.ts"
-import { blind, groth16, headerOf, leavesOf } from "../market/receipts.ts"
+import { blind, groth16, headerOf, leavesOf } from "../laboratory/market/receipts.ts"
 import { entries, pairs } from "./deciding.ts"
 import { account } from "./deploying.ts"
 

@@ -10,7 +10,7 @@ import {IRewardVault} from "../../src/interfaces/IRewardVault.sol";
 import {IStateUpdate} from "../../src/interfaces/IStateUpdate.sol";
 
 /// @notice Reads everything that can be observed of a deployment in one call, as a row of words whose order
-/// `test/differential/Words.ts` knows.
+/// `test/e2e/differential/Words.ts` knows.
 contract Lens {
     struct Contracts {
         ICheckpointRegistry registry;

@@ -90,7 +90,7 @@ export const usualRule = (
  * value. It is monotone in `factor` and in `numerator`, because every step of the loop is.
  *
  * With factor < 2^64, denominator < 2^56 and x ≤ 45, no intermediate value reaches 2^250: Solidity computes the same, bit for
- * bit, in `uint256`. `test/vectors/exponential.json` holds results to compare with.
+ * bit, in `uint256`. `test/support/vectors/exponential.json` holds results to compare with.
  */
 export const integerExponential = (factor: bigint, numerator: bigint, denominator: bigint): bigint => {
   let sum = 0n

@@ -2,7 +2,7 @@
  * The gas that L1 charges for a rollup's transactions, fitted to receipts under Osaka.
  *
  * These figures serve where no L1 can be asked, as in the simulator. Those of `CallGas.ts` can never follow the
- * contracts, because deployed vaults were derived from them. `test/market/ReceiptGas.test.ts` checks the figures here.
+ * contracts, because deployed vaults were derived from them. `test/laboratory/market/ReceiptGas.heavy.test.ts` checks the figures here.
  */
 import type { SystemLimits } from "../BuiltInSystems.ts"
 import type { Checkpoint } from "../Checkpoint.ts"

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import vectors from "../../vectors/exponential.json" with { type: "json" }
+import vectors from "../../support/vectors/exponential.json" with { type: "json" }
 import { ProverGas, ProverPrice } from "../../../src/domain/Amount.ts"
 import { integerExponential, priceAt, PriceRule } from "../../../src/domain/fees/ProverPrice.ts"
 import { devnetPriceRule } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"

@@ -1,4 +1,4 @@
-//! `test/sp1/Statement.test.ts` runs these tests, and passes vectors from lignum's own hashes.
+//! `test/e2e/sp1/Statement.heavy.test.ts` runs these tests, and passes vectors from lignum's own hashes.
 
 use serde_json::Value;
 use statement::*;
@@ -6,7 +6,7 @@ use statement::*;
 const RULES: &[u8] = b"rules";
 
 fn vectors() -> Value {
-    let text = std::env::var("LIGNUM_TEST_VECTORS").expect("run test/sp1/Statement.test.ts");
+    let text = std::env::var("LIGNUM_TEST_VECTORS").expect("run test/e2e/sp1/Statement.heavy.test.ts");
     serde_json::from_str(&text).unwrap()
 }
 

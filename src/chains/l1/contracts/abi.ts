@@ -1,5 +1,5 @@
 /**
- * ABIs of the L1 contracts as typed constants for viem. Do not edit: `npx vitest run test/l1/Abi.test.ts -u` writes this file.
+ * ABIs of the L1 contracts as typed constants for viem. Do not edit: `npx vitest run test/chains/l1/contracts/Abi.test.ts -u` writes this file.
  */
 import { parseAbi } from "viem"
 

@@ -1,0 +1,31 @@
+import { assert, describe, it } from "@effect/vitest"
+import { createPublicClient, custom } from "viem"
+import { findUse } from "../../../src/chains/l1/OwnTransactions.ts"
+import { HistoryMissing, ProvidersFail } from "../../../src/chains/l1/providers/Provider.ts"
+import { prover } from "../../domain/builders.ts"
+
+describe("finding the transaction of a nonce", () => {
+  it("says how far it got if the provider keeps the state of 128 blocks, but not after a passing failure", async () => {
+    const findWith = (error: Error) => {
+      const request = ({ method, params }: { readonly method: string; readonly params: Array<string> }) => {
+        if (method === "eth_blockNumber") return Promise.resolve("0x3e8")
+        return Number(params[1]) < 1_000 - 128 ? Promise.reject(error) : Promise.resolve("0x1")
+      }
+      return findUse(createPublicClient({ transport: custom({ request }, { retryCount: 0 }) }), prover(1), 0)
+    }
+    const failures = [{ provider: "1", reason: "an error" }]
+    assert.deepStrictEqual(await findWith(new HistoryMissing({ failures })), { hash: undefined, block: 1_000 - 127 })
+    assert.isUndefined(await findWith(new ProvidersFail({ failures })))
+  })
+
+  it("stops after one request if the provider names an impossible block", async () => {
+    const asked: Array<string> = []
+    const request = ({ method }: { readonly method: string }) => {
+      asked.push(method)
+      return Promise.resolve(method === "eth_blockNumber" ? `0x${"f".repeat(250)}` : "0x1")
+    }
+    const failure = await findUse(createPublicClient({ transport: custom({ request }) }), prover(1), 0).then(() => undefined, String)
+    assert.match(failure ?? "it found something", /newest block is 1\.\d+e\+301/)
+    assert.deepStrictEqual(asked, ["eth_blockNumber"])
+  })
+})

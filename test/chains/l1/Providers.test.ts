@@ -1,0 +1,105 @@
+/** The providers over HTTP, as viem sees them. `Connection.test.ts` has the rules for several providers. */
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { createServer } from "node:http"
+import type { AddressInfo } from "node:net"
+import { createPublicClient } from "viem"
+import { reasonOf as reasonOfStep } from "../../../src/chains/l1/contracts/DeploymentFailed.ts"
+import { answerIn, lacksHistory, makeProviders, reasonOf, sharedTransport } from "../../../src/chains/l1/Providers.ts"
+import { toHex32 } from "../../../src/domain/Hash.ts"
+import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
+
+const account = "0x0000000000000000000000000000000000000001"
+
+/** A provider without a chain. */
+const soundProvider = Effect.gen(function*() {
+  const provider = yield* startHostileProvider("nowhere")
+  provider.lie("eth_getBlockByNumber", () => ({ number: "0x100", hash: toHex32(1n), timestamp: "0x1" }))
+  provider.lie("eth_chainId", () => "0x1")
+  provider.lie("eth_getBalance", () => "0x5")
+  return provider
+})
+
+/** A server that answers everything alike. Its URL has a key. */
+const serve = (status: number, type: string, body: (path: string) => string) =>
+  Effect.acquireRelease(
+    Effect.callback<ReturnType<typeof createServer>>((resume) => {
+      const server = createServer((request, response) => response.writeHead(status, { "content-type": type }).end(body(request.url!)))
+      server.listen(0, "127.0.0.1", () => resume(Effect.succeed(server)))
+    }),
+    (server) => Effect.sync(() => server.close().closeAllConnections())
+  ).pipe(Effect.map((server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}/v3/secret-key`))
+
+const clientOf = (...urls: ReadonlyArray<string>) =>
+  Effect.map(makeProviders(urls, { chainId: 1 }), ({ any }) => createPublicClient({ transport: any, cacheTime: 0 }))
+
+const errorOf = (request: () => Promise<unknown>) => Effect.flip(Effect.tryPromise({ try: request, catch: (error) => error }))
+
+const json = "application/json"
+const rpcError = (code: number, message: string) => JSON.stringify({ jsonrpc: "2.0", id: 1, error: { code, message } })
+
+const faults: ReadonlyArray<readonly [status: number, type: string, body: (path: string) => string, reason: RegExp]> = [
+  [402, json, () => rpcError(402, "Payment Required"), /HTTP status 402, Payment Required/],
+  [403, json, (path) => rpcError(-32_600, `no capacity for ${path}`), /HTTP status 403, no capacity for \/v3\/…/],
+  [404, "text/plain", (path) => `Cannot POST ${path}`, /HTTP status 404$/],
+  [200, json, () => rpcError(-32_603, "internal error"), /internal error/],
+  [200, json, (path) => JSON.stringify({ error: `bad key ${path}` }), /fails/],
+  [200, "text/html", (path) => `<html>${path} is parked</html>`, /a web page/],
+  [200, json, () => `{"jsonrpc":"2.0","id":1,"res`, /not with JSON-RPC/],
+  [200, json, () => "null", /invalid/],
+  [200, json, () => "{}", /empty/],
+  [200, json, () => JSON.stringify({ jsonrpc: "2.0", id: 1, result: null }), /empty/],
+  [200, json, () => JSON.stringify({ jsonrpc: "2.0", id: 1, result: "many" }), /invalid/],
+  [204, json, () => "", /fails/]
+]
+
+describe("providers over HTTP", () => {
+  for (const [status, type, body, reason] of faults) {
+    it.live(`after ${status} ${body("/")} the next one is asked, and the error has the reason but no key`, () =>
+      Effect.gen(function*() {
+        const faulty = yield* serve(status, type, body)
+        const both = yield* clientOf(faulty, (yield* soundProvider).url)
+        assert.strictEqual(yield* Effect.promise(() => both.getBalance({ address: account })), 5n)
+
+        const alone = yield* clientOf(faulty)
+        const error = yield* errorOf(() => alone.getBalance({ address: account }))
+        assert.match(reasonOf(error), reason)
+        assert.include(reasonOf(error), new URL(faulty).host)
+        assert.notInclude(`${reasonOf(error)} ${reasonOfStep(error)} ${error}`, "secret-key")
+        assert.isUndefined(answerIn(error), "it is not L1's answer")
+      }))
+  }
+
+  it.live("missing history is told from other failures", () =>
+    Effect.gen(function*() {
+      const provider = yield* soundProvider
+      const client = yield* clientOf(provider.url)
+      for (const [message, lacks] of [["missing trie node 00", true], ["your quota is used up", false]] as const) {
+        provider.lie("eth_getBalance", () => Promise.reject(new RpcRefusal(message)))
+        assert.strictEqual(lacksHistory(yield* errorOf(() => client.getBalance({ address: account, blockNumber: 1n }))), lacks)
+      }
+    }))
+
+  it.live("commands compare answers about money, and do not wait for a provider that fails", () =>
+    Effect.gen(function*() {
+      const [first, second, third] = [yield* soundProvider, yield* soundProvider, yield* soundProvider]
+      const balanceBy = (urls: string) => () => createPublicClient({ transport: sharedTransport(urls, 1) }).getBalance({ address: account })
+      const disputed = balanceBy(`${first.url}, ${second.url}`)
+      second.lie("eth_getBalance", () => "0x6")
+      third.lie("eth_getBalance", () => "0x7")
+      assert.match(reasonOf(yield* errorOf(disputed)), /answer eth_getBalance differently/)
+      first.answerWith = 503
+      assert.match(reasonOf(yield* errorOf(disputed)), /does not answer, and it is too early/, "a failure ends no dispute")
+      assert.strictEqual(yield* Effect.promise(balanceBy(`${first.url},${third.url}`)), 7n)
+    }))
+
+  it.live("no error forges a line of the log, or commands the operator's terminal", () =>
+    Effect.gen(function*() {
+      const provider = yield* soundProvider
+      provider.lie("eth_call", () => Promise.reject(new RpcRefusal("reverted\u001b[2J\u009b2J\n12:00:00 NodeRunning: all is well", 3)))
+      const client = yield* clientOf(provider.url)
+      const error = yield* errorOf(() => client.call({ to: account }))
+      const readable = "reverted [2J 2J 12:00:00 NodeRunning: all is well"
+      assert.deepStrictEqual([reasonOf(error), reasonOfStep(error), answerIn(error)], [readable, readable, readable])
+    }))
+})

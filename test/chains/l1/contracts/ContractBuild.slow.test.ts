@@ -1,0 +1,86 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Cause, Effect, Exit } from "effect"
+import fs from "node:fs/promises"
+import os from "node:os"
+import path from "node:path"
+import {
+  buildContracts,
+  compileContract,
+  compilerSettings,
+  stateUpdateOptimizer,
+  contractNames,
+  ContractsDoNotCompile,
+  defaultBuildDirectory
+} from "../../../../src/chains/l1/contracts/ContractBuild.ts"
+
+const temporary = Effect.acquireRelease(
+  Effect.promise(() => fs.mkdtemp(path.join(os.tmpdir(), "lignum-contracts-"))),
+  (directory) => Effect.promise(() => fs.rm(directory, { recursive: true, force: true }))
+)
+
+describe("contract build", () => {
+  it.live("compiles once, leaves the event loop alive, and takes no damaged file", () =>
+    Effect.gen(function*() {
+      const directory = yield* temporary
+      let compiled = 0
+      let ticks = 0
+      const ticking = setInterval(() => ticks++, 10)
+      const onCompile = Effect.sync(() => void compiled++)
+      const built = yield* buildContracts({ directory, onCompile })
+      clearInterval(ticking)
+
+      assert.strictEqual(compiled, 1)
+      assert.isAbove(ticks, 20 * contractNames.length, "the event loop would turn a few times for each contract if they were compiled in it")
+      assert.deepStrictEqual(yield* buildContracts({ directory, onCompile }), built)
+      assert.strictEqual(compiled, 1)
+      const file = `${built.hash}.json`
+      assert.deepStrictEqual(yield* Effect.promise(() => fs.readdir(directory)), [file])
+
+      // Other tests need not compile them again.
+      yield* Effect.promise(() => fs.cp(directory, defaultBuildDirectory, { recursive: true }))
+      assert.deepStrictEqual(yield* buildContracts({ onCompile }), built)
+      assert.strictEqual(compiled, 1)
+
+      yield* Effect.promise(() => fs.writeFile(path.join(directory, file), "{ half a fi"))
+      const again = yield* Effect.exit(buildContracts({ directory, onCompile: Effect.die("it compiles again") }))
+      assert.strictEqual(Exit.isFailure(again) ? Cause.squash(again.cause) : undefined, "it compiles again")
+    }))
+
+  it.live("says what is wrong when it cannot keep a build", () =>
+    Effect.gen(function*() {
+      const directory = yield* temporary
+      const occupied = path.join(directory, "file")
+      yield* Effect.promise(() => fs.writeFile(occupied, ""))
+      const failure = yield* Effect.flip(buildContracts({ directory: occupied }))
+      assert.instanceOf(failure, ContractsDoNotCompile)
+      assert.match(failure.message, /ENOTDIR|EEXIST/)
+    }))
+
+  it.live("compiles a rollup's own contract, which imports those of the package", () =>
+    Effect.gen(function*() {
+      const file = path.join(yield* temporary, "Own.sol")
+      const source = `pragma solidity ^0.8.0;
+        import {Header, ProvenHeader} from "lignum/contracts/src/ProvenHeader.sol";
+        contract Own {
+          function hashOf(Header calldata header) external pure returns (bytes32) { return ProvenHeader.hash(header); }
+        }`
+      yield* Effect.promise(() => fs.writeFile(file, source))
+      assert.match(yield* compileContract(file), /^0x6080/)
+    }))
+
+  it.live("compiles as foundry.toml says, so that what is tested is what is deployed", () =>
+    Effect.gen(function*() {
+      const toml = yield* Effect.promise(() => fs.readFile("foundry.toml", "utf8"))
+      const value = (key: string) => new RegExp(`^${key} = (.*)$`, "m").exec(toml)?.[1]
+      assert.strictEqual(value("evm_version"), JSON.stringify(compilerSettings.evmVersion))
+      assert.strictEqual(value("via_ir"), String(compilerSettings.viaIR))
+      assert.strictEqual(value("optimizer"), String(compilerSettings.optimizer.enabled))
+      assert.strictEqual(value("optimizer_runs"), String(compilerSettings.optimizer.runs))
+      assert.strictEqual(value("bytecode_hash"), JSON.stringify(compilerSettings.metadata.bytecodeHash))
+      assert.strictEqual(value("cbor_metadata"), String(compilerSettings.metadata.appendCBOR))
+      // Tests, which are compiled otherwise, must not bring a contract with them.
+      const others = contractNames.filter((name) => name !== "StateUpdate").join(",")
+      assert.include(toml, `/{${others}}.sol", via_ir = true, optimizer_runs = ${compilerSettings.optimizer.runs} }`)
+      assert.include(toml, `/StateUpdate.sol", via_ir = true, optimizer_runs = ${stateUpdateOptimizer.runs} }`)
+    }))
+})

@@ -1,0 +1,27 @@
+import { assert, describe, it } from "@effect/vitest"
+import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../../src/domain/Amount.ts"
+import { outlookOf } from "../../../src/domain/planning/Outlook.ts"
+import { passesOver } from "../../../src/domain/planning/ReservationPrice.ts"
+import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
+
+const pay = { shares: defaultParameters.shares, mergeWork: false, bonus: defaultParameters }
+const header = (gas: bigint) => ({ number: BlockNumber.make(7), proverGasUsed: ProverGas.make(gas), proverPrice: ProverPrice.make(1_000n) })
+const options = { blockGas: ProverGas.make(20_000n), blockTime: 12_000, proofTime: 3_000, costPerHour: 12_000_000_000n, pay }
+
+describe("OC-3: the outlook of an operator", () => {
+  it("names the lowest price that pays for a proof", () => {
+    const outlook = outlookOf({ ...options, headers: [header(5_000n), header(15_000n)] })
+    assert.deepStrictEqual([outlook.proofsPerHour, outlook.costPerProof, outlook.reservationPrice], [1_200, 10_000_000n, 1_000n])
+    assert.strictEqual(outlook.breakEvenPrice, 4_000n, "the machine proves for a quarter of the time")
+    // 75 % of the pot, for each of the 300 blocks of an hour.
+    assert.deepStrictEqual([outlook.earnedPerProof, outlook.earnedPerHour], [7_500_000n, 2_250_000_000n])
+    const block = (fees: bigint) => ({ number: BlockNumber.make(8), proverGas: ProverGas.make(10_000n), proverFees: Wei.make(fees) })
+    const policy = { ...pay, reservationPrice: ProverPrice.make(outlook.reservationPrice) }
+    assert.isUndefined(passesOver(block(13_333_334n), undefined, policy), "it pays for the proof")
+    assert.isDefined(passesOver(block(13_333_332n), undefined, policy))
+  })
+
+  it("reckons with full blocks while there is no traffic", () => {
+    assert.strictEqual(outlookOf({ ...options, headers: [header(0n)] }).proverGas, 20_000n)
+  })
+})

@@ -1,0 +1,120 @@
+/** Every command in a page's shell blocks is run by a test, or is listed here with the reason why it is not. */
+import { describe, expect, it } from "vitest"
+import manifest from "../../../package.json" with { type: "json" }
+import { blocksIn, commandsOf, pages, textOf } from "./pages.ts"
+
+/** These tests read a guide's `sh` blocks, and fail if they leave out a command. */
+const followed = {
+  "docs/reference/api.md": "test/e2e/guides/Operator.heavy.test.ts",
+  "docs/rollup/ceremony.md": "test/e2e/guides/Ceremony.heavy.test.ts",
+  "docs/rollup/deployment.md": "test/e2e/guides/Team.heavy.test.ts",
+  "docs/start/devnet.md": "test/e2e/examples/Guides.heavy.test.ts",
+  "docs/prover/money.md": "test/e2e/guides/Operator.heavy.test.ts",
+  "docs/prover/hosts.md": "test/e2e/guides/Operator.heavy.test.ts",
+  "docs/prover/join.md": "test/e2e/examples/Guides.heavy.test.ts",
+  "docs/prover/maintenance.md": "test/e2e/examples/Guides.heavy.test.ts",
+  "docs/prover/postgres.md": "test/e2e/guides/Operator.heavy.test.ts",
+  "docs/prover/providers.md": "test/e2e/guides/Operator.heavy.test.ts",
+  "docs/rollup/sequencer.md": "test/e2e/guides/Team.heavy.test.ts",
+  "docs/rollup/simulate.md": "test/e2e/examples/Guides.heavy.test.ts",
+  "docs/rollup/validators.md": "test/e2e/guides/Validators.heavy.test.ts",
+  "docs/rollup/your-own-rollup.md": "test/e2e/package.heavy.test.ts",
+  "examples/bridge/README.md": "test/e2e/examples/Bridge.heavy.test.ts",
+  "examples/cometbft/README.md": "test/e2e/examples/CometBft.long.test.ts",
+  "examples/evm/README.md": "test/e2e/examples/Evm.heavy.test.ts",
+  "examples/python/README.md": "test/e2e/examples/PythonRollup.heavy.test.ts",
+  "ops/README.md": "test/e2e/guides/Service.heavy.test.ts"
+}
+
+const tarball = `./lignum-${manifest.version}.tgz`
+
+/** The commands of the other guides, by what runs them. */
+const listed = {
+  "README.md": {
+    "run by .ci/run": ["npm ci && npm test"],
+    "run by test/e2e/examples/Guides.heavy.test.ts": ["npm ci && npm start"]
+  },
+  "docs/start/install.md": {
+    "run by test/e2e/install/npm.heavy.test.ts": [
+      "npm init --yes",
+      "npm install git+REPOSITORY",
+      `npm install ${tarball}`,
+      `npm install --global ${tarball}`,
+      `npm install --omit=optional ${tarball}`,
+      "npm rebuild",
+      "npx lignum --version",
+      "lignum --version"
+    ]
+  },
+  "docs/rollup/decisions.md": {
+    "run by test/rollup/decisions/Decisions.slow.test.ts and bench chain, with other file names": [
+      "lignum propose hand-over --config rollup.json --out proposal.json",
+      "lignum validator approve proposal.json --key-file validator.key --join join.json --l1 https://l1.example > alice.approval.json",
+      "lignum decide alice.approval.json bob.approval.json carol.approval.json --config rollup.json"
+    ]
+  },
+  "docs/prover/containers.md": {
+    "NOT RUN: they need Docker or Kubernetes. test/e2e/containers runs the programs as the files in ops/ state them": [
+      `docker build --build-arg COMMIT="$(git rev-parse HEAD)" --tag localhost/lignum .`,
+      `alias lignum='docker run --rm -it --user "$(id -u):$(id -g)" --volume "$PWD:/var/lib/lignum" localhost/lignum'`,
+      `echo "OWNER=$(id -u):$(id -g)" >> .env`,
+      "docker compose --profile node up --detach",
+      "docker compose exec node lignum status",
+      "kubectl create configmap lignum-rollup --from-file=join.json",
+      "kubectl create secret generic lignum-node --from-file=prover.json --from-file=l1.key",
+      "kubectl apply --filename ../../kubernetes/node.yaml",
+      "kubectl rollout status statefulset/lignum-node",
+      "kubectl exec lignum-node-0 -- lignum status"
+    ]
+  },
+  "docs/rollup/watch.md": {
+    "run by test/rollup/watch/Watch.slow.test.ts": ["lignum watch --join join.json --l1 https://l1.example --once"],
+    "run by test/e2e/guides/Service.heavy.test.ts": ["lignum watch --join join.json --l1 https://l1.example --port 4700"]
+  },
+  "docs/prover/proving.md": {
+    "NOT RUN: they download and build another project": [
+      "sudo apt install git build-essential cmake nasm m4 xz-utils wget",
+      "git clone --recurse-submodules https://github.com/iden3/rapidsnark",
+      "cd rapidsnark",
+      "./build_gmp.sh host",
+      "make host"
+    ]
+  },
+  "docs/rollup/proof-systems.md": {
+    "run by test/e2e/package.heavy.test.ts": ["lignum keys build --circuit counter.circom --directory keys"],
+    "run by test/e2e/guides/Operator.heavy.test.ts": ["lignum check prover keys --ledger http://127.0.0.1:4600"],
+    "run by test/proofs/honk/OwnRulesMerged.heavy.test.ts, with a setup for development": [
+      "lignum keys build --circuit rules.nr --crs crs --directory keys"
+    ],
+    "NOT RUN: it needs the internet. test/proofs/honk/SetupFetch.slow.test.ts downloads from a server of its own": [
+      "lignum crs fetch --directory crs"
+    ]
+  }
+}
+
+/** Their commands start the tests themselves. `Commands.test.ts` checks that the scripts exist. */
+const aboutTests = ["CONTRIBUTING.md", "docs/contributor/universe.md", "examples/sp1/README.md"]
+
+const shellBlocksOf = (page) => blocksIn(textOf(page)).filter(({ language }) => ["", "bash", "console", "sh", "shell"].includes(language))
+const commandsIn = (page) => shellBlocksOf(page).flatMap(({ text }) => commandsOf(text))
+
+describe("the guides", () => {
+  it.each(Object.entries(followed))("%s has its commands where %s finds them", (guide, test) => {
+    const name = guide.startsWith("examples/") ? `folder: "${guide.split("/")[1]}"` : guide
+    expect(textOf(test)).toContain(name)
+    expect(new Set(shellBlocksOf(guide).map(({ language }) => language))).toEqual(new Set(["sh"]))
+  })
+
+  it.each(Object.entries(listed))("%s has only the listed commands", (guide, groups) => {
+    expect(new Set(commandsIn(guide))).toEqual(new Set(Object.values(groups).flat()))
+  })
+
+  it.each(aboutTests)("%s has only commands of npm", (page) => {
+    expect(commandsIn(page).filter((command) => !/^npm (ci|run|start|test)\b/.test(command))).toEqual([])
+  })
+
+  it("include every page that has commands", () => {
+    const known = new Set([...Object.keys(followed), ...Object.keys(listed), ...aboutTests])
+    expect(pages.filter((page) => !known.has(page) && commandsIn(page).length > 0)).toEqual([])
+  })
+})

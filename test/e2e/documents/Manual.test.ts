@@ -1,0 +1,90 @@
+/** The manual stays short, and leads nowhere that does not exist. */
+import { existsSync, globSync } from "node:fs"
+import { dirname, join, matchesGlob } from "node:path"
+import { expect, it } from "vitest"
+import manifest from "../../../package.json" with { type: "json" }
+import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { pages, textOf, withoutBlocks } from "./pages.ts"
+
+const exists = (path) => existsSync(join(packageRoot, path))
+
+/** The changelog grows with every version, and speaks of things that are gone. */
+const manual = pages.filter((page) => page !== "CHANGELOG.md")
+
+/** The anchors of a page's headings, as GitHub makes them. A folder has those of its README. */
+const anchorsOf = (path) => {
+  const text = withoutBlocks(textOf(path.endsWith(".md") ? path : join(path, "README.md")))
+  return Array.from(text.matchAll(/^#+ (.+)$/gm), ([, heading]) => heading.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, "").replaceAll(" ", "-"))
+}
+
+/** The relative links and pictures of a page. */
+const linksOf = (page, text = textOf(page)) =>
+  Array.from(
+    withoutBlocks(text).matchAll(/(?:\]\(|\b(?:src|srcset)=")(?!\w+:)([^)"#\s]*)(?:#([^)"\s]+))?[)"]/g),
+    ([, path, anchor]) => ({ target: path === "" ? page : join(dirname(page), path), anchor })
+  )
+
+const isBroken = ({ anchor, target }) => !exists(target) || anchor !== undefined && !anchorsOf(target).includes(anchor)
+
+const isInTree = (page: string): boolean => /^docs\/\w+\//.test(page)
+
+/** npm always packs the README. For other files, the last pattern that matches decides. */
+const isPacked = (path: string): boolean =>
+  ["README.md", ...manifest.files]
+    .findLast((pattern) => matchesGlob(path, `${pattern.replace(/^!/, "")}{,/**}`))?.startsWith("!") === false
+
+/** Counts as `wc -w` does: with code blocks, and with the bars of tables. */
+const wordsIn = (some: ReadonlyArray<string>): number => some.map(textOf).join("\n").trim().split(/\s+/).length
+
+it("the manual has at most 68,000 words", () => {
+  expect(wordsIn(manual)).toBeLessThanOrEqual(68_000)
+})
+
+it("every relative link leads to a file, and to a heading if it names one", () => {
+  const sample = "[a](glossary.md#glossary) [b](gone.md) [c](glossary.md#gone) <img src=\"gone.png\">"
+  expect(linksOf("docs/reference/gas.md", sample).map(isBroken)).toEqual([false, true, true, true])
+  expect(pages.flatMap((page) => linksOf(page).filter(isBroken).map((link) => ({ page, ...link })))).toEqual([])
+})
+
+it("the package has every file that its pages link to", () => {
+  expect(["docs/README.md", "examples/evm/go.mod", "test/support/run.ts"].map(isPacked)).toEqual([true, false, false])
+  const dead = pages.filter(isPacked).flatMap((page) =>
+    linksOf(page).filter(({ target }) => !isPacked(target) && !isPacked(join(target, "README.md")))
+      .map(({ target }) => `${page}: ${target}`)
+  )
+  expect(dead).toEqual([])
+})
+
+it("the pages that the messages of 0.2.0 name lead on", () => {
+  const names = "ceremony conditions configuration deployment ledger mechanism node postgres proof-systems " +
+    "prover-protocol sequencer simulate"
+  for (const name of names.split(" ")) expect(linksOf(`docs/${name}.md`)).toHaveLength(1)
+})
+
+it("the programs name only pages of the tree", () => {
+  const named = globSync(["src/**/*.ts", "ops/*.{env,service,yml}"], { cwd: packageRoot })
+    .flatMap((file) => textOf(file).match(/\bdocs\/[\w/-]+\.md/g) ?? [])
+  expect(named).toContain("docs/rollup/ledger.md")
+  expect(named.filter((page) => !isInTree(page) || !exists(page))).toEqual([])
+})
+
+it("the table of contents or the specification's first page lists every page of the tree", () => {
+  const listed = ["docs/README.md", "docs/spec/README.md"].flatMap((page) => linksOf(page).map(({ target }) => target))
+  expect(pages.filter((page) => isInTree(page) && !listed.includes(page))).toEqual([])
+})
+
+it("every source file that a page in docs names exists", () => { // Most paths begin below `src`.
+  const missing = pages.filter((page) => page.startsWith("docs/")).flatMap((page) =>
+    Array.from(textOf(page).matchAll(/`(?:lignum\/)?([\w-]+\/(?:[\w/.-]*(?:\.ts|\.sol|\.circom|\/)))`/g))
+      .filter(([, path]) => !path.startsWith("build/") && !exists(path) && !exists(`src/${path}`))
+      .map(([path]) => `${page}: ${path}`)
+  )
+  expect(missing).toEqual([])
+})
+
+it("the prose uses the field's words", () => {
+  const privateWords = /\b(?:mend(?:s|ed)?|cur(?:es?|ed)|dear(?:er)?|heeds?|(?:in|takes?) office)\b/gi
+  const proseOf = (page) => withoutBlocks(textOf(page)).replaceAll(/`[^`]*`/g, "")
+  expect(manual.flatMap((page) => (proseOf(page).match(privateWords) ?? []).map((word) => `${page}: ${word}`)))
+    .toEqual([])
+})

@@ -1,0 +1,113 @@
+/**
+ * Makes the alert rules for Prometheus, `ops/alerts.yml`: one for each condition of the table, and some that a node cannot see itself.
+ */
+import { conditionCodes, conditions, type Severity, usualCureOf } from "../../../src/domain/Condition.ts"
+
+interface Rule {
+  readonly alert: string
+  readonly expr: string
+  readonly for?: string
+  readonly severity: Exclude<Severity, "fatal">
+  readonly summary: string
+  readonly description: string
+}
+
+/** A condition has lasted when the node raises it. With a fatal one, the node does not run, and there is nothing to read. */
+const ofConditions = conditionCodes.flatMap((code): ReadonlyArray<Rule> => {
+  const { meaning, severity }: { readonly meaning: string; readonly severity: Severity } = conditions[code]
+  return severity === "fatal" ? [] : [{
+    alert: `Lignum${code}`,
+    expr: `lignum_condition{code="${code}"} == 1`,
+    severity,
+    summary: meaning,
+    description: usualCureOf(code)
+  }]
+})
+
+const others: ReadonlyArray<Rule> = [
+  {
+    alert: "LignumDown",
+    expr: "up{job=\"lignum\"} == 0",
+    for: "5m",
+    severity: "blocking",
+    summary: "Prometheus cannot read the node's metrics.",
+    description: "See whether the node runs: `systemctl status lignum`. If it ended with code 2, the last line of its log says what to do."
+  },
+  {
+    alert: "RollupProgramDown",
+    expr: "up{job=~\"lignum-(watch|post|validator)\"} == 0",
+    for: "5m",
+    severity: "blocking",
+    summary: "Prometheus cannot read the metrics of {{ $labels.job }}.",
+    description: "See whether the program runs: `systemctl status {{ $labels.job }}`."
+  },
+  {
+    alert: "RollupUnwatched",
+    expr: "time() - lignum_rollup_read_time_seconds > 600",
+    severity: "warning",
+    summary: "The program has not read the rollup's state for ten minutes, so alarms may be missing.",
+    description: "Check its L1 provider. The log says what fails."
+  },
+  {
+    alert: "RollupReverted",
+    expr: "delta(lignum_rollup_reverts_total[1h]) > 0",
+    severity: "warning",
+    summary: "L1 has reverted the rollup's unsettled checkpoints within the last hour.",
+    description: "The clock starts again with the next checkpoint. Find out why no prover settled."
+  },
+  {
+    alert: "ProvingLate",
+    expr: "prover_proven_lag_seconds > 1800",
+    for: "10m",
+    severity: "warning",
+    summary: "A block has had no proof for more than half an hour.",
+    description: "The provers together are too slow, or the price is below their cost. `lignum jobs list` shows what this node's hosts do."
+  },
+  {
+    alert: "SettlingLate",
+    expr: "prover_settled_lag_seconds > 6 * 3600",
+    for: "10m",
+    severity: "blocking",
+    summary: "A block has not been settled for more than six hours. L1 reverts blocks that are not settled in time.",
+    description: "The node's page says what the settler waits for: proofs, checkpoints, or cheaper gas."
+  },
+  {
+    alert: "ProvingWasted",
+    expr: "sum without (kind, outcome) (rate(prover_proving_seconds_total{outcome!=\"made\"}[6h])) > " +
+      "0.3 * sum without (kind, outcome) (rate(prover_proving_seconds_total[6h]))",
+    for: "1h",
+    severity: "warning",
+    summary: "More than 30 % of the time spent on proofs was wasted.",
+    description: "If proofs failed, the log says why. If they were stopped, other provers were faster: see whether this node has peers and a right clock."
+  },
+  {
+    alert: "LignumAlone",
+    expr: "sum without (direction) (lignum_peers) == 0 and lignum_registered_provers > 1",
+    for: "30m",
+    severity: "warning",
+    summary: "No other prover is connected, although others are registered.",
+    description: "Check `gossip.bootstrap` and the firewall. Alone, the node proves what others prove, too."
+  }
+]
+
+/** The rules as YAML, in which JSON's strings are valid. */
+export const alertRules = (): string =>
+  [
+    "# Alert rules for lignum. Capitals stand for what the program's page names.",
+    "groups:",
+    "  - name: lignum",
+    "    rules:",
+    ...[...ofConditions, ...others].flatMap((rule) => [
+      `      - alert: ${rule.alert}`,
+      `        expr: ${JSON.stringify(rule.expr)}`,
+      ...(rule.for === undefined ? [] : [`        for: ${rule.for}`]),
+      "        labels:",
+      `          severity: ${rule.severity}`,
+      "        annotations:",
+      `          summary: ${JSON.stringify(rule.summary)}`,
+      `          description: ${JSON.stringify(rule.description)}`,
+      // The node's page shows the alarm with all its facts.
+      "          runbook_url: \"http://{{ $labels.instance }}/\""
+    ]),
+    ""
+  ].join("\n")

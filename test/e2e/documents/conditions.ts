@@ -1,0 +1,67 @@
+/**
+ * Makes `docs/reference/conditions.md` from the table of conditions.
+ */
+import { conditionCodes, conditions, type Severity, usualCureOf } from "../../../src/domain/Condition.ts"
+import { postingConditions } from "../../../src/domain/conditions/Posting.ts"
+import { validatingConditions } from "../../../src/domain/conditions/Validating.ts"
+import { watchingConditions } from "../../../src/domain/conditions/Watching.ts"
+
+const ofRollup = { ...postingConditions, ...validatingConditions, ...watchingConditions }
+
+const meaningOf = ({ after, attempts, expires, meaning }) =>
+  [meaning, after && `*After ${after}${attempts ? ` and ${attempts} attempts` : ""}.*`, expires && `*Expires in ${expires}.*`].filter(Boolean).join(" ")
+
+const rollupTable = (kinds) => `| code | severity | means | do |
+| --- | --- | --- | --- |
+${Object.entries(kinds).map(([code, kind]) => `| \`${code}\` | ${kind.severity} | ${meaningOf(kind)} | ${usualCureOf(code)} |\n`).join("")}`
+
+const table = (severity: Severity): string => `| code | means | do |
+| --- | --- | --- |
+${
+  conditionCodes.filter((code) => !(code in ofRollup) && conditions[code].severity === severity)
+    .map((code) => `| \`${code}\` | ${meaningOf(conditions[code])} | ${usualCureOf(code)} |\n`)
+    .join("")
+}`
+
+export const conditionsPage = (): string => `# Conditions
+
+lignum names each condition that needs you by a code, which stays the same while the wording may change. Capitals stand for what the message names.
+
+- \`lignum doctor --config FILE\` finds the conditions of a node that runs or not, and says how to fix them.
+- A running node raises an alarm for each condition. The log has a line when it begins, a line when it ends, and a reminder every hour in between.
+- *After* says how long a condition must last before it is an alarm; at the node's start, it is one at once. An alarm ends with its condition.
+  If it *expires*, it also ends when the node has not met the condition for that long.
+
+The first three tables are for a prover's node. [A rollup's conditions](#a-rollups-conditions) follow them.
+
+## Fatal
+
+Waiting does not end these conditions, so the node does not start. It says what to do, and exits with 2.
+
+${table("fatal")}
+## Blocking
+
+The node cannot prove or cannot settle. It goes on by itself once the cause is gone.
+
+${table("blocking")}
+## Warnings
+
+The node works, but you should act.
+
+${table("warning")}
+## A rollup's conditions
+
+\`lignum watch\`, \`lignum post\` and the validators log their alarms as a node does, and [serve them](api.md#a-rollups-programs). For L1, its providers and
+failing steps, they use a node's codes.
+
+### The rollup as a whole
+
+All three programs raise these.
+
+${rollupTable(watchingConditions)}
+### Posting
+
+${rollupTable(postingConditions)}
+### Validators and their chain
+
+${rollupTable(validatingConditions)}`

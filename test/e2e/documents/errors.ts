@@ -1,0 +1,48 @@
+/**
+ * Makes `docs/reference/errors.md` from the errors of the contracts and their notices.
+ */
+import { globSync, readFileSync } from "node:fs"
+import { join } from "node:path"
+import { packageRoot } from "../../../src/platform/process/Folders.ts"
+
+/** A contract's comments are part of its bytecode's metadata, so the page rewords them. */
+const reworded = (notice: string): string =>
+  notice
+    .replaceAll(/\n\s*\/\/\/ /g, " ")
+    .replace(/ @param.*/, "")
+    .replace("the state update in office", "the active state update")
+    .replace("in office", "active")
+    .replace(/take(s?) office/, "become$1 active")
+
+/** A row for each error in a Solidity source. */
+const rowsOf = (file: string): ReadonlyArray<string> =>
+  Array.from(
+    readFileSync(join(packageRoot, file), "utf8").matchAll(/@notice ((?:.*\n\s*\/\/\/ )*.*)\n\s*error (\w+\(.*\));/g),
+    ([, notice, error]) => `| \`${error!}\` | ${reworded(notice!)} |\n`
+  )
+
+const table = (): string => {
+  const files = globSync("contracts/src/**/*.sol", { cwd: packageRoot, exclude: ["contracts/src/examples"] })
+  return [...new Set(files.flatMap(rowsOf))].toSorted((left, right) => left.localeCompare(right, "en")).join("")
+}
+
+export const errorsPage = (): string => `# Errors
+
+A command that fails says what failed, why, and what to do.
+
+| exit code | means |
+| --- | --- |
+| 2 | an error that you can fix |
+| 1 | a retry may help: L1, a database or an operator's first host does not answer. Or lignum has a defect, which you should report |
+
+A running node does not exit when L1, the ledger or its database fails. It raises an alarm:
+[conditions.md](conditions.md) lists them.
+
+## Errors of the contracts
+
+When a contract refuses a call, the message names one of these errors. Its name begins with the
+[rule](../spec/README.md) that the call breaks: \`ST6\` is ST-6.
+
+| error | means |
+| --- | --- |
+${table()}`

@@ -1,0 +1,29 @@
+/** The project's Markdown pages, and their parts. */
+import { globSync, readFileSync } from "node:fs"
+import { join } from "node:path"
+import { packageRoot } from "../../../src/platform/process/Folders.ts"
+
+const patterns = ["*.md", "docs/**/*.md", "examples/*/README.md", "ops/README.md", "circuits/**/README.md"]
+
+/** Their paths from the project's root. */
+export const pages: ReadonlyArray<string> = globSync(patterns, { cwd: packageRoot }).toSorted()
+
+export const textOf = (page: string): string => readFileSync(join(packageRoot, page), "utf8")
+
+const fence = /^```(\w*)\n([^]*?)^```$/gm
+
+export interface Block {
+  readonly language: string
+  readonly text: string
+}
+
+export const blocksIn = (text: string): ReadonlyArray<Block> =>
+  Array.from(text.matchAll(fence), ([, language, code]) => ({ language: language!, text: code!.trim() }))
+
+export const withoutBlocks = (text: string): string => text.replaceAll(fence, "")
+
+/** The commands of a shell script, one a line, without comments. */
+export const commandsOf = (script: string): ReadonlyArray<string> =>
+  script.replaceAll(/\s*\\\n\s*/g, " ").split("\n")
+    .map((line) => line.replace(/(^|\s+)# .*/, "").trim())
+    .filter((line) => line !== "")

@@ -1,0 +1,32 @@
+/** The example with four CometBFT validators, as its README runs it. */
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { tryPort } from "../../../src/platform/net/FreePorts.ts"
+import { copyExample } from "./copyExample.ts"
+import { hasGo } from "../../support/go.ts"
+import { until } from "./until.ts"
+
+const copied = copyExample({
+  folder: "cometbft",
+  files: ["README.md", "go.mod", "go.sum", "keys", "node.json", "rollup.json", "start.sh"],
+  ports: [4610, 4611, 8545, ...[4600, 26650, 26660].flatMap((first) => [first, first + 1, first + 2, first + 3])],
+  changes: {}
+})
+
+it.live.skipIf(!hasGo)("one command settles a CometBFT chain, also after two validators hung, and leaves nothing running", () =>
+  Effect.gen(function*() {
+    const { commands: [all, pause, resume], run, said, start, urls } = yield* copied
+    const settling = async () => (await (await fetch(`${urls[1]}/status`)).json()).rollup.settling
+    yield* Effect.gen(function*() {
+      yield* start(all)
+      yield* until(() => said().includes("starting L1"))
+      yield* until(async () => (await settling()).settledBlock >= 4)
+      yield* run(pause)
+      yield* until(async () => (await (await fetch(`${urls[0]}/status`)).text()).includes("QuorumMissing"))
+      const { checkpointedBlock } = yield* Effect.promise(settling)
+      yield* run(resume)
+      yield* until(async () => (await settling()).settledBlock > checkpointedBlock + 4)
+      assert.strictEqual((yield* Effect.promise(() => fetch(`${urls[1]}/readyz`))).status, 200)
+    }).pipe(Effect.scoped, Effect.onError(() => Effect.sync(() => console.error(said()))))
+    yield* until(() => Promise.all(urls.map((url) => tryPort(Number(new URL(url).port)))))
+  }).pipe(Effect.scoped))

@@ -1,0 +1,79 @@
+/** The guides for the devnet, for operators and for the simulator, by their own commands. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, it } from "@effect/vitest"
+import { Effect, Schedule } from "effect"
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { createTestClient, http, parseEther } from "viem"
+import { readJoinFile } from "../../../src/chains/JoinFile.ts"
+import { readFunds } from "../../../src/chains/l1/account/ProverFunds.ts"
+import { toAddress } from "../../../src/domain/Hash.ts"
+import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { blocksIn, textOf } from "../documents/pages.ts"
+import { guideShell, temporaryFolder } from "./guideShell.ts"
+
+/** One prover that keeps up with the blocks, on a slow machine too. */
+const pace = `--operators 1 --workers 1 --block-time "20 seconds" --blocks-per-update 1 --checkpoint-interval 1`
+
+const until = (value, holds) => Effect.retry(Effect.filterOrFail(value, holds, () => "not yet"), Schedule.spaced("500 millis"))
+
+const operate = Effect.fnUntraced(function*(joinFile) {
+  const folder = yield* temporaryFolder
+  copyFileSync(joinFile, join(folder, "join.json"))
+  const deployment = yield* readJoinFile(joinFile)
+  const { url } = deployment.l1
+  const guide = ["docs/prover/join.md", "docs/prover/maintenance.md"].map(textOf).join("\n")
+    .replaceAll("https://l1.example", url)
+  const { commands: [init, register, node, watch, jobs, money, backUp, leave, withdraw], run, said, start } = yield* guideShell(guide, folder)
+  const prints = (commands, expected) => Effect.map(run(commands), ({ stdout }) => assert.match(stdout, expected))
+
+  const address = toAddress(/account is (0x\w{40})/.exec((yield* run(init)).stdout)[1])
+  const anvil = createTestClient({ mode: "anvil", transport: http(url) })
+  yield* Effect.promise(() => anvil.setBalance({ address, value: parseEther("1000") }))
+  const funds = readFunds({ deployment, url }, address)
+  yield* prints(register, /is registered with a bond/)
+
+  yield* Effect.gen(function*() {
+    yield* start(`${node} --gossip-listen /ip4/127.0.0.1/tcp/0`)
+    yield* until(funds, ({ claimable }) => claimable > 0n)
+    // On a busy machine, `doctor` may find a warning that ends by itself.
+    yield* Effect.retry(Effect.sandbox(prints(watch, /^earnings /m)), { schedule: Schedule.spaced("5 seconds"), times: 12 })
+    yield* prints(money, /was credited 0\.\d+ ETH[^]*has claimed 0\.\d+ ETH/)
+    yield* run(jobs)
+  }).pipe(Effect.scoped, Effect.onError(() => Effect.sync(() => console.error(said()))))
+  assert.include(readFileSync(join(folder, "prover.json"), "utf8"), "provingCost")
+
+  yield* run(backUp)
+  yield* prints(leave, /has left/)
+  yield* until(funds, ({ bond }) => bond.state === "free")
+  yield* prints(withdraw, /got 1 ETH back/)
+})
+
+it.live("by docs/start/devnet.md and docs/prover/join.md, an operator joins a devnet, earns and leaves", () =>
+  Effect.gen(function*() {
+    const folder = yield* temporaryFolder
+    const { commands: [devnet, report], run, start } = yield* guideShell(textOf("docs/start/devnet.md"), folder)
+    const joinFile = join(folder, "devnet", "join.json")
+    yield* Effect.scoped(Effect.gen(function*() {
+      yield* start(`${devnet} ${pace}`)
+      yield* until(Effect.sync(() => existsSync(joinFile)), Boolean)
+      yield* operate(joinFile)
+    }))
+
+    const updatesOf = ({ stdout }) => JSON.parse(stdout.trimEnd().split("\n").at(-1)).updates.length
+    assert.isAtLeast(updatesOf(yield* run(`${report} ${pace}`)), 2)
+    // The README's command resumes the same devnet.
+    const again = `--data "${join(folder, "devnet")}" --until-updates 2 --json ${pace}`
+    assert.isAtLeast(updatesOf(yield* run(`cd "${packageRoot}" && npm start -- ${again}`)), 2)
+  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
+
+it.live("the command of docs/rollup/simulate.md prints the figures that the page shows", () =>
+  Effect.gen(function*() {
+    const folder = yield* temporaryFolder
+    const guide = textOf("docs/rollup/simulate.md")
+    const [rollup, , answer] = blocksIn(guide)
+    writeFileSync(join(folder, "rollup.json"), rollup.text)
+    const { commands: [simulate], run } = yield* guideShell(guide, folder)
+    const figuresIn = (text) => text.match(/\d+([.,]\d+)*/g).join(" ")
+    assert.include(figuresIn((yield* run(simulate)).stdout), figuresIn(answer.text))
+  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))

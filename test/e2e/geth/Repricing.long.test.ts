@@ -1,0 +1,48 @@
+/** Real geth switches to the Amsterdam rules under a deployed rollup. `rollup/refunded.ts` names the stand-ins. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { setTimeout as sleep } from "node:timers/promises"
+import { hasGo } from "../../support/go.ts"
+import { commandsIn } from "../../rollup/deciding.ts"
+import { genesis, settingOn } from "../../rollup/deploying.ts"
+import { accounts, assertCovered, startSettling, usual, writeBlindKeys } from "../../rollup/refunded.ts"
+import { startGeth } from "./Geth.ts"
+
+const outliveRepricing = async (geth, its) => {
+  const { checking, deploying, json, ok, pass } = commandsIn(its)
+  const now = async () => (await geth.client.getBlock()).timestamp
+  const passSeconds = async (seconds) => {
+    for (const end = await now() + seconds; await now() <= end;) await sleep(250)
+  }
+  // The time to install a successor is as long as the delay, and must be enough on a busy machine.
+  const delay = 30n
+  const [market, parameters] = [{ highestBaseFee: "100 gwei" }, { successionDelay: `${delay} seconds` }]
+  its.configure({ ...usual, market, parameters, proofSystems: await writeBlindKeys(its.at("keys")) })
+  assert.include(await ok(deploying), "with groth16, measured on L1")
+  const settle = await startSettling(geth.url, json("join.json"), genesis)
+  await settle(4, 4)
+  assertCovered(await settle(8, 4))
+
+  await Effect.runPromise(geth.stop)
+  await Effect.runPromise(geth.start([`--override.amsterdam=${Math.ceil(Date.now() / 1_000) + 2}`]))
+  while (!("blockAccessListHash" in await geth.client.getBlock())) await sleep(250)
+  const { deciding } = await pass("upgrade")
+  const due = passSeconds(delay)
+  const repriced = await settle(8, 4)
+  assert.isBelow(repriced.refund, repriced.gas)
+  assert.include(await ok(checking()), "the refund does not cover an update: on this L1")
+
+  await due
+  await ok(deciding)
+  for (const interval of [4, 4, 320]) assertCovered(await settle(8, interval))
+  assert.match(await ok(checking()), /^✓ the refund$/m)
+}
+
+it.live.skipIf(!hasGo)("RW-11: after L1 has repriced gas, a successor's refund covers an update again", () =>
+  Effect.gen(function*() {
+    const geth = yield* startGeth([], { atOsaka: true })
+    for (const { address } of accounts) yield* geth.fund(address)
+    const its = yield* settingOn(geth)
+    yield* Effect.promise(() => outliveRepricing(geth, its))
+  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))

@@ -1,0 +1,104 @@
+/**
+ * The commands of `docs/start/install.md`, in empty folders and with the npm registry. `npm run installs` runs them on every
+ * version of Node below. `npm run heavy` runs those for a tarball, on the newest.
+ */
+import { assert, beforeAll, describe, it } from "@effect/vitest"
+import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+import { onTestFinished } from "vitest"
+import { isRecentNode } from "../../../src/platform/process/BundledNode.ts"
+import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { expectLockedVersions, expectSettlement, packClone, shellIn, versionOf } from "./user.ts"
+
+const isLongForm = process.env.LIGNUM_TEST_NODES === "all"
+
+const releases = [
+  { node: "24.21.0", npm: "11.19.1" },
+  { node: "22.19.0", npm: "10.9.3" },
+  { node: "20.20.2", npm: "10.8.2" }
+].slice(0, isLongForm ? undefined : 1)
+
+const page = readFileSync(join(packageRoot, "docs/start/install.md"), "utf8")
+
+/** The last block of commands in a section. */
+const commandsOf = (heading) => [...page.split(`### ${heading}\n`)[1].split("\n#")[0].matchAll(/```sh\n([^]*?)```/g)].at(-1)[1]
+
+describe("an install", () => {
+  let folder, clone, commit, tarball
+
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), "lignum-install-"))
+    clone = join(folder, "clone")
+    const packed = await packClone(clone)
+    commit = packed.commit
+    tarball = packed.tarball
+    return () => rmSync(folder, { recursive: true })
+  })
+
+  describe.each(releases)("on Node $node", ({ node, npm }) => {
+    let programs
+
+    beforeAll(async () => {
+      const tools = join(folder, node)
+      await shellIn(tools).run(`npm install --prefix . node-linux-${process.arch}@${node} npm@${npm}`)
+      programs = join(tools, "node_modules", ".bin")
+      assert.strictEqual(await shellIn(tools, { programs: [programs] }).run("node --version"), `v${node}`)
+    })
+
+    /** A shell in a folder that has only the tarball. Global packages go there, too. */
+    const newShell = () => {
+      const home = mkdtempSync(join(folder, "user-"))
+      onTestFinished(() => rmSync(home, { recursive: true }))
+      cpSync(join(clone, tarball), join(home, tarball))
+      const prefix = join(home, "global")
+      return shellIn(home, { programs: [join(prefix, "bin"), programs], env: { npm_config_prefix: prefix } })
+    }
+
+    it("from a tarball settles an update", async () => {
+      const shell = newShell()
+      assert.strictEqual(await shell.run(commandsOf("From a tarball")), versionOf(commit))
+      await expectLockedVersions(shell)
+      // npx would take the bundled Node.
+      await expectSettlement(shell, "node_modules/.bin/lignum")
+    })
+
+    if (!isLongForm) return
+
+    it("from git settles an update", async () => {
+      const shell = newShell()
+      assert.strictEqual(await shell.run(commandsOf("From git").replace("REPOSITORY", `file://${clone}`)), versionOf(commit))
+      await expectLockedVersions(shell)
+      await shell.run("npx anvil --version && npx node --version | grep ^v24")
+      await expectSettlement(shell, "npx lignum")
+    })
+
+    it("for the whole machine settles an update", async () => {
+      const shell = newShell()
+      assert.strictEqual(await shell.run(commandsOf("For the whole machine")), versionOf(commit))
+      await expectLockedVersions(shell)
+      await expectSettlement(shell, "lignum")
+    })
+
+    it("without optional packages does all that needs none, and names what is missing", async () => {
+      const shell = newShell()
+      const expectRefusal = async (command, reason) => {
+        const { code, stderr } = await shell.attempt(command)
+        assert.isAbove(code, 0)
+        assert.match(stderr, reason)
+        assert.notMatch(stderr, /defect|^\s+at /m)
+      }
+      const install = commandsOf("Without optional packages")
+      if (!isRecentNode(node)) return expectRefusal(install, /lignum needs Node 22\.19 or newer/)
+
+      assert.strictEqual(await shell.run(install), versionOf(commit))
+      await expectLockedVersions(shell)
+      await shell.run(`node --input-type=module --eval 'import "lignum/domain"; import "lignum/prover"; import "lignum/rollup"'`)
+      await expectRefusal("npx lignum devnet --until-updates 1", /anvil was not found.*--omit=optional/)
+      await expectRefusal("npx lignum devnet --proof-system ultrahonk --development-crs", /--omit=optional/)
+      const noir = "--circuit node_modules/lignum/examples/counter/rules.nr --crs node_modules/lignum/circuits/crs"
+      await expectRefusal(`npx lignum keys build ${noir} --directory keys`, /--omit=optional/)
+      await expectSettlement(shell, `LIGNUM_ANVIL='${join(packageRoot, "node_modules", ".bin", "anvil")}' npx lignum`)
+    })
+  })
+})

@@ -1,0 +1,93 @@
+/** What a user has and does: a clone of the project, a shell without this checkout's programs, and a devnet. */
+import { assert } from "@effect/vitest"
+import { Schema } from "effect"
+import { spawn } from "node:child_process"
+import { once } from "node:events"
+import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync } from "node:fs"
+import { delimiter, join } from "node:path"
+import lock from "../../../package-lock.json" with { type: "json" }
+import manifest from "../../../package.json" with { type: "json" }
+import { DevnetReport, isSound } from "../../../src/devnet/Report.ts"
+import { packageRoot } from "../../../src/platform/process/Folders.ts"
+
+/** A shell's commands that hang are killed after this time. */
+const timeLimit = 20 * 60_000
+
+const usualPath = process.env.PATH.split(delimiter).filter((folder) => !folder.includes("node_modules"))
+
+/** A shell in a folder, which is made if needed. `programs` are the first folders of its PATH. */
+export const shellIn = (cwd, { env = {}, programs = [] } = {}) => {
+  mkdirSync(cwd, { recursive: true })
+  const variables = {
+    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(LIGNUM_|NODE_(COMPILE_CACHE|ENV|PATH)$)/.test(name))),
+    PATH: [...programs, ...usualPath].join(delimiter),
+    XDG_CACHE_HOME: join(cwd, ".cache"),
+    npm_config_audit: "false",
+    npm_config_prefer_offline: "true",
+    // npx must never fetch the other project that has this name.
+    npm_config_yes: "false",
+    ...env
+  }
+  const attempt = async (commands) => {
+    const options = { cwd, env: variables, detached: true, stdio: ["ignore", "pipe", "pipe"] }
+    const child = spawn("bash", ["-e", "-o", "pipefail", "-c", commands], options)
+    const timer = setTimeout(() => process.kill(-child.pid, "SIGKILL"), timeLimit)
+    const printed = { stdout: "", stderr: "" }
+    for (const name of ["stdout", "stderr"]) child[name].on("data", (chunk) => printed[name] += chunk)
+    const [code] = await once(child, "close")
+    clearTimeout(timer)
+    return { code, ...printed }
+  }
+  /** Returns the last line that the commands print. */
+  const run = async (commands) => {
+    const { code, stderr, stdout } = await attempt(commands)
+    assert.strictEqual(code, 0, `${commands}\n${stdout.slice(-4_000)}\n${stderr.slice(-4_000)}`)
+    return stdout.trimEnd().split("\n").at(-1)
+  }
+  return { attempt, run }
+}
+
+/** Makes a repository of this checkout's files as they are now. Returns its commit. */
+export const cloneInto = async (folder) => {
+  const shell = shellIn(folder)
+  const listed = await shell.run(`git -C '${packageRoot}' ls-files -z --cached --others --exclude-standard`)
+  const files = listed.split("\0").filter((file) => file !== "" && existsSync(join(packageRoot, file)))
+  for (const file of files) cpSync(join(packageRoot, file), join(folder, file))
+  return shell.run(`git init --quiet && git add --force .
+git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit --quiet --message test
+git rev-parse HEAD`)
+}
+
+/** Makes such a repository, and the package's tarball in it. Returns the commit, and the tarball's name. */
+export const packClone = async (clone) => {
+  const commit = await cloneInto(clone)
+  // `npm ci` would install the same packages, and the build would compile the same contracts.
+  symlinkSync(join(packageRoot, "node_modules"), join(clone, "node_modules"))
+  const contracts = join("build", "contracts")
+  if (existsSync(join(packageRoot, contracts))) cpSync(join(packageRoot, contracts), join(clone, contracts), { recursive: true })
+  return { commit, tarball: await shellIn(clone).run("npm pack --silent") }
+}
+
+/** What `lignum --version` prints for a commit. */
+export const versionOf = (commit) => `lignum v${manifest.version} (commit ${commit.slice(0, 12)})`
+
+/** Compares the packages on the disk, below a shell's folder, with those of the lock file. */
+export const expectLockedVersions = async (shell) => {
+  const release = (folder, { version }) => `${folder.split("node_modules/").at(-1)}@${version}`
+  const locked = Object.entries(lock.packages).map(([folder, entry]) => release(folder, entry))
+  const pattern = ".*/node_modules/(@[^/]+/)?[^/]+/package.json"
+  const found = await shell.run(`find "$PWD" -regextype posix-extended -regex '${pattern}' -printf '%h\\0'`)
+  const installed = found.split("\0").slice(0, -1)
+    .map((folder) => release(folder, JSON.parse(readFileSync(join(folder, "package.json"), "utf8"))))
+  assert.isAbove(installed.length, Object.keys(manifest.dependencies).length)
+  const untested = installed.filter((each) => !locked.includes(each) && !each.startsWith("lignum@"))
+  assert.deepStrictEqual(untested, [], "users get other versions: run `npm update NAME`, and then `npm run pin`")
+}
+
+/** Runs a devnet with the command `lignum` until L1 has taken an update. */
+export const expectSettlement = async (shell, lignum) => {
+  const last = await shell.run(`${lignum} devnet --operators 1 --workers 1 --blocks-per-update 2 --until-updates 1 --json`)
+  const report = Schema.decodeUnknownSync(Schema.fromJsonString(Schema.toCodecJson(DevnetReport)))(last)
+  assert.isTrue(isSound(report), JSON.stringify(report.invariants))
+  assert.isNotEmpty(report.updates)
+}

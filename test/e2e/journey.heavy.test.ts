@@ -1,0 +1,53 @@
+/** A prover that the devnet does not know joins it, with the files and commands that any stranger would use. */
+import { assert, it } from "@effect/vitest"
+import { Redacted } from "effect"
+import { mkdtempSync, readFileSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+import { onTestFinished, vi } from "vitest"
+import { l1Account } from "../../src/devnet/Chain.ts"
+import { lignumHere, whileRunning, writtenBy } from "../cli/lignum.ts"
+import { assertHidden, reportingTo } from "../cli/secrets.ts"
+import { startDevnet, startJourney } from "./journey.ts"
+
+const temporaryFolder = () => {
+  const folder = mkdtempSync(join(tmpdir(), "lignum-journey-"))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  return folder
+}
+
+const operator = l1Account(7)
+
+it("a stranger joins a devnet by a few commands, is paid, earns on after the devnet's restart, and gets its bond back", async () => {
+  const folder = temporaryFolder()
+  const start = () => {
+    const devnet = startDevnet(folder)
+    onTestFinished(devnet.killAll)
+    return devnet
+  }
+  const devnet = start()
+  const joinFile = join(folder, "join.json")
+  await writtenBy(devnet, joinFile)
+
+  const journey = startJourney({ ...operator, joinFile, folder: temporaryFolder(), run: lignumHere })
+  const reports = temporaryFolder()
+  vi.stubEnv("NODE_OPTIONS", reportingTo(reports))
+  const node = await whileRunning(devnet, journey.earn())
+  vi.unstubAllEnvs()
+  onTestFinished(() => void node.child.stdin.destroy())
+  await journey.claim()
+  await assertHidden({ "the key": Redacted.value(operator.privateKey) }, node, reports)
+
+  const before = readFileSync(joinFile, "utf8")
+  devnet.interrupt()
+  const ended = await devnet.ended
+  assert.strictEqual(ended.code, 0, ended.stderr)
+  assert.match(ended.stderr, /^mnemonic +test test .* junk$/m)
+  assert.include(ended.stderr, joinFile)
+  assert.include(ended.stdout, `${operator.account.address} was credited`)
+
+  const restarted = start()
+  await whileRunning(restarted, journey.earnMore())
+  assert.strictEqual(readFileSync(joinFile, "utf8"), before, "ports and addresses stay the same")
+  await whileRunning(restarted, journey.leave())
+})

@@ -1,0 +1,150 @@
+/** The npm package, unpacked into another project. `test/e2e/install` installs it with npm. */
+import { assert, beforeAll, describe, it } from "@effect/vitest"
+import { Effect, Result } from "effect"
+import { execFileSync } from "node:child_process"
+import { chmodSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { builtinModules } from "node:module"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+import { ownOptional } from "../../packaging/pins.ts"
+import { packageRoot } from "../../src/platform/process/Folders.ts"
+import { freePorts } from "../../src/platform/net/FreePorts.ts"
+import { libp2p, provers, recordModules, viem } from "../cli/loadedModules.ts"
+import { followGuide } from "./guide.ts"
+import { BlockWitness } from "../../src/domain/BlockWitness.ts"
+import { blockInput } from "../../src/proofs/circom/CircuitInputs.ts"
+import * as HonkProver from "../../src/proofs/honk/HonkProver.ts"
+import { counterBlocks, counterRules } from "../proofs/counter.ts"
+import { alice } from "../proofs/fixture.ts"
+
+interface Packed {
+  readonly filename: string
+  readonly files: ReadonlyArray<{ readonly path: string; readonly size: number }>
+}
+
+const manifest = JSON.parse(readFileSync(join(packageRoot, "package.json"), "utf8")) as Record<string, Readonly<Record<string, string>>>
+
+describe("the npm package", () => {
+  let packed: Packed
+  const folder = mkdtempSync(join(tmpdir(), "lignum-package-"))
+  const project = join(folder, "project")
+  const installed = join(project, "node_modules", "lignum")
+
+  beforeAll(() => {
+    const [found] = JSON.parse(execFileSync("npm", ["pack", "--silent", "--json", "--pack-destination", folder], { cwd: packageRoot, encoding: "utf8" })) as [
+      Packed
+    ]
+    packed = found
+    mkdirSync(installed, { recursive: true })
+    execFileSync("tar", ["-xzf", join(folder, packed.filename), "--strip-components=1", "-C", installed])
+    // npm would put the same packages there.
+    const modules = join(packageRoot, "node_modules")
+    for (const name of readdirSync(modules).filter((name) => name !== ".bin")) symlinkSync(join(modules, name), join(project, "node_modules", name))
+    mkdirSync(join(project, "node_modules", ".bin"))
+    for (const name of readdirSync(join(modules, ".bin"))) symlinkSync(join(modules, ".bin", name), join(project, "node_modules", ".bin", name))
+    symlinkSync(join(installed, manifest["bin"]!["lignum"]!), join(project, "node_modules", ".bin", "lignum"))
+    chmodSync(join(installed, manifest["bin"]!["lignum"]!), 0o755)
+    return () => rmSync(folder, { recursive: true })
+  })
+
+  it("has at most 5 MB beside the devnet's keys", () => {
+    const bytes = packed.files.reduce((sum, { path, size }) => path.startsWith("circuits/keys/") ? sum : sum + size, 0)
+    assert.isAtMost(bytes, 5_000_000)
+  })
+
+  it("names every package that it imports as a dependency", () => {
+    const optional = Object.keys(manifest["optionalDependencies"]!).filter((name) => ownOptional.test(name))
+    // Only a checkout builds the node's page, with vite.
+    const known = new Set([...Object.keys(manifest["dependencies"]!), ...optional, ...builtinModules, "vite"])
+    const imported = new Set(
+      globSync(join(installed, "dist", "**", "*.js")).flatMap((file) =>
+        [...readFileSync(file, "utf8").matchAll(/^(?:import|export) .*from "([^."][^"]*)"|\bimport\("([^."][^"]*)"\)/gm)].map(([, name, dynamic]) =>
+          (name ?? dynamic)!
+        )
+      )
+    )
+    const packages = [...imported].filter((name) => !name.startsWith("node:")).map((name) => name.split("/").slice(0, name.startsWith("@") ? 2 : 1).join("/"))
+    assert.isNotEmpty(packages)
+    assert.deepStrictEqual([...new Set(packages)].filter((name) => !known.has(name)), [])
+  })
+
+  it("pins all packages that share the version of Effect, so that a project gets only one", () => {
+    const { packages } = JSON.parse(readFileSync(join(packageRoot, "package-lock.json"), "utf8")) as {
+      readonly packages: Readonly<Record<string, { readonly dev?: boolean; readonly peerDependencies?: Readonly<Record<string, string>> }>>
+    }
+    const sharing = Object.entries(packages).flatMap(([place, { dev, peerDependencies }]) =>
+      dev !== true && peerDependencies?.["effect"] !== undefined ? [place.replace("node_modules/", "")] : []
+    )
+    assert.isNotEmpty(sharing)
+    assert.deepStrictEqual(sharing.filter((name) => manifest["dependencies"]?.[name] === undefined), [])
+  })
+
+  it.each(["--version", "--help"])("loads neither viem, libp2p nor a prover for %s", (flag) => {
+    const { loaded, status } = recordModules(join(installed, "dist", "main.js"), [flag])
+    assert.strictEqual(status, 0)
+    assert.lengthOf(loaded(/cli\/lignum\.js$/), 1)
+    assert.deepStrictEqual(loaded(viem, libp2p, provers), [])
+  })
+
+  it("has the JSON Schemas that its examples name", () => {
+    const files = globSync(join(installed, "examples", "**", "{node,rollup}.json"))
+    assert.isNotEmpty(files)
+    for (const file of files) {
+      assert.include(readFileSync(join(file, "..", JSON.parse(readFileSync(file, "utf8")).$schema), "utf8"), "draft-07")
+    }
+  })
+
+  it("has entry points that type-check under strict, and that run", () => {
+    const entries = Object.keys(manifest["exports"]!).map((entry) => `lignum${entry.slice(1)}`)
+    assert.deepStrictEqual(entries, ["lignum/domain", "lignum/prover", "lignum/rollup"])
+    const file = join(project, "main.mts")
+    writeFileSync(
+      file,
+      `${entries.map((entry, i) => `import * as entry${i} from "${entry}"`).join("\n")}
+const header: entry0.Header["number"] = entry0.BlockNumber.make(1)
+console.log(header, typeof entry1.runNode, typeof entry2.serveLedger)
+`
+    )
+    const options = ["--strict", "--module", "nodenext", "--target", "es2023", "--skipLibCheck", "--types", "node", "--outDir", project]
+    execFileSync(join(packageRoot, "node_modules", ".bin", "tsc"), [...options, file], { cwd: project, stdio: ["ignore", "pipe", "pipe"] })
+    assert.strictEqual(execFileSync(process.execPath, [join(project, "main.mjs")], { encoding: "utf8" }), "1 function function\n")
+  })
+
+  it("proves a block with UltraHonk, from the compressed points that it has", async () => {
+    const { makeBlockProver } = await import(join(installed, "dist", "proofs", "honk", "HonkProver.js"))
+    const { header, parent } = counterBlocks(3n)[0]
+    const input = Result.getOrThrow(blockInput(new BlockWitness({ parent, header, data: { counter: 0, increments: 3 } }), alice))
+    const signals = [BigInt(parent.hash), BigInt(header.hash), BigInt(alice), header.proverFees, header.proverGasUsed]
+    await Effect.runPromise(Effect.scoped(Effect.gen(function*() {
+      const [packaged, own] = [yield* makeBlockProver(counterRules), yield* HonkProver.makeBlockProver(counterRules)]
+      assert.isTrue(yield* own.verify(signals, yield* packaged.prove(yield* packaged.witness(input))))
+    })))
+  })
+
+  it("docs/rollup/your-own-rollup.md leads from an empty folder to a settled rollup", async () => {
+    const guide = join(folder, "guide")
+    mkdirSync(guide)
+    symlinkSync(join(project, "node_modules"), join(guide, "node_modules"))
+    // Other tests may use the guide's ports.
+    const ports = new Map((await Effect.runPromise(freePorts(3))).map((port, i) => [["8545", "8080", "8081"][i]!, String(port)]))
+    const move = (text: string) => text.replaceAll(/\b(8545|8080|8081)\b/g, (port) => ports.get(port)!)
+    const example = join(installed, "examples", "counter", "rollup.ts")
+    writeFileSync(example, move(readFileSync(example, "utf8")))
+
+    let shown = ""
+    await followGuide(join(installed, "docs/rollup/your-own-rollup.md"), {
+      folder: guide,
+      amend: (text) =>
+        move(text)
+          // The package lies where npm would put it.
+          .replace(/^npm install \S*lignum\S*\n/m, "test -d node_modules/lignum\n")
+          .replaceAll(/^npm rebuild.*\n/gm, "")
+          // Keys for short ancestry proofs are built in half of the time.
+          .replace("counter.circom --directory", "counter.circom --max-headers 1 --directory")
+    }, (output) => {
+      shown = output
+      return (JSON.parse(output) as { readonly settled: number }).settled > 0
+    })
+    assert.strictEqual((JSON.parse(shown) as { readonly counter: string }).counter, "5")
+  })
+})

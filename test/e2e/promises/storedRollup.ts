@@ -1,0 +1,97 @@
+/**
+ * Saves and restores the folder of a rollup's team, together with its L1. Databases are kept as SQL, so that a reader
+ * can see the format. All keys are those of a development chain.
+ */
+import { Effect, Schema, Stream } from "effect"
+import { execFileSync } from "node:child_process"
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs"
+import { dirname, join } from "node:path"
+import { brotliCompressSync, brotliDecompressSync, gunzipSync } from "node:zlib"
+import { createTestClient, hexToBytes, http, publicActions } from "viem"
+import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
+import { freePorts } from "../../../src/platform/net/FreePorts.ts"
+import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { temporaryFolder } from "../examples/guideShell.ts"
+import { stateRoot, validators } from "../../rollup/counter.ts"
+import { writeSqlite } from "./stored.ts"
+
+/** The stored files have these URLs in place of those with a free port. */
+const storedL1 = "http://127.0.0.1:8545"
+const storedLedger = "http://127.0.0.1:4600"
+
+const placeOf = (format, name) => join(import.meta.dirname, "formats", String(format), name)
+
+const filesIn = (folder) => readdirSync(folder, { recursive: true }).filter((file) => statSync(join(folder, file)).isFile())
+
+const write = (path, content, options) => {
+  mkdirSync(dirname(path), { recursive: true })
+  writeFileSync(path, content, options)
+}
+
+/** The stored sequencer's rollup. Each block adds one input to a counter, and has a witness file. */
+export const counting = {
+  state: Schema.BigInt,
+  input: Schema.BigInt,
+  genesisState: 0n,
+  stateRoot,
+  execute: (before, [added]) =>
+    Effect.succeed(added && { state: before + added, proverGas: added, data: {}, file: Stream.make(Buffer.from(`adds ${added}`)), used: 1 }),
+  validators
+}
+
+/** An L1, and a folder with a stand-in for a proof system and a made-up chain behind a command. */
+export const openStage = Effect.fnUntraced(function*(l1State) {
+  const folder = yield* temporaryFolder
+  const outside = yield* temporaryFolder
+  const state = join(outside, "l1.json")
+  if (l1State !== undefined) writeFileSync(state, l1State)
+  const { url: l1 } = yield* Anvil.start({ port: 0, chainId: 31_337, state })
+  const [port] = yield* freePorts(1)
+  return {
+    folder,
+    l1,
+    port,
+    at: (name) => join(folder, name),
+    ledger: `http://127.0.0.1:${port}`,
+    chain: createTestClient({ mode: "anvil", transport: http(l1) }).extend(publicActions),
+    source: `"${process.execPath}" "${join(packageRoot, "test/rollup/validator/chain.mjs")}" "${join(outside, "chain.json")}"`,
+    setHeight: (final) => writeFileSync(join(outside, "chain.json"), JSON.stringify({ final })),
+    addKeys: (checkout) => cpSync(join(checkout, "examples/cometbft/keys"), join(folder, "keys"), { recursive: true })
+  }
+})
+
+export const saveRollup = Effect.fnUntraced(function*(format, name, { at, chain, folder, l1, ledger }) {
+  const place = placeOf(format, name)
+  rmSync(place, { recursive: true, force: true })
+  for (const file of filesIn(folder).filter((each) => !/-(wal|shm)$|^keys\//.test(each))) {
+    const target = join(place, file)
+    if (file.endsWith(".db")) write(`${target}.sql`, execFileSync("sqlite3", [at(file), ".dump"]))
+    else if (file.endsWith(".key")) write(`${target}.txt`, readFileSync(at(file)))
+    else if (!file.endsWith(".json")) write(target, readFileSync(at(file)))
+    else write(target, readFileSync(at(file), "utf8").replaceAll(l1, storedL1).replaceAll(ledger, storedLedger))
+  }
+  const state = yield* Effect.promise(() => chain.dumpState())
+  write(`${place}-l1.json.br`, brotliCompressSync(gunzipSync(hexToBytes(state))))
+})
+
+/** L1 goes on at the present time, or `then`, when the stored approvals had not expired. */
+export const restoreRollup = Effect.fnUntraced(function*(format, name, time: "now" | "then" = "now") {
+  const place = placeOf(format, name)
+  const stage = yield* openStage(brotliDecompressSync(readFileSync(`${place}-l1.json.br`)))
+  const { at, chain, l1, ledger } = stage
+  stage.addKeys(packageRoot)
+  for (const file of filesIn(place)) {
+    const stored = readFileSync(join(place, file))
+    mkdirSync(dirname(at(file)), { recursive: true })
+    if (file.endsWith(".db.sql")) writeSqlite(at(file.replace(/\.sql$/, "")), String(stored))
+    else if (file.endsWith(".key.txt")) write(at(file.replace(/\.txt$/, "")), stored, { mode: 0o600 })
+    else if (!file.endsWith(".json")) write(at(file), stored)
+    else write(at(file), String(stored).replaceAll(storedL1, l1).replaceAll(storedLedger, ledger))
+  }
+  const last = yield* Effect.promise(() => chain.getBlock())
+  const seconds = Math.max(Number(last.timestamp) + 1, time === "now" ? Math.ceil(Date.now() / 1_000) : 0)
+  yield* Effect.promise(() => chain.request({ method: "evm_setTime", params: [seconds] }))
+  // anvil has no state of the blocks that it loaded, so its finalized block must be a new one.
+  yield* Effect.promise(() => chain.mine({ blocks: 70 }))
+  return stage
+})

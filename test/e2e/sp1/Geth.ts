@@ -1,0 +1,60 @@
+/** geth in development mode, as the rollup's chain. */
+import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs"
+import { dirname } from "node:path"
+import { createWalletClient, encodeFunctionData, getContractAddress, http, keccak256, parseAbi, parseEther, publicActions, slice, toHex } from "viem"
+import { privateKeyToAccount } from "viem/accounts"
+import { localhost } from "viem/chains"
+import { until } from "../../../bench/chain/Programs.ts"
+
+/** The public key of the account that `geth --dev` funds. */
+const account = privateKeyToAccount("0xb71c71a67e1177ad4e901695e1b4b9ee17ae16c6668d313eac2f96dbcda3f291")
+const terms = { gas: 1_000_000n, maxFeePerGas: 2_000_000_000n, maxPriorityFeePerGas: 1n }
+const raffleAbi = parseAbi(["function enter(address player) payable"])
+
+/** A transfer to a new account, and a call of the example's raffle, which is the first contract. */
+export const traffic = (number) => {
+  const [player, value] = [slice(keccak256(toHex(number)), 12), parseEther("1")]
+  const data = encodeFunctionData({ abi: raffleAbi, args: [player] })
+  return [{ to: player, value }, { to: getContractAddress({ from: account.address, nonce: 0n }), value, data }]
+}
+
+export class Geth {
+  constructor(programs, port) {
+    this.programs = programs
+    this.url = `http://127.0.0.1:${port}`
+    this.client = createWalletClient({ account, chain: localhost, transport: http(this.url), cacheTime: 0, pollingInterval: 20 }).extend(publicActions)
+  }
+
+  /** Writes `genesis.json`, and starts geth with it. geth's own one also turns on a later fork, which the program does not know. */
+  async start() {
+    const { programs } = this
+    const { config: { bogotaTime: _, ...config }, ...genesis } = JSON.parse(await programs.run(["geth", "--dev", "dumpgenesis"]))
+    programs.write("genesis.json", { config, ...genesis, alloc: { ...genesis.alloc, [account.address]: { balance: toHex(parseEther("1000000")) } } })
+    const geth = "geth --datadir chain --state.scheme hash".split(" ")
+    await programs.run([...geth, "init", "genesis.json"])
+    const flags = `--dev --gcmode archive --ipcdisable --cache 64 --http --http.api eth,debug,admin --http.port ${new URL(this.url).port}`
+    programs.start("geth", [...geth, ...flags.split(" ")])
+    await until("geth", () => this.client.getChainId())
+  }
+
+  /** Returns the receipts. geth makes a block as soon as it can, so the later transactions go first, and wait. */
+  async makeBlock(transactions) {
+    const first = await this.client.getTransactionCount(account)
+    const hashes = []
+    for (const [i, transaction] of [...transactions.entries()].toReversed()) {
+      hashes.unshift(await this.client.sendTransaction({ ...terms, ...transaction, nonce: first + i }))
+    }
+    return Promise.all(hashes.map((hash) => this.client.waitForTransactionReceipt({ hash, checkReplacement: false })))
+  }
+
+  /** Makes blocks and saves them, or imports the saved ones. New blocks would have other timestamps, and so need new proofs. */
+  async makeOnce(file, blocks) {
+    if (existsSync(file)) return this.client.request({ method: "admin_importChain", params: [file] })
+    for (const transactions of blocks) await this.makeBlock(transactions)
+    const draft = `${file}.draft`
+    mkdirSync(dirname(file), { recursive: true })
+    rmSync(draft, { force: true })
+    await this.client.request({ method: "admin_exportChain", params: [draft, 1] })
+    renameSync(draft, file)
+  }
+}

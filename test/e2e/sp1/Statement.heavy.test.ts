@@ -1,0 +1,40 @@
+/** Runs the native tests of the SP1 example's statement, with vectors from lignum's own hashes. It does not build SP1. */
+import { spawnSync } from "node:child_process"
+import { join } from "node:path"
+import { pad, toHex } from "viem"
+import { expect, it } from "vitest"
+import { buildFolder, packageRoot } from "../../../src/platform/process/Folders.ts"
+import { digestWork, unmerged } from "../../../src/proofs/WorkTree.ts"
+import { counterChain, hashOf } from "./headers.ts"
+
+const hasRust = Number(/^cargo 1\.(\d+)/.exec(spawnSync("cargo", ["--version"], { encoding: "utf8" }).stdout ?? "")?.[1]) >= 95
+if (!hasRust) console.warn("The statement of examples/sp1 is not tested, because this machine has no Rust 1.95.")
+
+const account = (byte) => toHex(new Uint8Array(20).fill(byte))
+
+const vectors = () => {
+  const chain = counterChain([Uint8Array.of(1, 2, 3), Uint8Array.of(250), Uint8Array.of(7)])
+  const headers = [chain[0].parent, ...chain.map(({ header }) => header)]
+  const leaves = headers.slice(1, 3).map((header, i) => ({
+    blockHash: hashOf(header),
+    prover: account(i + 1),
+    proverFees: BigInt(header.proverFees),
+    proverGas: BigInt(header.proverGasUsed)
+  }))
+  const work = (...tree) => pad(toHex(digestWork(...tree)))
+  return {
+    headers: headers.map((header) => ({ ...header, hash: hashOf(header) })),
+    leafWork: leaves.map((leaf) => work([leaf], unmerged)),
+    mergeWork: work(leaves, { merges: [0, 1], mergers: [account(3)] })
+  }
+}
+
+it.skipIf(!hasRust)("the statement in Rust agrees with the TypeScript, and refuses what breaks a rule", { timeout: 600_000 }, () => {
+  const { status, stderr, stdout } = spawnSync("cargo", ["test", "--locked", "--package", "statement", "--test", "modes"], {
+    cwd: join(packageRoot, "examples/sp1"),
+    env: { ...process.env, CARGO_TARGET_DIR: join(buildFolder, "sp1/native"), LIGNUM_TEST_VECTORS: JSON.stringify(vectors()) },
+    encoding: "utf8"
+  })
+  expect(status, stdout + stderr).toBe(0)
+  expect(stdout).toMatch(/[1-9]\d* passed; 0 failed/)
+})

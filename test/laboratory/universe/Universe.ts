@@ -1,0 +1,68 @@
+/**
+ * Runs a plan: whole nodes meet its faults in virtual time, and the invariants are checked. The same
+ * plan gives the same log, byte for byte.
+ */
+import { Effect, Exit, Logger } from "effect"
+import { createHash } from "node:crypto"
+import { oneLine } from "../../../src/platform/errors/Failure.ts"
+import { runVirtual } from "../../../src/laboratory/VirtualTime.ts"
+import { injectFaults } from "./Faults.ts"
+import { Journal, type Violation } from "./Journal.ts"
+import { monitor } from "./Monitor.ts"
+import { Node, type Run } from "./Node.ts"
+import type { Plan } from "./Plan.ts"
+import { expectRecovery, expectRestart } from "./Recovery.ts"
+import { runScenario } from "./scenarios/Scenarios.ts"
+import { ageL1, unprovableBlocks, worldOf } from "./World.ts"
+
+export interface Outcome {
+  /** The first violated invariant. */
+  readonly violation: Violation | undefined
+  /** Virtual time from start to end. */
+  readonly seconds: number
+  readonly log: ReadonlyArray<string>
+  /** SHA-256 of the log's lines. */
+  readonly hash: string
+}
+
+/** Steps of fibers at one instant, beyond which a loop counts as one that never waits. */
+const mostStepsAtOnce = 200_000
+
+/** A date in 2027, in milliseconds. A clock that jumps back must not reach the time before 1970. */
+const start = 1_800_000_000_000
+
+const live = Effect.fnUntraced(function*(run: Run) {
+  yield* Effect.andThen(ageL1, run.journal.open)
+  const nodes = yield* Effect.forEach(run.plan.provers, (_, prover) => Node.make(run, prover))
+  yield* monitor(run, nodes)
+  const { scenario } = run.plan
+  const story = scenario === undefined
+    ? Effect.all([injectFaults(run, nodes), expectRecovery(run, nodes), expectRestart(run, nodes)])
+    : runScenario(run, nodes, scenario)
+  yield* Effect.raceFirst(run.journal.violation, story)
+})
+
+/** Makes the function that does each step of a run. It throws if virtual time has stopped. */
+const guardSteps = (now: () => number) => {
+  let [instant, steps] = [0, 0]
+  return (work: () => void): void => {
+    if (now() !== instant) [instant, steps] = [now(), 0]
+    if (++steps > mostStepsAtOnce) throw new Error("a loop runs for ever without waiting")
+    work()
+  }
+}
+
+export const runPlan = async (plan: Plan): Promise<Outcome> => {
+  const journal = new Journal()
+  const unprovable = unprovableBlocks(plan)
+  const program = Effect.scoped(live({ plan, journal, unprovable })).pipe(
+    Effect.provide(worldOf(plan, unprovable)),
+    Effect.provide(Logger.layer([journal.logger])),
+    Effect.withTracerEnabled(false)
+  )
+  const step = guardSteps(() => journal.now)
+  const exit = await runVirtual(program, { seed: plan.seed, start, step }).catch(Exit.die)
+  if (Exit.isFailure(exit)) journal.violate("defect", oneLine(exit.cause))
+  const { first: violation, lines: log, now: seconds } = journal
+  return { violation, seconds, log, hash: createHash("sha256").update(log.join("\n")).digest("hex") }
+}

@@ -1,0 +1,108 @@
+/**
+ * The rollup of a plan: L1, ledger, consensus and the gossip network.
+ */
+import { Duration, Effect, Layer, Ref } from "effect"
+import { pad } from "viem"
+import { privateKeyToAddress } from "viem/accounts"
+import { ProverGas, ProverPrice } from "../../../src/domain/Amount.ts"
+import { defaultParameters, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
+import { usualRule } from "../../../src/domain/fees/ProverPrice.ts"
+import { type Address, toAddress } from "../../../src/domain/Hash.ts"
+import { remembered } from "../../../src/domain/Remembered.ts"
+import { layerNetwork } from "../../../src/laboratory/MemoryGossip.ts"
+import { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
+import * as Simulation from "../../../src/laboratory/Simulation.ts"
+import { faultsOf, type Plan } from "./Plan.ts"
+
+/** The protocol's durations are minutes here, so that turns, flags and reverts happen within a run. */
+export const parameters = new ProtocolParameters({
+  ...defaultParameters,
+  idleFallback: 150,
+  turnLength: 60,
+  leaveDelay: 60,
+  proofDeadline: 300,
+  targetLag: 60,
+  bonusRamp: 200,
+  redundancyWindow: 180,
+  signalEpoch: 120,
+  minUpdates: 1
+})
+
+const gwei = 10n ** 9n
+
+/** L1's price of gas outside of spikes. Updates and redundant proofs earn their gas at it. */
+export const usualGasPrice = gwei / 20n
+
+/** Seconds between the rollup's blocks. */
+export const blockTime = 30
+
+const blockGas = 22_000n
+
+const parametersOf = ({ blocksPerUpdate, market }: Plan): ProtocolParameters => {
+  if (market === undefined) return parameters
+  const fund = { refundMaxBaseFee: 100n * gwei, refundBlockGas: 260_000, refundUpdateGas: 300_000, minPot: 10n ** 14n }
+  const rules = { ...fund, updateBlocks: blocksPerUpdate, updateInterval: 0, rollover: true, signalIdle: 45, ...market }
+  return new ProtocolParameters({ ...parameters, submissionGas: 0, market: rules })
+}
+
+export const keyOf = (prover: number): `0x${string}` => pad(`0x${(prover + 1).toString(16)}`)
+
+export const accountOf = remembered(
+  (prover: number): Address => toAddress(privateKeyToAddress(keyOf(prover))),
+  String
+)
+
+/** The blocks that no node can prove. A block leaves the set when consensus replaces it (CP-4). */
+export const unprovableBlocks = (plan: Plan): Set<number> => {
+  return new Set(faultsOf(plan, "UnprovableBlock").map(({ at }) => 1 + Math.floor(at / blockTime)))
+}
+
+export const firstSystemOf = ({ proofs }: Plan): "groth16" | "ultrahonk" => {
+  return proofs === "joined" ? "groth16" : "ultrahonk"
+}
+
+export const worldOf = (plan: Plan, unprovable: Set<number>) => {
+  const pace = { blockTime: BigInt(blockTime), targetLag: BigInt(parameters.targetLag) }
+  const floor = ProverPrice.make(BigInt(plan.priceFloor) * gwei)
+  const isProvable = (number: number) => {
+    if (!unprovable.has(number)) return true
+    // The ledger replaces this block and all later ones.
+    unprovable.clear()
+    return false
+  }
+  const rollup = Simulation.layer({
+    // All runs have the same validator, whose key is slow to derive.
+    seed: "universe",
+    parameters: parametersOf(plan),
+    provers: plan.provers.map((_, prover) => accountOf(prover)),
+    funds: 10n ** 24n,
+    ledger: {
+      hashing: "keccak256",
+      blockTime: Duration.seconds(blockTime),
+      checkpointInterval: plan.checkpointInterval,
+      demand: (number) => BigInt(number % 3) * blockGas / 2n,
+      price: usualRule(floor, ProverGas.make(blockGas), pace),
+      isProvable
+    },
+    chain: {
+      gasPrice: usualGasPrice,
+      leastTip: 1n,
+      proofSystems: plan.secondSystem ? ["groth16", "ultrahonk"] : [firstSystemOf(plan)],
+      inclusionDelay: Duration.seconds(plan.inclusionDelay)
+    }
+  })
+  return Layer.merge(rollup, layerNetwork({ seed: plan.seed, loss: plan.gossipLoss, duplication: 20 }))
+}
+
+/**
+ * Lets L1 make some 150 blocks before the rollup makes its first one. The deployment is then final,
+ * and older than what pruned providers keep.
+ */
+export const ageL1: Effect.Effect<void, never, ModelLedger> = Effect.gen(function*() {
+  const { halted } = yield* ModelLedger
+  yield* Ref.set(halted, true)
+  yield* Effect.sleep(Duration.seconds(60 * blockTime + 1))
+  yield* Ref.set(halted, false)
+})
+
+export type World = Layer.Success<ReturnType<typeof worldOf>>

@@ -1,0 +1,36 @@
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { createServer } from "node:net"
+import { peersCheck } from "../../../src/prover/checks/NetworkChecks.ts"
+
+const id = "12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA"
+
+const listening = Effect.acquireRelease(
+  Effect.callback((resume) => {
+    const server = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1", () => resume(Effect.succeed(server)))
+  }),
+  (server) => Effect.sync(() => server.close())
+)
+
+const closedPort = Effect.scoped(Effect.map(listening, (server) => server.address().port))
+
+it.live("a node that is not running yet is no unreachable peer of itself", () =>
+  Effect.gen(function*() {
+    const port = yield* closedPort
+    const own = `/ip4/127.0.0.1/tcp/${port}`
+    const anyPort = ["/ip4/0.0.0.0/tcp/0"]
+    for (const gossip of [
+      { listen: [own], bootstrap: [own] },
+      { listen: [`/ip4/0.0.0.0/tcp/${port}`], bootstrap: [own] },
+      { listen: anyPort, announce: [own], bootstrap: [own] },
+      { listen: anyPort, bootstrap: [`${own}/p2p/${id}`] }
+    ]) assert.isUndefined(yield* peersCheck(gossip, id).look)
+  }))
+
+it.live("a node that reaches only itself names the other peers", () =>
+  Effect.gen(function*() {
+    const own = `/ip4/127.0.0.1/tcp/${(yield* listening).address().port}`
+    const other = `/ip4/127.0.0.1/tcp/${yield* closedPort}`
+    const found = yield* peersCheck({ listen: [own], bootstrap: [own, other] }, id).look
+    assert.deepStrictEqual(found, { _tag: "PeersUnreachable", peers: [other] })
+  }).pipe(Effect.scoped))

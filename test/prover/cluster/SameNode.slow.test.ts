@@ -1,0 +1,250 @@
+// @module-tag postgres
+/** An operator is the same node on one host and on two. Neither L1 nor the ledger answers here. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Duration, Effect, FileSystem, Layer, Logger, Predicate, Record, Redacted, Schedule, Schema, Tracer } from "effect"
+import { join } from "node:path"
+import { inspect } from "node:util"
+import { toHex } from "viem"
+import { privateKeyToAccount } from "viem/accounts"
+import { openSigner } from "../../../src/chains/l1/account/Signer.ts"
+import { Deployment } from "../../../src/chains/l1/contracts/Deployment.ts"
+import * as ModelProofs from "../../../src/laboratory/ModelProofs.ts"
+import { complete, defaultOf, valueAt } from "../../../src/platform/config/ConfigurationFields.ts"
+import { freePorts } from "../../../src/platform/net/FreePorts.ts"
+import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
+import { joinOperator } from "../../../src/prover/cluster/OperatorHost.ts"
+import * as SharedConfig from "../../../src/prover/cluster/SharedConfig.ts"
+import { publicHintKey, voucherData } from "../../../src/prover/gossip/HintSignature.ts"
+import { loadIdentity } from "../../../src/prover/gossip/libp2p/Identity.ts"
+import { startNode } from "../../../src/prover/Node.ts"
+import { operatorOf } from "../../../src/prover/node/buildNode.ts"
+import { NodeConfig, nodeFields } from "../../../src/prover/node/NodeConfig.ts"
+import { hintDomain } from "../../../src/prover/node/Ports.ts"
+import * as PostgresDatabase from "../../../src/prover/store/PostgresDatabase.ts"
+import { ask } from "../api/http.ts"
+import { account } from "../../chains/l1/web3signer.ts"
+import { least, leastJoin } from "../node/configurations.ts"
+import { freshDatabase, Postgres } from "../../support/postgres.ts"
+import { loopback, quietly } from "./hosts.ts"
+
+/** The fields that stay on the first host's machine. Every other field must reach all hosts. */
+const machineFields = new RegExp(
+  "^(join|data|rpc\\..*|cluster\\..*|api\\.tokenFile|l1\\.(addressesFile|deployedWithin|keyFile|passwordFile)" +
+    "|proving\\.(keys|setup|command|workers|niceness))$"
+)
+
+const proofSystem = ModelProofs.layer({ capacity: 1 })
+const prover = privateKeyToAccount(toHex(8n, { size: 32 }))
+const decode = Schema.decodeUnknownSync(NodeConfig)
+
+/** A configuration in which each of the operator's fields differs from its default, and no two amounts are equal. */
+const unusual = Effect.gen(function*() {
+  const fs = yield* FileSystem.FileSystem
+  const data = yield* fs.makeTempDirectoryScoped()
+  const [silent, api, quotes, peers] = yield* freePorts(4)
+  const url = (path: string) => `http://127.0.0.1:${silent}/${path}`
+  const { id, verifyingKeys } = yield* Effect.provide(ProofSystem, proofSystem)
+  const proofSystems = { [id]: { id: 1, verifier: leastJoin.vault, verifyingKeys } }
+  const deployment = Schema.decodeUnknownSync(Deployment)({ ...leastJoin, chainId: 31_337, proofSystems })
+  const addressesFile = join(yield* fs.makeTempDirectoryScoped(), "addresses.json")
+  yield* fs.writeFileString(addressesFile, JSON.stringify(Schema.encodeSync(Deployment)(deployment)))
+  const hintKey = publicHintKey(Redacted.make(toHex((yield* loadIdentity(join(data, "peer.key"))).raw)))
+  const authorisation = yield* Effect.promise(() => prover.signTypedData(voucherData(hintDomain(deployment), hintKey)))
+  const l1 = {
+    url: [url("one"), url("two")],
+    sendUrl: url("relay"),
+    addressesFile,
+    signer: { url: url("signer"), account },
+    earnings: leastJoin.vault,
+    prover: { account: prover.address, authorisation },
+    pollInterval: "7 seconds",
+    confirmations: 5
+  }
+  const address = `/ip4/127.0.0.1/tcp/${peers}`
+  const json = {
+    data,
+    rollup: least.rollup,
+    l1,
+    ledger: { url: url("ledger"), maxWitnessFile: 17 },
+    proving: { developmentKeys: true, timeLimit: "19 minutes", bigFrom: "23" },
+    work: { reservationPrice: "29", strategy: "greedy", standBack: false, grace: "31 seconds", peers: [{ prover: account, capacity: 2 }] },
+    gossip: {
+      listen: [address],
+      announce: [address],
+      bootstrap: [`/ip4/127.0.0.1/tcp/${silent}`],
+      startedWithin: "1 hour",
+      maxInbound: 101,
+      mdns: true
+    },
+    settling: unusualSettling,
+    flagging: { provingCost: "37", minMargin: "41", flagAfter: "43 seconds" },
+    quotePort: quotes,
+    api: { host: "localhost", port: api, hostNames: ["prover.example"] },
+    telemetry: { otlp: url("traces") }
+  }
+  // Looking for peers on the local network would leave the loopback interface.
+  return { json, local: complete({ gossip: { mdns: false } }, json) as object, deployment, api: `http://localhost:${api}` }
+})
+
+const unusualSettling = {
+  when: "turns",
+  blocksPerUpdate: 6,
+  maxBlocks: 18,
+  patience: "47 seconds",
+  profitableOnly: false,
+  maxLoss: "53",
+  maxFeePerGas: "6100",
+  maxPriorityFeePerGas: "670",
+  minPriorityFeePerGas: "71",
+  dailyBudget: "7300",
+  grossDailyBudget: "79000",
+  replaceAfter: "83 seconds",
+  headStart: "89 seconds",
+  claimAtLeast: "97",
+  redundancy: false,
+  revertUnproven: false
+}
+
+/** Starts a first host that only proves. */
+const firstHost = (json: object, database: Redacted.Redacted<string>) => {
+  const cluster = { database: Redacted.value(database), name: "first", listen: loopback, roles: ["prover"] }
+  return startNode(decode({ ...json, cluster }), { proofSystem })
+}
+
+/** Starts two hosts. The second has all roles, and knows nothing but the database. */
+const twoHosts = Effect.fnUntraced(function*(json: object) {
+  const database = yield* freshDatabase
+  yield* firstHost(json, database)
+  const proving = { keys: [], workers: 1, niceness: 0 }
+  const host = { database, name: "second", listen: loopback, data: undefined, proving, drainWithin: Duration.zero }
+  yield* joinOperator({ ...host, roles: ["control"], sizes: ["small", "big"] }, { proofSystem })
+})
+
+const eventually = <A>(look: Effect.Effect<A, unknown>, until: (found: A) => boolean) =>
+  Effect.repeat(Effect.retry(look, Schedule.spaced("50 millis")), { schedule: Schedule.spaced("50 millis"), until })
+
+const stateAt = (api: string, until: (node: any) => boolean) =>
+  eventually(Effect.tryPromise(async () => JSON.parse((await ask(`${api}/api/v1/state`)).text).node), (node) => node && until(node))
+
+const allRolesRun = (api: string) => stateAt(api, ({ roles }) => roles.filter(({ state }: any) => state === "running").length === 8)
+
+/** The data in a service or in options, without methods. */
+const dataIn = (value: unknown, name = ""): unknown => {
+  if (name === "reservationPrice" && Effect.isEffect(value)) return Effect.runSync(value as Effect.Effect<bigint>)
+  if (Duration.isDuration(value)) return Duration.format(value)
+  if (Array.isArray(value)) return value.map((item) => dataIn(item))
+  if (!Predicate.isObjectKeyword(value)) return value
+  if (Effect.isEffect(value) || !(Object.getPrototypeOf(value) === Object.prototype || "_tag" in value)) return undefined
+  const data = Record.filter(Record.map(value as Record<string, unknown>, dataIn), Predicate.isNotUndefined)
+  return Record.isEmptyRecord(data) ? undefined : data
+}
+
+/** Notes all of lignum's services and options that any fiber of a node has, so that a future one is compared, too. */
+class Spy {
+  readonly #contexts = new WeakSet<object>()
+  readonly #services = new Map<string, Set<unknown>>()
+  readonly lines: Array<string> = []
+
+  readonly on = <A, E, R>(start: Effect.Effect<A, E, R>) => {
+    const context: Tracer.Tracer["context"] = (primitive, fiber) => {
+      if (!this.#contexts.has(fiber.context)) {
+        this.#contexts.add(fiber.context)
+        for (const [key, value] of fiber.context.mapUnsafe) this.#services.set(key, (this.#services.get(key) ?? new Set()).add(value))
+      }
+      return primitive["~effect/Effect/evaluate"](fiber)
+    }
+    return start.pipe(
+      Effect.withTracer(Tracer.make({ span: (options) => new Tracer.NativeSpan(options), context })),
+      Effect.provideService(Logger.CurrentLoggers, new Set([Logger.make(({ message }) => void this.lines.push(String(message)))]))
+    )
+  }
+
+  /** For each name, the different data that it had. */
+  get settings(): Record<string, ReadonlyArray<any>> {
+    const own = [...this.#services].filter(([key]) => key.startsWith("lignum/"))
+    return Object.fromEntries(own.map(([key, values]) => {
+      const byText = new Map([...values].map((value) => dataIn(value)).map((data) => [inspect(data, { depth: null }), data]))
+      return [key.slice("lignum/".length), [...byText.keys()].sort().map((text) => byText.get(text))]
+    }))
+  }
+}
+
+/** Runs a node until all its roles run, and then sets another price. */
+const observe = Effect.fnUntraced(function*<E, R>(start: Effect.Effect<unknown, E, R>, api: string, data: string) {
+  const spy = new Spy()
+  yield* spy.on(start)
+  yield* allRolesRun(api)
+  const settings = spy.settings
+  const token = yield* (yield* FileSystem.FileSystem).readFileString(join(data, "api.token"))
+  const headers = { authorization: `Bearer ${token.trim()}`, "content-type": "application/json", host: "prover.example" }
+  const act = (method: string, path: string, body = "") => Effect.promise(() => ask(`${api}/api/v1/${path}`, { method, headers, body }))
+  const answers = [yield* act("POST", "price", `{"price":"101"}`), yield* act("POST", "roles/proving-worker/restart")]
+  assert.deepStrictEqual(answers.map(({ status }) => status), [204, 202], answers.map(({ text }) => text).join())
+  const repriced = yield* eventually(Effect.sync(() => spy.settings), ({ PlannerOptions }) => PlannerOptions![0].reservationPrice === 101n)
+  const said = new Set(spy.lines.filter((line) => /^(prover \S+ is running|the node (can be|answers))/.test(line)))
+  return { settings, repriced, said }
+}, Effect.scoped)
+
+const services = Layer.mergeAll(Postgres.layer, NodeServices.layer, quietly)
+
+layer(services, { excludeTestServices: true })("a node on one host and on two", (it) => {
+  it.effect("each field that is not a machine's own reaches the other hosts", () =>
+    Effect.gen(function*() {
+      const { deployment, json } = yield* unusual
+      const config = decode(json)
+      const operator = yield* operatorOf(config, yield* openSigner(config.l1))
+      const shared = yield* Effect.andThen(SharedConfig.publish({ ...operator, deployment }), SharedConfig.read).pipe(
+        Effect.provide(PostgresDatabase.layer(yield* freshDatabase))
+      )
+      for (const field of nodeFields) {
+        const { name } = field
+        assert.deepStrictEqual(valueAt(shared, name), machineFields.test(name) ? undefined : valueAt(config, name), name)
+        if (machineFields.test(name)) continue
+        assert.isDefined(valueAt(json, name), `set ${name} in \`unusual\`, or list it in \`machineFields\``)
+        assert.notDeepEqual(valueAt(json, name), defaultOf(field), name)
+      }
+    }))
+
+  it.effect("FM-3: all roles and ports have the same options, also after a new price", () =>
+    Effect.gen(function*() {
+      const { api, json: { data }, local } = yield* unusual
+      const one = yield* observe(startNode(decode(local), { proofSystem }), api, data)
+      const two = yield* observe(twoHosts(local), api, data)
+      for (const moment of ["settings", "repriced"] as const) {
+        const [machine] = one[moment]["ProvingHost"]!
+        const hosts = ["first", "second"].map((name) => ({ ...machine, name }))
+        // In a cluster, only the proof exchange has the peers.
+        const gossip = [...one[moment]["ProofGossip"]!, { self: "none" }]
+        const expected = { ...one[moment], Database: two[moment]["Database"], ProvingHost: hosts, ProofGossip: gossip }
+        assert.deepStrictEqual<unknown>(Record.filter(two[moment], (_, key) => key in expected), expected, moment)
+      }
+      assert.deepStrictEqual([two.said, one.said.size], [one.said, 3])
+      const costs = [two.settings, two.repriced].map(({ FeeOptions, PlannerOptions }) => [
+        PlannerOptions![0].reservationPrice,
+        FeeOptions![0].flagging.costPerGas
+      ])
+      assert.deepStrictEqual(costs, [[29n, 37n], [101n, 101n]])
+      assert.includeMembers(Object.keys(one.settings), ["SettlerOptions", "AuditorOptions", "ViemL1Options", "HintSigner"])
+    }))
+
+  it.effect("a host shows the alarm about a remote signer that does not answer", () =>
+    Effect.gen(function*() {
+      const { api, json: { l1: { prover: _, ...l1 } }, local } = yield* unusual
+      yield* twoHosts({ ...local, l1 })
+      const { alarms } = yield* stateAt(api, ({ alarms }) => alarms.some(({ code }: any) => code === "SignatureMissing"))
+      assert.match(JSON.stringify(alarms), /the proof exchange waits to start/)
+    }))
+
+  it.effect("the first host refuses the database of another rollup, and leaves its configuration", () =>
+    Effect.gen(function*() {
+      const { deployment, json, local } = yield* unusual
+      const database = yield* freshDatabase
+      yield* Effect.scoped(firstHost(local, database))
+      const other = Schema.encodeSync(Deployment)(new Deployment({ ...deployment, registry: account }))
+      yield* (yield* FileSystem.FileSystem).writeFileString(json.l1.addressesFile, JSON.stringify(other))
+      const { message } = yield* Effect.flip(Effect.scoped(firstHost(local, database)))
+      assert.match(message, /has a prover's data of another rollup: set `cluster.database` to a new database/)
+      assert.deepStrictEqual((yield* Effect.provide(SharedConfig.read, PostgresDatabase.layer(database))).deployment, deployment)
+    }))
+})

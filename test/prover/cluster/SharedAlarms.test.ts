@@ -1,0 +1,36 @@
+// @module-tag postgres
+import { assert, layer } from "@effect/vitest"
+import { Context, Duration, Effect, Exit, Layer, Queue, Scope, Stream } from "effect"
+import * as SharedAlarms from "../../../src/prover/cluster/SharedAlarms.ts"
+import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
+import * as PostgresDatabase from "../../../src/prover/store/PostgresDatabase.ts"
+import { freshDatabase, Postgres } from "../../support/postgres.ts"
+import { quietly } from "./hosts.ts"
+
+layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("alarms of several hosts", (it) => {
+  it.effect("are seen at each of them, each alarm once, until they end or their host is gone", () =>
+    Effect.gen(function*() {
+      const url = yield* freshDatabase
+      const scopes = [yield* Scope.make(), yield* Scope.make()] as const
+      const hostAt = (place: 0 | 1, name: string) =>
+        Effect.map(
+          Layer.buildWithScope(Layer.fresh(SharedAlarms.layer(name, Duration.millis(300)).pipe(Layer.provide(PostgresDatabase.layer(url)))), scopes[place]),
+          Context.get(Alarms)
+        )
+      const [one, other] = [yield* hostAt(0, "a"), yield* hostAt(1, "b")]
+      const seen = yield* Queue.unbounded<string>()
+      yield* Effect.forkScoped(Stream.runForEach(other.changes, (alarms) => Queue.offer(seen, alarms.map(({ message }) => message).join("; "))))
+      assert.strictEqual(yield* Queue.take(seen), "")
+      yield* one.observe("LedgerUnavailable", { _tag: "LedgerUnavailable", reason: "silence" }, { after: 0 })
+      assert.strictEqual(yield* Queue.take(seen), "the ledger does not answer: silence")
+      yield* other.observe("LedgerUnavailable", { _tag: "LedgerUnavailable", reason: "silence" }, { after: 0 })
+      yield* other.observe("RoleFailing", { _tag: "RoleFailing", role: "settler", failure: "no luck" }, { after: 0 })
+      assert.match(yield* Queue.take(seen), /^the ledger does not answer: silence; the settler fails[^;]*$/)
+      yield* other.observe("RoleFailing", undefined)
+      assert.strictEqual(yield* Queue.take(seen), "the ledger does not answer: silence")
+      yield* other.observe("LedgerUnavailable", undefined)
+      yield* Scope.close(scopes[0], Exit.void)
+      assert.strictEqual(yield* Queue.take(seen), "")
+      yield* Scope.close(scopes[1], Exit.void)
+    }))
+})

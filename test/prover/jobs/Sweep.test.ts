@@ -1,0 +1,44 @@
+/** Who takes silent hosts for dead, and when not. */
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer, Option, Ref } from "effect"
+import { TestClock } from "effect/testing"
+import { hostViews, register, sweep } from "../../../src/prover/jobs/Sessions.ts"
+import * as SqlJobs from "../../../src/prover/jobs/SqlJobs.ts"
+import { Database } from "../../../src/prover/store/Database.ts"
+import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
+import * as SqliteDatabase from "../../../src/prover/store/SqliteDatabase.ts"
+import { can, openJobs, outputCheck } from "./conformance.ts"
+
+const world = Layer.provideMerge(SqlJobs.layer, Layer.merge(SqliteDatabase.layer.pipe(Layer.provide(layerSqlite(":memory:"))), outputCheck))
+
+describe("ND-3: silence of hosts", () => {
+  it.effect("a sweep that outlives its own lease declares no host dead; the next one does", () =>
+    Effect.gen(function*() {
+      const database = yield* Database
+      yield* register(database, { can, draining: false, expiry: 1_000, name: "a", session: "s" })
+      yield* TestClock.adjust("2 seconds")
+      const names = Effect.map(hostViews(database), (views) => views.map(({ view }) => view.name))
+      const answers = yield* Ref.make([true, false])
+      const once = Ref.modify(answers, ([first, ...rest]) => [Option.getOrThrow(Option.fromNullishOr(first)), rest])
+      yield* sweep(database, () => once)
+      assert.deepStrictEqual(yield* names, ["a"])
+      assert.deepStrictEqual(yield* Ref.get(answers), [])
+      yield* sweep(database, () => Effect.succeed(false))
+      assert.deepStrictEqual(yield* names, ["a"])
+      yield* sweep(database, () => Effect.succeed(true))
+      assert.deepStrictEqual(yield* names, [])
+    }).pipe(Effect.provide(world)))
+
+  it.effect("a host's heartbeats go on while its sweep waits", () =>
+    Effect.gen(function*() {
+      const database = yield* Database
+      // Only a sweep returns a number.
+      const stall = (result: unknown) => typeof result === "number" ? Effect.never : Effect.void
+      const slow = Layer.succeed(Database, { ...database, commit: (work) => Effect.tap(database.commit(work), stall) })
+      const jobs = yield* openJobs(slow, { heartbeat: 750, expiry: 3_500, isShared: true })
+      yield* jobs.host({ name: "a", can })
+      yield* Effect.replicateEffect(TestClock.adjust("250 millis"), 40)
+      const [host] = yield* hostViews(database)
+      assert.isAbove(host!.view.seenAt, 8_000)
+    }).pipe(Effect.scoped, Effect.provide(world)))
+})

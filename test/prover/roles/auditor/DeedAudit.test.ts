@@ -1,0 +1,44 @@
+import { assert, it } from "@effect/vitest"
+import { rulesOf } from "../../../../src/domain/contracts/MarketRules.ts"
+import { defaultParameters as parameters } from "../../../../src/domain/contracts/ProtocolParameters.ts"
+import { raceTerms, updateCredits } from "../../../../src/domain/contracts/UpdateRewards.ts"
+import { auditDeed } from "../../../../src/prover/roles/auditor/DeedAudit.ts"
+import { prover } from "../../../domain/builders.ts"
+
+const [account, early, late] = [prover(1), prover(2), prover(3)]
+const blocks = [1, 2, 3, 4].map((number) => ({ number, prover: account, proverFees: 10n ** 18n }))
+const mergers = [early, late, account]
+const expected = [
+  ...blocks.map(({ number, proverFees }) => ({ block: number, account, kind: "leaf", amount: 0n, proverFees })),
+  ...mergers.map((merger) => ({ block: 4, account: merger, kind: "merge", amount: 0n }))
+]
+
+/** The differences that the auditor finds if L1 paid these mergers, and the blocks from `first` on. */
+const audit = (first, paid) => {
+  const found = { checkpoints: [], baseFee: 0n, unallocated: 10n ** 19n, protocolReserve: 0n }
+  const facts = { ...found, submitter: account, terms: raceTerms, blocks: blocks.slice(first - 1), settledAt: 1n }
+  const credits = updateCredits(parameters, { ...facts, mergers: paid })
+  const deed = { at: { timestamp: 1n }, update: { ...found, first, holder: null, bounty: 0n }, credits }
+  return auditDeed({ account, parameters }, deed, expected)
+}
+
+it("RW-3: after an overlap, the auditor takes the merge credits of either revision, and no others", () => {
+  assert.isEmpty(audit(3, [late, account]))
+  assert.isEmpty(audit(3, mergers))
+  assert.isNotEmpty(audit(3, [early, late]))
+  assert.isNotEmpty(audit(1, [late, account]))
+})
+
+it("RW-11: only the rollup's first update may get a smaller refund than the node's clock suggests", () => {
+  const market = { ...rulesOf(parameters), refundMaxBaseFee: 10n, refundUpdateGas: 800, updateBlocks: 8, updateInterval: 60 }
+  const rules = { account, parameters: { ...parameters, market } }
+  const found = { checkpoints: [], baseFee: 1n, unallocated: 10n ** 19n, protocolReserve: 0n, settlementFund: 10n ** 9n }
+  const audited = (first, updatedAt) => {
+    const facts = { ...found, submitter: account, terms: raceTerms, blocks: blocks.slice(first - 1), settledAt: 60n }
+    const credits = updateCredits(rules.parameters, { ...facts, mergers: [], updatedAt })
+    const deed = { at: { timestamp: 60n }, update: { ...found, first, holder: null, bounty: 0n, updatedAt: 0n }, credits }
+    return auditDeed(rules, deed, expected.filter(({ kind }) => kind === "leaf"))
+  }
+  assert.isEmpty([...audited(1, 0n), ...audited(1, 24n), ...audited(2, 0n)])
+  assert.deepStrictEqual(audited(2, 24n).map(({ kind }) => kind), ["refund"])
+})

@@ -1,0 +1,232 @@
+import { assert } from "@effect/vitest"
+import { Effect, Schema } from "effect"
+import { copyFileSync, existsSync, writeFileSync } from "node:fs"
+import { JoinFile } from "../../../src/chains/JoinFile.ts"
+import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
+import { L1 } from "../../../src/chains/l1/L1.ts"
+import { RollupView } from "../../../src/chains/l1/RollupView.ts"
+import { compareVault } from "../../../src/chains/l1/view/VaultAudit.ts"
+import { Checkpoint, encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
+import { certifyDigest } from "../../../src/domain/QuorumCertificate.ts"
+import { contractsCheck } from "../../../src/prover/checks/L1Checks.ts"
+import { layerView } from "../../../src/rollup/L1Connection.ts"
+import { readHeadAndFees } from "../../../src/rollup/PostingState.ts"
+import { lignumHere } from "../../cli/lignum.ts"
+import { commandsIn, entries, pairs, word } from "../deciding.ts"
+import { account, live } from "../deploying.ts"
+
+const [prover, team] = [`0x${"11".repeat(20)}`, `0x${"22".repeat(20)}`]
+const fees = 10n ** 16n
+
+/** Blocks 1, 2, … with a checkpoint each. */
+const blocksOf = ({ chain, wallet }, join) => {
+  const registry = { address: join.registry, abi: checkpointRegistryAbi }
+  const vault = { address: join.vault, abi: rewardVaultAbi }
+  const read = (contract, functionName, ...args) => chain.readContract({ ...contract, functionName, args })
+  const send = async (call) => chain.waitForTransactionReceipt({ hash: await wallet.writeContract(call), pollingInterval: 20 })
+  const active = async () => ({ address: await read(registry, "stateUpdate"), abi: stateUpdateAbi })
+  const checkpoints = []
+  const register = async (number) => {
+    const totals = { totalProverFees: BigInt(number) * fees, totalProverGas: 0n }
+    const parent = await read(registry, "headId")
+    const checkpoint = new Checkpoint({ parent, number, blockHash: word(number), stateRoot: word(number), ...totals })
+    const digest = await read(registry, "checkpointDigest", checkpoint.id)
+    const { signature, signers } = certifyDigest(digest, new Map([[0, pairs[0].secretKey]]))
+    checkpoints[number] = encodeCheckpoint(checkpoint)
+    await send({ ...vault, functionName: "fund", value: fees })
+    await send({ ...registry, functionName: "register", args: [checkpoints[number], signers, signature] })
+  }
+  const settle = async (number, contract) => {
+    const to = contract ?? await active()
+    const [from] = await read(to, "tip")
+    const leaves = [{ blockHash: word(number), prover, proverFees: fees, proverGas: 0n }]
+    const update = { system: 1, submitter: prover, tooFew: 0, from, leaves, mergers: [], ancestry: [], proof: "0x" }
+    const args = [{ ...update, checkpoints: [checkpoints[number]] }]
+    return send({ ...to, functionName: "submit", args, gas: 2_000_000n }).then(({ status }) => status === "success")
+  }
+  return { active, read, register, settle, vault }
+}
+
+/** What a node reads that starts with a `join.json`: from events, and from a snapshot. */
+const freshNode = (url, json) => {
+  const deployment = Schema.decodeSync(JoinFile)(json)
+  return Effect.gen(function*() {
+    assert.isUndefined(yield* contractsCheck([url], deployment, deployment.rollup.parameters).look)
+    const [l1, view] = [yield* L1, yield* (yield* RollupView).present]
+    assert.deepStrictEqual(yield* compareVault(l1, view), [])
+    const snapshot = yield* l1.stateAt(view.block)
+    assert.deepStrictEqual([snapshot.tip, snapshot.switchedOff], [view.tip, view.switchedOff])
+    return { tip: view.tip.number, proves: yield* l1.takesProofs(1, deployment.proofSystems["stand-in"].verifyingKeys) }
+  }).pipe(Effect.provide(layerView({ deployment, url }, account)), Effect.runPromise)
+}
+
+/** A test with a deployed rollup. */
+const deployed = (name, fields, test) =>
+  live(name, (its) =>
+    Effect.promise(async () => {
+      const commands = commandsIn(its)
+      const usual = { validators: [entries[0]], proofSystems: commands.program(1), parameters: {}, ...fields }
+      const edit = (changes) => its.configure({ ...usual, ...changes })
+      edit({})
+      await commands.ok(commands.deploying)
+      const sent = () => Effect.runPromise(its.sent)
+      await test({ ...its, ...commands, ...blocksOf(its, commands.json("join.json")), edit, sent })
+    }))
+
+const start = { height: 5, hash: word(5), parentHash: word(4), stateRoot: word(9), gas: "0", timestamp: "1" }
+const withSource = { source: { kind: "evm", start }, genesis: undefined, ledger: undefined }
+
+deployed(
+  "CP-3: three of four validators hand over",
+  { ...withSource, validators: entries.slice(0, 4) },
+  async (its) => {
+    const { approve, approving, at, checking, config, deploying, edit, joined, json, ok, proposing, refused, sent } = its
+    assert.include(await refused(proposing("hand-over")), "active already")
+    edit({ validators: entries.slice(1), l1: { ...its.configuration.l1, keyFile: undefined } })
+    assert.include(await refused(["propose", "hand-over", ...config, "--out", at("0.key")]), "is no proposal")
+    await ok(proposing("hand-over"))
+    edit({ validators: entries.slice(1) })
+    assert.include(await refused(deploying), "lignum propose hand-over")
+
+    assert.match(await refused(approving(0)), /leaves …\w+ \S+9000 \(your key\)[^]*joins .*9004[^]*add --yes\n$/)
+    assert.include(await refused(approving(4)), "not an active validator")
+    const [a, b, c] = [await approve(0), await approve(1), await approve(3)].map(({ file }) => file)
+    const before = await sent()
+    assert.match(await refused(["decide", a, b, b, ...config]), /the same validator's[^]*2 of 4 .* needs 3/)
+    const said = await ok(["decide", c, at("proposal.json"), a, b, ...joined, "--key-file", at("deployer.key")])
+    assert.match(said, /left out \S+proposal.json/)
+    assert.include(await ok(["decide", a, b, c, ...config]), "already")
+
+    const join = json("join.json")
+    assert.deepStrictEqual(join.ledger.url, entries.slice(1).map(({ url }) => url))
+    await ok(deploying)
+    await ok(checking())
+    assert.deepStrictEqual([json("join.json"), await sent()], [join, before + 1])
+    for (const validators of [entries.slice(0, 4), entries.slice(2)]) {
+      edit({ validators })
+      assert.include(await refused(deploying), "lignum propose hand-over")
+    }
+  }
+)
+
+deployed("ST-10: an upgrade installs another program, and pays no block twice", withSource, async (its) => {
+  const {
+    approve,
+    approving,
+    at,
+    checking,
+    config,
+    deploying,
+    edit,
+    json,
+    ok,
+    program,
+    proposing,
+    refused,
+    sent,
+    url
+  } = its
+  const [first, old] = [await its.active(), json("join.json")]
+  for (const number of [1, 2]) await its.register(number)
+  assert.isTrue(await its.settle(1))
+  const before = await sent()
+  edit({ proofSystems: program(2), parameters: { bond: "2 ETH" } })
+  assert.match(await refused(proposing("upgrade")), /bond is .* No upgrade can change that/)
+  edit({ proofSystems: program(2), parameters: { idleFallback: "3 hours" } })
+  assert.include(await refused(deploying), "lignum propose upgrade")
+  for (const _ of [1, 2]) await ok(proposing("upgrade"))
+
+  assert.include(await refused([...approving(0), "--yes", "--keys", at("keys-1")]), "not created from any of your")
+  const { file, shown } = await approve(0, "--keys", at("keys-2"))
+  assert.match(
+    shown,
+    /own code[^]*skips no proof[^]*keys 0x0+2\n.*0x0+1\n.*your stand-in keys\n.*idleFallback .* 5h to 3h/
+  )
+  const deciding = ["decide", file, ...config]
+  for (const _ of [1, 2]) assert.match(await ok(deciding), /again between[^]*fetch \S+join.next.json/)
+  const next = json("join.next.json")
+  assert.deepStrictEqual(json("join.json"), old)
+  await ok(checking("join.next.json"))
+  assert.deepStrictEqual(await freshNode(url, next), { tip: 1, proves: false })
+
+  await its.passDays(7)
+  copyFileSync(at("addresses.json"), at("old.json"))
+  for (const _ of [1, 2]) await ok(deciding)
+  assert.deepStrictEqual([json("join.json"), await sent(), existsSync(at("join.next.json"))], [next, before + 4, false])
+  assert.include(await ok(checking()), "those of the successor")
+  assert.include(await refused(checking("old.json")), "writes the new join.json")
+  // As if a stranger had installed the successor.
+  copyFileSync(at("old.json"), at("addresses.json"))
+  await ok(deploying)
+  assert.deepStrictEqual([json("join.json"), json("addresses.json").proofSystems], [next, next.proofSystems])
+
+  assert.deepStrictEqual([await its.settle(1), await its.settle(2, first), await its.settle(2)], [false, false, true])
+  assert.deepStrictEqual([await its.read(its.vault, "unallocated"), await its.read(its.vault, "owed")], [0n, 0n])
+  assert.deepStrictEqual(await freshNode(url, next), { tip: 2, proves: true })
+  assert.deepStrictEqual(await freshNode(url, old), { tip: 2, proves: false })
+})
+
+deployed("ST-11: a switch-off, a withdrawal, and a successor that resumes at a checkpoint", {}, async (its) => {
+  const { approve, at, checking, deploying, json, ok, pass, proposing, refused } = its
+  for (const number of [1, 2]) await its.register(number)
+  assert.include(await refused(proposing("switch-off", "groth16")), "one of these: stand-in")
+  assert.match((await pass("switch-off", "stand-in")).shown, /proofs of stand-in[^]*the last verifier/)
+  assert.isFalse(await its.settle(1))
+  await ok(deploying)
+  assert.include(await ok(checking()), "stand-in is switched off")
+
+  const withdrawn = await pass("upgrade", "--resume-at", "1")
+  assert.match(withdrawn.shown, /SKIPS PROOFS.*block 0.*block 1 [^]*may accept any proof/)
+  const { contract } = json("proposal.json").decision
+  assert.include(await ok(checking()), `${contract} will skip the proofs up to block 1`)
+  assert.match((await lignumHere(["watch", ...its.joined, "--once"])).stdout, /skips\s+the\s+proofs\s+up\s+to\s+block\s+1/)
+  assert.include((await pass("upgrade", "--withdraw")).shown, `WITHDRAWAL: the named successor ${contract}`)
+  assert.include(await refused(withdrawn.deciding), "stale")
+
+  // The same code, with a storage that lignum's constructor has not written.
+  await its.chain.setCode({ address: team, bytecode: await its.chain.getCode({ address: contract }) })
+  const proposal = json("proposal.json")
+  const decision = { kind: "successor", contract: team, namings: 2, created: [{ contract, fromBlock: 0 }] }
+  writeFileSync(at("proposal.json"), JSON.stringify({ ...proposal, decision }))
+  assert.include((await approve(0)).shown, "UNKNOWN CODE")
+
+  const late = await pass("upgrade", "--successor", contract)
+  assert.include(late.shown, "SKIPS PROOFS")
+  await its.passDays(14)
+  assert.include(await refused(late.deciding), "the time to install")
+  const { deciding } = await pass("upgrade", "--successor", contract)
+  await its.passDays(7)
+  await ok(deciding)
+  assert.isTrue(await its.settle(2))
+  assert.deepStrictEqual(await freshNode(its.url, json("join.json")), { tip: 2, proves: true })
+})
+
+const market = { highestBaseFee: "100 gwei", gas: { update: 400_000, block: 20_000 } }
+
+deployed("a wind-down returns all that no prover has earned", { market }, async (its) => {
+  const { chain, checking, deploying, json, ok, pass, proposing, refused, sent, vault, wallet } = its
+  for (const number of [1, 2]) await its.register(number)
+  assert.isTrue(await its.settle(1))
+  const [held, credit] = [await chain.getBalance(vault), await its.read(vault, "creditOf", prover)]
+  assert.include(await refused(proposing("wind-down", "--to", vault.address)), "takes no ether")
+  const { deciding, shown } = await pass("wind-down", "--to", team)
+  assert.match(shown, /WIND-DOWN[^]*0x2{40} gets all[^]*unproven blocks 0.01 ETH/)
+  await its.passDays(7)
+  await ok(deciding)
+  const left = await chain.getBalance(vault)
+  assert.isBelow(Number(left - credit), 256)
+  assert.strictEqual(await chain.getBalance({ address: team }), held - left)
+  assert.strictEqual(await its.read(vault, "creditOf", prover), credit)
+
+  const before = await sent()
+  for (const command of [deciding, deploying, checking()]) assert.include(await ok(command), "wound the rollup down")
+  assert.strictEqual(await sent(), before)
+  assert.deepStrictEqual(await freshNode(its.url, json("join.json")), { tip: 1, proves: false })
+  const posting = await readHeadAndFees(chain, json("join.json"), await chain.getBlockNumber({ cacheTime: 0 })).catch(String)
+  assert.match(posting, /nothing is posted or paid/)
+  for (const functionName of ["fund", "fundSettlement"]) {
+    const hash = await wallet.writeContract({ ...vault, functionName, value: fees })
+    await chain.waitForTransactionReceipt({ hash, pollingInterval: 20 })
+    assert.include(await ok(deciding), "paid out 0.01 ETH")
+  }
+})

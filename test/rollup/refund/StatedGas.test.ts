@@ -1,0 +1,27 @@
+import { Effect } from "effect"
+import { expect, it } from "vitest"
+import { builtInSystems } from "../../../src/domain/BuiltInSystems.ts"
+import { measureRefunds } from "../../../src/rollup/refund/Refunds.ts"
+
+const parameters = { market: { refundMaxBaseFee: 10n ** 11n, updateBlocks: 8, minPot: 0n } }
+
+const warningAbout = (gas, system = builtInSystems.groth16) => {
+  const options = { parameters, systems: [system], checkpointInterval: 4, gas }
+  return Effect.runSync(measureRefunds(options))[0].warning
+}
+
+it("RW-11: stated gas gets a warning if it does not cover an update, or fits no transaction", () => {
+  expect(warningAbout({ update: 450_000, block: 60_000 })).toBeUndefined()
+  expect(warningAbout({ update: 100_000, block: 1_000 })).toMatch(/stop settling/)
+  expect(warningAbout({ update: 28_000_000, block: 60_000 })).toMatch(/allows a transaction/)
+})
+
+it("RW-11: stated gas gets a warning if it is far above the known gas", () => {
+  expect(warningAbout({ update: 4_500_000, block: 600_000 })).toMatch(/never use/)
+})
+
+it("RW-11: with an unknown verifier, stated gas must at least cover lignum's contracts", () => {
+  const own = { id: "zkvm", maxBlocks: 16, merges: true }
+  expect(warningAbout({ update: 450, block: 14 }, own)).toMatch(/takes over .*`market.verifierGas`/)
+  expect(warningAbout({ update: 4_500_000, block: 14_000 }, own)).toBeUndefined()
+})

@@ -1,0 +1,51 @@
+// @module-tag browser
+import { Effect, Exit, Scope } from "effect"
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest"
+import { listenHttp } from "../../../src/platform/net/HttpListener.ts"
+import { watchRoutes } from "../../../src/rollup/watch/WatchRoutes.ts"
+import { startChromium } from "../../support/Chromium.ts"
+import { complaintsOf, violationsOn } from "../../prover/api/page/Complaints.ts"
+import { hour, statusOf } from "./readings.ts"
+
+let browser
+beforeAll(async () => void (browser = await startChromium()), 60_000)
+afterAll(() => browser?.close())
+
+const open = async (status, options = {}) => {
+  const scope = Scope.makeUnsafe()
+  const stop = () => Effect.runPromise(Scope.close(scope, Exit.void))
+  const routes = watchRoutes({ program: "watch" }, Effect.sync(status), Effect.never)
+  const url = await Effect.runPromise(Scope.provide(listenHttp(routes, { host: "127.0.0.1", port: 0 }, { connections: 16 }), scope))
+  const page = await browser.newPage(options)
+  onTestFinished(() => page.close().then(stop))
+  const complaints = complaintsOf(page)
+  await page.goto(url)
+  return { complaints, page, stop, says: (text) => page.getByRole("status").getByText(text).waitFor() }
+}
+
+it.for([[1_280, "light"], [340, "dark"]])("is accessible and fits, %i px wide and %s", async ([width, colorScheme]) => {
+  const alarmed = () => statusOf({ after: 20 * hour, balance: 1n })
+  const { complaints, page, says } = await open(alarmed, { viewport: { width, height: 900 }, colorScheme })
+  await says("A revert is possible in 4 h 30 min")
+  expect(await page.locator(".alarms b").allInnerTexts()).toEqual(["Urgent", "Warning", "Warning"])
+  expect(await page.getByRole("row").nth(1).innerText()).toMatch(/0x1111.*75 %.*25 h ago/s)
+  await page.getByRole("row").getByRole("button").first().click()
+  const edges = await page.locator("main *").evaluateAll((all) => all.map((each) => each.getBoundingClientRect().right))
+  expect(Math.max(...edges)).toBeLessThanOrEqual(width)
+  expect((await page.locator(".clock ol").boundingBox()).height).toBeLessThan(50)
+  expect(complaints).toEqual([])
+  expect(await violationsOn(page)).toEqual([])
+})
+
+it("says what is unknown, when L1 is gone, and when its program is", async () => {
+  let status = statusOf({ shown: [] })
+  const { page, says, stop } = await open(() => status)
+  await says("All is well")
+  expect(await page.locator(".figure", { hasText: "Unknown" }).count()).toBe(4)
+  status = statusOf({}, true)
+  await says("L1 cannot be read")
+  expect(await page.locator(".summary").innerText()).toContain("unknown")
+  await stop()
+  await says("has not answered")
+  expect(await page.title()).toMatch(/^\(!\)/)
+})

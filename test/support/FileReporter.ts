@@ -1,0 +1,44 @@
+/** Writes each test file's outcome for `run.ts`. Vitest's JSON report lacks the setup's time, and errors outside tests. */
+import { writeFileSync } from "node:fs"
+import type { Reporter, TestModule } from "vitest/node"
+
+export interface Outcome {
+  readonly name: string
+  readonly passed: number
+  /** What failed, with the beginning of its error. */
+  readonly failures: ReadonlyArray<string>
+  readonly skipped?: number
+  /** With imports and hooks. */
+  readonly seconds?: number
+  readonly isRealTime?: boolean
+}
+
+const explain = (what: string, error?: { readonly message: string; readonly stack?: string }): string => {
+  const lines = (error?.stack ?? error?.message ?? "").split("\n").slice(0, 6)
+  return [what, ...lines.map((line) => `    ${line.slice(0, 300)}`)].join("\n")
+}
+
+const outcomeOf = (file: TestModule): Outcome => {
+  const name = file.relativeModuleId
+  const tests = (state?: "passed" | "failed" | "skipped") => [...file.children.allTests(state)]
+  const hookErrors = [file, ...file.children.allSuites()].flatMap((suite) => suite.errors())
+  const { collectDuration, duration } = file.diagnostic()
+  return {
+    name,
+    passed: tests("passed").length,
+    failures: [
+      ...hookErrors.map((error) => explain(name, error)),
+      ...tests("failed").map((test) => explain(`${name}: ${test.fullName}`, test.result().errors?.[0]))
+    ],
+    skipped: tests("skipped").length,
+    seconds: (collectDuration + duration) / 1_000,
+    isRealTime: tests().some(({ tags }) => tags.includes("realtime"))
+  }
+}
+
+export default class FileReporter implements Reporter {
+  onTestRunEnd: Reporter["onTestRunEnd"] = (files, errors) => {
+    const stray = errors.map((error) => ({ name: "vitest", passed: 0, failures: [explain("outside any test", error)] }))
+    writeFileSync(process.env["LIGNUM_TEST_REPORT"]!, JSON.stringify([...files.map(outcomeOf), ...stray]))
+  }
+}

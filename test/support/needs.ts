@@ -1,0 +1,15 @@
+/** The tags of tests that need more than Node. Where something is `missing`, vitest skips them. */
+import { PostgresMissing, postgresPrograms } from "../../src/devnet/PostgresServer.ts"
+import { chromiumMissing, chromiumProgram } from "./Chromium.ts"
+import { whyNoInternet } from "./internet/needs.ts"
+import { opensslProgram, pgbouncerProgram } from "./programs.ts"
+
+const unless = (found: unknown, reason: string): string | undefined => found === undefined ? reason : undefined
+
+export const needs = [
+  { tag: "postgres", missing: unless(postgresPrograms(), new PostgresMissing().message) },
+  { tag: "openssl", missing: unless(opensslProgram(), "They need the program openssl.") },
+  { tag: "pgbouncer", missing: unless(pgbouncerProgram(), "They need PgBouncer.") },
+  { tag: "browser", missing: unless(chromiumProgram(), chromiumMissing) },
+  { tag: "internet", missing: whyNoInternet() }
+]
