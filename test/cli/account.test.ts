@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** An operator's commands about its money, against a rollup's contracts. */
 import { assert, describe } from "@effect/vitest"
 import { Effect, Redacted } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** An operator's commands about its money, when something is in their way. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe, it, vi } from "@effect/vitest"
 import { writeFileSync } from "node:fs"
 import { least } from "../prover/node/configurations.ts"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** `lignum doctor`: faults of a prover on one rollup, each with the cure that it prints. */
 import { assert, describe } from "@effect/vitest"
 import { Clock, Context, Effect, Layer, Option, Schema, Stream } from "effect"

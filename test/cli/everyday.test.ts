@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** What operators type without reading the manual. */
 import { describe, expect, it, onTestFinished, vi } from "vitest"
 import { readFileSync, writeFileSync } from "node:fs"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Faults that a node meets when it starts and that its operator can mend: exit code 2, and one sentence with the file and the way out. */
 import { assert, describe, it } from "@effect/vitest"
 import { execFileSync } from "node:child_process"

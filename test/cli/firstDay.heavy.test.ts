@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A new operator's commands, with the configuration that `lignum init` wrote and a rollup whose ledger is down. */
 import { Effect } from "effect"
 import { once } from "node:events"

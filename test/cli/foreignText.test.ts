@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Text from a prover, a peer, a ledger or a provider stays text, wherever lignum prints it. */
 import { Cause, Console, Duration, Effect } from "effect"
 import { tmpdir } from "node:os"

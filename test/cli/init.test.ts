@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** `lignum init`: a prover's configuration from a rollup's `join.json`. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The limits of spending that `lignum init` writes. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"

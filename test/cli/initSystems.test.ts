@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** `lignum init` without a terminal, for each kind of proof system. It either finishes or writes nothing. */
 import { Effect, Schema } from "effect"
 import { describe, expect, it, onTestFinished, vi } from "vitest"

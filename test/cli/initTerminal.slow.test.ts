@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The questions of `lignum init`, in a pseudo-terminal. */
 import { describe, expect, it } from "vitest"
 import { commandManifest, enterOperatorFolder, newFiles, writtenConfig } from "./operatorFolder.ts"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag postgres
 /** `lignum jobs` as a person uses it: on a node's database, on a node that runs, on the database that hosts share, and wrongly. */
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A command loads only what it needs. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"

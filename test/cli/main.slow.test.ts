@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** What the command says on machines that it does not run on. */
 import { assert, describe, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { afterAll, beforeAll, describe } from "@effect/vitest"
 import { Clock, Context, Effect, Exit, Logger, Scope } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** `lignum node` as a process: how it starts, what it refuses, and how it ends. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

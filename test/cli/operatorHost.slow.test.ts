@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag postgres
 import { assert, it } from "@effect/vitest"
 import { Effect, Redacted, Schedule } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** An installation with `--omit=optional`, in which these packages cannot be found. */
 import { assert, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"

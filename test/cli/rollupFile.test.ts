@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** `rollup.json` is the default of a rollup's commands. */
 import { writeFileSync } from "node:fs"
 import { expect, it } from "vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"
 import { fileURLToPath } from "node:url"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A prover that the devnet does not know joins it, with the files and commands that any stranger would use. */
 import { assert, it } from "@effect/vitest"
 import { Redacted } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import { DevnetReport, isSound } from "../../src/devnet/Report.ts"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Several operators, each in a process of its own, that reach each other through sockets alone. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"

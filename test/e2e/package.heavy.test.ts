@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The npm package, unpacked into another project. `test/e2e/install` installs it with npm. */
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Result } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe, it } from "@effect/vitest"
 import { replayStep } from "../../src/devnet/scenarios/refund.ts"
 import { scenarioNames } from "../../src/devnet/scenarios/summaries.ts"

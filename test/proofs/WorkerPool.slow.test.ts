@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Scope } from "effect"
 import * as WorkerPool from "../../src/proofs/WorkerPool.ts"

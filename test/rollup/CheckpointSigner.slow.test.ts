@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { spawn } from "node:child_process"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A rollup with keccak headers, roots of 256 bits and a first block that is not 0, on the real contracts. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The account of `rollup.json`, and the providers that it deploys through. */
 import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * Every client of L1 words a refusal in its own way. The port asks L1 for its state instead of reading the words: a transaction that L1
  * has was taken, and all other refusals are one.

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Confirmed earnings of a whole node on the real contracts, in virtual time. */
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"

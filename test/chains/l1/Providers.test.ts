@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The providers over HTTP, as viem sees them. `Connection.test.ts` has the rules for several providers. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A whole node behind a private relay: on the real contracts, in virtual time. */
 import { assert, it } from "@effect/vitest"
 import { Clock, Duration, Effect, Option, Stream } from "effect"

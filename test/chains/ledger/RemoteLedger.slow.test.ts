@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A ledger over HTTP, whose server may be slow, broken or something else. */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, type Duration, Effect, Exit, Fiber, Layer, Schema, Scope, Stream } from "effect"

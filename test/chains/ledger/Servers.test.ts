@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A stored ledger, and several servers of it over HTTP. */
 import { assert, it } from "@effect/vitest"
 import { Effect, Logger, Schema, Stream } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { Effect } from "effect"
 import { expect, it } from "vitest"
 import { examineAll } from "../../../src/cli/check/Findings.ts"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The contracts as the revisions a59f82e and 8ac1db2a compiled them. */
 import { assert } from "@effect/vitest"
 import { Effect, Layer, Stream } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Key folders with one planted fault each, and what `lignum check prover` says about them. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"

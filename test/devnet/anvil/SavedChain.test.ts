@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** anvil's chain, kept in a file while it runs, and found again after it was killed. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { layer } from "@effect/vitest"
 import { Layer } from "effect"

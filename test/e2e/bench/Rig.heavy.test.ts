@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { startRig } from "../../../bench/rig/Rig.ts"

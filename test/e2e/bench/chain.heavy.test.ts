@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, it } from "@effect/vitest"
 import { bench } from "../../../bench/chain.ts"
 import { holds } from "../../../bench/Report.ts"

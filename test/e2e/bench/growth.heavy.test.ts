@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe, it } from "@effect/vitest"
 import { measureGrowth } from "../../../bench/growth.ts"
 

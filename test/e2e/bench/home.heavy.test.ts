@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag internet
 import { expect, it } from "vitest"
 import { bench } from "../../../bench/home.ts"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag postgres
 /** A small piece of `npm run chaos`: the faults that hosts and databases die of, one round of them. */
 import { assert, describe, it } from "@effect/vitest"

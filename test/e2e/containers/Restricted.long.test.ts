@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag internet
 /** Node, `post` and validator as the files in `ops/` run them, under all restrictions of a container together. */
 import { it } from "@effect/vitest"

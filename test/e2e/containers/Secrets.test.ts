@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Which files with secrets a program without privileges accepts. */
 import { assert, it } from "@effect/vitest"
 import { execFileSync } from "node:child_process"

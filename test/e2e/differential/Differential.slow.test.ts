@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { refusals, successes } from "./Coverage.ts"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * A view that starts from the real contracts' state, against one that has followed all their events, over random histories.
  */

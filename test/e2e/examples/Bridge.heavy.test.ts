@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The example of a bridge, as its README runs it. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"

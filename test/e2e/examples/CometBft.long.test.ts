@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The example with four CometBFT validators, as its README runs it. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

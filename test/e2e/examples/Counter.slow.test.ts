@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"
 import { mkdtempSync, rmSync } from "node:fs"

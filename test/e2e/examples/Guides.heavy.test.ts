@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The guides for the devnet, for operators and for the simulator, by their own commands. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"

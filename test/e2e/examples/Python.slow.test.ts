@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * The example of a proof system in another language: a counter rollup whose blocks a Python program proves, settled on a real L1.
  */

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The ledger of the example in Python starts from a `join.json` of this version. */
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect, Schema } from "effect"

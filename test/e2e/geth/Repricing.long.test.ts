@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Real geth switches to the Amsterdam rules under a deployed rollup. `rollup/refunded.ts` names the stand-ins. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"

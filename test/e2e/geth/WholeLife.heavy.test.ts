@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A rollup's life from its deployment to a prover's last withdrawal, with real geth as L1. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

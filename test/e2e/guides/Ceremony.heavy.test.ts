@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * The commands of docs/rollup/ceremony.md. Circuits of one constraint stand in for the real ones, whose steps take hours, and
  * powers of tau from this machine for the public ones.

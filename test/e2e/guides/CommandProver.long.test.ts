@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The operator's guide, for a rollup whose prover is a command: that of `examples/python`. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"

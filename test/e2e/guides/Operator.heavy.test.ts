@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The commands of the pages that an operator looks things up in. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, beforeAll, it } from "@effect/vitest"

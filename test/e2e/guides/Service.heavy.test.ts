@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The commands of ops/README.md, with the npm package and a real systemd. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"

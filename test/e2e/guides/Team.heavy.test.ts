@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The commands of the pages for a rollup's team. */
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The guide for an existing chain. A second anvil is the chain, so there are no witnesses. Proofs are stand-ins. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

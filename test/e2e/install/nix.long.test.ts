@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The package of `flake.nix`, built by its steps but without Nix. It needs the npm registry. */
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 import { Result } from "effect"

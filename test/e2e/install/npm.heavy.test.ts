@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * The commands of `docs/start/install.md`, in empty folders and with the npm registry. `npm run installs` runs them on every
  * version of Node below. `npm run heavy` runs those for a tarball, on the newest.

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** When npm's scripts build the package. A stand-in for the build says that it ran; `test/e2e/install` runs the real one. */
 import { assert, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"

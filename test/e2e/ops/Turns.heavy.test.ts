@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Copies of `ops/lignum.service` under a real systemd. Each runs only the node's reservation of memory. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

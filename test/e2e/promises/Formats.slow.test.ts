@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Data of each released format, as that revision's own devnet wrote it, and data of a newer one. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { layer } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The folders of a rollup's team and of a validator, as `makeRollups.ts` stored them, with their deployed contracts. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { describe, expect, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A node of an earlier revision and a node of this one work for the same rollup. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

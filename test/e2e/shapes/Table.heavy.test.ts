@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Every kind of proof system settles an update on every shape of node, with real processes and contracts. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Runs the native tests of the SP1 example's statement, with vectors from lignum's own hashes. It does not build SP1. */
 import { spawnSync } from "node:child_process"
 import { join } from "node:path"

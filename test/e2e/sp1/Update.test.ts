@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * Settles the update of a real run of `npm run sp1`, without Rust. `update.json` has two batches of geth, the Groth16 proof,
  * and the compiled verifier that SP1 (MIT, by Succinct Labs) generated for that run's development keys.

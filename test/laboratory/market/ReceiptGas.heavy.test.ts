@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The simulator's gas against receipts of the real contracts. `receipts.ts` names the stand-ins. */
 import { describe, it } from "vitest"
 import { builtInSystems } from "../../../src/domain/BuiltInSystems.ts"

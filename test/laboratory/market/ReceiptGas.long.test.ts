@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The simulator's gas against receipts of the real contracts. `receipts.ts` names the stand-ins. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"

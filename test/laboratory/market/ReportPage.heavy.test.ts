@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { Effect } from "effect"
 import { expect, it, onTestFinished } from "vitest"
 import { runStudy } from "../../../src/laboratory/market/Answer.ts"

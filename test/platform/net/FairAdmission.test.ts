@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, it } from "@effect/vitest"
 import { Effect, Random } from "effect"
 import { once } from "node:events"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** HTTP servers with hostile clients: real sockets on loopback. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"

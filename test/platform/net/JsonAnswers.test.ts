@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { answer, answerLines } from "../../../src/platform/net/JsonAnswers.ts"

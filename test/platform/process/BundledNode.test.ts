@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A process that has restarted itself behaves like one process. */
 import { assert, describe, it } from "@effect/vitest"
 import { spawn } from "node:child_process"

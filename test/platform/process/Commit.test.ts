@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The commit in `lignum --version`, for each form in which the sources arrive. */
 import { assert, it } from "@effect/vitest"
 import { execFileSync } from "node:child_process"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The settings of a container, made with Linux's namespaces. */
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"

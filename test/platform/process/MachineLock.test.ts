@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { vi } from "vitest"
 import { tryLockFile } from "../../../src/platform/files/FileLock.ts"

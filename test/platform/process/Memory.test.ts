@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { execFileSync } from "node:child_process"
 import { expect, it } from "vitest"
 

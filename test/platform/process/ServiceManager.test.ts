@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, it } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import * as NodeServices from "@effect/platform-node/NodeServices"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe, it } from "@effect/vitest"
 import { ConfigProvider, Context, Effect, Record } from "effect"
 import { zeroAddress } from "../../../src/domain/Hash.ts"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** What libraries see of the time in a process whose wall clock is set. */
 import { execFileSync } from "node:child_process"
 import { expect, test } from "vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A proof system that is a command, here a shell script whose proofs say what happens to them. */
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Effect, Exit, Fiber, Layer } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, it } from "@effect/vitest"
 import { Duration } from "effect"
 import { Conversation } from "../../../src/proofs/command/Conversation.ts"

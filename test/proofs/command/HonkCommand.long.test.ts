@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Merges by command with real recursion: UltraHonk behind protocol 2, and the contracts on a real chain. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"

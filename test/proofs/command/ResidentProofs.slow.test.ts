@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A command that stays running. Its processes are real, and the time is virtual. */
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Context, Effect, Exit, Fiber, Layer, Logger } from "effect"

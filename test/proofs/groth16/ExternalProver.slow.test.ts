@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Clock, Duration, Effect, Fiber, Layer } from "effect"
 import { TestClock } from "effect/testing"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, layer } from "@effect/vitest"
 import { Deferred, Effect, Exit, Fiber, Layer } from "effect"
 import { Account } from "../../../src/devnet/payments/Account.ts"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * What the node sums off-chain, the verifier on a real chain takes, and nothing else (ST-3).
  */

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The rules in `examples/counter` from their source to L1. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"

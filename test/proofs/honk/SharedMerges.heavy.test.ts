@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Node processes whose command merges. The prover is the rig's stand-in; nodes, network and contracts are real. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

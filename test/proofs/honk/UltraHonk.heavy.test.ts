@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** What a merged proof binds: the node and the verifier on a real chain refuse everything else. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"

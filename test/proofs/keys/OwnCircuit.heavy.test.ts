@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A rollup's own block circuit, from its source to a proof. `examples/counter` has the smallest one. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The API of a node over HTTP. The node's roles run on models of L1 and the ledger. */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Redacted } from "effect"

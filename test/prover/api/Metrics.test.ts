@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Metric } from "effect"
 import { TestClock } from "effect/testing"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A node starts if one of its providers is sound, and exits only if waiting cannot help. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag postgres
 /** Roles that move between hosts: real sockets, real processes, a real Postgres. */
 import { PgClient } from "@effect/sql-pg"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag postgres
 /** Commands on jobs, placed among real hosts on a real Postgres; proofs are models that take time. */
 import { assert, layer } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag postgres
 /** All roles of an operator on two hosts, over models of L1 and the ledger; and what hosts that join are told. */
 import { assert, layer } from "@effect/vitest"

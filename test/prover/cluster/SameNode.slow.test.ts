@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag postgres
 /** An operator is the same node on one host and on two. Neither L1 nor the ledger answers here. */
 import * as NodeServices from "@effect/platform-node/NodeServices"

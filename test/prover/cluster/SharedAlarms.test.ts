@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag postgres
 import { assert, layer } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Queue, Scope, Stream } from "effect"

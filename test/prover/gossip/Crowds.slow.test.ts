@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Many peers on one node, over libp2p on the loopback interface. */
 import { assert } from "@effect/vitest"
 import { Effect, Option } from "effect"

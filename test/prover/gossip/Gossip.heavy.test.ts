@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag internet
 /** Provers that only gossip, each in its own process, on lines like the internet's. The proofs are stand-ins. */
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import { mkdtemp, rm, stat, writeFile } from "node:fs/promises"

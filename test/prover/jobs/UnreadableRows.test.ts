@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * Rows of jobs and hosts that a damaged disk, another version or a stranger wrote: they stop neither the hosts nor whoever waits for a
  * job, and the job can be submitted again (ND-4).

@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag postgres
 /**
  * Jobs over real processes that are killed and stopped, and over a real Postgres that is restarted: none is lost, and each is done once.

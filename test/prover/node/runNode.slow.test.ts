@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * `lignum/prover`: a program runs a node for a counter rollup, which has its own proof system, in TypeScript or as a command. The node
  * proves the blocks and settles them on a real L1.

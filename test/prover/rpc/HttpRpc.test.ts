@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * The door of a node on its own machine: real sockets, a role behind them, and strangers at either end.
  */

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** What strangers, and those who know the secret, can take of a server: real sockets on loopback. */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Deferred, Duration, Effect, Fiber, Layer, Logger, Redacted, Ref, Schema, Scope, Stream } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Roles in another process: real sockets on loopback, and strangers at either end. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * A whole node over a real chain that finds proving paid too little: real proofs earn it real reputation, its flag reaches the real
  * contract, and the sequencers read what comes of it.

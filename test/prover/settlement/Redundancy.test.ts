@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * Redundancy turns on a real chain with real proofs (RW-4).
  */

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * Bad input, twice: the contract refuses it with its own error, and the node refuses it before it would spend gas.
  */

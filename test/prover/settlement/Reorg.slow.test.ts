@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * A whole node over a real chain that takes its update back: real proofs, real contracts, and the roles as an operator runs them.
  */

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * What the settler and the auditor do on a real chain beside racing: turns, redundancy, reverts, claims.
  */

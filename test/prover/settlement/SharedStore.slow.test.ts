@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * What is done on a real chain from a store that several hosts share, or that a node has for itself.
  */

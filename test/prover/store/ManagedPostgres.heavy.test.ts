@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag postgres
 // @module-tag openssl
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Databases that do not work for a while: what was begun waits, and is done once they do. */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Option } from "effect"

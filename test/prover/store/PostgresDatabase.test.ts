@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag postgres
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, ManagedRuntime, Queue, Redacted, type Scope, Stream } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag postgres
 /** URLs and passwords with which psql connects. */
 import * as NodeServices from "@effect/platform-node/NodeServices"

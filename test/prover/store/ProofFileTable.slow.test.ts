@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The files of large proofs in both databases. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option } from "effect"

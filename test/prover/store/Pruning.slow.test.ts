@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** What is deleted from the store once it is settled, and what stays. */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Option } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * Two hosts that both take themselves for the one that has a role: whatever the moment of the takeover, the earlier one writes nothing more.
  */

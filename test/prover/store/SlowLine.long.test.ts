@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag postgres
 // @module-tag internet
 /** A host at home and a Postgres elsewhere, with the real time limits. The tests mostly wait, so they run at once. */

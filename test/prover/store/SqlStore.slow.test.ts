@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option } from "effect"
 import { BlockNumber, Wei } from "../../../src/domain/Amount.ts"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * Rows that a damaged disk, another version or a stranger wrote: none of them is a defect, which would end a role again and again (ND-1).
  */

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * Several writers of one store at once, and one that dies: there is one transaction on its way, and one for each deed (ND-3).
  */

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Witness files on their way from a ledger to the disk of the host that proves. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Layer, Option, Stream } from "effect"

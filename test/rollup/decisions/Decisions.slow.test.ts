@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { copyFileSync, existsSync, writeFileSync } from "node:fs"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Fiber, Logger } from "effect"
 import { readerOf } from "../../../src/chains/l1/account/Inclusion.ts"

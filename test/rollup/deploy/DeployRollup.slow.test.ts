@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { existsSync, readFileSync } from "node:fs"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { writeFileSync } from "node:fs"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Fiber, FileSystem, Schedule } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The refund against the receipts of real updates (RW-11). `refunded.ts` names the stand-ins. */
 import { assert } from "@effect/vitest"
 import { Effect, Fiber } from "effect"

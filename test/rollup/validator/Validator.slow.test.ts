@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** `deploy`, validators and `post` in one process, with real contracts and a source behind a command. */
 import { assert } from "@effect/vitest"
 import { Effect, Schedule, Stream } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** One rollup on real contracts goes from health to a revert. The tests run in order. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Context, Effect, Exit, Layer, Logger, Scope } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag browser
 import { Effect, Exit, Scope } from "effect"
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag internet
 /** Times are asserted only from below, so a busy machine cannot fail these tests. */
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * The sequencer and the commands on a real chain, behind a provider that has deleted old logs.
  */

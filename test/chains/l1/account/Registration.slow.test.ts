@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"
 import { numberToHex, parseEther } from "viem"

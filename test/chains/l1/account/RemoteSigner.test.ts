@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A remote signer: one that behaves as web3signer does, anvil, and hostile ones. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * The exponential of the price rule and of decay, on a chain: equal to the node's, bit for bit.
  */

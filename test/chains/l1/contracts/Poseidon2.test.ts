@@ -1,3 +1,4 @@
+// @module-tag realtime
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

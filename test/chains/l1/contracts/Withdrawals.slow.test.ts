@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * The example of a bridge on a real L1: a withdrawal is proven against the state of a block that an update ended at.
  */

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A node that starts while one of its two providers is down: on the real contracts, in virtual time. */
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect, Logger, Option, References, Stream } from "effect"

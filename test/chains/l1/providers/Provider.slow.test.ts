@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The port to L1 through a provider that counts requests, and answers with few logs at once. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"

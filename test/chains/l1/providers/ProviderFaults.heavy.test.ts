@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Every fault at every position among three providers: a whole node on the real contracts, in virtual time. */
 import { assert, it } from "@effect/vitest"
 import { Clock, Duration, Effect, Option, Stream } from "effect"

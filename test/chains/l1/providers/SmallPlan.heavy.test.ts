@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** A whole node and the commands' readers on a small plan: on the real contracts, the node in virtual time. */
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect, Option, Stream } from "effect"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * The follower on a real chain that takes blocks back: it goes on from the fork, and what it says is what the chain says.
  */

@@ -1,3 +1,4 @@
+// @module-tag realtime
 // @module-tag browser
 import type { Browser, BrowserContextOptions, Page } from "playwright-core"
 import { afterAll, assert, beforeAll, describe, expect, it, onTestFinished } from "vitest"

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Liars against honest nodes (OC-1). Each test says what the liar cost until it was cut off. */
 import { assert, describe } from "@effect/vitest"
 import { Effect, type Layer, Ref, type Scope } from "effect"

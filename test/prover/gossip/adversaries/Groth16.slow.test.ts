@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** What a false Groth16 proof costs an honest node: real proofs, real verification. */
 import { assert, describe } from "@effect/vitest"
 import { Clock, Effect, Ref, Stream } from "effect"

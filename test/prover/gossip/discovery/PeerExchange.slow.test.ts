@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** Nodes that find each other over real libp2p. Every address is that of a node of the test, on the loopback interface. */
 import { assert, describe } from "@effect/vitest"
 import { generateKeyPair } from "@libp2p/crypto/keys"

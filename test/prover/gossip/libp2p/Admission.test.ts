@@ -1,3 +1,4 @@
+// @module-tag realtime
 import { multiaddr } from "@multiformats/multiaddr"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
