@@ -384,7 +384,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node of the chain does not answer, or its answers cannot be read. The validator makes no batch."
-          description: "Start the node, and check that `--source` names it. The validator goes on by itself."
+          description: "Start the node, and check that `--source` names it. The validator goes on by itself. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceBehind
         expr: "lignum_condition{code=\"SourceBehind\"} == 1"
@@ -408,23 +408,39 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node has deleted blocks that the validator needs, and no other validator supplies their batches."
-          description: "Wait until L1 has a checkpoint beyond those blocks, or name a node that has them in `--source`."
+          description: "Wait until L1 has a checkpoint beyond those blocks, or name a node that has them in `--source`. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceForked
         expr: "lignum_condition{code=\"SourceForked\"} == 1"
         labels:
           severity: blocking
         annotations:
-          summary: "A validator's node contradicts a checkpoint on L1, or a batch that the validator has signed."
-          description: "Compare the node's blocks, and join.json, with those of another validator. Bring the node back to the chain, and keep the validator's data. The validator then goes on by itself."
+          summary: "A validator's node contradicts a checkpoint on L1, or a stored batch. The validator signs nothing."
+          description: "Compare the node's blocks, and join.json, with those of another validator. If only this node differs, bring it back to the chain, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert. If L1 has settled a dropped batch, follow \"Restart the ledger\" in docs/rollup/recovery.md."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSourceRestarted
+        expr: "lignum_condition{code=\"SourceRestarted\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A validator's chain has restarted from a new genesis, so no block continues the last batch."
+          description: "Agree with the team on `--restart-at`: follow \"Restart the ledger\" in docs/rollup/recovery.md."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSigningRecordIncomplete
+        expr: "lignum_condition{code=\"SigningRecordIncomplete\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A validator's `signed.db` is lost, or older than its last signature. It serves the ledger, and signs nothing."
+          description: "Check that `--data` names the right folder, and that the key runs nowhere else. If the file is gone, check that the node has the same blocks as other validators, and start again with `--confirm-record CODE`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessMissing
         expr: "lignum_condition{code=\"WitnessMissing\"} == 1"
         labels:
           severity: warning
         annotations:
-          summary: "A validator's node gives no witness for an unproven batch. Provers must get it from another ledger."
-          description: "Let the node keep the states of unproven blocks. An EVM node must also offer its `debug` methods."
+          summary: "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger."
+          description: "Let the node keep the states of unproven blocks. An EVM node must also offer its `debug` methods. Keep more than 1 GB free on the disk of `--data`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumValidatorFailing
         expr: "lignum_condition{code=\"ValidatorFailing\"} == 1"

@@ -55,6 +55,26 @@ export class Comet {
     this.start(i)
   }
 
+  /** Begins the chain anew at a height. The key-value store has no export, so its state begins empty. */
+  async restartFromGenesis(height: number): Promise<void> {
+    const programs = this.#programs
+    await programs.kill(...four.map((i) => `comet${i}`))
+    const changes = { chain_id: `from-${height}`, initial_height: String(height), genesis_time: new Date().toISOString() }
+    for (const i of four) {
+      const genesis = `node${i}/config/genesis.json`
+      programs.write(genesis, { ...JSON.parse(programs.read(genesis)), ...changes })
+      await programs.run([cometbft, "unsafe-reset-all", "--home", `node${i}`])
+    }
+    for (const i of four) this.start(i)
+    await until("the new chain's blocks", () => this.appHashAfter(height))
+  }
+
+  /** Stops the consensus, and returns the last height. */
+  async halt(): Promise<number> {
+    await this.#programs.kill("comet0", "comet2", "comet3")
+    return Number(JSON.parse(await this.#ask("status")).result.sync_info.latest_block_height)
+  }
+
   async send(transactions: number): Promise<void> {
     for (let i = 0; i < transactions; i++) await this.#ask(`broadcast_tx_async?tx="key${this.#sent++}=value"`)
   }
@@ -64,7 +84,7 @@ export class Comet {
     return `0x${result.header.app_hash.toLowerCase().padStart(64, "0")}`
   }
 
-  /** Node 1 is never killed. */
+  /** Node 1 runs as long as the chain does. */
   async #ask(question: string): Promise<string> {
     return (await fetch(`http://127.0.0.1:${this.rpcPorts[1]}/${question}`)).text()
   }

@@ -111,11 +111,11 @@ export class Network {
   }
 
   /** Validator 4 is the newcomer on machine 3. */
-  startValidator(i: number): void {
+  startValidator(i: number, ...further: ReadonlyArray<string>): void {
     const source = `http://127.0.0.1:${i < 3 ? this.comet.rpcPorts[i] : this.port("node proxy")}`
     const flags = `--key-file validator-${i}.key --source ${source} --l1 ${this.url("l1")} --port ${this.port(`validator${i}`)}`
     const command = lignum(`validator run --join join.json --data data${i} ${flags}`)
-    this.programs.start(`validator${i}`, command, i === 2 ? { NODE_OPTIONS: fastClock } : {})
+    this.programs.start(`validator${i}`, [...command, ...further], i === 2 ? { NODE_OPTIONS: fastClock } : {})
   }
 
   /** Gives a posting machine the team's present files. */

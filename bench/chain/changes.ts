@@ -62,11 +62,11 @@ export const revert: Act = async (network) => {
   ]
 }
 
-const sum = lignum("decide approval-0.json approval-1.json approval-2.json --config rollup.json")
+export const sum = lignum("decide approval-0.json approval-1.json approval-2.json --config rollup.json")
 
-const decide = async (network: Network, decision: string): Promise<void> => {
+export const decide = async (network: Network, decision: string, ...words: ReadonlyArray<string>): Promise<void> => {
   const { programs } = network
-  await programs.run(lignum(`propose ${decision} --config rollup.json --out ${decision}.json`))
+  await programs.run([...lignum(`propose ${decision} --config rollup.json --out ${decision}.json`), ...words])
   for (const i of [0, 1, 2]) {
     const approve = `validator approve ${decision}.json --key-file validator-${i}.key --join join.json --l1 ${network.url("l1")} --yes`
     programs.write(`approval-${i}.json`, await programs.run(lignum(approve)))

@@ -1,7 +1,7 @@
 /**
  * `lignum validator`: makes a validator's key, and signs checkpoints with it.
  */
-import { Console, Effect, FileSystem, Option, Stdio, Stream } from "effect"
+import { Console, Effect, FileSystem, Option, Schema, Stdio, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import { HttpUrl } from "../chains/JoinFile.ts"
 import { provePossession } from "../domain/QuorumCertificate.ts"
@@ -37,6 +37,16 @@ const create = Command.make(
   }])
 )
 
+const BatchAndHeight = Schema.String.check(
+  Schema.isPattern(/^[1-9]\d{0,14}:\d{1,15}$/, { expected: "a batch's number and a block's height, such as 41:5289" })
+)
+
+const restartAt = typedFlag("restart-at", BatchAndHeight).pipe(
+  Flag.withDescription("BATCH:HEIGHT at which a restarted chain goes on; see docs/rollup/recovery.md"),
+  Flag.map((text) => ({ batch: Number(text.split(":")[0]), height: Number(text.split(":")[1]) })),
+  Flag.withDefault(undefined)
+)
+
 const run = Command.make(
   "run",
   {
@@ -48,11 +58,16 @@ const run = Command.make(
       Flag.withDescription("Folder for batches and the record of signatures (default: validator-data)"),
       Flag.withDefault("validator-data")
     ),
+    confirmRecord: Flag.String("confirm-record").pipe(
+      Flag.withDescription("Sign again after signed.db was lost or restored; the alarm names the code"),
+      Flag.withDefault(undefined)
+    ),
+    restartAt,
     ...serverFlags(4_600)
   },
   ({ host, json, keyFile, l1, port, ...options }) =>
     Effect.gen(function*() {
-      const { startValidator } = yield* Effect.promise(() => import("../rollup/validator/Validator.ts"))
+      const { startValidator } = yield* Effect.promise(() => import("../rollup/validator/StartValidator.ts"))
       const url = yield* startValidator({ ...options, l1: l1.join(), keyFile: Option.getOrUndefined(keyFile), listen: { host, port } })
       yield* Effect.logInfo(`serves the ledger at ${url}${Option.isSome(keyFile) ? "" : ", as a mirror without a key"}`)
       return yield* Effect.never

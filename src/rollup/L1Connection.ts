@@ -40,15 +40,18 @@ const givenOrOwnAlarms: Layer.Layer<Alarms> = Layer.unwrap(
   Effect.map(Effect.serviceOption(Alarms), (given) => Option.isSome(given) ? Layer.succeed(Alarms, given.value) : Alarms.layer)
 )
 
-/** The rollup's state on L1, as an account sees it, or a program without a key. Uses the context's `Alarms`, if any. */
-export const layerView = (
+/** L1 as an account sees it, or a program without a key. */
+export const layerL1 = (
   { deployment: { block, ...contracts }, url }: RollupContracts,
   account: LocalAccount = keylessAccount
-): Layer.Layer<RollupView | L1> => {
+): Layer.Layer<L1, never, Alarms> => {
   const options = Layer.succeed(ViemL1.ViemL1Options, { ...contracts, url, signer: account, deployedAt: block })
-  const l1 = watchedL1.pipe(Layer.provide(ViemL1.layer), Layer.provide(options))
-  return Layer.provide(Layer.provideMerge(RollupView.layer, l1), givenOrOwnAlarms)
+  return watchedL1.pipe(Layer.provide(ViemL1.layer), Layer.provide(options))
 }
+
+/** The rollup's state on L1. Uses the context's `Alarms`, if any. */
+export const layerView = (contracts: RollupContracts, account?: LocalAccount): Layer.Layer<RollupView | L1> =>
+  Layer.provide(Layer.provideMerge(RollupView.layer, layerL1(contracts, account)), givenOrOwnAlarms)
 
 /** The contracts belong to another rollup. Use the genesis header and the addresses file of the same deployment. */
 export class GenesisDiffers extends Schema.TaggedError<GenesisDiffers>()("GenesisDiffers", { ledger: CheckpointId, contracts: CheckpointId }) {

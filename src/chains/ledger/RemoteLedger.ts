@@ -184,5 +184,10 @@ const { proxyEnv } = (globalAgent as { readonly options?: AgentOptions }).option
  */
 export const layerHttp: Layer.Layer<HttpClient.HttpClient> = NodeHttpClient.layerNodeHttpOptions({ proxyEnv })
 
+/** The same for many requests to one server: it keeps its connections. */
+export const layerKeptHttp: Layer.Layer<HttpClient.HttpClient> = Layer.fresh(
+  NodeHttpClient.layerNodeHttpOptions({ proxyEnv, keepAlive: true })
+)
+
 /** The ledger behind one URL or several, over the network. */
 export const layer = (url: string): Layer.Layer<LedgerSource> => Layer.provide(Layer.effect(LedgerSource, make(url)), layerHttp)

@@ -6,6 +6,12 @@ import { kind } from "./Kind.ts"
 
 const facts = { reason: Schema.String }
 
+const unreadable = "If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md."
+
+const recordCure = (code: string): string =>
+  "Check that `--data` names the right folder, and that the key runs nowhere else. If the file is gone, check that " +
+  `the node has the same blocks as other validators, and start again with \`--confirm-record ${code}\`.`
+
 export const validatingConditions = {
   SourceDown: kind({
     severity: "blocking",
@@ -13,7 +19,7 @@ export const validatingConditions = {
     meaning: "A validator's node of the chain does not answer, or its answers cannot be read. The validator makes no batch.",
     facts,
     message: ({ reason }) => `the chain's node is down: ${reason}`,
-    cure: () => "Start the node, and check that `--source` names it. The validator goes on by itself."
+    cure: () => "Start the node, and check that `--source` names it. The validator goes on by itself. " + unreadable
   }),
   SourceBehind: kind({
     severity: "blocking",
@@ -37,24 +43,43 @@ export const validatingConditions = {
     meaning: "A validator's node has deleted blocks that the validator needs, and no other validator supplies their batches.",
     facts,
     message: ({ reason }) => `the chain's node is pruned: ${reason}`,
-    cure: () => "Wait until L1 has a checkpoint beyond those blocks, or name a node that has them in `--source`."
+    cure: () => "Wait until L1 has a checkpoint beyond those blocks, or name a node that has them in `--source`. " + unreadable
   }),
   SourceForked: kind({
     severity: "blocking",
-    meaning: "A validator's node contradicts a checkpoint on L1, or a batch that the validator has signed.",
+    meaning: "A validator's node contradicts a checkpoint on L1, or a stored batch. The validator signs nothing.",
     facts,
     message: ({ reason }) => `the chain's node is forked: ${reason}`,
     cure: () =>
       "Compare the node's blocks, and join.json, with those of another validator. " +
-      "Bring the node back to the chain, and keep the validator's data. The validator then goes on by itself."
+      "If only this node differs, bring it back to the chain, and keep the validator's data. " +
+      "If the chain has rolled back, the validator follows by itself, at the latest after L1's revert. " +
+      "If L1 has settled a dropped batch, follow \"Restart the ledger\" in docs/rollup/recovery.md."
+  }),
+  SourceRestarted: kind({
+    severity: "blocking",
+    meaning: "A validator's chain has restarted from a new genesis, so no block continues the last batch.",
+    facts,
+    message: ({ reason }) => `the chain has restarted from a new genesis: ${reason}`,
+    cure: () => "Agree with the team on `--restart-at`: follow \"Restart the ledger\" in docs/rollup/recovery.md."
+  }),
+  SigningRecordIncomplete: kind({
+    severity: "blocking",
+    meaning: "A validator's `signed.db` is lost, or older than its last signature. It serves the ledger, and signs nothing.",
+    facts: { ...facts, code: Schema.String },
+    message: ({ reason }) => `the signing record signed.db is lost or old: ${reason}`,
+    cure: ({ code }) => recordCure(code),
+    usualCure: recordCure("CODE")
   }),
   WitnessMissing: kind({
     severity: "warning",
     after: "10 seconds",
-    meaning: "A validator's node gives no witness for an unproven batch. Provers must get it from another ledger.",
+    meaning: "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger.",
     facts,
-    message: ({ reason }) => `the chain's node gives no witness of ${reason}`,
-    cure: () => "Let the node keep the states of unproven blocks. An EVM node must also offer its `debug` methods."
+    message: ({ reason }) => `this validator has no witness of ${reason}`,
+    cure: () =>
+      "Let the node keep the states of unproven blocks. An EVM node must also offer its `debug` methods. " +
+      "Keep more than 1 GB free on the disk of `--data`."
   }),
   ValidatorFailing: kind({
     severity: "warning",

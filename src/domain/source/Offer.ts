@@ -17,12 +17,18 @@ import type { Batch } from "./Batch.ts"
 /** The most checkpoints in a row, and the most intervals that one of them covers. */
 const most = { steps: 8, intervals: 32 }
 
+export const mostTaken = 1_024
+
 export const Offer = Schema.Struct({
   publicKey: ValidatorKey,
   /** L1's newest checkpoint, as the validator sees it. */
   head: CheckpointId,
   checkpoints: Schema.Array(Checkpoint).check(Schema.isMaxLength(most.steps * most.intervals + 1)),
-  /** Why the validator makes no further batches. */
+  /** The number of its newest batch. */
+  newest: Schema.optionalKey(Schema.Int),
+  /** The numbers after the head for which it has signed a batch that its chain has dropped (`Detour.ts`). */
+  taken: Schema.optionalKey(Schema.Array(Schema.Int).check(Schema.isMaxLength(mostTaken))),
+  /** Why the validator signs no further batches. */
   trouble: Schema.optionalKey(Schema.String)
 })
 export type Offer = typeof Offer.Type

@@ -22,6 +22,22 @@ export const SourceBlock = Schema.Struct({
 })
 export type SourceBlock = typeof SourceBlock.Type
 
+/** As seconds, this is in the year 5138. */
+const impossibleTime = 10n ** 11n
+
+/** After a hard fork, a chain may count milliseconds or less. Its batches would wait for ever for L1 to reach that time. */
+export const inSeconds = <A extends Pick<SourceBlock, "timestamp">>(block: A): A =>
+  block.timestamp < impossibleTime ? block : inSeconds({ ...block, timestamp: block.timestamp / 1_000n })
+
+/**
+ * Where the ledger goes on with a chain that does not continue it: the batch with this number has only
+ * the block at this height, whatever that block's parent is. No program can prove that batch.
+ */
+export interface Restart {
+  readonly batch: number
+  readonly height: number
+}
+
 /** Ethereum finalises a block within three epochs, which is 19.2 minutes. */
 const usualSignalDelay = Duration.minutes(20)
 

@@ -19,7 +19,6 @@ export const sourceFieldsOf = (
 
 /** The values that headers depend on, by their names in `rollup.json`. */
 export const ledgerTermsOf = ({ rollup: { blockGas, blockTime, price }, source }: JoinFile): Record<string, string> => ({
-  "source.kind": source?.kind ?? "none",
   "source.transactionGas": String(source?.transactionGas ?? 0),
   "source.signalDelay": `${Duration.toSeconds(source?.signalDelay ?? Duration.zero)} seconds`,
   "price.floor": `${price.floor} wei`,
@@ -29,8 +28,9 @@ export const ledgerTermsOf = ({ rollup: { blockGas, blockTime, price }, source }
   blockTime: `${Duration.toSeconds(blockTime)} seconds`
 })
 
+/** Earlier releases also stored `source.kind`, but the way of asking a node changes no header. */
 export const changedTerms = (before: Record<string, string>, now: Record<string, string>): ReadonlyArray<string> =>
-  Object.entries(before).flatMap(([name, value]) => now[name] === value ? [] : [`\`${name}\` was ${value}, and is ${now[name]}`])
+  Object.entries(before).flatMap(([name, value]) => (now[name] ?? value) === value ? [] : [`\`${name}\` was ${value}, and is ${now[name]}`])
 
 /** Refuses a configuration that would give a deployed rollup's source other headers. */
 export const refuseOtherLedger = Effect.fnUntraced(function*(

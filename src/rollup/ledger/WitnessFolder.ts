@@ -2,13 +2,16 @@
  * The folder in which a rollup's own ledger keeps witness files. Each is named by its block's number,
  * so the file of a replaced block (CP-4) gives way to that of the new one.
  */
-import { Effect, Stream } from "effect"
+import * as NodeStream from "@effect/platform-node/NodeStream"
+import { Effect, Schema, Stream } from "effect"
+import { createHash } from "node:crypto"
 import { createReadStream } from "node:fs"
-import { mkdir, open, readdir, rename, rm } from "node:fs/promises"
+import { mkdir, open, readdir, rename, rm, statfs } from "node:fs/promises"
 import { join } from "node:path"
+import { createGzip } from "node:zlib"
 import { LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import type { BlockNumber } from "../../domain/Amount.ts"
-import type { WitnessFileRef } from "../../domain/BlockWitness.ts"
+import { WitnessFileRef } from "../../domain/BlockWitness.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { systemFault } from "../../platform/errors/SystemFault.ts"
 import { writeHashed, writing } from "../../platform/files/HashedFile.ts"
@@ -16,10 +19,23 @@ import { writeHashed, writing } from "../../platform/files/HashedFile.ts"
 /** The bytes of a witness file, such as `FileSystem.stream(path)`. They are read once. */
 export type WitnessBytes = Stream.Stream<Uint8Array, unknown>
 
+/** Size and hash of a witness, and those of its file if that is compressed. */
+export const StoredWitness = Schema.Struct({ ...WitnessFileRef.fields, gzip: Schema.optionalKey(WitnessFileRef) })
+export type StoredWitness = typeof StoredWitness.Type
+
+export interface PutOptions {
+  readonly gzip?: boolean
+  /** The bytes of the disk that the file must leave free. */
+  readonly keepFree?: number
+}
+
 export interface WitnessFolder {
-  /** Stores a block's file so that it survives a power cut. Only one call may run at a time. */
-  readonly put: (number: BlockNumber, bytes: WitnessBytes) => Effect.Effect<WitnessFileRef, LedgerUnavailable>
+  /** Stores a block's file so that it survives a power cut. After a failure, the former file is still there. */
+  readonly put: (number: BlockNumber, bytes: WitnessBytes, options?: PutOptions) => Effect.Effect<StoredWitness, LedgerUnavailable>
+  /** The bytes as they are stored. */
   readonly read: (number: BlockNumber) => Stream.Stream<Uint8Array, LedgerUnavailable>
+  /** The numbers of the blocks that have a file. */
+  readonly list: Effect.Effect<ReadonlyArray<number>, Error>
   /** Deletes the files of the blocks before a number. */
   readonly forgetBefore: (number: number) => Effect.Effect<void>
 }
@@ -32,13 +48,51 @@ const syncFolder = async (folder: string): Promise<void> => {
 const unavailable = (number: BlockNumber, what: string) => (error: unknown): LedgerUnavailable =>
   new LedgerUnavailable({ number, reason: `${what}: ${systemFault(error)?.reason ?? innermostReason(error)}` })
 
+const diskFull = "the disk is nearly full"
+
+export const isDiskFull = ({ reason }: LedgerUnavailable): boolean => reason.includes(diskFull)
+
+/** Looks at the disk before the first byte is asked for, and before each chunk. */
+const leavingFree = (path: string, keepFree: number, bytes: WitnessBytes): WitnessBytes => {
+  const check = Effect.filterOrFail(
+    writing(path, () => statfs(path)),
+    ({ bavail, bsize }) => bavail * bsize > keepFree,
+    () => new Error(diskFull)
+  )
+  return keepFree === 0 ? bytes : Stream.unwrap(Effect.as(check, Stream.tap(bytes, () => check)))
+}
+
+/** Every node can read gzip. Higher levels take much longer for the hashes in a witness, and save little. */
+const compress = (bytes: WitnessBytes): WitnessBytes => NodeStream.pipeThroughDuplex(bytes, { evaluate: () => createGzip({ level: 1, chunkSize: 2 ** 20 }) })
+
+const write = Effect.fnUntraced(function*(
+  path: string,
+  bytes: WitnessBytes,
+  { gzip = false, keepFree = 0 }: PutOptions
+): Effect.fn.Return<StoredWitness, unknown> {
+  const store = (stored: WitnessBytes) => writeHashed(path, leavingFree(path, keepFree, stored), { durable: true })
+  if (!gzip) return yield* store(bytes)
+  const hash = createHash("sha256")
+  let size = 0
+  const counted = Stream.map(bytes, (chunk) => {
+    hash.update(chunk)
+    size += chunk.length
+    return chunk
+  })
+  const file = yield* store(compress(counted))
+  return { size, sha256: `0x${hash.digest("hex")}`, gzip: file }
+})
+
+const namesIn = (folder: string): Promise<ReadonlyArray<string>> =>
+  readdir(folder).catch((error: NodeJS.ErrnoException) => error.code === "ENOENT" ? [] : Promise.reject(error))
+
 /** The folder is made with its first file. */
 export const witnessFolder = (folder: string): WitnessFolder => ({
-  put: (number, bytes) => {
-    const partial = join(folder, "partial")
+  put: (number, bytes, options = {}) => {
+    const partial = join(folder, `${number}.partial`)
     return Effect.gen(function*() {
       yield* writing(folder, () => mkdir(folder, { recursive: true }))
-      const file = yield* writeHashed(partial, bytes, { durable: true })
+      const file = yield* write(partial, bytes, options)
       yield* writing(folder, () => rename(partial, join(folder, String(number))).then(() => syncFolder(folder)))
       return file
     }).pipe(
@@ -55,9 +109,11 @@ export const witnessFolder = (folder: string): WitnessFolder => ({
       )
     ),
 
+  list: writing(folder, async () => (await namesIn(folder)).map(Number).filter(Number.isInteger)),
+
   forgetBefore: (number) =>
     writing(folder, async () => {
-      const names = await readdir(folder).catch(() => [])
-      for (const name of names.filter((each) => Number(each) < number)) await rm(join(folder, name), { force: true })
+      const names = await namesIn(folder)
+      for (const name of names.filter((each) => Number.parseInt(each) < number)) await rm(join(folder, name), { force: true })
     }).pipe(Effect.catch(({ reason }) => Effect.logWarning(`cannot delete old witness files in ${folder}: ${reason}`)))
 })

@@ -10,6 +10,7 @@ import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { scratchFolder, temporaryDisk } from "../../platform/files/ScratchFolder.ts"
 import { startProgram } from "../../platform/process/ResidentProgram.ts"
 import { down, pruned, type Source, SourceFault } from "./Source.ts"
+import { TimeLimits } from "./TimeLimits.ts"
 
 type Request = { readonly request: string } & Schema.JsonObject
 type Ask = <A, I>(answer: Schema.Codec<A, I>, request: Request) => Effect.Effect<A, SourceFault>
@@ -29,16 +30,17 @@ const start = Effect.fnUntraced(function*(command: string) {
 /** The program starts with the first request, and again after a failure: a late answer would pass for the next one. */
 const converse = Effect.fnUntraced(function*(
   command: string,
+  limits: TimeLimits,
   within: Duration.Duration
 ): Effect.fn.Return<Ask, never, Scope.Scope> {
   const running = yield* RcRef.make({ acquire: start(command), idleTimeToLive: Duration.infinity })
   const oneAtATime = yield* Semaphore.make(1)
-  const silence = Effect.fail({ reason: `no answer in ${Duration.format(within)}` })
   return (answer, request) =>
     Effect.gen(function*() {
       const { nextLine, send } = yield* RcRef.get(running)
       send(JSON.stringify(request))
-      const line = yield* Effect.timeoutOrElse(nextLine, { duration: within, orElse: () => silence })
+      // Each attempt at a witness names another file.
+      const line = yield* limits.within(JSON.stringify({ ...request, output: null }), within, nextLine)
       const json = yield* Effect.mapError(parseLine(line), () => ({ reason: `logs belong on standard error, and this answer is no JSON: ${line}` }))
       if (isRefusal(json)) return (json.pruned ? pruned : down)(`the command says: ${excerpt(json.error)}`)
       return yield* decodeDocument(answer, documentOf("its answer", json), "ignore")
@@ -59,9 +61,10 @@ export const commandSource = Effect.fnUntraced(function*(
   command: string
 ): Effect.fn.Return<Source, never, FileSystem.FileSystem | Scope.Scope> {
   const fs = yield* FileSystem.FileSystem
-  const ask = yield* converse(command, Duration.seconds(30))
+  const limits = new TimeLimits()
+  const ask = yield* converse(command, limits, Duration.seconds(30))
   // A second process, so that a slow witness holds up no checkpoint.
-  const askForWitness = yield* converse(command, Duration.hours(1))
+  const askForWitness = yield* converse(command, limits, Duration.hours(1))
   const unreadable = ({ message }: Error): SourceFault => down(`the command's witness cannot be read: ${message}`)
   return {
     finalHeight: Effect.map(ask(Final, { request: "final" }), ({ height }) => height),

@@ -1,30 +1,37 @@
 /**
  * An EVM chain as the source, by Ethereum's JSON-RPC.
  */
-import { Duration, Effect, Schema, Stream } from "effect"
+import { Duration, Effect, Option, Schema, Stream } from "effect"
 import { toHex } from "viem/utils"
-import { Bytes32, HexBytes } from "../../domain/Hash.ts"
+import { cappedGas } from "../../domain/Amount.ts"
+import type { Bytes32 } from "../../domain/Hash.ts"
 import type { SourceBlock, SourceRules } from "../../domain/source/SourceChain.ts"
 import type { Call } from "./JsonRpc.ts"
+import { Overlap } from "./Overlap.ts"
 import { behind, pruned, type Source, type SourceFault } from "./Source.ts"
 
-const Quantity = Schema.String.check(Schema.isPattern(/^0x[0-9a-f]{1,13}$/i, { expected: "a hexadecimal number" }))
+const Quantity = Schema.String.check(Schema.isPattern(/^0x[0-9a-f]{1,64}$/i, { expected: "a hexadecimal number" }))
+
+/** A chain without a state trie may have an empty root. */
+const Hash = Schema.String.check(Schema.isPattern(/^0x([0-9a-f]{64})?$/i, { expected: "a hash of 32 bytes" }))
+const wordOf = (hash: string): Bytes32 => `0x${hash.slice(2).toLowerCase().padStart(64, "0")}`
 
 const EvmBlock = Schema.NullOr(Schema.Struct({
   number: Quantity,
-  hash: Bytes32,
-  parentHash: Bytes32,
-  stateRoot: Bytes32,
+  hash: Hash,
+  parentHash: Hash,
+  stateRoot: Hash,
   gasUsed: Quantity,
   timestamp: Quantity
 }))
 
-const Unordered = Schema.NullOr(Schema.Array(HexBytes))
+/** Only a prover reads the digits, and it checks them by their hashes. */
+const Unordered = Schema.NullOr(Schema.Array(Schema.String))
 
 /** geth sends the headers as objects, and reth as RLP. */
 const ExecutionWitness = Schema.Struct({
-  headers: Schema.Array(Schema.Json),
-  codes: Unordered,
+  headers: Schema.NullOr(Schema.Array(Schema.Json)),
+  codes: Schema.optionalKey(Unordered),
   state: Unordered,
   keys: Schema.optionalKey(Unordered)
 })
@@ -32,15 +39,48 @@ const ExecutionWitness = Schema.Struct({
 /** The node executes the block again. */
 const witnessWithin = Duration.minutes(5)
 
-/** geth lists the parts in another order each time. Sorted, they are the same bytes at every validator. */
-const sorted = (parts: typeof Unordered.Type | undefined): ReadonlyArray<HexBytes> => (parts ?? []).toSorted()
+/** So many parts of a witness become one string. The whole witness may be too long for one. */
+const partsAtOnce = 2_048
 
-const witnessOf = Effect.fnUntraced(function*(call: Call, at: SourceBlock): Effect.fn.Return<string, SourceFault> {
+/** geth lists the parts in another order each time. Sorted, they are the same bytes at every validator. */
+function* sortedList(name: string, unordered: typeof Unordered.Type | undefined): Generator<string> {
+  const parts = (unordered ?? []).toSorted()
+  yield `,"${name}":[`
+  for (let at = 0; at < parts.length; at += partsAtOnce) {
+    if (at > 0) yield ","
+    yield JSON.stringify(parts.slice(at, at + partsAtOnce)).slice(1, -1)
+  }
+  yield "]"
+}
+
+/** One block's entry in the file. */
+const witnessOf = Effect.fnUntraced(function*(call: Call, at: SourceBlock): Effect.fn.Return<Buffer, SourceFault> {
   const witness = yield* call(ExecutionWitness, "debug_executionWitness", [toHex(at.height)], witnessWithin)
-  const block = yield* call(HexBytes, "debug_getRawBlock", [at.hash])
-  const { codes, headers, keys, state } = witness
-  return JSON.stringify({ block, witness: { headers, codes: sorted(codes), state: sorted(state), keys: sorted(keys) } })
+  const block = yield* call(Schema.String, "debug_getRawBlock", [at.hash])
+  const start = `{"block":${JSON.stringify(block)},"witness":{"headers":${JSON.stringify(witness.headers ?? [])}`
+  const lists = (["codes", "state", "keys"] as const).flatMap((name) => [...sortedList(name, witness[name])])
+  return Buffer.concat([start, ...lists, "}}"].map((text) => Buffer.from(text)))
 })
+
+const affixes = { start: Buffer.from("["), middle: Buffer.from(","), end: Buffer.from("]") }
+
+/** A JSON list, of which only a few blocks are in memory at a time. */
+const witnessesBy = (call: Call): NonNullable<Source["witness"]> => {
+  const overlap = new Overlap({ most: 8, bytes: 32e6 })
+  const next = Effect.fnUntraced(function*(left: ReadonlyArray<SourceBlock>) {
+    const some = left.slice(0, overlap.width)
+    const entries = yield* Effect.forEach(some, (block) => witnessOf(call, block), { concurrency: "unbounded" }).pipe(
+      // A node that fails under the load would do so at each attempt of a long batch.
+      Effect.catchIf(() => some.length > 1, () => {
+        overlap.fail()
+        return Effect.succeed([])
+      })
+    )
+    for (const { length } of entries) overlap.succeed(length)
+    return [entries, entries.length < left.length ? Option.some(left.slice(entries.length)) : Option.none()] as const
+  })
+  return (blocks) => Stream.intersperseAffixes(Stream.paginate(blocks, next), affixes)
+}
 
 export const evmSource = (call: Call, { finality = "finalized" }: SourceRules): Source => ({
   finalHeight: Effect.gen(function*() {
@@ -53,15 +93,15 @@ export const evmSource = (call: Call, { finality = "finalized" }: SourceRules): 
   block: Effect.fnUntraced(function*(height) {
     const block = yield* call(EvmBlock, "eth_getBlockByNumber", [toHex(height), false])
     if (block === null) return yield* pruned(`the node lacks block ${height}`)
-    const { gasUsed, hash, parentHash, stateRoot, timestamp } = block
-    return { height, hash, parentHash, stateRoot, gas: BigInt(gasUsed), timestamp: BigInt(timestamp) }
+    return {
+      height,
+      hash: wordOf(block.hash),
+      parentHash: wordOf(block.parentHash),
+      stateRoot: wordOf(block.stateRoot),
+      gas: cappedGas(BigInt(block.gasUsed)),
+      timestamp: BigInt(block.timestamp)
+    }
   }),
 
-  // A JSON list, of which only one block is in memory at a time.
-  witness: (blocks) =>
-    Stream.fromIterable(blocks).pipe(
-      Stream.mapEffect((block) => witnessOf(call, block)),
-      Stream.intersperseAffixes({ start: "[", middle: ",", end: "]" }),
-      Stream.encodeText
-    )
+  witness: witnessesBy(call)
 })

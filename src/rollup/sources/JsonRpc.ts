@@ -1,13 +1,17 @@
 /**
  * Calls a chain's node by JSON-RPC, and decodes the answers.
  */
-import { Duration, Effect, Schema } from "effect"
+import { Duration, Effect, Schema, Stream } from "effect"
 import { HttpBody, HttpClient } from "effect/http"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { withoutKeysOf } from "../../platform/errors/MaskedUrl.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
+import { parseLargeJson } from "./LargeJson.ts"
 import { down, pruned, type SourceFault } from "./Source.ts"
+import { TimeLimits } from "./TimeLimits.ts"
 
+/** `within` is the time limit of a first attempt. */
 export type Call = <A, I>(
   result: Schema.Codec<A, I>,
   method: string,
@@ -15,32 +19,51 @@ export type Call = <A, I>(
   within?: Duration.Duration
 ) => Effect.Effect<A, SourceFault>
 
-const decodeAnswer = Schema.decodeEffect(Schema.fromJsonString(Schema.Union([
+const decodeAnswer = Schema.decodeUnknownEffect(Schema.Union([
   Schema.Struct({ error: Schema.Struct({ message: Schema.String, data: Schema.optionalKey(Schema.Unknown) }) }),
   Schema.Struct({ result: Schema.Unknown })
-])))
+]))
 
-/** Clients share no error code for data that they have deleted. */
-const deleted = /prun|missing trie node|historical state|lowest height|could not find results|not persisting/i
+/** Clients share no error code for data that they lack. */
+const lacking = /prun|missing trie node|historical state|lowest height|could not find results|not persisting|null round/i
 
-const resultOf = Effect.fnUntraced(function*(status: number, text: string): Effect.fn.Return<unknown, string> {
-  const answer = yield* Effect.mapError(decodeAnswer(text), () => `status ${status}, and no JSON-RPC: ${text}`)
+/** The node has closed an idle connection, or limits its requests. A witness needs hundreds in a row that succeed. */
+const passing = /ECONNRESET|EPIPE|socket hang up|status 429|too many|rate limit/i
+const pause = { first: "100 millis", longest: "2 seconds" } as const
+
+type Failure = { readonly reason: string }
+
+const resultOf = Effect.fnUntraced(function*(status: number, bytes: Buffer): Effect.fn.Return<unknown, Failure> {
+  const answer = yield* Effect.try(() => parseLargeJson(bytes)).pipe(
+    Effect.flatMap(decodeAnswer),
+    Effect.mapError(() => ({ reason: `status ${status}, and no JSON-RPC: ${bytes.toString("utf8", 0, 10_000)}` }))
+  )
   if ("result" in answer) return answer.result
   const { data, message } = answer.error
-  return yield* Effect.fail(typeof data === "string" ? `${message}: ${data}` : message)
+  const reason = typeof data === "string" ? `${message}: ${data}` : message
+  return yield* Effect.fail({ reason: status === 429 ? `status 429: ${reason}` : reason })
 })
 
 /** The reasons leave the URL out, because a validator passes them on to strangers. */
-export const jsonRpc = (url: string): Effect.Effect<Call, never, HttpClient.HttpClient> =>
-  Effect.map(HttpClient.HttpClient, (client): Call => (result, method, params, within = Duration.seconds(15)) =>
-    Effect.gen(function*() {
-      const response = yield* client.post(url, { body: HttpBody.jsonUnsafe({ jsonrpc: "2.0", id: 1, method, params }) })
-      const json = yield* resultOf(response.status, yield* response.text)
-      return yield* Effect.mapError(Schema.decodeUnknownEffect(result)(json), ({ message }) => `a wrong answer: ${message}`)
-    }).pipe(
-      Effect.timeoutOrElse({ duration: within, orElse: () => Effect.fail(`no answer in ${Duration.format(within)}`) }),
-      Effect.mapError((error) => {
-        const reason = excerpt(withoutKeysOf(url, typeof error === "string" ? error : innermostReason(error)))
-        return (deleted.test(reason) ? pruned : down)(`${method} failed: ${reason}`)
+export const jsonRpc = Effect.fnUntraced(function*(url: string): Effect.fn.Return<Call, never, HttpClient.HttpClient> {
+  const client = yield* HttpClient.HttpClient
+  const limits = new TimeLimits()
+  const broken = Effect.mapError((error: unknown): Failure => ({ reason: innermostReason(error) }))
+  const post = Effect.fnUntraced(function*(request: string): Effect.fn.Return<unknown, Failure> {
+    const { status, stream } = yield* broken(client.post(url, { body: HttpBody.text(request, "application/json") }))
+    return yield* resultOf(status, Buffer.concat(yield* broken(Stream.runCollect(stream))))
+  })
+  return (result, method, params, within = Duration.seconds(15)) => {
+    const request = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params })
+    const decode = Schema.decodeUnknownEffect(result)
+    return limits.within(request, within, post(request)).pipe(
+      Effect.mapError(({ reason }) => down(excerpt(withoutKeysOf(url, reason)))),
+      retry({ what: `ask the chain's node for ${method}`, pause, times: 5, while: ({ reason }) => passing.test(reason) }),
+      Effect.flatMap((json) => Effect.mapError(decode(json), ({ message }) => ({ reason: `a wrong answer: ${message}` }))),
+      Effect.mapError((failure) => {
+        const reason = excerpt(withoutKeysOf(url, failure.reason))
+        return (lacking.test(reason) ? pruned : down)(`${method} failed: ${reason}`)
       })
-    ))
+    )
+  }
+})

@@ -6,7 +6,7 @@ import type { SourceBlock } from "../../domain/source/SourceChain.ts"
 
 /** The node does not give the next final block. `code` is the alarm that says so. */
 export class SourceFault extends Schema.TaggedError<SourceFault>()("SourceFault", {
-  code: Schema.Literals(["SourceDown", "SourceBehind", "SourcePruned", "SourceForked"]),
+  code: Schema.Literals(["SourceDown", "SourceBehind", "SourcePruned", "SourceForked", "SourceRestarted"]),
   reason: Schema.String
 }) {
   override get message(): string {
@@ -18,12 +18,18 @@ export const down = (reason: string): SourceFault => new SourceFault({ code: "So
 export const behind = (reason: string): SourceFault => new SourceFault({ code: "SourceBehind", reason })
 export const pruned = (reason: string): SourceFault => new SourceFault({ code: "SourcePruned", reason })
 export const forked = (reason: string): SourceFault => new SourceFault({ code: "SourceForked", reason })
+export const restarted = (first: number): SourceFault => new SourceFault({ code: "SourceRestarted", reason: `its block ${first} has no parent` })
+
+/** Whether the node will never give the block. */
+export const isGone = ({ code }: SourceFault): boolean => code === "SourcePruned" || code === "SourceRestarted"
 
 export interface Source {
   /** The height of the newest final block. */
   readonly finalHeight: Effect.Effect<number, SourceFault>
   /** A block that is not above the final height. */
   readonly block: (height: number) => Effect.Effect<SourceBlock, SourceFault>
+  /** The same without its gas, where that saves the node work. */
+  readonly header?: (height: number) => Effect.Effect<Omit<SourceBlock, "gas">, SourceFault>
   /** What a prover needs to execute these consecutive blocks. Without it, provers get only the heights. */
   readonly witness?: (blocks: ReadonlyArray<SourceBlock>) => Stream.Stream<Uint8Array, SourceFault>
 }

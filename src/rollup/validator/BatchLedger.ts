@@ -7,8 +7,10 @@ import { BlockNumber } from "../../domain/Amount.ts"
 import type { Header } from "../../domain/Block.ts"
 import { BlockWitness } from "../../domain/BlockWitness.ts"
 import { type ChainOptions, streamChain } from "../ledger/ChainStream.ts"
-import type { WitnessFolder } from "../ledger/WitnessFolder.ts"
+import { plainBytes } from "../ledger/LedgerServer.ts"
+import type { BatchMaker } from "./BatchMaker.ts"
 import type { BatchStore } from "./BatchStore.ts"
+import type { WitnessStore } from "./WitnessStore.ts"
 
 type Refusal = { readonly message: string }
 
@@ -16,8 +18,9 @@ export interface LedgerParts {
   readonly genesis: Header
   readonly kind: string
   readonly store: BatchStore
+  readonly maker: Pick<BatchMaker, "dropped">
   /** Undefined if the source has no witness files. */
-  readonly folder: WitnessFolder | undefined
+  readonly witnesses: WitnessStore | undefined
 }
 
 const refuse = (message: string): Effect.Effect<never, Refusal> => Effect.fail({ message })
@@ -39,21 +42,23 @@ const streamOf = <A>(from: number, chain: Omit<ChainOptions<A, Refusal>, "replac
 }
 
 const witnessOf = Effect.fnUntraced(function*(
-  { folder, kind, store }: LedgerParts,
+  { kind, maker, store, witnesses }: LedgerParts,
   number: number
 ): Effect.fn.Return<BlockWitness, Refusal> {
   if (number === 0) return yield* refuse("the genesis block is not proven")
   yield* checkServed(store, number - 1)
+  // Dropped blocks may be valid. If they were proven, no revert could take them back.
+  if (number >= (maker.dropped ?? Infinity)) return yield* refuse(`the chain's node has dropped batch ${maker.dropped}`)
   const [parent, batch] = yield* store.at(number - 1, number)
   if (parent === undefined || batch === undefined) return yield* refuse(`the newest batch is ${store.standing.newest.header.number}`)
-  const file = yield* store.fileOf(batch)
-  if (file === undefined && folder !== undefined) return yield* refuse("the chain's node has not given its witness")
-  const data = { source: kind, from: parent.height + 1, to: batch.height }
-  return new BlockWitness({ parent: parent.header, header: batch.header, data, ...file?.size ? { file } : {} })
+  const file = yield* store.fileOf(number)
+  if (file === undefined && witnesses !== undefined) return yield* refuse("the chain's node has not given its witness")
+  const data = { source: kind, from: batch.from ?? parent.height + 1, to: batch.height }
+  return new BlockWitness({ parent: parent.header, header: batch.header, data, ...file?.size ? { file: { size: file.size, sha256: file.sha256 } } : {} })
 })
 
 export const batchLedger = (parts: LedgerParts): LedgerSource["Service"] => {
-  const { folder, genesis, store } = parts
+  const { genesis, store, witnesses } = parts
   return LedgerSource.of({
     genesis: Effect.succeed(genesis),
     blocks: (from) =>
@@ -63,7 +68,9 @@ export const batchLedger = (parts: LedgerParts): LedgerSource["Service"] => {
         numberOf: ({ header }) => header.number
       }).pipe(Stream.map(({ header }) => header)),
     witness: (number) => Effect.mapError(witnessOf(parts, number), unavailable(number)),
-    ...folder && { witnessFile: folder.read },
+    ...witnesses && {
+      witnessFile: (number) => Stream.unwrap(Effect.map(witnesses.open(number), (file) => plainBytes(number, file)))
+    },
     checkpoints: (after) =>
       streamOf(after + 1, {
         reached: store.registered,

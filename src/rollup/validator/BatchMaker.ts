@@ -1,69 +1,76 @@
 /**
  * Keeps a validator's batches in step with its node of the chain.
  *
- * Final blocks should never change, but nodes have faults. A validator that believed its database
- * for ever would stay on a fork after its node has left it. One that always believed its node would
- * drop good batches. So after each sign of a fork, the maker computes the batches again from the
- * last one that L1 has confirmed, and {@link mayReplace} decides about a difference.
+ * Final blocks should never change, but nodes have faults, and chains roll back. So L1 outranks the
+ * node, and the node outranks the database. When the node has other blocks than a stored batch, the
+ * validator offers nothing, and then:
+ *
+ * | the batch is       | it gives way                                                                   |
+ * | ------------------ | ------------------------------------------------------------------------------ |
+ * | not on L1          | after 30 seconds. If a late certificate brings it to L1, the store restores it |
+ * | under a checkpoint | after L1 has reverted that checkpoint, and has finalized the revert            |
+ * | settled            | never. The operators name a {@link Restart}                                    |
  */
-import { Duration, Effect, Result, SubscriptionRef } from "effect"
+import { Duration, Effect, Result } from "effect"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
+import type { Rollup } from "../../chains/l1/RollupView.ts"
 import type { Condition, ConditionCode } from "../../domain/Condition.ts"
 import { type Batch, type BatchRules, closeBatch, offerBlock, type OpenBatch } from "../../domain/source/Batch.ts"
+import { inSeconds, type Restart, type SourceBlock } from "../../domain/source/SourceChain.ts"
 import { describeError } from "../../platform/errors/InnermostReason.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
-import { behind, forked, type Source, type SourceFault } from "../sources/Source.ts"
+import { headOf } from "../Head.ts"
+import { behind, forked, isGone, type Source, type SourceFault } from "../sources/Source.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
+import { BlockReader } from "./BlockReader.ts"
 import type { FinalSignal } from "./FinalSignal.ts"
+import type { L1Follower } from "./L1Follower.ts"
+import { compareWithNode, firstDropped } from "./NodeCheck.ts"
+import { keptBatches } from "./PeerCopy.ts"
 
 type Fault = SourceFault | StoreFault | L1Unavailable
+type Step<A = void, E = Fault> = Effect.fn.Return<A, E>
 
 export interface MakerParts {
   readonly rules: BatchRules & { readonly checkpointInterval: number }
   readonly source: Source
   readonly store: BatchStore
   readonly signal: FinalSignal
-  readonly highestSigned: Effect.Effect<number, StoreFault>
+  readonly follower: L1Follower
+  readonly restart: Restart | undefined
   /** Tries to copy the batches up to L1's head from other validators. */
-  readonly copyFromPeers: Effect.Effect<void, StoreFault>
+  readonly copyFromPeers: (rollup: Rollup) => Effect.Effect<void, StoreFault>
 }
 
-/** How long L1 gets to confirm a batch, or to decide between two, in milliseconds. */
-const patience = Duration.toMillis("5 minutes")
-
-/** The node's blocks give another batch than the stored one, which L1 has not confirmed. */
-interface Dispute {
-  readonly number: number
-  readonly isContradicted: boolean
-  /** The numbers of L1's newest checkpoint, and of the highest one that this validator has signed. */
-  readonly head: number
-  readonly signed: number
-  readonly lasted: number
+/** In milliseconds. */
+const times = {
+  /** Between two comparisons with the node. A rollback need not bring a new block that would show it. */
+  comparison: 2_000,
+  /** How long a node must insist on other blocks. */
+  dispute: 30_000,
+  /** How long L1 gets to confirm a batch, and the node to agree with L1. */
+  patience: 300_000
 }
 
-/**
- * A signed batch gives way only to L1, because its certificate may be on its way there. An unsigned
- * one also gives way to a node that insists: L1 cannot decide while a quorum needs this validator.
- */
-const mayReplace = ({ head, isContradicted, lasted, number, signed }: Dispute): boolean =>
-  isContradicted || head >= Math.max(number, signed) || (signed < number && lasted >= patience)
-
-const conditionOf = (fault: Fault): Condition =>
-  fault._tag === "SourceFault"
-    ? { _tag: fault.code, reason: fault.reason }
-    : { _tag: "StepFailing", step: "make the next batch", failure: describeError(fault) }
+export const makingBatches = "make the next batch"
 
 /** Each condition has a source of its own, because each ends with another success. */
 const see = (condition: Condition): Effect.Effect<void> => {
-  return observeIfWatched(`batches: ${condition._tag}`, condition, { isSample: true })
+  // The next attempt at a node that is down may take minutes, and the alarm must not wait for it.
+  return observeIfWatched(`batches: ${condition._tag}`, condition, { isSample: condition._tag !== "SourceDown" })
 }
 
 const isOver = (...codes: ReadonlyArray<ConditionCode>): Effect.Effect<void> =>
   Effect.forEach(codes, (code) => observeIfWatched(`batches: ${code}`, undefined), { discard: true })
 
 export class BatchMaker {
+  /** Whether the node had the newest batch when it last answered. */
+  isInStep = false
+  /** The first stored batch whose blocks the node has replaced. */
+  dropped: number | undefined
   readonly #parts: MakerParts
+  readonly #reader: BlockReader
   /** The batch that the next one continues. While stored batches are computed again, it is not the newest. */
   #parent: Batch
   #open: OpenBatch | undefined
@@ -71,27 +78,56 @@ export class BatchMaker {
   #checkUpTo = 0
   #finalHeight = 0
   #highestRead = 0
+  #comparedAt = -Infinity
   #disputedSince: number | undefined
+  #contradictedSince: number | undefined
   #lastConfirmed = { number: -1, at: 0 }
 
   constructor(parts: MakerParts) {
     this.#parts = parts
+    this.#reader = new BlockReader(parts.source)
     this.#parent = parts.store.standing.newest
   }
 
-  readonly run = Effect.fnUntraced(function*(this: BatchMaker): Effect.fn.Return<never, StoreFault> {
-    const pause = Math.min(Duration.toMillis(this.#parts.rules.blockTime) / 2, 1_000)
-    this.#goOnFrom(this.#parts.store.standing.newest)
+  readonly run = Effect.fnUntraced(function*(this: BatchMaker): Step<never, StoreFault> {
+    const { follower, rules } = this.#parts
+    const pause = Math.min(Duration.toMillis(rules.blockTime) / 2, 1_000)
+    yield* this.#begin(yield* follower.present)
     while (true) {
-      const step = yield* Effect.result(this.#step())
+      const step = yield* Effect.result(this.#step(yield* follower.present))
       if (Result.isFailure(step)) yield* Effect.andThen(this.#recover(step.failure), Effect.sleep("2 seconds"))
       else if (step.success === "waiting") yield* Effect.sleep(Math.max(pause, 250))
     }
   })
 
-  get #head(): number {
-    return SubscriptionRef.getUnsafe(this.#parts.store.registered).number
+  /** Fails unless the node has a batch's blocks at this moment. The newest batch stands for one that it cannot know. */
+  readonly confirm = Effect.fnUntraced(function*(this: BatchMaker, batch: Batch): Step<void, SourceFault> {
+    const { source, store } = this.#parts
+    const final = yield* source.finalHeight
+    const own = batch.header.number < this.#restartedAt ? "no longer" : yield* compareWithNode(source, final, batch)
+    const verdict = own === "no longer" ? yield* compareWithNode(source, final, store.standing.newest) : own
+    if (verdict === "other") return yield* forked(`its node has another block ${batch.height}`)
+    if (verdict !== "same") return yield* behind(`its node lacks block ${batch.height}`)
+  })
+
+  /** Batches before this number are of the chain before its restart, so the node is not asked about them. */
+  get #restartedAt(): number {
+    const { restart, store: { standing: { contradicted = Infinity, newest } } } = this.#parts
+    return restart !== undefined && restart.batch <= Math.min(newest.header.number + 1, contradicted) ? restart.batch : 0
   }
+
+  readonly #begin = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step<void, StoreFault> {
+    const { copyFromPeers, restart, store } = this.#parts
+    // It would take hours to compute a long history that no prover asks for.
+    if (rollup.behind.number > store.standing.newest.header.number + keptBatches) yield* copyFromPeers(rollup)
+    this.#goOnFrom(store.standing.newest)
+    if (restart === undefined) return
+    const [stored] = yield* store.at(restart.batch)
+    if (stored === undefined || stored.from === restart.height) return
+    const fixed = yield* this.#lastFixed(rollup)
+    if (fixed.header.number < restart.batch) return this.#goOnFrom(fixed)
+    yield* Effect.logWarning(`--restart-at has no effect, because L1 has another batch ${restart.batch}. Name a later one`)
+  })
 
   #goOnFrom(parent: Batch, checkUpTo = this.#checkUpTo): void {
     this.#parent = parent
@@ -99,92 +135,175 @@ export class BatchMaker {
     this.#checkUpTo = checkUpTo
   }
 
+  /** The newest batch that the node cannot replace. After a revert, the settled batch may be beyond L1's head. */
+  readonly #lastFixed = Effect.fnUntraced(function*(this: BatchMaker, { tip }: Rollup): Step<Batch, StoreFault> {
+    const { store } = this.#parts
+    const beforeRestart = this.#restartedAt - 1
+    const candidates = yield* store.at(tip.number, beforeRestart)
+    const fixed = candidates.findLast(({ header }) => header.hash === tip.hash || header.number === beforeRestart)
+    const { confirmed } = store.standing
+    return fixed !== undefined && fixed.header.number > confirmed.header.number ? fixed : confirmed
+  })
+
   /** Reads one block. */
-  readonly #step = Effect.fnUntraced(function*(this: BatchMaker): Effect.fn.Return<"read" | "waiting", Fault> {
-    const { rules, signal, source, store } = this.#parts
+  readonly #step = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step<"read" | "waiting"> {
+    const { restart, rules, signal, store } = this.#parts
     const { contradicted = Infinity } = store.standing
     if (this.#parent.header.number >= contradicted) return yield* forked(`L1 has a checkpoint of another batch ${contradicted}`)
-    this.#doubtIfUnconfirmed(yield* uptime)
+    yield* this.#doubtIfUnconfirmed(rollup)
 
     const parent = this.#parent
-    const { hash, height } = this.#open?.last ?? { hash: parent.header.transactionsRoot, height: parent.height }
-    if (height >= this.#finalHeight) this.#finalHeight = yield* source.finalHeight
-    if (height >= this.#finalHeight) return yield* Effect.as(this.#wait(), "waiting" as const)
-    const block = yield* source.block(height + 1)
+    const from = restart?.batch === parent.header.number + 1 ? restart.height : undefined
+    const block = yield* from === undefined ? this.#nextBlock() : this.#firstBlock(from)
     yield* isOver("SourceDown")
+    if (block === undefined) return yield* Effect.as(this.#wait(rollup), "waiting" as const)
     if (block.height > this.#highestRead) yield* isOver("SourceIdle")
     this.#highestRead = Math.max(this.#highestRead, block.height)
-    if (block.parentHash !== hash) return yield* forked(`its block ${block.height} does not continue ${hash}`)
 
     const open = offerBlock(rules, parent.header, this.#open, block)
-    if (!open.isComplete) this.#open = open
-    else yield* this.#keep(closeBatch(rules, parent, open, yield* signal.multiplier(parent.header, open.last.timestamp)))
+    if (open.isComplete || from !== undefined) {
+      const batch = closeBatch(rules, parent, open, yield* signal.multiplier(parent.header, open.last.timestamp))
+      yield* this.#keep(from === undefined ? batch : { ...batch, from })
+    } else this.#open = open
     return "read"
   })
 
-  /** A node that told a wrong state for a while leaves no trace in later blocks. Only the missing quorum shows it. */
-  #doubtIfUnconfirmed(now: number): void {
-    const { confirmed, newest } = this.#parts.store.standing
-    const { number } = confirmed.header
-    const isSame = number === this.#lastConfirmed.number
-    if (isSame && now < this.#lastConfirmed.at + patience) return
-    this.#lastConfirmed = { number, at: now }
-    const due = number + this.#parts.rules.checkpointInterval
-    if (isSame && due <= newest.header.number && this.#parent.header.hash === newest.header.hash) this.#goOnFrom(confirmed, due)
+  readonly #firstBlock = Effect.fnUntraced(function*(this: BatchMaker, height: number): Step<SourceBlock> {
+    const { source } = this.#parts
+    const final = yield* source.finalHeight
+    if (final < height) return yield* behind(`its final block is ${final}, and --restart-at names block ${height}`)
+    return inSeconds(yield* source.block(height))
+  })
+
+  readonly #nextBlock = Effect.fnUntraced(function*(this: BatchMaker): Step<SourceBlock | undefined> {
+    const { source, store } = this.#parts
+    const parent = this.#parent
+    const last = this.#open?.last ?? { hash: parent.header.transactionsRoot, height: parent.height }
+    const isDue = (yield* uptime) >= this.#comparedAt + times.comparison
+    if (isDue || last.height >= this.#finalHeight) this.#finalHeight = yield* source.finalHeight
+    if (isDue) {
+      const verdict = yield* compareWithNode(source, this.#finalHeight, parent)
+      if (verdict === "other") return yield* forked(`it has other blocks than batch ${parent.header.number}`)
+      if (verdict === "same" && parent.header.hash === store.standing.newest.header.hash) this.#agree()
+      this.#comparedAt = yield* uptime
+    }
+    return last.height < this.#finalHeight ? yield* this.#reader.after(last, this.#finalHeight) : undefined
+  })
+
+  #agree(): void {
+    this.isInStep = true
+    this.dropped = undefined
+    this.#disputedSince = undefined
   }
 
-  #wait(): Effect.Effect<void, SourceFault> {
+  /** A node that told a wrong state for a while leaves no trace in later blocks. Only the missing quorum shows it. */
+  readonly #doubtIfUnconfirmed = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step {
+    const { rules, signal, store: { standing: { confirmed, newest } } } = this.#parts
+    const { number } = confirmed.header
+    const now = yield* uptime
+    const isSame = number === this.#lastConfirmed.number
+    if (isSame && now < this.#lastConfirmed.at + times.patience) return
+    this.#lastConfirmed = { number, at: now }
+    const isDue = number + rules.checkpointInterval <= newest.header.number
+    if (!isSame || !isDue || this.#parent.header.hash !== newest.header.hash) return
+    const fixed = yield* this.#lastFixed(rollup)
+    this.#reader.forget()
+    signal.forget()
+    // If the next checkpoint's number is taken, the validators sign a later one.
+    this.#goOnFrom(fixed, fixed.header.number + 2 * rules.checkpointInterval)
+  })
+
+  #wait(rollup: Rollup): Effect.Effect<void, SourceFault> {
     const { header, height } = this.#parts.store.standing.newest
     const has = `its final block is ${this.#finalHeight}`
     if (this.#finalHeight < height) return Effect.fail(behind(`${has}, and this validator has had block ${height}`))
-    if (header.number < this.#head) return Effect.fail(behind(`${has}, and L1 has a checkpoint of later blocks`))
-    return Effect.andThen(this.#endAlarms(), see({ _tag: "SourceIdle", height: this.#finalHeight }))
+    if (header.number < headOf(rollup).number) return Effect.fail(behind(`${has}, and L1 has a checkpoint of later blocks`))
+    const ended = this.#parent.header.hash === header.hash ? this.#endAlarms(rollup) : Effect.void
+    return Effect.andThen(ended, see({ _tag: "SourceIdle", height: this.#finalHeight }))
   }
 
-  readonly #keep = Effect.fnUntraced(function*(this: BatchMaker, batch: Batch): Effect.fn.Return<void, Fault> {
-    const { store } = this.#parts
+  readonly #keep = Effect.fnUntraced(function*(this: BatchMaker, batch: Batch): Step {
+    const { follower, store } = this.#parts
     const { hash, number } = batch.header
     const [stored] = yield* store.at(number)
     if (stored?.header.hash === hash) return this.#goOnFrom(number < this.#checkUpTo ? batch : store.standing.newest)
-    if (stored !== undefined) yield* this.#dispute(number)
+    const rollup = yield* follower.present
+    if (stored !== undefined) yield* this.#dispute(rollup, number)
     yield* store.put([batch])
-    yield* Effect.logInfo(`batch ${number} has the blocks ${this.#parent.height + 1} to ${batch.height}`)
+    yield* Effect.logInfo(`batch ${number} has the blocks ${batch.from ?? this.#parent.height + 1} to ${batch.height}`)
     this.#goOnFrom(batch)
-    yield* this.#endAlarms()
+    this.#agree()
+    yield* this.#endAlarms(rollup)
   })
 
   /** Fails unless the stored batch may be replaced. */
-  readonly #dispute = Effect.fnUntraced(function*(this: BatchMaker, number: number): Effect.fn.Return<void, Fault> {
-    const [now, signed] = [yield* uptime, yield* this.#parts.highestSigned]
-    const { confirmed, contradicted } = this.#parts.store.standing
-    const lasted = now - (this.#disputedSince ??= now)
-    const dispute = { number, isContradicted: contradicted !== undefined, head: this.#head, signed, lasted }
-    if (number <= confirmed.header.number || !mayReplace(dispute)) {
-      return yield* forked(`its blocks give another batch ${number} than this validator has ${signed < number ? "stored" : "signed"}`)
+  readonly #dispute = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup, number: number): Step {
+    const { follower, store } = this.#parts
+    const now = yield* uptime
+    const reason = `its blocks give another batch ${number} than this validator has stored`
+    this.#disputedSince ??= now
+    if (number <= (yield* this.#lastFixed(rollup)).header.number) return yield* forked(reason)
+    if (store.standing.contradicted === undefined && headOf(rollup).number < number) {
+      if (follower.finalGeneration < rollup.generation) return yield* forked(`${reason}, and L1's revert is not final yet`)
+      if (now < this.#disputedSince + times.dispute) return yield* forked(reason)
     }
     yield* Effect.logWarning(`the node's blocks replace the batches from ${number} on, which L1 has not confirmed`)
   })
 
-  #endAlarms(): Effect.Effect<void> {
-    this.#disputedSince = undefined
+  #endAlarms(rollup: Rollup): Effect.Effect<void> {
     // A node that is always a minute late makes batches, too.
-    const caughtUp = this.#parent.header.number < this.#head ? Effect.void : isOver("SourceBehind")
-    return Effect.andThen(isOver("StepFailing", "SourceDown", "SourceForked", "SourcePruned"), caughtUp)
+    const caughtUp = this.#parent.header.number < headOf(rollup).number ? Effect.void : isOver("SourceBehind")
+    return Effect.andThen(isOver("StepFailing", "SourceForked", "SourcePruned", "SourceRestarted"), caughtUp)
   }
 
-  readonly #recover = Effect.fnUntraced(function*(this: BatchMaker, fault: Fault): Effect.fn.Return<void, StoreFault> {
-    const { copyFromPeers, signal, store } = this.#parts
+  readonly #recover = Effect.fnUntraced(function*(this: BatchMaker, fault: Fault): Step<void, StoreFault> {
+    const { copyFromPeers, follower, store } = this.#parts
     const code = fault._tag === "SourceFault" ? fault.code : undefined
-    yield* see(conditionOf(fault))
+    if (code === "SourceForked" || code === "SourceBehind" || code === "SourceRestarted") this.isInStep = false
     if (code !== "SourceDown") yield* isOver("SourceDown")
-    // The node may have been started again with fewer blocks.
-    this.#finalHeight = 0
-    if (code === "SourceForked") {
-      signal.forget()
-      this.#goOnFrom(store.standing.confirmed, Infinity)
-    } else if (code === "SourcePruned" || (fault._tag === "L1Unavailable" && fault.historyMissing === true)) {
-      yield* copyFromPeers
+    this.#comparedAt = -Infinity
+    this.#reader.forget()
+    const rollup = yield* follower.present
+    if (yield* store.restoreRegistered()) this.#goOnFrom(store.standing.newest)
+
+    if (fault._tag !== "SourceFault") yield* see({ _tag: "StepFailing", step: makingBatches, failure: describeError(fault) })
+    else if (fault.code === "SourceForked") yield* this.#findFork(rollup, fault.reason)
+    else yield* see({ _tag: fault.code, reason: fault.reason })
+
+    if (fault._tag === "SourceFault" ? isGone(fault) : fault._tag === "L1Unavailable" && fault.historyMissing) {
+      yield* copyFromPeers(rollup)
       this.#goOnFrom(store.standing.newest)
     }
+  })
+
+  /** Says where the node has left the stored batches, and goes back to compute them again from there. */
+  readonly #findFork = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup, sign: string): Step<void, StoreFault> {
+    const { signal, source, store } = this.#parts
+    const search = firstDropped(source, store, Math.max(rollup.tip.number, this.#restartedAt))
+    this.dropped = yield* Effect.catchTag(search, "SourceFault", () => Effect.succeed(this.dropped))
+    const first = Math.min(this.dropped ?? Infinity, store.standing.contradicted ?? Infinity)
+    const where = first <= rollup.tip.number ? "has settled" : "has a checkpoint of"
+    const isOnL1 = first <= Math.max(rollup.tip.number, headOf(rollup).number)
+    const reason = isOnL1 ? `it contradicts batch ${first}, which L1 ${where}` : sign
+    yield* see({ _tag: "SourceForked", reason })
+
+    yield* this.#copyIfLost(rollup)
+    signal.forget()
+    const fixed = yield* this.#lastFixed(rollup)
+    // The batch before a dropped one may have ended because a dropped block did not fit in.
+    const [sound] = this.dropped === undefined || isOnL1 ? [] : yield* store.at(this.dropped - 2)
+    this.#goOnFrom(sound !== undefined && sound.header.number > fixed.header.number ? sound : fixed, Infinity)
+  })
+
+  /** After a rollback or a restart, L1 may have batches that no node's blocks give any more. */
+  readonly #copyIfLost = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step<void, StoreFault> {
+    const { copyFromPeers, restart, store } = this.#parts
+    const now = yield* uptime
+    const lacksHead = store.standing.confirmed.header.number < headOf(rollup).number
+    this.#contradictedSince = lacksHead ? this.#contradictedSince ?? now : undefined
+    const isBeforeRestart = store.standing.confirmed.header.number < (restart?.batch ?? 0)
+    if (!isBeforeRestart && now < (this.#contradictedSince ?? now) + times.patience) return
+    this.#contradictedSince = undefined
+    yield* copyFromPeers(rollup)
   })
 }

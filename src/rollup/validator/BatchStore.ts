@@ -3,22 +3,22 @@
  */
 import { Effect, Schema, Semaphore, SubscriptionRef } from "effect"
 import { SqlClient, type SqlError } from "effect/sql"
-import { WitnessFileRef } from "../../domain/BlockWitness.ts"
 import { CertifiedCheckpoint, type Checkpoint } from "../../domain/Checkpoint.ts"
 import { Batch } from "../../domain/source/Batch.ts"
 import { changedTerms } from "../deploy/SourceTerms.ts"
 import type { Reached } from "../ledger/ChainStream.ts"
 import { damaged, type LedgerDamaged, LedgerMismatch } from "../ledger/LedgerTables.ts"
+import { StoredWitness } from "../ledger/WitnessFolder.ts"
 
 export type StoreFault = SqlError.SqlError | LedgerDamaged
 type Stored<A> = Effect.Effect<A, StoreFault>
-type Certified = Pick<CertifiedCheckpoint, "certificate" | "checkpoint">
+export type Certified = Pick<CertifiedCheckpoint, "certificate" | "checkpoint">
 type Rows = Effect.Effect<ReadonlyArray<{ readonly json: string }>, SqlError.SqlError>
 
 export interface Standing {
   readonly oldest: number
   readonly newest: Batch
-  /** The newest batch that L1 has had a checkpoint of. Not even a revert changes it, or a batch before it. */
+  /** The newest batch that L1 has a live checkpoint of. */
   readonly confirmed: Batch
   /** The first number for which a live checkpoint has another batch. */
   readonly contradicted: number | undefined
@@ -36,15 +36,23 @@ const column = <A, I>(schema: Schema.Codec<A, I>) => {
 }
 const batches = column(Batch)
 const checkpoints = column(CertifiedCheckpoint)
-const files = column(WitnessFileRef)
+const files = column(StoredWitness)
 const terms = column(Schema.Record(Schema.String, Schema.String))
 
 const tables = [
   "TABLE IF NOT EXISTS terms (json TEXT NOT NULL)",
   "TABLE IF NOT EXISTS batch (number INTEGER PRIMARY KEY, hash TEXT NOT NULL, json TEXT NOT NULL, file TEXT)",
   "TABLE IF NOT EXISTS checkpoint (id TEXT PRIMARY KEY, number INTEGER, hash TEXT, json TEXT, live INTEGER)",
+  "TABLE IF NOT EXISTS replaced (hash TEXT PRIMARY KEY, json TEXT NOT NULL)",
+  "TABLE IF NOT EXISTS last_signed (signatory TEXT PRIMARY KEY, number INTEGER)",
   "INDEX IF NOT EXISTS checkpoint_number ON checkpoint (number)"
 ]
+
+/** Extends a table of an earlier release. */
+export const addColumn = (sql: SqlClient.SqlClient, table: string, name: string, type: string): Stored<unknown> =>
+  Effect.flatMap(sql`SELECT 1 FROM pragma_table_info(${table}) WHERE name = ${name}`, (found): Stored<unknown> => {
+    return found.length > 0 ? Effect.void : sql.unsafe(`ALTER TABLE ${table} ADD COLUMN ${name} ${type}`)
+  })
 
 const pageSize = 64
 
@@ -74,6 +82,8 @@ export class BatchStore {
     const sql = yield* SqlClient.SqlClient
     const store = new BatchStore(sql, genesis)
     yield* Effect.forEach(tables, (table) => sql.unsafe(`CREATE ${table}`))
+    // An earlier release would serve a compressed file as plain bytes, so it must not find one in `file`.
+    yield* addColumn(sql, "batch", "gzip_file", "TEXT")
     const [known] = yield* terms.read(sql`SELECT json FROM terms`)
     const differences = changedTerms(known ?? given, given)
     if (differences.length > 0) return yield* new LedgerMismatch({ differences })
@@ -100,6 +110,7 @@ export class BatchStore {
     const first = chain[0].header.number
     const write = Effect.gen({ self: this }, function*() {
       const [parent] = yield* this.at(first - 1)
+      yield* sql`INSERT OR IGNORE INTO replaced SELECT hash, json FROM batch WHERE number >= ${first}`
       yield* sql`DELETE FROM batch WHERE number >= ${parent?.header.hash === chain[0].header.parentHash ? first : 0}`
       for (const batch of chain) {
         const { hash, number } = batch.header
@@ -109,19 +120,62 @@ export class BatchStore {
     return Effect.andThen(this.#change(write), advance(this.made, Math.max(first - 1, 0), first + chain.length - 1))
   }
 
-  fileOf({ header: { hash, number } }: Batch): Stored<WitnessFileRef | undefined> {
-    const rows: Rows = this.#sql`SELECT file AS json FROM batch WHERE number = ${number} AND hash = ${hash} AND file NOTNULL`
+  /** Takes back replaced batches of which L1 has got a checkpoint after all. Returns whether there were any. */
+  readonly restoreRegistered = Effect.fnUntraced(function*(this: BatchStore): Effect.fn.Return<boolean, StoreFault> {
+    const sql = this.#sql
+    const chain: Array<Batch> = []
+    let [batch] = yield* batches.read(sql`
+      SELECT r.json FROM checkpoint c CROSS JOIN replaced r ON r.hash = c.hash
+      WHERE c.live AND c.number > ${this.standing.confirmed.header.number} ORDER BY c.number DESC LIMIT 1`)
+    while (batch !== undefined) {
+      const { number, parentHash } = batch.header
+      const [parent] = yield* this.at(number - 1)
+      if (parent?.header.hash === parentHash) return yield* Effect.as(this.put([batch, ...chain.toReversed()]), true)
+      chain.push(batch)
+      batch = (yield* batches.read(sql`SELECT json FROM replaced WHERE hash = ${parentHash}`))[0]
+    }
+    return false
+  })
+
+  fileOf(number: number): Stored<StoredWitness | undefined> {
+    const rows: Rows = this.#sql`
+      SELECT ifnull(file, gzip_file) AS json FROM batch WHERE number = ${number} AND ifnull(file, gzip_file) NOTNULL`
     return Effect.map(files.read(rows), ([file]) => file)
   }
 
   /** Does nothing if the batch was replaced meanwhile. */
-  putFile({ header: { hash, number } }: Batch, file: WitnessFileRef): Stored<unknown> {
-    return this.#sql`UPDATE batch SET file = ${files.encode(file)} WHERE number = ${number} AND hash = ${hash}`
+  putFile({ header: { hash, number } }: Batch, file: StoredWitness): Stored<unknown> {
+    const json = files.encode(file)
+    return this.#sql`UPDATE batch SET file = NULL, gzip_file = ${json} WHERE number = ${number} AND hash = ${hash}`
+  }
+
+  forgetFile(number: number): Stored<unknown> {
+    return this.#sql`UPDATE batch SET file = NULL, gzip_file = NULL WHERE number = ${number}`
+  }
+
+  withFileAfter(after: number): Stored<ReadonlyArray<number>> {
+    return this.#numbersAfter(after, "NOTNULL")
   }
 
   withoutFileAfter(after: number): Stored<ReadonlyArray<number>> {
-    const rows = this.#sql<{ number: number }>`SELECT number FROM batch WHERE number > ${after} AND file ISNULL ORDER BY number`
+    return this.#numbersAfter(after, "ISNULL")
+  }
+
+  #numbersAfter(after: number, file: "ISNULL" | "NOTNULL"): Stored<ReadonlyArray<number>> {
+    const sql = this.#sql
+    const rows = sql<{ number: number }>`
+      SELECT number FROM batch WHERE number > ${after} AND ifnull(file, gzip_file) ${sql.literal(file)} ORDER BY number`
     return Effect.map(rows, (all) => all.map(({ number }) => number))
+  }
+
+  /** A second trace of a key's last signature, which shows it if the signing record alone is lost or restored. */
+  lastSigned(signatory: string): Stored<number | undefined> {
+    const rows = this.#sql<{ number: number | null }>`SELECT number FROM last_signed WHERE signatory = ${signatory}`
+    return Effect.map(rows, ([row]) => row?.number ?? undefined)
+  }
+
+  noteSigned(signatory: string, number: number | undefined): Stored<unknown> {
+    return this.#sql`INSERT OR REPLACE INTO last_signed VALUES (${signatory}, ${number ?? null})`
   }
 
   liveFrom(number: number): Stored<ReadonlyArray<CertifiedCheckpoint>> {
@@ -173,10 +227,10 @@ export class BatchStore {
     const [oldest] = yield* batches.read(sql`SELECT json FROM batch ORDER BY number LIMIT 1`)
     const [newest] = yield* batches.read(sql`SELECT json FROM batch ORDER BY number DESC LIMIT 1`)
     if (oldest === undefined || newest === undefined) return yield* damaged("it has no batch")
-    const both = sql`checkpoint c CROSS JOIN batch b ON b.number = c.number WHERE c.number <= ${newest.header.number}`
+    const both = sql`checkpoint c CROSS JOIN batch b ON b.number = c.number WHERE c.live AND c.number <= ${newest.header.number}`
     const [confirmed = oldest] = yield* batches.read(sql`SELECT b.json FROM ${both} AND b.hash = c.hash ORDER BY c.number DESC LIMIT 1`)
     const [other] = yield* sql<{ number: number }>`
-      SELECT c.number FROM ${both} AND c.live AND c.number > ${confirmed.header.number} ORDER BY c.number LIMIT 1`
+      SELECT c.number FROM ${both} AND c.number > ${confirmed.header.number} ORDER BY c.number LIMIT 1`
     return { oldest: oldest.header.number, newest, confirmed, contradicted: other?.number }
   })
 }

@@ -11,12 +11,21 @@ import type { Rollup } from "../../chains/l1/RollupView.ts"
 import { askJson } from "../../chains/ledger/RemoteLedger.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { Batch } from "../../domain/source/Batch.ts"
+import type { Restart } from "../../domain/source/SourceChain.ts"
 import type { Source } from "../sources/Source.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import { headOf } from "../Head.ts"
+import { compareWithNode } from "./NodeCheck.ts"
 
 type Chain = readonly [Batch, ...ReadonlyArray<Batch>]
 type Refusal = { readonly reason: string }
+
+export interface CopyParts {
+  readonly peers: ReadonlyArray<string>
+  readonly source: Source
+  readonly store: BatchStore
+  readonly restart: Restart | undefined
+}
 
 /** Provers still ask for so many proven batches: for redundant proofs, and after L1's reorganisations. */
 export const keptBatches = 1_000
@@ -42,41 +51,48 @@ const download = Effect.fnUntraced(function*(
 
 const leadsTo = (batches: ReadonlyArray<Batch>, { blockHash, totals }: Checkpoint): batches is Chain => {
   let due = { hash: blockHash, ...totals, below: Infinity }
-  for (const { header, height, totals: { fees, gas } } of batches.toReversed()) {
+  for (const { from, header, height, totals: { fees, gas } } of batches.toReversed()) {
     if (header.hash !== due.hash || fees !== due.fees || gas !== due.gas || height >= due.below) return false
-    due = { hash: header.parentHash, fees: fees - header.proverFees, gas: gas - header.proverGasUsed, below: height }
+    // A chain that restarts may count its heights anew.
+    const below = from === undefined ? height : Infinity
+    due = { hash: header.parentHash, fees: fees - header.proverFees, gas: gas - header.proverGasUsed, below }
   }
   return batches.length > 0
 }
 
+const canGoOnFrom = Effect.fnUntraced(function*(source: Source, batch: Batch): Effect.fn.Return<boolean, Refusal> {
+  const verdict = yield* compareWithNode(source, yield* source.finalHeight, batch)
+  if (verdict !== "no longer") return verdict === "same"
+  return (yield* source.block(batch.height + 1)).parentHash === batch.header.transactionsRoot
+})
+
 const copyFrom = Effect.fnUntraced(function*(
   peer: string,
-  source: Source,
+  { restart, source }: CopyParts,
   first: number,
   head: Checkpoint
 ): Effect.fn.Return<Chain, Refusal, HttpClient.HttpClient> {
   // The last batch comes first, because it shows cheaply whether the node can go on from there.
   const last = yield* download(peer, head.number, head.number)
   if (!leadsTo(last, head)) return yield* Effect.fail({ reason: "it has another batch than L1" })
-  const [{ header, height }] = last
-  const hasNext = height < (yield* source.finalHeight)
-  const hash = hasNext ? (yield* source.block(height + 1)).parentHash : (yield* source.block(height)).hash
-  if (hash !== header.transactionsRoot) return yield* Effect.fail({ reason: `the node has another block ${height}` })
+  const isUsable = restart?.batch === head.number + 1 || (yield* canGoOnFrom(source, last[0]))
+  if (!isUsable) return yield* Effect.fail({ reason: `the node has another block ${last[0].height}` })
   const chain = [...yield* download(peer, first, head.number - 1), ...last]
   return leadsTo(chain, head) ? chain : yield* Effect.fail({ reason: "its batches do not lead to L1's checkpoint" })
 }, Effect.timeoutOrElse({ duration: "2 minutes", orElse: () => Effect.fail({ reason: "it is too slow" }) }))
 
 /** Does nothing if the store has L1's head, or no peer helps. */
 export const copyFromPeers = Effect.fnUntraced(function*(
-  { peers, source, store }: { readonly peers: ReadonlyArray<string>; readonly source: Source; readonly store: BatchStore },
+  parts: CopyParts,
   rollup: Pick<Rollup, "behind" | "beyond">
 ): Effect.fn.Return<void, StoreFault, HttpClient.HttpClient> {
+  const { peers, store } = parts
   const head = headOf(rollup)
   const first = Math.max(store.standing.confirmed.header.number + 1, rollup.behind.number - keptBatches)
   if (first > head.number) return
   for (const peer of peers) {
     const { host } = new URL(peer)
-    const copy = yield* Effect.result(copyFrom(peer, source, first, head))
+    const copy = yield* Effect.result(copyFrom(peer, parts, first, head))
     if (Result.isSuccess(copy)) {
       yield* store.put(copy.success)
       return yield* Effect.logInfo(`starts at L1's checkpoint of batch ${head.number}, with earlier batches from ${host}`)

@@ -3,113 +3,176 @@
  * which. Offers and signatures are kept for the round, so a repeated request costs next to nothing.
  */
 import { Effect, Semaphore } from "effect"
+import type { HttpClient } from "effect/http"
 import type { L1, L1Unavailable } from "../../chains/l1/L1.ts"
 import type { Rollup } from "../../chains/l1/RollupView.ts"
+import { askJson } from "../../chains/ledger/RemoteLedger.ts"
 import { type Checkpoint, checkpointDigest, nextCheckpoint } from "../../domain/Checkpoint.ts"
 import type { CheckpointId, HexBytes } from "../../domain/Hash.ts"
 import { signDigest, type ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
-import { type Offer, offeredCheckpoints, offeredNumbers, type Pace, type Signed } from "../../domain/source/Offer.ts"
-import type { BatchStore, Standing, StoreFault } from "./BatchStore.ts"
+import { blockedNumbers, detourAfter } from "../../domain/source/Detour.ts"
+import { Offer, offeredCheckpoints, offeredNumbers, type Pace, type Signed } from "../../domain/source/Offer.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
 import { headOf, roundOf } from "../Head.ts"
-import type { Signatory, SigningRecord } from "./SigningRecord.ts"
+import type { BatchMaker } from "./BatchMaker.ts"
+import type { BatchStore, StoreFault } from "./BatchStore.ts"
+import type { L1Follower } from "./L1Follower.ts"
+import type { SlashingProtection } from "./SlashingProtection.ts"
 
-type Refusal = { readonly message: string }
+export type Refusal = { readonly message: string }
+type Step<A> = Effect.fn.Return<A, Refusal>
 
 export interface SignerParts {
   readonly key: ValidatorKeyPair
   readonly pace: Pace
   readonly store: BatchStore
-  readonly record: SigningRecord
+  readonly protection: SlashingProtection
+  readonly maker: BatchMaker
+  readonly follower: L1Follower
   readonly l1: Pick<L1["Service"], "chainId" | "registry" | "recordsAt">
-  readonly present: Effect.Effect<Rollup>
+  /** The URLs of the other validators. */
+  readonly peers: ReadonlyArray<string>
 }
 
 interface Round {
   readonly name: string
-  readonly rollup: Rollup
   readonly signatures: Map<CheckpointId, HexBytes>
-  /** The batches as they were when `checkpoints` was made. */
-  standing: Standing | undefined
-  checkpoints: ReadonlyArray<Checkpoint>
+  /** Numbers that no quorum can sign. */
+  blocked: ReadonlySet<number>
+  /** The `uptime` since which the validator has had something to sign, or at which it last asked the others. */
+  waitsSince?: number
+  offered?: { readonly inputs: ReadonlyArray<unknown>; readonly offer: Offer }
 }
+
+interface Present {
+  readonly rollup: Rollup
+  readonly round: Round
+  readonly offer: Offer
+}
+
+/** The milliseconds without a new checkpoint after which a validator asks the others which numbers they have taken. */
+const stalledAfter = 30_000
+
+const refuse = (message: string): Effect.Effect<never, Refusal> => Effect.fail({ message })
 
 export class Signer {
   readonly #parts: SignerParts
-  /** A source's blocks are final, so a number stays taken across reverts and hand-overs. */
-  readonly #signatory: Signatory
-  readonly #oneAtATime = Semaphore.makeUnsafe(1)
+  readonly #offering = Semaphore.makeUnsafe(1)
+  readonly #signing = Semaphore.makeUnsafe(1)
   #round: Round | undefined
+  /** The node's last refusal holds for a second, so that strangers cannot keep the node busy. */
+  #refused = { message: "", until: -Infinity }
 
   constructor(parts: SignerParts) {
     this.#parts = parts
-    this.#signatory = { chainId: parts.l1.chainId, registry: parts.l1.registry, publicKey: parts.key.publicKey }
-  }
-
-  highestSigned(): Effect.Effect<number, StoreFault> {
-    return this.#parts.record.highest(this.#signatory)
   }
 
   offer(): Effect.Effect<Offer, Refusal> {
-    const { publicKey } = this.#parts.key
-    return this.#inRound(({ checkpoints, rollup }) => Effect.succeed({ publicKey, head: headOf(rollup).id, checkpoints }))
-  }
-
-  sign(parent: string, number: number): Effect.Effect<Signed, Refusal> {
-    const { key, l1: { chainId, registry }, record } = this.#parts
-    return this.#inRound(({ checkpoints, rollup, signatures }) =>
-      Effect.gen({ self: this }, function*() {
-        const { epoch, publicKeys } = rollup.validators.at(-1)!
-        if (!publicKeys.includes(key.publicKey)) return yield* Effect.fail({ message: "its key is not in L1's validator set" })
-        const checkpoint = checkpoints.find((each) => each.number === number && each.parent === parent)
-        if (checkpoint === undefined) return yield* Effect.fail({ message: "it signs only the checkpoints of GET /offer" })
-        if (!signatures.has(checkpoint.id)) {
-          yield* record.note(this.#signatory, checkpoint)
-          signatures.set(checkpoint.id, signDigest(key.secretKey, checkpointDigest({ chainId, registry, epoch }, checkpoint.id)))
-        }
-        return { checkpoint, signature: signatures.get(checkpoint.id)! }
-      })
-    )
+    return this.#onceL1IsRead(Effect.map(this.#present, ({ offer }) => offer))
   }
 
   /** A caller who hangs up does not cancel the work, or each of its requests would start the work again. */
-  #inRound<A>(use: (round: Round) => Effect.Effect<A, Refusal>): Effect.Effect<A, Refusal> {
-    const unread = Effect.fail({ message: "it has not read L1 yet" })
-    return Effect.gen({ self: this }, function*() {
-      const rollup = yield* this.#parts.present
-      const [name, { standing }] = [roundOf(rollup), this.#parts.store]
-      if (this.#round?.name !== name) this.#round = { name, rollup, signatures: new Map(), standing: undefined, checkpoints: [] }
-      const round = this.#round
-      if (round.standing !== standing) round.checkpoints = yield* this.#checkpointsAfter(rollup)
-      round.standing = standing
-      return yield* use(round)
-    }).pipe(
-      Effect.uninterruptible,
-      this.#oneAtATime.withPermit,
-      (work) => Effect.andThen(Effect.timeoutOrElse(this.#parts.present, { duration: "1 second", orElse: () => unread }), work)
-    )
+  sign(parent: string, number: number): Effect.Effect<Signed, Refusal> {
+    return this.#onceL1IsRead(this.#signing.withPermit(Effect.uninterruptible(this.#sign(parent, number))))
   }
+
+  /** While checkpoints stall, finds out whether signatures of dropped batches are the reason. */
+  findDetours(): Effect.Effect<never, never, HttpClient.HttpClient> {
+    const ask = (url: string) => Effect.timeout(askJson(url, "offer", Offer), "5 seconds")
+    const offerOf = (url: string) => Effect.orElseSucceed(Effect.map(ask(url), (offer) => [offer]), () => [])
+    return Effect.gen({ self: this }, function*() {
+      const { offer, rollup, round } = yield* this.#onceL1IsRead(this.#present)
+      const now = yield* uptime
+      const waits = offer.checkpoints.length > 0 || round.blocked.size > 0
+      if (offer.taken === undefined && (!waits || now < (round.waitsSince ??= now) + stalledAfter)) return
+      round.waitsSince = now
+      const others = yield* Effect.forEach(this.#parts.peers, offerOf, { concurrency: "unbounded" })
+      round.blocked = blockedNumbers(rollup.validators.at(-1)!.publicKeys, offer.head, [...others.flat(), offer])
+    }).pipe(Effect.ignore, Effect.delay("5 seconds"), Effect.forever)
+  }
+
+  #onceL1IsRead<A>(work: Effect.Effect<A, Refusal>): Effect.Effect<A, Refusal> {
+    const orElse = () => refuse("it has not read L1 yet")
+    return Effect.andThen(Effect.timeoutOrElse(this.#parts.follower.present, { duration: "1 second", orElse }), work)
+  }
+
+  readonly #sign = Effect.fnUntraced(function*(this: Signer, parent: string, number: number): Step<Signed> {
+    const { follower, key, l1: { chainId, registry }, protection } = this.#parts
+    const { offer, rollup, round: { signatures } } = yield* this.#present
+    const { epoch, publicKeys } = rollup.validators.at(-1)!
+    if (!publicKeys.includes(key.publicKey)) return yield* refuse("its key is not in L1's validator set")
+    if (offer.taken?.includes(number)) return yield* refuse(`it has signed another block ${number}`)
+    const checkpoint = offer.checkpoints.find((each) => each.number === number && each.parent === parent)
+    if (checkpoint === undefined) return yield* refuse("it signs only the checkpoints of GET /offer")
+    if (!signatures.has(checkpoint.id)) {
+      yield* this.#askNode(checkpoint)
+      yield* protection.note(checkpoint, (yield* follower.present).generation, follower.finalGeneration)
+      const digest = checkpointDigest({ chainId, registry, epoch }, checkpoint.id)
+      signatures.set(checkpoint.id, signDigest(key.secretKey, digest))
+    }
+    return { checkpoint, signature: signatures.get(checkpoint.id)! }
+  })
+
+  readonly #askNode = Effect.fnUntraced(function*(this: Signer, { blockHash, number }: Checkpoint): Step<void> {
+    const { maker, store } = this.#parts
+    if ((yield* uptime) < this.#refused.until) return yield* refuse(this.#refused.message)
+    const [batch] = yield* store.at(number)
+    if (batch?.header.hash !== blockHash) return yield* refuse(`it has just replaced batch ${number}`)
+    const remember = ({ message }: Refusal) => Effect.map(uptime, (now) => this.#refused = { message, until: now + 1_000 })
+    yield* Effect.tapError(maker.confirm(batch), remember)
+  })
+
+  readonly #present: Effect.Effect<Present, Refusal> = Effect.gen({ self: this }, function*() {
+    const { follower, key: { publicKey }, maker, protection, store } = this.#parts
+    const rollup = yield* follower.present
+    const name = roundOf(rollup)
+    if (this.#round?.name !== name) this.#round = { name, signatures: new Map(), blocked: new Set() }
+    const round = this.#round
+    const newest = store.standing.newest.header.number
+    const nothing: Offer = { publicKey, head: headOf(rollup).id, newest, checkpoints: [] }
+    if (!maker.isInStep || !protection.isComplete) return { rollup, round, offer: nothing }
+
+    const inputs = [store.standing, round.blocked, follower.finalGeneration]
+    if (!round.offered?.inputs.every((input, i) => input === inputs[i])) {
+      const taken = yield* protection.takenAfter(headOf(rollup), follower.finalGeneration)
+      const all = yield* this.#checkpointsAfter(rollup, round.blocked)
+      const checkpoints = all.filter(({ number }) => !taken.includes(number))
+      round.offered = { inputs, offer: { ...nothing, checkpoints, ...taken.length > 0 && { taken } } }
+    }
+    return { rollup, round, offer: round.offered.offer }
+  }).pipe(Effect.uninterruptible, this.#offering.withPermit)
 
   readonly #checkpointsAfter = Effect.fnUntraced(function*(
     this: Signer,
-    rollup: Rollup
-  ): Effect.fn.Return<ReadonlyArray<Checkpoint>, Refusal> {
+    rollup: Rollup,
+    blocked: ReadonlySet<number>
+  ): Step<ReadonlyArray<Checkpoint>> {
     const { pace, store } = this.#parts
     const head = headOf(rollup)
     // L1 does not check that a checkpoint's block descends from its parent's.
     const [own] = yield* store.at(head.number)
     if (own?.header.hash !== head.blockHash) return []
     const revert = rollup.reverts.at(-1)?.event
-    const first = revert?.head === head.id ? yield* this.#renew(rollup, revert.tip) : head
+    const first = yield* revert?.head === head.id ? this.#renew(rollup, revert.tip, blocked) : this.#detour(head, blocked)
     if (first === undefined) return []
     const later = offeredCheckpoints(pace, first, yield* store.at(...offeredNumbers(pace, first.number)))
     return first === head ? later : [first, ...later]
   })
 
+  /** Returns the head itself if nothing is in the way. */
+  #detour(head: Checkpoint, blocked: ReadonlySet<number>): Effect.Effect<Checkpoint | undefined, StoreFault> {
+    const { pace, store } = this.#parts
+    const number = detourAfter(pace, head.number, blocked)
+    if (number === undefined) return Effect.succeed(head)
+    return Effect.map(store.at(number), ([batch]) => batch && nextCheckpoint(head.id, batch.header, batch.totals))
+  }
+
   /** The registry refuses a reverted checkpoint for ever (CP-4). This finds the nearest one that it has never had. */
   readonly #renew = Effect.fnUntraced(function*(
     this: Signer,
     rollup: Rollup,
-    tip: number
+    tip: number,
+    blocked: ReadonlySet<number>
   ): Effect.fn.Return<Checkpoint | undefined, StoreFault | L1Unavailable> {
     const { l1, store } = this.#parts
     const { id, number } = headOf(rollup)
@@ -117,7 +180,7 @@ export class Signer {
       const candidates = (yield* store.batchesFrom(next)).map(({ header, totals }) => nextCheckpoint(id, header, totals))
       if (candidates.length === 0) return undefined
       const records = yield* l1.recordsAt!(rollup.block, candidates.map((each) => each.id))
-      const fresh = candidates.find((_, i) => records[i]!.registeredAt === 0n)
+      const fresh = candidates.find((each, i) => records[i]!.registeredAt === 0n && !blocked.has(each.number))
       if (fresh !== undefined) return fresh
       next += candidates.length
     }

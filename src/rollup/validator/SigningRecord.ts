@@ -30,23 +30,29 @@ export interface SigningRecord {
   readonly highest: (by: Signatory) => Effect.Effect<number, SqlError.SqlError>
 }
 
-const nameOf = ({ chainId, generation, publicKey, registry }: Signatory): string =>
+export const nameOf = ({ chainId, generation, publicKey, registry }: Signatory): string =>
   `${keccak256(publicKey).slice(0, 18)}/${chainId}/${registry}/${generation ?? "final"}`
 
 /** The parent is left out: the same block gets another one after a revert, or when a poster skips checkpoints. */
-const blockOf = ({ blockHash, stateRoot, totalProverFees, totalProverGas }: Checkpoint): string =>
+export const blockOf = ({ blockHash, stateRoot, totalProverFees, totalProverGas }: Checkpoint): string =>
   `hash ${blockHash}, state ${stateRoot}, fees ${totalProverFees}, gas ${totalProverGas}`
 
 const expectSame = (block: string, checkpoint: Checkpoint): Effect.Effect<void, SignedAnother> =>
   block === blockOf(checkpoint) ? Effect.void : Effect.fail(new SignedAnother({ number: checkpoint.number, block }))
 
+export const layerRecordFile = (file: string): Layer.Layer<SqlClient.SqlClient, SqliteOpenError> => {
+  return layerSqlite(file, { synchronous: "FULL" })
+}
+
+export const createSignedTable = (sql: SqlClient.SqlClient): Effect.Effect<unknown, SqlError.SqlError> => sql`CREATE TABLE IF NOT EXISTS signed (
+    signatory TEXT, number INTEGER, block TEXT NOT NULL, PRIMARY KEY (signatory, number)) WITHOUT ROWID`
+
 /** Several keys and processes can share a file. */
 export const openSigningRecord = Effect.fnUntraced(function*(
   file: string
 ): Effect.fn.Return<SigningRecord, SqliteOpenError | SqlError.SqlError, Scope.Scope> {
-  const sql = Context.get(yield* Layer.build(layerSqlite(file, { synchronous: "FULL" })), SqlClient.SqlClient)
-  yield* sql`CREATE TABLE IF NOT EXISTS signed (
-    signatory TEXT, number INTEGER, block TEXT NOT NULL, PRIMARY KEY (signatory, number)) WITHOUT ROWID`
+  const sql = Context.get(yield* Layer.build(layerRecordFile(file)), SqlClient.SqlClient)
+  yield* createSignedTable(sql)
   return {
     note: Effect.fnUntraced(function*(by, checkpoint) {
       const [signatory, { number }] = [nameOf(by), checkpoint]

@@ -1,145 +1,99 @@
-/** A validator's real parts in virtual time, between models of its node and of L1. */
-import { assert, it } from "@effect/vitest"
-import { Effect, Layer, Logger, Option, Stream } from "effect"
-import { HttpClient, HttpClientResponse } from "effect/http"
-import { TestClock } from "effect/testing"
-import { QuorumCertificate } from "../../../src/domain/Checkpoint.ts"
-import { zeroAddress } from "../../../src/domain/Hash.ts"
-import { validatorKeyPairFrom } from "../../../src/domain/QuorumCertificate.ts"
+/** A validator beside a node that has faults, or a chain that is unusual. */
+import { assert } from "@effect/vitest"
+import { Effect, Option, Stream } from "effect"
+import { HttpServerRequest, HttpServerResponse } from "effect/http"
+import { toHex32 } from "../../../src/domain/Hash.ts"
 import { Batch } from "../../../src/domain/source/Batch.ts"
 import { encoderOf } from "../../../src/platform/net/JsonAnswers.ts"
-import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
-import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
-import { batchLedger } from "../../../src/rollup/validator/BatchLedger.ts"
-import { BatchMaker } from "../../../src/rollup/validator/BatchMaker.ts"
-import { BatchStore } from "../../../src/rollup/validator/BatchStore.ts"
-import { copyFromPeers } from "../../../src/rollup/validator/PeerCopy.ts"
-import { Signer } from "../../../src/rollup/validator/Signer.ts"
-import { openSigningRecord } from "../../../src/rollup/validator/SigningRecord.ts"
-import { batchesUpTo, checkpointOf, genesis, root, rules, sourceOf } from "./model.ts"
+import { refusal, test, wait } from "./committee.ts"
+import { batchesUpTo, blockAt, checkpointOf, root } from "./model.ts"
 
-const key = validatorKeyPairFrom("only for tests")
 const right = batchesUpTo(30)
-const certificate = new QuorumCertificate({ signature: "0x", signers: 1n })
 
-const validator = Effect.gen(function*() {
-  const node = { final: 0 }
-  const [source, store, alarms] = [sourceOf(node), yield* BatchStore.open(genesis, {}), yield* Alarms]
-  const registered = new Set()
-  let rollup = { behind: root, beyond: [], reverts: [], generation: 0, validators: [{ epoch: 0n, publicKeys: [key.publicKey] }] }
-  const recordsAt = (_, ids) => Effect.succeed(ids.map((id) => ({ registeredAt: registered.has(id) ? 1n : 0n })))
-  const l1 = { chainId: 1n, registry: zeroAddress, recordsAt }
-  const signer = new Signer({ key, pace: rules, store, record: yield* openSigningRecord(":memory:"), l1, present: Effect.sync(() => rollup) })
-  const signal = { multiplier: () => Effect.succeed(1_000_000n), forget: () => {} }
-  const maker = new BatchMaker({ rules, source, store, signal, highestSigned: signer.highestSigned(), copyFromPeers: Effect.void })
-  yield* Effect.forkScoped(maker.run())
-  return {
-    signer,
-    source,
-    store,
-    ledger: batchLedger({ genesis: genesis.header, kind: "command", store, folder: undefined }),
-    /** Changes the node, lets time pass, and returns the alarms. */
-    after: Effect.fnUntraced(function*(seconds, changes) {
-      Object.assign(node, changes)
-      for (let i = 0; i < 30; i++) yield* TestClock.adjust(1_000 * seconds / 30)
-      return Option.getOrThrow(yield* Stream.runHead(alarms.changes)).map(({ cause }) => cause._tag)
-    }),
-    register: (number) => {
-      const checkpoint = checkpointOf(rollup.beyond.at(-1)?.checkpoint ?? root, right[number])
-      registered.add(checkpoint.id)
-      rollup = { ...rollup, beyond: [...rollup.beyond, { checkpoint, certificate }] }
-      return Effect.as(store.followHead(checkpoint, rollup.beyond), checkpoint)
-    },
-    revert: (tip) => {
-      rollup = { ...rollup, beyond: [], generation: rollup.generation + 1, reverts: [{ event: { head: root.id, tip } }] }
-      return store.followHead(root, [])
-    },
-    hasRightBatches: (last) => store.standing.newest.header.hash === right[last].header.hash,
-    offered: Effect.map(signer.offer(), ({ checkpoints }) => checkpoints.map(({ number }) => number))
-  }
-})
-
-const test = (name, body) =>
-  it.effect(name, () => {
-    return Effect.flatMap(validator, Effect.fnUntraced(body)).pipe(Effect.provide(Layer.mergeAll(layerSqlite(":memory:"), Alarms.layer, Logger.layer([]))))
-  })
-
-const refusal = (effect) => Effect.map(Effect.flip(effect), ({ message }) => message)
+function* assertRight(member, number) {
+  assert.strictEqual((yield* member.header(number)).hash, right[number].header.hash)
+}
 
 for (
   const [code, fault, seconds] of [
     ["SourceDown", { isDown: true }, 30],
     ["SourceBehind", { final: 2 }, 30],
     ["SourcePruned", { final: 8, oldest: 7 }, 30],
-    ["SourceForked", { final: 8, fork: 3 }, 30],
+    ["SourceForked", { final: 8, fork: 3 }, 25],
+    ["SourceRestarted", { final: 8, blocks: { 5: { parentHash: toHex32(0n) } } }, 30],
     ["SourceIdle", {}, 930]
   ]
 ) {
-  test(`raises ${code}, keeps its batches, and goes on when the node works again`, function*({ after, hasRightBatches }) {
-    assert.isEmpty(yield* after(5, { final: 4 }))
-    assert.deepStrictEqual(yield* after(seconds, fault), [code])
-    assert.isTrue(hasRightBatches(4))
-    assert.isEmpty(yield* after(10, { isDown: false, oldest: 0, fork: undefined, final: 9 }))
-    assert.isTrue(hasRightBatches(9))
+  test(`raises ${code}, keeps its batches, and goes on when the node works again`, function*(world, validator) {
+    yield* world.after(5, { final: 4 })
+    yield* world.after(seconds, fault)
+    assert.deepStrictEqual(yield* validator.codes(), [code])
+    assert.strictEqual((yield* validator.offer).trouble === undefined, code === "SourceIdle")
+    yield* assertRight(validator, 4)
+    yield* world.after(10, { isDown: false, oldest: 0, fork: undefined, blocks: {}, final: 9 })
+    assert.isEmpty(yield* validator.codes())
+    yield* assertRight(validator, 9)
   })
 }
 
-test("is behind while L1 has later batches, although its node moves", function*({ after, register }) {
-  yield* register(20)
-  for (const final of [1, 2, 3]) yield* after(5, { final })
-  assert.deepStrictEqual(yield* after(5, { final: 4 }), ["SourceBehind"])
+test("tells the poster that it waits for L1's finality", function*(world, validator) {
+  yield* world.after(70, { final: 1, blocks: { 1: { timestamp: 7_200n } } })
+  assert.include((yield* validator.offer).trouble, "L1 is slow to finalise, or the chain's clock is ahead")
 })
 
-test("leaves a signed fork only for L1, and never signs that number again", function*({ after, hasRightBatches, ledger, offered, register, signer }) {
-  yield* after(5, { final: 4, fork: 1 })
-  yield* signer.sign(root.id, 4)
-  assert.deepStrictEqual(yield* after(400, { final: 6, fork: undefined }), ["SourceForked"])
-  yield* after(5, { fork: 1 })
-
-  const head = yield* register(2)
-  assert.deepStrictEqual([yield* after(10), yield* offered], [["SourceForked"], []])
-  assert.include(yield* refusal(Stream.runHead(ledger.blocks(1))), "L1 has a checkpoint of another batch 2")
-  assert.isEmpty(yield* after(10, { fork: undefined }))
-  assert.isTrue(hasRightBatches(6))
-  assert.include(yield* refusal(signer.sign(head.id, 4)), "has signed another block 4")
-  assert.strictEqual((yield* signer.sign(head.id, 6)).checkpoint.blockHash, right[6].header.hash)
+test("is behind while L1 has later batches, although its node moves", function*(world) {
+  yield* world.after(5, { final: 6 })
+  yield* world.post(6)
+  const mirror = world.mirror()
+  mirror.node.final = 0
+  yield* mirror.start()
+  while (++mirror.node.final < 5) yield* wait(5)
+  assert.deepStrictEqual(yield* mirror.codes(), ["SourceBehind"])
 })
 
-test("corrects an unsigned wrong state by itself while L1 has no quorum", function*({ after, hasRightBatches }) {
-  yield* after(5, { final: 6, wrongState: 1 })
-  assert.isFalse(hasRightBatches(6))
-  assert.isEmpty(yield* after(660, { wrongState: undefined }))
-  assert.isTrue(hasRightBatches(6))
+test("corrects an unsigned wrong state by itself while L1 has no quorum", function*(world, validator) {
+  yield* world.after(5, { final: 6, blocks: { 1: { stateRoot: toHex32(0n) } } })
+  assert.notStrictEqual((yield* validator.header(6)).hash, right[6].header.hash)
+  yield* world.after(360, { blocks: {} })
+  assert.isEmpty(yield* validator.codes())
+  yield* assertRight(validator, 6)
 })
 
-test("signs no checkpoint that is out of reach, between intervals, or of another parent", function*({ after, signer }) {
-  yield* after(5, { final: 12 })
+test("passes over heights that the chain has left out", function*(world, validator) {
+  const gap = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [i + 2, null]))
+  yield* world.after(15, { final: 44, blocks: { ...gap, 42: { parentHash: blockAt(1).hash } } })
+  assert.deepStrictEqual([yield* validator.offered(), yield* validator.codes()], [[2, 4], []])
+  assert.strictEqual(yield* validator.file(2), "sound 42")
+})
+
+test("signs no checkpoint that is out of reach, between intervals, or of another parent", function*(world, validator) {
+  yield* world.after(5, { final: 12 })
   for (const [parent, number] of [[root.id, 8], [root.id, 3], [root.id, 0], [root.blockHash, 2], [checkpointOf(root, right[2]).id, 4]]) {
-    assert.include(yield* refusal(signer.sign(parent, number)), "only the checkpoints of GET /offer")
+    assert.include(yield* refusal(validator.sign(parent, number)), "only the checkpoints of GET /offer")
   }
-  assert.strictEqual(yield* signer.highestSigned(), 0)
+  assert.isEmpty(yield* validator.record`SELECT * FROM signed`)
 })
 
-test(
-  "CP-4: finds a new checkpoint after each revert, and keeps the certified batches",
-  function*({ after, hasRightBatches, ledger, offered, register, revert }) {
-    yield* after(5, { final: 12 })
-    yield* register(4)
-    for (const first of [3, 5, 6, 7, 8, 9]) {
-      yield* revert(2)
-      assert.strictEqual((yield* offered)[0], first)
-      yield* register(first)
-      assert.strictEqual(Option.getOrThrow(yield* Stream.runHead(ledger.checkpoints(0))).checkpoint.number, first)
-    }
-    yield* revert(2)
-    assert.deepStrictEqual(yield* after(400, { final: 13, fork: 5 }), ["SourceForked"])
-    assert.isTrue(hasRightBatches(12))
+test("CP-4: finds a new checkpoint after each revert, although its node has pruned those blocks", function*(world, validator) {
+  yield* world.after(5, { final: 12 })
+  yield* world.post(4)
+  yield* world.settle(right, 2)
+  world.chain.oldest = 11
+  for (const first of [3, 5, 6]) {
+    yield* world.revert()
+    assert.strictEqual((yield* validator.offered())[0], first)
+    yield* world.post(first)
+    assert.strictEqual(Option.getOrThrow(yield* Stream.runHead(validator.ledger.checkpoints(0))).checkpoint.number, first)
   }
-)
+})
 
-test("copies no batches that L1's checkpoint or its own node contradicts", function*({ after, hasRightBatches, ledger, register, source, store }) {
-  yield* after(10, { final: 25, oldest: 21 })
-  const rollup = { behind: yield* register(20), beyond: [] }
+test("copies no batches that L1's checkpoint or its own node contradicts", function*(world, validator) {
+  yield* world.after(5, { final: 25 })
+  yield* world.post(20)
+  const mirror = world.mirror()
+  mirror.node.oldest = 21
+  yield* validator.stop()
+  yield* mirror.start()
   const peers = {
     fork: batchesUpTo(20, 9),
     middle: right.with(9, batchesUpTo(9, 9)[9]),
@@ -147,15 +101,15 @@ test("copies no batches that L1's checkpoint or its own node contradicts", funct
     height: right.with(20, { ...right[20], height: 22 }),
     newcomer: right.slice(15)
   }
-  const client = HttpClient.make((request, { host, searchParams }) => {
-    const page = peers[host].filter(({ header }) => header.number >= Number(searchParams.get("from"))).slice(0, 7)
-    return Effect.succeed(HttpClientResponse.fromWeb(request, Response.json(page.map(encoderOf(Batch)))))
-  })
-  for (const name of Object.keys(peers)) {
-    assert.isTrue(hasRightBatches(0), name)
-    yield* Effect.provideService(copyFromPeers({ peers: [`http://${name}`], source, store }, rollup), HttpClient.HttpClient, client)
+  for (const [name, batches] of Object.entries(peers)) {
+    assert.include(yield* refusal(mirror.ledger.witness(20)), "the newest batch is 0", name)
+    validator.app = Effect.map(HttpServerRequest.HttpServerRequest, ({ url }) => {
+      const page = batches.filter(({ header }) => header.number >= Number(url.split("=")[1])).slice(0, 7)
+      return HttpServerResponse.jsonUnsafe(page.map(encoderOf(Batch)))
+    })
+    yield* wait(5)
   }
-  assert.isEmpty(yield* after(10))
-  assert.isTrue(hasRightBatches(25))
-  assert.include(yield* refusal(Stream.runHead(ledger.blocks(1))), "begins at batch 15")
-})
+  yield* assertRight(mirror, 25)
+  assert.notInclude(yield* mirror.codes(), "SourcePruned")
+  assert.include(yield* refusal(Stream.runHead(mirror.ledger.blocks(1))), "begins at batch 15")
+}, { maxBlocks: 20 })

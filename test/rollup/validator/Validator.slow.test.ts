@@ -49,6 +49,9 @@ live("a source says what is wrong with its node, and works again afterwards", ({
       assert.include(yield* source.block(5), { height: 5, gas: 100n, timestamp: 30n })
     }
 
+    const replacement = yield* openSource({ kind: "cometbft" }, `command:${command}`)
+    assert.deepStrictEqual(yield* replacement.block(5), yield* source.block(5))
+
     yield* Effect.promise(() => chain.mine({ blocks: 70 }))
     const finalBy = (rules) => Effect.flatMap(openSource(rules, url), ({ finalHeight }) => finalHeight)
     assert.deepStrictEqual(yield* Effect.forEach([undefined, "safe", 10], (finality) => finalBy({ kind: "evm", finality })), [6, 38, 60])

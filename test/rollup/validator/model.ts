@@ -1,10 +1,9 @@
-/** A model of a source's node, and the batches that follow from its blocks. */
-import { Duration, Effect } from "effect"
+/** A model of a source's blocks, and the batches that follow from them. */
+import { Duration } from "effect"
 import { genesisCheckpoint, nextCheckpoint } from "../../../src/domain/Checkpoint.ts"
 import { PriceRule, usualRule } from "../../../src/domain/fees/ProverPrice.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 import { closeBatch, genesisBatch } from "../../../src/domain/source/Batch.ts"
-import { down, pruned } from "../../../src/rollup/sources/Source.ts"
 
 export const rules = {
   price: new PriceRule({ ...usualRule(1_000n, 100n, { blockTime: 1n, targetLag: 10n }, false), demand: false }),
@@ -30,13 +29,3 @@ export const batchesUpTo = (last, fork) => {
 }
 
 export const checkpointOf = (parent, { header, totals }) => nextCheckpoint(parent.id, header, totals)
-
-/** A test changes the fields of `node`. */
-export const sourceOf = (node) => ({
-  finalHeight: Effect.suspend(() => node.isDown ? down("no connection") : Effect.succeed(node.final)),
-  block: (height) =>
-    Effect.suspend(() => {
-      if (height < node.oldest) return pruned(`it lacks block ${height}`)
-      return Effect.succeed({ ...blockAt(height, node.fork), ...height === node.wrongState && { stateRoot: toHex32(0n) } })
-    })
-})

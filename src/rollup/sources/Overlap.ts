@@ -1,0 +1,31 @@
+/**
+ * Says how many requests may overlap. Small answers need many at once to hide the way to the node, and
+ * large ones would fill the memory. No size is known in advance, so recent answers stand for the next.
+ *
+ * With a limit of 32 MB, answers of 10 MB come three at a time, and one of 100 MB comes alone.
+ */
+export interface OverlapLimits {
+  readonly most: number
+  readonly bytes: number
+}
+
+export class Overlap {
+  width = 1
+  readonly #limits: OverlapLimits
+  /** The largest recent size. It fades slowly, so that one empty block lets no flood in. */
+  #size = 0
+
+  constructor(limits: OverlapLimits) {
+    this.#limits = limits
+  }
+
+  succeed(bytes: number): void {
+    this.#size = Math.max(bytes, 0.95 * this.#size)
+    this.width = Math.max(1, Math.min(this.width + 1, this.#limits.most, Math.floor(this.#limits.bytes / this.#size)))
+  }
+
+  /** The load may have been the cause. */
+  fail(): void {
+    this.width = 1
+  }
+}

@@ -1,0 +1,38 @@
+/**
+ * The time limits of the requests to one node.
+ *
+ * With a fixed limit, one block whose answer takes longer would stop every validator for ever. A limit
+ * that always grew would leave a validator waiting for hours on a connection that an outage has broken.
+ * So a request that was late gets four times as long, and more only while the node answers others.
+ */
+import { Duration, Effect } from "effect"
+
+const growth = 4
+const mostRemembered = 1_000
+
+export class TimeLimits {
+  /** The next limit of each request that was late, and the number of answers when it was last sent. */
+  readonly #late = new Map<string, { readonly limit: Duration.Duration; readonly answers: number }>()
+  #answers = 0
+
+  /** @param request the same text for each attempt */
+  within<A, E, R>(
+    request: string,
+    usual: Duration.Duration,
+    asking: Effect.Effect<A, E, R>
+  ): Effect.Effect<A, E | { readonly reason: string }, R> {
+    return Effect.suspend(() => {
+      const late = this.#late.get(request)
+      const answers = this.#answers
+      const limit = late?.limit ?? usual
+      const orElse = () => {
+        const next = Duration.times(late?.answers === this.#answers ? usual : limit, growth)
+        if (this.#late.size >= mostRemembered) this.#late.clear()
+        this.#late.set(request, { limit: next, answers })
+        return Effect.fail({ reason: `no answer in ${Duration.format(limit)}` })
+      }
+      // The longer limit stays, because a validator reads a block again before it signs.
+      return Effect.tap(Effect.timeoutOrElse(asking, { duration: limit, orElse }), Effect.sync(() => this.#answers++))
+    })
+  }
+}

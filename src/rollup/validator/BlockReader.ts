@@ -1,0 +1,74 @@
+/**
+ * Reads a chain's final blocks in order, and asks for several at once while it is behind the node.
+ *
+ * Some chains leave heights out, and their nodes answer for those as for deleted blocks. Only the
+ * next block tells the two apart: after heights that were left out, it names the last one as its parent.
+ */
+import { Array, Effect, Result } from "effect"
+import { inSeconds, type SourceBlock } from "../../domain/source/SourceChain.ts"
+import { forked, restarted, type Source, type SourceFault } from "../sources/Source.ts"
+
+type Last = Pick<SourceBlock, "hash" | "height">
+type Reading<A> = Effect.fn.Return<A, SourceFault>
+
+export const blocksAtOnce = 8
+
+/** How many heights after a missing one an attempt tries. The next attempt goes on from there. */
+const probes = 16
+
+export const blockIfAny = (source: Source, height: number): Effect.Effect<SourceBlock | undefined, SourceFault> =>
+  Effect.catch(source.block(height), (fault) => fault.code === "SourcePruned" ? Effect.undefined : Effect.fail(fault))
+
+export class BlockReader {
+  readonly #source: Source
+  #ahead: ReadonlyArray<SourceBlock> = []
+  /** Doubles with each success. After a failure it is 1, because the load may have been the cause. */
+  #width = 1
+  #gap: { readonly after: number; next: number } | undefined
+
+  constructor(source: Source) {
+    this.#source = source
+  }
+
+  /** Makes the reader ask the node again. */
+  forget(): void {
+    this.#ahead = []
+    this.#width = 1
+  }
+
+  /** The block that continues `last`, which is below the height `final`. */
+  readonly after = Effect.fnUntraced(function*(this: BlockReader, last: Last, final: number): Reading<SourceBlock> {
+    const block = yield* Effect.catch(this.#at(last.height + 1, final), (fault) => this.#afterGap(last, final, fault))
+    if (block.parentHash === last.hash) return inSeconds(block)
+    if (BigInt(block.parentHash) === 0n) return yield* restarted(block.height)
+    return yield* forked(`its block ${block.height} does not continue ${last.hash}`)
+  })
+
+  readonly #at = Effect.fnUntraced(function*(this: BlockReader, height: number, final: number): Reading<SourceBlock> {
+    const known = this.#ahead.find((block) => block.height === height)
+    if (known !== undefined) return known
+    const heights = Array.range(height, Math.min(final, height + this.#width - 1))
+    const read = (each: number) => Effect.result(this.#source.block(each))
+    const answers = yield* Effect.forEach(heights, read, { concurrency: "unbounded" })
+    this.#ahead = answers.filter(Result.isSuccess).map(({ success }) => success)
+    this.#width = this.#ahead.length < heights.length ? 1 : Math.min(2 * this.#width, blocksAtOnce)
+    return yield* Effect.fromResult(answers[0])
+  })
+
+  readonly #afterGap = Effect.fnUntraced(function*(
+    this: BlockReader,
+    last: Last,
+    final: number,
+    fault: SourceFault
+  ): Reading<SourceBlock> {
+    if (fault.code !== "SourcePruned") return yield* fault
+    const gap = this.#gap = this.#gap?.after === last.height ? this.#gap : { after: last.height, next: last.height + 2 }
+    for (const end = Math.min(final, gap.next + probes); gap.next <= end; gap.next++) {
+      const block = yield* blockIfAny(this.#source, gap.next)
+      if (block === undefined) continue
+      this.#gap = undefined
+      return block.parentHash === last.hash ? block : yield* fault
+    }
+    return yield* fault
+  })
+}

@@ -1,0 +1,87 @@
+/**
+ * L1 as a validator's parts see it.
+ *
+ * Invariant: before a part gets a view, the store has that view's checkpoints, and the slashing
+ * protection has compared its certificates with the signing record.
+ */
+import { Effect, Semaphore, Stream } from "effect"
+import type { L1Event } from "../../chains/l1/Events.ts"
+import type { Rollup, RollupView } from "../../chains/l1/RollupView.ts"
+import { QuorumCertificate } from "../../domain/Checkpoint.ts"
+import { retryForever } from "../../platform/telemetry/Retry.ts"
+import { headOf, roundOf } from "../Head.ts"
+import type { BatchStore, StoreFault } from "./BatchStore.ts"
+import type { SignalPort } from "./FinalSignal.ts"
+import type { SlashingProtection } from "./SlashingProtection.ts"
+
+export interface FollowerParts {
+  readonly view: Pick<RollupView["Service"], "changes" | "present">
+  /** Events that the view has read since the last round. The view itself forgets checkpoints that are settled. */
+  readonly heard: Set<L1Event>
+  readonly signal: Pick<SignalPort, "block">
+  readonly store: BatchStore
+  readonly protection: SlashingProtection | undefined
+}
+
+export const isOfCertificates = ({ _tag }: L1Event): boolean => {
+  return _tag === "CheckpointRegistered" || _tag === "ValidatorSetChanged"
+}
+
+/** A view that starts from the contracts' state knows its oldest checkpoint without the certificate. */
+const unknownCertificate = new QuorumCertificate({ signature: "0x", signers: 0n })
+
+/** The number of reverts up to an L1 block. A snapshot does not say when the reverts before it were. */
+const generationAt = ({ generation, reverts, snapshotAt = 0 }: Rollup, block: number): number =>
+  snapshotAt > block ? 0 : generation - reverts.filter(({ event }) => event.at.block > block).length
+
+export class L1Follower {
+  /** The number of reverts that L1 has finalized. */
+  finalGeneration = 0
+  readonly #parts: FollowerParts
+  readonly #oneAtATime = Semaphore.makeUnsafe(1)
+  #round: string | undefined
+
+  constructor(parts: FollowerParts) {
+    this.#parts = parts
+  }
+
+  /** Waits until L1 has been read. */
+  readonly present: Effect.Effect<Rollup, StoreFault> = Effect.gen({ self: this }, function*() {
+    const rollup = yield* this.#parts.view.present
+    if (roundOf(rollup) !== this.#round) yield* Effect.uninterruptible(this.#begin(rollup))
+    return rollup
+  }).pipe(this.#oneAtATime.withPermit)
+
+  followCheckpoints(): Effect.Effect<void, StoreFault> {
+    return Stream.runForEach(this.#parts.view.changes, () => this.present)
+  }
+
+  /** Asks L1 only while a revert waits for finality. */
+  readonly followFinality = Effect.fnUntraced(function*(this: L1Follower): Effect.fn.Return<never> {
+    const { signal, view } = this.#parts
+    const until = (holds: (rollup: Rollup) => boolean) => Stream.runHead(Stream.filter(view.changes, holds))
+    const asking = Effect.suspend(() => signal.block("finalized"))
+    while (true) {
+      yield* until(({ generation }) => generation > this.finalGeneration)
+      const { number } = yield* retryForever(asking, { what: "read L1's finalized block", pause: "5 seconds" })
+      // A view that is behind the finalized block may be of a fork that has lost.
+      yield* Effect.timeoutOption(until(({ block }) => block.number >= number), "1 minute")
+      const rollup = yield* view.present
+      const final = rollup.block.number >= number ? generationAt(rollup, number) : 0
+      this.finalGeneration = Math.max(this.finalGeneration, final)
+      yield* Effect.sleep("12 seconds")
+    }
+  })
+
+  readonly #begin = Effect.fnUntraced(function*(this: L1Follower, rollup: Rollup): Effect.fn.Return<void, StoreFault> {
+    const { heard, protection, store } = this.#parts
+    const events = [...heard]
+    const certified = [...rollup.beyond, ...events.filter((event) => event._tag === "CheckpointRegistered")]
+    const sets = events.flatMap((event) => event._tag === "ValidatorSetChanged" ? [event.validators] : [])
+    if (protection !== undefined) yield* protection.audit(rollup, certified, [...sets, ...rollup.validators])
+    const oldest = { checkpoint: rollup.behind, certificate: unknownCertificate }
+    yield* store.followHead(headOf(rollup), [oldest, ...certified])
+    for (const event of events) if (event.at.block <= rollup.block.number) heard.delete(event)
+    this.#round = roundOf(rollup)
+  })
+}

@@ -1,0 +1,47 @@
+/**
+ * Compares stored batches with the chain that the validator's node has now.
+ */
+import { Effect } from "effect"
+import type { Batch } from "../../domain/source/Batch.ts"
+import { inSeconds } from "../../domain/source/SourceChain.ts"
+import { isGone, type Source, type SourceFault } from "../sources/Source.ts"
+import type { BatchStore, StoreFault } from "./BatchStore.ts"
+
+/** What the node has in the place of a batch's last block. */
+export type Verdict = "same" | "other" | "not yet" | "no longer"
+
+/** @param final the height of the node's newest final block */
+export const compareWithNode = (
+  source: Source,
+  final: number,
+  { header, height }: Batch
+): Effect.Effect<Verdict, SourceFault> =>
+  (source.header ?? source.block)(Math.min(height, final)).pipe(
+    Effect.map((block): Verdict => {
+      // A lower block with a later time is of another chain, which may need months to reach the old height.
+      if (height > final) return inSeconds(block).timestamp > header.timestamp ? "other" : "not yet"
+      return block.hash === header.transactionsRoot && block.stateRoot === header.stateRoot ? "same" : "other"
+    }),
+    Effect.catchIf(isGone, () => Effect.succeed<Verdict>(height > final ? "not yet" : "no longer"))
+  )
+
+/** The first batch from a number on that the node contradicts. A block's hash covers all before it, so this bisects. */
+export const firstDropped = Effect.fnUntraced(function*(
+  source: Source,
+  store: BatchStore,
+  from: number
+): Effect.fn.Return<number | undefined, SourceFault | StoreFault> {
+  const final = yield* source.finalHeight
+  let high: number = store.standing.newest.header.number
+  let low = Math.min(Math.max(from, store.standing.oldest), high)
+  let first: number | undefined
+  while (low <= high) {
+    const middle = Math.floor((low + high) / 2)
+    const [batch] = yield* store.at(middle)
+    const verdict = batch && (yield* compareWithNode(source, final, batch))
+    if (verdict === "other") first = middle
+    if (verdict === "other" || verdict === "not yet") high = middle - 1
+    else low = middle + 1
+  }
+  return first
+})

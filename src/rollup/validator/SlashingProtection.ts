@@ -1,0 +1,193 @@
+/**
+ * Keeps a validator from signing two batches with one number, unless L1 has finalized a revert in between.
+ *
+ * Each row of the signing record has the number of reverts that L1 had when it was signed: its
+ * generation. The row binds until a later generation is final.
+ *
+ * A record that is new, or comes from a backup, does not show that nothing else was signed. So if L1
+ * or the store of batches knows a signature that the record lacks, nothing is signed until the operator
+ * confirms a code. The code is random, so a confirmation that stays in a unit file fits no later loss.
+ */
+import { Clock, Effect, Random, Result } from "effect"
+import type { SqlClient } from "effect/sql"
+import { keccak256, stringToHex } from "viem/utils"
+import { CertificateCheck, type Rollup } from "../../chains/l1/RollupView.ts"
+import { type Checkpoint, nextCheckpoint } from "../../domain/Checkpoint.ts"
+import type { ValidatorSet, verifyCertificate } from "../../domain/QuorumCertificate.ts"
+import { mostTaken } from "../../domain/source/Offer.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { headOf } from "../Head.ts"
+import { addColumn, type BatchStore, type Certified, type StoreFault } from "./BatchStore.ts"
+import { blockOf, createSignedTable, nameOf, type Signatory, SignedAnother } from "./SigningRecord.ts"
+
+type Step<A, R = never> = Effect.fn.Return<A, StoreFault, R>
+
+export interface ProtectionParts {
+  /** The database of the signing record. */
+  readonly sql: SqlClient.SqlClient
+  readonly signatory: Signatory
+  readonly store: BatchStore
+}
+
+interface Parts extends ProtectionParts {
+  readonly alarms: Alarms["Service"]
+  readonly verify: typeof verifyCertificate
+}
+
+/** Why the record is incomplete, and the code with which the operator accepts that. */
+interface Gap {
+  readonly reason: string
+  readonly code: string
+}
+
+/** Verifying takes tens of milliseconds, and a newcomer's seat may be in thousands of earlier certificates. */
+const mostVerified = 16
+
+export class SlashingProtection {
+  readonly #parts: Parts
+  readonly #name: string
+  /** The validator sets with this key, by their epochs. */
+  readonly #sets = new Map<bigint, ValidatorSet>()
+  /** The checkpoints of the last audit. */
+  #audited: ReadonlySet<string> = new Set()
+  #gap: Gap | undefined
+
+  private constructor(parts: Parts) {
+    this.#parts = parts
+    this.#name = nameOf(parts.signatory)
+  }
+
+  /** @param confirmation the code of an alarm that an earlier run has raised */
+  static readonly open = Effect.fnUntraced(function*(
+    parts: ProtectionParts,
+    confirmation: string | undefined
+  ): Step<SlashingProtection, Alarms> {
+    const { sql, store } = parts
+    const self = new SlashingProtection({ ...parts, alarms: yield* Alarms, verify: yield* CertificateCheck })
+    const name = self.#name
+    yield* createSignedTable(sql)
+    yield* addColumn(sql, "signed", "generation", "INTEGER")
+    yield* sql`CREATE TABLE IF NOT EXISTS audited (signatory TEXT PRIMARY KEY, reason TEXT, code TEXT)`
+    if (confirmation !== undefined) {
+      const closed = yield* sql`
+        UPDATE audited SET code = NULL WHERE signatory = ${name} AND code = ${confirmation} RETURNING signatory`
+      yield* closed.length > 0
+        ? Effect.logInfo("accepts the signing record as it is. You can remove --confirm-record")
+        : Effect.logWarning("--confirm-record has no effect, because no alarm has that code. Remove the flag")
+    }
+    const [gap] = yield* sql<Gap>`SELECT reason, code FROM audited WHERE signatory = ${name} AND code NOTNULL`
+    if (gap !== undefined) yield* self.#raise(gap)
+    const last = yield* store.lastSigned(name)
+    if (last !== undefined && !(yield* self.#has(last))) {
+      yield* self.#openGap(`batches.db says that this key has signed batch ${last}`)
+      yield* store.noteSigned(name, undefined)
+    }
+    return self
+  })
+
+  get isComplete(): boolean {
+    return this.#gap === undefined
+  }
+
+  /** Compares the record with certificates on L1, and adds what it lacks of them. */
+  readonly audit = Effect.fnUntraced(function*(
+    this: SlashingProtection,
+    rollup: Rollup,
+    certified: ReadonlyArray<Certified>,
+    sets: ReadonlyArray<ValidatorSet>
+  ): Step<void> {
+    const { signatory, sql, verify } = this.#parts
+    const { generation, tip } = rollup
+    const own = sql`signatory = ${this.#name}`
+    for (const set of sets) if (set.publicKeys.includes(signatory.publicKey)) this.#sets.set(set.epoch, set)
+    // Earlier releases stored no generation.
+    yield* sql`UPDATE signed SET generation = ${generation} WHERE ${own} AND number > ${tip.number} AND generation ISNULL`
+    const [highest] = yield* sql<{ number: number }>`SELECT number FROM signed WHERE ${own} ORDER BY number DESC LIMIT 1`
+    const isNew = highest === undefined && (yield* sql`SELECT 1 FROM audited WHERE ${own}`).length === 0
+
+    const floor = Math.min(tip.number, highest?.number ?? 0)
+    const fresh = certified.filter(({ checkpoint: { id, number } }) => number > floor && !this.#audited.has(id))
+    const suspects = fresh.filter((each) => this.#setsWithBit(each).length > 0)
+    const lacking = yield* Effect.filter(suspects, (each) => Effect.map(this.#has(each.checkpoint.number), (has) => !has))
+    // A bit names a seat, which another key may have had before a hand-over.
+    const proof = lacking.slice(-mostVerified).findLast((each) =>
+      this.#setsWithBit(each).some((set) => {
+        return Result.isSuccess(verify(set, { ...signatory, epoch: set.epoch }, each.checkpoint, each.certificate))
+      })
+    )
+    if (proof !== undefined) {
+      yield* this.#openGap(`L1 has this key's signature of batch ${proof.checkpoint.number}`)
+      yield* sql.withTransaction(Effect.forEach(lacking, ({ checkpoint }) => this.#write(checkpoint, generation, 0)))
+    } else if (isNew && rollup.snapshotAt !== undefined && this.#sets.size > 0 && headOf(rollup).number > 0) {
+      yield* this.#openGap("the file is new, although this key is in the validator set of a rollup with checkpoints")
+    } else if (isNew) {
+      yield* sql`INSERT OR IGNORE INTO audited (signatory) VALUES (${this.#name})`
+    }
+    this.#audited = new Set(certified.map(({ checkpoint }) => checkpoint.id))
+  })
+
+  /** Puts a checkpoint on the disk. Its signature may leave only if this succeeds. */
+  readonly note = Effect.fnUntraced(function*(
+    this: SlashingProtection,
+    checkpoint: Checkpoint,
+    generation: number,
+    finalGeneration: number
+  ): Effect.fn.Return<void, SignedAnother | StoreFault> {
+    const { number } = checkpoint
+    yield* this.#write(checkpoint, generation, finalGeneration)
+    const { block } = (yield* this.#rowOf(number))[0]!
+    if (block !== blockOf(checkpoint)) return yield* new SignedAnother({ number, block })
+    yield* this.#parts.store.noteSigned(this.#name, number)
+  })
+
+  /** The numbers after a checkpoint for which this key is bound to another batch than the stored one. */
+  readonly takenAfter = Effect.fnUntraced(function*(
+    this: SlashingProtection,
+    head: Checkpoint,
+    finalGeneration: number
+  ): Step<ReadonlyArray<number>> {
+    const { sql, store } = this.#parts
+    const rows = yield* sql<{ number: number; block: string }>`
+      SELECT number, block FROM signed
+      WHERE signatory = ${this.#name} AND number > ${head.number} AND generation >= ${finalGeneration}
+      ORDER BY number LIMIT ${mostTaken}`
+    const signed = new Map(rows.map(({ block, number }) => [number, block]))
+    const stored = (yield* store.at(...signed.keys())).map(({ header, totals }) => nextCheckpoint(head.id, header, totals))
+    return stored.filter((each) => blockOf(each) !== signed.get(each.number)).map(({ number }) => number)
+  })
+
+  #setsWithBit({ certificate: { signers } }: Certified): ReadonlyArray<ValidatorSet> {
+    const seatIn = ({ publicKeys }: ValidatorSet): bigint => BigInt(publicKeys.indexOf(this.#parts.signatory.publicKey))
+    return [...this.#sets.values()].filter((set) => (signers >> seatIn(set) & 1n) === 1n)
+  }
+
+  #rowOf(number: number): Effect.Effect<ReadonlyArray<{ readonly block: string }>, StoreFault> {
+    return this.#parts.sql`SELECT block FROM signed WHERE signatory = ${this.#name} AND number = ${number}`
+  }
+
+  #has(number: number): Effect.Effect<boolean, StoreFault> {
+    return Effect.map(this.#rowOf(number), (rows) => rows.length > 0)
+  }
+
+  /** Does nothing if a row with another batch still binds. */
+  #write(checkpoint: Checkpoint, generation: number, finalGeneration: number): Effect.Effect<unknown, StoreFault> {
+    const { sql } = this.#parts
+    const row = { signatory: this.#name, number: checkpoint.number, block: blockOf(checkpoint), generation }
+    return sql`INSERT INTO signed ${sql.insert(row)}
+      ON CONFLICT DO UPDATE SET block = excluded.block, generation = max(generation, excluded.generation)
+      WHERE block = excluded.block OR generation < ${finalGeneration}`
+  }
+
+  readonly #openGap = Effect.fnUntraced(function*(this: SlashingProtection, reason: string): Step<void> {
+    if (this.#gap !== undefined) return
+    const { sql } = this.#parts
+    const code = keccak256(stringToHex(`${yield* Random.next} ${yield* Clock.currentTimeMillis}`)).slice(2, 14)
+    yield* sql`INSERT OR REPLACE INTO audited ${sql.insert({ signatory: this.#name, reason, code })}`
+    yield* this.#raise({ reason, code })
+  })
+
+  #raise(gap: Gap): Effect.Effect<void> {
+    this.#gap = gap
+    return this.#parts.alarms.observe("the signing record", { _tag: "SigningRecordIncomplete", ...gap })
+  }
+}

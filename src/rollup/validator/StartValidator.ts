@@ -1,0 +1,108 @@
+/**
+ * `lignum validator run`: gives the {@link Validator} its files, its node, L1 and a socket.
+ */
+import type { NodeServices } from "@effect/platform-node/NodeServices"
+import { Context, Effect, FileSystem, Layer, type Scope } from "effect"
+import { SqlClient } from "effect/sql"
+import { resolve } from "node:path"
+import { readJoinFile } from "../../chains/JoinFile.ts"
+import { readerOf } from "../../chains/l1/account/Inclusion.ts"
+import { RollupMemory, RollupView } from "../../chains/l1/RollupView.ts"
+import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
+import { genesisCheckpoint } from "../../domain/Checkpoint.ts"
+import { genesisBatch } from "../../domain/source/Batch.ts"
+import type { Restart } from "../../domain/source/SourceChain.ts"
+import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import { systemFault } from "../../platform/errors/SystemFault.ts"
+import { listenHttp } from "../../platform/net/HttpListener.ts"
+import { streamLimits } from "../../platform/net/JsonAnswers.ts"
+import type { Address } from "../../platform/net/SecureSocket.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { layerL1 } from "../L1Connection.ts"
+import { layerLedgerFile } from "../ledger/StoredLedger.ts"
+import { witnessFolder } from "../ledger/WitnessFolder.ts"
+import { openSource } from "../sources/openSource.ts"
+import { readValidatorKey } from "../ValidatorKeyFile.ts"
+import { viewFile } from "../ViewFile.ts"
+import { startWatch } from "../watch/Watch.ts"
+import { signalPort } from "./FinalSignal.ts"
+import { layerRecordFile } from "./SigningRecord.ts"
+import { Validator, type ValidatorParts } from "./Validator.ts"
+
+export interface ValidatorOptions {
+  /** The path of the rollup's `join.json`. */
+  readonly join: string
+  /** The URL or the command of this validator's node of the chain. */
+  readonly source: string
+  /** L1's providers, with commas between them. */
+  readonly l1: string
+  /** The folder for batches, witnesses and the record of signatures. */
+  readonly data: string
+  /** Without a key, the validator is a mirror: it serves the ledger, and signs nothing. */
+  readonly keyFile?: string | undefined
+  /** The code of the alarm `SigningRecordIncomplete`, which lets the validator sign again. */
+  readonly confirmRecord?: string | undefined
+  readonly restartAt?: Restart | undefined
+  readonly listen: Address
+}
+
+type Starting<A> = Effect.fn.Return<A, Error, NodeServices | Scope.Scope>
+
+const openDatabase = <E>(layer: Layer.Layer<SqlClient.SqlClient, E>): Effect.Effect<SqlClient.SqlClient, E, Scope.Scope> =>
+  Effect.map(Layer.build(layer), Context.get(SqlClient.SqlClient))
+
+const openParts = Effect.fnUntraced(function*(options: ValidatorOptions): Starting<Omit<ValidatorParts, "signal">> {
+  const { confirmRecord: confirmation, data, keyFile, restartAt } = options
+  const join = yield* readJoinFile(options.join)
+  const { source: rules, validators = [] } = join
+  const unusable = (reason: string) => new ConfigurationUnusable({ path: options.join, reason })
+  if (rules === undefined || validators.length === 0) {
+    return yield* unusable("this rollup has no `source`, so a sequencer makes its blocks. Sign them with `lignum validator certify`")
+  }
+  const { header } = genesisBatch(rules.start, join.rollup.price.floor)
+  if (genesisCheckpoint(header.ref, header.stateRoot).id !== join.genesis) {
+    return yield* unusable("`source.start` or the price's floor was changed. Get the file again from the rollup's team")
+  }
+  const key = keyFile === undefined ? undefined : yield* readValidatorKey(keyFile)
+  if (key !== undefined && !validators.some(({ publicKey }) => publicKey === key.publicKey)) {
+    yield* Effect.logWarning(
+      `${options.join} does not list this key. Check --key-file, unless this validator is new: ` +
+        "it signs once a hand-over has put it into L1's set"
+    )
+  }
+  const source = yield* openSource(rules, options.source)
+  yield* Effect.mapError((yield* FileSystem.FileSystem).makeDirectory(data, { recursive: true }), (error) => {
+    const reason = systemFault(error)?.reason ?? "it is no folder. Name one with --data"
+    return new ConfigurationUnusable({ path: data, reason })
+  })
+  const batches = yield* openDatabase(layerLedgerFile(resolve(data, "batches.db")))
+  const signing = key && { key, confirmation, record: yield* openDatabase(layerRecordFile(resolve(data, "signed.db"))) }
+  return { join, source, batches, signing, restartAt, witnesses: witnessFolder(resolve(data, "witnesses")) }
+})
+
+/** Runs a validator until the scope closes. Returns its URL. */
+export const startValidator = Effect.fn("startValidator")(function*(options: ValidatorOptions): Starting<string> {
+  const parts = yield* openParts(options)
+  const { join } = parts
+  const signal = signalPort(readerOf({ chainId: join.chainId, url: options.l1 }), join)
+  const services = yield* Validator.layer({ ...parts, signal }).pipe(
+    Layer.provideMerge(layerL1({ deployment: join, url: options.l1 })),
+    Layer.provideMerge(Layer.merge(Alarms.layer, layerHttp)),
+    Layer.build,
+    Effect.provideService(RollupMemory, yield* viewFile(resolve(options.data, "l1-view.json"))),
+    Effect.catchTag("LedgerMismatch", ({ differences }) => {
+      const reason = `${resolve(options.data, "batches.db")} is of another ledger: ${differences.join("; ")}. ` +
+        "Name the former file. If that one was wrong, delete batches.db, and keep signed.db"
+      return new ConfigurationUnusable({ path: options.join, reason })
+    })
+  )
+  const watch = yield* Effect.provideContext(startWatch({ program: "validator", join, url: options.l1 }), services)
+  const warn = () =>
+    Effect.logWarning(
+      `L1 has not shown the rollup yet. Check that --l1 is chain ${join.chainId}, and has the registry ${join.registry}`
+    )
+  const { present } = Context.get(services, RollupView)
+  yield* Effect.forkScoped(Effect.timeoutOrElse(present, { duration: "15 seconds", orElse: warn }))
+  const routes = Layer.merge(Context.get(services, Validator).routes, watch.routes)
+  return yield* listenHttp(routes, options.listen, { ...streamLimits, evicts: true })
+})

@@ -1,0 +1,70 @@
+/** A validator whose signing record is lost, restored, or of an earlier release. */
+import { assert } from "@effect/vitest"
+import { refusal, test } from "./committee.ts"
+import { batchesUpTo, root } from "./model.ts"
+
+/** Returns the alarm's code. */
+function* assertStopped(world, validator) {
+  const [{ cause, cure, message }] = yield* validator.alarms()
+  assert.include(message, "signed.db is lost or old")
+  assert.include(cure, `--confirm-record ${cause.code}`)
+  assert.deepInclude(yield* validator.offer, { checkpoints: [], trouble: message })
+  assert.include(yield* refusal(validator.sign(world.live.at(-1).id, 6)), "signs only")
+  assert.strictEqual((yield* validator.ledger.witness(6)).header.number, 6)
+  return cause.code
+}
+
+test("without its folder, it serves the ledger, and signs only after a confirmation of this loss", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* world.post(2)
+  yield* world.settle(batchesUpTo(2), 2)
+  let confirmation
+  for (let loss = 0; loss < 2; loss++) {
+    validator.record = validator.batches = undefined
+    yield* validator.start({ confirmation })
+    confirmation = yield* assertStopped(world, validator)
+    yield* validator.start({ confirmation: "another" })
+    assert.strictEqual(yield* assertStopped(world, validator), confirmation)
+    for (const flags of [{ confirmation }, {}]) {
+      yield* validator.start(flags)
+      assert.deepStrictEqual([yield* validator.codes(), yield* validator.offered()], [[], [4, 6]])
+    }
+  }
+})
+
+test("notices a folder from a backup", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  for (const number of [2, 4]) yield* world.post(number)
+  yield* validator.record`DELETE FROM signed WHERE number = 4`
+  validator.batches = undefined
+  yield* validator.start()
+  yield* assertStopped(world, validator)
+})
+
+test("notices that the record alone is lost, although L1 has no signature", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* validator.sign(root.id, 2)
+  validator.record = undefined
+  yield* validator.start()
+  yield* validator.start({ confirmation: yield* assertStopped(world, validator) })
+  assert.isEmpty(yield* validator.codes())
+})
+
+test("needs no confirmation to start late, or without its batches", function*(world, first, ...others) {
+  yield* world.after(5, { final: 4 })
+  yield* world.post(2, others)
+  first.record = first.batches = others[0].batches = undefined
+  for (const member of [first, others[0]]) {
+    yield* member.start()
+    assert.deepStrictEqual([yield* member.codes(), yield* member.offered()], [[], [4]])
+  }
+}, { size: 4 })
+
+test("is bound by signatures that an earlier release has stored without their generation", function*(world, validator) {
+  yield* world.after(5, { final: 4 })
+  yield* validator.sign(root.id, 4)
+  yield* validator.record`ALTER TABLE signed DROP COLUMN generation`
+  yield* validator.start()
+  yield* world.after(40, { fork: 3 })
+  assert.deepStrictEqual([(yield* validator.offer).taken, yield* validator.offered()], [[4], [2]])
+})

@@ -1,0 +1,201 @@
+/** Real validators in virtual time, between models of their nodes and of L1. A test plays poster and prover. */
+import { it } from "@effect/vitest"
+import { Context, Duration, Effect, Exit, Layer, Logger, Option, Result, Scope, Stream } from "effect"
+import { HttpClient, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { SqlClient } from "effect/sql"
+import { sha256 } from "viem/utils"
+import { CertificateCheck } from "../../../src/chains/l1/RollupView.ts"
+import { QuorumCertificate } from "../../../src/domain/Checkpoint.ts"
+import { defaultParameters, scaleTime } from "../../../src/domain/contracts/ProtocolParameters.ts"
+import { step } from "../../../src/domain/contracts/Settlement.ts"
+import { aggregateSignatures, quorumOf, verifyCertificate } from "../../../src/domain/QuorumCertificate.ts"
+import { remembered } from "../../../src/domain/Remembered.ts"
+import { validatorKeys } from "../../../src/laboratory/Certificates.ts"
+import * as ModelChain from "../../../src/laboratory/ModelChain.ts"
+import { consensusAccount as sender, modelValidators } from "../../../src/laboratory/ModelConsensus.ts"
+import * as ModelL1 from "../../../src/laboratory/ModelL1.ts"
+import { runVirtual } from "../../../src/laboratory/VirtualTime.ts"
+import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
+import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
+import { down, pruned } from "../../../src/rollup/sources/Source.ts"
+import { Validator } from "../../../src/rollup/validator/Validator.ts"
+import { blockAt, root, rules } from "./model.ts"
+
+/** A revert is possible after about two minutes. */
+const parameters = { ...scaleTime(defaultParameters, 720), signalEpoch: 3_600 }
+const verifyOnce = remembered(verifyCertificate, (set, _, { id }, { signature }) => `${set.publicKeys} ${id} ${signature}`)
+
+export const wait = (seconds) => Effect.sleep(1_000 * seconds)
+export const refusal = (effect) => Effect.map(Effect.flip(effect), ({ message }) => message)
+export const database = Effect.suspend(() => Effect.map(Layer.build(layerSqlite(":memory:")), Context.get(SqlClient.SqlClient)))
+
+/** A test changes the fields of `node`. `blocks` has other fields for some heights, or null for a missing block. */
+const sourceOf = (node) => ({
+  finalHeight: Effect.suspend(() => node.isDown ? down("no connection") : Effect.succeed(node.final)),
+  block: (height) =>
+    Effect.suspend(() => {
+      if (height < node.oldest || node.blocks?.[height] === null) return pruned(`it lacks block ${height}`)
+      return Effect.succeed({ ...blockAt(height, node.fork), ...node.blocks?.[height] })
+    }),
+  witness: (blocks) => {
+    const text = `${node.client} ${blocks.map(({ height }) => height)}`
+    node.witnessed.push(text)
+    return node.client === undefined ? Stream.fail(pruned("no state")) : Stream.make(Buffer.from(text))
+  }
+})
+
+const folderOf = (files) => ({
+  put: (number, bytes) => Effect.map(Stream.runCollect(bytes), ([file]) => (files.set(number, file), { size: file.length, sha256: sha256(file) })),
+  read: (number) => Stream.suspend(() => files.has(number) ? Stream.make(files.get(number)) : Stream.fail({ reason: "no file" })),
+  list: Effect.sync(() => [...files.keys()]),
+  forgetBefore: () => Effect.void
+})
+
+class Member {
+  files = new Map()
+
+  constructor(committee, key) {
+    this.committee = committee
+    this.key = key
+    /** It has the chain's fields, unless a test gives it others. */
+    this.node = Object.create(committee.chain)
+  }
+
+  /** Starts the validator, or starts it again. */
+  *start({ confirmation, restartAt } = {}) {
+    const { client, join, signal } = this.committee
+    yield* this.stop()
+    const signing = this.key && { key: this.key, record: this.record ??= yield* database, confirmation }
+    const files = { batches: this.batches ??= yield* database, witnesses: folderOf(this.files) }
+    const outside = Layer.mergeAll(ModelL1.layer(sender), Alarms.layer, Layer.succeed(HttpClient.HttpClient, client))
+    const layer = Validator.layer({ ...files, join, signal, signing, restartAt, source: sourceOf(this.node) })
+    this.scope = yield* Scope.fork(yield* Effect.scope)
+    this.services = yield* Layer.buildWithScope(Layer.fresh(Layer.provideMerge(layer, outside)), this.scope)
+    Object.assign(this, Context.get(this.services, Validator))
+    this.app = yield* HttpRouter.toHttpEffect(this.routes)
+    yield* wait(5)
+  }
+
+  *stop() {
+    if (this.scope !== undefined) yield* Scope.close(this.scope, Exit.void)
+    this.app = undefined
+  }
+
+  *alarms() {
+    return Option.getOrThrow(yield* Stream.runHead(Context.get(this.services, Alarms).changes))
+  }
+
+  *codes() {
+    return (yield* this.alarms()).map(({ cause }) => cause._tag)
+  }
+
+  *offered() {
+    return (yield* this.offer).checkpoints.map(({ number }) => number)
+  }
+
+  *header(number) {
+    return Option.getOrThrow(yield* Stream.runHead(this.ledger.blocks(number)))
+  }
+
+  *file(number) {
+    return Buffer.concat(yield* Stream.runCollect(this.ledger.witnessFile(number))).toString()
+  }
+}
+
+class Committee {
+  chain = { final: 0, client: "sound", witnessed: [] }
+  /** L1's live checkpoints, and the last settled one. */
+  live = [root]
+  tip = root
+  /** The highest block that L1 may finalize. */
+  finalizesUpTo = Infinity
+
+  constructor(l1, size, maxBlocks) {
+    this.l1 = l1
+    this.members = validatorKeys("tests", size).map((key) => new Member(this, key))
+    this.join = {
+      ...ModelChain.modelContracts,
+      genesis: root.id,
+      rollup: { ...rules, parameters },
+      settling: { maxBlocks },
+      source: { kind: "command", start: blockAt(0), signalDelay: Duration.zero },
+      validators: this.members.map(({ key: { publicKey } }, i) => ({ publicKey, url: `http://validator:${i + 1}` }))
+    }
+    this.signal = {
+      deployedAt: 1,
+      block: () => Effect.map(l1.blocks, (all) => all[Math.min(all.length - 2, this.finalizesUpTo)]),
+      raises: () => Effect.succeed([]),
+      multiplier: () => Effect.undefined
+    }
+    this.client = HttpClient.make((request, { pathname, port, search }) => {
+      const asked = HttpServerRequest.fromClientRequest(request).modify({ url: pathname + search })
+      return Effect.scoped(this.members[port - 1].app ?? Effect.succeed(HttpServerResponse.empty({ status: 502 }))).pipe(
+        Effect.provideService(HttpServerRequest.HttpServerRequest, asked),
+        Effect.map((answer) => HttpServerResponse.toClientResponse(answer, { request }))
+      )
+    })
+  }
+
+  mirror() {
+    return new Member(this, undefined)
+  }
+
+  /** Changes the chain, and lets time pass. */
+  *after(seconds, changes) {
+    Object.assign(this.chain, changes)
+    yield* wait(seconds)
+  }
+
+  *call(event) {
+    yield* this.l1.amend((state, at) => Result.getOrThrow(step(state, { ...event, sender, at })))
+    yield* wait(15)
+  }
+
+  /** Gathers signatures of a child of L1's head, by default from the first quorum. */
+  *certify(number, signers = this.members.slice(0, quorumOf(this.members.length))) {
+    const signed = yield* Effect.forEach(signers, ({ sign }) => sign(this.live.at(-1).id, number))
+    const signature = Result.getOrThrow(aggregateSignatures(signed.map((each) => each.signature)))
+    const bits = signers.reduce((sum, member) => sum + 2 ** this.members.indexOf(member), 0)
+    return { checkpoint: signed[0].checkpoint, certificate: new QuorumCertificate({ signature, signers: BigInt(bits) }) }
+  }
+
+  *register(certified) {
+    this.live.push(certified.checkpoint)
+    yield* this.call({ _tag: "RegisterCheckpoint", ...certified, signatureHolds: true })
+    return certified.checkpoint
+  }
+
+  *post(number, signers) {
+    return yield* this.register(yield* this.certify(number, signers))
+  }
+
+  /** Settles the batches after the tip, which are among `batches`, up to a number. */
+  *settle(batches, last) {
+    const leaves = batches.slice(this.tip.number + 1, last + 1).map(({ header }) => {
+      return { blockHash: header.hash, prover: sender, proverFees: header.proverFees, proverGas: header.proverGasUsed }
+    })
+    const checkpoints = this.live.filter(({ number }) => number > this.tip.number)
+    const update = { system: 1, submitter: sender, tooFew: 0, from: this.tip.blockHash, leaves, mergers: [], checkpoints }
+    yield* this.call({ _tag: "SubmitUpdate", update, proofHolds: true, baseFee: 1n })
+    this.tip = { number: last, blockHash: batches[last].header.hash }
+  }
+
+  *revert() {
+    yield* wait(parameters.proofDeadline)
+    yield* this.call({ _tag: "AnnounceRevert" })
+    const [oldest] = this.live.splice(this.live.findIndex(({ number }) => number > this.tip.number))
+    yield* this.call({ _tag: "RevertUnproven", fallback: this.live.at(-1), oldest })
+  }
+}
+
+/** `body` gets the committee, and then its running members. */
+export const test = (name, body, { maxBlocks = rules.maxBlocks, size = 1 } = {}) =>
+  it(name, async () => {
+    const l1 = ModelChain.layer({ parameters, genesis: root, validators: modelValidators("tests", size) })
+    const program = Effect.gen(function*() {
+      const committee = new Committee(yield* ModelChain.ModelChain, size, maxBlocks)
+      for (const member of committee.members) yield* member.start()
+      yield* body(committee, ...committee.members)
+    }).pipe(Effect.scoped, Effect.timeout("1 hour"), Effect.provideService(CertificateCheck, verifyOnce), Effect.provide([l1, Logger.layer([])]))
+    await Effect.runPromise(await runVirtual(program, { seed: name }))
+  })
