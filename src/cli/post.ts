@@ -3,8 +3,8 @@
  */
 import { Effect, Option, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
-import { postRollup } from "../rollup/PostRollup.ts"
-import { headOf } from "../rollup/Head.ts"
+import { postRollup } from "../rollup/posting/PostRollup.ts"
+import { headOf } from "../chains/l1/view/Head.ts"
 import { hostNamesFlag, serverFlags } from "./serverFlags.ts"
 import { withServerLog } from "./log.ts"
 import { rollupFile } from "./rollupFile.ts"

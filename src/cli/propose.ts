@@ -11,7 +11,7 @@ import { type Decision, Proposal, refuse } from "../rollup/decisions/Proposal.ts
 import { draftHandOver, draftNaming, draftSwitchOff, draftUpgrade, draftWindDown } from "../rollup/decisions/Propose.ts"
 import { reviewProposal } from "../rollup/decisions/Review.ts"
 import { type FileStep, openConfig, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
-import { proposalOf, readRegistry, type Registry } from "../rollup/decisions/Standing.ts"
+import { proposalOf, readRegistry, type Registry } from "../rollup/decisions/Progress.ts"
 import { openRollup, rollupFlags } from "./deciding.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { toStderr, withSentences } from "./log.ts"

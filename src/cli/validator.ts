@@ -5,7 +5,7 @@ import { Console, Effect, FileSystem, Option, Schema, Stdio, Stream } from "effe
 import { Command, Flag } from "effect/cli"
 import { HttpUrl } from "../chains/JoinFile.ts"
 import { provePossession } from "../domain/QuorumCertificate.ts"
-import { checkpointSigner } from "../rollup/CheckpointSigner.ts"
+import { checkpointSigner } from "../rollup/sequencer/CheckpointSigner.ts"
 import { openSigningRecord } from "../rollup/validator/SigningRecord.ts"
 import { provideValidatorKey } from "../rollup/ValidatorKeyFile.ts"
 import { approve } from "./approve.ts"

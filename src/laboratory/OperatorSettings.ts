@@ -13,7 +13,7 @@ import { FeeOptions } from "../prover/roles/fees/FeeController.ts"
 import { AuditorOptions } from "../prover/roles/auditor/RewardAuditor.ts"
 import { SettlerOptions, SettlerTick } from "../prover/roles/settler/Settler.ts"
 import { PlannerOptions } from "../prover/roles/planner/TreePlanner.ts"
-import { usualUpdateSize } from "../rollup/RollupFile.ts"
+import { usualUpdateSize } from "../rollup/config/RollupFile.ts"
 import { ModelChain } from "./ModelChain.ts"
 import { ModelLedger } from "./ModelLedger.ts"
 

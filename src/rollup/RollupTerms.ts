@@ -9,8 +9,8 @@ import { PriceRule, usualRule } from "../domain/fees/ProverPrice.ts"
 import { settlementGasOf } from "../domain/fees/Quote.ts"
 import type { ProofSystemId } from "../domain/Proof.ts"
 import type { RollupConfig } from "../chains/JoinFile.ts"
-import { callGasFor } from "./MarketTerms.ts"
-import { RollupFile } from "./RollupFile.ts"
+import { callGasFor } from "./config/MarketTerms.ts"
+import { RollupFile } from "./config/RollupFile.ts"
 
 const names = [
   "parameters",

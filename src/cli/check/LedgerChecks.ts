@@ -10,7 +10,7 @@ import { addBlocks, type CertifiedCheckpoint, genesisCheckpoint, nextCheckpoint,
 import type { BlockHash } from "../../domain/Hash.ts"
 import { verifyCertificate } from "../../domain/QuorumCertificate.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
-import type { Certification } from "../../rollup/Certification.ts"
+import type { Certification } from "../../rollup/sequencer/Certification.ts"
 import { faultOfFile } from "./WitnessFileCheck.ts"
 import { type Check, Finding, Unchecked } from "./Findings.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"

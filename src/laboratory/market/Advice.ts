@@ -10,7 +10,7 @@ import { budgetsNeeded, budgetsOf, keepsPace, liveUpTo, paysUpTo, usualMarket } 
 import { advanceFor } from "../../domain/fees/MarketSizing.ts"
 import { highestPrice } from "../../domain/fees/ProverPrice.ts"
 import { leadWarnings } from "../../rollup/deploy/MarketSummary.ts"
-import { highestBaseFeeLimit } from "../../rollup/MarketTerms.ts"
+import { highestBaseFeeLimit } from "../../rollup/config/MarketTerms.ts"
 import type { Outcome } from "./Books.ts"
 import { revised, states } from "./Draft.ts"
 import { lastingPeak } from "./FittedFees.ts"

@@ -9,8 +9,8 @@ import { defaulting } from "../../domain/Defaulting.ts"
 import { complete, objectWith, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { type ConfigurationUnusable, decodeDocument, type Document } from "../../platform/config/ConfigurationFile.ts"
 import { type Edition, withDefaults } from "../../rollup/Defaults.ts"
-import { refuseDoubleRefund } from "../../rollup/MarketChecks.ts"
-import { RollupFile, statedIn, UpdateSize, usualUpdateSize } from "../../rollup/RollupFile.ts"
+import { refuseDoubleRefund } from "../../rollup/config/MarketChecks.ts"
+import { RollupFile, statedIn, UpdateSize, usualUpdateSize } from "../../rollup/config/RollupFile.ts"
 import { RollupTerms } from "../../rollup/RollupTerms.ts"
 
 /** The fields that do not concern the market may be missing or unfinished. */

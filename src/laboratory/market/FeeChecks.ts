@@ -6,7 +6,7 @@
  * checks warn, and refuse nothing.
  */
 import { Array } from "effect"
-import { lowestBaseFee } from "../../rollup/MarketTerms.ts"
+import { lowestBaseFee } from "../../rollup/config/MarketTerms.ts"
 import { type FeeSample, type FeeSeries, type Period, peakOf, samplesIn, spreadOf } from "./FeeSeries.ts"
 import type { FeeFile } from "./Recordings.ts"
 import { counted, dayOf, feeOf, minuteOf, quoted, timeOf } from "./Wording.ts"

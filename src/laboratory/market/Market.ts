@@ -18,7 +18,7 @@ import { type Address, type Bytes32, toAddress, toHex32 } from "../../domain/Has
 import type { ProofSystemId } from "../../domain/Proof.ts"
 import { defaultConfirmations, type RollupConfig } from "../../chains/JoinFile.ts"
 import { SettlingConfig, usualFlagAfter } from "../../prover/node/NodeConfig.ts"
-import { callGasFor, withExpectedRules } from "../../rollup/MarketTerms.ts"
+import { callGasFor, withExpectedRules } from "../../rollup/config/MarketTerms.ts"
 import { advanceOf, reserveOf, rollupConfigOf, type RollupTerms } from "../../rollup/RollupTerms.ts"
 import type { BaselineName } from "./Baselines.ts"
 import { drawsOf } from "./Draws.ts"

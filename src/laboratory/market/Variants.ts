@@ -4,8 +4,8 @@
 import { Struct } from "effect"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { newParameters } from "../../rollup/Defaults.ts"
-import { type MarketSection, withMarketDefaults } from "../../rollup/MarketTerms.ts"
-import { usualUpdateSize } from "../../rollup/RollupFile.ts"
+import { type MarketSection, withMarketDefaults } from "../../rollup/config/MarketTerms.ts"
+import { usualUpdateSize } from "../../rollup/config/RollupFile.ts"
 import type { RollupTerms } from "../../rollup/RollupTerms.ts"
 
 /** The parameters whose defaults depend on the section `market`. */

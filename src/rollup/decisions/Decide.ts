@@ -11,7 +11,7 @@ import { readConfigurationFile } from "../../platform/config/ConfigurationFile.t
 import { Approval, refuse, timeOf } from "./Proposal.ts"
 import { type FileStep, nextJoinOf, recordHandOver, recordUpgrade, type RollupFiles } from "./RollupFiles.ts"
 import { installSuccessor, sendDecision, type Sender } from "./Sending.ts"
-import { clientOf, readRegistry, readStanding, type Registry } from "./Standing.ts"
+import { clientOf, readRegistry, readStanding, type Registry } from "./Progress.ts"
 import { type Ballot, type Ballots, certificateOf, tally } from "./Tally.ts"
 import { payOut } from "./WindDown.ts"
 

@@ -7,7 +7,7 @@ import { checkpointRegistryAbi as abi } from "../../chains/l1/contracts/abi.ts"
 import type { QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { Address, type Bytes32, HexBytes } from "../../domain/Hash.ts"
 import { handOverDigest, successorDigest, switchOffDigest, ValidatorKey } from "../../domain/QuorumCertificate.ts"
-import { RollupFile } from "../RollupFile.ts"
+import { RollupFile } from "../config/RollupFile.ts"
 
 /** A decision cannot be proposed, approved or carried out. The reason says what to do. */
 export class DecisionRefused extends Schema.TaggedError<DecisionRefused>()("DecisionRefused", { reason: Schema.String }) {

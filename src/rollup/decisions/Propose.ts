@@ -19,13 +19,13 @@ import { checkMarket, checkReach, type Deployable, fixedAmong, joinFileOf, readD
 import { leadWarnings } from "../deploy/MarketSummary.ts"
 import { rehearse } from "../deploy/Rehearsal.ts"
 import { refuseOtherLedger } from "../deploy/SourceTerms.ts"
-import { layerView } from "../L1Connection.ts"
+import { layerView } from "../sequencer/L1Connection.ts"
 import { withSuccessorRefunds } from "../refund/RollupRefunds.ts"
-import { readRollupFile } from "../RollupFile.ts"
+import { readRollupFile } from "../config/RollupFile.ts"
 import { type Created, type Decision, type DecisionRefused, refuse } from "./Proposal.ts"
 import { beside, type FileStep, nextJoinOf, upgradedJoin, type WithConfig, withTeamAccount } from "./RollupFiles.ts"
 import { createOnce, type Sender } from "./Sending.ts"
-import { clientOf, type Registry } from "./Standing.ts"
+import { clientOf, type Registry } from "./Progress.ts"
 import { readPayee, windDownCode } from "./WindDown.ts"
 
 export const draftHandOver = Effect.fnUntraced(function*({ config }: WithConfig): FileStep<Decision> {

@@ -9,7 +9,7 @@ import { verifierIn, verifiersIn } from "../../chains/l1/contracts/Successors.ts
 import { zeroAddress } from "../../domain/Hash.ts"
 import { quorumOf, signDigest, type ValidatorKey, type ValidatorKeyPair, verifyPossession } from "../../domain/QuorumCertificate.ts"
 import { type Approval, type Decision, type DecisionOf, digestOf, keysOf, type Proposal, refuse, shortKey, timeOf } from "./Proposal.ts"
-import { clientOf, readRegistry, readStanding } from "./Standing.ts"
+import { clientOf, readRegistry, readStanding } from "./Progress.ts"
 import { describeSuccessor, keysIn, type Lines, type Review, type ReviewFailed, spanOf } from "./SuccessorReview.ts"
 
 export interface Reviewer extends RollupContracts, Partial<Pick<Review, "built">> {

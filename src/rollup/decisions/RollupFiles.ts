@@ -8,9 +8,9 @@ import { defaultConfirmations, JoinFile, readJoinFile, writeJoinFile } from "../
 import { payerOf } from "../../chains/l1/account/Registration.ts"
 import { type Deployment, readDeployment, writeDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { quorumOf, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
-import { readDeployedRollup } from "../DeployedRollup.ts"
+import { readDeployedRollup } from "../config/DeployedRollup.ts"
 import { checkDeployed, type Deployable, joinFileOf, readDeployable } from "../deploy/DeployRollup.ts"
-import { readRollupFile } from "../RollupFile.ts"
+import { readRollupFile } from "../config/RollupFile.ts"
 import { type DecisionOf, type DecisionRefused, keysOf, refuse } from "./Proposal.ts"
 import type { Sender } from "./Sending.ts"
 

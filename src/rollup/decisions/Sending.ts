@@ -11,7 +11,7 @@ import type { QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { type Address, Bytes32, toAddress } from "../../domain/Hash.ts"
 import { type ConfigurationUnusable, readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
 import { callOf, Created, type Proposal } from "./Proposal.ts"
-import { clientOf, readRegistry, readStanding } from "./Standing.ts"
+import { clientOf, readRegistry, readStanding } from "./Progress.ts"
 
 export interface Sender extends PaidContracts {
   /** Default: 1. */

@@ -21,7 +21,7 @@ import { compiledContracts } from "../deploy/ConfiguredRollup.ts"
 import { findCreations } from "../deploy/CreationCheck.ts"
 import type { VerifierCode } from "../deploy/VerifierCode.ts"
 import { type DecisionOf, type DecisionRefused, refuse } from "./Proposal.ts"
-import { clientOf, type Registry } from "./Standing.ts"
+import { clientOf, type Registry } from "./Progress.ts"
 import { readPayee, readUnearned, windDownCode } from "./WindDown.ts"
 
 export type Lines = ReadonlyArray<string>

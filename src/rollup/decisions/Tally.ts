@@ -5,7 +5,7 @@ import { Array, Result } from "effect"
 import { QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { aggregateSignatures, quorumOf, ValidatorSet, verifyQuorum } from "../../domain/QuorumCertificate.ts"
 import { type Approval, digestOf, type Proposal, shortKey } from "./Proposal.ts"
-import type { Standing } from "./Standing.ts"
+import type { Standing } from "./Progress.ts"
 
 export interface Ballot extends Approval {
   readonly file: string

@@ -13,7 +13,7 @@ import { answerIn } from "../../chains/l1/Providers.ts"
 import { ether } from "../../domain/Ether.ts"
 import { type Address, type HexBytes, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { reach, type Sender } from "./Sending.ts"
-import { clientOf } from "./Standing.ts"
+import { clientOf } from "./Progress.ts"
 
 export const windDownCode: Effect.Effect<HexBytes, ContractsDoNotCompile> = Effect.runSync(
   Effect.cached(compileContract("lignum/contracts/src/WindDown.sol"))

@@ -11,8 +11,8 @@ import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { readVerifierCode } from "./VerifierCode.ts"
 import { defaultsBeside, type Edition, markOf } from "../Defaults.ts"
 import { readSystem } from "../../proofs/KeyFolder.ts"
-import { applyMarket } from "../MarketChecks.ts"
-import { readRollupFileToPublish } from "../RollupFile.ts"
+import { applyMarket } from "../config/MarketChecks.ts"
+import { readRollupFileToPublish } from "../config/RollupFile.ts"
 
 /** The contracts to check others against. */
 export const compiledContracts = buildContracts({ onCompile: Effect.logInfo("compiling the contracts, which takes a minute") })

@@ -4,7 +4,7 @@
 import { Duration, Effect, type FileSystem, Option } from "effect"
 import { type JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
-import type { RollupFile } from "../RollupFile.ts"
+import type { RollupFile } from "../config/RollupFile.ts"
 
 /** Provers read the ledger from the validators, unless the rollup names other servers. */
 export const sourceFieldsOf = (

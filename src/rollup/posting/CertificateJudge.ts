@@ -11,9 +11,9 @@ import { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { certificateDomainOf } from "../../chains/l1/contracts/Deployment.ts"
 import { urlsOf } from "../../chains/l1/Providers.ts"
-import { readValidators } from "../Certification.ts"
-import { headOf } from "../Head.ts"
-import type { Standing } from "./Standing.ts"
+import { readValidators } from "../sequencer/Certification.ts"
+import { headOf } from "../../chains/l1/view/Head.ts"
+import type { Standing } from "./PosterState.ts"
 
 /** Checkpoints of which each should be the parent of the next. */
 export type Chain = readonly [CertifiedCheckpoint, ...Array<CertifiedCheckpoint>]

@@ -12,7 +12,7 @@ import { readConfigurationFile, writeJson } from "../../platform/config/Configur
 import type { FileStep } from "../decisions/RollupFiles.ts"
 import type { ConfiguredRollup } from "../deploy/ConfiguredRollup.ts"
 import type { Deployable } from "../deploy/DeployRollup.ts"
-import { withChangedRules } from "../MarketTerms.ts"
+import { withChangedRules } from "../config/MarketTerms.ts"
 import { measureRefunds, type Refund } from "./Refunds.ts"
 
 export const withRules = (rollup: Deployable, change: Partial<MarketRules>): Deployable => {

@@ -20,7 +20,7 @@ import { inSeconds, type Restart, type SourceBlock } from "../../domain/source/S
 import { describeError } from "../../platform/errors/InnermostReason.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
-import { headOf } from "../Head.ts"
+import { headOf } from "../../chains/l1/view/Head.ts"
 import { behind, forked, isGone, type Source, type SourceFault } from "../sources/Source.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import { BlockReader } from "./BlockReader.ts"

@@ -14,7 +14,7 @@ import { Batch } from "../../domain/source/Batch.ts"
 import type { Restart } from "../../domain/source/SourceChain.ts"
 import type { Source } from "../sources/Source.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
-import { headOf } from "../Head.ts"
+import { headOf } from "../../chains/l1/view/Head.ts"
 import { compareWithNode } from "./NodeCheck.ts"
 
 type Chain = readonly [Batch, ...ReadonlyArray<Batch>]

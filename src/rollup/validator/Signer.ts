@@ -13,7 +13,7 @@ import { signDigest, type ValidatorKeyPair } from "../../domain/QuorumCertificat
 import { blockedNumbers, detourAfter } from "../../domain/source/Detour.ts"
 import { Offer, offeredCheckpoints, offeredNumbers, type Pace, type Signed } from "../../domain/source/Offer.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
-import { headOf, roundOf } from "../Head.ts"
+import { headOf, roundOf } from "../../chains/l1/view/Head.ts"
 import type { BatchMaker } from "./BatchMaker.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import type { L1Follower } from "./L1Follower.ts"

@@ -16,7 +16,7 @@ import { type Checkpoint, nextCheckpoint } from "../../domain/Checkpoint.ts"
 import type { ValidatorSet, verifyCertificate } from "../../domain/QuorumCertificate.ts"
 import { mostTaken } from "../../domain/source/Offer.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
-import { headOf } from "../Head.ts"
+import { headOf } from "../../chains/l1/view/Head.ts"
 import { addColumn, type BatchStore, type Certified, type StoreFault } from "./BatchStore.ts"
 import { blockOf, createSignedTable, nameOf, type Signatory, SignedAnother } from "./SigningRecord.ts"
 

@@ -3,7 +3,7 @@
  */
 import type { L1Event } from "../../chains/l1/Events.ts"
 import type { Address } from "../../domain/Hash.ts"
-import { millis, mostProvers, type Standing } from "./Standing.ts"
+import { millis, mostProvers, type Standing } from "./WatchedState.ts"
 import type { ProverRecord, Summary } from "./Status.ts"
 
 export type Events = ReadonlyArray<L1Event>

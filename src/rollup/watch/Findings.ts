@@ -8,7 +8,7 @@ import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { blockCost } from "../../domain/fees/FundDeposit.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
 import { counted, gravestFirst, isBlocking, type Verdict } from "../../platform/monitor/Health.ts"
-import { millis } from "./Standing.ts"
+import { millis } from "./WatchedState.ts"
 import type { Status, Summary } from "./Status.ts"
 
 /** The days of an account at which its alarm begins and ends. With one limit, an estimate would cross it many times. */

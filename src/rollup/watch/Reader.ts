@@ -15,7 +15,7 @@ import { spanText } from "../../domain/SpanText.ts"
 import { Attempts } from "../../platform/telemetry/Retry.ts"
 import { only, payerIn } from "./Activity.ts"
 import { advanceWindow, emptyWindow, type EventWindow } from "./EventWindow.ts"
-import { millis, readStanding, type Standing } from "./Standing.ts"
+import { millis, readStanding, type Standing } from "./WatchedState.ts"
 import type { GasSample, Reading } from "./Summary.ts"
 
 const Head = Schema.Struct({ number: Amount, hash: Bytes32, timestamp: Amount, baseFeePerGas: Schema.NullOr(Amount) })

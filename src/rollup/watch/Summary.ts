@@ -10,7 +10,7 @@ import { depositGas } from "../../domain/fees/FundDeposit.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { day } from "../../domain/SpanText.ts"
 import { backlogIn, type Events, lastTimeOf, only, proversIn, timeOf, total } from "./Activity.ts"
-import type { Standing } from "./Standing.ts"
+import type { Standing } from "./WatchedState.ts"
 import type { Deadlines, Runway, Settling, Summary } from "./Status.ts"
 
 /** What a registration of a checkpoint has cost. */

@@ -3,8 +3,8 @@
  */
 import { Effect } from "effect"
 import type { LocalAccount, PrivateKeyAccount } from "viem/accounts"
-import { budgetInFile } from "../chains/l1/account/GasBudget.ts"
-import { openSigner } from "../chains/l1/account/Signer.ts"
+import { budgetInFile } from "../../chains/l1/account/GasBudget.ts"
+import { openSigner } from "../../chains/l1/account/Signer.ts"
 import type { RollupFile } from "./RollupFile.ts"
 
 const needsKey = (): Promise<never> =>

@@ -3,14 +3,14 @@
  * into the next header. They are consensus' business, so it reads L1 directly and not through a prover's node.
  */
 import { Effect, Stream } from "effect"
-import { BlockNumber } from "../domain/Amount.ts"
-import { GasTotals, overdueGas } from "../domain/fees/Backlog.ts"
-import { epochOf, multiplierIn, quietSignal } from "../domain/fees/FeeSignal.ts"
-import type { PriceSignals } from "../domain/fees/NextHeader.ts"
-import type { ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
-import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
-import { type Rollup, RollupView } from "../chains/l1/RollupView.ts"
-import { retryStream } from "../platform/telemetry/Retry.ts"
+import { BlockNumber } from "../../domain/Amount.ts"
+import { GasTotals, overdueGas } from "../../domain/fees/Backlog.ts"
+import { epochOf, multiplierIn, quietSignal } from "../../domain/fees/FeeSignal.ts"
+import type { PriceSignals } from "../../domain/fees/NextHeader.ts"
+import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
+import { retryStream } from "../../platform/telemetry/Retry.ts"
 
 /** Answers at once, from what it read last. Nothing is overdue and the multiplier is unknown until {@link PriceSignalReader.follow} has read L1. */
 export interface PriceSignalReader extends PriceSignals {

@@ -6,14 +6,14 @@
  * blocks that the ledger no longer has. No number of confirmations excludes that, so the follower waits for finality.
  */
 import { Effect, Option, Queue, Stream } from "effect"
-import { untilAnswered } from "../chains/l1/EventReader.ts"
-import { L1 } from "../chains/l1/L1.ts"
-import type { SeenRevert } from "../chains/l1/RollupState.ts"
-import type { LedgerUnavailable } from "../chains/ledger/LedgerSource.ts"
-import { observeIfWatched } from "../platform/telemetry/Alarms.ts"
-import type { Reverted } from "./ledger/LedgerTables.ts"
-import { type Rollup, RollupView } from "../chains/l1/RollupView.ts"
-import { retry } from "../platform/telemetry/Retry.ts"
+import { untilAnswered } from "../../chains/l1/EventReader.ts"
+import { L1 } from "../../chains/l1/L1.ts"
+import type { SeenRevert } from "../../chains/l1/RollupState.ts"
+import type { LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
+import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
+import type { Reverted } from "../ledger/LedgerTables.ts"
+import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
 
 export interface RevertFollowerOptions {
   /**

@@ -2,11 +2,11 @@
  * Tells a sequencer what a block costs its rollup on L1 at the present base fee, so that it can charge it (FM-5).
  */
 import { Effect } from "effect"
-import { rulesOf } from "../domain/contracts/MarketRules.ts"
-import { type SettlementCost, settlementCost } from "../domain/fees/SettlementCost.ts"
-import type { RollupConfig } from "../chains/JoinFile.ts"
-import { readerOf } from "../chains/l1/account/Inclusion.ts"
-import type { RollupContracts } from "../chains/l1/account/Registration.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { type SettlementCost, settlementCost } from "../../domain/fees/SettlementCost.ts"
+import type { RollupConfig } from "../../chains/JoinFile.ts"
+import { readerOf } from "../../chains/l1/account/Inclusion.ts"
+import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 
 /** The cost of an empty block. A block's prover fees lower `topUp` by their amount. */
 export interface PresentCost extends SettlementCost {

@@ -1,8 +1,8 @@
 /**
  * L1's newest checkpoint, which validators and posters continue.
  */
-import type { Rollup } from "../chains/l1/RollupView.ts"
-import type { Checkpoint } from "../domain/Checkpoint.ts"
+import type { Rollup } from "../RollupView.ts"
+import type { Checkpoint } from "../../../domain/Checkpoint.ts"
 
 export const headOf = ({ behind, beyond }: Pick<Rollup, "behind" | "beyond">): Checkpoint => beyond.at(-1)?.checkpoint ?? behind
 

@@ -3,16 +3,16 @@
  */
 import { Duration, Effect } from "effect"
 import { dirname, resolve } from "node:path"
-import { limitsFor } from "../domain/fees/MarketSizing.ts"
-import { toAddress } from "../domain/Hash.ts"
-import { usualMaxFeePerGas } from "../domain/outbox/GasPolicy.ts"
-import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
-import { defaultConfirmations, type JoinFile, readJoinFile } from "../chains/JoinFile.ts"
-import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
+import { limitsFor } from "../../domain/fees/MarketSizing.ts"
+import { toAddress } from "../../domain/Hash.ts"
+import { usualMaxFeePerGas } from "../../domain/outbox/GasPolicy.ts"
+import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
+import { defaultConfirmations, type JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
+import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { refuseChangedMarket } from "./MarketChecks.ts"
 import { openRollupAccount } from "./RollupAccount.ts"
 import { readRollupFile } from "./RollupFile.ts"
-import { advanceOf } from "./RollupTerms.ts"
+import { advanceOf } from "../RollupTerms.ts"
 
 /** The account's highest fee per gas, if checkpoints need more than the usual one at the market's highest base fee. */
 const raisedFeeLimit = ({ rollup: { blockTime, parameters, settlementGas }, settling }: JoinFile): bigint | undefined => {

@@ -10,8 +10,8 @@ import { type PaidContracts, payerOf } from "../../chains/l1/account/Registratio
 import { L1, type L1Unavailable } from "../../chains/l1/L1.ts"
 import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { compareVault, readAsOf } from "../../chains/l1/view/VaultAudit.ts"
-import { readHeadAndFees } from "../PostingState.ts"
-import { roundOf } from "../Head.ts"
+import { readHeadAndFees } from "./PostingGetters.ts"
+import { roundOf } from "../../chains/l1/view/Head.ts"
 
 export interface Standing {
   /** What the logs say. All other fields come from L1's state. */

@@ -2,8 +2,8 @@
  * A file with what a program has read of the rollup on L1, so that the next run reads only newer blocks.
  */
 import { Effect, FileSystem, Option, Schema } from "effect"
-import { writeJson } from "../platform/config/ConfigurationFile.ts"
-import type { RollupMemory } from "../chains/l1/RollupView.ts"
+import { writeJson } from "../../../platform/config/ConfigurationFile.ts"
+import type { RollupMemory } from "../RollupView.ts"
 
 const Content = Schema.Struct({ name: Schema.String, view: Schema.String })
 

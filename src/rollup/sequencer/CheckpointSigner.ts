@@ -2,13 +2,13 @@
  * Signs checkpoints for a validator, so that a rollup in any language can collect certificates (CP-2).
  */
 import { Effect, Schema } from "effect"
-import { CertifiedCheckpoint, Checkpoint, checkpointDigest, QuorumCertificate } from "../domain/Checkpoint.ts"
-import { CheckpointId } from "../domain/Hash.ts"
-import { addSignature, certifyDigest } from "../domain/QuorumCertificate.ts"
+import { CertifiedCheckpoint, Checkpoint, checkpointDigest, QuorumCertificate } from "../../domain/Checkpoint.ts"
+import { CheckpointId } from "../../domain/Hash.ts"
+import { addSignature, certifyDigest } from "../../domain/QuorumCertificate.ts"
 import { readCertification } from "./Certification.ts"
-import { readValidatorKey } from "./ValidatorKeyFile.ts"
-import { recordInMemory, type SigningRecord } from "./validator/SigningRecord.ts"
-import { retry } from "../platform/telemetry/Retry.ts"
+import { readValidatorKey } from "../ValidatorKeyFile.ts"
+import { recordInMemory, type SigningRecord } from "../validator/SigningRecord.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
 
 /** The validator cannot sign this checkpoint, for example because its key is not in the current validator set. */
 export class CheckpointUnsigned extends Schema.TaggedError<CheckpointUnsigned>()("CheckpointUnsigned", { reason: Schema.String }) {

@@ -5,14 +5,14 @@
  */
 import type { Effect } from "effect"
 import type { PublicClient } from "viem"
-import { hasFund, type MarketRules } from "../domain/contracts/MarketRules.ts"
-import { toAddress } from "../domain/Hash.ts"
-import { type L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.ts"
-import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../chains/l1/contracts/abi.ts"
-import type { Deployment } from "../chains/l1/contracts/Deployment.ts"
-import { rulesInOffice } from "../chains/l1/contracts/MarketCheck.ts"
-import { windDownAbi } from "../chains/l1/contracts/Successors.ts"
-import { resultOf } from "../chains/l1/viem/Clients.ts"
+import { hasFund, type MarketRules } from "../../domain/contracts/MarketRules.ts"
+import { toAddress } from "../../domain/Hash.ts"
+import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
+import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
+import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
+import { windDownAbi } from "../../chains/l1/contracts/Successors.ts"
+import { resultOf } from "../../chains/l1/viem/Clients.ts"
 
 /** The request includes the code that makes its calls, so the chain needs no multicall contract. */
 const oneRequest = { deployless: true, allowFailure: false } as const

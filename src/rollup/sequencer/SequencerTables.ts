@@ -3,8 +3,8 @@
  */
 import { Effect, Schema } from "effect"
 import { Migrator, SqlClient } from "effect/sql"
-import { damaged, decoded } from "./ledger/LedgerTables.ts"
-import type { StateTables } from "./ledger/StoredLedger.ts"
+import { damaged, decoded } from "../ledger/LedgerTables.ts"
+import type { StateTables } from "../ledger/StoredLedger.ts"
 
 /** The types of a rollup's state and inputs, which are stored as JSON, and its first state. */
 export interface StoredTypes<State, Input> {

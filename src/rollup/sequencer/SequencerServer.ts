@@ -3,12 +3,12 @@
  */
 import { Effect, Layer, Record, Schema, Stream, Struct, SubscriptionRef } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
-import { Header } from "../domain/Block.ts"
-import { type HeaderRules, nextHeader, type PriceSignals } from "../domain/fees/NextHeader.ts"
+import { Header } from "../../domain/Block.ts"
+import { type HeaderRules, nextHeader, type PriceSignals } from "../../domain/fees/NextHeader.ts"
 import type { CostReader } from "./CostReader.ts"
-import type { Reverted } from "./ledger/LedgerTables.ts"
-import { headerTime } from "./ledger/Slots.ts"
-import { answerLines, encoderOf, refuse, withNumber } from "../platform/net/JsonAnswers.ts"
+import type { Reverted } from "../ledger/LedgerTables.ts"
+import { headerTime } from "../ledger/Slots.ts"
+import { answerLines, encoderOf, refuse, withNumber } from "../../platform/net/JsonAnswers.ts"
 
 export interface SequencerAnswers extends HeaderRules {
   readonly signals: PriceSignals

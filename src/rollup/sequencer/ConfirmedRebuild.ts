@@ -3,11 +3,11 @@
  * and a rebuild cannot be undone.
  */
 import { Effect } from "effect"
-import { L1StepFailed } from "../chains/l1/account/AccountSteps.ts"
-import type { RollupView } from "../chains/l1/RollupView.ts"
-import { retryForever } from "../platform/telemetry/Retry.ts"
-import type { Reverted } from "./ledger/LedgerTables.ts"
-import type { NewestRevert } from "./PostingState.ts"
+import { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
+import type { RollupView } from "../../chains/l1/RollupView.ts"
+import { retryForever } from "../../platform/telemetry/Retry.ts"
+import type { Reverted } from "../ledger/LedgerTables.ts"
+import type { NewestRevert } from "../posting/PostingGetters.ts"
 import type { RevertFollowerOptions } from "./RevertFollower.ts"
 
 type Rebuild = RevertFollowerOptions["rebuild"]

@@ -2,11 +2,11 @@
  * Refuses a section `market` that contradicts the rest of `rollup.json`, or the contracts that are deployed.
  */
 import { Duration, Effect } from "effect"
-import type { MarketRules } from "../domain/contracts/MarketRules.ts"
-import { exactAmount } from "../domain/Ether.ts"
-import { isMeasured } from "../domain/fees/CallGas.ts"
-import { ConfigurationUnusable, type Document } from "../platform/config/ConfigurationFile.ts"
-import { lineNote } from "../platform/config/Faults.ts"
+import type { MarketRules } from "../../domain/contracts/MarketRules.ts"
+import { exactAmount } from "../../domain/Ether.ts"
+import { isMeasured } from "../../domain/fees/CallGas.ts"
+import { ConfigurationUnusable, type Document } from "../../platform/config/ConfigurationFile.ts"
+import { lineNote } from "../../platform/config/Faults.ts"
 import { type MarketFields, type MarketSection, type PreferredSystem, withMarketRules } from "./MarketTerms.ts"
 
 type Checked<A> = Effect.Effect<A, ConfigurationUnusable>

@@ -16,7 +16,7 @@ import { Offer, Signed } from "../../domain/source/Offer.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
-import { headOf, roundOf } from "../Head.ts"
+import { headOf, roundOf } from "../../chains/l1/view/Head.ts"
 
 /** Why a validator gives no signature, and for how many milliseconds that is normal. */
 interface Fault {

@@ -3,13 +3,13 @@
  */
 import { Effect } from "effect"
 import { dirname, join } from "node:path"
-import { checkpointRegistryAbi } from "../chains/l1/contracts/abi.ts"
-import { onL1Step } from "../chains/l1/account/AccountSteps.ts"
-import { certificateDomainOf, readDeployment } from "../chains/l1/contracts/Deployment.ts"
-import { decodeValidators } from "../chains/l1/EventDecoder.ts"
-import { readerOf } from "../chains/l1/account/Inclusion.ts"
-import type { RollupContracts } from "../chains/l1/account/Registration.ts"
-import { readRollupFile } from "./RollupFile.ts"
+import { checkpointRegistryAbi } from "../../chains/l1/contracts/abi.ts"
+import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
+import { certificateDomainOf, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
+import { decodeValidators } from "../../chains/l1/EventDecoder.ts"
+import { readerOf } from "../../chains/l1/account/Inclusion.ts"
+import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
+import { readRollupFile } from "../config/RollupFile.ts"
 
 /**
  * Reads the validators that are in office on L1 (CP-3), where their certificates are valid, and the number of reverts.
