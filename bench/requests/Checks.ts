@@ -11,6 +11,7 @@ import { clockCheck, contractsCheck } from "../../src/prover/checks/L1Checks.ts"
 import { proverChecks } from "../../src/prover/checks/NodeChecks.ts"
 import { providersCheck } from "../../src/prover/checks/ProvidersCheck.ts"
 import type { World } from "../L1World.ts"
+import { L1Client, lastingClient } from "../../src/chains/l1/L1Client.ts"
 
 const countingProxy = (target: string, count: () => void) =>
   Effect.acquireRelease(
@@ -30,11 +31,12 @@ export const countChecks = ({ deployment, l1, url: target }: World, providers: n
     let requests = 0
     const proxies = yield* Effect.replicateEffect(countingProxy(target, () => requests++), providers)
     const url = proxies as [string, ...Array<string>]
+    const onL1 = Effect.provideService(L1Client, yield* lastingClient(url, deployment))
     // The connection is new, so this round includes the check of each provider's chain, as each later one does.
-    for (const { look } of [clockCheck(url), ...proverChecks({ url }, deployment, l1.account)]) yield* look
+    for (const { look } of [clockCheck(url), ...proverChecks({ url }, deployment, l1.account)]) yield* onL1(look)
     const round = requests
     // The node checks the providers twice: before and beside the contracts.
     const each = providersCheck(url, deployment)
-    for (const { look } of [each, each, contractsCheck(url, deployment, defaultParameters)]) yield* look
+    for (const { look } of [each, each, contractsCheck(url, deployment, defaultParameters)]) yield* onL1(look)
     return { round, start: requests }
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))

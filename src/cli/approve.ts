@@ -12,6 +12,7 @@ import { readVerifierCode } from "../rollup/deploy/VerifierCode.ts"
 import { readValidatorKey } from "../rollup/ValidatorKeyFile.ts"
 import { join, l1 } from "./deciding.ts"
 import { toStderr, withSentences } from "./log.ts"
+import { withL1Client } from "../chains/l1/L1Client.ts"
 
 /** Effect's prompts write to standard output, which is the approval's file here. */
 const askForConsent = Effect.callback<void, DecisionRefused>((resume) => {
@@ -45,7 +46,8 @@ export const approve = Command.make(
     const pair = yield* readValidatorKey(keyFile)
     const rollup = yield* openJoin(join, l1.join(","))
     const built = yield* Effect.forEach(keys, (folder) => readVerifierCode(folder))
-    for (const line of yield* reviewProposal({ ...rollup, built, validator: pair.publicKey }, proposal)) toStderr(line)
+    const review = reviewProposal({ ...rollup, built, validator: pair.publicKey }, proposal)
+    for (const line of yield* withL1Client(review, rollup)) toStderr(line)
     if (!yes) yield* askForConsent
     yield* Console.log(JSON.stringify(approvalOf(proposal, pair)))
   }, withSentences)

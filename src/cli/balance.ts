@@ -6,9 +6,9 @@ import { Command } from "effect/cli"
 import { ether, gwei } from "../domain/Ether.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { measuredGas, updateGasOf } from "../domain/fees/MeasuredGas.ts"
-import { readerOf } from "../chains/l1/account/Inclusion.ts"
 import { readRecentGas } from "../chains/l1/RecentGas.ts"
 import { type ProverFunds, readFunds } from "../chains/l1/account/ProverFunds.ts"
+import { commandClient, L1Client, readL1 } from "../chains/l1/L1Client.ts"
 import { flagsOf } from "./configuration.ts"
 import { json, print, table } from "./output.ts"
 import { watched, watchedProver } from "./proverAccount.ts"
@@ -40,11 +40,12 @@ export const balance = Command.make(
   { ...watchedProver, json },
   Effect.fn(function*({ json, ...given }) {
     const { contracts, node, payer, prover } = yield* watched(given)
-    const funds = yield* readFunds(contracts, prover, payer)
+    const onL1 = Effect.provideService(L1Client, yield* commandClient(contracts))
+    const funds = yield* onL1(readFunds(contracts, prover, payer))
     const { account, balance, bond, claimable, gasPrice, payee } = funds
     const { dailyBudget } = node.settling
-    const { block, chainId, registry } = contracts.deployment
-    const samples = yield* Effect.promise(() => readRecentGas(readerOf({ chainId, url: contracts.url }), registry, block))
+    const { block, registry } = contracts.deployment
+    const samples = yield* onL1(readL1("reading recent updates", (client) => readRecentGas(client, registry, block)))
     const updateGas = updateGasOf(measuredGas(node.rollup.settlementGas, samples), node.settling.blocksPerUpdate)
     const updates = (balance < dailyBudget ? balance : dailyBudget) / (updateGas * gasPrice || 1n)
     const limit = balance < dailyBudget ? "account's ether" : "budget"

@@ -7,6 +7,7 @@ import { ether } from "../domain/Ether.ts"
 import { Address } from "../domain/Hash.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { claimCredit, readFunds } from "../chains/l1/account/ProverFunds.ts"
+import { commandClient, L1Client } from "../chains/l1/L1Client.ts"
 import { flagsOf } from "./configuration.ts"
 import { withPlainLog } from "./log.ts"
 import { json, print } from "./output.ts"
@@ -25,12 +26,13 @@ export const claim = Command.make(
   { ...proverAccount, json },
   Effect.fn(function*({ json, ...given }) {
     const { contracts, earnings, prover } = yield* paying(given)
-    const { payee } = yield* readFunds(contracts, prover)
+    const onL1 = Effect.provideService(L1Client, yield* commandClient(contracts))
+    const { payee } = yield* onL1(readFunds(contracts, prover))
     if (payee === prover && earnings !== prover) {
       const flags = [...flagsOf(given), ...Option.toArray(given.keyFile).flatMap((file) => ["--key-file", file])]
       return yield* new EarningsNotNamed({ prover, earnings, register: shellCommand("lignum", "register", ...flags) })
     }
-    const drawn = yield* claimCredit(contracts, prover)
+    const drawn = yield* onL1(claimCredit(contracts, prover))
     if (drawn !== undefined) {
       const { claimed, receiver } = drawn
       const to = receiver === prover ? "" : `, paid to ${receiver}`

@@ -3,6 +3,8 @@
  */
 import { Effect } from "effect"
 import { Command, Flag } from "effect/cli"
+import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
+import { withL1Client } from "../chains/l1/L1Client.ts"
 import type { Check } from "../prover/checks/Check.ts"
 import { allChecks } from "../prover/checks/NodeChecks.ts"
 import { configuration, nameConfiguration, readConfiguration } from "./configuration.ts"
@@ -20,8 +22,12 @@ export const doctor = Command.make(
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object"), Flag.withDefault(false))
   },
   Effect.fn(function*({ json, ...flags }) {
-    const checks = yield* allChecks(yield* readConfiguration(flags))
-    yield* report("docs/reference/conditions.md", checks.map(finding), json).pipe(nameConfiguration(flags))
+    const config = yield* readConfiguration(flags)
+    const checks = yield* allChecks(config)
+    const checking = report("docs/reference/conditions.md", checks.map(finding), json).pipe(nameConfiguration(flags))
+    // A check says why the addresses cannot be read.
+    const deployment = yield* Effect.orElseSucceed(readDeployment(config.l1.addressesFile), () => undefined)
+    yield* deployment === undefined ? checking : withL1Client(checking, { url: config.l1.url, deployment })
   })
 ).pipe(
   Command.withExamples([

@@ -8,9 +8,6 @@ import { BlockNumber } from "../domain/Amount.ts"
 import { AmountWithUnit, shortAmount } from "../domain/Ether.ts"
 import { zeroAddress } from "../domain/Hash.ts"
 import { outlookOf } from "../domain/planning/Outlook.ts"
-import { checkpointRegistryAbi, stateUpdateAbi } from "../chains/l1/contracts/abi.ts"
-import { onL1Step } from "../chains/l1/account/AccountSteps.ts"
-import { readerOf } from "../chains/l1/account/Inclusion.ts"
 import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../chains/ledger/RemoteLedger.ts"
@@ -18,6 +15,8 @@ import { inRollupsOrder, provingSystems } from "../prover/node/ProofPorts.ts"
 import { fetchOnce, witnessFilesFrom } from "../prover/witnesses/LedgerFiles.ts"
 import { ProofSystem } from "../proofs/ProofSystem.ts"
 import type { RollupContracts } from "../chains/l1/account/Registration.ts"
+import { readL1, withL1Client } from "../chains/l1/L1Client.ts"
+import { activeStateUpdate, readOne, stateUpdateGetters } from "../chains/l1/contracts/Getters.ts"
 import { configuration, fileOf, readConfiguration } from "./configuration.ts"
 import { explainEmptyBlocks } from "./emptyBlocks.ts"
 import { keyProgress } from "./keys/progress.ts"
@@ -38,12 +37,10 @@ interface Pace {
 }
 
 /** The last proven block. */
-const provenTip = ({ deployment: { chainId, registry }, url }: RollupContracts) =>
-  onL1Step("reading the proven tip", async () => {
-    const client = readerOf({ chainId, url })
-    const address = await client.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" })
-    const [, number] = await client.readContract({ address, abi: stateUpdateAbi, functionName: "tip" })
-    return Number(number)
+const provenTip = ({ deployment }: RollupContracts) =>
+  readL1("reading the proven tip", async (client) => {
+    const { tip } = stateUpdateGetters(await activeStateUpdate(client, deployment))
+    return (await readOne(client, "latest", tip)).number
   })
 
 /** A cost in a currency was given without the price of an ether in it. */
@@ -107,7 +104,7 @@ export const price = Command.make(
     const { proving, rollup } = node
     const contracts = yield* contractsIn(node)
     const system = Context.get(yield* inRollupsOrder(yield* provingSystems(proving), contracts.deployment), ProofSystem)
-    const tip = yield* provenTip(contracts)
+    const tip = yield* withL1Client(provenTip(contracts), contracts)
     yield* Effect.gen(function*() {
       const ledger = yield* LedgerSource
       const oldest = (yield* ledger.genesis).number + 1

@@ -16,6 +16,7 @@ import { openRollup, rollupFlags } from "./deciding.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { toStderr, withSentences } from "./log.ts"
 import { rollupFile } from "./rollupFile.ts"
+import { type L1Client, withL1Client } from "../chains/l1/L1Client.ts"
 
 const output = {
   out: Flag.String("out").pipe(Flag.withDescription("File for the proposal")),
@@ -35,7 +36,7 @@ const blockFlag = (name: string, description: string): Flag.Flag<number | undefi
 const write = Effect.fnUntraced(function*<Files extends RollupFiles>(
   { out, validFor }: { readonly out: string; readonly validFor: Duration.Duration },
   open: Effect.Effect<Files, Error, FileSystem.FileSystem>,
-  draft: (files: Files, registry: Registry) => Effect.Effect<Decision, Error, FileSystem.FileSystem>
+  draft: (files: Files, registry: Registry) => Effect.Effect<Decision, Error, FileSystem.FileSystem | L1Client>
 ): FileStep<void> {
   if (yield* (yield* FileSystem.FileSystem).exists(out)) {
     yield* Effect.mapError(
@@ -44,10 +45,13 @@ const write = Effect.fnUntraced(function*<Files extends RollupFiles>(
     )
   }
   const files = yield* open
-  const decision = yield* draft(files, yield* readRegistry(files))
-  const proposal = proposalOf(yield* readRegistry(files), decision, Duration.toSeconds(validFor))
-  for (const line of yield* reviewProposal(files, proposal)) toStderr(line)
-  yield* writeJson(out, proposal)
+  const proposing = Effect.gen(function*() {
+    const decision = yield* draft(files, yield* readRegistry(files))
+    const proposal = proposalOf(yield* readRegistry(files), decision, Duration.toSeconds(validFor))
+    for (const line of yield* reviewProposal(files, proposal)) toStderr(line)
+    return proposal
+  })
+  yield* writeJson(out, yield* withL1Client(proposing, files))
   const approve = shellCommand("lignum", "validator", "approve", out)
   toStderr("")
   toStderr(

@@ -89,7 +89,8 @@ export const paying = Effect.fnUntraced(function*(given: Given) {
   const { dailyBudget, maxFeePerGas, maxPriorityFeePerGas, minPriorityFeePerGas, replaceAfter } = node.settling
   // A running node locks its database, so a command counts only its own transactions.
   const limits = { budget: budgetInMemory(dailyBudget), maxFeePerGas, maxPriorityFeePerGas, minPriorityFeePerGas, replaceAfter }
-  const contracts: PaidContracts = { ...yield* contractsIn(node), account, ...limits, shared: !given.replacePending }
+  const { confirmations } = node.l1
+  const contracts: PaidContracts = { ...yield* contractsIn(node), account, ...limits, confirmations, shared: !given.replacePending }
   const prover = (Option.isSome(given.keyFile) ? undefined : node.l1.prover?.account) ?? toAddress(account.address)
   return { contracts, prover, earnings: node.l1.earnings ?? prover }
 })

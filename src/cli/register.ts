@@ -7,6 +7,7 @@ import { AmountWithUnit, exactEther } from "../domain/Ether.ts"
 import { toAddress } from "../domain/Hash.ts"
 import { defaultParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { expectRegistrable, payEarningsTo, registerProver } from "../chains/l1/account/Registration.ts"
+import { commandClient, L1Client } from "../chains/l1/L1Client.ts"
 import { readConfiguration } from "./configuration.ts"
 import { mayGoOn } from "./goOn.ts"
 import { withPlainLog } from "./log.ts"
@@ -40,16 +41,17 @@ export const register = Command.make(
   },
   Effect.fn(function*({ json, maxBond, ...given }) {
     const contracts = yield* contractsOf(given)
+    const onL1 = Effect.provideService(L1Client, yield* commandClient(contracts))
     const { account: { address } } = contracts
     const node = yield* readConfiguration(given)
     const { earnings } = node.l1
     // Naming the address cannot be undone, so a registration that would fail must fail before it.
-    const isBondDue = yield* expectRegistrable(contracts, maxBond)
+    const isBondDue = yield* onL1(expectRegistrable(contracts, maxBond))
     const keysFault = isBondDue ? yield* faultOfKeys(node, contracts.deployment) : undefined
     if (keysFault !== undefined) yield* confirmWithoutKeys(keysFault, !json)
     // Before the bond is paid, because this fails if a thief of the key was faster.
-    yield* payEarningsTo(contracts, earnings ?? toAddress(address))
-    const bond = yield* registerProver(contracts, maxBond)
+    yield* onL1(payEarningsTo(contracts, earnings ?? toAddress(address)))
+    const bond = yield* onL1(registerProver(contracts, maxBond))
     yield* print(json, { prover: address, paid: bond, earnings: earnings ?? address }, [
       bond === 0n ? `prover ${address} was registered already` : `prover ${address} is registered with a bond of ${exactEther(bond)}`,
       ...(earnings === undefined ? [] : [`L1 pays out its rewards to ${earnings}, and only that address can change this`])

@@ -8,6 +8,7 @@ import { creditKinds } from "../domain/contracts/Rewards.ts"
 import type { Credited } from "../chains/l1/Events.ts"
 import { readGasCosts } from "../chains/l1/account/GasCosts.ts"
 import { readCredits } from "../chains/l1/account/History.ts"
+import { commandClient, L1Client } from "../chains/l1/L1Client.ts"
 import { json, moment, print, table } from "./output.ts"
 import { watched, watchedProver } from "./proverAccount.ts"
 import { csvLines } from "./rewardsCsv.ts"
@@ -52,7 +53,8 @@ export const rewards = Command.make(
   },
   Effect.fn(function*({ by, csv, days, json, ...given }) {
     const { contracts, payer, prover } = yield* watched(given)
-    const credits = yield* readCredits(contracts, prover, days * 24 * 60 * 60)
+    const onL1 = Effect.provideService(L1Client, yield* commandClient(contracts))
+    const credits = yield* onL1(readCredits(contracts, prover, days * 24 * 60 * 60))
     const flat = credits.map(({ amount, at, block, kind }) => ({
       time: new Date(1_000 * Number(at.timestamp)).toISOString(),
       l1Block: at.block,
@@ -62,7 +64,7 @@ export const rewards = Command.make(
       amount
     }))
     if (csv) {
-      const costs = yield* readGasCosts(contracts, [payer, prover], new Set(flat.map(({ transaction }) => transaction)))
+      const costs = yield* onL1(readGasCosts(contracts, [payer, prover], new Set(flat.map(({ transaction }) => transaction))))
       const unknown = [...costs.values()].filter((cost) => cost === undefined).length
       if (unknown > 0) yield* Effect.logWarning(`the L1 provider gave no receipt of ${unknown} transactions, so their gas costs are empty`)
       return yield* print(false, {}, csvLines(flat, costs))

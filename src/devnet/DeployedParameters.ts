@@ -2,11 +2,11 @@
  * The parameters that a devnet's first start chose. Its contracts keep them at any later pace, and in later versions.
  */
 import { Effect, FileSystem, Struct } from "effect"
-import { readerOf } from "../chains/l1/account/Inclusion.ts"
 import { stateUpdateAbi } from "../chains/l1/contracts/abi.ts"
 import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
 import { attempt } from "../chains/l1/contracts/DeploymentFailed.ts"
 import { rulesInOffice } from "../chains/l1/contracts/MarketCheck.ts"
+import { commandClient } from "../chains/l1/L1Client.ts"
 import { hasFund } from "../domain/contracts/MarketRules.ts"
 import { ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { addressesFile, type DevnetL1 } from "./Chain.ts"
@@ -17,7 +17,7 @@ export const withDeployedParameters = Effect.fnUntraced(function*(config: Devnet
   const fs = yield* FileSystem.FileSystem
   if (!(yield* fs.exists(addressesFile(folder)))) return config
   const { chainId, stateUpdate: address, vault } = yield* readDeployment(addressesFile(folder))
-  const client = readerOf({ url, chainId })
+  const { client } = yield* commandClient({ url, chainId })
   const read = (functionName: "idleFallback" | "proofDeadline" | "submissionGas" | "targetLag") =>
     attempt(`reading ${functionName}`, async () => Number(await client.readContract({ address, abi: stateUpdateAbi, functionName })))
   const kept = yield* Effect.all({

@@ -3,19 +3,16 @@
  */
 import { Duration, Effect } from "effect"
 import type { PublicClient } from "viem"
-import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
+import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
-import { checkpointRegistryAbi } from "./contracts/abi.ts"
 import type { L1Event } from "./Events.ts"
 import type { L1Unavailable } from "./L1.ts"
 import { unansweredIn } from "./Providers.ts"
 import { SecondProviderMissing } from "./providers/Provider.ts"
+import { activeStateUpdate, predecessorsOf } from "./contracts/Getters.ts"
 
 /** How long an answer is used. Events tell of a successor earlier. */
 const lifetime = Duration.toMillis("10 minutes")
-
-/** The most successions that a node follows. A faulty provider could name predecessors without end. */
-const longestHistory = 1_000
 
 /**
  * @param client compares the answers of all providers: one that lies must not choose the contract that this node pays for
@@ -26,7 +23,6 @@ export const makeOffice = <E>(
   { registry, stateUpdate: first }: { readonly registry: Address; readonly stateUpdate: Address },
   ask: <A>(operation: string, request: () => Promise<A>) => Effect.Effect<A, E>
 ) => {
-  const contract = { address: registry, abi: checkpointRegistryAbi } as const
   /** All state updates that are or were in office. Their events are one history. */
   const known = new Set([first])
   let current = first
@@ -35,7 +31,7 @@ export const makeOffice = <E>(
   /** Whether the last question failed only because no second provider answers. */
   let lacksSecond = false
 
-  const askOf = (one: PublicClient) => one.readContract({ ...contract, functionName: "stateUpdate" }).then(toAddress)
+  const askOf = (one: PublicClient) => activeStateUpdate(one, { registry })
 
   const find = ask("CheckpointRegistry.stateUpdate", async () => {
     lacksSecond = false
@@ -43,12 +39,8 @@ export const makeOffice = <E>(
       lacksSecond = unansweredIn(error) instanceof SecondProviderMissing
       throw error
     })
-    const history: Array<Address> = []
-    for (let at = found; at !== zeroAddress && !known.has(at) && !history.includes(at);) {
-      if (history.push(at) > longestHistory) throw new Error(`it names more than ${longestHistory} state updates`)
-      at = toAddress(await client.readContract({ ...contract, functionName: "predecessorOf", args: [at] }))
-    }
-    for (const each of history) known.add(each)
+    if (known.has(found) || found === zeroAddress) return found
+    for (const each of [found, ...await predecessorsOf(client, { registry, stateUpdate: first }, found)]) known.add(each)
     return found
   })
 

@@ -1,11 +1,10 @@
 /**
- * The connection to L1's providers (`providers/`) as viem transports. The node, the commands and
- * the library all reach L1 through it.
+ * The connection to L1's providers (`providers/`) as viem transports. `L1Client.ts` makes a service of them.
  */
 import { type Context, Effect } from "effect"
 import { createTransport, RpcRequestError, type Transport } from "viem"
 import { connect, type ConnectionOptions } from "./providers/Connection.ts"
-import { causesOf, httpProvider, providerErrorOf, ProviderOf } from "./providers/HttpProvider.ts"
+import { causesOf, providerErrorOf, ProviderOf } from "./providers/HttpProvider.ts"
 import { type Ask, HistoryMissing, isUnanswered, L1Refuses, type RpcRequest, type Unanswered } from "./providers/Provider.ts"
 import { blocksOf, paramsOf } from "./providers/Replies.ts"
 import { withSlotCache } from "./providers/SlotCache.ts"
@@ -44,8 +43,8 @@ const forViem = (request: RpcRequest, error: L1Refuses | Unanswered): Error =>
     })
     : error
 
-const transportOf = (ask: Ask, context?: Context.Context<never>): Transport => {
-  const run = context === undefined ? Effect.runPromise : Effect.runPromiseWith(context)
+const transportOf = (ask: Ask, context: Context.Context<never>): Transport => {
+  const run = Effect.runPromiseWith(context)
   const request = (body: RpcRequest) => run(Effect.mapError(ask(body), (error) => forViem(body, error)))
   return () =>
     createTransport({
@@ -57,23 +56,6 @@ const transportOf = (ask: Ask, context?: Context.Context<never>): Transport => {
     })
 }
 
-/**
- * Connects to the providers, for a program that keeps running.
- *
- * @returns viem transports. `any` asks one provider, but sends transactions to all. `all` compares
- * the answers of all. `poll` is like `any`, but never answers from memory.
- */
-export const makeProviders = Effect.fnUntraced(function*(urls: ProviderUrls, options: ConnectionOptions) {
-  const providerOf = yield* ProviderOf
-  const { all, any, poll } = withSlotCache(connect(urlsOf(urls).map((url) => providerOf(url)), options))
-  const context = yield* Effect.context<never>()
-  return { any: transportOf(any, context), all: transportOf(all, context), poll: transportOf(poll, context) }
-})
-
-/** Connects to one server, outside any pool: no other one answers in its place. */
-export const makeUpstream = (url: string, chainId: number): Effect.Effect<Upstream> =>
-  ProviderOf.useSync((providerOf) => new Upstream(providerOf(url), new URL(url).host, { chainId }))
-
 const aboutMoney = new Set(["eth_getBalance", "eth_getTransactionCount", "eth_getTransactionReceipt"])
 
 /** Steps that pay read the contracts as of one block, so such calls count as money, too. Mempools always differ. */
@@ -82,24 +64,25 @@ const isCompared = (request: RpcRequest): boolean =>
     ? blocksOf(request) !== undefined
     : aboutMoney.has(request.method) && !paramsOf(request).includes("pending")
 
-/** The transports of {@link sharedTransport}, by chain and URLs. */
-const shared = new Map<string, Transport>()
-
 /**
- * The transport for commands and single steps. It compares answers about money, but does not wait
- * for a provider that fails. A process has one for each list of providers, so that a faulty one
- * holds up only the first request.
+ * Connects to the providers.
+ *
+ * @returns viem transports. `any` asks one provider, but sends transactions to all. `all` compares
+ * the answers of all. `poll` is like `any`, but never answers from memory. `byRequest` is `all` for
+ * requests about money, and `any` for others.
  */
-export const sharedTransport = (urls: ProviderUrls, chainId: number): Transport => {
-  const key = JSON.stringify([chainId, urlsOf(urls)])
-  const known = shared.get(key)
-  if (known !== undefined) return known
-  // Estimating a registry with 64 validators takes a busy L1 client longer than ten seconds.
-  // Other requests may take as long if there is no other provider to ask.
-  const providers = urlsOf(urls).map((url) => httpProvider(url))
-  const timeout = providers.length > 1 ? "10 seconds" : "1 minute"
-  const { all, any } = connect(providers, { chainId, trustAloneAfter: 0, timeout, callTimeout: "1 minute" })
-  const transport = transportOf((request) => isCompared(request) ? all(request) : any(request))
-  shared.set(key, transport)
-  return transport
-}
+export const makeProviders = Effect.fnUntraced(function*(urls: ProviderUrls, options: ConnectionOptions) {
+  const providerOf = yield* ProviderOf
+  const { all, any, poll } = withSlotCache(connect(urlsOf(urls).map((url) => providerOf(url)), options))
+  const context = yield* Effect.context<never>()
+  return {
+    any: transportOf(any, context),
+    all: transportOf(all, context),
+    poll: transportOf(poll, context),
+    byRequest: transportOf((request) => isCompared(request) ? all(request) : any(request), context)
+  }
+})
+
+/** Connects to one server, outside any pool: no other one answers in its place. */
+export const makeUpstream = (url: string, chainId: number): Effect.Effect<Upstream> =>
+  ProviderOf.useSync((providerOf) => new Upstream(providerOf(url), new URL(url).host, { chainId }))

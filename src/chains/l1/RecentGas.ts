@@ -6,6 +6,7 @@ import { type GasSamples, noSamples, samplesWanted } from "../../domain/fees/Mea
 import type { Address } from "../../domain/Hash.ts"
 import { checkpointRegistryAbi, stateUpdateAbi } from "./contracts/abi.ts"
 import { type LogRange, newestLogs } from "./NewestLogs.ts"
+import { activeStateUpdate } from "./contracts/Getters.ts"
 
 /** The L1 blocks to search: an hour of Ethereum, and ten hours if that has nothing. */
 const spans = { first: 300, most: 3_000 }
@@ -52,8 +53,7 @@ export interface RecentUpdate {
 }
 
 const updatesIn = async (client: PublicClient, registry: Address, span: LogRange): Promise<Array<RecentUpdate>> => {
-  const call = { address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" } as const
-  const filter = { address: await client.readContract(call), event: updated, strict: true } as const
+  const filter = { address: await activeStateUpdate(client, { registry }), event: updated, strict: true } as const
   const samples = await sample(client, span, (range) => client.getLogs({ ...filter, ...range }))
   return samples.map(({ gas, log: { args: { checkpointId, fromNumber, system, toNumber } } }) => {
     return { gas, blocks: Number(toNumber - fromNumber), system, end: Number(toNumber), checkpoint: checkpointId }

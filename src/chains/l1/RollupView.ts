@@ -1,5 +1,5 @@
 /**
- * The only reader of the rollup's state on L1 in a process. All roles use its view.
+ * Follows the rollup's events on L1, once for a process. All roles use its view.
  *
  * The contracts store little, so the view is a fold of their events (`RollupState.ts`). But a list of logs does not
  * show that it is complete: a provider may have pruned logs, may not have indexed them yet, or may serve a fork.
@@ -18,7 +18,7 @@
  * | the same, at a start or after a pause   | `ViewStart.ts`       | starts from the contracts' state and ledger   |
  * | they are late, and an audit differs     | `wasComplete`, below | waits three blocks, to spare a false alarm    |
  * | all providers omit them, for a node     | `RewardAuditor.ts`   | the vault's balances differ; calls `doubt`    |
- * | all providers omit them, for a poster   | `Standing.ts`        | the same, and posts nothing meanwhile         |
+ * | all providers omit them, for a poster   | `PosterState.ts`     | the same, and posts nothing meanwhile         |
  * | a stored state was made without them    | `doubt`, below       | reads again; the second time, from the start  |
  *
  * Example: the provider answers for block 100 before it has indexed a payment there. The view of block 100 lacks the

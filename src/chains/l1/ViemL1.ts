@@ -8,14 +8,15 @@ import { type Address, toAddress } from "../../domain/Hash.ts"
 import { L1 } from "./L1.ts"
 import { readRecentGas } from "./RecentGas.ts"
 import { makeOffice } from "./Office.ts"
-import { makeProviders, makeUpstream } from "./Providers.ts"
-import { ask, type Contracts, makeClients } from "./viem/Clients.ts"
+import { makeUpstream } from "./Providers.ts"
+import { ask, type Contracts } from "./viem/Clients.ts"
 import { finalizedNumber, makeReading } from "./viem/Reading.ts"
 import { makeSending } from "./viem/Sending.ts"
 import { makeSnapshot } from "./viem/Snapshot.ts"
 import { makeDeployedRules, makeStateUpdate } from "./viem/StateUpdate.ts"
 import { makeVault } from "./viem/Vault.ts"
 import { makeEarningsSources } from "./EarningsSources.ts"
+import { L1Client } from "./L1Client.ts"
 
 /** The contracts' addresses and this node's account. */
 export interface ViemL1Options extends Contracts {
@@ -33,12 +34,12 @@ export interface ViemL1Options extends Contracts {
 
 export const ViemL1Options = Context.Service<ViemL1Options>("lignum/ViemL1Options")
 
-export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
+const layerPort: Layer.Layer<L1, never, ViemL1Options | L1Client> = Layer.effect(
   L1,
   Effect.gen(function*() {
     const options = yield* ViemL1Options
     const { chainId, deployedAt, feeSignal, proofSystems, provers, registry, signer, vault } = options
-    const clients = makeClients(chainId, yield* makeProviders(options.url, { chainId, contract: registry }))
+    const clients = yield* L1Client
     const office = makeOffice(clients.crossChecked, options, ask)
     const sender = toAddress(signer.address)
     const account = options.prover ?? sender
@@ -63,4 +64,9 @@ export const layer: Layer.Layer<L1, never, ViemL1Options> = Layer.effect(
       ...makeSnapshot({ ...options, ...clients, balances: money.balances })
     })
   })
+)
+
+export const layer: Layer.Layer<L1 | L1Client, never, ViemL1Options> = Layer.provideMerge(
+  layerPort,
+  Layer.unwrap(ViemL1Options.useSync((options) => L1Client.layer(options.url, options)))
 )

@@ -8,7 +8,6 @@ import { hasFund } from "../../domain/contracts/MarketRules.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { defaultParameters, ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { creationOf } from "../../rollup/deploy/CreationCheck.ts"
-import { readerOf } from "../../chains/l1/account/Inclusion.ts"
 import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { decidedIn, deploymentRules, type Expected, fundsOf, lacksOf, type Requirement, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { rulesIn, rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
@@ -23,6 +22,7 @@ import { withoutMarket } from "../../rollup/deploy/MarketSummary.ts"
 import { openConfig } from "../../rollup/decisions/RollupFiles.ts"
 import { withChangedRules } from "../../rollup/config/MarketTerms.ts"
 import { type GapOptions, refundWarning } from "../../chains/l1/RefundGap.ts"
+import { commandClient, L1Client } from "../../chains/l1/L1Client.ts"
 import { gasOnL1 } from "../../rollup/refund/Refunds.ts"
 import { keptRules, statedRefund } from "../../rollup/refund/RollupRefunds.ts"
 import { ProviderList } from "../providerList.ts"
@@ -55,13 +55,14 @@ const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Op
   const rollup = Option.isSome(config) ? yield* readRollup(config.value, edition) : undefined
   const configured = rollup && configuredDeployment(rollup, deployed)
   const deployment = configured?.deployment ?? deployed
-  const client = readerOf({ url: l1, chainId: deployment.chainId })
+  const l1Client = yield* commandClient({ url: l1, deployment })
+  const client = l1Client.reader
   const { fundRules, office } = yield* Effect.promise(() => readOffice(client, deployment))
   const kept = rollup && fundRules && { ...keptRules(rollup, fundRules), ...statedRefund(rollup, fundRules) }
   const terms = rollup === undefined ? joined : withChangedRules(rollup.file, kept ?? {})
   const stated = configured?.expected ?? { contracts: yield* compiledContracts }
   const expected: Expected = { ...stated, parameters: terms?.parameters, office }
-  return { client, deployment, expected, fundRules, checkpointInterval: terms?.checkpointInterval }
+  return { l1Client, client, deployment, expected, fundRules, checkpointInterval: terms?.checkpointInterval }
 })
 
 const refundCheck = (rollup: GapOptions & { readonly expected: Expected }, url: string): Check => {
@@ -165,7 +166,9 @@ export const checkDeployment = Command.make(
     const money = asProver ? yield* asRemark(funds) : checkOf(funds)
     const market = isDevelopmentChain(deployment.chainId) ? [] : [marketCheck(client, deployment)]
     const refund = fundRules === undefined ? [] : [refundCheck(rollup, l1.join(","))]
-    yield* report("docs/rollup/deployment.md", [...checks, money, ...market, ...refund, ...uncheckedIn(expected)], json)
+    yield* report("docs/rollup/deployment.md", [...checks, money, ...market, ...refund, ...uncheckedIn(expected)], json).pipe(
+      Effect.provideService(L1Client, rollup.l1Client)
+    )
   })
 ).pipe(
   Command.withDescription("Compare a rollup's contracts on L1 with its files"),

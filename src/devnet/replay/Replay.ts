@@ -6,11 +6,11 @@ import { decodeEventLog, type Hex, type Log, parseEventLogs, type PublicClient }
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { type Event, observe, start, type State, step } from "../../domain/contracts/Settlement.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
-import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
-import { readerOf } from "../../chains/l1/account/Inclusion.ts"
+import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import { emitted, written } from "./EventText.ts"
 import { checkpointOf, decodersOf } from "./RecordedCall.ts"
 
@@ -129,8 +129,7 @@ export const replayChain = (
   { deployment, url }: RollupContracts,
   parameters: ProtocolParameters
 ): Effect.Effect<Replayed, L1StepFailed> =>
-  onL1Step("replaying the chain", async () => {
-    const client = readerOf({ chainId: deployment.chainId, url })
+  readL1("replaying the chain", async (client) => {
     const last = await client.getBlock()
     const history = await readHistory(client, deployment, last.number)
     let state = deployedState(deployment, parameters, history)
@@ -147,4 +146,4 @@ export const replayChain = (
       .filter(([, onL1, inModel]) => onL1 !== inModel)
       .map(([name, onL1, inModel]) => `${name} is ${onL1} wei on L1, and ${inModel} wei in the model`)
     return { ...compared, balances: balances.length, differences }
-  })
+  }).pipe((replaying) => withL1Client(replaying, { deployment, url }))

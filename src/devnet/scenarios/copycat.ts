@@ -2,13 +2,13 @@
  * RW-4: a prover that submits copied proofs as redundant ones earns nothing.
  */
 import { Duration, Effect, Schedule } from "effect"
-import { BaseError, ContractFunctionRevertedError, decodeFunctionData } from "viem"
+import { BaseError, ContractFunctionRevertedError, decodeFunctionData, createWalletClient, http, type LocalAccount, publicActions } from "viem"
 import { ProverPrice } from "../../domain/Amount.ts"
 import type { RedundancyOpened, StateUpdated } from "../../chains/l1/Events.ts"
 import { rewardVaultAbi, settlementErrorsAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import { l1Accounts, operatorAccount } from "../Chain.ts"
 import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"
-import { clientsOf, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
+import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import { isA, mustHold, paced, type Scenario, scenarioParameters, type Stage } from "./Scenario.ts"
 
 const parameters = scenarioParameters({ redundancyWindow: 15 })
@@ -33,10 +33,14 @@ const forcedGas = 3_000_000n
 /** `StateUpdate.submitRedundant` with all errors that it can return. */
 const redundantAbi = [...stateUpdateAbi.filter((item) => item.type === "function"), ...settlementErrorsAbi]
 
+/** A stranger's wallet. Unlike the `TxManager`, it also sends what L1 reverts. */
+const walletOf = (url: string, account: LocalAccount) =>
+  createWalletClient({ account, transport: http(url), cacheTime: 0, pollingInterval: 250 }).extend(publicActions)
+
 /** Submits the proofs of an update as redundant ones, and returns L1's answer. */
 const copy = ({ devnet: { deployment, url } }: Stage, opened: RedundancyOpened, update: StateUpdated) =>
   onL1Step("sending the copied proof", async () => {
-    const { client, wallet } = clientsOf(url, copycatAccount)
+    const client = walletOf(url, copycatAccount)
     const { input } = await client.getTransaction({ hash: update.at.transaction })
     const { args, functionName } = decodeFunctionData({ abi: stateUpdateAbi, data: input })
     if (functionName !== "submit" && functionName !== "submitOrRevert") throw new Error(`the update was made by ${functionName}`)
@@ -58,7 +62,7 @@ const copy = ({ devnet: { deployment, url } }: Stage, opened: RedundancyOpened, 
       proof
     }
     const call = { address: deployment.stateUpdate, abi: redundantAbi, functionName: "submitRedundant", args: [redundancy] } as const
-    const hash = await wallet.writeContract({ ...call, chain: null, gas: forcedGas })
+    const hash = await client.writeContract({ ...call, chain: null, gas: forcedGas })
     const receipt = await client.waitForTransactionReceipt({ hash })
     const reason = await client.simulateContract({ ...call, account: copycatAccount }).then(
       () => "it would be taken",
@@ -110,8 +114,9 @@ export const copycat: Scenario = {
       "the share lapses to the protocol reserve",
       Effect.gen(function*() {
         const poke = onL1Step("letting shares lapse", async () => {
-          const { mined, wallet } = clientsOf(devnet.url, l1Accounts.treasury)
-          await mined(await wallet.writeContract({ address: devnet.deployment.vault, abi: rewardVaultAbi, chain: null, functionName: "lapse" }))
+          const client = walletOf(devnet.url, l1Accounts.treasury)
+          const hash = await client.writeContract({ address: devnet.deployment.vault, abi: rewardVaultAbi, chain: null, functionName: "lapse" })
+          await client.waitForTransactionReceipt({ hash })
         })
         const lapsed = onL1((events) => {
           const upTo = events.findIndex((event) => event._tag === "RedundancyOpened" && event.to === opened.to)

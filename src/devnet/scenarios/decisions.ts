@@ -3,6 +3,7 @@
  */
 import { Effect } from "effect"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
+import { withL1Client } from "../../chains/l1/L1Client.ts"
 import type { Decision } from "../../rollup/decisions/Proposal.ts"
 import { approvalOf } from "../../rollup/decisions/Review.ts"
 import { sendDecision } from "../../rollup/decisions/Sending.ts"
@@ -17,7 +18,7 @@ export const decideUnanimously = Effect.fnUntraced(function*(
   decision: Decision
 ): Effect.fn.Return<void, L1StepFailed> {
   const sender = { account: l1Accounts.treasury, deployment, url }
-  const registry = yield* readRegistry(sender)
+  const registry = yield* withL1Client(readRegistry(sender), sender)
   const proposal = proposalOf(registry, decision, 3_600)
   const approvals = devnetValidatorKeys(config.ledger).map((pair) => approvalOf(proposal, pair))
   yield* sendDecision(sender, proposal, certificateOf(approvals, registry.validators))

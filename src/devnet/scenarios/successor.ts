@@ -13,7 +13,8 @@ import { devnetGenesis } from "../ledger/DevnetLedgerConfig.ts"
 import { NodeService } from "../../prover/node/NodeService.ts"
 import { l1Accounts } from "../Chain.ts"
 import { defaultPolicy, type DevnetConfig, l1ChainId } from "../DevnetConfig.ts"
-import { clientsOf, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
+import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
+import { commandClient } from "../../chains/l1/L1Client.ts"
 import { installSuccessor } from "../../rollup/decisions/Sending.ts"
 import { decideUnanimously, switchOffGroth16 } from "./decisions.ts"
 import { eventually, isA, mustHold, paced, type Scenario, scenarioParameters } from "./Scenario.ts"
@@ -65,7 +66,7 @@ export const successor: Scenario = {
     yield* see(
       "L1 reverts nothing meanwhile, although the proof deadline has passed",
       Effect.gen(function*() {
-        const { client } = clientsOf(url, l1Accounts.treasury)
+        const { client } = yield* commandClient({ deployment, url })
         const refusal = yield* onL1Step(
           "trying to announce a revert",
           () =>
@@ -117,7 +118,7 @@ export const successor: Scenario = {
           return update && { update, before: updates[updates.indexOf(update) - 1] }
         })
         yield* mustHold(update.from.hash === before?.to.hash, `it begins at block ${update.from.number}, and the last one ended at ${before?.to.number}`)
-        const { client } = clientsOf(url, l1Accounts.treasury)
+        const { client } = yield* commandClient({ deployment, url })
         const { to } = yield* onL1Step("reading the update", () => client.getTransaction({ hash: update.at.transaction }))
         yield* mustHold(to?.toLowerCase() === contract.toLowerCase(), `it was sent to ${to}`)
         return [undefined, { transaction: update.at.transaction, from: update.from.number, to: update.to.number, submitter: nameOf(update.submitter) }] as const

@@ -89,6 +89,21 @@ export const validatingConditions = {
     message: ({ reason, validator }) => `the validator ${validator} is left out: ${reason}`,
     cure: () => "Tell its operator. If it does not come back, replace it with `lignum propose hand-over`."
   }),
+  PostingStalled: kind({
+    severity: "blocking",
+    after: "3 minutes",
+    meaning: "The poster gets no checkpoint registered, although the chain is not idle. The message says what it waits for.",
+    facts: { waitsFor: Schema.String },
+    message: ({ waitsFor }) => `a checkpoint is overdue: the poster waits for ${waitsFor}`,
+    cure: () => "Check the party that the message names. The poster goes on by itself."
+  }),
+  ChainIdle: kind({
+    severity: "warning",
+    meaning: "The poster has had nothing to register for five planned intervals, and for at least 15 minutes.",
+    facts: { waitsFor: Schema.String },
+    message: ({ waitsFor }) => `the chain is idle: the poster waits for ${waitsFor}`,
+    cure: () => "Check that the chain makes final blocks. A chain without empty blocks may just have no users."
+  }),
   QuorumMissing: kind({
     severity: "blocking",
     meaning: "Too few validators sign, so `lignum post` registers no checkpoint.",

@@ -167,6 +167,11 @@ export class Alarms extends Context.Service<Alarms, {
   )
 }
 
+/** The program's alarms, or else some that only the log shows. */
+export const givenOrOwnAlarms: Layer.Layer<Alarms> = Layer.unwrap(
+  Effect.map(Effect.serviceOption(Alarms), Option.match({ onSome: Layer.succeed(Alarms), onNone: () => Alarms.layer }))
+)
+
 /** Whether an alarm already says why the program cannot go on, as in an outage of L1. One cause needs one alarm. */
 export const isBlocked = Effect.fnUntraced(function*(except?: Condition["_tag"]) {
   const active = Option.getOrElse(yield* Stream.runHead((yield* Alarms).changes), () => [])

@@ -5,19 +5,21 @@ import { Array, Clock, Duration, Effect, type FileSystem, Record, Result, type S
 import type { PublicClient } from "viem"
 import { clockTolerance } from "../../domain/ClockError.ts"
 import type { Condition } from "../../domain/Condition.ts"
-import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
+import { type Address, toAddress } from "../../domain/Hash.ts"
 import { readRecentGas } from "../../chains/l1/RecentGas.ts"
 import { measuredGas, updateGasOf } from "../../domain/fees/MeasuredGas.ts"
 import { fewUpdates, updatesAt } from "../../domain/outbox/Budget.ts"
 import { firstOffer } from "../../domain/outbox/NextStep.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
-import { checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
+import { stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { lacksOf, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
-import { marketOf, readerOf } from "../../chains/l1/account/Inclusion.ts"
 import { firstHost, reasonOf, urlsOf } from "../../chains/l1/Providers.ts"
 import { httpProvider } from "../../chains/l1/providers/HttpProvider.ts"
 import { Upstream } from "../../chains/l1/providers/Upstream.ts"
+import { commandClient, l1Reader, withL1Client } from "../../chains/l1/L1Client.ts"
+import { marketOf } from "../../chains/l1/account/L1Account.ts"
+import { activeStateUpdate, proverGetters, readOne, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
 import { ConfigFlags } from "../node/ConfigFlags.ts"
 import { keyFolders, type NodeConfig } from "../node/NodeConfig.ts"
 import { takeMachineLock } from "../../platform/process/MachineLock.ts"
@@ -56,7 +58,7 @@ const answered = <R>(
   { chainId }: Pick<Deployment, "chainId">,
   look: (client: PublicClient) => Effect.Effect<Condition | undefined, { readonly reason: string }, R>
 ): Effect.Effect<Condition | undefined, never, R> =>
-  Effect.catch(Effect.suspend(() => look(readerOf({ url, chainId }))), ({ reason }) => Effect.succeed(unanswered(reason)))
+  Effect.catch(withL1Client(Effect.flatMap(l1Reader, look), { url, chainId }), ({ reason }) => Effect.succeed(unanswered(reason)))
 
 const ask = <A>(question: () => Promise<A>) => Effect.tryPromise({ try: question, catch: (error) => ({ reason: reasonOf(error) }) })
 
@@ -64,7 +66,8 @@ const ask = <A>(question: () => Promise<A>) => Effect.tryPromise({ try: question
 export const contractsCheck = (urls: Urls, deployment: Deployment, parameters: ProtocolParameters): Check => ({
   subject: "the contracts",
   needs: "L1",
-  remark: Effect.suspend(() => lacksOf(readerOf({ url: urls, chainId: deployment.chainId }), deployment)).pipe(
+  remark: commandClient({ url: urls, deployment }).pipe(
+    Effect.flatMap(({ reader }) => lacksOf(reader, deployment)),
     Effect.orElseSucceed(() => undefined)
   ),
   look: answered(urls, deployment, (client) => Effect.gen(function*() {
@@ -92,9 +95,7 @@ export const registrationCheck = (urls: Urls, deployment: Deployment, account: A
   subject: "the registration",
   needs: "the contracts",
   look: answered(urls, deployment, (client) => Effect.gen(function*() {
-    const registered = yield* ask(() =>
-      client.readContract({ address: deployment.provers, abi: proverRegistryAbi, functionName: "isRegistered", args: [account] })
-    )
+    const registered = yield* ask(() => readOne(client, "latest", proverGetters(deployment).isRegistered(account)))
     return registered ? undefined : { _tag: "NotRegistered", account, flags: yield* ConfigFlags }
   }))
 })
@@ -104,8 +105,7 @@ export const senderCheck = (urls: Urls, deployment: Deployment, account: Address
   subject: "the sender of led runs",
   needs: "the contracts",
   look: answered(urls, deployment, (client) => ask(async () => {
-    const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
-    const stateUpdate = toAddress(await client.readContract({ ...registry, functionName: "stateUpdate" }))
+    const stateUpdate = await activeStateUpdate(client, deployment)
     const inOffice = { address: stateUpdate, abi: stateUpdateAbi } as const
     const named = await client.readContract({ ...inOffice, functionName: "senderOf", args: [account] })
     return toAddress(named) === sender ? undefined : { _tag: "SenderNotNamed", account, sender, stateUpdate } as const
@@ -117,10 +117,7 @@ export const earningsCheck = (urls: Urls, deployment: Deployment, account: Addre
   subject: "the address for rewards",
   needs: "the contracts",
   look: answered(urls, deployment, (client) => Effect.gen(function*() {
-    const named = toAddress(
-      yield* ask(() => client.readContract({ address: deployment.vault, abi: rewardVaultAbi, functionName: "payoutOf", args: [account] }))
-    )
-    const payee = named === zeroAddress ? account : named
+    const payee = yield* ask(() => readOne(client, "latest", vaultGetters(deployment).payeeOf(account)))
     return payee === earnings ? undefined : { _tag: "EarningsElsewhere", account, payee, earnings, flags: yield* ConfigFlags }
   }))
 })
@@ -147,11 +144,11 @@ export const verifiersCheck = (urls: Urls, deployment: Deployment, proving: Node
   subject: "the verifiers on L1",
   needs: "the contracts",
   look: answered(urls, deployment, (client) => Effect.gen(function*() {
-    const inOffice = yield* ask(() => client.readContract({ address: deployment.registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" }))
+    const inOffice = yield* ask(() => activeStateUpdate(client, deployment))
     const folders = Array.getSomes(yield* Effect.forEach(keyFolders(proving), (folder) => Effect.option(readKeyFolder(folder))))
     const problems = yield* Effect.forEach(folders, ({ system }) => {
       const proofSystems = Record.filter(deployment.proofSystems, (_, name) => name === system)
-      const requirements = requirementsOf(client, new Deployment({ ...deployment, stateUpdate: toAddress(inOffice), proofSystems }), {})
+      const requirements = requirementsOf(client, new Deployment({ ...deployment, stateUpdate: inOffice, proofSystems }), {})
       return requirements.find(({ name }) => name === "verifiers")!.problem
     })
     return folders[0] === undefined || problems.includes(undefined) ? undefined : { _tag: "ProofsNotTaken", system: folders[0].system }

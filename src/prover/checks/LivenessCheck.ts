@@ -9,10 +9,11 @@ import { callGasOf } from "../../domain/fees/CallGas.ts"
 import { budgetsNeeded, explainLiveness, explainProviders, type LiveLimit, type LivenessTerms, liveUpTo } from "../../domain/fees/Liveness.ts"
 import { expectedGas, gasOfUpdate, worstShape } from "../../domain/fees/ReceiptGas.ts"
 import { ancestryIn } from "../../domain/fees/RefundSizing.ts"
-import { marketOf, readerOf } from "../../chains/l1/account/Inclusion.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { confirmsEarnings } from "../../chains/l1/EarningsSources.ts"
 import { refundWarning } from "../../chains/l1/RefundGap.ts"
+import { commandClient, readL1, withL1Client } from "../../chains/l1/L1Client.ts"
+import { marketOf } from "../../chains/l1/account/L1Account.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
 import { answerWithin, type Caution, type Check } from "./Check.ts"
 
@@ -75,7 +76,7 @@ export const livenessCheck = (settings: Settings, contracts: Contracts): Check =
   needs: "L1",
   look: Effect.undefined,
   remark: Effect.sync(() => remarkOf(termsOf(settings, contracts))),
-  caution: Effect.tryPromise(() => marketOf(readerOf({ url: settings.l1.url, chainId: contracts.chainId }))).pipe(
+  caution: withL1Client(readL1("reading the base fee", marketOf), { ...contracts, url: settings.l1.url }).pipe(
     Effect.timeout(answerWithin),
     Effect.map(({ baseFee }) => cautionOf(termsOf(settings, contracts), baseFee)),
     Effect.orElseSucceed(() => ({ problem: "L1 did not tell its base fee", cure: "Run `lignum doctor` again." }))
@@ -85,7 +86,8 @@ export const livenessCheck = (settings: Settings, contracts: Contracts): Check =
 /** The limits above assume that the fund refunds an update's gas. */
 export const refundChecks = ({ l1: { url }, rollup }: Settings, deployment: Deployment): ReadonlyArray<Check> => {
   if (!hasFund(rollup.parameters)) return []
-  const client = readerOf({ url, chainId: deployment.chainId })
-  const caution = refundWarning({ client, deployment, checkpointInterval: rollup.checkpointInterval })
+  const caution = Effect.flatMap(commandClient({ url, deployment }), ({ reader: client }) => {
+    return refundWarning({ client, deployment, checkpointInterval: rollup.checkpointInterval })
+  })
   return [{ subject: "the refund", needs: "L1", look: Effect.undefined, caution }]
 }

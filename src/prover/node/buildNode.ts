@@ -21,6 +21,7 @@ import { join } from "node:path"
 import type { Signer } from "../../chains/l1/account/Signer.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { makeL1GasPrice } from "../../chains/l1/L1GasPrice.ts"
+import { L1Client, lastingClient } from "../../chains/l1/L1Client.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { toAddress } from "../../domain/Hash.ts"
 import { type Address, provideSecret } from "../../platform/net/SecureSocket.ts"
@@ -131,7 +132,7 @@ const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment
   const gossip = yield* peersPort(operator, deployment, signer, sharesAccount ? "the proof exchange" : "the node")
   const ports = Context.merge(
     yield* Layer.build(Layer.merge(l1Port(l1, deployment, signer.account), RemoteLedger.layer(ledger.url))),
-    roleSettings(operator, costs, yield* makeL1GasPrice(l1.url, deployment.chainId))
+    roleSettings(operator, costs, yield* makeL1GasPrice(yield* L1Client))
   )
   /** Serves the node's page, API and quotes. `changes` and `reprice` reach the roles wherever they run. */
   const serve = Effect.fnUntraced(function*(port: ApiPort, changes: Supervisor["changes"], reprice: Reprice) {
@@ -170,12 +171,14 @@ export const buildNode = Effect.fnUntraced(function*<E, E2, R2, E3, R3>(
 ) {
   const { data, operator, signer } = plan
   const deploying = Fiber.join(yield* Effect.forkScoped(deployment))
-  const unfit = Fiber.join(yield* Effect.forkScoped(Effect.flatMap(deploying, (known) => watch(plan, known))))
+  const connected = yield* Effect.cached(Effect.flatMap(deploying, (known) => lastingClient(operator.l1.url, known)))
+  const onL1 = Effect.provideServiceEffect(L1Client, connected)
+  const unfit = Fiber.join(yield* Effect.forkScoped(onL1(Effect.flatMap(deploying, (known) => watch(plan, known)))))
   const start = Effect.gen(function*() {
     const systems = yield* openSystems(plan, deploying)
     const known = yield* deploying
     const host = Context.merge(systems, yield* Effect.provideContext(openHost(plan), systems))
-    const control = signer && (yield* openControl(plan, known, signer))
+    const control = signer && (yield* onL1(openControl(plan, known, signer)))
     const address = yield* Effect.provideContext(place(control, known), host)
     if (address === undefined || data === undefined) return
     yield* announceIn(join(data, rpcFile), Schema.encodeSync(RpcFile)({ ...address, pid: process.pid }))

@@ -2,26 +2,26 @@
  * Carries a decision as far as L1 allows now. Each run continues where the last one, on any machine, has stopped.
  */
 import { Effect, Result } from "effect"
-import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { woundDown } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { describedBy, isWindDown } from "../../chains/l1/contracts/Successors.ts"
+import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { readConfigurationFile } from "../../platform/config/ConfigurationFile.ts"
 import { Approval, refuse, timeOf } from "./Proposal.ts"
-import { type FileStep, nextJoinOf, recordHandOver, recordUpgrade, type RollupFiles } from "./RollupFiles.ts"
+import { type L1Step, nextJoinOf, recordHandOver, recordUpgrade, type RollupFiles } from "./RollupFiles.ts"
 import { installSuccessor, sendDecision, type Sender } from "./Sending.ts"
-import { clientOf, readRegistry, readStanding, type Registry } from "./Progress.ts"
+import { readRegistry, readProgress, type Registry } from "./Progress.ts"
 import { type Ballot, type Ballots, certificateOf, tally } from "./Tally.ts"
 import { payOut } from "./WindDown.ts"
 
 const countApprovals = Effect.fnUntraced(
-  function*(rollup: RollupFiles, registry: Registry, files: ReadonlyArray<string>): FileStep<Ballots> {
+  function*(registry: Registry, files: ReadonlyArray<string>): L1Step<Ballots> {
     const ballots: Array<Ballot> = []
     for (const file of files) {
       const read = yield* Effect.result(readConfigurationFile(Approval, file))
       if (Result.isSuccess(read)) {
-        ballots.push({ ...read.success, file, standing: yield* readStanding(rollup, registry, read.success.proposal) })
+        ballots.push({ ...read.success, file, standing: yield* readProgress(registry, read.success.proposal) })
       } else {
         yield* Effect.logWarning(
           `left out ${file}: ${read.failure.reason}. An approval is what \`lignum validator approve\` prints`
@@ -35,7 +35,7 @@ const countApprovals = Effect.fnUntraced(
 )
 
 const announce = Effect.fnUntraced(
-  function*(rollup: RollupFiles, { delay, dueAt, named }: Registry, ends: boolean): FileStep<void> {
+  function*(rollup: RollupFiles, { delay, dueAt, named }: Registry, ends: boolean): L1Step<void> {
     const [from, until] = [timeOf(dueAt), timeOf(dueAt + delay)]
     yield* Effect.logInfo(
       `the successor ${named} is named. To install it, run this command again between ${from} and ${until}`
@@ -43,7 +43,7 @@ const announce = Effect.fnUntraced(
     if (ends) return yield* Effect.logInfo(`tell the provers and the users that no block may settle after ${from}`)
     // The file may be left from another proposal.
     const hasNext = yield* readDeployment(nextJoinOf(rollup)).pipe(
-      Effect.flatMap((next) => onL1Step("reading the successor", () => describedBy(clientOf(rollup), next))),
+      Effect.flatMap((next) => readL1("reading the successor", (client) => describedBy(client, next))),
       Effect.match({ onSuccess: (described) => described === named, onFailure: () => false })
     )
     yield* Effect.logInfo(
@@ -54,11 +54,11 @@ const announce = Effect.fnUntraced(
 )
 
 const completeSuccession = Effect.fnUntraced(
-  function*(rollup: RollupFiles & Sender, contract: Address): FileStep<void> {
+  function*(rollup: RollupFiles & Sender, contract: Address): L1Step<void> {
     const registry = yield* readRegistry(rollup)
     const { delay, dueAt, inOffice, named, now } = registry
     if (contract === zeroAddress) return yield* Effect.logInfo(`no successor is named, and ${inOffice} is active`)
-    const ends = yield* onL1Step("reading the successor", () => isWindDown(clientOf(rollup), contract))
+    const ends = yield* readL1("reading the successor", (client) => isWindDown(client, contract))
     if (inOffice !== contract) {
       if (named !== contract) return yield* refuse(`L1 no longer names ${contract}. Run this again to see why`)
       if (now < dueAt) return yield* announce(rollup, registry, ends)
@@ -77,9 +77,9 @@ const completeSuccession = Effect.fnUntraced(
 
 /** @param files the validators' approvals */
 export const decide = Effect.fn("decide")(
-  function*(rollup: RollupFiles & Sender, files: ReadonlyArray<string>): FileStep<void> {
+  function*(rollup: RollupFiles & Sender, files: ReadonlyArray<string>): L1Step<void> {
     const registry = yield* readRegistry(rollup)
-    const ballots = yield* countApprovals(rollup, registry, files)
+    const ballots = yield* countApprovals(registry, files)
     const [{ proposal, standing }] = ballots
     if (standing.is === "open") yield* sendDecision(rollup, proposal, certificateOf(ballots, registry.validators))
     yield* Effect.logInfo(standing.is === "open" ? "L1 has accepted the decision" : "L1 has this decision already")
@@ -95,5 +95,6 @@ export const decide = Effect.fn("decide")(
       case "successor":
         return yield* completeSuccession(rollup, decision.contract)
     }
-  }
+  },
+  (deciding, rollup) => withL1Client(deciding, rollup)
 )

@@ -2,13 +2,12 @@
  * How far a decision has come. Only L1 records that, so any machine can repeat or continue any step.
  */
 import { Array, Effect } from "effect"
-import { concat, type PublicClient } from "viem"
-import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
-import { readerOf } from "../../chains/l1/account/Inclusion.ts"
+import { concat } from "viem"
+import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
-import { checkpointRegistryAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
-import { decodeValidators } from "../../chains/l1/EventDecoder.ts"
-import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
+import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
+import { readAt, readOne, registryGetters, stateUpdateGetters, validatorsAt } from "../../chains/l1/contracts/Getters.ts"
+import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { successorDigest, type ValidatorSet } from "../../domain/QuorumCertificate.ts"
 import { type Decision, keysOf, latestTime, type Proposal, timeOf } from "./Proposal.ts"
 
@@ -29,37 +28,23 @@ export interface Registry {
 
 const mostNamings = 10_000
 
-export const clientOf = ({ deployment: { chainId }, url }: RollupContracts): PublicClient => readerOf({ chainId, url })
-
-export const readRegistry = (rollup: RollupContracts, at?: bigint): Effect.Effect<Registry, L1StepFailed> =>
-  onL1Step("reading the checkpoint registry", async () => {
+export const readRegistry = (rollup: RollupContracts, at?: bigint): Effect.Effect<Registry, L1StepFailed, L1Client> =>
+  readL1("reading the checkpoint registry", async (client) => {
     const { chainId, registry: address } = rollup.deployment
-    const client = clientOf(rollup)
     const blockNumber = at ?? await client.getBlockNumber()
-    const contract = { address, abi: checkpointRegistryAbi, blockNumber } as const
-    const [{ timestamp }, [epoch], keys, inOffice, [named, dueAt], delay, digest] = await Promise.all([
+    const { emptyNamingDigest, stateUpdate, successionDelay, successor } = registryGetters(rollup.deployment)
+    const [{ timestamp }, validators, { delay, digest, inOffice, next }] = await Promise.all([
       client.getBlock({ blockNumber }),
-      client.readContract({ ...contract, functionName: "validatorSet" }),
-      client.readContract({ ...contract, functionName: "validatorKeys" }),
-      client.readContract({ ...contract, functionName: "stateUpdate" }),
-      client.readContract({ ...contract, functionName: "successor" }),
-      client.readContract({ ...contract, functionName: "successionDelay" }),
-      client.readContract({ ...contract, functionName: "successorDigest", args: [zeroAddress, 0n] })
+      validatorsAt(client, blockNumber, rollup.deployment),
+      readAt(client, blockNumber, { inOffice: stateUpdate, next: successor, delay: successionDelay, digest: emptyNamingDigest })
     ])
     // The number of namings has no getter, and a provider may have dropped their events. The digest contains it.
-    const domain = { chainId: BigInt(chainId), registry: address, epoch }
+    const domain = { chainId: BigInt(chainId), registry: address, epoch: validators.epoch }
     const namings = Array.range(0, mostNamings).find((n) => successorDigest(domain, zeroAddress, BigInt(n), 0n) === digest)
     if (namings === undefined)
       throw new Error(`${address} is not on chain ${chainId}, or is of another version of lignum`)
-    const office = { inOffice: toAddress(inOffice), named: toAddress(named), dueAt: Number(dueAt), delay, namings }
-    return {
-      chainId,
-      address,
-      blockNumber,
-      now: Number(timestamp),
-      validators: decodeValidators({ epoch, keys }),
-      ...office
-    }
+    const named = { named: next?.contract ?? zeroAddress, dueAt: Number(next?.dueAt ?? 0) }
+    return { chainId, address, blockNumber, now: Number(timestamp), validators, inOffice, delay, namings, ...named }
   })
 
 /** @param validFor in seconds */
@@ -76,7 +61,7 @@ export const proposalOf = (
 })
 
 /** A successor counts as decided once it is named. */
-export type Standing = { readonly is: "open" | "decided" } | { readonly is: "void"; readonly reason: string }
+export type Progress = { readonly is: "open" | "decided" } | { readonly is: "void"; readonly reason: string }
 
 const isDecided = ({ decision, epoch }: Proposal, registry: Registry, isSwitchedOff: boolean): boolean => {
   const { inOffice, named, namings, validators } = registry
@@ -101,7 +86,7 @@ const whyStale = ({ decision, epoch, validUntil }: Proposal, registry: Registry)
   return registry.now >= validUntil ? `it expired at ${timeOf(validUntil)}` : undefined
 }
 
-export const standingOf = (proposal: Proposal, registry: Registry, isSwitchedOff: boolean): Standing => {
+export const progressOf = (proposal: Proposal, registry: Registry, isSwitchedOff: boolean): Progress => {
   if (proposal.chainId !== registry.chainId || proposal.registry !== registry.address) {
     const reason = `the proposal is for another rollup, with the registry ${proposal.registry} on chain ${proposal.chainId}`
     return { is: "void", reason }
@@ -113,16 +98,11 @@ export const standingOf = (proposal: Proposal, registry: Registry, isSwitchedOff
     : { is: "void", reason: `the proposal is stale: ${stale}. Propose it again` }
 }
 
-export const readStanding = (
-  rollup: RollupContracts,
-  registry: Registry,
-  proposal: Proposal
-): Effect.Effect<Standing, L1StepFailed> =>
-  onL1Step("reading the verifier", async () => {
+export const readProgress = (registry: Registry, proposal: Proposal): Effect.Effect<Progress, L1StepFailed, L1Client> =>
+  readL1("reading the verifier", async (client) => {
     const { decision } = proposal
     const { blockNumber, inOffice: address } = registry
-    const call = { address, abi: stateUpdateAbi, functionName: "verifierOf", blockNumber } as const
     const isSwitchedOff = decision.kind === "switch-off" && decision.stateUpdate === address &&
-      await clientOf(rollup).readContract({ ...call, args: [decision.system] }) === zeroAddress
-    return standingOf(proposal, registry, isSwitchedOff)
+      await readOne(client, blockNumber, stateUpdateGetters(address).verifierOf(decision.system)) === zeroAddress
+    return progressOf(proposal, registry, isSwitchedOff)
   })

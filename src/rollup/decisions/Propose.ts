@@ -4,12 +4,13 @@
 import { Effect } from "effect"
 import { encodeDeployData, type Hex } from "viem"
 import { writeJoinFile } from "../../chains/JoinFile.ts"
-import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import { payerOf, type RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { verifierIn, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
+import { l1Reader, readL1 } from "../../chains/l1/L1Client.ts"
+import { layerView } from "../../chains/l1/view/ViewLayer.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { roughEther } from "../../domain/Ether.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
@@ -19,21 +20,20 @@ import { checkMarket, checkReach, type Deployable, fixedAmong, joinFileOf, readD
 import { leadWarnings } from "../deploy/MarketSummary.ts"
 import { rehearse } from "../deploy/Rehearsal.ts"
 import { refuseOtherLedger } from "../deploy/SourceTerms.ts"
-import { layerView } from "../sequencer/L1Connection.ts"
 import { withSuccessorRefunds } from "../refund/RollupRefunds.ts"
 import { readRollupFile } from "../config/RollupFile.ts"
 import { type Created, type Decision, type DecisionRefused, refuse } from "./Proposal.ts"
-import { beside, type FileStep, nextJoinOf, upgradedJoin, type WithConfig, withTeamAccount } from "./RollupFiles.ts"
+import { beside, type L1Step, nextJoinOf, upgradedJoin, type WithConfig, withTeamAccount } from "./RollupFiles.ts"
 import { createOnce, type Sender } from "./Sending.ts"
-import { clientOf, type Registry } from "./Progress.ts"
+import type { Registry } from "./Progress.ts"
 import { readPayee, windDownCode } from "./WindDown.ts"
 
-export const draftHandOver = Effect.fnUntraced(function*({ config }: WithConfig): FileStep<Decision> {
+export const draftHandOver = Effect.fnUntraced(function*({ config }: WithConfig): L1Step<Decision> {
   return { kind: "hand-over", validators: (yield* readRollupFile(config)).validators }
 })
 
 export const draftSwitchOff = Effect.fnUntraced(
-  function*(rollup: RollupContracts, registry: Registry, name: string): FileStep<Decision> {
+  function*(rollup: RollupContracts, registry: Registry, name: string): L1Step<Decision> {
     const { proofSystems } = rollup.deployment
     if (!Object.hasOwn(proofSystems, name)) {
       return yield* refuse(
@@ -41,7 +41,7 @@ export const draftSwitchOff = Effect.fnUntraced(
       )
     }
     const { id, verifier } = proofSystems[name]!
-    const found = yield* onL1Step("reading the verifier", () => verifierIn(clientOf(rollup), registry.inOffice, id))
+    const found = yield* readL1("reading the verifier", (client) => verifierIn(client, registry.inOffice, id))
     if (found === zeroAddress) return yield* refuse(`${name} is switched off already`)
     // A successor numbers its proof systems anew.
     if (found !== verifier)
@@ -64,7 +64,7 @@ const create = (
 ): ReturnType<typeof createOnce> => createOnce(team, { journal: beside(team.config, "successors.json"), predecessor: inOffice }, name, data)
 
 export const draftWindDown = Effect.fnUntraced(
-  function*(files: WithConfig, registry: Registry, to: Address): FileStep<Decision> {
+  function*(files: WithConfig, registry: Registry, to: Address): L1Step<Decision> {
     const { proofSystems, vault } = files.deployment
     yield* readPayee(files, to)
     const team = yield* withTeamAccount(files)
@@ -90,12 +90,12 @@ const checkpointFrom = Effect.fnUntraced(
 )
 
 /** Refuses changes of `rollup.json` that the successor cannot bring about, before any gas is spent. */
-const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Deployable): FileStep<Deployable> {
+const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Deployable): L1Step<Deployable> {
   const { deployment } = files
   yield* refuseOtherLedger(files.config, files.join, joinFileOf(stated, deployment))
   const rollup = yield* checkMarket(stated, deployment, deployment.stateUpdate)
   yield* checkReach(rollup)
-  const requirements = requirementsOf(clientOf(files), deployment, { parameters: rollup.file.parameters })
+  const requirements = requirementsOf(yield* l1Reader, deployment, { parameters: rollup.file.parameters })
   const differences = yield* requirements.find(({ name }) => name === "parameters")!.problem
   const fixed = differences === undefined ? [] : fixedAmong(differences)
   if (fixed.length > 0)
@@ -106,7 +106,7 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
 
 /** Deploys verifiers and a state update as `rollup.json` describes them now, and writes `join.next.json`. */
 export const draftUpgrade = Effect.fnUntraced(
-  function*(files: WithConfig, registry: Registry, resumeAt?: number): FileStep<Decision> {
+  function*(files: WithConfig, registry: Registry, resumeAt?: number): L1Step<Decision> {
     const team = yield* withTeamAccount(files)
     const stated = yield* readDeployable(files.config, undefined, payerOf(team))
     const deployment = yield* readDeployment(stated.at("addresses.json"))

@@ -6,10 +6,11 @@ import type { JoinFile } from "../../chains/JoinFile.ts"
 import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { verifierIn, verifiersIn } from "../../chains/l1/contracts/Successors.ts"
+import { type L1Client, l1Reader } from "../../chains/l1/L1Client.ts"
 import { zeroAddress } from "../../domain/Hash.ts"
 import { quorumOf, signDigest, type ValidatorKey, type ValidatorKeyPair, verifyPossession } from "../../domain/QuorumCertificate.ts"
 import { type Approval, type Decision, type DecisionOf, digestOf, keysOf, type Proposal, refuse, shortKey, timeOf } from "./Proposal.ts"
-import { clientOf, readRegistry, readStanding } from "./Progress.ts"
+import { readRegistry, readProgress } from "./Progress.ts"
 import { describeSuccessor, keysIn, type Lines, type Review, type ReviewFailed, spanOf } from "./SuccessorReview.ts"
 
 export interface Reviewer extends RollupContracts, Partial<Pick<Review, "built">> {
@@ -21,7 +22,7 @@ export interface Reviewer extends RollupContracts, Partial<Pick<Review, "built">
 const describeHandOver = Effect.fnUntraced(function*(
   { deployment, registry, validator }: Reviewer & Review,
   { validators }: DecisionOf<"hand-over">
-): Effect.fn.Return<Lines, ReviewFailed> {
+): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
   const [before, after] = [registry.validators.publicKeys, keysOf(validators)]
   if (before.join() === after.join()) {
     return yield* refuse("these validators are active already. Edit `validators` in rollup.json, and propose again")
@@ -52,9 +53,9 @@ const describeHandOver = Effect.fnUntraced(function*(
 })
 
 const describeSwitchOff = async (review: Review, { stateUpdate, system }: DecisionOf<"switch-off">): Promise<Lines> => {
-  const verifier = await verifierIn(clientOf(review), stateUpdate, system)
+  const verifier = await verifierIn(review.client, stateUpdate, system)
   const name = Object.entries(review.deployment.proofSystems).find(([, known]) => known.verifier === verifier)?.[0]
-  const others = (await verifiersIn(clientOf(review), stateUpdate)).length - 1
+  const others = (await verifiersIn(review.client, stateUpdate)).length - 1
   const { delay, named } = review.registry
   return [
     `SWITCH-OFF: from now on, L1 refuses the proofs of ${name ?? `system ${system}`}. Only an upgrade can undo that.`,
@@ -69,7 +70,7 @@ const describeSwitchOff = async (review: Review, { stateUpdate, system }: Decisi
 }
 
 const describe = Effect.fnUntraced(
-  function*(review: Reviewer & Review, decision: Decision): Effect.fn.Return<Lines, ReviewFailed> {
+  function*(review: Reviewer & Review, decision: Decision): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
     if (decision.kind === "hand-over") return yield* describeHandOver(review, decision)
     if (decision.kind === "switch-off")
       return yield* onL1Step("reading the verifiers", () => describeSwitchOff(review, decision))
@@ -88,11 +89,11 @@ const describe = Effect.fnUntraced(
 
 /** Describes a proposal. Fails if L1 would refuse it, or the reviewer's signature. */
 export const reviewProposal = Effect.fnUntraced(
-  function*(reviewer: Reviewer, proposal: Proposal): Effect.fn.Return<Lines, ReviewFailed> {
+  function*(reviewer: Reviewer, proposal: Proposal): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
     const { built = [], validator } = reviewer
     const registry = yield* readRegistry(reviewer)
     const { publicKeys } = registry.validators
-    const standing = yield* readStanding(reviewer, registry, proposal)
+    const standing = yield* readProgress(registry, proposal)
     if (standing.is === "void") return yield* refuse(standing.reason)
     if (standing.is === "decided") return yield* refuse("L1 has this decision already, so there is nothing to approve")
     if (validator !== undefined && !publicKeys.includes(validator)) {
@@ -106,7 +107,7 @@ export const reviewProposal = Effect.fnUntraced(
     }
     return [
       `For the rollup with the registry ${registry.address} on chain ${registry.chainId}:`,
-      ...yield* describe({ ...reviewer, built, registry }, decision),
+      ...yield* describe({ ...reviewer, built, registry, client: yield* l1Reader }, decision),
       `With the approvals of ${quorumOf(publicKeys.length)} of the ${publicKeys.length} validators, any account can send this ` +
       `until ${timeOf(validUntil)}. An approval cannot be taken back.`
     ]

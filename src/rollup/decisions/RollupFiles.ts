@@ -7,6 +7,7 @@ import { dirname, resolve } from "node:path"
 import { defaultConfirmations, JoinFile, readJoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
 import { payerOf } from "../../chains/l1/account/Registration.ts"
 import { type Deployment, readDeployment, writeDeployment } from "../../chains/l1/contracts/Deployment.ts"
+import type { L1Client } from "../../chains/l1/L1Client.ts"
 import { quorumOf, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { readDeployedRollup } from "../config/DeployedRollup.ts"
 import { checkDeployed, type Deployable, joinFileOf, readDeployable } from "../deploy/DeployRollup.ts"
@@ -27,6 +28,9 @@ export type WithConfig = RollupFiles & { readonly config: string }
 
 /** A step that reads or writes files. Each failure has a message for the user. */
 export type FileStep<A> = Effect.fn.Return<A, Error, FileSystem.FileSystem>
+
+/** A step that also reads L1. */
+export type L1Step<A> = Effect.fn.Return<A, Error, FileSystem.FileSystem | L1Client>
 
 export const beside = (path: string, name: string): string => resolve(dirname(path), name)
 export const nextJoinOf = ({ join }: RollupFiles): string => beside(join, "join.next.json")
@@ -107,7 +111,7 @@ const notRecorded = ({ message }: Error): DecisionRefused =>
   )
 
 /** Writes the files of the active successor. */
-export const recordUpgrade = Effect.fnUntraced(function*(files: WithConfig & Sender): FileStep<void> {
+export const recordUpgrade = Effect.fnUntraced(function*(files: WithConfig & Sender): L1Step<void> {
   const stated = yield* readDeployable(files.config, undefined, payerOf(files))
   const addresses = stated.at("addresses.json")
   const { deployment, rollup } = yield* checkDeployed(stated, yield* readDeployment(addresses), addresses, {

@@ -3,15 +3,17 @@
  * can leave the same code with a hidden verifier or a proven block in its storage.
  */
 import { Duration, Effect } from "effect"
-import { decodeDeployData, type Hex, keccak256 } from "viem"
+import { decodeDeployData, type Hex, keccak256, type PublicClient } from "viem"
 import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
-import { checkpointRegistryAbi, groth16BatchVerifierAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
+import { groth16BatchVerifierAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import type { ContractBuild, ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBuild.ts"
 import { successorParameters } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
 import { isWindDown, verifierIn, verifiersIn, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { revertOf } from "../../chains/l1/Calls.ts"
+import type { L1Client } from "../../chains/l1/L1Client.ts"
+import { readOne, registryGetters } from "../../chains/l1/contracts/Getters.ts"
 import { hasFund, refundFigures } from "../../domain/contracts/MarketRules.ts"
 import { designations } from "../../domain/contracts/ProtocolParameters.ts"
 import { ether, exactEther } from "../../domain/Ether.ts"
@@ -21,13 +23,14 @@ import { compiledContracts } from "../deploy/ConfiguredRollup.ts"
 import { findCreations } from "../deploy/CreationCheck.ts"
 import type { VerifierCode } from "../deploy/VerifierCode.ts"
 import { type DecisionOf, type DecisionRefused, refuse } from "./Proposal.ts"
-import { clientOf, type Registry } from "./Progress.ts"
+import type { Registry } from "./Progress.ts"
 import { readPayee, readUnearned, windDownCode } from "./WindDown.ts"
 
 export type Lines = ReadonlyArray<string>
 export type ReviewFailed = DecisionRefused | L1StepFailed | ContractsDoNotCompile
 
 export interface Review extends RollupContracts {
+  readonly client: PublicClient
   readonly registry: Registry
   /** Verifiers that the reviewer has built, and that the successor must have. */
   readonly built: ReadonlyArray<VerifierCode>
@@ -46,12 +49,12 @@ const unlessReverted = <A>(answer: Promise<A>): Promise<A | undefined> =>
 /** The data of the transaction that created a contract. Empty if it is not found. */
 const creationOf = async (subject: Subject, address: Address): Promise<Hex> => {
   const hint = subject.created.find(({ contract }) => contract === address) ?? subject.created[0]
-  return (hint && (await findCreations(clientOf(subject), hint.fromBlock, new Set([address]))).get(address)) ?? "0x"
+  return (hint && (await findCreations(subject.client, hint.fromBlock, new Set([address]))).get(address)) ?? "0x"
 }
 
-export const keysIn = (rollup: RollupContracts, address: Address): Promise<Hex | undefined> =>
+export const keysIn = (rollup: Review, address: Address): Promise<Hex | undefined> =>
   unlessReverted(
-    clientOf(rollup).readContract({ address, abi: groth16BatchVerifierAbi, functionName: "verifyingKeysHash" })
+    rollup.client.readContract({ address, abi: groth16BatchVerifierAbi, functionName: "verifyingKeysHash" })
   )
 
 const originOf = async (
@@ -81,7 +84,7 @@ const describeVerifier = async (
   address: Address,
   id: number
 ): Promise<Lines> => {
-  const client = clientOf(subject)
+  const client = subject.client
   if (await verifierIn(client, subject.contract, id) === zeroAddress) return [`Proof system ${id} is switched off.`]
   const before = await unlessReverted(verifierIn(client, subject.registry.inOffice, id)) ?? zeroAddress
   const [keys, keysBefore] = [
@@ -108,7 +111,7 @@ const parameterText = (
 
 /** A refund decides how fast provers can empty the settlement fund, so the validators see each change. */
 const describeRules = async (subject: Subject, systems: number): Promise<Lines> => {
-  const read = (stateUpdate: Address) => rulesInOffice(clientOf(subject), { ...subject.deployment, stateUpdate })
+  const read = (stateUpdate: Address) => rulesInOffice(subject.client, { ...subject.deployment, stateUpdate })
   const [before, after] = await Promise.all([read(subject.registry.inOffice), read(subject.contract)])
   const [led, leads] = [before, after].map(({ leadTime }) => leadTime ? spanOf(leadTime) : "none (an open race)")
   const changes = led === leads ? [] : [`The lead time changes from ${led} to ${leads}.`]
@@ -125,7 +128,7 @@ const describeParameters = async (subject: Subject, systems: number): Promise<Li
     const read = async (address: Address): Promise<string> =>
       parameterText(
         functionName,
-        await unlessReverted(clientOf(subject).readContract({ address, abi: stateUpdateAbi, functionName }))
+        await unlessReverted(subject.client.readContract({ address, abi: stateUpdateAbi, functionName }))
       )
     const [before, after] = await Promise.all([read(subject.registry.inOffice), read(subject.contract)])
     if (before !== after) changes.push(`The parameter ${functionName} changes from ${before} to ${after}.`)
@@ -139,7 +142,7 @@ const describeStart = async (
   start: { parentId: Hex; number: bigint; stateRoot: Hex }
 ): Promise<Lines> => {
   if (BigInt(start.parentId) === 0n) return ["It continues from the proven tip, and skips no proof."]
-  const [client, address] = [clientOf(subject), subject.registry.inOffice]
+  const [client, address] = [subject.client, subject.registry.inOffice]
   const [, tip] = await client.readContract({ address, abi: stateUpdateAbi, functionName: "tip" })
   if (tip > start.number)
     throw new Error(`it resumes at block ${start.number}, and the proven tip is at block ${tip} already`)
@@ -170,7 +173,7 @@ const describeUpgrade = async (subject: Subject, build: ContractBuild, data: Hex
 }
 
 const describeWindDown = Effect.fnUntraced(
-  function*(subject: Subject, bytecode: Hex, data: Hex): Effect.fn.Return<Lines, ReviewFailed> {
+  function*(subject: Subject, bytecode: Hex, data: Hex): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
     const [vault, to] = decodeDeployData({ abi: windDownAbi, bytecode, data }).args
     if (vault !== subject.deployment.vault)
       return yield* refuse(`the successor was deployed for another vault, ${vault}`)
@@ -188,16 +191,12 @@ const describeWindDown = Effect.fnUntraced(
   }
 )
 
-export const describeSuccessor = Effect.fnUntraced(function*(subject: Subject): Effect.fn.Return<Lines, ReviewFailed> {
+export const describeSuccessor = Effect.fnUntraced(function*(subject: Subject): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
   const { contract, deployment } = subject
-  const client = clientOf(subject)
+  const client = subject.client
   const code = yield* onL1Step(step, () => client.getCode({ address: contract }))
   if (code === undefined) return yield* refuse(`L1 has no contract at ${contract}. Check the successor's address`)
-  const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
-  const before = yield* onL1Step(
-    step,
-    () => client.readContract({ ...registry, functionName: "predecessorOf", args: [contract] })
-  )
+  const before = yield* onL1Step(step, () => readOne(client, "latest", registryGetters(deployment).predecessorOf(contract)))
   if (before !== zeroAddress || contract === deployment.stateUpdate) {
     return yield* refuse(`${contract} was active before, and cannot become active again. Deploy a new successor`)
   }

@@ -5,11 +5,11 @@ import { Array, Result } from "effect"
 import { QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { aggregateSignatures, quorumOf, ValidatorSet, verifyQuorum } from "../../domain/QuorumCertificate.ts"
 import { type Approval, digestOf, type Proposal, shortKey } from "./Proposal.ts"
-import type { Standing } from "./Progress.ts"
+import type { Progress } from "./Progress.ts"
 
 export interface Ballot extends Approval {
   readonly file: string
-  readonly standing: Standing
+  readonly standing: Progress
 }
 
 export type Ballots = Array.NonEmptyReadonlyArray<Ballot>

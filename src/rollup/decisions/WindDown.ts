@@ -1,19 +1,19 @@
 /**
  * The end of a rollup: `contracts/src/WindDown.sol` becomes active, and returns the money that no prover has earned.
  */
-import { Effect } from "effect"
+import { Effect, Struct } from "effect"
 import { encodeFunctionData } from "viem"
 import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { rewardVaultAbi } from "../../chains/l1/contracts/abi.ts"
 import { compileContract, type ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBuild.ts"
-import { hasView } from "../../chains/l1/contracts/MarketCheck.ts"
 import { windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { answerIn } from "../../chains/l1/Providers.ts"
+import { type L1Client, l1Reader, readL1 } from "../../chains/l1/L1Client.ts"
+import { readAt, readOne, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
 import { ether } from "../../domain/Ether.ts"
 import { type Address, type HexBytes, toAddress, zeroAddress } from "../../domain/Hash.ts"
-import { reach, type Sender } from "./Sending.ts"
-import { clientOf } from "./Progress.ts"
+import { type Sender, sendUnlessDone } from "./Sending.ts"
 
 export const windDownCode: Effect.Effect<HexBytes, ContractsDoNotCompile> = Effect.runSync(
   Effect.cached(compileContract("lignum/contracts/src/WindDown.sol"))
@@ -22,33 +22,23 @@ export const windDownCode: Effect.Effect<HexBytes, ContractsDoNotCompile> = Effe
 /** The vault's money that no prover has earned, and the vault's debts to provers, in wei. */
 export type Unearned = Readonly<Record<"fund" | "reserve" | "fees" | "shares" | "debts", bigint>>
 
-export const readUnearned = (rollup: RollupContracts): Effect.Effect<Unearned, L1StepFailed> =>
-  onL1Step("reading the vault", async () => {
-    const client = clientOf(rollup)
-    const vault = {
-      address: rollup.deployment.vault,
-      abi: rewardVaultAbi,
-      blockNumber: await client.getBlockNumber()
-    } as const
-    const hasFund = await hasView(client, vault.address, "settlementFund")
-    const [fund, reserve, held, shares, owed] = await Promise.all([
-      hasFund ? client.readContract({ ...vault, functionName: "settlementFund" }) : 0n,
-      client.readContract({ ...vault, functionName: "protocolReserve" }),
-      client.readContract({ ...vault, functionName: "unallocated" }),
-      client.readContract({ ...vault, functionName: "redundancyReserve" }),
-      client.readContract({ ...vault, functionName: "owed" })
-    ])
+export const readUnearned = (rollup: RollupContracts): Effect.Effect<Unearned, L1StepFailed, L1Client> =>
+  readL1("reading the vault", async (client) => {
+    const vault = vaultGetters(rollup.deployment)
+    const { fund, held, owed, reserve, shares } = await readAt(client, await client.getBlockNumber(), {
+      ...Struct.pick(vault, ["fund", "owed"]),
+      reserve: vault.protocolReserve,
+      held: vault.unallocated,
+      shares: vault.redundancyReserve
+    })
     return { fund, reserve, shares, fees: held > owed ? held - owed : 0n, debts: owed > held ? owed - held : 0n }
   })
 
 /** The address to which the vault pays an account's credit (RW-5). Fails if the money would be lost there. */
-export const readPayee = (rollup: RollupContracts, account: Address): Effect.Effect<Address, L1StepFailed> =>
-  onL1Step("checking who gets the money", async () => {
-    const [client, address] = [clientOf(rollup), rollup.deployment.vault]
-    const named = toAddress(
-      await client.readContract({ address, abi: rewardVaultAbi, functionName: "payoutOf", args: [account] })
-    )
-    const to = named === zeroAddress ? account : named
+export const readPayee = (rollup: RollupContracts, account: Address): Effect.Effect<Address, L1StepFailed, L1Client> =>
+  readL1("checking who gets the money", async (client) => {
+    const address = rollup.deployment.vault
+    const to = await readOne(client, "latest", vaultGetters(rollup.deployment).payeeOf(account))
     const lost = new Error(`${to} takes no ether, so the money would be lost. Choose another address`)
     if (to === zeroAddress) throw lost
     const value = await client.getBalance({ address }) > 0n ? 1n : 0n
@@ -60,9 +50,9 @@ export const readPayee = (rollup: RollupContracts, account: Address): Effect.Eff
 
 /** Credits what has arrived or expired since the last sweep, and pays the credit out. */
 export const payOut = Effect.fnUntraced(
-  function*(sender: Sender, contract: Address): Effect.fn.Return<void, L1StepFailed> {
+  function*(sender: Sender, contract: Address): Effect.fn.Return<void, L1StepFailed, L1Client> {
     const step = "returning the vault's money"
-    const client = clientOf(sender)
+    const client = yield* l1Reader
     const windDown = { address: contract, abi: windDownAbi } as const
     const to = toAddress(yield* onL1Step(step, () => client.readContract({ ...windDown, functionName: "woundDownTo" })))
     const credit = {
@@ -74,17 +64,17 @@ export const payOut = Effect.fnUntraced(
     const sweep = { ...windDown, functionName: "sweep" } as const
     // The vault does not tell which redundancy shares have expired, so the sweep is tried. Providers try it at a base fee
     // of zero, at which the fund refunds nothing.
-    const isSwept = Effect.fnUntraced(function*(blockNumber: bigint): Effect.fn.Return<boolean, L1StepFailed> {
+    const isSwept = Effect.fnUntraced(function*(blockNumber: bigint): Effect.fn.Return<boolean, L1StepFailed, L1Client> {
       const trial = { contracts: [credit, sweep, credit], deployless: true, allowFailure: false, blockNumber } as const
       const [before, , after] = yield* onL1Step(step, () => client.multicall(trial))
       return before === after && (yield* readUnearned(sender)).fund === 0n
     })
-    yield* reach(sender, { step, call: { to: contract, data: encodeFunctionData(sweep) }, isReached: isSwept })
+    yield* sendUnlessDone(sender, { step, call: { to: contract, data: encodeFunctionData(sweep) }, isDone: isSwept })
     const amount = yield* onL1Step(step, () => client.readContract(credit))
-    yield* reach(sender, {
+    yield* sendUnlessDone(sender, {
       step,
       call: { to: credit.address, data: encodeFunctionData({ ...credit, functionName: "claim" }) },
-      isReached: (blockNumber) => onL1Step(step, async () => await client.readContract({ ...credit, blockNumber }) === 0n)
+      isDone: (blockNumber) => onL1Step(step, async () => await client.readContract({ ...credit, blockNumber }) === 0n)
     })
     if (amount > 0n) yield* Effect.logInfo(`the vault has paid out ${ether(amount)} for ${to}`)
     const { shares } = yield* readUnearned(sender)

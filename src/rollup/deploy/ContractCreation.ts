@@ -7,14 +7,13 @@
 import { Effect } from "effect"
 import { getContractAddress, type Hex } from "viem"
 import { type Address, toAddress } from "../../domain/Hash.ts"
-import { attempt, DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
-import { offerUntil, type Payer, readerOf } from "../../chains/l1/account/Inclusion.ts"
+import type { Missing, Outcome } from "../../chains/l1/account/TxManager.ts"
+import { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
+import { readL1 } from "../../chains/l1/L1Client.ts"
+import { type Payer, sendFrom } from "../../chains/l1/account/Payer.ts"
 
 /** The account that creates contracts. */
-export interface Creator extends Payer {
-  /** Confirmations that the contracts need. Default: 1, which means that they are in the newest block. */
-  readonly confirmations?: number
-}
+export type Creator = Payer
 
 /** The creation of a contract. */
 export interface Creation {
@@ -47,35 +46,31 @@ export const createContracts = Effect.fn("createContracts")(function*(
   creations: ReadonlyArray<Creation>,
   onCreated: (creation: Creation) => Effect.Effect<void> = () => Effect.void
 ): Effect.fn.Return<void, DeploymentFailed> {
-  const { account, confirmations = 1 } = by
-  const client = readerOf(by)
+  const found = new Set<Creation>()
 
-  /** Whether the contract exists. All facts are of one block, so that a provider that lags behind cannot hide a contract. */
-  const exists = Effect.fnUntraced(function*({ address, name, nonce }: Creation, confirmations: number) {
-    const [code, used] = yield* attempt(`looking for ${name}`, async () => {
-      const newest = await client.getBlockNumber()
-      const blockNumber = newest < BigInt(confirmations) ? 0n : newest + 1n - BigInt(confirmations)
-      return await Promise.all([client.getCode({ address, blockNumber }), client.getTransactionCount({ address: account.address, blockNumber })])
-    })
-    if (code !== undefined) return true
-    if (used <= nonce) return false
-    return yield* new DeploymentFailed({
-      step: `deploying ${name}`,
-      reason:
-        `transaction ${nonce} of ${account.address} should have created it, but the account used this nonce for something else, or the transaction was reverted`,
-      isFinal: true
-    })
+  /** A reorganisation takes a contract back together with its nonce, so the code of each is read only once. */
+  const missing = Effect.fnUntraced(function*(blockNumber: bigint, next: number) {
+    for (const creation of creations) {
+      const { address, data, name, nonce } = creation
+      if (nonce < next && found.has(creation)) continue
+      found.delete(creation)
+      const code = readL1(`looking for ${name}`, (client) => client.getCode({ address, blockNumber }))
+      if (nonce >= next || (yield* code) === undefined) return { step: `deploying ${name}`, nonce, data }
+      found.add(creation)
+      yield* onCreated(creation)
+    }
+    return undefined
   })
 
-  const create = (creation: Creation, confirmations: number) =>
-    offerUntil(by, `deploying ${creation.name}`, { nonce: creation.nonce, data: creation.data }, exists(creation, confirmations)).pipe(
-      Effect.catchTag("L1StepFailed", ({ reason, step }) => Effect.fail(new DeploymentFailed({ step, reason })))
-    )
-
-  for (const creation of creations) {
-    yield* create(creation, 1)
-    yield* onCreated(creation)
+  const onSpent = ({ nonce, step = "" }: Missing, outcome: Outcome | undefined): DeploymentFailed => {
+    const isFinal = outcome !== "included"
+    const reason = `transaction ${nonce} of ${by.account.address} ` + (isFinal
+      ? "should have created it, but the account used this nonce for something else, or the transaction was reverted"
+      : "has created it, but the L1 provider does not show its code")
+    return new DeploymentFailed({ step, reason, isFinal })
   }
-  // This also creates again what a reorganisation of L1 has removed.
-  if (confirmations > 1) { for (const creation of creations) yield* create(creation, confirmations) }
+
+  yield* sendFrom(by, { step: "deploying the contracts", missing, onSpent }).pipe(
+    Effect.catchTag("L1StepFailed", ({ reason, step }) => Effect.fail(new DeploymentFailed({ step, reason })))
+  )
 })

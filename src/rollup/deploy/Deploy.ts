@@ -9,6 +9,7 @@ import { type Address, type HexBytes, toAddress } from "../../domain/Hash.ts"
 import { type ValidatorKey, verifyPossession } from "../../domain/QuorumCertificate.ts"
 import { hasFund, refundFigures, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { designations, type ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
 import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
 import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import type { ContractBuild } from "../../chains/l1/contracts/ContractBuild.ts"
@@ -17,7 +18,8 @@ import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { checkDeployment, type Expected, type Genesis } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { attempt, DeploymentFailed, expect } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import { firstHost } from "../../chains/l1/Providers.ts"
-import { readerOf } from "../../chains/l1/account/Inclusion.ts"
+import { type L1Client, l1Reader, withL1Client } from "../../chains/l1/L1Client.ts"
+import { rereading } from "../../chains/l1/account/TxManager.ts"
 import { needsPoseidon2 } from "../../domain/Proof.ts"
 import type { VerifierCode } from "./VerifierCode.ts"
 
@@ -129,7 +131,8 @@ const addVerifiers = ({ contracts: build, verifiers }: Pick<DeployOptions, "cont
 /** Checks that L1 is the intended chain. */
 export const expectChain = Effect.fnUntraced(function*(l1: Pick<Creator, "chainId" | "url">) {
   const step = "asking L1 for its chain id"
-  const found = yield* attempt(step, () => readerOf(l1).getChainId())
+  const client = yield* l1Reader
+  const found = yield* attempt(step, () => client.getChainId())
   yield* expect(step, found === l1.chainId, `${firstHost(l1.url)} is chain ${found}, not ${l1.chainId}`)
 })
 
@@ -139,7 +142,8 @@ const addsPoints = "0x000000000000000000000000000000000000000b"
 /** Checks that L1 can verify certificates (CP-2). */
 const expectBls = Effect.fnUntraced(function*(l1: Creator) {
   const step = "checking that L1 can verify certificates"
-  const { data } = yield* attempt(step, () => readerOf(l1).call({ to: addsPoints, data: `0x${"0".repeat(512)}` }))
+  const client = yield* l1Reader
+  const { data } = yield* attempt(step, () => client.call({ to: addsPoints, data: `0x${"0".repeat(512)}` }))
   yield* expect(
     step,
     data !== undefined,
@@ -148,9 +152,9 @@ const expectBls = Effect.fnUntraced(function*(l1: Creator) {
 })
 
 /** Checks the chain, the proving keys and the validators' keys. Returns where the deployment starts. */
-export const startDeployment = Effect.fn("startDeployment")(function*(options: DeployOptions): Effect.fn.Return<Start, DeploymentFailed> {
+export const startDeployment = Effect.fn("startDeployment")(function*(options: DeployOptions): Effect.fn.Return<Start, DeploymentFailed, L1Client> {
   const { account } = options
-  const client = readerOf(options)
+  const client = yield* l1Reader
   yield* checkKeys(options)
   yield* checkValidators(options.validators)
   yield* expectChain(options)
@@ -221,18 +225,18 @@ export const carryOut = Effect.fn("carryOut")(function*(
   onCreated?: (creation: Creation) => Effect.Effect<void>
 ) {
   yield* createContracts(options, creations, onCreated)
-  yield* checkDeployment(readerOf(options), deployment, expectedOf(options))
+  yield* retry(checkDeployment(yield* l1Reader, deployment, expectedOf(options)), rereading)
 })
 
 /**
  * Deploys all contracts, one transaction each, and checks that they refer to each other and have the given keys, parameters and genesis. No
  * account has any rights over them afterwards.
  */
-export const deploy = Effect.fn("deploy")(function*(options: DeployOptions): Effect.fn.Return<Deployment, DeploymentFailed> {
+export const deploy = Effect.fn("deploy")(function*(options: DeployOptions): Effect.fn.Return<Deployment, DeploymentFailed, L1Client> {
   const plan = planDeployment(options, yield* startDeployment(options))
   yield* carryOut(options, plan)
   return plan.deployment
-})
+}, withL1Client)
 
 /** Options of a successor's deployment. */
 export interface SuccessorOptions extends Creator, Pick<DeployOptions, "contracts" | "genesis" | "verifiers" | "developmentKeys" | "parameters"> {
@@ -266,10 +270,11 @@ export const createSuccessor = Effect.fnUntraced(function*<E, R>(
 })
 
 /** Checks the keys, and lists the transactions of a successor from the account's next nonce on. */
-export const planSuccessor = Effect.fnUntraced(function*(options: SuccessorOptions): Effect.fn.Return<ReadonlyArray<Creation>, DeploymentFailed> {
+export const planSuccessor = Effect.fnUntraced(function*(options: SuccessorOptions): Effect.fn.Return<ReadonlyArray<Creation>, DeploymentFailed, L1Client> {
   const { address } = options.account
   yield* checkKeys(options)
-  const nonce = yield* attempt("asking L1 for the account's nonce", () => readerOf(options).getTransactionCount({ address, blockTag: "pending" }))
+  const client = yield* l1Reader
+  const nonce = yield* attempt("asking L1 for the account's nonce", () => client.getTransactionCount({ address, blockTag: "pending" }))
   const { add, creations } = listCreations(toAddress(address), nonce)
   yield* createSuccessor(options, (name, data) => Effect.sync(() => add(name, data)))
   return creations
@@ -281,8 +286,8 @@ export const planSuccessor = Effect.fnUntraced(function*(options: SuccessorOptio
  *
  * @returns its address
  */
-export const deploySuccessor = Effect.fn("deploySuccessor")(function*(options: SuccessorOptions): Effect.fn.Return<Address, DeploymentFailed> {
+export const deploySuccessor = Effect.fn("deploySuccessor")(function*(options: SuccessorOptions): Effect.fn.Return<Address, DeploymentFailed, L1Client> {
   const creations = yield* planSuccessor(options)
   yield* createContracts(options, creations)
   return creations.at(-1)!.address
-})
+}, withL1Client)

@@ -20,9 +20,9 @@ import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
 import { readLine, verifierIn } from "../../chains/l1/contracts/Successors.ts"
 import { readValidators } from "../sequencer/Certification.ts"
 import { attempt, DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
-import { type Payer, readerOf, withAccount } from "../../chains/l1/account/Inclusion.ts"
 import { defaultConfirmations, JoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
 import { ConfigurationUnusable, readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import { openRollupAccount } from "../config/RollupAccount.ts"
 import { markOf } from "../Defaults.ts"
@@ -35,6 +35,10 @@ import { refuseOtherLedger, sourceFieldsOf } from "./SourceTerms.ts"
 import { configuredDeployment, readRollup } from "./ConfiguredRollup.ts"
 import { showPreview } from "./Preview.ts"
 import { fillReserve, fillSettlementFund } from "../../chains/l1/account/Registration.ts"
+import { l1Reader, readL1, withL1Client } from "../../chains/l1/L1Client.ts"
+import type { Payer } from "../../chains/l1/account/Payer.ts"
+import { rereading } from "../../chains/l1/account/TxManager.ts"
+import { withAccountLock } from "../../chains/l1/account/AccountLock.ts"
 
 /** A deployment that has begun. With the configuration, it determines every transaction. */
 const Started = Schema.Struct({
@@ -112,8 +116,8 @@ export const joinFileOf = ({ file, options }: Deployable, deployed: Deployment):
  * Returns the rollup with the rules that only L1 knows.
  */
 export const checkMarket = Effect.fnUntraced(function*(stated: Deployable, { vault }: Deployment, office: Address) {
-  const { file, options, path } = stated
-  const client = readerOf(options)
+  const { file, path } = stated
+  const client = yield* l1Reader
   const step = "reading the market's rules"
   // The general check explains contracts that are missing.
   if ((yield* attempt(step, () => client.getCode({ address: vault }))) === undefined) return stated
@@ -128,11 +132,11 @@ export const checkMarket = Effect.fnUntraced(function*(stated: Deployable, { vau
 })
 
 /** The addresses file with the configured proof systems, and with their verifiers in a successor. */
-export const withVerifiersOf = (rollup: Deployable, deployed: Deployment, successor: Address): Effect.Effect<Deployment, DeploymentFailed> =>
-  attempt("reading the successor's verifiers", async () => {
+export const withVerifiersOf = (rollup: Deployable, deployed: Deployment, successor: Address) =>
+  readL1("reading the successor's verifiers", async (client) => {
     const proofSystems = { ...configuredDeployment(rollup, deployed).deployment.proofSystems }
     for (const [system, known] of Object.entries(proofSystems)) {
-      const verifier = await verifierIn(readerOf(rollup.options), successor, known.id)
+      const verifier = await verifierIn(client, successor, known.id)
       if (verifier !== zeroAddress) proofSystems[system] = { ...known, verifier }
     }
     return new Deployment({ ...deployed, proofSystems, developmentKeys: rollup.file.developmentKeys })
@@ -156,7 +160,7 @@ export const checkDeployed = Effect.fnUntraced(function*(
   path: string,
   instead: Partial<Expected> = {}
 ) {
-  const client = readerOf(stated.options)
+  const client = yield* l1Reader
   yield* refuseOtherLedger(stated.path, stated.at("join.json"), joinFileOf(stated, deployed))
   yield* expectChain(stated.options)
   // The general check explains contracts that are missing.
@@ -195,8 +199,14 @@ export const checkReach = Effect.fnUntraced(function*({ at, file: { checkpointIn
 /** Plans the deployment, or returns the plan of a deployment that an earlier run has started. */
 const planOrResume = Effect.fnUntraced(function*(stated: Deployable, path: string) {
   const fs = yield* FileSystem.FileSystem
-  const start = yield* startDeployment(stated.options)
   const started = (yield* fs.exists(path)) ? yield* readConfigurationFile(Started, path) : undefined
+  const start = yield* startDeployment(stated.options).pipe(
+    Effect.filterOrFail(
+      ({ block, nonce }) => started?.account !== stated.options.account.address || (started.nonce <= nonce && started.block <= block),
+      () => new DeploymentStuck({ path, reason: "a deployment has begun on another chain, or L1 has lost its newest blocks" })
+    ),
+    retry({ ...rereading, while: ({ _tag }) => _tag === "DeploymentStuck" })
+  )
   const refunds = started?.refunds?.map((figures): Refund => ({ figures, origin: "as in the first run" })) ??
     (yield* refundsOf(stated))
   const rollup = withRefunds(stated, refunds)
@@ -209,9 +219,6 @@ const planOrResume = Effect.fnUntraced(function*(stated: Deployable, path: strin
       path,
       reason: "a deployment has begun with another account, configuration, proving keys or version of lignum. Restore them to complete it"
     })
-  }
-  if (started !== undefined && (started.nonce > start.nonce || started.block > start.block)) {
-    return yield* new DeploymentStuck({ path, reason: "a deployment has begun on another chain, or L1 has lost its newest blocks" })
   }
   const source = file.source?.start === undefined ? {} : { source: { start: file.source.start } }
   const measured = Struct.pick(rulesOf(file.parameters), ["refunds"])
@@ -231,7 +238,9 @@ const deployContracts = Effect.fnUntraced(function*(stated: Deployable, files: F
   const { addresses, started: path } = files
   if (yield* fs.exists(addresses)) {
     const before = yield* readDeployment(addresses)
-    const { deployment, rollup } = yield* checkDeployed(stated, before, addresses)
+    const { deployment, rollup } = yield* checkDeployed(stated, before, addresses).pipe(
+      retry({ ...rereading, times: 1, while: ({ _tag }) => _tag === "DeploymentDiffers" })
+    )
     yield* checkValidatorsOfSource(rollup, deployment, addresses)
     if (!dryRun && deployment !== before) yield* writeDeployment(addresses, deployment)
     yield* showPreview(rollup)
@@ -270,6 +279,7 @@ const deployContracts = Effect.fnUntraced(function*(stated: Deployable, files: F
 export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dryRun = false, node?: string) {
   const fs = yield* FileSystem.FileSystem
   const stated = yield* readDeployable(path, node)
+  const { account, url } = stated.options
   const folder = dirname(resolve(path))
   const files: Files = { addresses: join(folder, "addresses.json"), join: join(folder, "join.json"), started: join(folder, "deployment.json") }
   return yield* Effect.gen(function*() {
@@ -279,7 +289,7 @@ export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dr
     const joinFile = joinFileOf(rollup, deployment)
     yield* writeJoinFile(files.join, joinFile)
     yield* fs.remove(files.started, { force: true })
-    const { isWoundDown } = yield* attempt("reading the active state update", () => readLine(readerOf(rollup.options), deployment))
+    const { isWoundDown } = yield* readL1("reading the active state update", (client) => readLine(client, deployment))
     if (isWoundDown) return yield* Effect.as(Effect.logWarning(`nothing is paid in: ${woundDown}`), joinFile)
     const paid = yield* fillReserve({ ...rollup.options, deployment }, reserveOf(rollup.file))
     if (paid > 0n) yield* Effect.logInfo(`the protocol reserve got ${ether(paid)}`)
@@ -288,5 +298,5 @@ export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dr
     if (advanced > 0n) yield* Effect.logInfo(`the settlement fund got ${ether(advanced)}`)
     yield* Effect.logInfo(`provers need ${files.join}, and the proving keys at the places that it names`)
     return joinFile
-  }).pipe(withAccount(stated.options, true))
+  }).pipe(withAccountLock(account.address, url, true), (work) => withL1Client(work, stated.options))
 })

@@ -4,11 +4,12 @@
  */
 import { Clock, Effect, Result } from "effect"
 import { type Hex, type PublicClient, size } from "viem"
-import { explainNoBid, limitsOf, marketOf } from "../../chains/l1/account/Bidding.ts"
+import { explainNoBid, limitsOf } from "../../chains/l1/account/Bidding.ts"
 import { spendingsBeside } from "../../chains/l1/account/GasBudget.ts"
-import { readerOf } from "../../chains/l1/account/Inclusion.ts"
 import { revertOf } from "../../chains/l1/Calls.ts"
 import { attempt, DeploymentFailed, reasonOf } from "../../chains/l1/contracts/DeploymentFailed.ts"
+import { type L1Client, l1Reader } from "../../chains/l1/L1Client.ts"
+import { marketOf } from "../../chains/l1/account/L1Account.ts"
 import { ether, roughEther } from "../../domain/Ether.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import { bidFor, marketWithin } from "../../domain/outbox/Bid.ts"
@@ -80,8 +81,8 @@ export const rehearse = Effect.fn("rehearse")(function*(
   by: Creator,
   creations: ReadonlyArray<Creation>,
   payments: bigint
-): Effect.fn.Return<CreationCost, DeploymentFailed> {
-  const client = readerOf(by)
+): Effect.fn.Return<CreationCost, DeploymentFailed, L1Client> {
+  const client = yield* l1Reader
   const { address } = by.account
   const next = yield* attempt("asking L1 for the account's nonce", () => client.getTransactionCount({ address }))
   const missing = creations.filter(({ nonce }) => nonce >= next)

@@ -8,12 +8,10 @@ import { mostSpan } from "../../domain/contracts/Registry.ts"
 import type { CheckpointId } from "../../domain/Hash.ts"
 import { type ValidatorSet, verifyCertificate } from "../../domain/QuorumCertificate.ts"
 import { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
-import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
-import { certificateDomainOf } from "../../chains/l1/contracts/Deployment.ts"
-import { urlsOf } from "../../chains/l1/Providers.ts"
-import { readValidators } from "../sequencer/Certification.ts"
+import { certificateDomainOf, type Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { headOf } from "../../chains/l1/view/Head.ts"
-import type { Standing } from "./PosterState.ts"
+import type { PostingGetters } from "./PostingGetters.ts"
+import type { PosterState } from "./PosterState.ts"
 
 /** Checkpoints of which each should be the parent of the next. */
 export type Chain = readonly [CertifiedCheckpoint, ...Array<CertifiedCheckpoint>]
@@ -21,8 +19,11 @@ export type Chain = readonly [CertifiedCheckpoint, ...Array<CertifiedCheckpoint>
 const continues = (parent: Checkpoint, child: Checkpoint): boolean =>
   child.parent === parent.id && child.number > parent.number && child.number - parent.number <= mostSpan
 
+type Registry = Pick<Deployment, "chainId" | "registry">
+
 export class CertificateJudge {
-  readonly #contracts: RollupContracts
+  readonly #registry: Registry
+  readonly #getters: PostingGetters["Service"]
   /** The set in office at the start, or the last one for which L1 and the supplier agreed. */
   #validators: ValidatorSet
   /** Whether the configuration or the supplier confirms that set. */
@@ -30,8 +31,14 @@ export class CertificateJudge {
   /** The chain that was verified last. */
   #believed: ReadonlyArray<CheckpointId> = []
 
-  constructor(contracts: RollupContracts, validators: ValidatorSet, configured: ReadonlyArray<string> = []) {
-    this.#contracts = contracts
+  constructor(
+    registry: Registry,
+    getters: PostingGetters["Service"],
+    validators: ValidatorSet,
+    configured: ReadonlyArray<string> = []
+  ) {
+    this.#registry = registry
+    this.#getters = getters
     this.#validators = validators
     this.#isKnown = validators.publicKeys.join() === configured.join()
   }
@@ -60,17 +67,17 @@ export class CertificateJudge {
    * The registry's head, unless it is in doubt. Its fees come from a log, and the id in the registry's state commits
    * to them. A sole provider could invent both, and a hand-over, so its word also needs a certificate of known keys.
    */
-  confirmedHead({ head, seen }: Standing): Checkpoint | undefined {
+  confirmedHead({ head, seen }: PosterState): Checkpoint | undefined {
     const [checkpoint, live] = [headOf(seen), seen.beyond.at(-1)]
     if (checkpoint.id !== head) return undefined
-    if (this.#believed.includes(head) || urlsOf(this.#contracts.url).length > 1) return checkpoint
+    if (this.#believed.includes(head) || this.#getters.isCrossChecked) return checkpoint
     if (live === undefined || !this.#isKnown || !this.#isCertified(live)) return undefined
     this.#believed = [head]
     return checkpoint
   }
 
   #followHandOver(certified: CertifiedCheckpoint): Effect.Effect<void, L1StepFailed> {
-    return Effect.flatMap(readValidators(this.#contracts), ({ validators }) => {
+    return Effect.flatMap(this.#getters.validators, (validators) => {
       if (this.#isCertified(certified, validators)) return Effect.sync(() => void (this.#validators = validators))
       const step = `verifying the checkpoint of block ${certified.checkpoint.number}`
       const reason = "the validators in office have not certified it. Check the ledger and the L1 provider"
@@ -79,7 +86,7 @@ export class CertificateJudge {
   }
 
   #isCertified({ certificate, checkpoint }: CertifiedCheckpoint, set: ValidatorSet = this.#validators): boolean {
-    const domain = { ...certificateDomainOf(this.#contracts.deployment), epoch: set.epoch }
+    const domain = { ...certificateDomainOf(this.#registry), epoch: set.epoch }
     return Result.isSuccess(verifyCertificate(set, domain, checkpoint, certificate))
   }
 }

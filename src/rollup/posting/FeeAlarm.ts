@@ -4,11 +4,11 @@
  * Only an archive node knows the vault's state of a day ago, so the poster keeps readings of its own.
  */
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
-import { Clock, Context, Effect, FileSystem, Layer, Option, Queue, Schema, type Scope } from "effect"
+import { Clock, Effect, FileSystem, Option, Queue, Schema } from "effect"
 import { Address } from "../../domain/Hash.ts"
 import { day } from "../../domain/outbox/Budget.ts"
 import { readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
-import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { Alarms, givenOrOwnAlarms } from "../../platform/telemetry/Alarms.ts"
 
 export interface FeeAlarmOptions {
   /** The prover fees of 24 hours above which `ProverFeesHigh` is raised, in wei. */
@@ -50,12 +50,6 @@ const load = (file: string, vault: Address): Effect.Effect<Readings, never, File
 const store = (file: string, content: typeof FeesFile.Type): Effect.Effect<void, never, FileSystem.FileSystem> =>
   Effect.catch(writeJson(file, Schema.encodeSync(FeesFile)(content)), warn)
 
-/** The program's alarms, or else some that only the log shows. */
-const openAlarms: Effect.Effect<Alarms["Service"], never, Scope.Scope> = Effect.flatMap(
-  Effect.serviceOption(Alarms),
-  Option.match({ onSome: Effect.succeed, onNone: () => Effect.map(Layer.build(Alarms.layer), Context.get(Alarms)) })
-)
-
 /** @param totals gets all prover fees that the vault has ever got, whenever they are read */
 export const watchFees = (
   { dailyLimit: limit, feesFile }: FeeAlarmOptions,
@@ -64,7 +58,7 @@ export const watchFees = (
 ): Effect.Effect<never> =>
   Effect.gen(function*() {
     if (limit === undefined) return yield* Effect.never
-    const alarms = yield* openAlarms
+    const alarms = yield* Alarms
     let readings = feesFile === undefined ? [] : yield* load(feesFile, vault)
     while (true) {
       const paid = Option.getOrUndefined(yield* Effect.timeoutOption(Queue.take(totals), "1 minute"))
@@ -76,4 +70,4 @@ export const watchFees = (
       const fees = (readings.at(-1)?.paid ?? 0n) - (lastDay(readings, now)[0]?.paid ?? 0n)
       yield* alarms.observe("the day's fees", fees > limit ? { _tag: "ProverFeesHigh", fees, limit } : undefined)
     }
-  }).pipe(Effect.scoped, Effect.provide(NodeFileSystem.layer))
+  }).pipe(Effect.provide([NodeFileSystem.layer, givenOrOwnAlarms]))

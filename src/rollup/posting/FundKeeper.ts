@@ -3,7 +3,7 @@
  * fails: a deposit that cannot be made is a warning, and a later one makes up for it.
  */
 import { Effect, Struct } from "effect"
-import { encodeFunctionData, type PublicClient } from "viem"
+import { encodeFunctionData } from "viem"
 import { type Allowance, allowedFor, startAllowance, withProgress, withSigned } from "../../domain/Allowance.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { hasFund, type MarketRules, noMarketRules, type WithMarket } from "../../domain/contracts/MarketRules.ts"
@@ -11,14 +11,14 @@ import { ether } from "../../domain/Ether.ts"
 import { type Deposit, depositDue, depositGrant, keptCheckpoints, limitDeposit } from "../../domain/fees/FundDeposit.ts"
 import { advanceFor } from "../../domain/fees/MarketSizing.ts"
 import { depositRules } from "../../domain/fees/RefundSizing.ts"
-import { L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
-import { offerBurst } from "../../chains/l1/account/Burst.ts"
-import { readerOf } from "../../chains/l1/account/Inclusion.ts"
-import { type PaidContracts, payerOf } from "../../chains/l1/account/Registration.ts"
+import type { Address } from "../../domain/Hash.ts"
+import { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import { rewardVaultAbi } from "../../chains/l1/contracts/abi.ts"
 import { headOf } from "../../chains/l1/view/Head.ts"
-import type { Standing } from "./PosterState.ts"
-import { readFundRules } from "./PostingGetters.ts"
+import { TxManager } from "../../chains/l1/account/TxManager.ts"
+import { L1Account } from "../../chains/l1/account/L1Account.ts"
+import { PostingGetters } from "./PostingGetters.ts"
+import type { PosterState } from "./PosterState.ts"
 
 export interface FundOptions {
   /** The rollup's parameters. With them, no provider can invent other rules. Default: L1 is believed. */
@@ -44,11 +44,10 @@ const explainLimit = ({ amount, limitedBy }: Deposit, due: bigint, account: stri
 
 /** Reads the rules from L1. Fails if they are not the configured ones. */
 const readRules = Effect.fnUntraced(function*(
-  client: PublicClient,
-  { deployment, parameters }: PaidContracts & FundOptions
-): Effect.fn.Return<MarketRules | undefined, L1StepFailed> {
+  { parameters }: FundOptions
+): Effect.fn.Return<MarketRules | undefined, L1StepFailed, PostingGetters> {
   if (parameters !== undefined && !hasFund(parameters)) return undefined
-  const rules = yield* onL1Step(step, () => readFundRules(client, deployment))
+  const rules = yield* (yield* PostingGetters).fundRules
   if (parameters === undefined) return rules
   // Only the vault's rules are compared, because the program may start before or after a successor takes office.
   if (Struct.keys(noMarketRules).every((name) => rules?.[name] === parameters.market?.[name])) return parameters.market
@@ -57,7 +56,7 @@ const readRules = Effect.fnUntraced(function*(
 })
 
 /** The block up to which the fees are paid. Another account may have registered later ones, without a deposit. */
-const lastPaidBlock = ({ paid, seen }: Standing): number => {
+const lastPaidBlock = ({ paid, seen }: PosterState): number => {
   const live = [seen.behind, ...seen.beyond.map(({ checkpoint }) => checkpoint)]
   return (live.find(({ totalProverFees }) => totalProverFees >= paid) ?? headOf(seen)).number
 }
@@ -69,8 +68,8 @@ interface Fund {
 }
 
 export class FundKeeper {
-  readonly #contracts: PaidContracts & FundOptions
-  readonly #client: PublicClient
+  readonly #options: FundOptions
+  readonly #vault: Address
   readonly #firstBlock: number
   /** Undefined until L1 has told its rules. */
   #fund: Fund | "none" | undefined
@@ -81,29 +80,30 @@ export class FundKeeper {
   /** The checkpoint that was warned of, while the fund lacks something. */
   #warned: string | undefined
 
-  constructor(contracts: PaidContracts & FundOptions, start: Standing) {
-    this.#contracts = contracts
-    this.#client = readerOf(payerOf(contracts))
+  constructor(options: FundOptions, vault: Address, start: PosterState) {
+    this.#options = options
+    this.#vault = vault
     this.#firstBlock = lastPaidBlock(start)
   }
 
   /**
-   * Deposits what the fund lacks for the blocks up to a checkpoint. Returns false if the standing's nonce is still free.
+   * Deposits what the fund lacks for the blocks up to a checkpoint. Returns false if the state's nonce is still free.
    *
    * @param fees the unpaid prover fees for each checkpoint, for which the account keeps ether
    */
-  deposit(checkpoint: Checkpoint, standing: Standing, fees: bigint): Effect.Effect<boolean> {
+  deposit(checkpoint: Checkpoint, state: PosterState, fees: bigint): Effect.Effect<boolean, never, L1Account | PostingGetters | TxManager> {
     return Effect.gen({ self: this }, function*() {
       if (fees > 0n) this.#fees = fees
       const fund = this.#fund ??= yield* this.#open()
-      const occasion = [checkpoint.id, standing.head, standing.seen.reorganisations].join()
+      const occasion = [checkpoint.id, state.head, state.seen.reorganisations].join()
       if (fund === "none" || this.#served === occasion) return false
-      const value = yield* this.#plan(fund, checkpoint, standing)
+      const value = yield* this.#plan(fund, checkpoint, state)
       if (value === 0n) return false
       const data = encodeFunctionData({ abi: rewardVaultAbi, functionName: "fundSettlement" })
-      const onSigned = (): void => void (fund.allowance = withSigned(fund.allowance, standing.nonce, value))
-      const call = { step, transaction: { to: this.#contracts.deployment.vault, value, data }, onSigned }
-      if ((yield* offerBurst(payerOf(this.#contracts), standing.nonce, [call])) !== "unsent") this.#served = occasion
+      const onSigned = (): void => void (fund.allowance = withSigned(fund.allowance, state.nonce, value))
+      const call = { step, transaction: { to: this.#vault, value, data }, onSigned }
+      const outcome = yield* (yield* TxManager).offer(state.nonce, [call])
+      if (outcome === "included" || outcome === "lost") this.#served = occasion
       return true
     }).pipe(Effect.catch(({ message }) => Effect.as(this.#warn(checkpoint, message), false)))
   }
@@ -114,27 +114,25 @@ export class FundKeeper {
     return Effect.delay(Effect.sync(() => void (this.#served = undefined)), "1 minute")
   }
 
-  #open(): Effect.Effect<Fund | "none", L1StepFailed> {
-    return Effect.map(readRules(this.#client, this.#contracts), (read) => {
+  #open(): Effect.Effect<Fund | "none", L1StepFailed, PostingGetters> {
+    return Effect.map(readRules(this.#options), (read) => {
       this.#warned = undefined
       if (read === undefined) return "none"
-      const rules = depositRules(read, this.#contracts.checkpointInterval ?? 1)
-      const advance = this.#contracts.advance ?? advanceFor(rules)
+      const rules = depositRules(read, this.#options.checkpointInterval ?? 1)
+      const advance = this.#options.advance ?? advanceFor(rules)
       return { rules, advance, allowance: startAllowance(BigInt(this.#firstBlock), depositGrant(rules, advance).once) }
     })
   }
 
-  #plan(fund: Fund, checkpoint: Checkpoint, standing: Standing): Effect.Effect<bigint, L1StepFailed> {
+  #plan(fund: Fund, checkpoint: Checkpoint, state: PosterState): Effect.Effect<bigint, never, L1Account> {
     return Effect.gen({ self: this }, function*() {
-      const { account, deployment } = this.#contracts
-      const { baseFee, seen: { block, tip } } = standing
+      const account = yield* L1Account
+      const { baseFee, fund: held, seen: { tip } } = state
       const { advance, rules } = fund
       fund.allowance = withProgress(fund.allowance, BigInt(checkpoint.number), depositGrant(rules, advance))
-      const vault = { address: deployment.vault, abi: rewardVaultAbi, blockNumber: BigInt(block.number) } as const
-      const held = yield* onL1Step(step, () => this.#client.readContract({ ...vault, functionName: "settlementFund" }))
       const due = depositDue(rules, { fund: held, advance, waitingBlocks: checkpoint.number - tip.number, baseFee })
       const checkpointCost = checkpointGas * baseFee + this.#fees
-      const deposit = limitDeposit(due, allowedFor(fund.allowance, standing.nonce), standing.balance, checkpointCost)
+      const deposit = limitDeposit(due, allowedFor(fund.allowance, state.nonce), state.balance, checkpointCost)
       if (due === 0n) this.#warned = undefined
       if (deposit.limitedBy !== undefined) yield* this.#warn(checkpoint, explainLimit(deposit, due, account.address))
       return deposit.amount

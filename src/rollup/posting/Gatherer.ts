@@ -2,21 +2,23 @@
  * Asks a source's validators for their signatures, on behalf of `lignum post`, and names those that
  * give none. Each validator has a loop of its own, so a slow one holds up no other.
  */
-import { Duration, Effect, type FileSystem, Latch, Result, type Schema, Stream, SubscriptionRef } from "effect"
+import { Duration, Effect, Latch, Layer, Result, type Schema, Stream, SubscriptionRef } from "effect"
 import type { HttpClient } from "effect/http"
-import { type JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
+import type { JoinFile } from "../../chains/JoinFile.ts"
 import { certificateDomainOf } from "../../chains/l1/contracts/Deployment.ts"
-import type { RollupView } from "../../chains/l1/RollupView.ts"
+import { RollupView } from "../../chains/l1/RollupView.ts"
 import { askJson } from "../../chains/ledger/RemoteLedger.ts"
 import type { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
 import type { CheckpointId } from "../../domain/Hash.ts"
 import { quorumOf, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { Gathering } from "../../domain/source/Gathering.ts"
 import { Offer, Signed } from "../../domain/source/Offer.ts"
+import { type LastAnswer, quorumWait, type Wait } from "../../domain/source/QuorumWait.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
-import type { Alarms } from "../../platform/telemetry/Alarms.ts"
-import { uptime } from "../../platform/time/Uptime.ts"
+import { superviseLoops } from "../../platform/process/Loops.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { headOf, roundOf } from "../../chains/l1/view/Head.ts"
+import { CheckpointSource } from "./CheckpointSource.ts"
 
 /** Why a validator gives no signature, and for how many milliseconds that is normal. */
 interface Fault {
@@ -28,18 +30,17 @@ const wrong = (reason: string): Fault => ({ reason, grace: 0 })
 const absent = (reason: string): Fault => ({ reason, grace: 5_000 })
 const late = (reason: string): Fault => ({ reason, grace: 30_000 })
 
-interface Seat {
+interface Member {
   readonly index: number
   readonly publicKey: ValidatorKey
   readonly url: string | undefined
-  failingSince?: number | undefined
+  answer?: Omit<LastAnswer, "name"> & { readonly head: CheckpointId }
   /** Whether it had another batch, or signed wrongly. Then only a valid signature shows that it works. */
   owesSignature?: boolean
-  isNamed?: boolean
 }
 
 /** The rest of a URL may contain a key. */
-const nameOf = ({ index, url }: Seat): string => `${index + 1}${url === undefined ? "" : ` (${new URL(url).host})`}`
+const nameOf = ({ index, url }: Member): string => `${index + 1}${url === undefined ? "" : ` (${new URL(url).host})`}`
 
 const ask = <A, I>(url: string, question: string, answer: Schema.Codec<A, I>): Effect.Effect<A, Fault, HttpClient.HttpClient> =>
   askJson(url, question, answer).pipe(
@@ -47,30 +48,37 @@ const ask = <A, I>(url: string, question: string, answer: Schema.Codec<A, I>): E
     Effect.timeoutOrElse({ duration: "10 seconds", orElse: () => Effect.fail(wrong("it gave no answer in 10 seconds")) })
   )
 
-export interface GathererParts {
-  /** The path of `join.json`. A hand-over changes the URLs in it, so it is read again. */
-  readonly path: string
-  readonly join: JoinFile
-  readonly view: Pick<RollupView["Service"], "present">
+const askOffer = ({ url }: Member): Effect.Effect<Offer, Fault, HttpClient.HttpClient> =>
+  url === undefined
+    ? Effect.fail(late("join.json has no URL for its key. Get the file of the last hand-over"))
+    : ask(url, "offer", Offer)
+
+export interface GathererSettings extends Pick<JoinFile["rollup"], "blockTime" | "checkpointInterval"> {
+  readonly deployment: Pick<JoinFile, "chainId" | "registry">
+  /** The validators' URLs. A hand-over changes them, so they are read again and again. */
+  readonly validators: Effect.Effect<JoinFile["validators"]>
+}
+
+interface GathererParts extends GathererSettings {
+  readonly view: RollupView["Service"]
   readonly alarms: Alarms["Service"]
 }
 
-export class Gatherer {
+class Gatherer {
   readonly #parts: GathererParts
-  #urls: JoinFile["validators"]
+  #members: ReadonlyArray<Member> = []
   #round: { readonly name: string; readonly gathering: Gathering } | undefined
   /** Counts valid signatures. */
   readonly #progress = Effect.runSync(SubscriptionRef.make(0))
-  /** Ends the pause of all seats when there is something to sign. */
+  /** Ends the pause of all members when there is something to sign. */
   readonly #wake = Latch.makeUnsafe()
 
   constructor(parts: GathererParts) {
     this.#parts = parts
-    this.#urls = parts.join.validators
   }
 
   /** Waits for verified certificates that continue a head. */
-  readonly waiting = (head: CheckpointId): Effect.Effect<ReadonlyArray<CertifiedCheckpoint>> =>
+  readonly after = (head: CheckpointId): Effect.Effect<ReadonlyArray<CertifiedCheckpoint>> =>
     SubscriptionRef.changes(this.#progress).pipe(
       Stream.mapEffect(() => Effect.map(this.#gathering(), (round) => round.head === head ? round.certified() : [])),
       Stream.filter((chain) => chain.length > 0),
@@ -80,93 +88,112 @@ export class Gatherer {
       Effect.orDie
     )
 
-  run(): Effect.Effect<void, never, FileSystem.FileSystem | HttpClient.HttpClient> {
-    const keyOf = (seats: ReadonlyArray<Seat>): string => seats.map(({ publicKey, url }) => publicKey + url).join()
+  readonly wait: Effect.Effect<Wait> = Effect.gen({ self: this }, function*() {
+    const head = headOf(yield* this.#parts.view.present)
+    const answers = this.#members.map((member) => ({ name: nameOf(member), ...member.answer?.head === head.id && member.answer }))
+    return quorumWait(answers, head.number, this.#parts.checkpointInterval)
+  })
+
+  run(): Effect.Effect<void, never, HttpClient.HttpClient> {
+    const keyOf = (members: ReadonlyArray<Member>): string => members.map(({ publicKey, url }) => publicKey + url).join()
     return Stream.tick("2 seconds").pipe(
-      Stream.mapEffect(() => this.#readSeats()),
+      Stream.mapEffect(() => this.#readMembers()),
       Stream.changesWith((one, other) => keyOf(one) === keyOf(other)),
-      Stream.switchMap((seats) => Stream.fromEffect(Effect.forEach(seats, (seat) => this.#attend(seat, seats), { concurrency: "unbounded" }))),
+      Stream.switchMap((members) => Stream.fromEffect(this.#attendAll(members))),
       Stream.runDrain
     )
   }
 
-  readonly #readSeats = Effect.fnUntraced(function*(this: Gatherer): Effect.fn.Return<Array<Seat>, never, FileSystem.FileSystem> {
+  readonly #readMembers = Effect.fnUntraced(function*(this: Gatherer): Effect.fn.Return<Array<Member>> {
     const { validators } = yield* this.#parts.view.present
-    // An editor may be writing the file.
-    const read = yield* Effect.result(readJoinFile(this.#parts.path))
-    if (Result.isSuccess(read)) this.#urls = read.success.validators
+    const urls = yield* this.#parts.validators
     return validators.at(-1)!.publicKeys.map((publicKey, index) => {
-      return { index, publicKey, url: this.#urls?.find((each) => each.publicKey === publicKey)?.url }
+      return { index, publicKey, url: urls?.find((each) => each.publicKey === publicKey)?.url }
     })
   })
 
   #gathering(): Effect.Effect<Gathering> {
     return Effect.map(this.#parts.view.present, (rollup) => {
       const [name, validators] = [roundOf(rollup), rollup.validators.at(-1)!]
-      const domain = { ...certificateDomainOf(this.#parts.join), epoch: validators.epoch }
+      const domain = { ...certificateDomainOf(this.#parts.deployment), epoch: validators.epoch }
       if (this.#round?.name !== name) this.#round = { name, gathering: new Gathering(headOf(rollup).id, validators, domain) }
       return this.#round.gathering
     })
   }
 
-  #attend(seat: Seat, seats: ReadonlyArray<Seat>): Effect.Effect<never, never, HttpClient.HttpClient> {
-    const { blockTime, checkpointInterval } = this.#parts.join.rollup
+  #attendAll(members: ReadonlyArray<Member>): Effect.Effect<unknown, never, HttpClient.HttpClient> {
+    const { alarms } = this.#parts
+    const needed = quorumOf(members.length)
+    const countQuorum = Stream.runForEach(alarms.changes, (active) => {
+      const named = active.flatMap(({ cause }) => cause._tag === "ValidatorFailing" ? [cause.validator] : [])
+      const failing = members.map(nameOf).filter((name) => named.includes(name))
+      const isMissing = members.length - failing.length < needed
+      return alarms.observe("the quorum", isMissing ? { _tag: "QuorumMissing", needed, failing } : undefined)
+    })
+    this.#members = members
+    return Effect.all([countQuorum, ...members.map((member) => this.#attend(member))], { concurrency: "unbounded" })
+  }
+
+  #attend(member: Member): Effect.Effect<never, never, HttpClient.HttpClient> {
+    const { blockTime, checkpointInterval } = this.#parts
     const pause = Math.min(Math.max(Duration.toMillis(blockTime) * checkpointInterval / 8, 500), 5_000)
     return Effect.gen({ self: this }, function*() {
       const gathering = yield* this.#gathering()
-      if (!gathering.isSeatOf(seat.index, seat.publicKey)) return yield* Effect.sleep(pause)
-      const outcome = yield* Effect.result(this.#ask(seat, gathering))
+      if (!gathering.isSeatOf(member.index, member.publicKey)) return yield* Effect.sleep(pause)
+      const offered = yield* Effect.result(askOffer(member))
+      const signing = Effect.flatMap(Effect.fromResult(offered), (offer) => this.#askToSign(member, offer, gathering))
+      const outcome = yield* Effect.result(signing)
       const fault = Result.merge(outcome)
-      if (Result.isFailure(outcome)) gathering.hear(seat.index, [])
-      if (fault !== undefined || !seat.owesSignature) yield* this.#report(seat, seats, fault)
+      const offer = Result.getOrUndefined(offered)
+      member.answer = { ...offer?.head === gathering.head && offer, head: gathering.head, fault: fault?.reason }
+      if (Result.isFailure(outcome)) gathering.hear(member.index, [])
+      if (fault !== undefined || !member.owesSignature) yield* this.#report(member, fault)
       yield* Result.isFailure(outcome) ? Effect.sleep(pause) : Effect.timeoutOption(this.#wake.await, pause)
-    }).pipe(Effect.forever, Effect.ensuring(this.#report(seat, seats, undefined)))
+    }).pipe(Effect.forever, Effect.ensuring(this.#report(member, undefined)))
   }
 
   /** Fails if the validator must be left out. Returns a fault if it is only behind: its offer still counts then. */
-  readonly #ask = Effect.fnUntraced(function*(
+  readonly #askToSign = Effect.fnUntraced(function*(
     this: Gatherer,
-    seat: Seat,
+    member: Member,
+    { checkpoints, head, publicKey, trouble }: Offer,
     gathering: Gathering
   ): Effect.fn.Return<Fault | undefined, Fault, HttpClient.HttpClient> {
-    const { index, url } = seat
-    if (url === undefined) return yield* Effect.fail(late("join.json has no URL for its key. Get the file of the last hand-over"))
-    const { checkpoints, head, publicKey, trouble } = yield* ask(url, "offer", Offer)
-    if (publicKey !== seat.publicKey) return yield* Effect.fail(wrong("it runs with another key than L1 has for it"))
+    const { index, url } = member
+    if (publicKey !== member.publicKey) return yield* Effect.fail(wrong("it runs with another key than L1 has for it"))
     const ownFault = trouble === undefined ? undefined : wrong(excerpt(trouble))
-    if (head !== gathering.head) return ownFault ?? late("it sees another newest checkpoint on L1")
+    if (head !== gathering.head) return ownFault ?? late("it sees another newest checkpoint on L1, so its L1 provider or the poster's is behind")
     if (gathering.hear(index, checkpoints)) yield* this.#wake.release
     const dissent = gathering.dissent(index)
-    seat.owesSignature ||= dissent !== undefined
+    member.owesSignature ||= dissent !== undefined
     if (dissent !== undefined) return wrong(`it has another batch ${dissent} than other validators`)
 
     for (const checkpoint of gathering.unsigned(index)) {
       const { number, parent } = checkpoint
       if (!gathering.isOffered(index, checkpoint)) return ownFault ?? late(`it does not offer the checkpoint of batch ${number}`)
-      const { signature } = yield* ask(url, `signature?parent=${parent}&number=${number}`, Signed)
-      seat.owesSignature = !gathering.add(index, checkpoint, signature)
-      if (seat.owesSignature) return yield* Effect.fail(wrong(`its signature for batch ${number} is wrong`))
+      const { signature } = yield* ask(url!, `signature?parent=${parent}&number=${number}`, Signed)
+      member.owesSignature = !gathering.add(index, checkpoint, signature)
+      if (member.owesSignature) return yield* Effect.fail(wrong(`its signature for batch ${number} is wrong`))
       yield* SubscriptionRef.update(this.#progress, (count) => count + 1)
     }
     return ownFault
   })
 
-  readonly #report = Effect.fnUntraced(function*(
-    this: Gatherer,
-    seat: Seat,
-    seats: ReadonlyArray<Seat>,
-    fault: Fault | undefined
-  ): Effect.fn.Return<void> {
-    const { alarms } = this.#parts
-    const now = yield* uptime
-    seat.failingSince = fault && (seat.failingSince ?? now)
-    if (fault !== undefined && now < seat.failingSince! + fault.grace) return
-    seat.isNamed = fault !== undefined
-    const validator = nameOf(seat)
+  #report(member: Member, fault: Fault | undefined): Effect.Effect<void> {
+    const validator = nameOf(member)
     const seen = fault && { _tag: "ValidatorFailing" as const, validator, reason: fault.reason }
-    yield* alarms.observe(`the validator ${validator}`, seen)
-    const [needed, failing] = [quorumOf(seats.length), seats.filter(({ isNamed }) => isNamed).map(nameOf)]
-    const isMissing = seats.length - failing.length < needed
-    yield* alarms.observe("the quorum", isMissing ? { _tag: "QuorumMissing", needed, failing } : undefined)
-  })
+    return this.#parts.alarms.observe(`the validator ${validator}`, seen, { after: fault?.grace, isSample: true })
+  }
 }
+
+export const layerGatherer = (
+  settings: GathererSettings
+): Layer.Layer<CheckpointSource, never, Alarms | HttpClient.HttpClient | RollupView> =>
+  Layer.effect(
+    CheckpointSource,
+    Effect.gen(function*() {
+      const gatherer = new Gatherer({ ...settings, view: yield* RollupView, alarms: yield* Alarms })
+      yield* superviseLoops({ "signature-gatherer": gatherer.run() })
+      return gatherer
+    })
+  )

@@ -1,29 +1,24 @@
 /**
  * The checkpoints that wait in a ledger.
  */
-import { Effect, Pull, type Scope, Stream } from "effect"
+import { Effect, Layer, Pull, type Scope, Stream } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
 import type { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
 import { checkpointsAtOnce } from "../../domain/CheckpointPace.ts"
 import type { CheckpointId } from "../../domain/Hash.ts"
-import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
-import { readerOf } from "../../chains/l1/account/Inclusion.ts"
-import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
-import { checkpointRegistryAbi } from "../../chains/l1/contracts/abi.ts"
-import { LedgerSource, type LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
+import { type Ledger, LedgerSource, type LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
+import { PostingGetters } from "./PostingGetters.ts"
+import { CheckpointSource } from "./CheckpointSource.ts"
 
 /** A ledger's stream does not say where its backlog ends, so a pause of this length counts as the end. */
 const backlogGap = "50 millis"
 
 /** Waits for the ledger's first checkpoint after L1's head, and returns it with those that follow at once. */
-export const waitingInLedger = Effect.fnUntraced(function*(
-  { deployment, url }: RollupContracts,
-  head: CheckpointId
-): Effect.fn.Return<ReadonlyArray<CertifiedCheckpoint>, L1StepFailed | LedgerUnavailable, LedgerSource | Scope.Scope> {
-  const client = readerOf({ ...deployment, url })
-  const record = { address: deployment.registry, abi: checkpointRegistryAbi, functionName: "record" } as const
-  const { number } = yield* onL1Step("reading the registry's head", () => client.readContract({ ...record, args: [head] }))
-  const pull = yield* Stream.toPull((yield* LedgerSource).checkpoints(BlockNumber.make(Number(number))))
+const chainAfter = Effect.fnUntraced(function*(
+  ledger: Ledger,
+  head: number
+): Effect.fn.Return<ReadonlyArray<CertifiedCheckpoint>, LedgerUnavailable, Scope.Scope> {
+  const pull = yield* Stream.toPull(ledger.checkpoints(BlockNumber.make(head)))
   const chain = [...yield* Pull.catchDone(pull, () => Effect.succeed([]))]
   while (chain.length < checkpointsAtOnce) {
     const more = yield* Effect.orElseSucceed(Effect.timeout(pull, backlogGap), () => [])
@@ -31,4 +26,38 @@ export const waitingInLedger = Effect.fnUntraced(function*(
     chain.push(...more)
   }
   return chain
-}, Effect.scoped)
+})
+
+const make = Effect.fnUntraced(function*(
+  interval: number | undefined
+): Effect.fn.Return<CheckpointSource["Service"], never, LedgerSource | PostingGetters> {
+  const ledger = yield* LedgerSource
+  const getters = yield* PostingGetters
+  const text = `a certified checkpoint from the ledger${ledger.name === undefined ? "" : ` at ${ledger.name}`}`
+  let wait = { text, isIdle: true }
+
+  /** A sequencer whose validators do not sign still makes blocks. */
+  const watchBlocks = (due: number): Effect.Effect<void> =>
+    ledger.blocks(BlockNumber.make(due)).pipe(
+      Stream.filter(({ number }) => number >= due),
+      Stream.take(1),
+      Stream.runForEach(() => Effect.sync(() => wait = { text: `${text}, which has block ${due} already`, isIdle: false })),
+      Effect.ignore,
+      Effect.delay("1 minute"),
+      Effect.repeat({ while: () => wait.isIdle })
+    )
+
+  const after = Effect.fnUntraced(function*(head: CheckpointId) {
+    wait = { text, isIdle: true }
+    const number = yield* getters.numberOf(head)
+    if (interval !== undefined) yield* Effect.forkScoped(watchBlocks(number + 2 * interval))
+    return yield* chainAfter(ledger, number)
+  }, Effect.scoped)
+
+  return { after, wait: Effect.sync(() => wait) }
+})
+
+/** @param interval the blocks between two checkpoints */
+export const layerLedgerCheckpoints = (
+  interval: number | undefined
+): Layer.Layer<CheckpointSource, never, LedgerSource | PostingGetters> => Layer.effect(CheckpointSource, make(interval))

@@ -6,8 +6,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Context, Effect, FileSystem, Layer, SubscriptionRef } from "effect"
 import { dirname, resolve } from "node:path"
 import type { Reverted } from "../ledger/LedgerTables.ts"
-import type { L1 } from "../../chains/l1/L1.ts"
-import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { readJoinFile } from "../../chains/JoinFile.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { RollupMemory, RollupView } from "../../chains/l1/RollupView.ts"
 import { toAddress } from "../../domain/Hash.ts"
@@ -17,14 +16,15 @@ import { streamLimits } from "../../platform/net/JsonAnswers.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
-import { postCheckpoints } from "./Poster.ts"
+import { postFrom } from "./PostCheckpoints.ts"
 import { makeCostReader } from "../sequencer/CostReader.ts"
 import { type DeployedRollup, ledgerUrlOf, readDeployedRollup } from "../config/DeployedRollup.ts"
-import { layerView, serveL1 } from "../sequencer/L1Connection.ts"
+import { serveL1 } from "../sequencer/L1Connection.ts"
 import { makePriceSignals } from "../sequencer/PriceSignals.ts"
 import { sequencerRoutes } from "../sequencer/SequencerServer.ts"
-import { Gatherer } from "./Gatherer.ts"
+import { layerGatherer } from "./Gatherer.ts"
 import { viewFile } from "../../chains/l1/view/ViewFile.ts"
+import { layerView } from "../../chains/l1/view/ViewLayer.ts"
 import { startWatch } from "../watch/Watch.ts"
 
 export interface PostOptions {
@@ -59,11 +59,14 @@ const watchRoutes = ({ account, hostNames, join, registersOnly, url }: Posted) =
 
 const postForValidators = Effect.fnUntraced(function*(rollup: Posted, listen: Address) {
   const url = yield* listenHttp(yield* watchRoutes(rollup), listen, streamLimits)
-  const gatherer = new Gatherer({ path: rollup.at("join.json"), join: rollup.join, view: yield* RollupView, alarms: yield* Alarms })
-  yield* superviseLoops<FileSystem.FileSystem | L1 | LedgerSource | RollupView>({
-    "signature-gatherer": Effect.provide(gatherer.run(), RemoteLedger.layerHttp),
-    "checkpoint-poster": postCheckpoints({ ...rollup, waiting: gatherer.waiting })
-  })
+  let known = rollup.join.validators
+  const validators = readJoinFile(rollup.at("join.json")).pipe(
+    // An editor may be writing the file.
+    Effect.match({ onSuccess: (join) => known = join.validators, onFailure: () => known }),
+    Effect.provideService(FileSystem.FileSystem, yield* FileSystem.FileSystem)
+  )
+  const gatherer = Layer.provide(layerGatherer({ ...rollup, validators }), RemoteLedger.layerHttp)
+  yield* superviseLoops({ poster: postFrom(gatherer, rollup) })
   return url
 })
 
@@ -104,6 +107,8 @@ export const postRollup = Effect.fn("postRollup")(function*(path: string, listen
     Effect.provideService(RollupMemory, yield* viewFile(resolve(data, "l1-view.json")))
   )
   if (rollup.registersOnly) yield* Effect.logInfo(`only registers checkpoints: ${rollup.join.payer ?? "another account"} pays for their blocks`)
-  const url = yield* Effect.provideContext(hasSource ? postForValidators(rollup, listen) : postForSequencer(rollup, listen), services)
+  const url = yield* hasSource
+    ? Effect.provideContext(postForValidators(rollup, listen), services)
+    : Effect.provideContext(postForSequencer(rollup, listen), services)
   return { url, hasSource, view: Context.get(services, RollupView) }
 })

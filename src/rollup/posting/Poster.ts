@@ -13,7 +13,7 @@
  * larger payment than before, and also executes a later payment that was signed for the old fork. The surplus then pays
  * for the next blocks, because every amount is the difference between two totals.
  */
-import { Array, Effect, Queue, Stream } from "effect"
+import { Array, Context, Duration, Effect, Layer, Queue, type Scope, Stream } from "effect"
 import { encodeFunctionData } from "viem"
 import { type Allowance, startAllowance, withProgress, withSigned } from "../../domain/Allowance.ts"
 import type { CertifiedCheckpoint, Checkpoint } from "../../domain/Checkpoint.ts"
@@ -21,35 +21,45 @@ import { checkpointsAtOnce } from "../../domain/CheckpointPace.ts"
 import { ether } from "../../domain/Ether.ts"
 import type { CheckpointId } from "../../domain/Hash.ts"
 import { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
-import { type Call, offerBurst } from "../../chains/l1/account/Burst.ts"
-import { patienceOf } from "../../chains/l1/account/Inclusion.ts"
-import { type PaidContracts, payerOf } from "../../chains/l1/account/Registration.ts"
 import { rewardVaultAbi } from "../../chains/l1/contracts/abi.ts"
-import type { L1, L1Unavailable } from "../../chains/l1/L1.ts"
+import type { L1Unavailable } from "../../chains/l1/L1.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
-import type { LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
+import type { LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
+import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { TxManager } from "../../chains/l1/account/TxManager.ts"
+import type { TxCandidate } from "../../chains/l1/account/Bidding.ts"
+import { PostingGetters } from "./PostingGetters.ts"
+import { givenOrOwnAlarms } from "../../platform/telemetry/Alarms.ts"
+import { superviseLoops } from "../../platform/process/Loops.ts"
 import { retryForever, retryStream } from "../../platform/telemetry/Retry.ts"
-import { readValidators } from "../sequencer/Certification.ts"
 import { checkpointGas, FundKeeper, type FundOptions } from "./FundKeeper.ts"
 import { CertificateJudge, type Chain } from "./CertificateJudge.ts"
-import { type FeeAlarmOptions, watchFees } from "./FeeAlarm.ts"
-import { waitingInLedger } from "./LedgerCheckpoints.ts"
 import { registrationsOf, rehearse } from "./Registrations.ts"
-import { readStanding, type Standing, untilOutdated, viewWhere } from "./PosterState.ts"
+import { type Progress, ProgressTracker } from "./ProgressTracker.ts"
+import { CheckpointSource } from "./CheckpointSource.ts"
+import { readPosterState, type StateServices, type PosterState, untilOutdated, viewWhere } from "./PosterState.ts"
 
-export interface PosterOptions extends PaidContracts, FundOptions, FeeAlarmOptions {
-  /**
-   * Waits until a certified checkpoint continues L1's head, and returns a chain from that head. It is interrupted when
-   * the head or the validators change. Default: the ledger's checkpoints.
-   */
-  readonly waiting?: ((head: CheckpointId) => Effect.Effect<ReadonlyArray<CertifiedCheckpoint>>) | undefined
+export interface PosterSettings extends FundOptions {
+  readonly deployment: Pick<Deployment, "chainId" | "genesis" | "registry" | "vault">
+  /** The planned time between two blocks. */
+  readonly blockTime?: Duration.Input | undefined
   /** The configured validators. With one L1 provider, only their certificate makes a foreign checkpoint payable at once. */
   readonly validatorKeys?: ReadonlyArray<string> | undefined
   /** Whether another account pays the prover fees and the settlement fund. */
   readonly registersOnly?: boolean | undefined
 }
 
-type Services = L1 | LedgerSource | RollupView
+export class Poster extends Context.Service<Poster, {
+  /** What it waits for. Answers at once. */
+  readonly progress: Effect.Effect<Progress>
+  /** Gets all prover fees that the vault has ever got, whenever they are read. */
+  readonly paid: Queue.Dequeue<bigint>
+}>()("lignum/Poster") {
+  /** Posts for as long as the layer lives. Reports to the context's `Alarms`, or else to the log. */
+  static readonly layer = (settings: PosterSettings): Layer.Layer<Poster, never, Services> => Layer.effect(Poster, make(settings))
+}
+
+type Services = CheckpointSource | StateServices | TxManager
 type Step<A> = Effect.Effect<A, L1StepFailed | L1Unavailable | LedgerUnavailable, Services>
 
 /**
@@ -60,7 +70,7 @@ type Step<A> = Effect.Effect<A, L1StepFailed | L1Unavailable | LedgerUnavailable
 const headStart = { forPayer: 4, forWinner: 3, inPatience: 5 }
 
 /** The beginning of a chain that the account can pay for. The first checkpoint stays, so that a shortage is reported. */
-const affordablePart = ([first, ...later]: Chain, { balance, baseFee, paid }: Standing): Chain => {
+const affordablePart = ([first, ...later]: Chain, { balance, baseFee, paid }: PosterState): Chain => {
   const isCovered = ({ checkpoint }: CertifiedCheckpoint, index: number): boolean =>
     checkpoint.totalProverFees - paid + BigInt(index + 2) * checkpointGas * baseFee <= balance
   return [first, ...Array.takeWhile(later, isCovered)]
@@ -74,9 +84,10 @@ const explainCap = ({ granted, signed }: Allowance): string =>
   `for fees of ${ether(granted / paymentGrant.perUnit)}. Look up the account in a block explorer. ` +
   "If it has paid, replace the L1 provider. If it has not, later checkpoints or a restart make up for it"
 
-class Poster {
-  readonly #options: PosterOptions
-  readonly #read: Step<Standing>
+class Rounds {
+  readonly #options: PosterSettings
+  readonly #read: Step<PosterState>
+  readonly #tracker: ProgressTracker
   readonly #judge: CertificateJudge
   readonly #fund: FundKeeper
   #payments: Allowance | undefined
@@ -85,9 +96,16 @@ class Poster {
   /** The validators' epoch, if the last burst lost a race. A loss to a hand-over shows no rival. */
   #lostIn: bigint | undefined
 
-  constructor(options: PosterOptions, read: Step<Standing>, judge: CertificateJudge, fund: FundKeeper) {
+  constructor(
+    options: PosterSettings,
+    read: Step<PosterState>,
+    tracker: ProgressTracker,
+    judge: CertificateJudge,
+    fund: FundKeeper
+  ) {
     this.#options = options
     this.#read = read
+    this.#tracker = tracker
     this.#judge = judge
     this.#fund = fund
   }
@@ -95,75 +113,79 @@ class Poster {
   /** Pays for what L1 has registered, or else posts the next chain. Ends early if L1 changes meanwhile. */
   round(): Step<void> {
     return Effect.gen({ self: this }, function*() {
-      const standing = yield* this.#read
-      if (yield* this.#payForHead(standing)) return
-      const chain = yield* Effect.raceFirst(this.#nextChain(standing), Effect.as(untilOutdated(standing), undefined))
+      const state = yield* this.#read
+      if (yield* this.#payForHead(state)) return
+      const chain = yield* Effect.raceFirst(this.#nextChain(state), Effect.as(untilOutdated(state), undefined))
       if (chain === undefined) return
       // L1 refuses a checkpoint that another poster has just registered, which is no failure.
       yield* Effect.catch(
-        this.#post(chain, standing),
-        (error) => Effect.flatMap(this.#read, ({ head }) => head === standing.head ? Effect.fail(error) : Effect.void)
+        this.#post(chain, state),
+        (error) => Effect.flatMap(this.#read, ({ head }) => head === state.head ? Effect.fail(error) : Effect.void)
       )
     })
   }
 
   /** Any account may register a checkpoint without paying. Returns whether something was missing. */
-  #payForHead(standing: Standing): Step<boolean> {
+  #payForHead(state: PosterState): Step<boolean> {
     return Effect.gen({ self: this }, function*() {
-      if (this.#options.registersOnly || standing.head === this.#options.deployment.genesis) return false
-      const head = this.#judge.confirmedHead(standing)
+      if (this.#options.registersOnly || state.head === this.#options.deployment.genesis) return false
+      const head = this.#judge.confirmedHead(state)
       if (head === undefined) return false
-      const payment = yield* this.#paymentUpTo(head, standing)
-      if (payment.length === 0) return yield* this.#fund.deposit(head, standing, 0n)
-      yield* offerBurst(payerOf(this.#options), standing.nonce, payment)
+      const payment = yield* this.#paymentUpTo(head, state)
+      if (payment.length === 0) return yield* this.#fund.deposit(head, state, 0n)
+      yield* (yield* TxManager).offer(state.nonce, payment)
       return true
     })
   }
 
   #waiting(head: CheckpointId): Step<Chain> {
     return Effect.gen({ self: this }, function*() {
-      const [first, ...later] = yield* this.#options.waiting?.(head) ?? waitingInLedger(this.#options, head)
+      const source = yield* CheckpointSource
+      const [first, ...later] = yield* this.#tracker.during(source.wait, source.after(head))
       if (first !== undefined) return [first, ...later.slice(0, checkpointsAtOnce - 1)] as const
       return yield* new L1StepFailed({ step: "continuing the registry's head", reason: "the ledger gave no checkpoint" })
     })
   }
 
   /** Waits for checkpoints, and for the end of the others' head start. Undefined if a deposit is to be tried again. */
-  #nextChain({ epoch, head }: Standing): Step<Chain | undefined> {
+  #nextChain({ epoch, head }: PosterState): Step<Chain | undefined> {
     return Effect.gen({ self: this }, function*() {
       const chain = yield* Effect.raceFirst(this.#waiting(head), Effect.as(this.#fund.untilRetry(), undefined))
       const forPayer = this.#options.registersOnly ? headStart.forPayer : 0
       const blocks = forPayer + (this.#lostIn === epoch ? headStart.forWinner : 0)
       if (chain === undefined || blocks === 0) return chain
       const end = (yield* (yield* RollupView).present).block.number + blocks
-      const longest = (yield* patienceOf(this.#options)) * blocks / headStart.inPatience
+      const longest = (yield* TxManager).replaceAfter * blocks / headStart.inPatience
       yield* Effect.timeoutOption(viewWhere(({ block }) => block.number >= end), longest)
       return yield* this.#waiting(head)
     })
   }
 
-  #post(offered: Chain, { epoch, head }: Standing): Step<void> {
+  #post(offered: Chain, { epoch, head }: PosterState): Step<void> {
     return Effect.gen({ self: this }, function*() {
-      yield* rehearse(this.#options, offered)
+      yield* rehearse(this.#options.deployment.registry, offered)
       const valid = yield* this.#judge.validPart(offered, epoch)
       while (true) {
-        const standing = yield* this.#read
-        if (standing.head !== head || standing.epoch !== epoch) return
-        if (this.#options.registersOnly) return yield* this.#send([], valid, standing)
-        const chain = affordablePart(valid, standing)
+        const state = yield* this.#read
+        if (state.head !== head || state.epoch !== epoch) return
+        if (this.#options.registersOnly) return yield* this.#send([], valid, state)
+        const chain = affordablePart(valid, state)
         const { checkpoint: last } = Array.lastNonEmpty(chain)
-        const feesEach = (last.totalProverFees - standing.paid) / BigInt(chain.length)
-        if (yield* this.#fund.deposit(last, standing, feesEach)) continue
-        return yield* this.#send(yield* this.#paymentUpTo(last, standing), chain, standing)
+        const feesEach = (last.totalProverFees - state.paid) / BigInt(chain.length)
+        if (yield* this.#fund.deposit(last, state, feesEach)) continue
+        return yield* this.#send(yield* this.#paymentUpTo(last, state), chain, state)
       }
     })
   }
 
-  #send(payment: ReadonlyArray<Call>, chain: Chain, { epoch, nonce }: Standing): Step<void> {
+  #send(payment: ReadonlyArray<TxCandidate>, chain: Chain, { epoch, nonce }: PosterState): Step<void> {
     return Effect.gen({ self: this }, function*() {
-      const calls = [...payment, ...yield* registrationsOf(this.#options, chain)]
-      const outcome = yield* offerBurst(payerOf(this.#options), nonce, calls)
-      if (outcome !== "unsent") this.#lostIn = outcome === "lost" ? epoch : undefined
+      const calls = [...payment, ...yield* registrationsOf(this.#options.deployment.registry, chain)]
+      const outcome = yield* (yield* TxManager).offer(nonce, calls)
+      if (outcome === "included") this.#lostIn = undefined
+      if (outcome !== "lost") return
+      this.#lostIn = epoch
+      yield* this.#tracker.failed({ message: `L1 has reverted or replaced a transaction from nonce ${nonce} on` })
     })
   }
 
@@ -171,7 +193,7 @@ class Poster {
    * The payment of the prover fees that are missing up to a checkpoint, if any are. Lost races and reorganisations use
    * up the cap, too, and only further checkpoints raise it. So the cap holds back the payment, and no registration.
    */
-  #paymentUpTo({ number, totalProverFees: due }: Checkpoint, { nonce, paid }: Standing): Step<ReadonlyArray<Call>> {
+  #paymentUpTo({ number, totalProverFees: due }: Checkpoint, { nonce, paid }: PosterState): Step<ReadonlyArray<TxCandidate>> {
     if (due <= paid) return Effect.succeed([])
     const step = `paying the prover fees up to block ${number}`
     const allowance = withProgress(this.#payments ?? startAllowance(paid), due, paymentGrant)
@@ -193,30 +215,26 @@ const retrying = {
   reportAfter: 0
 } as const
 
-const keepPosting = Effect.fnUntraced(function*(
-  options: PosterOptions,
-  read: Step<Standing>
-): Effect.fn.Return<never, never, Services> {
-  const [start, { validators }] = yield* retryForever(Effect.all([read, readValidators(options)]), retrying)
-  const judge = new CertificateJudge(options, validators, options.validatorKeys)
-  const poster = new Poster(options, read, judge, new FundKeeper(options, start))
-  const rounds = retryStream(Stream.fromEffectRepeat(poster.round()), retrying)
-  // Neither the retries nor the rounds end.
-  return yield* Effect.andThen(Effect.orDie(Stream.runDrain(rounds)), Effect.never)
-})
-
-/**
- * Posts the checkpoints that continue the registry's head, several in one L1 block. After a revert (CP-4), it posts
- * those that replace the reverted ones. Only other posters of the rollup may send from the account meanwhile.
- *
- * The account owes the prover fees of all blocks up to a checkpoint, minus everything that any account ever paid for
- * blocks. So the fees of blocks that were dropped after a revert count towards those of the blocks that replace them.
- * If the contracts have a settlement fund, it keeps that at the advance plus the cost of the blocks that wait (RW-11).
- */
-export const postCheckpoints = Effect.fnUntraced(function*(
-  options: PosterOptions
-): Effect.fn.Return<never, never, Services> {
-  const totals = yield* Queue.sliding<bigint>(64)
-  const read = Effect.tap(readStanding(options), ({ paid }) => Queue.offer(totals, paid))
-  return yield* Effect.raceFirst(keepPosting(options, read), watchFees(options, options.deployment.vault, totals))
+const make = Effect.fnUntraced(function*(
+  settings: PosterSettings
+): Effect.fn.Return<Poster["Service"], never, Services | Scope.Scope> {
+  const { blockTime = 0, checkpointInterval = 1, deployment, validatorKeys } = settings
+  const getters = yield* PostingGetters
+  const tracker = new ProgressTracker(yield* TxManager)
+  const paid = yield* Queue.sliding<bigint>(64)
+  const read = Effect.tap(readPosterState(), (state) => {
+    tracker.saw(state)
+    return Queue.offer(paid, state.paid)
+  })
+  const keepPosting = Effect.gen(function*() {
+    const opening = Effect.tapError(Effect.all([read, getters.validators]), tracker.failed)
+    const [start, validators] = yield* retryForever(opening, retrying)
+    const judge = new CertificateJudge(deployment, getters, validators, validatorKeys)
+    const rounds = new Rounds(settings, read, tracker, judge, new FundKeeper(settings, deployment.vault, start))
+    const round = Effect.tapError(rounds.round(), tracker.failed)
+    yield* Stream.runDrain(retryStream(Stream.fromEffectRepeat(round), retrying))
+  })
+  const stallAlarm = Effect.provide(tracker.watch(Duration.toMillis(blockTime) * checkpointInterval), givenOrOwnAlarms)
+  yield* superviseLoops({ "checkpoint-poster": keepPosting, "poster's watchdog": stallAlarm })
+  return { progress: tracker.progress, paid }
 })

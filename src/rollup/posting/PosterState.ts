@@ -3,24 +3,17 @@
  */
 import { Effect, Stream } from "effect"
 import { explainDifference } from "../../domain/contracts/Audit.ts"
-import { CheckpointId } from "../../domain/Hash.ts"
-import { L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
-import { readerOf } from "../../chains/l1/account/Inclusion.ts"
-import { type PaidContracts, payerOf } from "../../chains/l1/account/Registration.ts"
+import { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import { L1, type L1Unavailable } from "../../chains/l1/L1.ts"
 import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { compareVault, readAsOf } from "../../chains/l1/view/VaultAudit.ts"
-import { readHeadAndFees } from "./PostingGetters.ts"
+import { type HeadAndFees, PostingGetters } from "./PostingGetters.ts"
 import { roundOf } from "../../chains/l1/view/Head.ts"
+import { L1Account } from "../../chains/l1/account/L1Account.ts"
 
-export interface Standing {
+export interface PosterState extends HeadAndFees {
   /** What the logs say. All other fields come from L1's state. */
   readonly seen: Rollup
-  readonly head: CheckpointId
-  /** The epoch of the validators in office. */
-  readonly epoch: bigint
-  /** The prover fees that any account has ever paid. */
-  readonly paid: bigint
   /** The account's next nonce, and its ether. */
   readonly nonce: number
   readonly balance: bigint
@@ -36,16 +29,21 @@ export const viewWhere = (holds: (seen: Rollup) => boolean): Effect.Effect<Rollu
 
 const versionOf = (seen: Rollup): string => `${roundOf(seen)} ${seen.reorganisations}`
 
-/** Waits until other checkpoints or payments may be due than in a standing. */
-export const untilOutdated = ({ seen }: Standing): Effect.Effect<void, never, RollupView> =>
+/** Waits until other checkpoints or payments may be due than in a state. */
+export const untilOutdated = ({ seen }: PosterState): Effect.Effect<void, never, RollupView> =>
   Effect.asVoid(viewWhere((now) => versionOf(now) !== versionOf(seen)))
 
-export const readStanding = Effect.fnUntraced(function*(
-  contracts: PaidContracts
-): Effect.fn.Return<Standing, L1StepFailed | L1Unavailable, L1 | RollupView> {
+export type StateServices = L1 | L1Account | PostingGetters | RollupView
+
+export const readPosterState = Effect.fnUntraced(function*(): Effect.fn.Return<
+  PosterState,
+  L1StepFailed | L1Unavailable,
+  StateServices
+> {
   const l1 = yield* L1
-  const client = readerOf(payerOf(contracts))
-  const newest = yield* onL1Step("reading the newest block", () => client.getBlockNumber())
+  const account = yield* L1Account
+  const getters = yield* PostingGetters
+  const newest = yield* account.blockNumber
   const seen = yield* viewWhere(({ block }) => block.number >= newest)
   const [difference] = yield* compareVault(l1, seen)
   if (difference !== undefined) {
@@ -54,18 +52,11 @@ export const readStanding = Effect.fnUntraced(function*(
       explainDifference(difference)
     return yield* new L1StepFailed({ step: "reading the payments to the vault", reason })
   }
-  const step = "reading the registry's head"
-  const blockNumber = BigInt(seen.block.number)
-  const account = { address: contracts.account.address, blockNumber }
-  const read = onL1Step(step, () =>
-    Promise.all([
-      readHeadAndFees(client, contracts.deployment, blockNumber),
-      client.getTransactionCount(account),
-      client.getBalance(account)
-    ]))
+  const { number } = seen.block
+  const read = Effect.all([getters.stateAt(number), account.nonceAt(number), account.balanceAt(number)], { concurrency: 3 })
   // With the nonce of the next block, or of another fork, a payment in that block would be made again.
-  const [{ epoch, head, paid }, nonce, balance] = yield* readAsOf(l1, seen.block, read)
-  const { baseFeePerGas, hash } = yield* onL1Step(step, () => client.getBlock({ blockNumber }))
-  if (hash !== seen.block.hash) return yield* new L1StepFailed({ step, reason: `block ${blockNumber} was replaced` })
-  return { seen, head: CheckpointId.make(head), epoch, paid, nonce, balance, baseFee: baseFeePerGas ?? 0n }
+  const [stored, nonce, balance] = yield* readAsOf(l1, seen.block, read)
+  const { baseFee, hash } = yield* account.block(number)
+  if (hash === seen.block.hash) return { ...stored, seen, nonce, balance, baseFee }
+  return yield* new L1StepFailed({ step: "reading the registry's head", reason: `block ${number} was replaced` })
 })

@@ -1,76 +1,85 @@
 /**
- * What consensus reads from the contracts' state before it pays, or drops blocks. All providers are
- * asked for state, and their answers are compared. Logs are taken from one provider, which could
- * change them.
+ * What a poster reads from the contracts' state before it pays. Logs are one provider's word, while all providers are
+ * asked for state. A simulation replaces this service.
  */
-import type { Effect } from "effect"
+import { Context, type Effect, Layer, Struct } from "effect"
 import type { PublicClient } from "viem"
-import { hasFund, type MarketRules } from "../../domain/contracts/MarketRules.ts"
-import { toAddress } from "../../domain/Hash.ts"
 import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
-import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import {
+  activeStateUpdate,
+  gettersOf,
+  readAt,
+  readOne,
+  registryGetters,
+  stateUpdateGetters,
+  validatorsAt,
+  vaultGetters
+} from "../../chains/l1/contracts/Getters.ts"
 import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
 import { windDownAbi } from "../../chains/l1/contracts/Successors.ts"
-import { resultOf } from "../../chains/l1/viem/Clients.ts"
+import { L1Client } from "../../chains/l1/L1Client.ts"
+import { hasFund, type MarketRules } from "../../domain/contracts/MarketRules.ts"
+import type { CheckpointId } from "../../domain/Hash.ts"
+import type { ValidatorSet } from "../../domain/QuorumCertificate.ts"
 
-/** The request includes the code that makes its calls, so the chain needs no multicall contract. */
-const oneRequest = { deployless: true, allowFailure: false } as const
-
-/** The registry's head and epoch, and the prover fees that any account has paid to the vault, as of one block. */
-export const readHeadAndFees = async (
-  client: PublicClient,
-  deployment: Deployment,
-  blockNumber: bigint
-): Promise<{ readonly head: `0x${string}`; readonly epoch: bigint; readonly paid: bigint }> => {
-  const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
-  const vault = { address: deployment.vault, abi: rewardVaultAbi } as const
-  const inOffice = await client.readContract({ ...registry, functionName: "stateUpdate", blockNumber })
-  const [head, validators, unallocated, debts, claimed, ended] = await client.multicall({
-    ...oneRequest,
-    allowFailure: true,
-    blockNumber,
-    contracts: [
-      { ...registry, functionName: "headId" },
-      { ...registry, functionName: "validatorSet" },
-      { ...vault, functionName: "unallocated" },
-      { ...vault, functionName: "owed" },
-      { address: inOffice, abi: stateUpdateAbi, functionName: "claimed" },
-      { address: inOffice, abi: windDownAbi, functionName: "woundDownTo" }
-    ]
-  })
-  // A wind-down empties the vault, so the fees and the fund would seem due again.
-  if (ended.status === "success") {
-    throw new Error("the validators have wound the rollup down, so nothing is posted or paid. Stop this program")
-  }
-  const [[epoch], [settledFees]] = [resultOf(validators), resultOf(claimed)]
-  // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block. The fees of blocks
-  // that a recovery skipped (ST-11) count as both. No prover gets them, so they pay for later blocks.
-  return { head: resultOf(head), epoch, paid: resultOf(unallocated) + settledFees - resultOf(debts) }
+export interface HeadAndFees {
+  readonly head: CheckpointId
+  /** The epoch of the active validators. */
+  readonly epoch: bigint
+  /** The prover fees that any account has ever paid. */
+  readonly paid: bigint
+  /** What the settlement fund holds. */
+  readonly fund: bigint
 }
 
-/** The rules of the vault and the active state update, or undefined if the vault has no settlement fund. */
+export const readHeadAndFees = async (client: PublicClient, deployment: Deployment, block: number): Promise<HeadAndFees> => {
+  const active = await activeStateUpdate(client, deployment, block)
+  const { epoch, fund, headId, isWoundDown, owed, settledFees, unallocated } = await readAt(client, block, {
+    ...Struct.pick(registryGetters(deployment), ["headId", "epoch"]),
+    ...Struct.pick(vaultGetters(deployment), ["unallocated", "owed", "fund"]),
+    settledFees: stateUpdateGetters(active).settledFees,
+    isWoundDown: { ...gettersOf(windDownAbi, active)("woundDownTo", () => true), ifMissing: false }
+  })
+  // A wind-down empties the vault, so the fees and the fund would seem due again.
+  if (isWoundDown) {
+    throw new Error("the validators have wound the rollup down, so nothing is posted or paid. Stop this program")
+  }
+  // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block. The fees of blocks
+  // that a recovery skipped (ST-11) count as both. No prover gets them, so they pay for later blocks.
+  return { head: headId, epoch, fund, paid: unallocated + settledFees - owed }
+}
+
 export const readFundRules = async (client: PublicClient, deployment: Deployment): Promise<MarketRules | undefined> => {
-  const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
-  const stateUpdate = toAddress(await client.readContract({ ...registry, functionName: "stateUpdate" }))
-  const market = await rulesInOffice(client, { ...deployment, stateUpdate })
+  const market = await rulesInOffice(client, { ...deployment, stateUpdate: await activeStateUpdate(client, deployment) })
   return hasFund({ market }) ? market : undefined
 }
 
-/** The number of reverts so far, and the proven tip's number at the last one. */
-export interface NewestRevert {
-  readonly generation: number
-  readonly tip: number
+type Step<A> = Effect.Effect<A, L1StepFailed>
+
+export class PostingGetters extends Context.Service<PostingGetters, {
+  /** Whether there are several providers to compare. */
+  readonly isCrossChecked: boolean
+  readonly stateAt: (block: number) => Step<HeadAndFees>
+  readonly validators: Step<ValidatorSet>
+  /** The block of a registered checkpoint. */
+  readonly numberOf: (id: CheckpointId) => Step<number>
+  /** The rules of the vault and the active state update, or undefined if the vault has no settlement fund. */
+  readonly fundRules: Step<MarketRules | undefined>
+}>()("lignum/PostingGetters") {
+  static readonly layer = (deployment: Deployment): Layer.Layer<PostingGetters, never, L1Client> =>
+    Layer.effect(PostingGetters, L1Client.useSync((l1) => make(l1, deployment)))
 }
 
-export const readNewestRevert = (
-  client: PublicClient,
-  deployment: Deployment,
-  blockNumber: bigint
-): Effect.Effect<NewestRevert, L1StepFailed> =>
-  onL1Step("reading the registry's newest revert", async () => {
-    const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
-    const contracts = [{ ...registry, functionName: "generation" }, { ...registry, functionName: "floor" }] as const
-    const [generation, floor] = await client.multicall({ ...oneRequest, blockNumber, contracts })
-    return { generation, tip: Number(floor) }
-  })
+const make = ({ reader, urls }: L1Client["Service"], deployment: Deployment): PostingGetters["Service"] => {
+  const step = "reading the registry's head"
+  const { record } = registryGetters(deployment)
+  const validators = async (): Promise<ValidatorSet> => validatorsAt(reader, await reader.getBlockNumber(), deployment)
+  return {
+    isCrossChecked: urls.length > 1,
+    stateAt: (block) => onL1Step(step, () => readHeadAndFees(reader, deployment, block)),
+    validators: onL1Step("reading the validators", validators),
+    numberOf: (id) => onL1Step(step, async () => (await readOne(reader, "latest", record(id))).number),
+    fundRules: onL1Step("reading the settlement fund's rules", () => readFundRules(reader, deployment))
+  }
+}

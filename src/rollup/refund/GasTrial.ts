@@ -8,8 +8,8 @@
 import { Array, Effect, Schema } from "effect"
 import { max } from "effect/BigInt"
 import { type Hex, type PublicClient, toHex } from "viem"
-import { readerOf } from "../../chains/l1/account/Inclusion.ts"
 import { attempt, type DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
+import { type L1Client, l1Reader, withL1Client } from "../../chains/l1/L1Client.ts"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { type UpdateGas, usualHeadersPerProof } from "../../domain/fees/ReceiptGas.ts"
@@ -83,9 +83,9 @@ const updates = {
 
 type Used = Readonly<Record<keyof typeof updates, bigint>>
 
-const runTrial = async (options: TrialOptions, system: SystemLimits): Promise<Used> => {
+const runTrial = async (client: PublicClient, options: TrialOptions, system: SystemLimits): Promise<Used> => {
   const rollup = new TrialRollup(options, standInFor(system))
-  const chain = new SimulatedChain(readerOf(options))
+  const chain = new SimulatedChain(client)
   const { creations, deployment } = rollup.plan
   for (const creation of creations) if (creation.address !== deployment.feeSignal) await chain.create(creation)
   chain.addBlock(rollup.open())
@@ -97,13 +97,16 @@ const runTrial = async (options: TrialOptions, system: SystemLimits): Promise<Us
   return Object.fromEntries(names.map((name, index) => [name, BigInt(outcomes[index]!.gasUsed)])) as Used
 }
 
+const trialOn = (options: TrialOptions, system: SystemLimits): Effect.Effect<Used, DeploymentFailed, L1Client> =>
+  Effect.flatMap(l1Reader, (client) => attempt("measuring an update's gas", () => runTrial(client, options, system)))
+
 /** The gas of updates with the stand-in of a proof system. */
 export const measureGas = (
   options: TrialOptions,
   system: SystemLimits,
   checkpointInterval: number
 ): Effect.Effect<UpdateGas, DeploymentFailed> =>
-  Effect.map(attempt("measuring an update's gas", () => runTrial(options, system)), (used) => {
+  Effect.map(withL1Client(trialOn(options, system), options), (used) => {
     const block = max((used.thirtyMoreBlocks - used.plain) / 30n, 0n)
     const checkpoint = max((used.twoMoreCheckpoints - used.plain) / 2n, 0n)
     const ancestryProof = system.id === "groth16" ? max((used.eightMoreProofs - used.pastCheckpoint) / 8n, 0n) : 0n

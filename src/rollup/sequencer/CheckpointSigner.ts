@@ -5,10 +5,12 @@ import { Effect, Schema } from "effect"
 import { CertifiedCheckpoint, Checkpoint, checkpointDigest, QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { CheckpointId } from "../../domain/Hash.ts"
 import { addSignature, certifyDigest } from "../../domain/QuorumCertificate.ts"
+import { readRollupFile } from "../config/RollupFile.ts"
 import { readCertification } from "./Certification.ts"
 import { readValidatorKey } from "../ValidatorKeyFile.ts"
 import { recordInMemory, type SigningRecord } from "../validator/SigningRecord.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
+import { commandClient, L1Client } from "../../chains/l1/L1Client.ts"
 
 /** The validator cannot sign this checkpoint, for example because its key is not in the current validator set. */
 export class CheckpointUnsigned extends Schema.TaggedError<CheckpointUnsigned>()("CheckpointUnsigned", { reason: Schema.String }) {
@@ -34,11 +36,14 @@ const Answer = Schema.fromJsonString(Schema.Struct({ id: CheckpointId, ...Certif
 export const checkpointSigner = Effect.fn("checkpointSigner")(
   function*(keyFile: string, config: string, record: SigningRecord = recordInMemory()) {
     const { publicKey, secretKey } = yield* readValidatorKey(keyFile)
+    const connect = Effect.flatMap(readRollupFile(config), ({ l1 }) => commandClient(l1))
+    let client: L1Client["Service"] | undefined
 
     return (line: string) =>
       Effect.gen(function*() {
         // Read each time, because others may take office at any time (CP-3).
         const { domain, generation, revertedTo, validators } = yield* readCertification(config).pipe(
+          Effect.provideService(L1Client, client ??= yield* connect),
           retry({ what: "read the validators", pause: "5 seconds", reportAfter: 0, while: ({ _tag }) => _tag === "L1StepFailed" })
         )
         const index = validators.publicKeys.indexOf(publicKey)

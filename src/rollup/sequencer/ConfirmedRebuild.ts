@@ -7,10 +7,15 @@ import { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupView } from "../../chains/l1/RollupView.ts"
 import { retryForever } from "../../platform/telemetry/Retry.ts"
 import type { Reverted } from "../ledger/LedgerTables.ts"
-import type { NewestRevert } from "../posting/PostingGetters.ts"
 import type { RevertFollowerOptions } from "./RevertFollower.ts"
 
 type Rebuild = RevertFollowerOptions["rebuild"]
+
+/** The number of reverts so far, and the proven tip's number at the last one. */
+interface NewestRevert {
+  readonly generation: number
+  readonly tip: number
+}
 
 interface Ports {
   readonly present: RollupView["Service"]["present"]

@@ -5,8 +5,8 @@ import { Effect } from "effect"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { type SettlementCost, settlementCost } from "../../domain/fees/SettlementCost.ts"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
-import { readerOf } from "../../chains/l1/account/Inclusion.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
+import { lastingClient } from "../../chains/l1/L1Client.ts"
 
 /** The cost of an empty block. A block's prover fees lower `topUp` by their amount. */
 export interface PresentCost extends SettlementCost {
@@ -20,12 +20,12 @@ export interface PresentCost extends SettlementCost {
  */
 export type CostReader = Effect.Effect<PresentCost | undefined>
 
-export const makeCostReader = (
-  { deployment: { chainId }, parameters, settlementGas, url }:
+export const makeCostReader = Effect.fnUntraced(function*(
+  { deployment, parameters, settlementGas, url }:
     & RollupContracts
     & Pick<RollupConfig, "parameters" | "settlementGas">
-): Effect.Effect<CostReader> => {
-  const client = readerOf({ chainId, url })
+): Effect.fn.Return<CostReader> {
+  const { client } = yield* lastingClient(url, deployment)
   let last: PresentCost | undefined
   // An answer that comes too late still counts for the next question.
   const ask = async (): Promise<void> => {
@@ -33,5 +33,5 @@ export const makeCostReader = (
     last = { ...settlementCost(rulesOf(parameters), settlementGas, baseFee), baseFee }
   }
   const refresh = Effect.ignore(Effect.timeout(Effect.tryPromise(ask), "1 second"))
-  return Effect.map(Effect.cachedWithTTL(refresh, "12 seconds"), Effect.map(() => last))
-}
+  return yield* Effect.map(Effect.cachedWithTTL(refresh, "12 seconds"), Effect.map(() => last))
+})

@@ -31,6 +31,8 @@ import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { readRollupFile } from "../config/RollupFile.ts"
 import { openSequencerTables, type StoredTypes } from "./SequencerTables.ts"
 import { viewFile } from "../../chains/l1/view/ViewFile.ts"
+import { L1Client } from "../../chains/l1/L1Client.ts"
+import { givenOrOwnAlarms } from "../../platform/telemetry/Alarms.ts"
 import { retryForever } from "../../platform/telemetry/Retry.ts"
 
 /** What a rollup makes of a block's inputs. */
@@ -105,11 +107,11 @@ const kept = 1_000
 const noBlock = Symbol("no block")
 
 /** Makes the certificates of the validators that are in office on L1, with their secret keys. */
-const makeCertifier = (rollup: RollupContracts, pairs: ReadonlyArray<ValidatorKeyPair>) => {
+const makeCertifier = (rollup: RollupContracts, l1: Context.Context<L1Client>, pairs: ReadonlyArray<ValidatorKeyPair>) => {
   /** The secret keys for each epoch (CP-3), by the validators' places in the registry. */
   const signers = new Map<bigint, ReadonlyMap<number, Uint8Array>>()
   const present = Effect.gen(function*() {
-    const { domain, validators: { epoch, publicKeys } } = yield* readValidators(rollup)
+    const { domain, validators: { epoch, publicKeys } } = yield* Effect.provideContext(readValidators(rollup), l1)
     const given = new Map(pairs.flatMap(({ publicKey, secretKey }) => publicKeys.includes(publicKey) ? [[publicKeys.indexOf(publicKey), secretKey]] : []))
     const needed = quorumOf(publicKeys.length)
     if (given.size < needed) {
@@ -174,7 +176,8 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
   }
   const rollup = yield* readDeployedRollup(path)
   const { blockTime, parameters } = rollup
-  const { certify, check, domain } = makeCertifier(rollup, options.validators)
+  const l1 = yield* Layer.build(Layer.provide(L1Client.layer(rollup.url, rollup.deployment), givenOrOwnAlarms))
+  const { certify, check, domain } = makeCertifier(rollup, l1, options.validators)
   yield* check
 
   const database = yield* Layer.build(layerLedgerFile(rollup.at("ledger.db")))
@@ -194,7 +197,7 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
   const url = yield* Effect.provideContext(serveLedger({ at: options.listen ?? loopbackOf(yield* ledgerUrlOf(rollup, path)) }), ledger)
   yield* Effect.logInfo(`provers can read the ledger at ${url}`)
   const view = yield* connectToL1({ ...rollup, signals, rebuild }).pipe(
-    Effect.provideContext(ledger),
+    Effect.provideContext(Context.merge(ledger, l1)),
     Effect.provideService(RollupMemory, yield* viewFile(rollup.at("l1-view.json"))),
     Effect.map(Context.get(RollupView))
   )
@@ -208,7 +211,7 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
     )
   )
 
-  const cost = yield* makeCostReader(rollup)
+  const cost = yield* Effect.provideContext(makeCostReader(rollup), l1)
   const produce = append(Effect.fnUntraced(function*(parent, before: State) {
     const next = nextHeader(rollup, parent, signals, yield* headerTime)
     const waiting = yield* stored.waiting

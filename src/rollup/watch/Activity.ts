@@ -3,7 +3,7 @@
  */
 import type { L1Event } from "../../chains/l1/Events.ts"
 import type { Address } from "../../domain/Hash.ts"
-import { millis, mostProvers, type Standing } from "./WatchedState.ts"
+import { millis, mostProvers, type WatchedState } from "./WatchedState.ts"
 import type { ProverRecord, Summary } from "./Status.ts"
 
 export type Events = ReadonlyArray<L1Event>
@@ -32,7 +32,7 @@ export const payerIn = (events: Events): Address | undefined => {
 }
 
 /** The provers that are registered or have worked, the busiest first. */
-export const proversIn = (events: Events, { proverCount, provers }: Standing): ReadonlyArray<ProverRecord> => {
+export const proversIn = (events: Events, { proverCount, provers }: WatchedState): ReadonlyArray<ProverRecord> => {
   const rewards = only(events, "Credited").filter(({ kind }) => kind !== "refund")
   const credits = Map.groupBy(rewards, ({ account }) => account)
   const updates = Map.groupBy(only(events, "StateUpdated"), ({ submitter }) => submitter)
@@ -59,7 +59,7 @@ export const proversIn = (events: Events, { proverCount, provers }: Standing): R
 const backlogParts = 96
 
 /** The most blocks that waited, in equal parts of the window. */
-export const backlogIn = (events: Events, standing: Standing, window: Summary["window"]): ReadonlyArray<number> => {
+export const backlogIn = (events: Events, standing: WatchedState, window: Summary["window"]): ReadonlyArray<number> => {
   if (window === null) return []
   let tip: number = only(events, "StateUpdated")[0]?.from.number ?? standing.tip
   let head = only(events, "CheckpointRegistered").length === 0 ? standing.head.number : tip

@@ -15,7 +15,7 @@ import { spanText } from "../../domain/SpanText.ts"
 import { Attempts } from "../../platform/telemetry/Retry.ts"
 import { only, payerIn } from "./Activity.ts"
 import { advanceWindow, emptyWindow, type EventWindow } from "./EventWindow.ts"
-import { millis, readStanding, type Standing } from "./WatchedState.ts"
+import { millis, readWatchedState, type WatchedState } from "./WatchedState.ts"
 import type { GasSample, Reading } from "./Summary.ts"
 
 const Head = Schema.Struct({ number: Amount, hash: Bytes32, timestamp: Amount, baseFeePerGas: Schema.NullOr(Amount) })
@@ -88,7 +88,7 @@ export class Reader {
     })
   }
 
-  #standingAt({ number }: Head): Effect.Effect<Standing, L1Unavailable> {
+  #standingAt({ number }: Head): Effect.Effect<WatchedState, L1Unavailable> {
     const address = this.#join.registry
     const reason = `it has no contract at ${address}: join.json is of another deployment, or the provider is syncing`
     const code = Effect.option(ask("eth_getCode", () => this.#client.getCode({ address })))
@@ -97,7 +97,7 @@ export class Reader {
         const isMissing = Option.isSome(found) && found.value === undefined
         return Effect.fail(isMissing ? new L1Unavailable({ operation: error.operation, reason }) : error)
       })
-    return Effect.catch(ask("eth_call", () => readStanding(this.#client, this.#join, number)), explain)
+    return Effect.catch(ask("eth_call", () => readWatchedState(this.#client, this.#join, number)), explain)
   }
 
   /** The deadlines need no events, so a provider that refuses logs does not fail the reading. */

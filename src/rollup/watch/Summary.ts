@@ -10,7 +10,7 @@ import { depositGas } from "../../domain/fees/FundDeposit.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { day } from "../../domain/SpanText.ts"
 import { backlogIn, type Events, lastTimeOf, only, proversIn, timeOf, total } from "./Activity.ts"
-import type { Standing } from "./WatchedState.ts"
+import type { WatchedState } from "./WatchedState.ts"
 import type { Deadlines, Runway, Settling, Summary } from "./Status.ts"
 
 /** What a registration of a checkpoint has cost. */
@@ -21,7 +21,7 @@ export interface GasSample {
 
 export interface Reading {
   readonly l1: Summary["l1"]
-  readonly standing: Standing
+  readonly standing: WatchedState
   /** The window's events, which are complete up to the L1 time `eventsUntil`. */
   readonly events: Events
   readonly eventsUntil: number
@@ -38,7 +38,7 @@ const liveChain = ({ events, standing }: Reading): ReadonlyArray<CheckpointRegis
 }
 
 /** The rules of `Turns.sol`. */
-const deadlinesOf = (standing: Standing, now: number): Deadlines | null => {
+const deadlinesOf = (standing: WatchedState, now: number): Deadlines | null => {
   const { idleFallback, idleSince, proofDeadline, revertDueAt, turn, turnLength } = standing
   if (idleSince === 0) return null
   const [raceEnd, deadlineAt] = [idleSince + idleFallback, idleSince + proofDeadline]

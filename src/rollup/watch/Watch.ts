@@ -2,7 +2,6 @@
  * Watches a rollup as a whole, from its `join.json` and L1: alone, or beside a poster's or a validator's own work.
  */
 import { Effect, type Layer, Option, Schedule, type Scope } from "effect"
-import { ProvidersWatch } from "../../chains/l1/providers/ProvidersWatch.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 import type { Condition } from "../../domain/Condition.ts"
 import { watchingConditions } from "../../domain/conditions/Watching.ts"
@@ -41,22 +40,19 @@ const healthOf = ({ alarms, program }: Status, hasReadL1: boolean): Health => ({
   alarms: program === "validator" ? alarms.filter(({ code }) => !(code in watchingConditions)) : alarms
 })
 
-const silent: ProvidersWatch = () => Effect.void
-
 const unavailable = (error: unknown): Condition => ({ _tag: "L1Unavailable", reason: describeError(error) })
 
 /**
  * Watches until the scope closes. Does not wait for L1.
  *
- * A program with a `RollupView` in its context works by that view. So the view says whether L1 is read and whether
- * providers fail, and a failure of the watcher alone is only a warning.
+ * A program with a `RollupView` in its context works by that view. So the view says whether L1 is read, and
+ * a failure of the watcher alone is only a warning.
  */
 export const startWatch = Effect.fnUntraced(function*(
   options: WatchOptions
 ): Effect.fn.Return<Watch, never, Alarms | Scope.Scope> {
   const view = Option.getOrUndefined(yield* Effect.serviceOption(RollupView))
-  const making = makeWatcher(options)
-  const { refresh, status } = yield* view === undefined ? making : Effect.provideService(making, ProvidersWatch, silent)
+  const { refresh, status } = yield* makeWatcher(options)
   const pause = pauseOf(options)
   const report = view === undefined ? { alarm: unavailable, reportAfter: 2 * pause } : {}
   yield* Effect.sandbox(refresh).pipe(

@@ -4,8 +4,8 @@
 import { Clock, Effect, Option, Stream } from "effect"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
-import { makeProviders, urlsOf } from "../../chains/l1/Providers.ts"
-import { makeClients } from "../../chains/l1/viem/Clients.ts"
+import { urlsOf } from "../../chains/l1/Providers.ts"
+import { lastingClient } from "../../chains/l1/L1Client.ts"
 import type { Alarm } from "../../domain/Alarm.ts"
 import type { ConditionCode } from "../../domain/Condition.ts"
 import type { Address } from "../../domain/Hash.ts"
@@ -71,10 +71,9 @@ export class Watcher {
   })
 }
 
-/** The watcher has a connection of its own, so that a refused request for a day's logs holds up no other work. */
 export const makeWatcher = Effect.fnUntraced(function*(options: WatchOptions): Effect.fn.Return<Watcher, never, Alarms> {
   const { account, join, url } = options
-  const transports = yield* makeProviders(url, { chainId: join.chainId, contract: join.registry })
-  const reader = new Reader(makeClients(join.chainId, transports).follower, join, join.payer ?? account)
+  const { follower } = yield* lastingClient(url, join)
+  const reader = new Reader(follower, join, join.payer ?? account)
   return new Watcher(options, reader, yield* Alarms)
 })

@@ -1,8 +1,7 @@
 /**
- * Single transactions of an account on L1, for people and programs that send few. A prover's node sends its own through `prover/roles/outbox/Outbox.ts`.
+ * The failures of steps on L1, for commands and the rollup's programs.
  */
 import { Effect, Schema } from "effect"
-import { createPublicClient, createWalletClient, http, type HttpTransport, type LocalAccount, type PublicClient, type WalletClient } from "viem"
 import { reasonOf } from "../contracts/DeploymentFailed.ts"
 
 /** A step on L1 failed. Fix the reason, then repeat it. */
@@ -15,25 +14,9 @@ export class L1StepFailed extends Schema.TaggedError<L1StepFailed>()("L1StepFail
   }
 }
 
-interface AccountClients {
-  readonly client: PublicClient<HttpTransport>
-  readonly wallet: WalletClient<HttpTransport, undefined, LocalAccount>
-  /** Waits until L1 has executed a transaction. */
-  readonly mined: (hash: `0x${string}`) => Promise<`0x${string}`>
-}
-
-/** Clients for reading, and for sending from an account. */
-export const clientsOf = (url: string, account: LocalAccount): AccountClients => {
-  const transport = http(url)
-  const client = createPublicClient({ transport, cacheTime: 0, pollingInterval: 250 })
-  const wallet = createWalletClient({ transport, account })
-  const mined = async (hash: `0x${string}`) => {
-    const { status } = await client.waitForTransactionReceipt({ hash })
-    if (status !== "success") throw new Error(`transaction ${hash} was reverted`)
-    return hash
-  }
-  return { client, wallet, mined }
-}
+/** Gives a failure the name of the step that it belongs to. */
+export const named = <A, R>(step: string, part: Effect.Effect<A, L1StepFailed, R>): Effect.Effect<A, L1StepFailed, R> =>
+  Effect.mapError(part, ({ reason }) => new L1StepFailed({ step, reason }))
 
 /** Runs a step on L1 and names it in errors. */
 export const onL1Step = <A>(step: string, task: () => Promise<A>) =>

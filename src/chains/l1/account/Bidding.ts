@@ -1,23 +1,18 @@
 /**
- * One round of offering a transaction to L1, for `Inclusion.ts`. `domain/outbox/Bid.ts` decides the
- * terms, as it does for a node.
+ * The offers of one transaction, for the `TxManager`. `domain/outbox/Bid.ts` decides the terms, as it does for a node.
  */
 import { Clock, Effect, Result } from "effect"
-import { type Hex, keccak256, type LocalAccount, type PublicClient, type TransactionReceipt } from "viem"
 import { ether, gwei } from "../../../domain/Ether.ts"
-import { type Address, toAddress } from "../../../domain/Hash.ts"
-import { type Bid, bidFor, type NoBid, savesLastRaises, type SenderLimits, worstCostOf } from "../../../domain/outbox/Bid.ts"
+import { type Bid, bidFor, marketWithin, type NoBid, savesLastRaises, type SenderLimits, worstCostOf } from "../../../domain/outbox/Bid.ts"
 import { type Fees, type GasMarket, usualMaxFeePerGas, usualMaxPriorityFeePerGas } from "../../../domain/outbox/GasPolicy.ts"
 import { emptyGas } from "../../../domain/outbox/TransactionSize.ts"
-import { reasonOf } from "../contracts/DeploymentFailed.ts"
-import { answerIn } from "../Providers.ts"
-import { L1StepFailed, onL1Step } from "./AccountSteps.ts"
+import type { SignedTransaction } from "../L1.ts"
+import type { L1Account, Transaction } from "./L1Account.ts"
+import { L1StepFailed, named } from "./AccountSteps.ts"
 import { countPaid, countSigned, type GasBudget, type Slot, spendingsBeside } from "./GasBudget.ts"
-import { signed } from "./Signer.ts"
 
-/** An account with its limits. Fees are in wei per gas. A faulty provider may name any price. */
-export interface Bidder {
-  readonly account: LocalAccount
+/** An account's limits. Fees are in wei per gas. A faulty provider may name any price. */
+export interface FeeLimits {
   /** Highest fee. Default: 100 gwei. */
   readonly maxFeePerGas?: bigint | undefined
   /** Highest tip. Default: 5 gwei. */
@@ -30,42 +25,22 @@ export interface Bidder {
   readonly shared?: boolean | undefined
 }
 
-/** A transaction with the nonce that it must have. Without `to`, it creates a contract. */
-export interface NumberedTransaction {
-  readonly nonce: number
-  readonly to?: Address
-  readonly data: Hex
-  /** In wei. Default: 0. */
-  readonly value?: bigint
-}
-
-/** A transaction on its way into a block. */
-export interface Bidding {
-  readonly by: Bidder & { readonly chainId: number }
-  readonly client: PublicClient
+export interface TxCandidate {
   /** Names the transaction in errors. */
   readonly step: string
-  readonly transaction: NumberedTransaction
+  readonly transaction: Transaction
   /** Its gas, if L1 cannot estimate that before the transactions ahead of it are in. */
   readonly estimate?: Effect.Effect<bigint, L1StepFailed>
   /** Runs after each signature. A signed transaction may reach L1 even if sending it fails. */
   readonly onSigned?: () => void
-  /** What was offered so far, oldest first. */
-  readonly offers: Array<{ readonly raw: Hex; readonly fees: Fees; readonly taken: boolean }>
 }
 
-export const limitsOf = (by: Bidder): SenderLimits => ({
+export const limitsOf = (by: FeeLimits): SenderLimits => ({
   maxFeePerGas: by.maxFeePerGas ?? usualMaxFeePerGas,
   maxPriorityFeePerGas: by.maxPriorityFeePerGas ?? usualMaxPriorityFeePerGas,
   minPriorityFeePerGas: by.minPriorityFeePerGas,
   dailyBudget: by.budget?.daily
 })
-
-/** What L1 takes for gas at the moment. */
-export const marketOf = async (client: PublicClient): Promise<GasMarket> => {
-  const [{ baseFeePerGas, gasLimit }, priorityFee] = await Promise.all([client.getBlock(), client.estimateMaxPriorityFeePerGas()])
-  return { baseFee: baseFeePerGas ?? 0n, priorityFee, blockGasLimit: gasLimit }
-}
 
 /** Why an account does not sign, and what its owner can do. */
 export const explainNoBid = (hold: NoBid, account: string): string => {
@@ -85,95 +60,137 @@ export const explainNoBid = (hold: NoBid, account: string): string => {
   }
 }
 
-const slotOf = ({ by, transaction }: Bidding): Slot => ({ account: toAddress(by.account.address), nonce: transaction.nonce })
+interface Offer {
+  readonly signed: SignedTransaction
+  readonly fees: Fees
+  /** False if L1 keeps another transaction with the nonce, because these fees are too low to replace it. */
+  readonly isTaken: boolean
+}
 
-/** Whether L1 has a transaction with the nonce, in a block or also pending. Another process may have sent it. */
-export const hasNonce = ({ by, client, step, transaction }: Bidding, blockTag: "latest" | "pending") =>
-  onL1Step(step, async () => (await client.getTransactionCount({ address: by.account.address, blockTag })) > transaction.nonce)
+type Step<A> = Effect.fn.Return<A, L1StepFailed>
 
-/** The terms of the next offer, or why there is none. */
-const nextBid = Effect.fnUntraced(function*(bidding: Bidding): Effect.fn.Return<Result.Result<Bid, NoBid>, L1StepFailed> {
-  const { by, client, offers, step, transaction } = bidding
-  const { address } = by.account
-  const { value = 0n } = transaction
-  const [limits, last] = [limitsOf(by), offers.at(-1)]
-  const [market, balance] = yield* onL1Step(step, () => Promise.all([marketOf(client), client.getBalance({ address })]))
-  const saved = last !== undefined && offers.some(({ taken }) => taken) ? savesLastRaises(limits, market, last.fees) : undefined
-  if (saved !== undefined) return Result.fail(saved)
-  // L1 does not estimate a transfer of more than the account has.
-  const gas = balance < value
-    ? emptyGas
-    : yield* bidding.estimate ?? onL1Step(step, () => client.estimateGas({ ...transaction, account: address, blockTag: "latest" }))
-  const spendings = yield* spendingsBeside(by.budget, slotOf(bidding))
-  return bidFor(limits, { now: yield* Clock.currentTimeMillis, market, balance, spendings }, { gas, value }, last?.fees)
-})
+export class Bidding {
+  readonly step: string
+  readonly nonce: number
+  readonly #account: L1Account["Service"]
+  readonly #limits: FeeLimits
+  readonly #candidate: TxCandidate
+  readonly #slot: Slot
+  /** Oldest first. */
+  readonly #offers: Array<Offer> = []
+  /** Why the transaction was late when it was last overdue. */
+  #delay: string | undefined
 
-/** Signs the transaction, and counts it against the budget. */
-const sign = Effect.fnUntraced(function*(bidding: Bidding, bid: Bid) {
-  const { by: { account, budget, chainId }, step, transaction } = bidding
-  const raw = yield* Effect.mapError(
-    signed(() => account.signTransaction({ type: "eip1559", chainId, ...transaction, gas: bid.gas, ...bid.fees })),
-    ({ message }) => new L1StepFailed({ step, reason: message })
-  )
-  bidding.onSigned?.()
-  if (budget !== undefined) yield* countSigned(budget, slotOf(bidding), worstCostOf(bid))
-  return raw
-})
-
-const broadcast = ({ client }: Bidding, raw: Hex) =>
-  Effect.result(Effect.tryPromise({ try: () => client.sendRawTransaction({ serializedTransaction: raw }), catch: (error) => error }))
-
-/** Returns false if L1 keeps another transaction with the nonce, because the fees are too low to replace it. */
-const send = Effect.fnUntraced(function*(bidding: Bidding, raw: Hex) {
-  const sent = yield* broadcast(bidding, raw)
-  if (Result.isSuccess(sent)) return true
-  // A provider's pending count may leave out a transaction that its mempool has.
-  if (/replacement transaction underpriced/i.test(answerIn(sent.failure) ?? "")) return false
-  if (yield* hasNonce(bidding, "pending")) return answerIn(sent.failure) === undefined
-  return yield* new L1StepFailed({ step: bidding.step, reason: reasonOf(sent.failure) })
-})
-
-/** Fails if nothing was offered yet. Otherwise the last offer stands, and is sent again because L1 may have lost it. */
-const keepWaiting = Effect.fnUntraced(function*(bidding: Bidding, hold: NoBid) {
-  const { by, offers, step } = bidding
-  const reason = explainNoBid(hold, by.account.address)
-  const last = offers.at(-1)
-  if (last === undefined) return yield* new L1StepFailed({ step, reason })
-  yield* Effect.logWarning(`${step} waits: ${reason}`)
-  yield* broadcast(bidding, last.raw)
-})
-
-/** Makes the first offer or a higher one. `outbid` means that a still higher one is due at once. */
-export const bid = Effect.fnUntraced(function*(bidding: Bidding): Effect.fn.Return<"wait" | "outbid", L1StepFailed> {
-  const { by, offers, step, transaction: { nonce } } = bidding
-  const defers = by.shared === true && offers.length === 0
-  if (defers && (yield* hasNonce(bidding, "pending"))) {
-    yield* Effect.logInfo(
-      `${step} waits for the account's pending transaction with nonce ${nonce}. If that is stuck, run this again with --replace-pending`
-    )
-    return "wait"
+  constructor(account: L1Account["Service"], limits: FeeLimits, candidate: TxCandidate, nonce: number) {
+    this.step = candidate.step
+    this.nonce = nonce
+    this.#account = account
+    this.#limits = limits
+    this.#candidate = candidate
+    this.#slot = { account: account.address, nonce }
   }
-  const terms = yield* nextBid(bidding)
-  if (Result.isFailure(terms)) return yield* Effect.as(keepWaiting(bidding, terms.failure), "wait" as const)
-  const raw = yield* sign(bidding, terms.success)
-  const taken = yield* send(bidding, raw)
-  if (taken || !defers) offers.push({ raw, fees: terms.success.fees, taken })
-  return taken ? "wait" : "outbid"
-})
 
-/** The receipt of the offer that L1 has included, if L1 shows one. */
-export const findReceipt = Effect.fnUntraced(function*({ client, offers }: Bidding): Effect.fn.Return<TransactionReceipt | undefined> {
-  for (const { raw } of offers.toReversed()) {
-    const receipt = yield* Effect.result(Effect.tryPromise(() => client.getTransactionReceipt({ hash: keccak256(raw) })))
-    if (Result.isFailure(receipt)) continue
-    const { effectiveGasPrice, gasUsed } = receipt.success
-    if (typeof gasUsed === "bigint" && typeof effectiveGasPrice === "bigint") return receipt.success
+  get isOffered(): boolean {
+    return this.#offers.length > 0
   }
-  return undefined
-})
 
-/** Counts a transaction by its receipt. Without a receipt, the worst cost stays. */
-export const countReceipt = (bidding: Bidding, receipt: TransactionReceipt | undefined): Effect.Effect<void, L1StepFailed> =>
-  bidding.by.budget === undefined || receipt === undefined
-    ? Effect.void
-    : countPaid(bidding.by.budget, slotOf(bidding), receipt.gasUsed * receipt.effectiveGasPrice)
+  get isTaken(): boolean {
+    return this.#offers.some(({ isTaken }) => isTaken)
+  }
+
+  describe(): string {
+    const hash = this.#offers.findLast(({ isTaken }) => isTaken)?.signed.hash
+    const which = hash === undefined ? "an earlier transaction" : `the transaction ${hash}`
+    const delay = this.#delay === undefined ? "" : `: ${this.#delay}`
+    return `L1 to include ${which} with nonce ${this.nonce} of ${this.#account.address} (${this.step})${delay}`
+  }
+
+  /** Makes the first offer or a higher one. Returns whether L1 has taken the newest offer. */
+  readonly offer = Effect.fnUntraced(function*(this: Bidding, isOverdue: boolean): Step<boolean> {
+    const defers = this.#limits.shared === true && !this.isOffered
+    if (defers && (yield* this.#isUsed("pending"))) {
+      const notice = `${this.step} waits for the account's pending transaction with nonce ${this.nonce}`
+      return yield* Effect.as(Effect.logInfo(`${notice}. If that is stuck, run this again with --replace-pending`), false)
+    }
+    const takesOver = isOverdue && !defers && !this.isTaken
+    do {
+      const bid = yield* this.#nextBid()
+      if (bid === undefined) break
+      const offer = yield* this.#send(bid)
+      if (offer.isTaken || !defers) this.#offers.push(offer)
+    } while (takesOver && !this.isTaken && !(yield* this.#isUsed("latest")))
+    return this.#offers.at(-1)?.isTaken === true
+  })
+
+  /** Counts the included offer by its receipt, and returns whether it has succeeded. Without one, the worst cost stays. */
+  readonly close = Effect.fnUntraced(function*(this: Bidding): Step<boolean> {
+    for (const { signed } of this.#offers.toReversed()) {
+      const receipt = yield* Effect.result(this.#account.receipt(signed.hash))
+      if (Result.isFailure(receipt)) continue
+      if (this.#limits.budget !== undefined) yield* countPaid(this.#limits.budget, this.#slot, receipt.success.cost)
+      return receipt.success.succeeded
+    }
+    return false
+  })
+
+  #isUsed(block: "latest" | "pending"): Effect.Effect<boolean, L1StepFailed> {
+    return Effect.map(named(this.step, this.#account.nonceAt(block)), (next) => next > this.nonce)
+  }
+
+  /** Fails if the limits allow no first offer. If they allow no higher one, it sends the last one again. */
+  readonly #nextBid = Effect.fnUntraced(function*(this: Bidding): Step<Bid | undefined> {
+    const last = this.#offers.at(-1)
+    const market = yield* named(this.step, this.#account.gasMarket)
+    const bid = yield* this.#bidAt(market, last?.fees)
+    const hold = Result.isFailure(bid) ? bid.failure : undefined
+    this.#delay = this.#explainDelay(market, last, hold)
+    if (Result.isSuccess(bid)) return bid.success
+    if (last === undefined) return yield* new L1StepFailed({ step: this.step, reason: this.#delay! })
+    yield* Effect.logWarning(`${this.step} waits: ${this.#delay}`)
+    // L1 may have lost it.
+    return yield* Effect.as(Effect.ignore(this.#account.send(last.signed)), undefined)
+  })
+
+  readonly #bidAt = Effect.fnUntraced(function*(
+    this: Bidding,
+    market: GasMarket,
+    last: Fees | undefined
+  ): Step<Result.Result<Bid, NoBid>> {
+    const { estimate, step, transaction } = this.#candidate
+    const { value = 0n } = transaction
+    const limits = limitsOf(this.#limits)
+    const saved = last !== undefined && this.isTaken ? savesLastRaises(limits, market, last) : undefined
+    if (saved !== undefined) return Result.fail(saved)
+    const balance = yield* named(step, this.#account.balanceAt("latest"))
+    // L1 does not estimate a transfer of more than the account has.
+    const gas = balance < value ? emptyGas : yield* estimate ?? named(step, this.#account.estimateGas(transaction))
+    const spendings = yield* spendingsBeside(this.#limits.budget, this.#slot)
+    return bidFor(limits, { now: yield* Clock.currentTimeMillis, market, balance, spendings }, { gas, value }, last)
+  })
+
+  /** A replacement must outbid the last offer. If that covers L1's price, then the price is not why it waits. */
+  #explainDelay(market: GasMarket, last: Offer | undefined, hold: NoBid | undefined): string | undefined {
+    const { baseFee, priorityFee } = marketWithin(limitsOf(this.#limits), market)
+    const price = baseFee + priorityFee
+    if (last === undefined || last.fees.maxFeePerGas < price || last.fees.maxPriorityFeePerGas < priorityFee) {
+      return hold && explainNoBid(hold, this.#account.address)
+    }
+    const which = last.isTaken ? "it" : "the pending transaction with its nonce"
+    return `${which} offers at least L1's price of ${gwei(price)} per gas, and is in no block. ` +
+      "Check that the L1 provider passes transactions on, or add another one"
+  }
+
+  readonly #send = Effect.fnUntraced(function*(this: Bidding, bid: Bid): Step<Offer> {
+    const { onSigned, step, transaction } = this.#candidate
+    const signed = yield* named(step, this.#account.sign({ ...transaction, nonce: this.nonce }, bid))
+    onSigned?.()
+    if (this.#limits.budget !== undefined) yield* countSigned(this.#limits.budget, this.#slot, worstCostOf(bid))
+    const sent = yield* Effect.result(this.#account.send(signed))
+    if (Result.isSuccess(sent)) return { signed, fees: bid.fees, isTaken: true }
+    const { _tag, reason } = sent.failure
+    // A provider's pending count may leave out a transaction that its mempool has.
+    const isUsed = /replacement transaction underpriced/i.test(reason) || (yield* this.#isUsed("pending"))
+    if (!isUsed) return yield* new L1StepFailed({ step, reason })
+    return { signed, fees: bid.fees, isTaken: _tag !== "TransactionRefused" }
+  })
+}

@@ -14,8 +14,8 @@ import { logsReach } from "../LogDepth.ts"
 import { makeOffice } from "../Office.ts"
 import { ask, askOptional, unavailable } from "../viem/Clients.ts"
 import { latestBlock } from "../viem/Reading.ts"
-import { readerOf } from "./Inclusion.ts"
 import type { RollupContracts } from "./Registration.ts"
+import { type L1Client, l1Reader, withL1Client } from "../L1Client.ts"
 
 /** L1's providers do not show the logs that a question needs. */
 export class LogsMissing extends Schema.TaggedError<LogsMissing>()("LogsMissing", {
@@ -49,10 +49,10 @@ interface History extends Pick<RollupContracts, "deployment"> {
   readonly latest: L1Block
 }
 
-const openHistory = ({ deployment, url }: RollupContracts): Effect.Effect<History, L1Unavailable> => {
-  const client = readerOf({ chainId: deployment.chainId, url })
-  return Effect.map(latestBlock(client), (latest) => ({ client, deployment, latest }))
-}
+const openHistory = Effect.fnUntraced(function*({ deployment }: RollupContracts): Effect.fn.Return<History, L1Unavailable, L1Client> {
+  const client = yield* l1Reader
+  return { client, deployment, latest: yield* latestBlock(client) }
+}, withL1Client)
 
 /** The events of some logs. */
 const eventsIn = (

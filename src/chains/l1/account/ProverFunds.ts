@@ -2,14 +2,16 @@
  * A prover's money on L1: its ether, its bond (ST-6) and its credit (RW-5).
  */
 import { Effect } from "effect"
-import { encodeFunctionData, getAbiItem } from "viem"
-import { ether } from "../../../domain/Ether.ts"
-import { type Address, toAddress, zeroAddress } from "../../../domain/Hash.ts"
-import { proverRegistryAbi, rewardVaultAbi } from "../contracts/abi.ts"
+import { encodeFunctionData, getAbiItem, type PublicClient } from "viem"
+import type { Address } from "../../../domain/Hash.ts"
+import { rewardVaultAbi } from "../contracts/abi.ts"
 import { type LogRange, newestLogs } from "../NewestLogs.ts"
-import { L1StepFailed, onL1Step } from "./AccountSteps.ts"
-import { marketOf, offerNext, readerOf } from "./Inclusion.ts"
+import { onL1Step } from "./AccountSteps.ts"
 import { type PaidContracts, payerOf, type RollupContracts } from "./Registration.ts"
+import { l1Reader, readL1, withL1Client } from "../L1Client.ts"
+import { sendFrom } from "./Payer.ts"
+import { marketOf } from "./L1Account.ts"
+import { proverGetters, readAt, readOne, vaultGetters } from "../contracts/Getters.ts"
 
 /** What a prover has on L1, as of one L1 block. Amounts are in wei. */
 export interface ProverFunds {
@@ -37,33 +39,33 @@ export interface ProverFunds {
  *
  * @param payer the account that pays for its gas
  */
-export const readFunds = ({ deployment: { chainId, provers, vault }, url }: RollupContracts, account: Address, payer: Address = account) =>
-  onL1Step(`reading the funds of prover ${account}`, async (): Promise<ProverFunds> => {
-    const client = readerOf({ chainId, url })
+export const readFunds = (contracts: RollupContracts, account: Address, payer: Address = account) => {
+  const provers = proverGetters(contracts.deployment)
+  const vault = vaultGetters(contracts.deployment)
+  const read = async (client: PublicClient): Promise<ProverFunds> => {
     const { number: blockNumber, timestamp } = await client.getBlock()
-    const registry = { address: provers, abi: proverRegistryAbi, blockNumber } as const
-    const rewards = { address: vault, abi: rewardVaultAbi, args: [account], blockNumber } as const
-    const [balance, isRegistered, unlocksAt, bond, claimable, payee, [, updates], { baseFee, priorityFee }] = await Promise.all([
-      client.getBalance({ address: payer, blockNumber }),
-      client.readContract({ ...registry, functionName: "isRegistered", args: [account] }),
-      client.readContract({ ...registry, functionName: "unlocksAt", args: [account] }),
-      client.readContract({ ...registry, functionName: "bond" }),
-      client.readContract({ ...rewards, functionName: "creditOf" }),
-      client.readContract({ ...rewards, functionName: "payoutOf" }),
-      client.readContract({ ...rewards, functionName: "reputationOf" }),
-      marketOf(client)
-    ])
+    const { bond, claimable, isRegistered, own, payee, unlocksAt } = await readAt(client, blockNumber, {
+      isRegistered: provers.isRegistered(account),
+      unlocksAt: provers.unlocksAt(account),
+      bond: provers.bond,
+      claimable: vault.creditOf(account),
+      payee: vault.payeeOf(account),
+      own: vault.reputationOf(account)
+    })
+    const { baseFee, priorityFee } = await marketOf(client)
     const state = isRegistered ? "registered" : unlocksAt === 0n ? "none" : unlocksAt > timestamp ? "locked" : "free"
     return {
       account,
-      balance,
+      balance: await client.getBalance({ address: payer, blockNumber }),
       bond: { state, amount: state === "none" ? 0n : bond, unlocksAt: unlocksAt === 0n ? null : new Date(Number(unlocksAt) * 1_000) },
       claimable,
-      payee: payee === zeroAddress ? account : toAddress(payee),
-      updates,
+      payee,
+      updates: own.updates,
       gasPrice: baseFee + priorityFee
     }
-  })
+  }
+  return withL1Client(readL1(`reading the funds of prover ${account}`, read), contracts)
+}
 
 /** How often a claim is offered if other transactions take its place, such as those of a running node. */
 const mostOffers = 5
@@ -75,32 +77,25 @@ const mostOffers = 5
  */
 export const claimCredit = Effect.fnUntraced(function*(contracts: PaidContracts, prover: Address) {
   const { vault } = contracts.deployment
-  const payer = payerOf(contracts)
-  const client = readerOf(payer)
+  const client = yield* l1Reader
   const step = `claiming the credit of prover ${prover}`
-  const rewards = { address: vault, abi: rewardVaultAbi, args: [prover] } as const
+  const { creditOf, payeeOf } = vaultGetters({ vault })
   const call = { to: vault, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "claim", args: [prover] }) }
   const event = getAbiItem({ abi: rewardVaultAbi, name: "Claimed" })
   const claimsIn = (range: LogRange) => {
     return client.getLogs({ ...range, address: vault, event, args: { account: prover }, strict: true })
   }
   const first = yield* onL1Step(step, () => client.getBlockNumber())
-  for (let offers = 0;; offers++) {
-    const blockNumber = yield* onL1Step(step, () => client.getBlockNumber())
-    const [credit, receiver, nonce] = yield* onL1Step(step, () =>
-      Promise.all([
-        client.readContract({ ...rewards, functionName: "creditOf", blockNumber }),
-        client.readContract({ ...rewards, functionName: "payoutOf", blockNumber }),
-        client.getTransactionCount({ address: payer.account.address, blockNumber })
-      ]))
-    const claims = yield* onL1Step(step, () => newestLogs(claimsIn, { from: first + 1n, to: blockNumber }))
-    const claimed = claims.reduce((sum, { args: { amount } }) => sum + amount, 0n)
-    if (claimed > 0n) return { claimed, receiver: receiver === zeroAddress ? prover : toAddress(receiver) }
-    if (credit === 0n) return undefined
-    if (offers === mostOffers) {
-      const reason = `other transactions of ${payer.account.address} took its place. The credit of ${ether(credit)} is still there: run this again`
-      return yield* new L1StepFailed({ step, reason })
-    }
-    yield* offerNext(payer, step, { ...call, nonce })
-  }
+  const claimedUpTo = async (to: bigint): Promise<bigint> =>
+    (await newestLogs(claimsIn, { from: first + 1n, to })).reduce((sum, { args: { amount } }) => sum + amount, 0n)
+  const isDrawn = async (at: bigint): Promise<boolean> => await readOne(client, at, creditOf(prover)) === 0n || await claimedUpTo(at) > 0n
+  const { block } = yield* sendFrom(payerOf(contracts), {
+    step,
+    nonces: mostOffers,
+    missing: (at) => onL1Step(step, async () => await isDrawn(at) ? undefined : call)
+  })
+  return yield* onL1Step(step, async () => {
+    const claimed = await claimedUpTo(block)
+    return claimed === 0n ? undefined : { claimed, receiver: await readOne(client, block, payeeOf(prover)) }
+  })
 })

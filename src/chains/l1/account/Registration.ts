@@ -6,16 +6,19 @@ import { Effect } from "effect"
 import { encodeFunctionData, type PublicClient } from "viem"
 import type { Wei } from "../../../domain/Amount.ts"
 import { ether, exactEther } from "../../../domain/Ether.ts"
-import { type Address, toAddress, zeroAddress } from "../../../domain/Hash.ts"
+import { type Address, toAddress } from "../../../domain/Hash.ts"
 import { defaultParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import { marketWithin } from "../../../domain/outbox/Bid.ts"
 import { gasLimit } from "../../../domain/outbox/TransactionSize.ts"
 import { limitsOf } from "./Bidding.ts"
 import { proverRegistryAbi, rewardVaultAbi } from "../contracts/abi.ts"
-import { L1StepFailed, onL1Step } from "./AccountSteps.ts"
+import { marketOf, type Transaction } from "./L1Account.ts"
+import type { L1StepFailed } from "./AccountSteps.ts"
 import type { Deployment } from "../contracts/Deployment.ts"
-import { marketOf, type NumberedTransaction, offerNext, type Payer, readerOf } from "./Inclusion.ts"
 import { answerIn } from "../Providers.ts"
+import { readL1, withL1Client } from "../L1Client.ts"
+import { type Payer, sendFrom } from "./Payer.ts"
+import { proverGetters, readAt, readOne, vaultGetters } from "../contracts/Getters.ts"
 
 /** A deployment, and the URL of its L1, or several with commas between them. */
 export interface RollupContracts {
@@ -33,53 +36,31 @@ export const payerOf = (contracts: PaidContracts): Payer => ({ ...contracts, cha
  *
  * All offers have the same nonce, so it pays once at most. That also holds if L1's provider or the contract never admits the payment.
  *
- * @param missing returns the amount to pay as of an L1 block, or undefined if there is nothing to do
+ * @param due returns the amount to pay as of an L1 block, or undefined if there is nothing to do
  */
-const sendOnce = Effect.fnUntraced(function*(
+const sendOnce = (
   contracts: PaidContracts,
   step: string,
-  call: Pick<NumberedTransaction, "to" | "data">,
-  missing: (client: PublicClient, blockNumber: bigint) => Promise<bigint | undefined>
-) {
-  const payer = payerOf(contracts)
-  const client = readerOf(payer)
-  let offered: { readonly nonce: number; readonly value: bigint } | undefined
-  while (true) {
-    const [value, nonce] = yield* onL1Step(step, async () => {
-      const blockNumber = await client.getBlockNumber()
-      return await Promise.all([missing(client, blockNumber), client.getTransactionCount({ address: payer.account.address, blockNumber })])
-    })
-    if (value === undefined) return offered?.value ?? 0n
-    if (offered !== undefined && offered.nonce !== nonce) {
-      const reason = `L1 does not show the transaction, which paid ${ether(offered.value)}, or has another one in its place. ` +
-        `Look at the transactions of ${payer.account.address} before you run this again`
-      return yield* new L1StepFailed({ step, reason })
-    }
-    // The account's node may have used the nonce. Then nothing was paid, and the next one is as good.
-    if (yield* offerNext(payer, step, { ...call, nonce, value })) offered = { nonce, value }
-  }
-})
+  call: Transaction,
+  due: (client: PublicClient, blockNumber: bigint) => Promise<bigint | undefined>
+): Effect.Effect<bigint, L1StepFailed> => {
+  const missing = (block: bigint) => Effect.map(readL1(step, (client) => due(client, block)), (value) => value === undefined ? value : { ...call, value })
+  return Effect.map(sendFrom(payerOf(contracts), { step, missing }), ({ paid }) => paid)
+}
 
-const registryOf = ({ deployment: { provers } }: PaidContracts) => ({ address: provers, abi: proverRegistryAbi }) as const
-
-/** When a prover that has left can withdraw its bond, in seconds since 1970. 0 if it has no bond to withdraw. */
-const unlocksAt = (contracts: PaidContracts, client: PublicClient, blockNumber?: bigint) =>
-  client.readContract({
-    ...registryOf(contracts),
-    functionName: "unlocksAt",
-    args: [contracts.account.address],
-    ...(blockNumber === undefined ? {} : { blockNumber })
-  })
+/** The getters of the account's own registration. */
+const ownGetters = ({ account, deployment }: PaidContracts) => {
+  const { bond, isRegistered, unlocksAt } = proverGetters(deployment)
+  const address = toAddress(account.address)
+  return { bond, isRegistered: isRegistered(address), unlocks: unlocksAt(address) }
+}
 
 /** The bond that a registration costs as of an L1 block, or undefined if the prover is registered. Rejects if the prover cannot register. */
 const bondDue = (contracts: PaidContracts, maxBond: bigint) => async (client: PublicClient, blockNumber: bigint) => {
-  const { account: { address } } = contracts
-  const registry = registryOf(contracts)
-  if (await client.readContract({ ...registry, functionName: "isRegistered", args: [address], blockNumber })) return undefined
-  const [bond, unlocks] = await Promise.all([
-    client.readContract({ ...registry, functionName: "bond", blockNumber }),
-    unlocksAt(contracts, client, blockNumber)
-  ])
+  const own = ownGetters(contracts)
+  if (await readOne(client, blockNumber, own.isRegistered)) return undefined
+  const bond = await readOne(client, blockNumber, own.bond)
+  const unlocks = await readOne(client, blockNumber, own.unlocks)
   if (bond > maxBond)
     throw new Error(`the rollup wants a bond of ${exactEther(bond)}, and the limit is ${exactEther(maxBond)}. If you trust its contracts, raise --max-bond`)
   if (unlocks !== 0n)
@@ -94,8 +75,7 @@ const registration = ({ deployment: { provers } }: PaidContracts) => ({
 
 /** Fails as {@link registerProver} would, and sends nothing. Returns whether a bond is due. */
 export const expectRegistrable = (contracts: PaidContracts, maxBond: bigint) =>
-  onL1Step(`registering prover ${contracts.account.address}`, async () => {
-    const client = readerOf(payerOf(contracts))
+  readL1(`registering prover ${contracts.account.address}`, async (client) => {
     const bond = await bondDue(contracts, maxBond)(client, await client.getBlockNumber())
     if (bond === undefined) return false
     const { address } = contracts.account
@@ -125,8 +105,7 @@ export const payEarningsTo = (contracts: PaidContracts, receiver: Address) => {
   const { account: { address }, deployment: { vault } } = contracts
   const call = { to: vault, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "payOutTo", args: [address, receiver] }) }
   return sendOnce(contracts, `naming the address for the rewards of prover ${address}`, call, async (client, blockNumber) => {
-    const named = toAddress(await client.readContract({ address: vault, abi: rewardVaultAbi, functionName: "payoutOf", args: [address], blockNumber }))
-    const payee = named === zeroAddress ? address : named
+    const payee = await readOne(client, blockNumber, vaultGetters({ vault }).payeeOf(toAddress(address)))
     if (payee === receiver) return undefined
     if (payee !== address)
       throw new Error(`L1 pays them out to ${payee}, and only that address can change it. If it is yours, set l1.earnings to it. Otherwise use a new key`)
@@ -142,52 +121,44 @@ export const payEarningsTo = (contracts: PaidContracts, receiver: Address) => {
 /** Ends a prover's registration, unless it has none. Returns when its bond can be withdrawn, or undefined if it has none (ST-6). */
 export const leaveRegistry = Effect.fnUntraced(function*(contracts: PaidContracts) {
   const { account: { address } } = contracts
-  const registry = registryOf(contracts)
+  const own = ownGetters(contracts)
   const step = `ending the registration of prover ${address}`
-  const call = { to: registry.address, data: encodeFunctionData({ abi: proverRegistryAbi, functionName: "deregister" }) }
-  yield* sendOnce(
-    contracts,
-    step,
-    call,
-    async (client, blockNumber) => await client.readContract({ ...registry, functionName: "isRegistered", args: [address], blockNumber }) ? 0n : undefined
-  )
-  const unlocks = yield* onL1Step(step, () => unlocksAt(contracts, readerOf(payerOf(contracts))))
+  const call = { to: contracts.deployment.provers, data: encodeFunctionData({ abi: proverRegistryAbi, functionName: "deregister" }) }
+  yield* sendOnce(contracts, step, call, async (client, at) => await readOne(client, at, own.isRegistered) ? 0n : undefined)
+  const unlocks = yield* readL1(step, (client) => readOne(client, "latest", own.unlocks))
   return unlocks === 0n ? undefined : new Date(Number(unlocks) * 1_000)
-})
+}, withL1Client)
 
 /** Returns the bond of a prover that has left to its account, and the amount to the caller: 0 if there is none. Fails while it is locked. */
 export const withdrawBond = Effect.fnUntraced(function*(contracts: PaidContracts) {
   const { account: { address } } = contracts
-  const registry = registryOf(contracts)
+  const own = ownGetters(contracts)
   const step = `withdrawing the bond of prover ${address}`
-  const client = readerOf(payerOf(contracts))
-  const [bond, unlocks] = yield* onL1Step(step, () => Promise.all([client.readContract({ ...registry, functionName: "bond" }), unlocksAt(contracts, client)]))
+  const { bond, unlocks } = yield* readL1(step, (client) => readAt(client, "latest", own))
   if (unlocks === 0n) return 0n
-  const call = { to: registry.address, data: encodeFunctionData({ abi: proverRegistryAbi, functionName: "withdraw", args: [address] }) }
+  const call = { to: contracts.deployment.provers, data: encodeFunctionData({ abi: proverRegistryAbi, functionName: "withdraw", args: [address] }) }
   yield* sendOnce(contracts, step, call, async (client, blockNumber) => {
-    const [unlocks, { timestamp }] = await Promise.all([unlocksAt(contracts, client, blockNumber), client.getBlock({ blockNumber })])
+    const [unlocks, { timestamp }] = await Promise.all([readOne(client, blockNumber, own.unlocks), client.getBlock({ blockNumber })])
     if (unlocks > timestamp) throw new Error(`the bond is locked until ${new Date(Number(unlocks) * 1_000).toISOString()}: run this again then`)
     return unlocks === 0n ? undefined : 0n
   })
   return bond
-})
+}, withL1Client)
 
 /** Fills the protocol reserve up to an amount. Bounties and age bonuses are paid from it (ST-6, RW-6). Returns what it paid. */
 export const fillReserve = (contracts: PaidContracts, amount: Wei) => {
-  const vault = { address: contracts.deployment.vault, abi: rewardVaultAbi } as const
-  const call = { to: vault.address, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "endow" }) }
+  const call = { to: contracts.deployment.vault, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "endow" }) }
   return sendOnce(contracts, "filling the protocol reserve", call, async (client, blockNumber) => {
-    const held = await client.readContract({ ...vault, functionName: "protocolReserve", blockNumber })
+    const held = await readOne(client, blockNumber, vaultGetters(contracts.deployment).protocolReserve)
     return held < amount ? amount - held : undefined
   })
 }
 
 /** Fills the settlement fund up to an amount (RW-11). Returns what it paid. The contracts must have a fund. */
 export const fillSettlementFund = (contracts: PaidContracts, amount: bigint): Effect.Effect<bigint, L1StepFailed> => {
-  const vault = { address: contracts.deployment.vault, abi: rewardVaultAbi } as const
-  const call = { to: vault.address, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "fundSettlement" }) }
+  const call = { to: contracts.deployment.vault, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "fundSettlement" }) }
   return sendOnce(contracts, "paying the advance into the settlement fund", call, async (client, blockNumber) => {
-    const held = await client.readContract({ ...vault, functionName: "settlementFund", blockNumber })
+    const held = await readOne(client, blockNumber, vaultGetters(contracts.deployment).fund)
     return held < amount ? amount - held : undefined
   })
 }

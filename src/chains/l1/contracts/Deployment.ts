@@ -61,7 +61,11 @@ export class Deployment extends Schema.Class<Deployment>("lignum/Deployment")({
 }) {}
 
 /** The registry of a deployment, with its first validators, for their certificates (CP-2). */
-export const certificateDomainOf = ({ chainId, registry }: Deployment): CertificateDomain => ({ chainId: BigInt(chainId), registry, epoch: 0n })
+export const certificateDomainOf = ({ chainId, registry }: Pick<Deployment, "chainId" | "registry">): CertificateDomain => ({
+  chainId: BigInt(chainId),
+  registry,
+  epoch: 0n
+})
 
 /** Reads an addresses file. */
 export const readDeployment = Effect.fn("readDeployment")(function*(

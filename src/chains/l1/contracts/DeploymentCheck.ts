@@ -15,6 +15,7 @@ import { earlierRevisionOf, revisionLacks } from "./EarlierRevisions.ts"
 import { attempt, DeploymentFailed } from "./DeploymentFailed.ts"
 import { compareMarket, shortFund } from "./MarketCheck.ts"
 import { isWindDown, readLine, resumeOf, verifierIn } from "./Successors.ts"
+import { activeStateUpdate, predecessorsOf } from "./Getters.ts"
 
 /** The genesis block, which is the first proven tip. */
 export interface Genesis {
@@ -173,17 +174,12 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
   }
 
   /** Whether the state update in the file is or was in office: the validators can replace it (ST-10). */
-  const everInOffice = async (inOffice: Address): Promise<boolean> => {
-    for (let at = inOffice, left = 100; at !== zeroAddress && left > 0; left--) {
-      if (at === deployment.stateUpdate) return true
-      at = toAddress(await client.readContract({ ...registry, functionName: "predecessorOf", args: [at] }))
-    }
-    return false
-  }
+  const everInOffice = async (inOffice: Address): Promise<boolean> =>
+    [inOffice, ...await predecessorsOf(client, deployment, inOffice)].includes(deployment.stateUpdate)
 
   const links = async () => {
     const [inOffice, ...found] = await Promise.all([
-      client.readContract({ ...registry, functionName: "stateUpdate" }),
+      activeStateUpdate(client, deployment),
       client.readContract({ ...registry, functionName: "provers" }),
       client.readContract({ ...state, functionName: "registry" }),
       client.readContract({ ...state, functionName: "vault" }),
@@ -193,7 +189,7 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
       client.readContract({ address: deployment.feeSignal, abi: feeSignalAbi, functionName: "provers" })
     ])
     return differences([
-      ["the registry's state update", (await everInOffice(toAddress(inOffice))) ? deployment.stateUpdate : inOffice, deployment.stateUpdate],
+      ["the registry's state update", (await everInOffice(inOffice)) ? deployment.stateUpdate : inOffice, deployment.stateUpdate],
       ["the registry's prover registry", found[0], deployment.provers],
       ["the state update's registry", found[1], deployment.registry],
       ["the state update's vault", found[2], deployment.vault],
@@ -302,8 +298,8 @@ export const woundDown = "the validators have wound the rollup down, so L1 takes
 /** What the state update in office lacks, because it is of an earlier version or ends the rollup. Undefined if it lacks nothing. */
 export const lacksOf = (client: PublicClient, { registry }: Deployment): Effect.Effect<string | undefined, DeploymentFailed> =>
   attempt("checking the state update's revision", async () => {
-    const address = await client.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" })
-    if (await isWindDown(client, toAddress(address))) return woundDown
+    const address = await activeStateUpdate(client, { registry })
+    if (await isWindDown(client, address)) return woundDown
     const revision = earlierRevisionOf("StateUpdate", (await client.getCode({ address })) ?? "0x")
     return revision && revisionLacks[revision]
   })

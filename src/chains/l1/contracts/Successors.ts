@@ -6,19 +6,17 @@
  */
 import { Array } from "effect"
 import { parseAbi, type PublicClient } from "viem"
-import { type Address, toAddress, zeroAddress } from "../../../domain/Hash.ts"
-import { checkpointRegistryAbi, stateUpdateAbi } from "./abi.ts"
+import { type Address, zeroAddress } from "../../../domain/Hash.ts"
+import { stateUpdateAbi } from "./abi.ts"
 import type { Deployment } from "./Deployment.ts"
 import { hasView, isFromThirdRevision } from "./MarketCheck.ts"
+import { activeStateUpdate, predecessorsOf, readEach, readOne, registryGetters, stateUpdateGetters } from "./Getters.ts"
 
 export const windDownAbi = parseAbi([
   "constructor(address vault, address to, uint8 systems)",
   "function woundDownTo() view returns (address)",
   "function sweep()"
 ])
-
-/** A faulty provider could name predecessors without end. */
-const longestLine = 1_000
 
 export const isWindDown = (client: PublicClient, contract: Address): Promise<boolean> => hasView(client, contract, "woundDownTo")
 
@@ -31,22 +29,20 @@ export interface Line {
 }
 
 export const readLine = async (client: PublicClient, deployment: Deployment): Promise<Line> => {
-  const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
-  const inOffice = toAddress(await client.readContract({ ...registry, functionName: "stateUpdate" }))
-  const named = toAddress((await client.readContract({ ...registry, functionName: "successor" }))[0])
+  const inOffice = await activeStateUpdate(client, deployment)
+  const named = (await readOne(client, "latest", registryGetters(deployment).successor))?.contract
   const later: Array<Address> = []
-  for (let at = inOffice, left = longestLine; at !== deployment.stateUpdate && at !== zeroAddress && left > 0; left--) {
-    if (!await isWindDown(client, at)) later.push(at)
-    at = toAddress(await client.readContract({ ...registry, functionName: "predecessorOf", args: [at] }))
+  for (const each of [inOffice, ...await predecessorsOf(client, deployment, inOffice)]) {
+    if (each !== deployment.stateUpdate && !await isWindDown(client, each)) later.push(each)
   }
   const served = Array.append(later, deployment.stateUpdate)
-  const isUpgrade = named !== zeroAddress && !await isWindDown(client, named)
+  const isUpgrade = named !== undefined && !await isWindDown(client, named)
   return { served, named: isUpgrade ? named : undefined, isWoundDown: served[0] !== inOffice }
 }
 
 /** The zero address if the system has no verifier, or the validators have switched it off. */
-export const verifierIn = async (client: PublicClient, address: Address, system: number): Promise<Address> =>
-  toAddress(await client.readContract({ address, abi: stateUpdateAbi, functionName: "verifierOf", args: [system] }))
+export const verifierIn = (client: PublicClient, address: Address, system: number): Promise<Address> =>
+  readOne(client, "latest", stateUpdateGetters(address).verifierOf(system))
 
 /**
  * The block up to which a successor skips all proofs (ST-11). Undefined if it skips none, or if it is older than the
@@ -62,14 +58,7 @@ export const resumeOf = async (client: PublicClient, address: Address): Promise<
 
 /** All verifiers that are on. A state update does not tell their number, so every id is tried. */
 export const verifiersIn = async (client: PublicClient, address: Address): Promise<ReadonlyArray<Address>> => {
-  const found: Array<Address> = []
-  for (const ids of Array.chunksOf(Array.range(0, 255), 64)) {
-    const contracts = ids.map((
-      id
-    ) => ({ address, abi: stateUpdateAbi, functionName: "verifierOf", args: [id] } as const))
-    const verifiers = await client.multicall({ contracts, deployless: true, allowFailure: false, batchSize: 0 })
-    found.push(...(verifiers as Array<string>).map(toAddress))
-  }
+  const found = await readEach(client, "latest", Array.makeBy(256, stateUpdateGetters(address).verifierOf))
   return found.filter((verifier) => verifier !== zeroAddress)
 }
 

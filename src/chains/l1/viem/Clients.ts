@@ -25,11 +25,13 @@ export interface Clients {
   readonly crossChecked: PublicClient
   /** For the follower. Never answers from memory. */
   readonly follower: PublicClient
+  /** Compares balances, nonces, receipts and calls as of a numbered block. Asks one provider for the rest. */
+  readonly reader: PublicClient
 }
 
 export const makeClients = (
   chainId: number,
-  transports: { readonly any: Transport; readonly all: Transport; readonly poll: Transport }
+  transports: Readonly<Record<"any" | "all" | "poll" | "byRequest", Transport>>
 ): Clients => {
   const chain = defineChain({
     id: chainId,
@@ -40,7 +42,8 @@ export const makeClients = (
   const clientOf = (transport: Transport): PublicClient => {
     return createPublicClient({ chain, transport, cacheTime: 0 }) as PublicClient
   }
-  return { client: clientOf(transports.any), crossChecked: clientOf(transports.all), follower: clientOf(transports.poll) }
+  const { all, any, byRequest, poll } = transports
+  return { client: clientOf(any), crossChecked: clientOf(all), follower: clientOf(poll), reader: clientOf(byRequest) }
 }
 
 const shortReason = (error: unknown): string => {
@@ -71,17 +74,6 @@ export const askOptional = <A>(
       if (absent.some((each) => error instanceof each)) return undefined
       throw error
     }))
-
-/** One call's part of the answer to a multicall that allows failures. */
-type CallAnswer<A> =
-  | { readonly status: "success"; readonly result: A }
-  | { readonly status: "failure"; readonly error: Error }
-
-/** The result of a call that must succeed. If the whole request has failed, it throws that error. */
-export const resultOf = <A>(answer: CallAnswer<A>): A => {
-  if (answer.status === "failure") throw answer.error
-  return answer.result
-}
 
 // Schemas of the provider's answers. viem does not validate numbers: they may be negative, too large or missing.
 export const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))

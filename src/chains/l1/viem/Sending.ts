@@ -38,6 +38,7 @@ import { answerIn } from "../Providers.ts"
 import type { Upstream } from "../providers/Upstream.ts"
 import { type Mempool, Relay } from "../Relay.ts"
 import { Amount, ask, askOptional, type Clients, Count, toNumber, unavailable } from "./Clients.ts"
+import { marketOf } from "../account/L1Account.ts"
 
 /** The account that sends, and the contracts that it calls. */
 export interface Sender extends Clients {
@@ -120,13 +121,7 @@ const estimate = (
   })
 
 const gasMarket = (client: PublicClient): Effect.Effect<GasMarket, L1Unavailable> =>
-  ask("eth_maxPriorityFeePerGas", async () => {
-    const [{ baseFeePerGas, gasLimit }, priorityFee] = await Promise.all([
-      client.getBlock({ blockTag: "latest" }),
-      client.estimateMaxPriorityFeePerGas()
-    ])
-    return MarketAnswer.make({ baseFee: baseFeePerGas ?? 0n, priorityFee, blockGasLimit: gasLimit })
-  })
+  ask("eth_maxPriorityFeePerGas", async () => MarketAnswer.make(await marketOf(client)))
 
 const sign = (
   { chainId, signer }: Sender,

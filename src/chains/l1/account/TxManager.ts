@@ -1,0 +1,256 @@
+/**
+ * Sends an account's transactions, for every program except the node, whose outbox has a database.
+ *
+ * It stores nothing. L1 includes only one transaction with each nonce, so a process may offer one again without knowing
+ * of earlier offers. Invariant: **what is missing and the nonce come from the same L1 block.** If L1 executes the
+ * transaction, the account has sent nothing since that block, so nothing is paid twice.
+ *
+ * Another machine may send from the same account. Two senders that outbid each other would reach the fee limit within
+ * seconds. So the manager leaves a foreign transaction alone until that is overdue, outbids it once, and from then on
+ * raises only its own last offer.
+ */
+import { Array, Context, Duration, Effect, Layer } from "effect"
+import { isDevelopmentChain } from "../../../domain/DevelopmentChain.ts"
+import { pauseAfter, retry } from "../../../platform/telemetry/Retry.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import { L1StepFailed, named } from "./AccountSteps.ts"
+import { Bidding, type FeeLimits, type TxCandidate } from "./Bidding.ts"
+import { L1Account, type Transaction } from "./L1Account.ts"
+
+export interface TxLimits extends FeeLimits {
+  /** How long a transaction may stay pending before it is replaced. Default: {@link ReplaceAfter}. */
+  readonly replaceAfter?: Duration.Input | undefined
+  /** Confirmations that a step waits for. Default: 1, which means that it is in the newest block. */
+  readonly confirmations?: number
+}
+
+export const ReplaceAfter = Context.Reference<Duration.Input>("lignum/ReplaceAfter", { defaultValue: () => "1 minute" })
+
+/** `lost` means that L1 has reverted a transaction, or has included another one in its place. */
+export type Outcome = "included" | "lost" | "pending" | "unsent"
+
+/** A transaction that a goal still needs. */
+export interface Missing extends Transaction {
+  /** The only nonce that will do, as for a contract whose address is planned. */
+  readonly nonce?: number
+  /** Default: the goal's. */
+  readonly step?: string
+}
+
+/** Something that L1's state should show. */
+export interface Goal<E, R> {
+  /** Names it in errors. */
+  readonly step: string
+  /** What to send as of a block, in which the account has this nonce. Undefined if the goal is reached there. */
+  readonly missing: (block: bigint, nonce: number) => Effect.Effect<Missing | undefined, E | L1StepFailed, R>
+  /** How many nonces it may use. Default: 1, so that it pays once even if L1 never admits the payment. */
+  readonly nonces?: number
+  /** The error if no nonce is left. Default: one that says to look at the account. */
+  readonly onSpent?: (missing: Missing, outcome: Outcome | undefined) => E
+  readonly beforeOffer?: (nonce: number, block: bigint) => Effect.Effect<void, E, R>
+}
+
+export interface Reached {
+  /** A block that shows the goal. */
+  readonly block: bigint
+  /** The value of the last transaction that this call has sent, or 0. */
+  readonly paid: bigint
+}
+
+export class TxManager extends Context.Service<TxManager, {
+  /** Sends what is missing, and waits for the confirmations. Sends it again if a reorganisation takes it back. */
+  readonly send: <E, R>(goal: Goal<E, R>) => Effect.Effect<Reached, E | L1StepFailed, R>
+  /**
+   * Offers transactions with consecutive nonces, and replaces them at higher fees until L1 has used the first nonce.
+   * It is for a caller that follows L1 for ever. L1 may include any part of them, so look at its state afterwards.
+   * Fails if L1 would refuse the first one, or if the limits do not allow it.
+   */
+  readonly offer: (nonce: number, candidates: ReadonlyArray<TxCandidate>) => Effect.Effect<Outcome, L1StepFailed>
+  /** Says what it waits for, in words that follow "waits for". Undefined while it sends nothing. */
+  readonly waitsFor: Effect.Effect<string | undefined>
+  /** In milliseconds. */
+  readonly replaceAfter: number
+}>()("lignum/TxManager") {
+  static readonly layer = (limits: TxLimits): Layer.Layer<TxManager, never, L1Account> =>
+    Layer.effect(
+      TxManager,
+      Effect.gen(function*() {
+        return new Manager(yield* L1Account, limits, Duration.toMillis(limits.replaceAfter ?? (yield* ReplaceAfter)))
+      })
+    )
+}
+
+/**
+ * How a reading is repeated before it decides a failure: for 15 seconds, which is more than a slot. Behind one URL
+ * are often several clients, and one of them may lack the newest block's state.
+ */
+export const rereading = { what: "read L1", pause: { first: "1 second", longest: "8 seconds" }, times: 4 } as const
+
+/** Milliseconds between looks at a pending transaction. They grow while nothing happens. */
+const polling = { first: 50, longest: 4_000 }
+
+/** A development chain that makes no block for so many milliseconds mines only on demand. */
+const onDemandAfter = 15_000
+
+type Sent = Missing & { readonly outcome: Outcome }
+
+class Manager {
+  readonly replaceAfter: number
+  readonly #account: L1Account["Service"]
+  readonly #limits: TxLimits
+  #describe: (() => string) | undefined
+  /** When a nonce's transaction is overdue. It outlasts a failure, or a flaky provider would put that off for ever. */
+  #due = { nonce: -1, at: 0 }
+
+  constructor(account: L1Account["Service"], limits: TxLimits, replaceAfter: number) {
+    this.#account = account
+    this.#limits = limits
+    this.replaceAfter = replaceAfter
+  }
+
+  readonly waitsFor: Effect.Effect<string | undefined> = Effect.sync(() => this.#describe?.())
+
+  readonly offer = (nonce: number, candidates: ReadonlyArray<TxCandidate>): Effect.Effect<Outcome, L1StepFailed> =>
+    Effect.suspend(() => {
+      this.#describe = () => `the lock of the account ${this.#account.address}, which another program may hold`
+      return this.#account.withLock(false)(this.#offer(nonce, candidates))
+    })
+
+  readonly send = <E, R>(goal: Goal<E, R>): Effect.Effect<Reached, E | L1StepFailed, R> =>
+    Effect.gen({ self: this }, function*() {
+      const offered = new Map<number, Sent>()
+      while (true) {
+        const { block, hash } = yield* this.#account.withLock(true)(this.#include(goal, offered))
+        const isConfirmed = hash === undefined || (offered.size === 0 && (yield* this.#wasReached(goal, block))) ||
+          (yield* retry(named(goal.step, this.#confirm(goal.step, block, hash)), rereading))
+        if (isConfirmed) return { block: BigInt(block), paid: [...offered.values()].at(-1)?.value ?? 0n }
+      }
+    })
+
+  /** The blocks that must follow a transaction's block. */
+  get #depth(): number {
+    return (this.#limits.confirmations ?? 1) - 1
+  }
+
+  #read<E, R>(goal: Goal<E, R>, at?: number) {
+    return Effect.gen({ self: this }, function*() {
+      const block = at ?? (yield* named(goal.step, this.#account.blockNumber))
+      // Read first, so that it cannot be of a fork that has replaced the state below.
+      const hash = this.#depth > 0 ? (yield* named(goal.step, this.#account.block(block))).hash : undefined
+      const nonce = yield* named(goal.step, this.#account.nonceAt(block))
+      return { block, hash, nonce, missing: yield* goal.missing(BigInt(block), nonce) }
+    })
+  }
+
+  /** Whether an earlier run's transaction has its confirmations. A contract may not exist that far back. */
+  #wasReached<E, R>(goal: Goal<E, R>, block: number): Effect.Effect<boolean, never, R> {
+    const earlier = this.#read(goal, Math.max(block - this.#depth, 0))
+    return Effect.match(earlier, { onSuccess: ({ missing }) => missing === undefined, onFailure: () => false })
+  }
+
+  /** Sends until a block shows the goal, and returns that block. */
+  #include<E, R>(goal: Goal<E, R>, offered: Map<number, Sent>) {
+    return Effect.gen({ self: this }, function*() {
+      let rereads = 0
+      while (true) {
+        const reading = yield* offered.size === 0 ? this.#read(goal) : retry(this.#read(goal), rereading)
+        const { block, missing, nonce } = reading
+        if (missing === undefined) return reading
+        const { nonce: planned, step = goal.step, ...transaction } = missing
+        const isUnexpected = planned === undefined ? offered.size > 0 && !offered.has(nonce) : planned !== nonce
+        if (isUnexpected && rereads++ < rereading.times) {
+          yield* Effect.sleep(pauseAfter(rereading.pause, rereads))
+          continue
+        }
+        rereads = 0
+        if (planned !== undefined && planned > nonce) {
+          yield* Effect.logInfo(`${step} waits for the account's earlier transaction with nonce ${nonce}`)
+          continue
+        }
+        if (isUnexpected && (planned !== undefined || offered.size >= (goal.nonces ?? 1))) {
+          const reason = "L1 does not show the transaction's effect, or has another one in its place. " +
+            `Look at the transactions of ${this.#account.address} before you run this again`
+          const outcome = offered.get(planned ?? nonce - 1)?.outcome
+          return yield* Effect.fail(goal.onSpent?.(missing, outcome) ?? new L1StepFailed({ step, reason }))
+        }
+        if (goal.beforeOffer !== undefined) yield* goal.beforeOffer(nonce, BigInt(block))
+        const offer = yield* Effect.result(this.#offer(nonce, [{ step, transaction }]))
+        if (offer._tag === "Success") {
+          // The account's node may have used the nonce first. Then nothing was paid, and the next one is as good.
+          if (offer.success !== "unsent") offered.set(nonce, { ...missing, outcome: offer.success })
+          continue
+        }
+        // L1 refuses the call if another account has just made it.
+        const later = yield* Effect.mapError(this.#read(goal), () => offer.failure)
+        return later.missing === undefined ? later : yield* offer.failure
+      }
+    })
+  }
+
+  /** Waits until enough blocks follow one. Returns false if L1 has replaced it. */
+  #confirm(step: string, block: number, hash: string): Effect.Effect<boolean, L1StepFailed> {
+    return Effect.gen({ self: this }, function*() {
+      const isDevelopment = isDevelopmentChain(this.#account.chainId)
+      const confirmations = `${this.#depth + 1} confirmations`
+      yield* Effect.logInfo(`${step} waits for ${confirmations}`)
+      let newest = { number: block, since: yield* uptime }
+      while (newest.number < block + this.#depth) {
+        yield* Effect.sleep(isDevelopment ? "250 millis" : "2 seconds")
+        const number = yield* this.#account.blockNumber
+        const now = yield* uptime
+        if (number < block) return false
+        if (number !== newest.number) newest = { number, since: now }
+        if (!isDevelopment || now - newest.since < onDemandAfter) continue
+        yield* Effect.logWarning(`${step} goes on without ${confirmations}: this L1 makes blocks only on demand`)
+        break
+      }
+      return (yield* this.#account.block(block)).hash === hash
+    })
+  }
+
+  #offer(nonce: number, candidates: ReadonlyArray<TxCandidate>): Effect.Effect<Outcome, L1StepFailed> {
+    return Effect.gen({ self: this }, function*() {
+      const burst = candidates.map((each, index) => new Bidding(this.#account, this.#limits, each, nonce + index))
+      if (!Array.isArrayNonEmpty(burst)) return "unsent"
+      this.#describe = () => burst[0].describe()
+      const next = yield* this.#offerUntilUsed(burst)
+      this.#due = { nonce: -1, at: 0 }
+      const decided = burst.filter((each) => each.isOffered && each.nonce < next)
+      // L1 has taken back an earlier transaction. It may still include those that were offered.
+      if (decided.length === 0) return burst[0].isOffered ? "pending" : "unsent"
+      return (yield* Effect.forEach(decided, (each) => each.close())).every(Boolean) ? "included" : "lost"
+    }).pipe(Effect.ensuring(Effect.sync(() => this.#describe = undefined)))
+  }
+
+  /** Offers until L1 has used the first nonce, or taken back an earlier one. Returns the account's next nonce. */
+  #offerUntilUsed(burst: Array.NonEmptyReadonlyArray<Bidding>): Effect.Effect<number, L1StepFailed> {
+    return Effect.gen({ self: this }, function*() {
+      const [first, ...later] = burst
+      const count = (block: "latest" | "pending") => retry(named(first.step, this.#account.nonceAt(block)), rereading)
+      // The first transaction that L1 does not take leads the caller's next offer, and fails there.
+      const offerAll = Effect.fnUntraced(function*(isOverdue: boolean) {
+        if (!(yield* first.offer(isOverdue))) return
+        for (const each of later) if (!(yield* Effect.orElseSucceed(each.offer(isOverdue), () => false))) return
+      })
+      // An earlier process may have sent it.
+      const isFree = (yield* count("latest")) === first.nonce &&
+        (this.#limits.shared === true || (yield* count("pending")) <= first.nonce)
+      if (isFree) yield* offerAll(false)
+      if (first.isTaken || this.#due.nonce !== first.nonce) {
+        this.#due = { nonce: first.nonce, at: (yield* uptime) + this.replaceAfter }
+      }
+      for (let pause = polling.first;; pause = Math.min(1.5 * pause, polling.longest)) {
+        yield* Effect.sleep(pause)
+        const next = yield* count("latest")
+        const now = yield* uptime
+        if (next !== first.nonce) {
+          const isPartlyIn = burst[next - first.nonce]?.isOffered === true
+          if (!isPartlyIn || now >= this.#due.at || (yield* count("pending")) <= next) return next
+        } else if (now >= this.#due.at) {
+          this.#due.at = now + this.replaceAfter
+          yield* offerAll(true)
+        }
+      }
+    })
+  }
+}

@@ -1,0 +1,180 @@
+/**
+ * Reads the contracts' getters as of one L1 block. A caller names the values that it needs, and gets them decoded in
+ * one request:
+ *
+ *     const { fund, owed } = vaultGetters(deployment)
+ *     const vault = await readAt(client, block, { fund, owed })
+ *
+ * Times are L1's, in seconds. Amounts are in wei.
+ */
+import { Array, identity, Record } from "effect"
+import type { Abi, ContractFunctionName, ContractFunctionParameters, ContractFunctionReturnType, PublicClient } from "viem"
+import { BlockNumber } from "../../../domain/Amount.ts"
+import { BlockRef } from "../../../domain/Block.ts"
+import { type Address, BlockHash, CheckpointId, toAddress, zeroAddress } from "../../../domain/Hash.ts"
+import type { ValidatorSet } from "../../../domain/QuorumCertificate.ts"
+import { decodeValidators } from "../EventDecoder.ts"
+import { checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "./abi.ts"
+import type { Deployment } from "./Deployment.ts"
+
+export interface Getter<A> {
+  readonly call: ContractFunctionParameters
+  readonly decode: (result: never) => A
+  /** The value for a contract that lacks the function, as those of earlier revisions do. */
+  readonly ifMissing?: A
+}
+
+export type Block = bigint | number | "latest"
+
+type Value<G> = G extends Getter<infer A> ? A : G extends ReadonlyArray<Getter<infer A>> ? Array<A> : never
+type Values<G> = { readonly [Name in keyof G]: Value<G[Name]> }
+
+/** Returns the function that makes a contract's getters. */
+export const gettersOf =
+  <const T extends Abi>(abi: T, address: Address) =>
+  <Name extends ContractFunctionName<T, "view">, A = ContractFunctionReturnType<T, "view", Name>>(
+    functionName: Name,
+    decode: (result: ContractFunctionReturnType<T, "view", Name>) => A = identity as never,
+    ...args: ReadonlyArray<unknown>
+  ): Getter<NoInfer<A>> => ({ call: { abi, address, functionName, args }, decode })
+
+const toBlockNumber = (number: bigint | number): BlockNumber => BlockNumber.make(Number(number))
+
+export const registryGetters = ({ registry }: Pick<Deployment, "registry">) => {
+  const get = gettersOf(checkpointRegistryAbi, registry)
+  return {
+    headId: get("headId", (id) => CheckpointId.make(id)),
+    /** The number of reverts, and the proven tip at the last one (CP-4). */
+    generation: get("generation"),
+    floor: get("floor", toBlockNumber),
+    epoch: get("validatorSet", ([epoch]) => epoch),
+    validatorKeys: get("validatorKeys"),
+    stateUpdate: get("stateUpdate", toAddress),
+    successor: get("successor", ([named, dueAt]) => named === zeroAddress ? null : { contract: toAddress(named), dueAt }),
+    successionDelay: get("successionDelay"),
+    emptyNamingDigest: get("successorDigest", identity, zeroAddress, 0n),
+    predecessorOf: (stateUpdate: Address) => get("predecessorOf", toAddress, stateUpdate),
+    record: (id: CheckpointId) =>
+      get("record", ({ depth, generation, number, registeredAt }) => {
+        return { number: toBlockNumber(number), registeredAt: BigInt(registeredAt), depth, generation }
+      }, id)
+  }
+}
+
+export const vaultGetters = ({ vault }: Pick<Deployment, "vault">) => {
+  const get = gettersOf(rewardVaultAbi, vault)
+  return {
+    unallocated: get("unallocated"),
+    owed: get("owed"),
+    redundancyReserve: get("redundancyReserve"),
+    protocolReserve: get("protocolReserve"),
+    fund: { ...get("settlementFund"), ifMissing: 0n },
+    assignees: { ...get("assignees"), ifMissing: 0 },
+    creditOf: (account: Address) => get("creditOf", identity, account),
+    /** The address that gets an account's credit (RW-5). */
+    payeeOf: (account: Address) => get("payoutOf", (to) => to === zeroAddress ? account : toAddress(to), account),
+    reputationOf: (account: Address) => get("reputationOf", ([reputation, updates]) => ({ reputation, updates }), account)
+  }
+}
+
+export const proverGetters = ({ provers }: Pick<Deployment, "provers">) => {
+  const get = gettersOf(proverRegistryAbi, provers)
+  return {
+    count: get("count", Number),
+    bond: get("bond"),
+    isRegistered: (account: Address) => get("isRegistered", identity, account),
+    /** 0 unless the prover has left, and L1 still holds its bond. */
+    unlocksAt: (account: Address) => get("unlocksAt", identity, account),
+    proverAt: (place: number, count: number) => get("proverAt", ([at]) => toAddress(at), BigInt(place), BigInt(count))
+  }
+}
+
+export const stateUpdateGetters = (stateUpdate: Address) => {
+  const get = gettersOf(stateUpdateAbi, stateUpdate)
+  return {
+    tip: get("tip", ([hash, at]) => new BlockRef({ number: toBlockNumber(at), hash: BlockHash.make(hash as BlockHash) })),
+    settledFees: get("claimed", ([fees]) => fees),
+    turn: get("turn", ([isOn, , by, endsAt]) => ({ isOn, holder: by === zeroAddress ? null : toAddress(by), endsAt })),
+    idleSince: get("idleSince"),
+    revertDueAt: get("revertDueAt"),
+    idleFallback: get("idleFallback"),
+    turnLength: get("turnLength"),
+    proofDeadline: get("proofDeadline"),
+    redundancyWindow: get("redundancyWindow", Number),
+    /** The zero address if the system has no verifier, or the validators have switched it off. */
+    verifierOf: (system: number) => get("verifierOf", toAddress, system)
+  }
+}
+
+const asOf = (block: Block): { blockNumber?: bigint } => block === "latest" ? {} : { blockNumber: BigInt(block) }
+
+/** L1 limits the answer to one request like a contract's code, to 24 kB. */
+const callsAtOnce = 80
+
+export const readOne = async <A>(client: PublicClient, block: Block, { call, decode }: Getter<A>): Promise<A> =>
+  decode(await client.readContract({ ...call, ...asOf(block) }) as never)
+
+export const readEach = async <A>(
+  client: PublicClient,
+  block: Block,
+  getters: ReadonlyArray<Getter<A>>
+): Promise<Array<A>> => {
+  const values: Array<A> = []
+  for (const some of Array.chunksOf(getters, callsAtOnce)) {
+    // The request includes the code that makes its calls, so the chain needs no multicall contract.
+    const contracts = some.map(({ call }) => call)
+    const answers = await client.multicall({ ...asOf(block), contracts, deployless: true, batchSize: 0 })
+    // viem reports a failed request as a failure of each call, which must not pass for missing functions.
+    const isAnswered = answers.some(({ error }) => error === undefined)
+    for (const [index, { decode, ifMissing }] of some.entries()) {
+      const { error, result } = answers[index]!
+      if (error !== undefined && (ifMissing === undefined || !isAnswered)) throw error
+      values.push(error === undefined ? decode(result as never) : ifMissing!)
+    }
+  }
+  return values
+}
+
+export const readAt = async <G extends Record<string, Getter<unknown> | Array<Getter<unknown>>>>(
+  client: PublicClient,
+  block: Block,
+  getters: G
+): Promise<Values<G>> => {
+  const values = await readEach(client, block, Object.values(getters).flat())
+  return Record.map(getters, (each) => "call" in each ? values.shift() : values.splice(0, each.length)) as Values<G>
+}
+
+/** The keys of a large set do not fit into a request with other calls. */
+export const validatorsAt = async (
+  client: PublicClient,
+  block: bigint,
+  contracts: Pick<Deployment, "registry">
+): Promise<ValidatorSet> => {
+  const { epoch, validatorKeys: keys } = registryGetters(contracts)
+  return decodeValidators({ epoch: await readOne(client, block, epoch), keys: await readOne(client, block, keys) })
+}
+
+export const activeStateUpdate = (
+  client: PublicClient,
+  contracts: Pick<Deployment, "registry">,
+  block: Block = "latest"
+): Promise<Address> => readOne(client, block, registryGetters(contracts).stateUpdate)
+
+/** A faulty provider could name predecessors without end. */
+const mostPredecessors = 1_000
+
+/** The state updates that were active before one, newest first, back to the one that the contracts name (ST-10). */
+export const predecessorsOf = async (
+  client: PublicClient,
+  contracts: Pick<Deployment, "registry" | "stateUpdate">,
+  stateUpdate: Address,
+  block: Block = "latest"
+): Promise<ReadonlyArray<Address>> => {
+  const found: Array<Address> = []
+  for (let at = stateUpdate; at !== contracts.stateUpdate;) {
+    at = await readOne(client, block, registryGetters(contracts).predecessorOf(at))
+    if (at === zeroAddress || found.includes(at)) break
+    if (found.push(at) > mostPredecessors) throw new Error(`it names more than ${mostPredecessors} state updates`)
+  }
+  return found
+}

@@ -1,0 +1,38 @@
+/**
+ * Connects a program of the rollup's side to L1.
+ */
+import { Layer } from "effect"
+import type { LocalAccount } from "viem"
+import { toAccount } from "viem/accounts"
+import { zeroAddress } from "../../../domain/Hash.ts"
+import type { RollupContracts } from "../account/Registration.ts"
+import type { L1 } from "../L1.ts"
+import { watchedL1 } from "../L1Watch.ts"
+import { RollupView } from "../RollupView.ts"
+import type { L1Client } from "../L1Client.ts"
+import { givenOrOwnAlarms } from "../../../platform/telemetry/Alarms.ts"
+import * as ViemL1 from "../ViemL1.ts"
+
+const refuseToSign = (): Promise<never> => Promise.reject(new Error("this program only reads L1, and has no key"))
+
+const keylessAccount = toAccount({
+  address: zeroAddress,
+  signMessage: refuseToSign,
+  signTransaction: refuseToSign,
+  signTypedData: refuseToSign
+})
+
+/** L1, as an account sees it, or a program without a key. Uses the context's `Alarms`, if any. */
+export const layerL1 = (
+  { deployment: { block, ...contracts }, url }: RollupContracts,
+  account: LocalAccount = keylessAccount
+): Layer.Layer<L1 | L1Client> =>
+  watchedL1.pipe(
+    Layer.provideMerge(ViemL1.layer),
+    Layer.provide(Layer.succeed(ViemL1.ViemL1Options, { ...contracts, url, signer: account, deployedAt: block })),
+    Layer.provide(givenOrOwnAlarms)
+  )
+
+/** The same, with the rollup's state. */
+export const layerView = (contracts: RollupContracts, account?: LocalAccount): Layer.Layer<RollupView | L1 | L1Client> =>
+  RollupView.layer.pipe(Layer.provideMerge(layerL1(contracts, account)), Layer.provide(givenOrOwnAlarms))
