@@ -50,9 +50,10 @@ services:
       - --join=join.json
       - --key-file=validator.key
       - --data=data
-      - --source=${SOURCE_URL:-}
-      - --l1=${L1_URL:-}
       - --host=0.0.0.0
+    environment:
+      LIGNUM_L1_URL: ${L1_URL:-}
+      LIGNUM_SOURCE_URL: ${SOURCE_URL:-}
     volumes: ["./validator:/var/lib/lignum"]
     ports: ["4600:4600"]
 

@@ -45,13 +45,11 @@ spec:
             - --join=/etc/lignum/join.json
             - --key-file=/etc/lignum/validator.key
             - --data=/var/lib/lignum
-            - --source=$(SOURCE_URL)
-            - --l1=$(L1_URL)
             - --host=0.0.0.0
           env:
-            - name: L1_URL
+            - name: LIGNUM_L1_URL
               valueFrom: { secretKeyRef: { name: lignum-validator, key: L1_URL } }
-            - name: SOURCE_URL
+            - name: LIGNUM_SOURCE_URL
               valueFrom: { secretKeyRef: { name: lignum-validator, key: SOURCE_URL } }
           envFrom:
             - secretRef: { name: lignum-proxy, optional: true }

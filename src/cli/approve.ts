@@ -10,9 +10,10 @@ import { approvalOf, reviewProposal } from "../rollup/decisions/Review.ts"
 import { type FileStep, openJoin } from "../rollup/decisions/RollupFiles.ts"
 import { readVerifierCode } from "../rollup/deploy/VerifierCode.ts"
 import { readValidatorKey } from "../rollup/ValidatorKeyFile.ts"
-import { join, l1 } from "./deciding.ts"
+import { join } from "./deciding.ts"
 import { toStderr, withSentences } from "./log.ts"
 import { withL1Client } from "../chains/l1/L1Client.ts"
+import { requiredL1Flag } from "./urlFlags.ts"
 
 /** Effect's prompts write to standard output, which is the approval's file here. */
 const askForConsent = Effect.callback<void, DecisionRefused>((resume) => {
@@ -34,7 +35,7 @@ export const approve = Command.make(
     file: Argument.String("file").pipe(Argument.withDescription("The file that `lignum propose` wrote")),
     keyFile: Flag.String("key-file").pipe(Flag.withDescription("File with the validator's secret key")),
     join,
-    l1: Flag.atLeast(l1, 1),
+    l1: requiredL1Flag,
     keys: Flag.String("keys").pipe(
       Flag.withDescription("Refuse an upgrade to other keys than this folder's; repeatable"),
       Flag.atLeast(0)
@@ -44,7 +45,7 @@ export const approve = Command.make(
   Effect.fn(function*({ file, join, keyFile, keys, l1, yes }): FileStep<void> {
     const proposal = yield* readConfigurationFile(Proposal, file, "lignum propose")
     const pair = yield* readValidatorKey(keyFile)
-    const rollup = yield* openJoin(join, l1.join(","))
+    const rollup = yield* openJoin(join, l1)
     const built = yield* Effect.forEach(keys, (folder) => readVerifierCode(folder))
     const review = reviewProposal({ ...rollup, built, validator: pair.publicKey }, proposal)
     for (const line of yield* withL1Client(review, rollup)) toStderr(line)

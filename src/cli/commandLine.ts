@@ -17,6 +17,7 @@ import { askPassword } from "./passwords.ts"
 import { plainText } from "../platform/errors/PlainText.ts"
 import { withPlainConsole } from "../platform/process/PlainOutput.ts"
 import { withoutTypedSecrets } from "./typedSecrets.ts"
+import { OnSecretRead } from "../platform/config/UrlVariables.ts"
 
 /** The exit code of the process. Help and a wrong command line end the command with the same kind of error. */
 export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {
@@ -69,12 +70,15 @@ const versionFor = (words: ReadonlyArray<string>): string =>
   words.some((word) => ["version", "--version", "-v"].includes(word)) ? withCommit(packageJson.version) : packageJson.version
 
 /** Runs a command line and prints failures to standard error. `exitCode` gives the exit code for the result. */
-export const runCommandLine = (words: ReadonlyArray<string>) =>
-  Effect.promise(() => lignum(words)).pipe(
+export const runCommandLine = (words: ReadonlyArray<string>) => {
+  const typed = [...words]
+  return Effect.promise(() => lignum(words)).pipe(
     Effect.flatMap((command) => Command.runWith(command, { version: versionFor(words) })(withFlagsForWords(words).map(withHome))),
     withPlainLog,
-    Effect.tapCause(report(withoutTypedSecrets(words))),
+    Effect.tapCause(report(withoutTypedSecrets(typed))),
     withPlainConsole,
     Effect.provideService(AskPassword, askPassword),
-    Effect.provide(Layer.provideMerge(presenter(withoutTypedSecrets(words)), NodeServices.layer))
+    Effect.provideService(OnSecretRead, (text) => void typed.push(text)),
+    Effect.provide(Layer.provideMerge(presenter(withoutTypedSecrets(typed)), NodeServices.layer))
   )
+}

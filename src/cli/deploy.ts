@@ -9,9 +9,11 @@ import { turnWarning } from "../domain/ProofTimes.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { defaultConfirmations, JoinFile } from "../chains/JoinFile.ts"
 import { DeploymentFailed } from "../chains/l1/contracts/DeploymentFailed.ts"
+import { sourceFlag, sourceVariable } from "./urlFlags.ts"
 import { valueAt } from "../platform/config/ConfigurationFields.ts"
-import { readJson } from "../platform/config/ConfigurationFile.ts"
+import { readDocument, readJson } from "../platform/config/ConfigurationFile.ts"
 import { readProofTimes } from "../proofs/KeyFolder.ts"
+import { statedIn } from "../rollup/config/RollupFile.ts"
 import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
 import { type Preview, ShowPreview } from "../rollup/deploy/Preview.ts"
 import { rollupConfigOf, type RollupTerms } from "../rollup/RollupTerms.ts"
@@ -68,14 +70,16 @@ export const deploy = Command.make(
   "deploy",
   {
     config: rollupFile,
-    source: Flag.String("source").pipe(Flag.withDescription("URL or command of a node of the chain, if the file has a `source`"), Flag.optional),
+    source: sourceFlag,
     dryRun: Flag.Boolean("dry-run").pipe(Flag.withDescription("Check everything and print the cost, but send nothing"), Flag.withDefault(false)),
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print the content of join.json as the last line"), Flag.withDefault(false))
   },
   Effect.fn(function*({ config, dryRun, json, source }) {
     const context = yield* Effect.context<Effect.Services<ReturnType<typeof review>>>()
     const show = (preview: Preview) => Effect.provideContext(review(preview, { config, dryRun, json }), context)
-    const joinFile = yield* deployRollup(config, dryRun, Option.getOrUndefined(source)).pipe(
+    const hasSource = valueAt(statedIn(yield* readDocument(config)), "source") !== undefined
+    const node = source ?? (hasSource ? yield* sourceVariable : undefined)
+    const joinFile = yield* deployRollup(config, dryRun, node).pipe(
       Effect.provideService(ShowPreview, show),
       withSentences
     )

@@ -6,8 +6,9 @@ import { Effect, FileSystem, Option } from "effect"
 import { Command, Flag } from "effect/cli"
 import { basename, dirname, relative, resolve } from "node:path"
 import { pathToFileURL } from "node:url"
-import { type JoinFile, readJoinFile } from "../chains/JoinFile.ts"
+import { type JoinFile, readJoinFile, UrlsText } from "../chains/JoinFile.ts"
 import { urlsOf } from "../chains/l1/Providers.ts"
+import { l1Variable, ledgerVariable } from "./urlFlags.ts"
 import { isDevelopmentChain } from "../domain/DevelopmentChain.ts"
 import { AmountWithUnit } from "../domain/Ether.ts"
 import { ConfigurationUnusable, documentOf, writeJson } from "../platform/config/ConfigurationFile.ts"
@@ -23,13 +24,12 @@ import { askForCost, askForLedger, askForProvider, askForTrust, InitStopped, typ
 import { chooseLimits } from "./init/spendingLimits.ts"
 import { summarise } from "./init/summary.ts"
 import { printLines } from "./output.ts"
-import { ProviderList } from "./providerList.ts"
 
 const optional = <A>(flag: Flag.Flag<A>, description: string): Flag.Flag<A | undefined> => {
   return flag.pipe(Flag.withDescription(description), Flag.optional, Flag.map(Option.getOrUndefined))
 }
 
-const urls = (name: string): Flag.Flag<string> => Flag.withSchema(Flag.String(name), ProviderList)
+const urls = (name: string): Flag.Flag<string> => Flag.withSchema(Flag.String(name), UrlsText)
 const amount = (name: string): Flag.Flag<bigint> => Flag.withSchema(Flag.String(name), AmountWithUnit)
 
 const flags = {
@@ -38,7 +38,7 @@ const flags = {
     Flag.withDescription("File to write (default prover.json)"),
     Flag.withDefault(usualFile)
   ),
-  l1: optional(urls("l1"), "JSON-RPC address of L1 (default: ask, or that of a test chain)"),
+  l1: optional(urls("l1"), "JSON-RPC address of L1 (default: LIGNUM_L1_URL, a test chain's, or ask)"),
   ledgerUrl: optional(urls("ledger-url"), "Server with the rollup's blocks (default: that of join.json, or ask)"),
   keyFile: Flag.String("key-file").pipe(
     Flag.withDescription("L1 key of the node, made if it does not exist (default l1.key)"),
@@ -81,8 +81,9 @@ const chooseSections = Effect.fnUntraced(function*(given: Flags, rollup: JoinFil
   const { config, passwordFile } = given
   const isTest = isDevelopmentChain(rollup.chainId)
   const keys = yield* chooseKeys(given, rollup)
-  const l1 = given.l1 ?? (isTest && rollup.l1.url !== undefined ? undefined : yield* askForProvider(rollup.chainId))
-  const hasLedger = rollup.ledger !== undefined || isSet("LIGNUM_LEDGER_URL")
+  const hasL1 = isTest && rollup.l1.url !== undefined
+  const l1 = given.l1 ?? (yield* l1Variable) ?? (hasL1 ? undefined : yield* askForProvider(rollup.chainId))
+  const hasLedger = rollup.ledger !== undefined || (yield* ledgerVariable) !== undefined
   const ledger = given.ledgerUrl ?? (hasLedger ? undefined : yield* askForLedger)
   const cost = given.provingCost ?? (isTest ? undefined : yield* askForCost)
   const from = (path: string): string => relative(dirname(resolve(config)), resolve(path)) || "."

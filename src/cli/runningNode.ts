@@ -7,6 +7,7 @@ import { join } from "node:path"
 import { connectApi, NodeSilent } from "../prover/api/ApiClient.ts"
 import { ApiConfig, merged } from "../prover/node/NodeConfig.ts"
 import { HttpUrl } from "../chains/JoinFile.ts"
+import { nodeVariable } from "./urlFlags.ts"
 import { apiFile } from "../prover/node/NodeFiles.ts"
 import { valueAt } from "../platform/config/ConfigurationFields.ts"
 import { type Configuration, configuration, fileOf, readConfigurationSources } from "./configuration.ts"
@@ -55,7 +56,8 @@ const hasUsualPort = (given: Configuration) =>
 
 /** Makes a client of the node that the flags select. */
 export const askNode = Effect.fnUntraced(function*({ url, ...given }: Given) {
-  if (Option.isSome(url)) return yield* connectApi(url.value)
+  const named = Option.getOrUndefined(url) ?? (Option.isNone(given.config) ? yield* nodeVariable : undefined)
+  if (named !== undefined) return yield* connectApi(named)
   // A file that merely lies in the working directory may be of a node that does not run.
   const isGuessed = Option.isNone(given.config) && Option.isSome(fileOf(given)) && (yield* hasUsualPort(given))
   return yield* connectApi(yield* isGuessed ? Effect.orElseSucceed(published(given), () => usualUrl) : published(given))

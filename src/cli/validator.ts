@@ -4,13 +4,13 @@
 import { Console, Effect, FileSystem, Option, Schema, Stdio, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import { HttpUrl } from "../chains/JoinFile.ts"
+import { requiredL1Flag, requiredSourceFlag } from "./urlFlags.ts"
 import { provePossession } from "../domain/QuorumCertificate.ts"
 import { checkpointSigner } from "../rollup/sequencer/CheckpointSigner.ts"
 import { openSigningRecord } from "../rollup/validator/SigningRecord.ts"
 import { provideValidatorKey } from "../rollup/ValidatorKeyFile.ts"
 import { approve } from "./approve.ts"
 import { withPlainLog } from "./log.ts"
-import { ProviderList } from "./providerList.ts"
 import { serverFlags } from "./serverFlags.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { withServerLog } from "./log.ts"
@@ -51,8 +51,8 @@ const run = Command.make(
   "run",
   {
     join: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json")),
-    source: Flag.String("source").pipe(Flag.withDescription("URL or command of your node of the chain; see docs/rollup/sources.md")),
-    l1: typedFlag("l1", ProviderList).pipe(Flag.withDescription("JSON-RPC URL of L1. Repeat it for further providers"), Flag.atLeast(1)),
+    source: requiredSourceFlag,
+    l1: requiredL1Flag,
     keyFile: Flag.String("key-file").pipe(Flag.withDescription("File with the validator's key; without it, only serve the ledger"), Flag.optional),
     data: Flag.String("data").pipe(
       Flag.withDescription("Folder for batches and the record of signatures (default: validator-data)"),
@@ -65,10 +65,10 @@ const run = Command.make(
     restartAt,
     ...serverFlags(4_600)
   },
-  ({ host, json, keyFile, l1, port, ...options }) =>
+  ({ host, json, keyFile, port, ...options }) =>
     Effect.gen(function*() {
       const { startValidator } = yield* Effect.promise(() => import("../rollup/validator/StartValidator.ts"))
-      const url = yield* startValidator({ ...options, l1: l1.join(), keyFile: Option.getOrUndefined(keyFile), listen: { host, port } })
+      const url = yield* startValidator({ ...options, keyFile: Option.getOrUndefined(keyFile), listen: { host, port } })
       yield* Effect.logInfo(`serves the ledger at ${url}${Option.isSome(keyFile) ? "" : ", as a mirror without a key"}`)
       return yield* Effect.never
     }).pipe(Effect.scoped, withServerLog(json))

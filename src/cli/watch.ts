@@ -5,6 +5,7 @@ import { Console, Effect, Option, Schedule, Schema, type Scope, Stream } from "e
 import { Command, Flag } from "effect/cli"
 import logUpdate from "log-update"
 import { JoinFile, readJoinFile } from "../chains/JoinFile.ts"
+import { l1Flag, l1Variable } from "./urlFlags.ts"
 import { Address } from "../domain/Hash.ts"
 import { listenHttp } from "../platform/net/HttpListener.ts"
 import { streamLimits } from "../platform/net/JsonAnswers.ts"
@@ -14,7 +15,6 @@ import { type Status, statusJson } from "../rollup/watch/Status.ts"
 import { startWatch } from "../rollup/watch/Watch.ts"
 import { makeWatcher, type WatchOptions } from "../rollup/watch/Watcher.ts"
 import { plainLine, toStderr, withLog } from "./log.ts"
-import { ProviderList } from "./providerList.ts"
 import { hostFlag, hostNamesFlag, portFlag } from "./serverFlags.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { fitted, watchLines } from "./watchLines.ts"
@@ -23,11 +23,7 @@ class CannotWatch extends Schema.TaggedError<CannotWatch>()("CannotWatch", { mes
 
 const flags = {
   join: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json")),
-  l1: Flag.String("l1").pipe(
-    Flag.withSchema(ProviderList),
-    Flag.withDescription("JSON-RPC URL of L1. Repeat it for further providers"),
-    Flag.atLeast(0)
-  ),
+  l1: l1Flag,
   account: typedFlag("account", Address).pipe(
     Flag.withDescription("The paying account; by default that of join.json, or found on L1"),
     Flag.optional
@@ -80,8 +76,8 @@ export const watch = Command.make(
     }
     const file = yield* readJoinFile(given.join)
     const join = Option.isSome(account) ? new JoinFile({ ...file, payer: account.value }) : file
-    const url = l1.join(",") || join.l1.url
-    if (url === undefined) return yield* new CannotWatch({ message: `${given.join} names no L1 provider: add --l1 URL.` })
+    const url = l1 ?? (yield* l1Variable) ?? join.l1.url
+    if (url === undefined) return yield* new CannotWatch({ message: `${given.join} names no L1 provider: add --l1 URL, or set LIGNUM_L1_URL.` })
     const host = Option.getOrElse(given.host, () => "127.0.0.1")
     const options: WatchOptions = { program: "watch", join, url, hostNames: [host, ...hostNames] }
     const isLive = !json && process.stdout.isTTY

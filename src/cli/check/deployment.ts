@@ -13,7 +13,7 @@ import { decidedIn, deploymentRules, type Expected, fundsOf, lacksOf, type Requi
 import { rulesIn, rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
 import { describedBy } from "../../chains/l1/contracts/Successors.ts"
 import { RollupConfig } from "../../chains/JoinFile.ts"
-import { type ProviderUrls, urlsOf } from "../../chains/l1/Providers.ts"
+import type { ProviderUrls } from "../../chains/l1/Providers.ts"
 import { WithBootstrap } from "../../chains/Multiaddress.ts"
 import { ConfigurationUnusable, decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { editionOf } from "../../rollup/Defaults.ts"
@@ -23,9 +23,9 @@ import { openConfig } from "../../rollup/decisions/RollupFiles.ts"
 import { withChangedRules } from "../../rollup/config/MarketTerms.ts"
 import { type GapOptions, refundWarning } from "../../chains/l1/RefundGap.ts"
 import { commandClient, L1Client } from "../../chains/l1/L1Client.ts"
+import { l1Flag, l1Variable } from "../urlFlags.ts"
 import { gasOnL1 } from "../../rollup/refund/Refunds.ts"
 import { keptRules, statedRefund } from "../../rollup/refund/RollupRefunds.ts"
-import { ProviderList } from "../providerList.ts"
 import { findRollupFile } from "../rollupFile.ts"
 import { withSentences } from "../log.ts"
 import { type Check, Finding, report, Unchecked } from "./Findings.ts"
@@ -119,18 +119,19 @@ const uncheckedIn = ({ parameters, validators }: Expected): ReadonlyArray<Check>
 
 interface Given {
   readonly file: Option.Option<string>
-  readonly l1: ReadonlyArray<string>
+  readonly l1: string | undefined
   readonly config: Option.Option<string>
 }
 
 /** With a file, nothing has a default: a prover must not check a rollup through a provider that its team chose. */
 const withDefaults = Effect.fnUntraced(function*({ config, file, l1 }: Given) {
   if (Option.isSome(file)) {
-    if (l1.length > 0) return { file: file.value, l1, config }
+    const url = l1 ?? (yield* l1Variable)
+    if (url !== undefined) return { file: file.value, l1: url, config }
     return yield* new ConfigurationUnusable({ path: file.value, reason: "name an L1 provider for it with --l1 URL" })
   }
   const rollup = yield* openConfig(yield* findRollupFile(config, "its join.json and --l1 URL"))
-  return { file: rollup.join, l1: l1.length > 0 ? l1 : urlsOf(rollup.url), config: Option.some(rollup.config) }
+  return { file: rollup.join, l1: l1 ?? rollup.url, config: Option.some(rollup.config) }
 })
 
 export const checkDeployment = Command.make(
@@ -140,11 +141,7 @@ export const checkDeployment = Command.make(
       Argument.withDescription("join.json or addresses.json (default: check the rollup of rollup.json)"),
       Argument.optional
     ),
-    l1: Flag.String("l1").pipe(
-      Flag.withSchema(ProviderList),
-      Flag.withDescription("JSON-RPC URL of L1. Repeat it for further providers"),
-      Flag.atLeast(0)
-    ),
+    l1: l1Flag,
     config: Flag.String("config").pipe(Flag.withDescription("rollup.json, to compare its values and keys, too"), Flag.optional),
     asProver: Flag.Boolean("as-prover").pipe(
       Flag.withDescription("Report low funds as a remark: they do not risk a bond"),
@@ -165,7 +162,7 @@ export const checkDeployment = Command.make(
     const funds = fundsOf(client, deployment)
     const money = asProver ? yield* asRemark(funds) : checkOf(funds)
     const market = isDevelopmentChain(deployment.chainId) ? [] : [marketCheck(client, deployment)]
-    const refund = fundRules === undefined ? [] : [refundCheck(rollup, l1.join(","))]
+    const refund = fundRules === undefined ? [] : [refundCheck(rollup, l1)]
     yield* report("docs/rollup/deployment.md", [...checks, money, ...market, ...refund, ...uncheckedIn(expected)], json).pipe(
       Effect.provideService(L1Client, rollup.l1Client)
     )

@@ -5,10 +5,11 @@ import { Effect, Option, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { urlsOf } from "../../chains/l1/Providers.ts"
+import { UrlsText } from "../../chains/JoinFile.ts"
+import { ledgerVariable } from "../urlFlags.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { readCertification } from "../../rollup/sequencer/Certification.ts"
 import { openConfig } from "../../rollup/decisions/RollupFiles.ts"
-import { ProviderList } from "../providerList.ts"
 import { findRollupFile } from "../rollupFile.ts"
 import { type Check, report } from "./Findings.ts"
 import { ledgerChecks } from "./LedgerChecks.ts"
@@ -21,7 +22,8 @@ const checkAt = <R>(url: string, check: Check<R>): Check<R> => {
 
 /** With a URL, only `--config` adds a rollup: the one in the working directory may have nothing to do with that URL. */
 const withDefaults = Effect.fnUntraced(function*(url: Option.Option<string>, config: Option.Option<string>) {
-  if (Option.isSome(url)) return { url: url.value, config }
+  const named = Option.getOrUndefined(url) ?? (yield* ledgerVariable)
+  if (named !== undefined) return { url: named, config }
   const path = yield* findRollupFile(config, "the URL of its ledger")
   const { ledger } = (yield* openConfig(path)).deployment
   if (ledger !== undefined) return { url: ledger.url, config: Option.some(path) }
@@ -32,8 +34,8 @@ export const checkLedger = Command.make(
   "ledger",
   {
     url: Argument.String("url").pipe(
-      Argument.withSchema(ProviderList),
-      Argument.withDescription("URL of the ledger, or several with commas (default: those of rollup.json)"),
+      Argument.withSchema(UrlsText),
+      Argument.withDescription("URLs of the ledger, with commas (default: LIGNUM_LEDGER_URL, or rollup.json's)"),
       Argument.optional
     ),
     blocks: Flag.Int("blocks").pipe(

@@ -9,13 +9,14 @@ import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { BlockWitness } from "../../domain/BlockWitness.ts"
 import { openCommand } from "../../proofs/command/CommandProofs.ts"
-import { ProviderList } from "../providerList.ts"
 import { witnessFile, WitnessFiles } from "../../proofs/WitnessFile.ts"
 import { fetchOnce, witnessFilesFrom } from "../../prover/witnesses/LedgerFiles.ts"
 import { json } from "../output.ts"
 import { report } from "./Findings.ts"
 import { proverChecks } from "./ProverChecks.ts"
 import { decodeText } from "../../platform/config/SmallFile.ts"
+import { l1Variable, ledgerVariable } from "../urlFlags.ts"
+import { UrlsText } from "../../chains/JoinFile.ts"
 
 /** The check has no blocks to prove. */
 export class WitnessesMissing extends Schema.TaggedError<WitnessesMissing>()("WitnessesMissing", { reason: Schema.String }) {
@@ -76,7 +77,7 @@ export const checkProver = Command.make(
   {
     keys: Argument.String("folder").pipe(Argument.withDescription("The key folder, whose manifest names the command")),
     ledger: Flag.String("ledger").pipe(
-      Flag.withSchema(ProviderList),
+      Flag.withSchema(UrlsText),
       Flag.withDescription("URL of a ledger, whose first blocks are proven"),
       Flag.optional
     ),
@@ -85,7 +86,7 @@ export const checkProver = Command.make(
       Flag.optional
     ),
     l1: Flag.String("l1").pipe(
-      Flag.withSchema(ProviderList),
+      Flag.withSchema(UrlsText),
       Flag.withDescription("JSON-RPC URL of a chain that has the contracts which the verifier calls"),
       Flag.optional
     ),
@@ -96,7 +97,9 @@ export const checkProver = Command.make(
     json
   },
   Effect.fn(
-    function*({ file, json, keys, l1, ledger, unbound }) {
+    function*({ file, json, keys, unbound, ...given }) {
+      const l1 = Option.getOrUndefined(given.l1) ?? (yield* l1Variable)
+      const ledger = Option.isSome(given.ledger) ? given.ledger : Option.fromUndefinedOr(yield* ledgerVariable)
       const command = yield* openCommand({ keys, workers: 1 })
       const witnesses = Option.isSome(file)
         ? yield* readWitnesses(file.value)
@@ -105,7 +108,7 @@ export const checkProver = Command.make(
         : yield* new WitnessesMissing({ reason: "give --ledger URL or --witnesses FILE" })
       const files = yield* downloadFiles(witnesses, Option.getOrUndefined(ledger))
       const document = command.manifest.protocol === 1 ? "docs/rollup/proof-systems.md" : "docs/rollup/prover-protocol.md"
-      yield* Effect.provideContext(report(document, yield* proverChecks(command, { witnesses, unbound, l1: Option.getOrUndefined(l1) }), json), files)
+      yield* Effect.provideContext(report(document, yield* proverChecks(command, { witnesses, unbound, l1 }), json), files)
     },
     Effect.scoped,
     Effect.provide(RemoteLedger.layerHttp)

@@ -5,7 +5,7 @@ import { Console, Effect, Redacted, Result, Schema } from "effect"
 import { Prompt, TerminalCapabilities } from "effect/cli"
 import { exactEther, parseAmount } from "../../domain/Ether.ts"
 import { shellCommand } from "../../domain/ShellCommand.ts"
-import { ProviderList } from "../providerList.ts"
+import { UrlsText } from "../../chains/JoinFile.ts"
 
 export class InitStopped extends Schema.TaggedError<InitStopped>()("InitStopped", { reason: Schema.String }) {
   override get message(): string {
@@ -29,7 +29,7 @@ const accepting = (isRight: (text: string) => boolean, expected: string) => (tex
 
 /** @param reason why `init` stops if there is no terminal */
 const askForUrls = Effect.fnUntraced(function*(message: string, reason: string): Step<string> {
-  const isList = (text: string): boolean => text.trim() !== "" && Schema.is(ProviderList)(text)
+  const isList = (text: string): boolean => text.trim() !== "" && Schema.is(UrlsText)(text)
   const validate = accepting(isList, "an address like https://host.example, or several with commas between them")
   return (yield* ask(Prompt.String({ message, validate }))) ?? (yield* new InitStopped({ reason }))
 })

@@ -13,6 +13,7 @@ import { FiniteDuration, PositiveDuration } from "../../domain/FiniteDuration.ts
 import { usualMaxFeePerGas, usualMaxLoss, usualMaxPriorityFeePerGas } from "../../domain/outbox/GasPolicy.ts"
 import { defaultConfirmations, HttpUrl, JoinFile, LedgerConfig, readJoinDocument, RollupConfig } from "../../chains/JoinFile.ts"
 import { Multiaddress, WithBootstrap } from "../../chains/Multiaddress.ts"
+import { readUrlVariable } from "../../platform/config/UrlVariables.ts"
 import { JobSize } from "../jobs/Jobs.ts"
 import { defaultBigFrom } from "../jobs/ProofJobs.ts"
 import {
@@ -265,11 +266,13 @@ export const lacksSecretFile = ({ isSecretFile, name }: Field, value: string): b
   // The node makes the token's file at its first start.
   name === "api.tokenFile" ? isNamedLikeKey(value) : isSecretFile && !isDatabaseUrl(value) && !existsSync(value)
 
-/** Variables of lignum that are no fields: the devnet's anvil, and settings of tests. */
-const otherVariables = /^LIGNUM_(ANVIL$|TEST_)/
+/** Variables of lignum that are no fields: the devnet's anvil, other commands' URLs, and settings of tests. */
+const otherVariables = /^LIGNUM_(ANVIL$|(NODE|SOURCE)_URL(_FILE)?$|TEST_)/
+
+const urlVariables = nodeFields.map(({ variable }) => variable).filter((name) => name.endsWith("_URL"))
 
 const refuseUnknownVariables = Effect.fnUntraced(function*(given: NodeJS.ProcessEnv) {
-  const variables = nodeFields.map(({ variable }) => variable)
+  const variables = [...nodeFields.map(({ variable }) => variable), ...urlVariables.map((name) => `${name}_FILE`)]
   for (const name of Object.keys(given)) {
     if (!name.startsWith("LIGNUM_") || otherVariables.test(name) || variables.includes(name)) continue
     const meant = nearest(name, variables)
@@ -315,6 +318,7 @@ export const readSources = Effect.fnUntraced(function*(
 ): Effect.fn.Return<ReadonlyArray<Source>, ConfigurationUnusable, FileSystem.FileSystem> {
   const variables = ownVariables()
   yield* refuseUnknownVariables(variables)
+  for (const name of urlVariables) variables[name] = yield* readUrlVariable(name)
   const texts = Effect.fnUntraced(function*(given: (field: Field) => string | undefined, nameOf: (field: Field) => string) {
     return { nameOf, json: withPathsFrom(process.cwd(), nodeFields, yield* readTexts(nodeFields, given, nameOf)) }
   })

@@ -15,7 +15,8 @@ import { RewardShares } from "../../domain/contracts/Rewards.ts"
 import { HttpUrl, HttpUrls, LedgerConfig } from "../../chains/JoinFile.ts"
 import { genesisBatch } from "../../domain/source/Batch.ts"
 import { WithBootstrap } from "../../chains/Multiaddress.ts"
-import { field, valueAt } from "../../platform/config/ConfigurationFields.ts"
+import { readUrlVariable } from "../../platform/config/UrlVariables.ts"
+import { complete, field, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeDocument, type Document, readConfigurationFile, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { isObject, rewriteJson } from "../../platform/config/TypedJson.ts"
 import { expandPath } from "../../platform/config/TypedPath.ts"
@@ -315,9 +316,15 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
   )
 }) {}
 
+/** The variable does not override the file, because a prover on the same machine may have set it for itself. */
+const withL1Url = Effect.fnUntraced(function*(document: Document) {
+  const url = valueAt(statedIn(document), "l1.url") === undefined ? yield* readUrlVariable("LIGNUM_L1_URL") : undefined
+  return url === undefined ? document : { ...document, json: complete(document.json, { l1: { url } }) }
+})
+
 /** Reads a rollup's configuration with the content of its validators' files in the place of their names. */
 const readRollupDocument = Effect.fnUntraced(function*(path: string) {
-  const document = yield* readDocument(path)
+  const document = yield* withL1Url(yield* readDocument(path))
   const { folder, json } = document
   if (!isObject(json) || json["validators"] === undefined) return document
   const readValidator = (entry: unknown) =>

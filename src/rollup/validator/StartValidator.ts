@@ -17,6 +17,7 @@ import { listenHttp } from "../../platform/net/HttpListener.ts"
 import { streamLimits } from "../../platform/net/JsonAnswers.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { l1Reader } from "../../chains/l1/L1Client.ts"
 import { layerL1 } from "../../chains/l1/view/ViewLayer.ts"
 import { layerLedgerFile } from "../ledger/StoredLedger.ts"
 import { witnessFolder } from "../ledger/WitnessFolder.ts"
@@ -83,8 +84,8 @@ const openParts = Effect.fnUntraced(function*(options: ValidatorOptions): Starti
 export const startValidator = Effect.fn("startValidator")(function*(options: ValidatorOptions): Starting<string> {
   const parts = yield* openParts(options)
   const { join } = parts
-  const signal = signalPort(readerOf({ chainId: join.chainId, url: options.l1 }), join)
-  const services = yield* Validator.layer({ ...parts, signal }).pipe(
+  const validator = Effect.map(l1Reader, (client) => Validator.layer({ ...parts, signal: signalPort(client, join) }))
+  const services = yield* Layer.unwrap(validator).pipe(
     Layer.provideMerge(layerL1({ deployment: join, url: options.l1 })),
     Layer.provideMerge(Layer.merge(Alarms.layer, layerHttp)),
     Layer.build,

@@ -1,0 +1,48 @@
+/**
+ * Flags with URLs. Each has a variable that stands in for it, so that an API key need not appear in the process list.
+ */
+import { Effect, type FileSystem, Option } from "effect"
+import { CliError, Flag } from "effect/cli"
+import { HttpUrls, UrlsText } from "../chains/JoinFile.ts"
+import { type ConfigurationUnusable, decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
+import { readUrlVariable } from "../platform/config/UrlVariables.ts"
+
+type Variable = Effect.Effect<string | undefined, ConfigurationUnusable, FileSystem.FileSystem>
+
+/** One URL, or several with commas between them. */
+const urlsIn = (name: string): Variable =>
+  Effect.flatMap(readUrlVariable(name), (text) => {
+    if (text === undefined) return Effect.undefined
+    // A node also takes a list in JSON, or one with a comma at its end.
+    const list = Option.getOrElse(Option.liftThrowable(JSON.parse)(text), () => text.replace(/,$/, ""))
+    return decodeConfiguration(HttpUrls, name)(list)
+  })
+
+export const l1Variable: Variable = urlsIn("LIGNUM_L1_URL")
+export const ledgerVariable: Variable = urlsIn("LIGNUM_LEDGER_URL")
+export const nodeVariable: Variable = urlsIn("LIGNUM_NODE_URL")
+/** A URL or a command. */
+export const sourceVariable: Variable = readUrlVariable("LIGNUM_SOURCE_URL")
+
+const required = (flag: Flag.Flag<string | undefined>, variable: Variable, missing: string): Flag.Flag<string> =>
+  Flag.mapEffect(flag, (given) =>
+    given !== undefined ? Effect.succeed(given) : variable.pipe(
+      Effect.filterOrFail((text) => text !== undefined, () => new Error(`Missing required flag: ${missing}`)),
+      Effect.mapError((cause) => new CliError.UserError({ cause, userMessage: cause.message }))
+    ))
+
+/** Only what was typed. The command decides whether {@link l1Variable} or one of its files comes next. */
+export const l1Flag: Flag.Flag<string | undefined> = Flag.String("l1").pipe(
+  Flag.withSchema(UrlsText),
+  Flag.withDescription("JSON-RPC URL of L1; repeatable (or set LIGNUM_L1_URL or LIGNUM_L1_URL_FILE)"),
+  Flag.atLeast(0),
+  Flag.map((urls) => urls.join(",") || undefined)
+)
+
+export const sourceFlag: Flag.Flag<string | undefined> = Flag.String("source").pipe(
+  Flag.withDescription("URL or command of your node of the chain (or set LIGNUM_SOURCE_URL)"),
+  Flag.withDefault(undefined)
+)
+
+export const requiredL1Flag: Flag.Flag<string> = required(l1Flag, l1Variable, "--l1, or set LIGNUM_L1_URL")
+export const requiredSourceFlag: Flag.Flag<string> = required(sourceFlag, sourceVariable, "--source, or set LIGNUM_SOURCE_URL")

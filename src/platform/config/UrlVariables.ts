@@ -1,0 +1,38 @@
+/**
+ * Reads a URL from a variable, or from the file that the variable with `_FILE` names. A URL often contains an API key,
+ * and every user of a machine can see a command's arguments.
+ */
+import { Context, Effect, type FileSystem, Redacted } from "effect"
+import { ConfigurationUnusable } from "./ConfigurationFile.ts"
+import { readSecretText } from "./PrivateFile.ts"
+import { expandPath } from "./TypedPath.ts"
+
+/** Hears each value, so that the command line can keep it out of its error message. */
+export const OnSecretRead = Context.Reference<(text: string) => void>("lignum/OnSecretRead", {
+  defaultValue: () => () => {}
+})
+
+/** A file has one URL in each line. Returns them with commas between them. */
+const readUrlFile = (variable: string, path: string): Effect.Effect<string, ConfigurationUnusable, FileSystem.FileSystem> =>
+  readSecretText("the URL", expandPath(path, ".")).pipe(
+    Effect.map((text) => Redacted.value(text).split(/[\r\n]+/).map((line) => line.trim().replace(/,$/, ""))),
+    Effect.map((lines) => lines.filter((line) => line !== "" && !line.startsWith("#")).join(",")),
+    Effect.filterOrFail((urls) => urls !== "", () => ({ reason: "it has no URL", cure: "Write one into it" })),
+    Effect.mapError(({ cure, reason }) => {
+      return new ConfigurationUnusable({ path: `the file in ${variable}`, reason: cure ? `${reason}. ${cure}` : reason })
+    })
+  )
+
+/** Undefined if neither variable is set. An empty one counts as not set. */
+export const readUrlVariable = Effect.fnUntraced(function*(
+  name: string
+): Effect.fn.Return<string | undefined, ConfigurationUnusable, FileSystem.FileSystem> {
+  const value = process.env[name]?.trim() || undefined
+  const path = process.env[`${name}_FILE`]?.trim() || undefined
+  if (value !== undefined && path !== undefined) {
+    return yield* new ConfigurationUnusable({ path: name, reason: `${name}_FILE is set, too. Remove one of them` })
+  }
+  const text = path === undefined ? value : yield* readUrlFile(`${name}_FILE`, path)
+  if (text !== undefined) (yield* OnSecretRead)(text)
+  return text
+})
