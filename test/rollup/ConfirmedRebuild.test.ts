@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
-import { confirmedRebuild } from "../../src/rollup/ConfirmedRebuild.ts"
+import { confirmedRebuild } from "../../src/rollup/sequencer/ConfirmedRebuild.ts"
 
 /** What becomes of each revert in the logs. A revert is its generation and its tip's number. */
 const outcomes = Effect.fnUntraced(function*(logged, newest) {

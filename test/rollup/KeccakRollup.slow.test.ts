@@ -11,8 +11,8 @@ import { toHex32 } from "../../src/domain/Hash.ts"
 import { L1PollInterval } from "../../src/chains/l1/view/Follower.ts"
 import * as RemoteLedger from "../../src/chains/ledger/RemoteLedger.ts"
 import { ledgerCheck } from "../../src/prover/checks/NetworkChecks.ts"
-import { readCertification } from "../../src/rollup/Certification.ts"
-import { startSequencer } from "../../src/rollup/Sequencer.ts"
+import { readCertification } from "../../src/rollup/sequencer/Certification.ts"
+import { startSequencer } from "../../src/rollup/sequencer/Sequencer.ts"
 import { deployCounter, genesis, validators } from "./counter.ts"
 
 const stateRoot = (counter: bigint) => 2n ** 256n - 1n - counter

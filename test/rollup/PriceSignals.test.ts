@@ -4,7 +4,7 @@ import { TestClock } from "effect/testing"
 import { epochOf, multiplierIn, quietSignal } from "../../src/domain/fees/FeeSignal.ts"
 import { defaultParameters, ProtocolParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { LedgerSource, LedgerUnavailable } from "../../src/chains/ledger/LedgerSource.ts"
-import { makePriceSignals } from "../../src/rollup/PriceSignals.ts"
+import { makePriceSignals } from "../../src/rollup/sequencer/PriceSignals.ts"
 import { makeBlockList, viewOf } from "../devnet/blockList.ts"
 
 const parameters = new ProtocolParameters({ ...defaultParameters, targetLag: 30, signalEpoch: 10 })

@@ -3,7 +3,7 @@ import { Schema } from "effect"
 import { toHex } from "viem"
 import { Header } from "../../src/domain/Block.ts"
 import { provePossession, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
-import { RollupFile } from "../../src/rollup/RollupFile.ts"
+import { RollupFile } from "../../src/rollup/config/RollupFile.ts"
 
 it("rollup.json needs only the state root of the first block, and takes its whole header, too", () => {
   const stateRoot = toHex(7n, { size: 32 })

@@ -2,7 +2,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Option } from "effect"
 import { join } from "node:path"
-import { viewFile } from "../../src/rollup/ViewFile.ts"
+import { viewFile } from "../../src/chains/l1/view/ViewFile.ts"
 
 describe("the file with what was read from L1", () => {
   it.effect("returns the newest view of the same contracts, and none if it is damaged", () =>

@@ -6,7 +6,8 @@ import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
 import { createPublicClient } from "viem"
 import { reasonOf as reasonOfStep } from "../../../src/chains/l1/contracts/DeploymentFailed.ts"
-import { answerIn, lacksHistory, makeProviders, reasonOf, sharedTransport } from "../../../src/chains/l1/Providers.ts"
+import { answerIn, lacksHistory, makeProviders, reasonOf } from "../../../src/chains/l1/Providers.ts"
+import { commandClient } from "../../../src/chains/l1/L1Client.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
 
@@ -84,7 +85,10 @@ describe("providers over HTTP", () => {
   it.live("commands compare answers about money, and do not wait for a provider that fails", () =>
     Effect.gen(function*() {
       const [first, second, third] = [yield* soundProvider, yield* soundProvider, yield* soundProvider]
-      const balanceBy = (urls: string) => () => createPublicClient({ transport: sharedTransport(urls, 1) }).getBalance({ address: account })
+      const balanceBy = (url: string) => {
+        const { reader } = Effect.runSync(commandClient({ url, chainId: 1 }))
+        return () => reader.getBalance({ address: account })
+      }
       const disputed = balanceBy(`${first.url}, ${second.url}`)
       second.lie("eth_getBalance", () => "0x6")
       third.lie("eth_getBalance", () => "0x7")

@@ -14,7 +14,7 @@ import { DevnetLedger } from "../../../src/devnet/ledger/DevnetLedger.ts"
 import { devnetGenesis } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { LedgerSource, LedgerUnavailable } from "../../../src/chains/ledger/LedgerSource.ts"
 import { devnetValidatorSet } from "../../../src/devnet/ledger/Validators.ts"
-import type { Certification } from "../../../src/rollup/Certification.ts"
+import type { Certification } from "../../../src/rollup/sequencer/Certification.ts"
 import { config, domain, produce, rebuildTo, registered, withLedger } from "../../devnet/ledger/devnet.ts"
 import { inMemory } from "../../devnet/ledger/inMemory.ts"
 

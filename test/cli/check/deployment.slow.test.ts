@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { toAddress } from "../../../src/domain/Hash.ts"
 import { rewardVaultAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { deploymentRules } from "../../../src/chains/l1/contracts/DeploymentCheck.ts"
-import { RollupFile } from "../../../src/rollup/RollupFile.ts"
+import { RollupFile } from "../../../src/rollup/config/RollupFile.ts"
 import { account, live } from "../../rollup/deploying.ts"
 import { lignumHere } from "../lignum.ts"
 

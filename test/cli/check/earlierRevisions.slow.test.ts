@@ -20,6 +20,7 @@ import { readRollup } from "../../../src/rollup/deploy/ConfiguredRollup.ts"
 import { carryOut, deploySuccessor, planDeployment, startDeployment } from "../../../src/rollup/deploy/Deploy.ts"
 import { serveLedger } from "../../../src/rollup/ledger/LedgerServer.ts"
 import { releasedContracts } from "../../chains/l1/releasedContracts.ts"
+import { withL1Client } from "../../../src/chains/l1/L1Client.ts"
 import { commandsIn, entries, word } from "../../rollup/deciding.ts"
 import { account, live } from "../../rollup/deploying.ts"
 import { lastLine, lignumHere } from "../lignum.ts"
@@ -48,9 +49,9 @@ const asThen = (creation) => {
 }
 
 const deployContracts = Effect.fnUntraced(function*(options) {
-  const { creations, deployment } = planDeployment(options, yield* startDeployment(options))
+  const { creations, deployment } = planDeployment(options, yield* withL1Client(startDeployment(options), options))
   const sent = options.contracts.hash === contracts.hash ? creations.map(asThen) : creations
-  yield* carryOut({ ...options, contracts: yield* buildContracts() }, { creations: sent, deployment })
+  yield* withL1Client(carryOut({ ...options, contracts: yield* buildContracts() }, { creations: sent, deployment }), options)
   return deployment
 })
 

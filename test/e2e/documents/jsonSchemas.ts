@@ -11,7 +11,7 @@ import { encodedOf, sectionsOf } from "../../../src/platform/config/TypedJson.ts
 import { annotationOf, hasCheck } from "../../../src/platform/config/TypedValues.ts"
 import { CommandManifest } from "../../../src/proofs/command/CommandManifest.ts"
 import { NodeConfig } from "../../../src/prover/node/NodeConfig.ts"
-import { RollupFile } from "../../../src/rollup/RollupFile.ts"
+import { RollupFile } from "../../../src/rollup/config/RollupFile.ts"
 
 type Json = Record<string, any>
 

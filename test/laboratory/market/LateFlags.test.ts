@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { costShock, provers, run, trial } from "../../../src/laboratory/market/Experiments.ts"
-import { withMarketDefaults } from "../../../src/rollup/MarketTerms.ts"
+import { withMarketDefaults } from "../../../src/rollup/config/MarketTerms.ts"
 import { hour, rollup, settingOf } from "./markets.ts"
 
 const market = { highestBaseFee: "100 gwei" }

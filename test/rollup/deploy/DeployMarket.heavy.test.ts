@@ -1,13 +1,13 @@
 // @module-tag realtime
 import { assert, describe } from "@effect/vitest"
 import { Duration, Effect, Fiber, Logger } from "effect"
-import { readerOf } from "../../../src/chains/l1/account/Inclusion.ts"
 import { rewardVaultAbi } from "../../../src/chains/l1/contracts/abi.ts"
+import { commandClient } from "../../../src/chains/l1/L1Client.ts"
 import { livenessCheck } from "../../../src/prover/checks/LivenessCheck.ts"
 import { readNodeConfig } from "../../../src/prover/node/NodeConfig.ts"
 import { deployRollup } from "../../../src/rollup/deploy/DeployRollup.ts"
-import { readDeployedRollup } from "../../../src/rollup/DeployedRollup.ts"
-import { readFundRules } from "../../../src/rollup/PostingState.ts"
+import { readDeployedRollup } from "../../../src/rollup/config/DeployedRollup.ts"
+import { readFundRules } from "../../../src/rollup/posting/PostingGetters.ts"
 import { lignumHere } from "../../cli/lignum.ts"
 import { hasScript, inTerminal } from "../../cli/terminal.ts"
 import { account, live, transactions } from "../deploying.ts"
@@ -32,7 +32,7 @@ describe("lignum deploy with a market", () => {
       const joinFile = yield* deploy
       yield* deploy
       const rollup = yield* readDeployedRollup(at("rollup.json"))
-      const rules = yield* Effect.promise(() => readFundRules(readerOf({ url, chainId: 31_337 }), joinFile))
+      const rules = yield* Effect.promise(() => readFundRules(Effect.runSync(commandClient({ url, chainId: 31_337 })).reader, joinFile))
       assert.deepStrictEqual(rules, rollup.parameters.market)
       assert.deepStrictEqual([yield* sent, yield* fundOf(chain, joinFile)], [transactions + 1, rollup.advance])
       assert.deepStrictEqual([joinFile.settling.blocksPerUpdate, Duration.toMinutes(joinFile.settling.patience)], [64, 16])
@@ -130,6 +130,6 @@ describe("lignum deploy with a market", () => {
       }
       // The registry stands in for an earlier version's vault: both lack the function.
       const earlier = { ...joinFile, vault: joinFile.registry }
-      assert.isUndefined(yield* Effect.promise(() => readFundRules(readerOf({ url, chainId: 31_337 }), earlier)))
+      assert.isUndefined(yield* Effect.promise(() => readFundRules(Effect.runSync(commandClient({ url, chainId: 31_337 })).reader, earlier)))
     }))
 })

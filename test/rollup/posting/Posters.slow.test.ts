@@ -11,10 +11,10 @@ import { toHex32 } from "../../../src/domain/Hash.ts"
 import { raised } from "../../../src/domain/outbox/GasPolicy.ts"
 import { certifyDigest, validatorKeyPairFrom } from "../../../src/domain/QuorumCertificate.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
-import { readValidators } from "../../../src/rollup/Certification.ts"
-import { postCheckpoints } from "../../../src/rollup/CheckpointPoster.ts"
-import { readDeployedRollup } from "../../../src/rollup/DeployedRollup.ts"
-import { layerView } from "../../../src/rollup/L1Connection.ts"
+import { readValidators } from "../../../src/rollup/sequencer/Certification.ts"
+import { readDeployedRollup } from "../../../src/rollup/config/DeployedRollup.ts"
+import { layerView } from "../../../src/chains/l1/view/ViewLayer.ts"
+import { postCheckpoints } from "../../../src/rollup/posting/PostCheckpoints.ts"
 import { CertificateJudge } from "../../../src/rollup/posting/CertificateJudge.ts"
 import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
 import { deployCounter, genesis, l1Of, validators } from "../counter.ts"
@@ -253,14 +253,14 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
 
   test("none believes a head that only logs show, or that a sole provider has invented", function*({ certify, rollup }) {
     const start = rollup.deployment.genesis
-    const judge = new CertificateJudge(rollup, (yield* readValidators(rollup)).validators, rollup.validatorKeys)
+    const judge = new CertificateJudge(rollup.deployment, { isCrossChecked: false }, (yield* readValidators(rollup)).validators, rollup.validatorKeys)
     const confirmed = (logged, head = logged.checkpoint.id) => judge.confirmedHead({ head, seen: { beyond: [logged] } })?.number
     assert.isUndefined(confirmed(certify(start, 1), start))
     assert.isUndefined(confirmed(certify(start, 1, strangers)))
     assert.strictEqual(confirmed(certify(start, 1)), 1)
 
     const invented = certify(start, 1, strangers)
-    const misled = new CertificateJudge(rollup, { epoch: 0n, publicKeys: strangers.map(({ publicKey }) => publicKey) }, rollup.validatorKeys)
+    const misled = new CertificateJudge(rollup.deployment, { isCrossChecked: false }, { epoch: 0n, publicKeys: strangers.map(({ publicKey }) => publicKey) }, rollup.validatorKeys)
     assert.isUndefined(misled.confirmedHead({ head: invented.checkpoint.id, seen: { beyond: [invented] } }))
   })
 })

@@ -6,9 +6,9 @@ import { createServer } from "node:http"
 import { json } from "node:stream/consumers"
 import { slot, withVirtualRollup } from "../../../../bench/requests/VirtualRollup.ts"
 import { readCredits } from "../../../../src/chains/l1/account/History.ts"
-import { readerOf } from "../../../../src/chains/l1/account/Inclusion.ts"
 import { httpProvider } from "../../../../src/chains/l1/providers/HttpProvider.ts"
 import { readRecentGas } from "../../../../src/chains/l1/RecentGas.ts"
+import { commandClient } from "../../../../src/chains/l1/L1Client.ts"
 import { operatorAccount } from "../../../../src/devnet/Chain.ts"
 import { withCredits, withRanges, withRequests } from "../plans.ts"
 
@@ -34,7 +34,7 @@ const serve = (provider) =>
 const readAsCommands = Effect.fnUntraced(function*(deployment, provider) {
   const url = yield* serve(provider)
   const credits = yield* readCredits({ deployment, url }, operatorAccount(0).account.address, 120)
-  const client = readerOf({ chainId: deployment.chainId, url })
+  const client = Effect.runSync(commandClient({ chainId: deployment.chainId, url })).reader
   const { updates } = yield* Effect.promise(() => readRecentGas(client, deployment.registry, deployment.block))
   return { credits, updates }
 }, Effect.scoped)

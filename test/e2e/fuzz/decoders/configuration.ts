@@ -10,6 +10,7 @@ import { Deployment, readDeployment } from "../../../../src/chains/l1/contracts/
 import { DevnetLedgerConfig } from "../../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { NodeConfig, readNodeConfig } from "../../../../src/prover/node/NodeConfig.ts"
 import { makeL1GasPrice } from "../../../../src/chains/l1/L1GasPrice.ts"
+import { commandClient } from "../../../../src/chains/l1/L1Client.ts"
 import { costsOf } from "../../../../src/prover/node/NodeService.ts"
 import { l1Port } from "../../../../src/prover/node/Ports.ts"
 import { roleSettings } from "../../../../src/prover/node/RoleSettings.ts"
@@ -107,7 +108,7 @@ export const nodeConfig: Decoder = {
 
     const start = Effect.fnUntraced(function*(config: NodeConfig) {
       yield* Layer.build(Layer.provide(l1Port(config.l1, deployment, signer), Alarms.layer))
-      const options = roleSettings(config, costsOf(config), yield* makeL1GasPrice(config.l1.url, 31_337))
+      const options = roleSettings(config, costsOf(config), yield* makeL1GasPrice(yield* commandClient({ url: config.l1.url, chainId: 31_337 })))
       const { settlement, ...fees } = yield* Effect.provideContext(FeeOptions, options)
       return yield* Effect.gen(function*() {
         const { failure } = yield* RoleFibers

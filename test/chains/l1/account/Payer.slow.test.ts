@@ -7,8 +7,10 @@ import { mnemonicToAccount } from "viem/accounts"
 import { anvil } from "viem/chains"
 import { toAddress } from "../../../../src/domain/Hash.ts"
 import * as Anvil from "../../../../src/devnet/anvil/Anvil.ts"
-import { offerNext, offerUntil, type Payer, ReplaceAfter, withAccount } from "../../../../src/chains/l1/account/Inclusion.ts"
 import { budgetInFile } from "../../../../src/chains/l1/account/GasBudget.ts"
+import { type Payer, sendFrom } from "../../../../src/chains/l1/account/Payer.ts"
+import { ReplaceAfter } from "../../../../src/chains/l1/account/TxManager.ts"
+import { withAccountLock } from "../../../../src/chains/l1/account/AccountLock.ts"
 import { startHostileProvider } from "../../../e2e/attacks/hostileProvider.ts"
 
 const account = mnemonicToAccount("test test test test test test test test test test test junk")
@@ -31,12 +33,10 @@ const setting = Effect.gen(function*() {
     url,
     mine,
     pay: (options: Partial<Payer> = {}) =>
-      offerUntil(
-        { url, chainId: anvil.id, account, ...options },
-        "the payment",
-        { nonce: 0, to: recipient, data: "0x", value: 10n ** 18n },
-        Effect.map(nonceAt("latest"), (nonce) => nonce > 0)
-      ),
+      sendFrom({ url, chainId: anvil.id, account, ...options }, {
+        step: "the payment",
+        missing: (_, nonce) => Effect.succeed(nonce > 0 ? undefined : { to: recipient, data: "0x", value: 10n ** 18n })
+      }),
     /** The fee per gas that the waiting transaction offers. */
     offered: Effect.promise(async () => BigInt(Object.values((await chain.getTxpoolContent()).pending)[0]?.[0]?.maxFeePerGas ?? 0)),
     isSent: Effect.repeat(Effect.delay(nonceAt("pending"), "20 millis"), { until: (nonce) => nonce > 0 }),
@@ -102,7 +102,7 @@ describe("transactions that get stuck at L1", () => {
   it.live("are one program's at a time, and another one says that it waits", () => {
     const said: Array<string> = []
     const use = (name: string, time: "4 seconds" | "1 millis") =>
-      withAccount({ account, url: `http://${process.pid}.example` })(Effect.andThen(Effect.sync(() => said.push(name)), Effect.sleep(time)))
+      withAccountLock(account.address, `http://${process.pid}.example`, false)(Effect.andThen(Effect.sync(() => said.push(name)), Effect.sleep(time)))
     return Effect.gen(function*() {
       const first = yield* Effect.forkChild(use("first", "4 seconds"))
       yield* Effect.sleep("500 millis")
@@ -114,7 +114,10 @@ describe("transactions that get stuck at L1", () => {
 })
 
 describe("an account without a node follows the node's rules", () => {
-  const call = (nonce: number) => ({ nonce, to: recipient, data: "0x01" }) as const
+  const call = (nonce: number) => ({
+    step: "the call",
+    missing: (_, next) => Effect.succeed(next > nonce ? undefined : { to: recipient, data: "0x01" })
+  })
 
   live("for the lowest and highest tip, and the margin on gas", ({ chain, url }) =>
     Effect.gen(function*() {
@@ -123,7 +126,7 @@ describe("an account without a node follows the node's rules", () => {
       const sent = []
       for (const [nonce, suggested] of [90n * gwei, 0n].entries()) {
         provider.lie("eth_maxPriorityFeePerGas", () => `0x${suggested.toString(16)}`)
-        yield* offerNext({ url: provider.url, chainId: anvil.id, account }, "the call", call(nonce))
+        yield* sendFrom({ url: provider.url, chainId: anvil.id, account }, call(nonce))
         sent.push(...(yield* Effect.promise(() => chain.getBlock({ includeTransactions: true }))).transactions)
       }
       assert.deepStrictEqual(sent.map(({ maxPriorityFeePerGas }) => maxPriorityFeePerGas), [2_500_000_000n, 1_000_000n])
@@ -144,7 +147,7 @@ describe("an account without a node follows the node's rules", () => {
       let nonce = 0
       const send = Effect.flatMap(
         budgetInFile(daily, file),
-        (budget) => offerNext({ url: provider.url, chainId: anvil.id, account, budget }, "the call", call(nonce++))
+        (budget) => sendFrom({ url: provider.url, chainId: anvil.id, account, budget }, call(nonce++))
       )
       const { message } = yield* Effect.flip(Effect.repeat(send, { times: 40 }))
       assert.match(message, /of the 0\.00015 ETH for 24 hours are spent\. Wait until 2\d+-.*, or raise dailyBudget/)
