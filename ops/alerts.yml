@@ -450,6 +450,22 @@ groups:
           summary: "`lignum post` leaves a validator out: it does not answer, is behind, has other batches, or signs wrongly."
           description: "Tell its operator. If it does not come back, replace it with `lignum propose hand-over`."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumPostingStalled
+        expr: "lignum_condition{code=\"PostingStalled\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "The poster gets no checkpoint registered, although the chain is not idle. The message says what it waits for."
+          description: "Check the party that the message names. The poster goes on by itself."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumChainIdle
+        expr: "lignum_condition{code=\"ChainIdle\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The poster has had nothing to register for five planned intervals, and for at least 15 minutes."
+          description: "Check that the chain makes final blocks. A chain without empty blocks may just have no users."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumQuorumMissing
         expr: "lignum_condition{code=\"QuorumMissing\"} == 1"
         labels:

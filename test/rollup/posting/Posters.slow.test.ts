@@ -260,7 +260,12 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
     assert.strictEqual(confirmed(certify(start, 1)), 1)
 
     const invented = certify(start, 1, strangers)
-    const misled = new CertificateJudge(rollup.deployment, { isCrossChecked: false }, { epoch: 0n, publicKeys: strangers.map(({ publicKey }) => publicKey) }, rollup.validatorKeys)
+    const misled = new CertificateJudge(
+      rollup.deployment,
+      { isCrossChecked: false },
+      { epoch: 0n, publicKeys: strangers.map(({ publicKey }) => publicKey) },
+      rollup.validatorKeys
+    )
     assert.isUndefined(misled.confirmedHead({ head: invented.checkpoint.id, seen: { beyond: [invented] } }))
   })
 })

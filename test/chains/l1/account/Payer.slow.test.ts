@@ -33,10 +33,10 @@ const setting = Effect.gen(function*() {
     url,
     mine,
     pay: (options: Partial<Payer> = {}) =>
-      sendFrom({ url, chainId: anvil.id, account, ...options }, {
-        step: "the payment",
-        missing: (_, nonce) => Effect.succeed(nonce > 0 ? undefined : { to: recipient, data: "0x", value: 10n ** 18n })
-      }),
+      sendFrom(
+        { url, chainId: anvil.id, account, ...options },
+        { step: "the payment", missing: (_, nonce) => Effect.succeed(nonce > 0 ? undefined : { to: recipient, data: "0x", value: 10n ** 18n }) }
+      ),
     /** The fee per gas that the waiting transaction offers. */
     offered: Effect.promise(async () => BigInt(Object.values((await chain.getTxpoolContent()).pending)[0]?.[0]?.maxFeePerGas ?? 0)),
     isSent: Effect.repeat(Effect.delay(nonceAt("pending"), "20 millis"), { until: (nonce) => nonce > 0 }),
@@ -72,7 +72,7 @@ describe("transactions that get stuck at L1", () => {
       assert.strictEqual(yield* paid, 10n ** 18n)
     }))
 
-  live("wait while gas is dearer than the account's limit", ({ isSent, mine, paid, pay }) =>
+  live("wait while gas is dearer than the account's limit", ({ isSent, mine, paid, pay, url }) =>
     Effect.gen(function*() {
       const maxFeePerGas = 10n * gwei
       const run = yield* Effect.forkChild(pay({ maxFeePerGas }))
@@ -83,7 +83,8 @@ describe("transactions that get stuck at L1", () => {
         { until: (said) => said }
       )
       assert.strictEqual(yield* paid, 0n)
-      assert.match((yield* Effect.flip(pay({ maxFeePerGas: gwei }))).message, /the limit is 1 gwei/)
+      // Another host name has another lock.
+      assert.match((yield* Effect.flip(pay({ url: url.replace("127.0.0.1", "localhost"), maxFeePerGas: gwei }))).message, /the limit is 1 gwei/)
       yield* Effect.repeat(Effect.andThen(mine(gwei), Effect.delay(paid, "100 millis")), { until: (wei) => wei > 0n })
       yield* Fiber.join(run)
       assert.strictEqual(yield* paid, 10n ** 18n)
