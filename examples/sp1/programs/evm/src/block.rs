@@ -77,7 +77,12 @@ fn check(config: &ChainConfig, block: &Block, mut state: State) -> Result<()> {
 
     let mut evm = Evm::new_for_l1(state.clone(), Arc::new(Sp1Crypto));
     let (result, _) = evm.execute_block(block)?;
-    state.apply_account_updates(&evm.get_state_transitions()?)?;
+    // A removal that leaves a branch with one child needs that child. geth removes last, so its
+    // witness lacks the child if the block also adds an account to that branch.
+    let (removals, others): (Vec<_>, Vec<_>) =
+        evm.get_state_transitions()?.into_iter().partition(|update| update.removed);
+    state.apply_account_updates(&others)?;
+    state.apply_account_updates(&removals)?;
     validate_gas_used(result.block_gas_used, header)?;
     validate_receipts_root_and_logs_bloom(header, &result.receipts, &Sp1Crypto)?;
     validate_requests_hash(header, config, &result.requests)?;
