@@ -3,6 +3,7 @@
  * The `lignum` command. It imports the commands only after it has checked the platform and Node's version.
  */
 import { findBundledNode, isRecentNode, restartWith } from "./platform/process/BundledNode.ts"
+import { moduleUrl } from "./platform/process/ModuleUrl.ts"
 
 const refuse = (message: string): never => {
   console.error(message)
@@ -14,7 +15,7 @@ const refuseOldNode = (cure: string): never => refuse(`lignum needs Node 22.19 o
 const restartWithBundledNode = (): void => {
   const upgrade = "install a newer one from https://nodejs.org"
   const node = findBundledNode() ?? refuseOldNode(`${upgrade}, or install lignum without --omit=optional, which adds Node 24`)
-  restartWith(node, new URL("./cli/restarted.ts", import.meta.url), ({ message }) => {
+  restartWith(node, moduleUrl("./cli/restarted.ts", import.meta.url), ({ message }) => {
     refuseOldNode(`${upgrade}. The Node that came with lignum does not start here (${message})`)
   })
 }

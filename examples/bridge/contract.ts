@@ -19,13 +19,6 @@ export const bridgeAbi = parseAbi([
   "error NothingToPay()"
 ])
 
-/** Of lignum's contracts: how to find the newest proven block. */
-export const registryAbi = parseAbi(["function stateUpdate() view returns (address)"])
-export const stateUpdateAbi = parseAbi([
-  "function tip() view returns (bytes32 blockHash, uint64 number)",
-  "function boundary(bytes32 blockHash) view returns (bool proven, uint64 number, uint184 claim)"
-])
-
 /** The file `bridge.json`, which users of the bridge need. */
 export const BridgeFile = Schema.fromJsonString(Schema.Struct({
   /** JSON-RPC address of L1. */

@@ -2,12 +2,13 @@
  * Moves ether between L1 and the rollup: `node user.ts deposit 1.5`, and `node user.ts withdraw`.
  */
 import { Console, Effect, FileSystem, Schedule, Schema, Stream } from "effect"
+import { checkpointRegistryAbi, stateUpdateAbi } from "lignum/abi"
 import { BlockWitness } from "lignum/domain"
 import { runMain } from "lignum/rollup"
 import { type Address, createWalletClient, type Hex, http, parseEther, parseEventLogs, publicActions } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { genesisState, pathOf, receive } from "./accounts.ts"
-import { type Bridge, bridgeAbi, messagesFrom, readBridge, registryAbi, stateUpdateAbi } from "./contract.ts"
+import { type Bridge, bridgeAbi, messagesFrom, readBridge } from "./contract.ts"
 
 const decodeWitness = Schema.decodeUnknownEffect(Schema.toCodecJson(BlockWitness))
 
@@ -15,7 +16,7 @@ const decodeWitness = Schema.decodeUnknownEffect(Schema.toCodecJson(BlockWitness
 const provenHeader = Effect.fnUntraced(function*({ address, client, ledger }: Bridge) {
   const state = yield* Effect.tryPromise(async () => {
     const registry = await client.readContract({ address, abi: bridgeAbi, functionName: "registry" })
-    return { address: await client.readContract({ address: registry, abi: registryAbi, functionName: "stateUpdate" }), abi: stateUpdateAbi }
+    return { address: await client.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" }), abi: stateUpdateAbi }
   })
   const [, tip] = yield* Effect.tryPromise(() => client.readContract({ ...state, functionName: "tip" }))
   // An update may end between two checkpoints.

@@ -7,11 +7,12 @@ import { createInterface } from "node:readline"
 import type { Readable } from "node:stream"
 import { fileURLToPath } from "node:url"
 import type { Child } from "../platform/process/Supervisor.ts"
+import { moduleUrl } from "../platform/process/ModuleUrl.ts"
 
 /** The node's own configuration says all. Variables for another node must not change it. */
 const environment = () => Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("LIGNUM_")))
 
-const main = fileURLToPath(new URL("../main.ts", import.meta.url))
+const main = fileURLToPath(moduleUrl("../main.ts", import.meta.url))
 
 /** The node's process ended unexpectedly. It is restarted. If it keeps failing, the last line of its output says why. */
 export class ProcessEnded extends Schema.TaggedError<ProcessEnded>()("ProcessEnded", { how: Schema.String, said: Schema.String }) {

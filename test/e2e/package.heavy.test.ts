@@ -3,8 +3,8 @@
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Result } from "effect"
 import { execFileSync } from "node:child_process"
-import { chmodSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
-import { builtinModules } from "node:module"
+import { chmodSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs"
+import { builtinModules, createRequire } from "node:module"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { ownOptional } from "../../packaging/pins.ts"
@@ -17,27 +17,21 @@ import { blockInput } from "../../src/proofs/circom/CircuitInputs.ts"
 import * as HonkProver from "../../src/proofs/honk/HonkProver.ts"
 import { counterBlocks, counterRules } from "../proofs/counter.ts"
 import { alice } from "../proofs/fixture.ts"
-
-interface Packed {
-  readonly filename: string
-  readonly files: ReadonlyArray<{ readonly path: string; readonly size: number }>
-}
+import { packClone } from "./install/user.ts"
 
 const manifest = JSON.parse(readFileSync(join(packageRoot, "package.json"), "utf8")) as Record<string, Readonly<Record<string, string>>>
 
 describe("the npm package", () => {
-  let packed: Packed
+  let tarball: string
   const folder = mkdtempSync(join(tmpdir(), "lignum-package-"))
   const project = join(folder, "project")
   const installed = join(project, "node_modules", "lignum")
 
-  beforeAll(() => {
-    const [found] = JSON.parse(execFileSync("npm", ["pack", "--silent", "--json", "--pack-destination", folder], { cwd: packageRoot, encoding: "utf8" })) as [
-      Packed
-    ]
-    packed = found
+  beforeAll(async () => {
+    const clone = join(folder, "clone")
+    tarball = join(clone, (await packClone(clone)).tarball)
     mkdirSync(installed, { recursive: true })
-    execFileSync("tar", ["-xzf", join(folder, packed.filename), "--strip-components=1", "-C", installed])
+    execFileSync("tar", ["-xzf", tarball, "--strip-components=1", "-C", installed])
     // npm would put the same packages there.
     const modules = join(packageRoot, "node_modules")
     for (const name of readdirSync(modules).filter((name) => name !== ".bin")) symlinkSync(join(modules, name), join(project, "node_modules", name))
@@ -48,9 +42,18 @@ describe("the npm package", () => {
     return () => rmSync(folder, { recursive: true })
   })
 
-  it("has at most 5 MB beside the devnet's keys", () => {
-    const bytes = packed.files.reduce((sum, { path, size }) => path.startsWith("circuits/keys/") ? sum : sum + size, 0)
-    assert.isAtMost(bytes, 5_000_000)
+  it("has at most 20 MB, so that nothing large gets in by accident", () => {
+    assert.isAtMost(statSync(tarball).size, 20_000_000)
+  })
+
+  it.each(["package.json", "schemas/rollup.schema.json", "contracts/src/interfaces/IStateUpdate.sol"])("exports %s", (file) => {
+    assert.strictEqual(createRequire(join(project, "main.js")).resolve(`lignum/${file}`), join(installed, file))
+  })
+
+  it("needs no compiler for its contracts", async () => {
+    const { buildContracts } = await import(join(installed, "dist", "chains", "l1", "contracts", "ContractBuild.js"))
+    const { contracts } = await Effect.runPromise(buildContracts({ directory: folder, onCompile: Effect.die("it compiles") }))
+    assert.match(contracts.StateUpdate.bytecode, /^0x6/)
   })
 
   it("names every package that it imports as a dependency", () => {
@@ -96,14 +99,14 @@ describe("the npm package", () => {
   })
 
   it("has entry points that type-check under strict, and that run", () => {
-    const entries = Object.keys(manifest["exports"]!).map((entry) => `lignum${entry.slice(1)}`)
-    assert.deepStrictEqual(entries, ["lignum/domain", "lignum/prover", "lignum/rollup"])
+    const entries = Object.keys(manifest["exports"]!).filter((entry) => /^\.\/\w+$/.test(entry)).map((entry) => `lignum${entry.slice(1)}`)
+    assert.deepStrictEqual(entries, ["lignum/abi", "lignum/domain", "lignum/prover", "lignum/rollup"])
     const file = join(project, "main.mts")
     writeFileSync(
       file,
       `${entries.map((entry, i) => `import * as entry${i} from "${entry}"`).join("\n")}
-const header: entry0.Header["number"] = entry0.BlockNumber.make(1)
-console.log(header, typeof entry1.runNode, typeof entry2.serveLedger)
+const header: entry1.Header["number"] = entry1.BlockNumber.make(1)
+console.log(header, typeof entry2.runNode, typeof entry3.serveLedger)
 `
     )
     const options = ["--strict", "--module", "nodenext", "--target", "es2023", "--skipLibCheck", "--types", "node", "--outDir", project]

@@ -13,6 +13,7 @@ import { buildFolder, packageRoot } from "../../platform/process/Folders.ts"
 import type { CompilerMessage, CompilerTask } from "./CircuitCompilerWorker.ts"
 import { type CircuitName, type CircuitParameters, mainProgram } from "./CircuitParameters.ts"
 import { type CircuitSize, measureCircuit } from "./CircuitSize.ts"
+import { moduleUrl } from "../../platform/process/ModuleUrl.ts"
 
 /** Default folder for compiled circuits. */
 export const defaultBuildDirectory = path.join(buildFolder, "circuits")
@@ -74,7 +75,7 @@ export const hashFile = async (file: string, algorithm: "sha256" | "blake2b512" 
 
 const runCircom = (task: CompilerTask, onLine: (line: string) => void) =>
   Effect.callback<boolean>((resume) => {
-    const worker = new Worker(new URL("./CircuitCompilerWorker.ts", import.meta.url), { workerData: task })
+    const worker = new Worker(moduleUrl("./CircuitCompilerWorker.ts", import.meta.url), { workerData: task })
     const end = (succeeded: boolean) => resume(Effect.succeed(succeeded))
     worker.on("message", (message: CompilerMessage) => "line" in message ? onLine(message.line) : end(message.succeeded))
     worker.on("error", (error) => {

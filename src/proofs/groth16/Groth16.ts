@@ -26,6 +26,7 @@ import { verifyingKeysHash } from "../keys/VerifierKeys.ts"
 import * as WorkerPool from "../WorkerPool.ts"
 import { circuitMemory } from "../ProofMemory.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
+import { moduleUrl } from "../../platform/process/ModuleUrl.ts"
 
 export interface Groth16Options {
   /** From `loadKeys`: proving keys lie in shared memory, one copy for all threads. */
@@ -62,7 +63,7 @@ const startWorkers = (name: string, size: number, keys: WorkerKeys, memoryLimit:
   WorkerPool.make<WorkerRequest, WorkerReply>({
     name,
     size,
-    script: new URL("./Groth16Worker.ts", import.meta.url),
+    script: moduleUrl("./Groth16Worker.ts", import.meta.url),
     workerData: { ...quietEmulation, keys, niceness },
     memoryLimit
   })

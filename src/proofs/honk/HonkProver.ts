@@ -29,6 +29,7 @@ import { compileBlock } from "./NoirCompiler.ts"
 import { headerInput, noirBlock, noirBlockInput, type NoirInput, type NoirValue } from "./NoirInputs.ts"
 import type { Execution } from "./NoirWitnessWorker.ts"
 import { appendToTree, joinTrees, type PartCircuit, partCircuits, type ProofTree, proofLength } from "./ProofTree.ts"
+import { moduleUrl } from "../../platform/process/ModuleUrl.ts"
 
 const fieldBytes = 32
 
@@ -76,7 +77,7 @@ const makeExecution = Effect.fnUntraced(function*(barretenberg: Barretenberg, wo
   const witnesses = yield* WorkerPool.make<Execution, Uint8Array>({
     name: "noir",
     size: workers,
-    script: new URL("./NoirWitnessWorker.ts", import.meta.url),
+    script: moduleUrl("./NoirWitnessWorker.ts", import.meta.url),
     workerData: {},
     memoryLimit
   })

@@ -11,6 +11,7 @@ import { buildFolder, packageRoot } from "../../platform/process/Folders.ts"
 import { systemFault } from "../../platform/errors/SystemFault.ts"
 import type { BlockParameters, BlockProgram } from "../circom/CircuitParameters.ts"
 import type { NoirError, NoirOutcome, NoirSources } from "./NoirCompilerWorker.ts"
+import { moduleUrl } from "../../platform/process/ModuleUrl.ts"
 
 /** Folder of the Noir sources. */
 const sourcesDirectory = path.join(packageRoot, "circuits", "noir")
@@ -88,7 +89,7 @@ export const noirSources = async (): Promise<ReadonlyArray<string>> => {
 const runCompiler = (sources: NoirSources) =>
   Effect.callback<NoirOutcome>((resume) => {
     // The compiler prints its temporary folder. That is kept from this process's output.
-    const worker = new Worker(new URL("./NoirCompilerWorker.ts", import.meta.url), { workerData: sources, stdout: true })
+    const worker = new Worker(moduleUrl("./NoirCompilerWorker.ts", import.meta.url), { workerData: sources, stdout: true })
     worker.on("message", (outcome: NoirOutcome) => resume(Effect.succeed(outcome)))
     worker.on("error", (error) => resume(Effect.succeed({ failure: String(error) })))
     worker.on("exit", () => resume(Effect.succeed({ failure: "the compiler ended without a result" })))

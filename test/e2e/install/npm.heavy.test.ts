@@ -10,7 +10,7 @@ import { join } from "node:path"
 import { onTestFinished } from "vitest"
 import { isRecentNode } from "../../../src/platform/process/BundledNode.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
-import { expectLockedVersions, expectSettlement, packClone, shellIn, versionOf } from "./user.ts"
+import { expectLockedVersions, expectSettlement, expectSoundReport, packClone, shellIn, smallDevnet, versionOf } from "./user.ts"
 
 const isLongForm = process.env.LIGNUM_TEST_NODES === "all"
 
@@ -19,6 +19,8 @@ const releases = [
   { node: "22.19.0", npm: "10.9.3" },
   { node: "20.20.2", npm: "10.8.2" }
 ].slice(0, isLongForm ? undefined : 1)
+
+const tsc = join(packageRoot, "node_modules", ".bin", "tsc")
 
 const page = readFileSync(join(packageRoot, "docs/start/install.md"), "utf8")
 
@@ -56,12 +58,20 @@ describe("an install", () => {
       return shellIn(home, { programs: [join(prefix, "bin"), programs], env: { npm_config_prefix: prefix } })
     }
 
-    it("from a tarball settles an update", async () => {
+    it("from a tarball settles an update, which the manual's program reads", async () => {
       const shell = newShell()
       assert.strictEqual(await shell.run(commandsOf("From a tarball")), versionOf(commit))
       await expectLockedVersions(shell)
+      await shell.run(`cat > settled.mts <<'END'\n${/```ts\n([^]*?)```/.exec(page)[1]}END
+        '${tsc}' --strict --module nodenext --skipLibCheck --types node --checkers 1 settled.mts`)
       // npx would take the bundled Node.
-      await expectSettlement(shell, "node_modules/.bin/lignum")
+      const updates = expectSoundReport(
+        await shell.run(`node_modules/.bin/lignum ${smallDevnet} --data devnet &
+        until node settled.mjs > settled && grep -q '^block [1-9]' settled; do kill -0 $!; sleep 10; done
+        kill $!
+        wait`)
+      )
+      assert.include(updates.map(({ to, toHash }) => `block ${to} is settled: ${toHash}`), await shell.run("cat settled"))
     })
 
     if (!isLongForm) return

@@ -3,12 +3,12 @@ import { assert } from "@effect/vitest"
 import { Schema } from "effect"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
-import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync } from "node:fs"
+import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync } from "node:fs"
 import { delimiter, join } from "node:path"
 import lock from "../../../package-lock.json" with { type: "json" }
 import manifest from "../../../package.json" with { type: "json" }
 import { DevnetReport, isSound } from "../../../src/devnet/Report.ts"
-import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { buildFolder, packageRoot } from "../../../src/platform/process/Folders.ts"
 
 /** A shell's commands that hang are killed after this time. */
 const timeLimit = 20 * 60_000
@@ -47,25 +47,36 @@ export const shellIn = (cwd, { env = {}, programs = [] } = {}) => {
   return { attempt, run }
 }
 
-/** Makes a repository of this checkout's files as they are now. Returns its commit. */
+/** Makes a repository of this checkout's files as they are now. Returns its commit, which depends only on them. */
 export const cloneInto = async (folder) => {
   const shell = shellIn(folder)
   const listed = await shell.run(`git -C '${packageRoot}' ls-files -z --cached --others --exclude-standard`)
   const files = listed.split("\0").filter((file) => file !== "" && existsSync(join(packageRoot, file)))
   for (const file of files) cpSync(join(packageRoot, file), join(folder, file))
   return shell.run(`git init --quiet && git add --force .
+export GIT_AUTHOR_DATE=2026-01-01T00:00:00Z GIT_COMMITTER_DATE=2026-01-01T00:00:00Z
 git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit --quiet --message test
 git rev-parse HEAD`)
 }
 
-/** Makes such a repository, and the package's tarball in it. Returns the commit, and the tarball's name. */
+/**
+ * Makes such a repository, and the package's tarball in it. Returns the commit, and the tarball's name.
+ * All tests share one run of `npm pack` for a commit.
+ */
 export const packClone = async (clone) => {
   const commit = await cloneInto(clone)
-  // `npm ci` would install the same packages, and the build would compile the same contracts.
+  // `npm ci` would install the same packages.
   symlinkSync(join(packageRoot, "node_modules"), join(clone, "node_modules"))
-  const contracts = join("build", "contracts")
-  if (existsSync(join(packageRoot, contracts))) cpSync(join(packageRoot, contracts), join(clone, contracts), { recursive: true })
-  return { commit, tarball: await shellIn(clone).run("npm pack --silent") }
+  const tarball = `lignum-${manifest.version}.tgz`
+  const kept = join(buildFolder, "packages", `${commit}.tgz`)
+  if (existsSync(kept)) {
+    cpSync(kept, join(clone, tarball))
+  } else {
+    await shellIn(clone).run("npm pack --silent")
+    cpSync(join(clone, tarball), `${kept}.${process.pid}`)
+    renameSync(`${kept}.${process.pid}`, kept)
+  }
+  return { commit, tarball }
 }
 
 /** What `lignum --version` prints for a commit. */
@@ -84,10 +95,17 @@ export const expectLockedVersions = async (shell) => {
   assert.deepStrictEqual(untested, [], "users get other versions: run `npm update NAME`, and then `npm run pin`")
 }
 
+export const smallDevnet = "devnet --operators 1 --workers 1 --blocks-per-update 2 --json"
+
 /** Runs a devnet with the command `lignum` until L1 has taken an update. */
 export const expectSettlement = async (shell, lignum) => {
-  const last = await shell.run(`${lignum} devnet --operators 1 --workers 1 --blocks-per-update 2 --until-updates 1 --json`)
+  expectSoundReport(await shell.run(`${lignum} ${smallDevnet} --until-updates 1`))
+}
+
+/** Reads the last line of a devnet, and returns its updates. */
+export const expectSoundReport = (last) => {
   const report = Schema.decodeUnknownSync(Schema.fromJsonString(Schema.toCodecJson(DevnetReport)))(last)
   assert.isTrue(isSound(report), JSON.stringify(report.invariants))
   assert.isNotEmpty(report.updates)
+  return report.updates
 }

@@ -1,24 +1,23 @@
 /**
  * Compiles the L1 contracts with npm's solc, and caches the result on disk.
  */
-import { Effect, Schema } from "effect"
-import { createHash } from "node:crypto"
+import { Effect, Option, Record, Schema } from "effect"
+import { createHash, randomUUID } from "node:crypto"
 import { once } from "node:events"
-import { existsSync } from "node:fs"
 import fs from "node:fs/promises"
 import { createRequire } from "node:module"
 import { availableParallelism } from "node:os"
 import path from "node:path"
 import { Worker } from "node:worker_threads"
-import { brotliDecompressSync } from "node:zlib"
 import { HexBytes } from "../../../domain/Hash.ts"
-import { buildFolder, packageRoot } from "../../../platform/process/Folders.ts"
+import { buildFolder, isInstalled, packageRoot } from "../../../platform/process/Folders.ts"
+import { moduleUrl } from "../../../platform/process/ModuleUrl.ts"
 
 /** The default folder for compiled contracts. */
 export const defaultBuildDirectory = path.join(buildFolder, "contracts")
 
-/** The compiled contracts of an installed package. A checkout has no such file, and compiles its sources. */
-const packaged = new URL("./contracts.json.br", import.meta.url)
+/** The build that is committed and packaged, so that only a changed contract needs the compiler. A test writes it. */
+export const committedBuild: string = path.join(packageRoot, "contracts", "compiled.json")
 
 /** The contracts of a deployment, in the order in which they are deployed. */
 export const contractNames = [
@@ -143,9 +142,46 @@ const GeneratedOutput = Schema.fromJsonString(Schema.Struct({
 
 const failed = (output: string) => new ContractsDoNotCompile({ output })
 
+const attempt = <A>(task: () => Promise<A>): Effect.Effect<A, ContractsDoNotCompile> =>
+  Effect.tryPromise({ try: task, catch: (error) => failed(String(error)) })
+
+/** The key of the cache for a compiler's input. */
+const hashOf = (input: string): string => {
+  const { version } = require("solc/package.json") as { readonly version: string }
+  return createHash("sha256").update(`solc ${version}\n${input}`).digest("hex")
+}
+
+/** Reads a file of the cache. A damaged file counts as missing, and is replaced. */
+const readCached = <A>(file: string, schema: Schema.Decoder<A>): Effect.Effect<Option.Option<A>> =>
+  attempt(async () => JSON.parse(await fs.readFile(file, "utf8")) as unknown).pipe(
+    Effect.flatMap(Schema.decodeUnknownEffect(schema)),
+    Effect.option
+  )
+
+/** Writes a temporary file and renames it, so that parallel or killed processes leave no incomplete file. */
+const writeCached = (file: string, value: unknown): Effect.Effect<void, ContractsDoNotCompile> =>
+  attempt(async () => {
+    const temporary = `${file}.${randomUUID()}.tmp`
+    await fs.mkdir(path.dirname(file), { recursive: true })
+    await fs.writeFile(temporary, JSON.stringify(value))
+    await fs.rename(temporary, file)
+  })
+
+/** Runs `compile` unless the default folder has a result for `key`. A folder that is read-only costs only time. */
+const cached = Effect.fnUntraced(function*<A, E, R>(
+  key: string,
+  schema: Schema.Decoder<A>,
+  compile: Effect.Effect<A, E, R>
+): Effect.fn.Return<A, E, R> {
+  const file = path.join(defaultBuildDirectory, `${hashOf(key)}.json`)
+  const kept = yield* readCached(file, schema)
+  if (Option.isSome(kept)) return kept.value
+  return yield* Effect.tap(compile, (result) => Effect.ignore(writeCached(file, result)))
+})
+
 // The compiler runs for seconds without yielding, so it gets its own thread.
 const startCompiler = Effect.acquireRelease(
-  Effect.sync(() => new Worker(new URL("./ContractBuildWorker.ts", import.meta.url))),
+  Effect.sync(() => new Worker(moduleUrl("./ContractBuildWorker.ts", import.meta.url))),
   (compiler) => Effect.promise(() => compiler.terminate())
 )
 
@@ -189,24 +225,27 @@ const compile = Effect.fnUntraced(function*(hash: string, sources: Sources) {
 
 /**
  * Compiles a contract that belongs to a rollup. It has the name of its file, and may import files beside it, solady, and this package's contracts
- * as `lignum/contracts/src/…`. It is not cached.
+ * as `lignum/contracts/src/…`.
  *
  * @param file absolute path, or `lignum/contracts/src/…`
  * @returns its creation code
  */
 export const compileContract = Effect.fn("compileContract")(function*(file: string) {
-  const sources = yield* Effect.tryPromise({ try: () => collectSources([file]), catch: (error) => failed(String(error)) })
-  const { bytecode } = yield* compileOne(yield* startCompiler, sources, file)
+  const sources = yield* attempt(() => collectSources([file]))
+  // The code has no metadata, so a copy of the sources in another folder gives the same code.
+  const local = (name: string) => path.isAbsolute(name) ? `./${path.relative(path.dirname(file), name)}` : name
+  const key = standardInput(Record.mapKeys(sources, local), [local(file)])
+  const compiled = Effect.flatMap(startCompiler, (compiler) => compileOne(compiler, sources, file))
+  const { bytecode } = yield* cached(key, Contract, compiled)
   return bytecode
 }, Effect.scoped)
 
 /**
- * Compiles a contract whose source another program generated. It is not cached.
+ * Compiles a contract whose source another program generated.
  *
  * @returns its creation code, and its code on L1
  */
 export const compileGenerated = Effect.fn("compileGenerated")(function*(content: string, name: string) {
-  const compiler = yield* startCompiler
   const input = JSON.stringify({
     language: "Solidity",
     sources: { generated: { content } },
@@ -217,53 +256,41 @@ export const compileGenerated = Effect.fn("compileGenerated")(function*(content:
       outputSelection: { generated: { [name]: ["evm.bytecode.object", "evm.deployedBytecode.object"] } }
     }
   })
-  const output = yield* Effect.mapError(Schema.decodeUnknownEffect(GeneratedOutput)(yield* ask(compiler, input)), (error) => failed(error.message))
-  const code = output.contracts?.generated?.[name]?.evm
-  if (code === undefined) return yield* failed((output.errors ?? []).map(({ formattedMessage }) => formattedMessage).join("\n"))
-  return { bytecode: `0x${code.bytecode.object}`, deployed: `0x${code.deployedBytecode.object}` } as const
+  const compiled = Effect.gen(function*() {
+    const answer = yield* ask(yield* startCompiler, input)
+    const output = yield* Effect.mapError(Schema.decodeUnknownEffect(GeneratedOutput)(answer), (error) => failed(error.message))
+    const code = output.contracts?.generated?.[name]?.evm
+    if (code === undefined) return yield* failed((output.errors ?? []).map(({ formattedMessage }) => formattedMessage).join("\n"))
+    return { bytecode: `0x${code.bytecode.object}`, deployed: `0x${code.deployedBytecode.object}` } as const
+  })
+  return yield* cached(input, Schema.Struct({ bytecode: HexBytes, deployed: HexBytes }), compiled)
 }, Effect.scoped)
 
-const ContractBuildJson = Schema.fromJsonString(ContractBuild)
-
 /**
- * Returns the compiled contracts. Compiles them only if sources, settings or compiler have changed since the cached build.
+ * Returns the compiled contracts. Compiles them only if sources, settings or compiler differ from those of the
+ * committed build and of the cached ones.
  *
- * @param options.directory the folder of the cache
- * @param options.onCompile runs before a compilation, which takes seconds
+ * @param options.directory the folder of the cache. With one, a checkout ignores the committed build
+ * @param options.onCompile runs before a compilation, which takes a minute
  */
 export const buildContracts = Effect.fn("buildContracts")(function*(
   options: { readonly directory?: string; readonly onCompile?: Effect.Effect<void> } = {}
 ): Effect.fn.Return<ContractBuild, ContractsDoNotCompile> {
-  const attempt = <A>(task: () => Promise<A>) => Effect.tryPromise({ try: task, catch: (error) => failed(String(error)) })
   const directory = options.directory ?? defaultBuildDirectory
-  if (existsSync(packaged)) {
-    const read = attempt(async () => brotliDecompressSync(await fs.readFile(packaged)).toString())
-    return yield* Effect.mapError(Effect.flatMap(read, Schema.decodeUnknownEffect(ContractBuildJson)), ({ message }) => failed(message))
-  }
-  const { version } = require("solc/package.json") as { readonly version: string }
   const files = contractNames.map(sourceOf)
   const sources = yield* attempt(() => collectSources(files))
-  const input = JSON.stringify(compilerSettings) + standardInput(sources, files)
-  const hash = createHash("sha256").update(`solc ${version}\n${input}`).digest("hex")
+  const hash = hashOf(JSON.stringify(compilerSettings) + standardInput(sources, files))
   const file = path.join(directory, `${hash}.json`)
 
-  // A damaged cache file is ignored and replaced.
-  const kept = yield* attempt(() => fs.readFile(file, "utf8")).pipe(
-    Effect.flatMap(Schema.decodeUnknownEffect(ContractBuildJson)),
-    Effect.option
-  )
-  if (kept._tag === "Some" && kept.value.hash === hash) return kept.value
+  for (const place of isInstalled || options.directory === undefined ? [committedBuild, file] : [file]) {
+    const kept = yield* readCached(place, ContractBuild)
+    if (Option.isSome(kept) && kept.value.hash === hash) return kept.value
+  }
 
   // Create the folder first, so that an unwritable one fails before the compilation.
   yield* attempt(() => fs.mkdir(directory, { recursive: true }))
   yield* options.onCompile ?? Effect.void
   const build = yield* compile(hash, sources)
-  const text = yield* Effect.orDie(Schema.encodeEffect(ContractBuildJson)(build))
-  // Write to a temporary file and rename it, so that parallel or killed processes leave no incomplete file.
-  yield* attempt(async () => {
-    const temporary = `${file}.${process.pid}.tmp`
-    await fs.writeFile(temporary, text)
-    await fs.rename(temporary, file)
-  })
+  yield* writeCached(file, build)
   return build
 })

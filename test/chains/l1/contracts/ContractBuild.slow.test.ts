@@ -1,16 +1,17 @@
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, expect, it } from "@effect/vitest"
 import { Cause, Effect, Exit } from "effect"
 import fs from "node:fs/promises"
 import os from "node:os"
 import path from "node:path"
+import { vi } from "vitest"
 import {
   buildContracts,
+  committedBuild,
   compileContract,
   compilerSettings,
   stateUpdateOptimizer,
   contractNames,
-  ContractsDoNotCompile,
-  defaultBuildDirectory
+  ContractsDoNotCompile
 } from "../../../../src/chains/l1/contracts/ContractBuild.ts"
 
 const temporary = Effect.acquireRelease(
@@ -19,7 +20,7 @@ const temporary = Effect.acquireRelease(
 )
 
 describe("contract build", () => {
-  it.live("compiles once, leaves the event loop alive, and takes no damaged file", () =>
+  it.live("equals the committed build, compiles once, leaves the event loop alive, and takes no damaged file", () =>
     Effect.gen(function*() {
       const directory = yield* temporary
       let compiled = 0
@@ -36,10 +37,8 @@ describe("contract build", () => {
       const file = `${built.hash}.json`
       assert.deepStrictEqual(yield* Effect.promise(() => fs.readdir(directory)), [file])
 
-      // Other tests need not compile them again.
-      yield* Effect.promise(() => fs.cp(directory, defaultBuildDirectory, { recursive: true }))
-      assert.deepStrictEqual(yield* buildContracts({ onCompile }), built)
-      assert.strictEqual(compiled, 1)
+      // After a change of a contract, run this test with -u.
+      yield* Effect.promise(() => expect(`${JSON.stringify(built)}\n`).toMatchFileSnapshot(committedBuild))
 
       yield* Effect.promise(() => fs.writeFile(path.join(directory, file), "{ half a fi"))
       const again = yield* Effect.exit(buildContracts({ directory, onCompile: Effect.die("it compiles again") }))
@@ -56,7 +55,7 @@ describe("contract build", () => {
       assert.match(failure.message, /ENOTDIR|EEXIST/)
     }))
 
-  it.live("compiles a rollup's own contract, which imports those of the package", () =>
+  it.live("compiles a rollup's own contract, which imports those of the package, once for each text", () =>
     Effect.gen(function*() {
       const file = path.join(yield* temporary, "Own.sol")
       const source = `pragma solidity ^0.8.0;
@@ -65,7 +64,17 @@ describe("contract build", () => {
           function hashOf(Header calldata header) external pure returns (bytes32) { return ProvenHeader.hash(header); }
         }`
       yield* Effect.promise(() => fs.writeFile(file, source))
-      assert.match(yield* compileContract(file), /^0x6080/)
+      const code = yield* compileContract(file)
+      assert.match(code, /^0x6080/)
+
+      const copy = path.join(yield* temporary, "Own.sol")
+      const compilers = vi.fn()
+      process.once("worker", compilers)
+      yield* Effect.promise(() => fs.writeFile(copy, source))
+      assert.strictEqual(yield* compileContract(copy), code)
+      expect(compilers).not.toHaveBeenCalled()
+      yield* Effect.promise(() => fs.writeFile(copy, source.replace("hashOf", "digestOf")))
+      assert.notStrictEqual(yield* compileContract(copy), code)
     }))
 
   it.live("compiles as foundry.toml says, so that what is tested is what is deployed", () =>
