@@ -1,0 +1,62 @@
+name: nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  tests:
+    name: ${{ matrix.command }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        command: [.ci/run, npm ci && npm run long]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # Some tests run earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: examples/evm/go.mod
+          cache: false
+      - uses: mamba-org/setup-micromamba@v2
+      - run: rustup default 1.95.0
+      # The tests of networks, containers and systemd need root.
+      - run: |
+          sudo git config --system --add safe.directory '*'
+          sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" bash -c "$COMMAND"
+        env:
+          COMMAND: ${{ matrix.command }}
+
+  nix:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: cachix/install-nix-action@v31
+      - run: nix build --print-build-logs
+      - run: result/bin/lignum devnet --until-updates 1 --json
+
+  image:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: docker build --build-arg "COMMIT=$GITHUB_SHA" --tag lignum .
+      - run: docker run --rm lignum devnet --until-updates 1 --json
