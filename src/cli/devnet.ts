@@ -8,7 +8,7 @@ import { defaultDevnet, devnetProofSystems, maxBlocksPerUpdate, maxHosts, maxOpe
 import { scenarioNames, scenarioSummaries } from "../devnet/scenarios/summaries.ts"
 import { maxValidators } from "../domain/QuorumCertificate.ts"
 import { ProverPrice } from "../domain/Amount.ts"
-import { readManifest } from "../proofs/keys/CircuitManifest.ts"
+import { readKeyFolder } from "../proofs/KeyFolder.ts"
 import { typedFlag } from "./typedFlag.ts"
 
 /** A flag for a whole number from 1 to `maximum`. Its description ends with the default. */
@@ -45,6 +45,10 @@ const flags = {
     )),
     Flag.withDescription(`Block time, such as "500 millis" (default "${Duration.toSeconds(defaults.blockTime)} seconds")`),
     Flag.withDefault(defaults.blockTime)
+  ),
+  fixedPace: Flag.Boolean("fixed-pace").pipe(
+    Flag.withDescription("Keep making blocks while the provers are far behind"),
+    Flag.withDefault(false)
   ),
   transfersPerBlock: Flag.Int("transfers-per-block").pipe(
     Flag.withSchema(
@@ -118,7 +122,7 @@ const flags = {
     Flag.withDefault(false)
   ),
   keys: Flag.String("keys").pipe(
-    Flag.withDescription("Folder of the proving keys"),
+    Flag.withDescription("Folder of Groth16 keys, or of a prover's command"),
     Flag.withDefault(defaultDevnet.keys)
   ),
   proverCommand: Flag.String("prover-command").pipe(
@@ -135,7 +139,7 @@ export const devnet = Command.make(
   flags,
   Effect.fnUntraced(function*(given) {
     const systems = given.proofSystems.length > 0 ? given.proofSystems : defaultDevnet.proofSystems
-    if (systems.includes("groth16")) yield* readManifest(given.keys)
+    if (systems.includes("groth16")) yield* readKeyFolder(given.keys)
     // Imported here, so that an invalid flag is refused before the devnet's code is loaded.
     const { runDevnet } = yield* Effect.promise(() => import("./runDevnet.ts"))
     return yield* runDevnet(given)

@@ -133,6 +133,8 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
       flagAfter: Duration.seconds(healthyLag(pace))
     })),
     hosts: given.hosts,
+    // Scenarios stage backlogs and stalls.
+    fixedPace: given.fixedPace || Option.isSome(given.scenario),
     postgres: Option.getOrUndefined(Option.map(given.postgres, Redacted.make)),
     workers: Option.getOrUndefined(given.workers),
     patience: defaultDevnet.patience,

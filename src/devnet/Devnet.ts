@@ -8,6 +8,7 @@ import type { CertificateDomain } from "../domain/Checkpoint.ts"
 import { hasFund, rulesOf } from "../domain/contracts/MarketRules.ts"
 import { advanceFor } from "../domain/fees/MarketSizing.ts"
 import { certificateDomainOf } from "../chains/l1/contracts/Deployment.ts"
+import { type Rollup, RollupView } from "../chains/l1/RollupView.ts"
 import { L1PollInterval } from "../chains/l1/view/Follower.ts"
 import { DevnetLedger } from "./ledger/DevnetLedger.ts"
 import { JoinFile, writeJoinFile } from "../chains/JoinFile.ts"
@@ -20,11 +21,12 @@ import { serveLedger } from "../rollup/ledger/LedgerServer.ts"
 import { makePriceSignals } from "../rollup/sequencer/PriceSignals.ts"
 import { fillReserve, fillSettlementFund } from "../chains/l1/account/Registration.ts"
 import { registerProver, type RollupContracts } from "../chains/l1/account/Registration.ts"
+import { type Progress, waitsForProvers } from "./BlockPace.ts"
 import { l1Accounts, operatorAccount, putContracts, startL1 } from "./Chain.ts"
 import { prepareProofs } from "./DevnetProofs.ts"
 import { openDataFolder, requireHosts } from "./DataFolder.ts"
 import { withDeployedParameters } from "./DeployedParameters.ts"
-import type { DevnetConfig } from "./DevnetConfig.ts"
+import type { DevnetConfig, Pace } from "./DevnetConfig.ts"
 import { openDatabase } from "./Hosts.ts"
 import { commonSettings, joinFile } from "./Joining.ts"
 import { keepPorts, readPorts } from "./KeptPorts.ts"
@@ -51,6 +53,24 @@ const payAdvance = (contracts: RollupContracts, { parameters }: DevnetConfig) =>
     ? fillSettlementFund({ ...contracts, account: l1Accounts.treasury }, advanceFor(rulesOf(parameters)))
     : Effect.succeed(0n)
 
+/** Holds blocks back while the provers are far behind, and says so the first time. */
+const makeBrake = (pace: Pace) => {
+  let onL1: Progress["onL1"]
+  let hasExplained = false
+  const hear = ({ beyond, tip }: Rollup): void => {
+    onL1 = { settled: tip.number, checkpointed: beyond.at(-1)?.checkpoint.number ?? tip.number }
+  }
+  const skipsSlot = Effect.fnUntraced(function*(newest: number): Effect.fn.Return<boolean> {
+    const waits = waitsForProvers(pace, { newest, onL1 })
+    if (waits && onL1 !== undefined && !hasExplained) {
+      hasExplained = true
+      yield* Effect.logInfo(`block ${newest + 1} waits until the provers catch up; with --fixed-pace, no block waits`)
+    }
+    return waits
+  })
+  return { hear, skipsSlot }
+}
+
 /** Starts a devnet, which runs until the scope closes. */
 export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   const folder = yield* openDataFolder(asked.data)
@@ -63,12 +83,14 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   const operators = yield* Effect.forEach(asked.operators, (_, index) => connectOperator(asked, folder, index, index === 0 ? database?.url : undefined))
   const door = asked.rpcPort === undefined ? undefined : yield* Effect.provideContext(openRpcDoor(asked.rpcPort), operators[0]!.node)
   const signals = makePriceSignals(asked.parameters)
+  const brake = makeBrake(asked)
 
   const consensus = yield* Layer.build(DevnetLedger.layer(asked.ledger, {
     filename: join(folder, "ledger.db"),
     domain: Deferred.await(domain),
     signals,
     isProvable: proofs.isProvable,
+    skipsSlot: asked.fixedPace ? undefined : brake.skipsSlot,
     ...(asked.tamper === undefined ? {} : { tamper: asked.tamper })
   }))
   const ports = yield* readPorts(folder, asked)
@@ -102,6 +124,8 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
     // anvil has no reorganisations by itself.
     confirmations: 1
   }).pipe(Effect.provideContext(consensus), Effect.provideService(L1PollInterval, "250 millis"))
+  const { changes } = Context.get(view, RollupView)
+  yield* Effect.forkScoped(Stream.runForEach(changes, (rollup) => Effect.sync(() => brake.hear(rollup))))
 
   if (door !== undefined) {
     const answers = Stream.runHead(Context.get(operators[0]!.node, FeeController).changes())

@@ -38,6 +38,8 @@ export interface DevnetConfig {
   readonly workers: number | undefined
   /** An update covers this many blocks or a multiple of it. */
   readonly blocksPerUpdate: number
+  /** Whether blocks keep coming while the provers are far behind. */
+  readonly fixedPace: boolean
   /** How long to wait before settling an incomplete update. */
   readonly patience: Duration.Duration
   /** The parameters of the contracts. */
@@ -50,7 +52,7 @@ export interface DevnetConfig {
   readonly rpcPort: number | undefined
   /** The proof systems, the preferred one first. `ultrahonk` merges proofs, and runs on keys for development. */
   readonly proofSystems: readonly [DevnetProofSystem, ...ReadonlyArray<DevnetProofSystem>]
-  /** Folder of the Groth16 keys. */
+  /** Folder of the Groth16 keys, or of a prover's command that takes their place. */
   readonly keys: string
   /** External prover with rapidsnark's command line. */
   readonly proverCommand: string | undefined
@@ -126,6 +128,7 @@ export const defaultDevnet: DevnetConfig = {
   data: undefined,
   operators: [defaultPolicy, defaultPolicy, defaultPolicy],
   hosts: 1,
+  fixedPace: false,
   postgres: undefined,
   workers: undefined,
   patience: Duration.minutes(2),

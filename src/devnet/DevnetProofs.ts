@@ -7,6 +7,8 @@ import { readVerifierCode } from "../rollup/deploy/VerifierCode.ts"
 import { makeBlockCheck } from "../proofs/BlockCheck.ts"
 import { BarretenbergFailed } from "../proofs/honk/Barretenberg.ts"
 import { bbMissing, findBbBinary } from "../proofs/honk/BbBinary.ts"
+import { builtInSystems } from "../domain/BuiltInSystems.ts"
+import { readKeyFolder } from "../proofs/KeyFolder.ts"
 import { loadKeys } from "../proofs/keys/CircuitKeys.ts"
 import { parametersOf } from "../proofs/keys/CircuitManifest.ts"
 import type { BlockParameters, KeyParameters } from "../proofs/circom/CircuitParameters.ts"
@@ -40,8 +42,10 @@ interface PreparedSystem {
   readonly setup?: string
 }
 
-/** Checks the Groth16 keys. */
+/** Checks the Groth16 keys. A command in their place has no circuit to compare with the blocks. */
 const prepareGroth16 = Effect.fnUntraced(function*(keys: string, ledger: DevnetLedgerConfig) {
+  const { system } = yield* readKeyFolder(keys)
+  if (!Object.hasOwn(builtInSystems, system)) return { keys: resolve(keys) } satisfies PreparedSystem
   const [has, needs] = [parametersOf((yield* loadKeys(keys)).manifest).block, blockParametersOf(ledger)].map(describe)
   if (has !== needs) return yield* new KeysOfOtherSize({ keys, has: has!, needs: needs! })
   return { keys: resolve(keys) } satisfies PreparedSystem

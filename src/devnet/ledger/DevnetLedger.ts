@@ -38,6 +38,8 @@ export interface DevnetLedgerInputs {
   readonly tamper?: (header: Header) => Header
   /** Whether a block can be proven, as `StoredLedgerOptions` says. Default: none can, so a revert replaces all. */
   readonly isProvable?: BlockCheck | undefined
+  /** Whether a slot stays empty, by the number of the newest block. Default: none does. */
+  readonly skipsSlot?: ((newest: number) => Effect.Effect<boolean>) | undefined
 }
 
 const quiet: PriceSignals = { overdue: () => ProverGas.make(0n), multiplier: () => undefined }
@@ -53,7 +55,7 @@ export interface DevnetLedgerStatus {
 export type DevnetLedgerError = SqliteOpenError | LedgerMismatch | LedgerDamaged
 
 const make = Effect.fnUntraced(function*(asked: DevnetLedgerConfig, inputs: DevnetLedgerInputs) {
-  const { domain, isProvable, signals = quiet, tamper } = inputs
+  const { domain, isProvable, signals = quiet, skipsSlot, tamper } = inputs
   const payments = yield* openPaymentTables(asked)
   const { config } = payments
   const keys = devnetValidatorKeys(config)
@@ -68,6 +70,7 @@ const make = Effect.fnUntraced(function*(asked: DevnetLedgerConfig, inputs: Devn
   })
 
   const produce = Effect.gen(function*() {
+    if (skipsSlot !== undefined && (yield* skipsSlot((yield* present).header.number))) return
     const now = yield* headerTime
     yield* append((parent, before) => Effect.sync(() => {
       const next = nextHeader(config, parent, signals, now)
