@@ -25,6 +25,7 @@ const benchMinutes: Readonly<Record<string, number>> = {
   race: 30,
   market: 90,
   rigs: 30,
+  home: 30,
   soak: 30,
   growth: 120,
   requests: 30,
