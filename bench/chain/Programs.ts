@@ -1,14 +1,15 @@
 /**
  * The processes of a run, by name, in a folder of their own. None outlives this process. Linux only.
  */
+import { Effect } from "effect"
 import { type ChildProcess, execFile, spawn } from "node:child_process"
 import { once } from "node:events"
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
-import { setTimeout as sleep } from "node:timers/promises"
 import { promisify } from "node:util"
 import { buildFolder, packageRoot } from "../../src/platform/process/Folders.ts"
+import * as Waiting from "../../test/support/until.ts"
 
 type Words = ReadonlyArray<string | number>
 
@@ -16,14 +17,8 @@ type Words = ReadonlyArray<string | number>
 export const lignum = (line: string): Words => [process.execPath, join(packageRoot, "src/main.ts"), ...line.split(" ")]
 
 /** Waits for an answer that is not falsy. The limit is only for a run that hangs. */
-export const until = async <A>(what: string, ask: () => Promise<A>, seconds = 240): Promise<NonNullable<A>> => {
-  let cause: unknown
-  for (const end = Date.now() + 1_000 * seconds; Date.now() < end; await sleep(300)) {
-    const answer = await ask().catch((error: unknown) => void (cause = error))
-    if (answer) return answer
-  }
-  throw new Error(`gave up waiting for ${what}`, { cause })
-}
+export const until = <A>(what: string, ask: () => Promise<A>, seconds = 240): Promise<NonNullable<A>> =>
+  Effect.runPromise(Waiting.until(what, ask, { every: 300, within: 1_000 * seconds })) as Promise<NonNullable<A>>
 
 const environment = (): NodeJS.ProcessEnv => ({ ...process.env, NODE_COMPILE_CACHE: join(buildFolder, "node") })
 

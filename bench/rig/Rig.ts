@@ -30,6 +30,7 @@ import { isDialable, type NodeOptions, prepareProver, type Prover, type RigNode,
 import { readSettlements, type Settlements } from "./Settlements.ts"
 import { type LoggedRequest, readRequests, type StandInOptions, writeStandIn } from "./StandIn.ts"
 import { startLedger, type SyntheticLedger } from "./SyntheticLedger.ts"
+import * as Waiting from "../../test/support/until.ts"
 
 export interface RigOptions {
   /** The path of a key folder, or the settings of the stand-in prover, which is the default. */
@@ -136,8 +137,8 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
     const giveUp = (what: string) => Effect.die(new Error([what, ...[...nodes.values()].map(lastWarnings)].join("\n")))
 
     const until: Rig["until"] = (what, holds, within = "5 minutes") =>
-      Effect.repeat(holds, { until: (isSo) => isSo, schedule: Schedule.spaced("250 millis") }).pipe(
-        Effect.timeoutOrElse({ duration: within, orElse: () => giveUp(`waited in vain until ${what}`) }),
+      Waiting.until(what, holds, { every: "250 millis", within }).pipe(
+        Effect.catchDefect((defect) => giveUp(String(defect))),
         Effect.asVoid
       )
 

@@ -1,11 +1,12 @@
 // @module-tag realtime
-/** A prover that the devnet does not know joins it, with the files and commands that any stranger would use. */
+/** A prover that the devnet does not know joins it, with the files and commands that any stranger would use. Proofs are stand-ins. */
 import { assert, it } from "@effect/vitest"
 import { Redacted } from "effect"
 import { mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { onTestFinished, vi } from "vitest"
+import { writeStandIn } from "../../bench/rig/StandIn.ts"
 import { l1Account } from "../../src/devnet/Chain.ts"
 import { lignumHere, whileRunning, writtenBy } from "../cli/lignum.ts"
 import { assertHidden, reportingTo } from "../cli/secrets.ts"
@@ -21,8 +22,10 @@ const operator = l1Account(7)
 
 it("a stranger joins a devnet by a few commands, is paid, earns on after the devnet's restart, and gets its bond back", async () => {
   const folder = temporaryFolder()
+  const keys = temporaryFolder()
+  writeStandIn(keys)
   const start = () => {
-    const devnet = startDevnet(folder)
+    const devnet = startDevnet(folder, ["--block-time", "3 seconds", "--keys", keys])
     onTestFinished(devnet.killAll)
     return devnet
   }
@@ -30,7 +33,7 @@ it("a stranger joins a devnet by a few commands, is paid, earns on after the dev
   const joinFile = join(folder, "join.json")
   await writtenBy(devnet, joinFile)
 
-  const journey = startJourney({ ...operator, joinFile, folder: temporaryFolder(), run: lignumHere })
+  const journey = startJourney({ ...operator, joinFile, keys, folder: temporaryFolder(), run: lignumHere })
   const reports = temporaryFolder()
   vi.stubEnv("NODE_OPTIONS", reportingTo(reports))
   const node = await whileRunning(devnet, journey.earn())

@@ -1,5 +1,5 @@
 /** Plays a new operator: from a rollup's `join.json` and a funded account to the first reward, and out again with the bond. */
-import { Effect, Redacted, Schedule, Schema } from "effect"
+import { Effect, Redacted, Schema } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import type { LocalAccount } from "viem"
@@ -8,18 +8,21 @@ import { JoinFile } from "../../src/chains/JoinFile.ts"
 import { type ProverFunds, readFunds } from "../../src/chains/l1/account/ProverFunds.ts"
 import { type Ended, lignum as lignumProcess } from "../cli/lignum.ts"
 import { running } from "../cli/nodeProcess.ts"
+import { until } from "../support/until.ts"
 
 /** The most commands from `join.json` to the first reward. */
 const mostCommands = 6
 
 /** A devnet whose prover keeps up with the blocks, on a slow machine too. */
-export const startDevnet = (folder: string) =>
-  lignumProcess(["devnet", "--data", folder, "--operators", "1", "--workers", "1", "--block-time", "10 seconds", "--blocks-per-update", "2"])
+export const startDevnet = (folder: string, flags = ["--block-time", "10 seconds"]) =>
+  lignumProcess(["devnet", "--data", folder, "--operators", "1", "--workers", "1", "--blocks-per-update", "2", ...flags])
 
 export interface JourneyOptions {
   readonly joinFile: string
   /** JSON-RPC address of L1. Default: that of `join.json`. */
   readonly l1?: string | undefined
+  /** A key folder whose command the operator trusts. */
+  readonly keys?: string
   /** An empty folder for the operator's files. */
   readonly folder: string
   /** The funded account. */
@@ -30,7 +33,7 @@ export interface JourneyOptions {
 }
 
 /** Prepares the operator. Every step fails if a command does not do what a newcomer expects. */
-export const startJourney = ({ account, folder, joinFile, l1, print = () => {}, privateKey, run }: JourneyOptions) => {
+export const startJourney = ({ account, folder, joinFile, keys, l1, print = () => {}, privateKey, run }: JourneyOptions) => {
   const config = join(folder, "prover.json")
   const keyFile = join(folder, "l1.key")
   const began = Date.now()
@@ -50,19 +53,16 @@ export const startJourney = ({ account, folder, joinFile, l1, print = () => {}, 
   const deployment = Schema.decodeUnknownSync(JoinFile)(JSON.parse(readFileSync(joinFile, "utf8")))
   const contracts = { deployment, url: l1 ?? deployment.l1.url! }
   /** Asks L1 until the condition holds. A devnet that restarts does not answer meanwhile. */
-  const until = (condition: (funds: ProverFunds) => boolean) =>
-    readFunds(contracts, toAddress(account.address)).pipe(
-      Effect.filterOrFail(condition, () => "not yet"),
-      Effect.retry(Schedule.spaced("500 millis")),
-      Effect.runPromise
-    )
+  const untilFunds = (what: string, holds: (funds: ProverFunds) => boolean) =>
+    Effect.runPromise(until(what, readFunds(contracts, toAddress(account.address)), { holds, every: "500 millis", within: "20 minutes" }))
 
   return {
     /** Joins the rollup and waits for the first reward. Returns the running node. */
     earn: async () => {
       writeFileSync(keyFile, Redacted.value(privateKey), { mode: 0o600 })
       const provider = l1 === undefined ? [] : ["--l1", l1]
-      await lignum(["init", "--join", joinFile, "--config", config, "--key-file", keyFile, ...provider], new RegExp(account.address))
+      const trust = keys === undefined ? [] : ["--proving-keys", keys]
+      await lignum(["init", "--join", joinFile, "--config", config, "--key-file", keyFile, ...provider, ...trust], new RegExp(account.address))
       // The journey listens on loopback only, beside other nodes.
       const given = JSON.parse(readFileSync(config, "utf8")) as object
       writeFileSync(config, JSON.stringify({ ...given, gossip: { listen: ["/ip4/127.0.0.1/tcp/0"] }, api: { port: 0 } }))
@@ -71,7 +71,7 @@ export const startJourney = ({ account, folder, joinFile, l1, print = () => {}, 
       print(`${++commands}. lignum node --config ${config}`)
       const node = await running(config, "--attached")
       print(`   runs after ${seconds(since)}`)
-      await until(({ claimable }) => claimable > 0n)
+      await untilFunds("the prover has a credit", ({ claimable }) => claimable > 0n)
       print(`   earned the first reward after ${seconds(since)}`)
       await lignum(["rewards", "--config", config], /was credited 0\.\d+ ETH/)
       await lignum(["status", "--config", config], /^earnings .* to claim/m)
@@ -85,11 +85,11 @@ export const startJourney = ({ account, folder, joinFile, l1, print = () => {}, 
       await lignum(["claim", "--config", config], /has claimed 0\.\d+ ETH/)
     },
     /** Waits for the next reward. */
-    earnMore: () => until(({ claimable }) => claimable > 0n),
+    earnMore: () => untilFunds("the prover has a credit", ({ claimable }) => claimable > 0n),
     /** Leaves, waits until the bond is free, and gets it back. */
     leave: async () => {
       await lignum(["leave", "--config", config], /has left\. From 2\S+Z on/)
-      await until(({ bond }) => bond.state === "free")
+      await untilFunds("the bond is free", ({ bond }) => bond.state === "free")
       await lignum(["withdraw", "--config", config], /got \d\S* ETH back/)
       print(`\nout again with the bond: ${seconds(began)} in all`)
     }

@@ -5,6 +5,7 @@ import { Clock, Duration, Effect, Option, Stream } from "effect"
 import { keccak256, parseTransaction } from "viem"
 import { slot, withVirtualRollup } from "../../../bench/requests/VirtualRollup.ts"
 import { ProviderError } from "../../../src/chains/l1/providers/Provider.ts"
+import { until } from "../../support/until.ts"
 
 const options = { seed: "relay", blockTime: Duration.seconds(30), checkpointInterval: 1, blocksPerUpdate: 1 }
 
@@ -46,12 +47,7 @@ class Network {
   }
 }
 
-const until = Effect.fnUntraced(function*(what, slots, holds) {
-  for (let left = slots; !(yield* holds); left--) {
-    assert.isAbove(left, 0, what)
-    yield* Effect.sleep(slot)
-  }
-})
+const withinSlots = (slots) => ({ every: Effect.sleep(slot), within: slots * slot })
 
 it(
   "a node sends through the relay, cancels in public, and outlasts a relay that fails",
@@ -66,7 +62,7 @@ it(
         const blamed = Effect.map(Stream.runHead(alarms.changes), (all) => {
           return Option.getOrThrow(all).filter(({ cause }) => cause._tag !== "NotRegistered").map(({ message }) => message)
         })
-        const settles = (what, slots, block) => until(what, slots, Effect.map(rollup.tip, (tip) => tip >= block))
+        const settles = (what, slots, block) => until(what, Effect.map(rollup.tip, (tip) => tip >= block), withinSlots(slots))
         const begin = Effect.fnUntraced(function*(mode) {
           yield* Effect.sleep(4 * slot)
           network.mode = mode
@@ -79,11 +75,11 @@ it(
 
         const lost = yield* begin("holds")
         yield* Effect.scoped(Effect.gen(function*() {
-          yield* until("the update reaches the relay", 10, Effect.sync(() => relayed.length > 0))
+          yield* until("the update reaches the relay", Effect.sync(() => relayed.length > 0), withinSlots(10))
           yield* rollup.startNode([rollup.anvil], true)
           yield* settles("a rival settles", 10, lost)
         }))
-        yield* until("the cancellation is public", 2, Effect.sync(() => published.length > 0))
+        yield* until("the cancellation is public", Effect.sync(() => published.length > 0), withinSlots(2))
         assert.deepStrictEqual(published.map(({ cancels, nonce }) => [cancels, nonce]), [[true, relayed[0].nonce]])
         assert.deepStrictEqual([...withdrawn], [relayed[0].nonce])
         yield* settles("after the cancellation", 10, yield* begin("includes"))
@@ -99,7 +95,7 @@ it(
         assert.match((yield* blamed).join(), /no block has included/)
 
         const held = yield* begin("holds")
-        yield* until("the next update reaches the relay", 10, Effect.sync(() => relayed.length > 0))
+        yield* until("the next update reaches the relay", Effect.sync(() => relayed.length > 0), withinSlots(10))
         assert.match((yield* blamed).join(), /no block has included/, "an acceptance does not end the alarm")
         yield* settles("sooner, beside the same relay", 12, held)
 

@@ -1,8 +1,12 @@
-/** Two nodes of a devnet, each a process of its own, as strangers meet them: by their addresses. Their secrets are used to see how they are. */
+/**
+ * Two nodes of a devnet, each a process of its own, as strangers meet them: by their addresses. Their secrets are used to
+ * see how they are. Their proofs are stand-ins.
+ */
 import { Context, Effect, Layer, Option, Schedule, Schema, Stream } from "effect"
 import { mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
+import { writeStandIn } from "../../../bench/rig/StandIn.ts"
 import { addressesFile } from "../../../src/devnet/Chain.ts"
 import { Address } from "../../../src/domain/Hash.ts"
 import type { HintDomain } from "../../../src/prover/gossip/HintSignature.ts"
@@ -59,10 +63,12 @@ export class RunningNodes extends Context.Service<RunningNodes, {
         Effect.sync(() => mkdtempSync(join(tmpdir(), "lignum-attacks-"))),
         (path) => Effect.sync(() => rmSync(path, { recursive: true, force: true }))
       )
+      const keys = join(data, "keys")
+      writeStandIn(keys)
       // Should this process be killed, the devnet ends by itself after some updates.
       const args = ["--operators", "2", "--workers", "1", "--block-time", "10 seconds", "--until-updates", "50", "--json"]
       yield* Effect.acquireRelease(
-        Effect.sync(() => lignum(["devnet", "--data", data, ...args])),
+        Effect.sync(() => lignum(["devnet", "--data", data, "--keys", keys, ...args])),
         (devnet) => Effect.andThen(Effect.sync(devnet.killAll), Effect.promise(() => devnet.ended))
       )
       const [one, other] = yield* Effect.all([connect(join(data, "prover-1")), connect(join(data, "prover-2"))], { concurrency: 2 })

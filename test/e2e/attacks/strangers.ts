@@ -11,9 +11,10 @@ import { BlockNumber } from "../../../src/domain/Amount.ts"
 import { ask, defaultFetchTimes, fetchProtocol } from "../../../src/prover/gossip/libp2p/FetchProtocol.ts"
 import { fetchBeyond, messageCodec, proofMessage } from "../../../src/prover/gossip/Messages.ts"
 import { range } from "../../domain/builders.ts"
-import { type BarePeer, barePeerOf, until } from "../../prover/gossip/peers.ts"
+import { type BarePeer, barePeerOf } from "../../prover/gossip/peers.ts"
 import type { Attacks } from "./Attacks.ts"
 import { type RunningNode, RunningNodes } from "./RunningNodes.ts"
+import { until } from "../../support/until.ts"
 
 /** A stranger that is connected. A node lets one host open ten connections a second, so that it may take some tries. */
 const stranger = Effect.fnUntraced(

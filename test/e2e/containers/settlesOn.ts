@@ -6,11 +6,11 @@ import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { machineMebibytes } from "../../../src/platform/process/MachineMemory.ts"
 import { temporaryFolder } from "../examples/guideShell.ts"
-import { until } from "../examples/until.ts"
 import { startContainer } from "./container.ts"
-import { imageMounts } from "./image.ts"
+import { image, imageMounts } from "./image.ts"
 import { openNetwork } from "./network.ts"
 import { deployed } from "./rollup.ts"
+import { until } from "../../support/until.ts"
 
 /** Starts the three programs at new addresses, on the volumes of any earlier start. */
 const startAll = ({ base, folder, network, platform, rollup }) =>
@@ -30,7 +30,7 @@ const logsOf = (programs) => Object.entries(programs).map(([name, { log }]) => `
 /** Fails with the programs' logs if the wait is in vain, and at once if a program ends. */
 const waitFor = Effect.fnUntraced(function*(programs, holds) {
   const hasEnded = () => Object.values(programs).some((program) => program.hasEnded())
-  const held = yield* Effect.isSuccess(until(() => hasEnded() || holds()))
+  const held = yield* Effect.isSuccess(Effect.sandbox(until(String(holds), () => hasEnded() || holds(), { every: "500 millis" })))
   assert.isTrue(held && !hasEnded(), `${holds}${logsOf(programs)}`)
 })
 

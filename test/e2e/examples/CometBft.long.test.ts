@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import { tryPort } from "../../../src/platform/net/FreePorts.ts"
 import { copyExample } from "./copyExample.ts"
 import { hasGo } from "../../support/go.ts"
-import { until } from "./until.ts"
+import { until } from "../../support/until.ts"
 
 const copied = copyExample({
   folder: "cometbft",
@@ -20,14 +20,14 @@ it.live.skipIf(!hasGo)("one command settles a CometBFT chain, also after two val
     const settling = async () => (await (await fetch(`${urls[1]}/status`)).json()).rollup.settling
     yield* Effect.gen(function*() {
       yield* start(all)
-      yield* until(() => said().includes("starting L1"))
-      yield* until(async () => (await settling()).settledBlock >= 4)
+      yield* until("L1 starts", () => said().includes("starting L1"))
+      yield* until("batch 4 is settled", async () => (await settling()).settledBlock >= 4)
       yield* run(pause)
-      yield* until(async () => (await (await fetch(`${urls[0]}/status`)).text()).includes("QuorumMissing"))
+      yield* until("post misses its quorum", async () => (await (await fetch(`${urls[0]}/status`)).text()).includes("QuorumMissing"))
       const { checkpointedBlock } = yield* Effect.promise(settling)
       yield* run(resume)
-      yield* until(async () => (await settling()).settledBlock > checkpointedBlock + 4)
+      yield* until("settling goes on", async () => (await settling()).settledBlock > checkpointedBlock + 4)
       assert.strictEqual((yield* Effect.promise(() => fetch(`${urls[1]}/readyz`))).status, 200)
     }).pipe(Effect.scoped, Effect.onError(() => Effect.sync(() => console.error(said()))))
-    yield* until(() => Promise.all(urls.map((url) => tryPort(Number(new URL(url).port)))))
+    yield* until("the ports are free", () => Promise.all(urls.map((url) => tryPort(Number(new URL(url).port)))))
   }).pipe(Effect.scoped))

@@ -16,7 +16,7 @@ import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { copyExample } from "./copyExample.ts"
 import { earningsByTheRules, readBatches } from "./evmEarnings.ts"
 import { hasGo } from "../../support/go.ts"
-import { until } from "./until.ts"
+import { until } from "../../support/until.ts"
 
 const copied = copyExample({
   folder: "evm",
@@ -76,7 +76,7 @@ it.live.skipIf(!hasGo)(
       yield* Effect.gen(function*() {
         yield* run(build)
         yield* Effect.forEach(chains.split("\n"), start)
-        yield* until(() => Promise.all([l1.getChainId(), geth.getChainId()]))
+        yield* until("both chains answer", () => Promise.all([l1.getChainId(), geth.getChainId()]), { every: "500 millis" })
         yield* run(deployment)
         const { rollup: { parameters }, source, stateUpdate, vault } = yield* readJoinFile(at("join.json"))
         assert.isAtLeast(source.start.height, 5)
@@ -85,19 +85,19 @@ it.live.skipIf(!hasGo)(
         yield* Effect.scoped(Effect.gen(function*() {
           yield* start(validator)
           yield* run(traffic.replace(/200$/, "15"))
-          yield* until(() => /batch 1 has the blocks/.test(said()))
+          yield* until("the first batch is made", () => /batch 1 has the blocks/.test(said()), { every: "500 millis" })
         }))
         // The validator goes on after a restart.
         yield* Effect.forEach([validator, ...others], start)
-        yield* until(() => said().split("PeersFound").length > 3)
+        yield* until("the provers have met", () => said().split("PeersFound").length > 3, { every: "500 millis" })
         yield* run(traffic)
         const newest = yield* Effect.promise(() => geth.getBlock())
         assert.isAtLeast(Number(newest.number), 220)
         // The last batch ends with the first block of the newest 12 seconds.
-        yield* until(async () => {
+        yield* until("all blocks are settled", async () => {
           const { data, header } = await (await fetch(`${urls[2]}/witness?block=${await tip()}`)).json()
           return BigInt(header.timestamp) / 12n === newest.timestamp / 12n && data.to >= source.start.height + 200
-        })
+        }, { every: "500 millis" })
 
         yield* Effect.promise(async () => {
           const batches = await readBatches(urls[2], geth, source.start.height, await tip())

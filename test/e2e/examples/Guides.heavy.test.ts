@@ -1,24 +1,23 @@
 // @module-tag realtime
-/** The guides for the devnet, for operators and for the simulator, by their own commands. */
+/** The guides for the devnet, for operators and for the simulator, by their own commands. Proofs are stand-ins. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { createTestClient, http, parseEther } from "viem"
+import { writeStandIn } from "../../../bench/rig/StandIn.ts"
 import { readJoinFile } from "../../../src/chains/JoinFile.ts"
 import { readFunds } from "../../../src/chains/l1/account/ProverFunds.ts"
 import { toAddress } from "../../../src/domain/Hash.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { blocksIn, textOf } from "../documents/pages.ts"
 import { guideShell, temporaryFolder } from "./guideShell.ts"
+import { until } from "../../support/until.ts"
 
-/** One prover that keeps up with the blocks, on a slow machine too. */
-const pace = `--operators 1 --workers 1 --block-time "20 seconds" --blocks-per-update 1 --checkpoint-interval 1`
+const small = `--operators 1 --workers 1 --block-time "5 seconds" --blocks-per-update 1 --checkpoint-interval 1`
 
-const until = (value, holds) => Effect.retry(Effect.filterOrFail(value, holds, () => "not yet"), Schedule.spaced("500 millis"))
-
-const operate = Effect.fnUntraced(function*(joinFile) {
+const operate = Effect.fnUntraced(function*(joinFile, keys) {
   const folder = yield* temporaryFolder
   copyFileSync(joinFile, join(folder, "join.json"))
   const deployment = yield* readJoinFile(joinFile)
@@ -28,7 +27,7 @@ const operate = Effect.fnUntraced(function*(joinFile) {
   const { commands: [init, register, node, watch, jobs, money, backUp, leave, withdraw], run, said, start } = yield* guideShell(guide, folder)
   const prints = (commands, expected) => Effect.map(run(commands), ({ stdout }) => assert.match(stdout, expected))
 
-  const address = toAddress(/account is (0x\w{40})/.exec((yield* run(init)).stdout)[1])
+  const address = toAddress(/account is (0x\w{40})/.exec((yield* run(`${init} --proving-keys "${keys}"`)).stdout)[1])
   const anvil = createTestClient({ mode: "anvil", transport: http(url) })
   yield* Effect.promise(() => anvil.setBalance({ address, value: parseEther("1000") }))
   const funds = readFunds({ deployment, url }, address)
@@ -36,7 +35,7 @@ const operate = Effect.fnUntraced(function*(joinFile) {
 
   yield* Effect.gen(function*() {
     yield* start(`${node} --gossip-listen /ip4/127.0.0.1/tcp/0`)
-    yield* until(funds, ({ claimable }) => claimable > 0n)
+    yield* until("the prover has a credit", funds, { holds: ({ claimable }) => claimable > 0n, every: "1 second" })
     // On a busy machine, `doctor` may find a warning that ends by itself.
     yield* Effect.retry(Effect.sandbox(prints(watch, /^earnings /m)), { schedule: Schedule.spaced("5 seconds"), times: 12 })
     yield* prints(money, /was credited 0\.\d+ ETH[^]*has claimed 0\.\d+ ETH/)
@@ -46,7 +45,7 @@ const operate = Effect.fnUntraced(function*(joinFile) {
 
   yield* run(backUp)
   yield* prints(leave, /has left/)
-  yield* until(funds, ({ bond }) => bond.state === "free")
+  yield* until("the bond is free", funds, { holds: ({ bond }) => bond.state === "free", every: "1 second" })
   yield* prints(withdraw, /got 1 ETH back/)
 })
 
@@ -54,11 +53,14 @@ it.live("by docs/start/devnet.md and docs/prover/join.md, an operator joins a de
   Effect.gen(function*() {
     const folder = yield* temporaryFolder
     const { commands: [devnet, report], run, start } = yield* guideShell(textOf("docs/start/devnet.md"), folder)
+    const keys = yield* temporaryFolder
+    writeStandIn(keys)
+    const pace = `${small} --keys "${keys}"`
     const joinFile = join(folder, "devnet", "join.json")
     yield* Effect.scoped(Effect.gen(function*() {
       yield* start(`${devnet} ${pace}`)
-      yield* until(Effect.sync(() => existsSync(joinFile)), Boolean)
-      yield* operate(joinFile)
+      yield* until("join.json is written", () => existsSync(joinFile), { every: "1 second" })
+      yield* operate(joinFile, keys)
     }))
 
     const updatesOf = ({ stdout }) => JSON.parse(stdout.trimEnd().split("\n").at(-1)).updates.length

@@ -14,7 +14,7 @@ import { lignumHere } from "../../cli/lignum.ts"
 import { blocksIn, commandsOf, textOf } from "../documents/pages.ts"
 import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
 import { hasPython } from "../../support/python.ts"
-import { until } from "./devnet.ts"
+import { until } from "../../support/until.ts"
 
 const enter = (folder) => {
   const before = process.cwd()
@@ -68,7 +68,7 @@ const startRollup = Effect.fnUntraced(function*(l1) {
   yield* start(`python3 ledger.py rollup.json --post http://127.0.0.1:${post} --validator "${validator}"`)
   // Users' transactions pay the prover.
   const increment = Effect.tryPromise(() => fetch(`${changes.ledger.url}/increment`, { method: "POST" }))
-  yield* until(increment, ({ ok }) => ok)
+  yield* until("the rollup takes an input", increment, { holds: ({ ok }) => ok, every: "1 second" })
   yield* Effect.forkScoped(Effect.forever(Effect.delay(Effect.ignore(increment), "100 millis")))
   return folder
 })
@@ -94,9 +94,9 @@ const followGuide = Effect.gen(function*() {
   yield* start(`${node} --settling-patience 1s`)
   const milestones = [...guide.matchAll(/^\| `([A-Z]\w+)` \|/gm)].map(([, code]) => code)
   assert.include(milestones, "RewardCredited")
-  yield* until(Effect.sync(said), (log) => milestones.every((code) => log.includes(code)))
+  yield* until("the node has logged each milestone", said, { holds: (log) => milestones.every((code) => log.includes(code)), every: "1 second" })
   // On a busy machine, `doctor` may find a warning that ends by itself.
-  yield* until(run(...watch))
+  yield* until("the status is shown", run(...watch), { every: "1 second" })
   assert.match(yield* run(...rest.flat()), /was credited 0\.\d+ ETH[^]*has claimed 0\.\d+ ETH/)
   assert.include(readFileSync("prover.json", "utf8"), "provingCost")
 })

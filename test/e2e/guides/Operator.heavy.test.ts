@@ -14,7 +14,8 @@ import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { blocksIn, textOf } from "../documents/pages.ts"
 import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
 import { freshDatabase, Postgres } from "../../support/postgres.ts"
-import { startDevnet, until } from "./devnet.ts"
+import { startDevnet } from "./devnet.ts"
+import { until } from "../../support/until.ts"
 
 let rollup, folder
 
@@ -22,11 +23,11 @@ beforeAll(async () => {
   const scope = Scope.makeUnsafe()
   await Effect.runPromise(
     Effect.gen(function*() {
-      rollup = yield* startDevnet
+      rollup = yield* startDevnet("stand-ins")
       folder = yield* temporaryFolder
       rollup.sendFiles(folder)
       const { run } = yield* guideShell("", folder)
-      yield* rollup.fund((yield* run("lignum init --join join.json")).stdout)
+      yield* rollup.fund((yield* run("lignum init --join join.json --proving-keys keys")).stdout)
     }).pipe(Scope.provide(scope))
   )
   return () => Effect.runPromise(Scope.close(scope, Exit.void))
@@ -35,21 +36,25 @@ beforeAll(async () => {
 const live = (name, test, options = {}) => it.live(name, () => Effect.gen(test).pipe(Effect.scoped, Effect.provide(NodeServices.layer)), options)
 
 /** Waits until the programs of a shell have printed a text so many times. */
-const logged = ({ said }, text, times = 1) => until(Effect.sync(said), (log) => log.split(text).length > times)
+const logged = ({ said }, text, times = 1) => until(`the log has "${text}"`, said, { holds: (log) => log.split(text).length > times, every: "1 second" })
 
 live("the requests of docs/reference/api.md get their answers", function*() {
   const [port, quotePort] = yield* freePorts(2)
   const node = yield* guideShell("", folder)
   yield* node.start(`lignum node --api-port ${port} --quote-port ${quotePort}`)
   const ask = (path) => Effect.promise(async () => (await fetch(`http://127.0.0.1:${port}/api/v1/${path}`)).json())
-  const [{ to }] = (yield* until(ask("state"), ({ forest }) => forest?.updates.length > 0)).forest.updates
+  const [{ to }] =
+    (yield* until("the node knows an update", ask("state"), { holds: ({ forest }) => forest?.updates.length > 0, every: "1 second" })).forest.updates
 
   const guide = textOf("docs/reference/api.md").replaceAll(":7710", `:${port}`).replaceAll(":7700", `:${quotePort}`)
     .replaceAll("jobs/JOB", "jobs/$job").replace("updates/120", `updates/${to}`)
   const { commands: [read, follow, act, quote], run } = yield* guideShell(guide, folder)
   const withCurl = (curl, commands) => run(`curl() { ${curl}; }\n${read.split("\n")[0]}\n${commands}`)
   // A node forgets a job when its block is settled, so each attempt takes the newest one.
-  const withJob = (commands) => until(Effect.flatMap(ask("jobs"), ([{ id }]) => withCurl(`command curl --fail "$@"`, `job=${id}\n${commands}`)))
+  const withJob = (commands) =>
+    until("the requests for a job succeed", Effect.flatMap(ask("jobs"), ([{ id }]) => withCurl(`command curl --fail "$@"`, `job=${id}\n${commands}`)), {
+      every: "1 second"
+    })
   yield* withJob(read)
   // A stream has no end.
   const { stdout } = yield* withCurl(`command curl --max-time 3 "$@" || test $? = 28`, follow)
@@ -77,7 +82,7 @@ live("with the variables of docs/prover/providers.md, a node asks the proxy for 
   const { commands: [node], start } = yield* guideShell(guide, folder)
   // `NO_PROXY` does not name this address of the loopback interface.
   yield* start(`${node} --l1-url https://127.0.0.2:${port}`)
-  yield* until(Effect.sync(() => asked.includes(`127.0.0.2:${port}`)))
+  yield* until("the proxy is asked", () => asked.includes(`127.0.0.2:${port}`), { every: "1 second" })
 })
 
 live("the check of docs/rollup/proof-systems.md proves a ledger's blocks with a stand-in prover", function*() {

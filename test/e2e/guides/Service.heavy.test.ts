@@ -10,8 +10,9 @@ import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { blocksIn, textOf } from "../documents/pages.ts"
 import { temporaryFolder } from "../examples/guideShell.ts"
 import { packClone } from "../install/user.ts"
-import { startDevnet, until } from "./devnet.ts"
+import { startDevnet } from "./devnet.ts"
 import { missingForMachine, startMachine } from "./machine.ts"
+import { until } from "../../support/until.ts"
 
 const missing = missingForMachine()
 if (missing !== undefined) console.warn(`The commands of ops/README.md are not tested, because they need ${missing}.`)
@@ -31,7 +32,7 @@ it.live.skipIf(missing !== undefined)("by ops/README.md, systemd runs a node who
     const folder = yield* temporaryFolder
     const files = join(folder, "files")
     const { tarball } = yield* Effect.promise(() => packClone(files))
-    const rollup = yield* startDevnet
+    const rollup = yield* startDevnet("real")
     const sent = yield* temporaryFolder
     rollup.sendFiles(sent)
     // Node's `cpSync` leaves a link inside a folder as it is, and the machine may not see where the link leads.
@@ -65,11 +66,14 @@ it.live.skipIf(missing !== undefined)("by ops/README.md, systemd runs a node who
     const journal = yield* start(`trap "journalctl --no-pager" ERR\n${startNode}`)
     yield* journal.prints(/prover 0x\w{40} is running/)
     const metrics = Effect.promise(async () => (await fetch(`http://127.0.0.1:${port}/metrics`)).text())
-    yield* until(metrics, (text) => /^prover_proving_seconds_total\{.*outcome="made".*\} [\d.]*[1-9]/m.test(text))
+    yield* until("the node has made a proof", metrics, {
+      holds: (text) => /^prover_proving_seconds_total\{.*outcome="made".*\} [\d.]*[1-9]/m.test(text),
+      every: "1 second"
+    })
 
     yield* run(`cd /mnt/files/sent\n${startWatcher}`)
     const watched = (path) => Effect.promise(async () => (await fetch(`http://127.0.0.1:${watchPort}/${path}`)).text())
-    yield* until(watched("status"), (text) => JSON.parse(text).rollup?.registeredProvers > 0)
+    yield* until("the watcher sees a prover", watched("status"), { holds: (text) => JSON.parse(text).rollup?.registeredProvers > 0, every: "1 second" })
     const [script] = /assets\/[\w-]+\.js/.exec(yield* watched(""))
     assert.include(yield* watched(script), "Waiting blocks")
 

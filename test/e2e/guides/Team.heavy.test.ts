@@ -7,7 +7,7 @@ import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { blocksIn, textOf } from "../documents/pages.ts"
 import { guideShell } from "../examples/guideShell.ts"
 import { live } from "../../rollup/deploying.ts"
-import { until } from "./devnet.ts"
+import { until } from "../../support/until.ts"
 
 live("by docs/rollup/deployment.md and docs/rollup/sequencer.md, a team deploys and asks for its next header", (its) =>
   Effect.gen(function*() {
@@ -29,5 +29,5 @@ live("by docs/rollup/deployment.md and docs/rollup/sequencer.md, a team deploys 
     const sequencer = yield* guideShell(guide, at("."))
     const [post, ask] = sequencer.commands
     yield* sequencer.start(post)
-    assert.strictEqual(JSON.parse((yield* until(sequencer.run(ask))).stdout).number, 1)
+    assert.strictEqual(JSON.parse((yield* until("the sequencer answers", sequencer.run(ask), { every: "1 second" })).stdout).number, 1)
   }).pipe(Effect.scoped))

@@ -10,8 +10,8 @@ import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { blocksIn, textOf } from "../documents/pages.ts"
 import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
-import { until } from "../examples/until.ts"
 import { account } from "../../rollup/deploying.ts"
+import { until } from "../../support/until.ts"
 
 it.live("docs/rollup/validators.md leads to a checkpoint of a chain's finalized blocks", () =>
   Effect.gen(function*() {
@@ -26,6 +26,9 @@ it.live("docs/rollup/validators.md leads to a checkpoint of a chain's finalized 
     yield* Effect.forEach([create, deploy], run)
     yield* Effect.forEach(servers, start)
     yield* Effect.promise(() => createTestClient({ mode: "anvil", transport: http(chain.url) }).mine({ blocks: 64 + 55, interval: 12 }))
-    yield* until(() => said().includes("the newest checkpoint on L1 is of block 10\n") && said().includes("WitnessMissing"))
+    yield* until(
+      "L1 has checkpoint 10, and the validator misses its witnesses",
+      () => said().includes("the newest checkpoint on L1 is of block 10\n") && said().includes("WitnessMissing")
+    )
     assert.notInclude(said(), "batch 15 has")
   }).pipe(Effect.scoped))

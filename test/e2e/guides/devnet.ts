@@ -1,23 +1,21 @@
 /** A rollup that an operator of the guides can join. */
-import { Effect, Schedule } from "effect"
+import { Effect } from "effect"
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
 import { join, resolve } from "node:path"
 import { createTestClient, http, parseEther } from "viem"
+import { writeStandIn } from "../../../bench/rig/StandIn.ts"
 import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
-
-/** Waits until a value fulfils a condition. Failures count as "not yet". */
-export const until = (value, holds = Boolean) =>
-  Effect.sandbox(value).pipe(
-    Effect.filterOrFail(holds, (found) => `not yet: ${JSON.stringify(found)}`),
-    Effect.retry({ schedule: Schedule.spaced("1 second"), times: 300 })
-  )
+import { until } from "../../support/until.ts"
 
 /** Runs a devnet with one prover until the scope closes. */
-export const startDevnet = Effect.gen(function*() {
+export const startDevnet = Effect.fnUntraced(function*(proofs: "real" | "stand-ins") {
   const folder = yield* temporaryFolder
   const { start } = yield* guideShell("", folder)
-  yield* start(`lignum devnet --data . --operators 1 --workers 1 --block-time "15 seconds" --blocks-per-update 2`)
-  yield* until(Effect.sync(() => existsSync(join(folder, "join.json"))))
+  const keys = yield* temporaryFolder
+  writeStandIn(keys, { seconds: { prove: 2 } })
+  const flags = proofs === "real" ? `--block-time "15 seconds"` : `--block-time "4 seconds" --keys "${keys}"`
+  yield* start(`lignum devnet --data . --operators 1 --workers 1 --blocks-per-update 2 ${flags}`)
+  yield* until("join.json is written", () => existsSync(join(folder, "join.json")))
   const joinFile = JSON.parse(readFileSync(join(folder, "join.json"), "utf8"))
   const anvil = createTestClient({ mode: "anvil", transport: http(joinFile.l1.url) })
   return {

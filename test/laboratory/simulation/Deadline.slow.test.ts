@@ -49,7 +49,7 @@ describe("CP-4: the proof deadline", () => {
         assert.deepStrictEqual((yield* Ref.get(node.prover.begun)).toSorted(), [1, 2])
         const replaced = yield* tipOf
         yield* Ref.set(node.prover.blockTime, () => Duration.seconds(4))
-        yield* until("the revert", Effect.map(said("CheckpointsReverted"), (all) => all.length > 0), 10)
+        yield* until("the revert", Effect.map(said("CheckpointsReverted"), (all) => all.length > 0), { every: "10 seconds" })
         const [revert] = yield* said("CheckpointsReverted")
         const due = (yield* registered) + proofDeadline
         assert.isAbove(revert!.time, due)
@@ -79,9 +79,9 @@ describe("CP-4: the proof deadline", () => {
       yield* Ref.set(first.line.loses, true)
       yield* first.start
       yield* second.start
-      yield* until("the update is signed", Effect.map(first.store.allOutgoing, (all) => all.length > 0), 10)
+      yield* until("the update is signed", Effect.map(first.store.allOutgoing, (all) => all.length > 0), { every: "10 seconds" })
       yield* Ref.set(first.prover.blockTime, () => Duration.seconds(4))
-      yield* until("the revert", Effect.map(said("CheckpointsReverted"), (all) => all.length > 0), 10)
+      yield* until("the revert", Effect.map(said("CheckpointsReverted"), (all) => all.length > 0), { every: "10 seconds" })
       yield* Ref.set(first.line.loses, false)
       yield* pass(hour)
       assert.deepStrictEqual(yield* deedsOf(bob), ["announce", "revert"])
@@ -96,9 +96,11 @@ describe("CP-4: the proof deadline", () => {
     Effect.gen(function*() {
       const node = yield* slow(past("3 hours"))
       yield* node.start
-      const earlier = yield* until("the revert", Effect.map(said("CheckpointsReverted"), (all) => all.length > 0), 10).pipe(Effect.andThen(tipOf))
+      const earlier = yield* until("the revert", Effect.map(said("CheckpointsReverted"), (all) => all.length > 0), { every: "10 seconds" }).pipe(
+        Effect.andThen(tipOf)
+      )
       assert.deepStrictEqual(yield* said("StateUpdated"), [])
-      yield* until("an update", Effect.map(said("StateUpdated"), (all) => all.length > 0), 10)
+      yield* until("an update", Effect.map(said("StateUpdated"), (all) => all.length > 0), { every: "10 seconds" })
       const [update] = yield* said("StateUpdated")
       assert.strictEqual(update!.to.hash, blockIn(earlier, update!.to.number)!.hash)
       assert.deepStrictEqual(yield* Ref.get(node.prover.interrupted), [])

@@ -14,7 +14,8 @@ import { assertSound, creditsOf, deedsOf, hour, said, until, worldOf } from "./w
 const account = simulatedAccount(1)
 const hashing = "keccak256"
 const rollup = Effect.flatMap(ModelLedger, (ledger) => ledger.rollup)
-const settledUpTo = (number: number) => until(`block ${number} is settled`, Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number === number), 60)
+const settledUpTo = (number: number) =>
+  until(`block ${number} is settled`, Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number === number), { every: "60 seconds" })
 
 describe("a chain of keccak headers", () => {
   for (const [first, proofs] of [[24_628_606, {}], [2 ** 40 + 2, { mergeTime: Duration.seconds(5) }]] as const) {

@@ -68,7 +68,7 @@ describe("ST-5: the head start where the proof for L1 takes 20 s", () => {
         return Effect.void
       }))
     }
-    yield* until("all is settled", Effect.map(said("StateUpdated"), (all) => all.length === 10), 60)
+    yield* until("all is settled", Effect.map(said("StateUpdated"), (all) => all.length === 10), { every: "60 seconds" })
     return { begun: begun.size, updates: yield* said("StateUpdated") }
   })
 

@@ -53,7 +53,7 @@ const updates = Effect.map(said("StateUpdated"), ({ length }) => length)
 /** Waits for two more updates. */
 const settlesAgain = Effect.flatMap(
   updates,
-  (before) => until("it settles", Effect.map(updates, (count) => count >= before + 2), 10).pipe(Effect.timeout("2 hours"))
+  (before) => until("it settles", Effect.map(updates, (count) => count >= before + 2), { every: "10 seconds" }).pipe(Effect.timeout("2 hours"))
 )
 
 /** Collects the codes of a node's alarms. */

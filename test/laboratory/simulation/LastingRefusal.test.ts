@@ -19,7 +19,7 @@ virtual("a claim that is refused for ten minutes raises an alarm, which ends by 
     const node = yield* makeOperator({ name: "a", account, provider, settling, auditing: { claimAtLeast: 1n } })
     const alarms = Effect.map(Stream.runHead(node.alarms.changes), (all) => Option.getOrThrow(all).map(({ message }) => message))
     yield* node.start
-    yield* until("the update", Effect.map(deedsOf(account), (deeds) => deeds.includes("update to 2")), 10)
+    yield* until("the update", Effect.map(deedsOf(account), (deeds) => deeds.includes("update to 2")), { every: "10 seconds" })
     yield* pass("8 minutes")
     assert.isEmpty(yield* alarms)
     yield* pass("7 minutes")

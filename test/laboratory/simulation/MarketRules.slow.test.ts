@@ -65,7 +65,7 @@ const start = Effect.fnUntraced(function*(account, options = {}) {
   return { ...node, codes }
 })
 
-const settles = (count) => until("it settles", Effect.map(said("StateUpdated"), ({ length }) => length >= count), 10)
+const settles = (count) => until("it settles", Effect.map(said("StateUpdated"), ({ length }) => length >= count), { every: "10 seconds" })
 
 describe("a rollup with all market rules", () => {
   virtual("RW-11: merged proofs fill updates whose size is no power of two", () => {
@@ -121,7 +121,7 @@ describe("a rollup with all market rules", () => {
         const logged = []
         const logger = Logger.make(({ fiber }) => void logged.push(fiber.getRef(References.CurrentLogAnnotations)))
         yield* start(accounts[1], { ...both, settling: { ...settling, scalesHeadStart: true } }).pipe(Effect.provide(Logger.layer([logger])))
-        yield* until("it settles", Effect.map(said("StateUpdated"), ({ length }) => length >= 18), 40)
+        yield* until("it settles", Effect.map(said("StateUpdated"), ({ length }) => length >= 18), { every: "40 seconds" })
         const sent = (yield* (yield* ModelChain).blocks).flatMap(({ transactions }) => transactions)
           .filter(({ transaction: { call, sender } }) => call.kind !== "claim" && sender === accounts[1])
         const won = (yield* said("StateUpdated")).filter(({ submitter }) => submitter === accounts[1])
@@ -264,7 +264,7 @@ describe("a rollup with all market rules", () => {
       flagging.costPerGas = 6n * (yield* ModelLedger).options.price.floor / 5n
       for (const signer of signers) yield* signer.start
       const follower = yield* start(accounts[2], { planning })
-      yield* until("the price rises", Effect.map(said("MultiplierRaised"), ({ length }) => length > 0), 20)
+      yield* until("the price rises", Effect.map(said("MultiplierRaised"), ({ length }) => length > 0), { every: "20 seconds" })
       assert.lengthOf(yield* said("PetitionCarried"), 1)
       const before = (yield* said("StateUpdated")).length
       yield* settles(before + 1)
@@ -291,7 +291,7 @@ describe("a rollup with all market rules", () => {
       }
       flagging.costPerGas = 3n * floor / 2n
       const allHold = Effect.map(Effect.forEach(nodes, activityOf), (all) => all.every(({ _tag }) => _tag === "AwaitsRaise"))
-      yield* until("both hold", allHold, 10)
+      yield* until("both hold", allHold, { every: "10 seconds" })
       const before = (yield* said("StateUpdated")).length
       yield* settles(before + 3)
       yield* pass(30)

@@ -47,7 +47,7 @@ describe("merged proofs", () => {
           proofs: { blockTime: () => Duration.seconds(20), mergeTime: Duration.minutes(1), capacity: 1 },
           settling: { blocksPerUpdate: 4, headStart: "5 minutes", redundancy: false }
         }))
-      yield* until("all blocks are settled", Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number === 16), 10)
+      yield* until("all blocks are settled", Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number === 16), { every: "10 seconds" })
       const updates = yield* said("StateUpdated")
       assert.deepStrictEqual(updates.map(({ to }) => Number(to.number)), [4, 8, 12, 16])
       const merges = (yield* said("Credited")).filter(({ kind }) => kind === "merge")
@@ -73,7 +73,7 @@ describe("merged proofs", () => {
           proofs: { blockTime: () => Duration.seconds(20), mergeTime: Duration.minutes(1), maxAppended: 3, capacity: 1 },
           settling: { blocksPerUpdate: 16, headStart: "5 minutes", redundancy: false }
         }))
-      yield* until("all blocks are settled", Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number === 16), 10)
+      yield* until("all blocks are settled", Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number === 16), { every: "10 seconds" })
       assert.lengthOf((yield* said("Credited")).filter(({ kind }) => kind === "merge"), 15, "each block after the first is paid as a merge")
       const merged = new Set((yield* Effect.forEach(operators, rangesOf)).flat())
       for (const range of ["0-4", "0-7", "0-10", "0-13", "0-16"]) assert.isTrue(merged.has(range), `${range} is not among ${[...merged].join(", ")}`)
@@ -141,7 +141,7 @@ describe("merged proofs", () => {
       const other = yield* start(0, { proofs, settling: { blocksPerUpdate: 32, maxBlocks: 64, races: false } })
       yield* until("32 blocks are merged", Effect.map(rangesOf(other), (ranges) => ranges.includes("0-32")))
       yield* start(1, { proofs, settling: { blocksPerUpdate: 4, maxBlocks: 16 } })
-      yield* until("all 40 blocks are settled", Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number === 40), 10)
+      yield* until("all 40 blocks are settled", Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number === 40), { every: "10 seconds" })
       assert.isBelow(yield* Clock.currentTimeMillis, Duration.toMillis("2 hours"))
     }).pipe(Effect.provide(Layer.merge(
       worldOf("too large", { provers: accounts, ledger: { blockTime: Duration.seconds(10), checkpointInterval: 20, length: 40 } }),
@@ -228,7 +228,7 @@ describe("proofs that take as long as a zkVM's", () => {
           ({ activity }) => Effect.sync(() => activity._tag === "Assembling" && proofsForL1.add(`${account} ${activity.last}`))
         ))
       }
-      yield* until("an update", Effect.map(said("StateUpdated"), (all) => all.length > 0), 60)
+      yield* until("an update", Effect.map(said("StateUpdated"), (all) => all.length > 0), { every: "60 seconds" })
       const begun = (yield* Effect.forEach(operators, ({ prover }) => Ref.get(prover.begun))).flat().toSorted()
       return { begun, alarms: [...alarms], proofsForL1: proofsForL1.size, settled: Number((yield* said("StateUpdated"))[0].to.number) }
     }).pipe(Effect.provide(Layer.merge(worldOf("slow", { provers: accounts, ledger: { checkpointInterval: 1, length: 2 } }), layerNetwork())))

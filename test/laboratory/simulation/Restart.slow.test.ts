@@ -200,7 +200,7 @@ const outcomeOf = (wait: Wait, disturbed: boolean) =>
         const node = yield* makeOperator({ name: "alice", account: alice, tick: "30 seconds", ...wait.node })
         yield* node.start
         if (wait.before !== undefined) yield* wait.before(node)
-        yield* until(wait.name, wait.inTheMiddle(node), 10)
+        yield* until(wait.name, wait.inTheMiddle(node), { every: "10 seconds" })
         if (disturbed) {
           yield* node.stop
           yield* pass(20)

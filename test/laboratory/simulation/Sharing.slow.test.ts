@@ -40,7 +40,7 @@ const alarmsOf = ({ alarms }) => Effect.map(first(alarms.changes), (all) => all.
 const idleOf = ({ roles }) => Effect.map(first(Context.get(roles, TreePlanner).changes()), ({ idle }) => explainIdle(idle))
 const begunBy = ({ prover }) => Ref.get(prover.begun)
 const tip = Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number ?? 0)
-const settledTo = (number) => until(`block ${number} is settled`, Effect.map(tip, (at) => at >= number), 5)
+const settledTo = (number) => until(`block ${number} is settled`, Effect.map(tip, (at) => at >= number), { every: "5 seconds" })
 const paidBlocks = ({ account }) =>
   Effect.map(said("Credited"), (all) => all.flatMap((credit) => credit.account === account && credit.kind === "leaf" ? [credit.block] : []))
 

@@ -8,6 +8,7 @@ import { RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.t
 import { Settler } from "../../../src/prover/roles/settler/Settler.ts"
 import { ModelChain, nonceIn } from "../../../src/laboratory/ModelChain.ts"
 import { layer, type Operator, type SimulationOptions } from "../../../src/laboratory/Simulation.ts"
+import { untilWith } from "../../support/until.ts"
 
 export const minute = 60
 export const hour = 3_600
@@ -73,14 +74,8 @@ export const activityOf = (operator: Operator) => Effect.map(settlerOf(operator)
 export const redundancyOf = (operator: Operator) => Effect.map(settlerOf(operator), ({ redundancy }) => redundancy?.activity)
 export const auditOf = (operator: Operator) => of(operator)(Effect.flatMap(RewardAuditor, (auditor) => first(auditor.changes())))
 
-/** Waits, at most for two days, and looks again after every so many seconds. */
-export const until = Effect.fnUntraced(function*<E, R>(what: string, condition: Effect.Effect<boolean, E, R>, every = 1) {
-  for (let second = 0; second < 48 * hour; second += every) {
-    if (yield* condition) return
-    yield* Effect.sleep(Duration.seconds(every))
-  }
-  assert.fail(`not within two days: ${what}`)
-})
+/** Waits, at most for two days of virtual time. */
+export const until = untilWith({ every: "1 second", within: "2 days" })
 
 /** The books hold (RW-5), every nonce was used once (ND-3), and no role had to be restarted. */
 export const assertSound = Effect.fnUntraced(function*(operator: Operator, restarts = 0) {

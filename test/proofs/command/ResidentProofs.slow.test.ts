@@ -15,13 +15,12 @@ import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
 import { isRunning } from "../../support/isRunning.ts"
 import { MachineTime } from "../../laboratory/universe/MachineTime.ts"
 import { alice, bob, headers, quiet, withBytes } from "../fixture.ts"
+import { until } from "../../support/until.ts"
 
 const witness = (data = "good", number = 1) => new BlockWitness({ parent: headers[number - 1]!, header: headers[number]!, data })
 
-const until = (holds: () => boolean) =>
-  Effect.promise(async (signal) => {
-    while (!holds() && !signal.aborted) await new Promise((resolve) => setTimeout(resolve, 5))
-  })
+/** These tests stop their own clock, and the command runs in real time. */
+const inRealTime = (what: string, holds: () => boolean) => Effect.promise((signal) => Effect.runPromise(until(what, holds, { every: "5 millis" }), { signal }))
 
 const start = Effect.fnUntraced(function*(fields: object = {}, workers = 1) {
   const keys = yield* Effect.acquireRelease(
@@ -48,7 +47,7 @@ const start = Effect.fnUntraced(function*(fields: object = {}, workers = 1) {
     remove: (name: string) => fs.rmSync(path.join(keys, name)),
     events,
     starts: (of: string) => events("start").filter(({ role }) => role === of),
-    seen: (kind: string, count = 1) => until(() => events(kind).length >= count),
+    seen: (kind: string, count = 1) => inRealTime(`the command has logged ${kind}`, () => events(kind).length >= count),
     prove: (data?: string, number?: number) => system.proveBlock(witness(data, number), alice, quiet)
   }
 })
@@ -158,7 +157,7 @@ describe("a command that stays running", () => {
       write("broken")
       assert.match((yield* Effect.flip(prove())).reason, /exit code 3/)
       for (const [count, pause] of [[2, "1 second"], [3, "2 seconds"], [4, "0 seconds"]] as const) {
-        yield* until(() => warnings.length === count)
+        yield* inRealTime("the node has warned", () => warnings.length === count)
         yield* TestClock.adjust(pause)
       }
       assert.deepStrictEqual(warnings.map((warning) => /again (.*?):/.exec(warning)![1]), ["now", "in 1s", "in 2s", "in 4s"])
@@ -172,7 +171,7 @@ describe("a command that stays running", () => {
       const { prove, warnings, write } = yield* start()
       write("chatty")
       assert.match((yield* Effect.flip(prove())).reason, /Welcome!/)
-      yield* until(() => warnings.length === 2)
+      yield* inRealTime("the node has warned twice", () => warnings.length === 2)
       assert.match(warnings[1]!, /again in 1s/)
     }))
 
@@ -186,7 +185,7 @@ describe("a command that stays running", () => {
       yield* seen("prove", 2)
       yield* TestClock.adjust("9 seconds")
       write("progress")
-      yield* until(() => stages.includes("halfway"))
+      yield* inRealTime("the proof is halfway", () => stages.includes("halfway"))
       yield* TestClock.adjust("9 seconds")
       write("finish")
       yield* Fiber.join(first)
@@ -201,7 +200,7 @@ describe("a command that stays running", () => {
       const { events, prove, seen, starts } = yield* start()
       for (const [data, cancels, wait, processes] of [["hang", 1, "0 seconds", 1], ["deaf", 2, "1 minute", 2]] as const) {
         const proving = yield* Effect.forkChild(prove(data))
-        yield* until(() => events("prove").at(-1)?.witness.data === data)
+        yield* inRealTime("the command has the witness", () => events("prove").at(-1)?.witness.data === data)
         yield* Fiber.interrupt(proving)
         yield* seen("cancel", cancels)
         yield* TestClock.adjust(wait)
@@ -282,7 +281,7 @@ describe("a command that stays running", () => {
       const [{ pid, proof }] = events("verify")
       assert.isTrue(fs.existsSync(proof))
       node.kill("SIGKILL")
-      yield* until(() => !isRunning(pid) && !fs.existsSync(path.resolve(proof, "../..")))
+      yield* inRealTime("the command and its folder are gone", () => !isRunning(pid) && !fs.existsSync(path.resolve(proof, "../..")))
     }))
 
   it.effect("must be named by the manifest if the command merges", () =>

@@ -52,11 +52,11 @@ describe("keys for a rollup's own rules", () => {
       assert.deepStrictEqual((lastLine(built) as HonkManifest).parameters, { program: "rules.nr" })
 
       yield* Effect.gen(function*() {
-        const { append, merge, proveBlock, proveForL1, verifyForL1 } = yield* ProofSystem
-        const [first, second, third] = counterBlocks(3n, 4n, 5n)
+        const { append, merge, proveAncestry, proveBlock, proveForL1, verifyForL1 } = yield* ProofSystem
+        const [first, second, third, fourth] = counterBlocks(3n, 4n, 5n, 6n)
         const merged = yield* merge(yield* proveBlock(first!, alice, quiet), yield* proveBlock(second!, bob, quiet), bob, quiet)
         const proof = yield* append!.prove(merged, [{ witness: third!, prover: alice }], alice, quiet)
-        const submission = { submitter: alice, proof, ancestry: undefined }
+        const submission = { submitter: alice, proof, ancestry: yield* proveAncestry([third!.header, fourth!.header], quiet) }
         const bytes = yield* proveForL1(submission, quiet)
         yield* verifyForL1(submission, bytes)
         const isAccepted = yield* verifierOnL1(keys)

@@ -10,6 +10,7 @@ import { type ChildProcess, spawn } from "node:child_process"
 import * as SocketTransport from "../../../src/prover/rpc/SocketTransport.ts"
 import { freshDatabase, Postgres } from "../../support/postgres.ts"
 import { lookOn, placeHost, quietly, secret } from "./hosts.ts"
+import { until } from "../../support/until.ts"
 
 /** A host as a process of its own, which ends with the scope. */
 const placeProcess = (url: Redacted.Redacted<string>, name: string) =>
@@ -22,8 +23,6 @@ const placeProcess = (url: Redacted.Redacted<string>, name: string) =>
     (child) => Effect.sync(() => child.kill("SIGKILL"))
   )
 
-const until = <A, E>(look: Effect.Effect<A, E>, holds: (a: A) => boolean) => look.pipe(Effect.delay("50 millis"), Effect.repeat({ until: holds }))
-
 layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("control roles", (it) => {
   it.effect("a role is at one host, any host reaches it, and it moves when its host stops", () =>
     Effect.gen(function*() {
@@ -31,7 +30,9 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("cont
       const { writers } = yield* lookOn(url)
       const hosts = yield* Effect.forEach(["a", "b", "c"], (name) => placeHost(url, name), { concurrency: 3 })
       // Hosts that come take their share, and then nothing moves any more.
-      const [first] = yield* until(Effect.forEach(hosts, ({ place }) => place.host()), (all) => new Set(all).size === 1)
+      const [first] = yield* until("all hosts reach the same one", Effect.forEach(hosts, ({ place }) => place.host()), {
+        holds: (all) => new Set(all).size === 1
+      })
       const [holder, one, other] = [...hosts].sort((left, right) => Number(right.name === first) - Number(left.name === first))
       // What follows it goes on where it is next.
       const seen = yield* Effect.forkChild(Stream.runCollect(Stream.take(one!.place.changes(), 2)), { startImmediately: true })
@@ -41,7 +42,7 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("cont
       assert.notStrictEqual(second, first)
       assert.strictEqual(yield* other!.place.host(), second)
       assert.deepStrictEqual(yield* Fiber.join(seen), [first, second])
-      assert.deepStrictEqual((yield* until(writers, (all) => all.at(-1) === second)).slice(-2), [first, second])
+      assert.deepStrictEqual((yield* until("the second host writes", writers, { holds: (all) => all.at(-1) === second })).slice(-2), [first, second])
     }))
 
   it.effect("ND-1: a host that cannot do a role hands it to one that can, also to one that comes later", () =>
@@ -53,14 +54,14 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("cont
       const host = (name: string) => placeHost(url, name, () => broken.has(name) && ++failures > 0)
       const holder = Effect.map(writers, (all) => all.at(-1))
       yield* host("a")
-      yield* until(holder, (name) => name === "a")
+      yield* until("a holds the role", holder, { holds: (name) => name === "a" })
       broken.add("a")
-      yield* until(Effect.sync(() => failures), (times) => times > 10)
+      yield* until("the role has failed often", () => failures, { holds: (times) => times > 10 })
       yield* host("b")
-      yield* until(holder, (name) => name === "b")
+      yield* until("b holds the role", holder, { holds: (name) => name === "b" })
       broken.delete("a")
       broken.add("b")
-      yield* until(holder, (name) => name === "a")
+      yield* until("a holds the role again", holder, { holds: (name) => name === "a" })
     }))
 
   it.effect("ND-3: a host whose role another has taken writes nothing more and stops, and takes it again if it is the right one", () =>
@@ -69,11 +70,11 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("cont
       const { leases, writers } = yield* lookOn(url)
       const { place } = yield* placeHost(url, "a")
       assert.strictEqual(yield* place.host(), "a")
-      yield* until(writers, (all) => all.length === 1)
+      yield* until("a host writes", writers, { holds: (all) => all.length === 1 })
       const { epoch, fence } = yield* leases.take("settler", "forged", { host: "127.0.0.1", port: 9 })
       yield* Effect.sleep("1 second")
       yield* fence.check
-      const after = Option.getOrThrow(yield* until(leases.holder("settler"), Option.exists(({ host }) => host === "a")))
+      const after = Option.getOrThrow(yield* until("a has the lease", leases.holder("settler"), { holds: Option.exists(({ host }) => host === "a") }))
       assert.isAbove(after.epoch, epoch)
       assert.strictEqual((yield* Effect.flip(fence.check)).epoch, epoch)
       assert.strictEqual(yield* place.host(), "a")
@@ -88,20 +89,20 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("cont
       })
       const processes = new Map<string, ChildProcess>(started)
       const holder = Effect.map(leases.holder("settler"), (found) => Option.getOrElse(Option.map(found, ({ host }) => host), () => ""))
-      const writes = (host: string) => until(writers, (all) => all.at(-1) === host)
+      const writes = (host: string) => until(`${host} writes`, writers, { holds: (all) => all.at(-1) === host })
       yield* Effect.sleep("2 seconds")
-      const first = yield* until(holder, (host) => host !== "")
+      const first = yield* until("a host holds the role", holder, { holds: (host) => host !== "" })
       yield* writes(first)
       processes.get(first)!.kill("SIGSTOP")
-      const second = yield* until(holder, (host) => host !== "" && host !== first)
+      const second = yield* until("another host holds the role", holder, { holds: (host) => host !== "" && host !== first })
       yield* writes(second)
       processes.get(first)!.kill("SIGCONT")
       yield* Effect.sleep("1 second")
       assert.deepStrictEqual((yield* writers).slice(-2), [first, second], "the zombie wrote nothing")
       // It may be the right one again, now that it is back.
-      const third = yield* until(holder, (host) => host !== "")
+      const third = yield* until("a host holds the role", holder, { holds: (host) => host !== "" })
       processes.get(third)!.kill("SIGKILL")
-      const last = yield* until(holder, (host) => host !== "" && host !== third)
+      const last = yield* until("another host holds the role", holder, { holds: (host) => host !== "" && host !== third })
       yield* writes(last)
     }))
 
@@ -110,14 +111,14 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("cont
       const url = yield* freshDatabase
       const { writers } = yield* lookOn(url)
       const dead = yield* placeProcess(url, "a")
-      yield* until(writers, (all) => all.length === 1)
+      yield* until("a host writes", writers, { holds: (all) => all.length === 1 })
       dead.kill("SIGKILL")
-      yield* until(Effect.sync(() => dead.signalCode), (signal) => signal !== null)
+      yield* until("the process has ended", () => dead.signalCode, { holds: (signal) => signal !== null })
       // Stand-in for the step. With this weight, the dead host also keeps the cluster's health check.
       yield* Effect.flatMap(PgClient.PgClient, (sql) => sql`UPDATE cluster_runners SET last_heartbeat = NOW() + INTERVAL '1 day',
           runner = jsonb_set(runner::jsonb, '{weight}', '1000')::text`).pipe(Effect.provide(PgClient.layer({ url })))
       yield* placeHost(url, "b")
-      yield* until(writers, (all) => all.at(-1) === "b")
+      yield* until("b writes", writers, { holds: (all) => all.at(-1) === "b" })
     }))
 
   it.effect("a host that does not know the cluster's secret gets no answer from a host, and who knows it does", () =>

@@ -3,7 +3,7 @@
 /** An operator is the same node on one host and on two. Neither L1 nor the ledger answers here. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
-import { Duration, Effect, FileSystem, Layer, Logger, Predicate, Record, Redacted, Schedule, Schema, Tracer } from "effect"
+import { Duration, Effect, FileSystem, Layer, Logger, Predicate, Record, Redacted, Schema, Tracer } from "effect"
 import { join } from "node:path"
 import { inspect } from "node:util"
 import { toHex } from "viem"
@@ -28,6 +28,7 @@ import { account } from "../../chains/l1/web3signer.ts"
 import { least, leastJoin } from "../node/configurations.ts"
 import { freshDatabase, Postgres } from "../../support/postgres.ts"
 import { loopback, quietly } from "./hosts.ts"
+import { until } from "../../support/until.ts"
 
 /** The fields that stay on the first host's machine. Every other field must reach all hosts. */
 const machineFields = new RegExp(
@@ -122,11 +123,10 @@ const twoHosts = Effect.fnUntraced(function*(json: object) {
   yield* joinOperator({ ...host, roles: ["control"], sizes: ["small", "big"] }, { proofSystem })
 })
 
-const eventually = <A>(look: Effect.Effect<A, unknown>, until: (found: A) => boolean) =>
-  Effect.repeat(Effect.retry(look, Schedule.spaced("50 millis")), { schedule: Schedule.spaced("50 millis"), until })
-
-const stateAt = (api: string, until: (node: any) => boolean) =>
-  eventually(Effect.tryPromise(async () => JSON.parse((await ask(`${api}/api/v1/state`)).text).node), (node) => node && until(node))
+const stateAt = (api: string, holds: (node: any) => boolean) =>
+  until(`${api} shows ${holds}`, Effect.tryPromise(async () => JSON.parse((await ask(`${api}/api/v1/state`)).text).node), {
+    holds: (node) => node && holds(node)
+  })
 
 const allRolesRun = (api: string) => stateAt(api, ({ roles }) => roles.filter(({ state }: any) => state === "running").length === 8)
 
@@ -182,7 +182,9 @@ const observe = Effect.fnUntraced(function*<E, R>(start: Effect.Effect<unknown, 
   const act = (method: string, path: string, body = "") => Effect.promise(() => ask(`${api}/api/v1/${path}`, { method, headers, body }))
   const answers = [yield* act("POST", "price", `{"price":"101"}`), yield* act("POST", "roles/proving-worker/restart")]
   assert.deepStrictEqual(answers.map(({ status }) => status), [204, 202], answers.map(({ text }) => text).join())
-  const repriced = yield* eventually(Effect.sync(() => spy.settings), ({ PlannerOptions }) => PlannerOptions![0].reservationPrice === 101n)
+  const repriced = yield* until("the planner has the new price", () => spy.settings, {
+    holds: ({ PlannerOptions }) => PlannerOptions![0].reservationPrice === 101n
+  })
   const said = new Set(spy.lines.filter((line) => /^(prover \S+ is running|the node (can be|answers))/.test(line)))
   return { settings, repriced, said }
 }, Effect.scoped)

@@ -8,7 +8,8 @@ import { fileProtocol, formerFileProtocol } from "../../../src/prover/gossip/lib
 import { fileRequest, fileRequestCodec, proofMessage } from "../../../src/prover/gossip/Messages.ts"
 import { range } from "../../domain/builders.ts"
 import { isConnected, listen, statusOf } from "./conformance.ts"
-import { addressOf, barePeer, live, startGossip, until } from "./peers.ts"
+import { addressOf, barePeer, live, startGossip } from "./peers.ts"
+import { until } from "../../support/until.ts"
 
 live("OC-1: thirty provers without an open port get every message through one public node", () =>
   Effect.gen(function*() {

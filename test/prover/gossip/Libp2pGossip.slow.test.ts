@@ -16,7 +16,8 @@ import { topicOf } from "../../../src/prover/gossip/libp2p/Node.ts"
 import { defaultLibp2pGossip } from "../../../src/prover/gossip/libp2p/Options.ts"
 import { range } from "../../domain/builders.ts"
 import { conformance, isConnected, listen, type Network, statusOf } from "./conformance.ts"
-import { addressOf, barePeer, domain, live, startGossip, until } from "./peers.ts"
+import { addressOf, barePeer, domain, live, startGossip } from "./peers.ts"
+import { until } from "../../support/until.ts"
 
 const network: Network = {
   start: (_, knows) => Effect.flatMap(Effect.forEach(knows, addressOf), (bootstrap) => startGossip({ bootstrap })),

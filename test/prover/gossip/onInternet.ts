@@ -6,9 +6,9 @@ import { join } from "node:path"
 import { homeLine, serverLine } from "../../../bench/home/Crowd.ts"
 import { type Gossiper, multiaddressOf, startGossiper } from "../../../bench/home/Gossiper.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
-import { until } from "./peers.ts"
 import { checkoutOf } from "../../e2e/promises/checkout.ts"
 import { type HostOptions, openInternet } from "../../support/internet/Internet.ts"
+import { until } from "../../support/until.ts"
 
 const sp1Bytes = 1_272_621
 export const revision = "8ac1db2a"

@@ -6,7 +6,6 @@ import { noise } from "@libp2p/noise"
 import { tcp } from "@libp2p/tcp"
 import { yamux } from "@libp2p/yamux"
 import { multiaddr } from "@multiformats/multiaddr"
-import { assert } from "@effect/vitest"
 import { Cause, Effect, Exit, type Scope } from "effect"
 import { createLibp2p } from "libp2p"
 import { test } from "vitest"
@@ -17,6 +16,7 @@ import { defaultLibp2pGossip, type Libp2pGossipOptions } from "../../../src/prov
 import { prover } from "../../domain/builders.ts"
 import { quietly } from "../../laboratory/simulation/virtual.ts"
 import { type Gossip, statusOf } from "./conformance.ts"
+import { until } from "../../support/until.ts"
 
 export const domain: HintDomain = { chainId: 31_337n, stateUpdate: prover(77) }
 
@@ -33,15 +33,6 @@ export const addressOf = (gossip: Gossip): Effect.Effect<string> =>
       yield* Effect.sleep("20 millis")
     }
   })
-
-/** Waits up to two minutes: other programs may need the machine, too. */
-export const until = Effect.fnUntraced(function*<E, R>(what: string, condition: Effect.Effect<boolean, E, R>) {
-  for (let tries = 0; tries < 2_400; tries++) {
-    if (yield* condition) return
-    yield* Effect.sleep("50 millis")
-  }
-  assert.fail(`${what}: never`)
-})
 
 /** A peer that is no node: it speaks the protocols and does what a test has in mind. */
 export interface BarePeer {

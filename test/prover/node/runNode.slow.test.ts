@@ -24,7 +24,7 @@ import { type BlockClaim, bundledProofs, type NodeOptions, ProofInvalid, ProofSy
 import { LedgerSource, LedgerUnavailable, serveLedger, writeDeployment } from "../../../src/rollup/index.ts"
 import { hasPython } from "../../support/python.ts"
 import { counterBlocks } from "../../proofs/counter.ts"
-import { eventually } from "../settlement/realNode.ts"
+import { succeeds, until } from "../../support/until.ts"
 
 const witnesses = counterBlocks(3n, 1n, 0n, 5n)
 const genesis = witnesses[0]!.parent
@@ -126,7 +126,7 @@ const settleAll = Effect.fnUntraced(
     const node = runNode(join(folder, "node.json"), options(verifier))
     const client = createPublicClient({ transport: http(url) })
     const tip = Effect.promise(() => client.readContract({ address: deployment.stateUpdate, abi: stateUpdateAbi, functionName: "tip" }))
-    const settled = eventually(Effect.filterOrFail(tip, ([, number]) => number === 4n))
+    const settled = until("block 4 is settled", Effect.filterOrFail(tip, ([, number]) => number === 4n), succeeds)
     const [hash] = yield* Effect.raceFirst(settled, node)
     assert.strictEqual(hash, headers[4]!.hash)
 

@@ -20,7 +20,8 @@ import { RollupView } from "../../../src/chains/l1/RollupView.ts"
 import { Store } from "../../../src/prover/store/Store.ts"
 import { type Expected, isDoing } from "../roles/activity.ts"
 import { fixedLedger } from "./fixedLedger.ts"
-import { eventually, realNode, Scene } from "./realNode.ts"
+import { realNode, Scene } from "./realNode.ts"
+import { succeeds, until } from "../../support/until.ts"
 
 const ledger = fixedLedger("test", 2)
 
@@ -33,10 +34,14 @@ const node = realNode("flag", ledger, {
 })
 
 const flaggingIs = (expected: Expected) =>
-  eventually(Effect.gen(function*() {
-    const { flagging } = yield* Effect.flatMap(Stream.runHead((yield* FeeController).changes()), Effect.fromOption)
-    if (!isDoing(flagging, expected)) return yield* Effect.fail(flagging)
-  }))
+  until(
+    `flagging is ${expected._tag}`,
+    Effect.gen(function*() {
+      const { flagging } = yield* Effect.flatMap(Stream.runHead((yield* FeeController).changes()), Effect.fromOption)
+      if (!isDoing(flagging, expected)) return yield* Effect.fail(flagging)
+    }),
+    succeeds
+  )
 
 layer(node, { excludeTestServices: true })("a node that proving pays too little, over a real chain", (it) => {
   it.effect("FM-3, FM-4, ND-3: earns reputation, flags once per epoch, and the sequencers read the multiplier", () =>
@@ -50,7 +55,7 @@ layer(node, { excludeTestServices: true })("a node that proving pays too little,
       const signals = makePriceSignals(parameters)
       yield* signals.follow.pipe(Effect.provide(Layer.provide(RollupView.layer, Alarms.layer)), Effect.forkScoped)
       const read = Effect.map(l1.latest, ({ timestamp }) => signals.multiplier(timestamp))
-      yield* eventually(Effect.flatMap(read, (multiplier) => multiplier === 1_000_000n ? Effect.void : Effect.fail(multiplier)))
+      yield* until("the multiplier is read", Effect.flatMap(read, (multiplier) => multiplier === 1_000_000n ? Effect.void : Effect.fail(multiplier)), succeeds)
 
       // Without a bond, and before its first update, the contract would refuse the flag, and the node asks before it sends.
       yield* startRoles()
@@ -74,27 +79,39 @@ layer(node, { excludeTestServices: true })("a node that proving pays too little,
       assert.strictEqual(flagged?._tag === "Flagged" ? flagged.prover : "", l1.account)
       assert.strictEqual(yield* l1.nextNonce, 3, "a registration, an update and a flag")
       const store = yield* Store
-      const kept = yield* eventually(
+      const kept = yield* until(
+        "the flag is confirmed",
         Effect.flatMap(
           store.outgoing("flag", `${deployment.feeSignal}/${standing.epoch}`),
           (found) => Option.isSome(found) && found.value.state === "confirmed" ? Effect.succeed(found.value) : Effect.fail("not yet")
-        )
+        ),
+        succeeds
       )
       assert.strictEqual(kept.id, flagged!.at.transaction)
-      yield* eventually(Effect.flatMap(read, (multiplier) => multiplier === 1_250_000n ? Effect.void : Effect.fail(multiplier)))
+      yield* until(
+        "the raised multiplier is read",
+        Effect.flatMap(read, (multiplier) => multiplier === 1_250_000n ? Effect.void : Effect.fail(multiplier)),
+        succeeds
+      )
 
       // The next epoch has the next flag; then the node's books are good for nothing more, because its cost is what it is.
       yield* Effect.promise(async () => {
         await chain.increaseTime({ seconds: parameters.signalEpoch })
         await chain.mine({ blocks: 1 })
       })
-      yield* eventually(
-        Effect.flatMap(events, (all) => all.filter(({ _tag }) => _tag === "MultiplierRaised").length === 2 ? Effect.void : Effect.fail("not yet"))
+      yield* until(
+        "L1 has raised the multiplier again",
+        Effect.flatMap(events, (all) => all.filter(({ _tag }) => _tag === "MultiplierRaised").length === 2 ? Effect.void : Effect.fail("not yet")),
+        succeeds
       )
       assert.strictEqual(yield* onL1, 1_562_500n)
       assert.strictEqual(yield* l1.nextNonce, 4)
       assert.strictEqual((yield* Effect.flip(l1.dryRun({ kind: "flag" }))).message, `L1 would refuse the call: FM3_AlreadyFlagged(${standing.epoch + 1n})`)
-      yield* eventually(Effect.flatMap(read, (multiplier) => multiplier === 1_562_500n ? Effect.void : Effect.fail(multiplier)))
+      yield* until(
+        "the second raise is read",
+        Effect.flatMap(read, (multiplier) => multiplier === 1_562_500n ? Effect.void : Effect.fail(multiplier)),
+        succeeds
+      )
 
       // What sequencers work out from events and time is what the contract says, far into quiet epochs.
       const { timestamp } = yield* l1.latest

@@ -13,28 +13,37 @@ import { RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.t
 import { Store } from "../../../src/prover/store/Store.ts"
 import { reorg } from "../../chains/l1/reorg.ts"
 import { fixedLedger } from "./fixedLedger.ts"
-import { eventually, realNode, Scene } from "./realNode.ts"
+import { realNode, Scene } from "./realNode.ts"
+import { succeeds, until } from "../../support/until.ts"
 
 const ledger = fixedLedger("test", 2)
 const checkpoint = ledger.checkpoint(2)
 
 /** The update that the chain has, once it has one and the node knows. */
-const settledUpdate = eventually(Effect.gen(function*() {
-  const { deployment, l1 } = yield* Scene
-  const events = yield* l1.events(deployment.block, (yield* l1.latest).number)
-  const updates = events.filter((event): event is StateUpdated => event._tag === "StateUpdated")
-  const view = yield* Effect.flatMap(Stream.runHead((yield* CheckpointWatcher).changes()), Effect.fromOption)
-  const [mine] = yield* (yield* Store).allOutgoing
-  if (updates.length !== 1 || view.updates !== 1 || view.tip.number !== 2 || mine?.state !== "confirmed") return yield* Effect.fail("not yet")
-  return { transaction: updates[0]!.at.transaction, submission: mine }
-}))
+const settledUpdate = until(
+  "the update is confirmed",
+  Effect.gen(function*() {
+    const { deployment, l1 } = yield* Scene
+    const events = yield* l1.events(deployment.block, (yield* l1.latest).number)
+    const updates = events.filter((event): event is StateUpdated => event._tag === "StateUpdated")
+    const view = yield* Effect.flatMap(Stream.runHead((yield* CheckpointWatcher).changes()), Effect.fromOption)
+    const [mine] = yield* (yield* Store).allOutgoing
+    if (updates.length !== 1 || view.updates !== 1 || view.tip.number !== 2 || mine?.state !== "confirmed") return yield* Effect.fail("not yet")
+    return { transaction: updates[0]!.at.transaction, submission: mine }
+  }),
+  succeeds
+)
 
 const assertBooksHold = Effect.gen(function*() {
   const { l1 } = yield* Scene
-  const report = yield* eventually(Effect.gen(function*() {
-    const found = yield* Effect.flatMap(Stream.runHead((yield* RewardAuditor).changes()), Effect.fromOption)
-    return found.l1Block === (yield* l1.latest).number && found.checkedBlocks === 2 ? found : yield* Effect.fail("not yet")
-  }))
+  const report = yield* until(
+    "the auditor has checked both blocks",
+    Effect.gen(function*() {
+      const found = yield* Effect.flatMap(Stream.runHead((yield* RewardAuditor).changes()), Effect.fromOption)
+      return found.l1Block === (yield* l1.latest).number && found.checkedBlocks === 2 ? found : yield* Effect.fail("not yet")
+    }),
+    succeeds
+  )
   assert.deepStrictEqual([report.compared, report.differences], [true, []])
   assert.strictEqual(yield* l1.creditOf(l1.account), report.own.credited)
 })
@@ -70,10 +79,14 @@ layer(realNode("reorg", ledger), { excludeTestServices: true })("a reorganisatio
 
       // Both are taken back, and the checkpoint comes later: until then the update would be refused, and nothing is spent on it.
       yield* reorg(url, (yield* l1.latest).number - registeredIn + 1)
-      yield* eventually(Effect.gen(function*() {
-        const view = yield* Effect.flatMap(Stream.runHead((yield* CheckpointWatcher).changes()), Effect.fromOption)
-        if (view.tip.number !== 0 || view.updates !== 0 || view.checkpoints.length !== 0) return yield* Effect.fail("not yet")
-      }))
+      yield* until(
+        "the node has seen the reorganisation",
+        Effect.gen(function*() {
+          const view = yield* Effect.flatMap(Stream.runHead((yield* CheckpointWatcher).changes()), Effect.fromOption)
+          if (view.tip.number !== 0 || view.updates !== 0 || view.checkpoints.length !== 0) return yield* Effect.fail("not yet")
+        }),
+        succeeds
+      )
       assert.strictEqual(yield* l1.nextNonce, 0)
       yield* Effect.sleep("6 seconds")
       assert.strictEqual(yield* l1.nextNonce, 0)

@@ -17,7 +17,6 @@ import { L1 } from "../../../src/chains/l1/L1.ts"
 import { remoteAccount } from "../../../src/chains/l1/account/RemoteSigner.ts"
 import { l1Port } from "../../../src/prover/node/Ports.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
-import { eventually } from "./realNode.ts"
 import {
   allEvents,
   booksHold,
@@ -40,6 +39,7 @@ import {
   turnIs,
   warp
 } from "./settlerWorld.ts"
+import { succeeds, until } from "../../support/until.ts"
 
 const hour = 3_600
 /** A pot of which the second proof of a block earns most (RW-10). That pays the gas that a node expects of Groth16. */
@@ -69,9 +69,13 @@ describe("redundancy turns", () => {
         booksHold(world, node, 2),
         (report) => report.claiming._tag === "TooLittle" && report.claiming.claimAtLeast === 10n ** 18n ? Effect.succeed(report) : Effect.fail(report.claiming)
       )
-      const { claimable, credited } = (yield* eventually(said)).own
+      const { claimable, credited } = (yield* until("the auditor reports the credit", said, succeeds)).own
       assert.deepStrictEqual([claimable, credited], [due, due])
-      yield* eventually(Effect.flatMap(statusOf(node), ({ redundancy }) => redundancy === null ? Effect.void : Effect.fail(redundancy)))
+      yield* until(
+        "the turn is over",
+        Effect.flatMap(statusOf(node), ({ redundancy }) => redundancy === null ? Effect.void : Effect.fail(redundancy)),
+        succeeds
+      )
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
   it.live("RW-5, ND-3: a credit that is worth its gas is drawn, once", () =>
@@ -232,7 +236,7 @@ describe("undoing", () => {
       yield* l1.send(nothing)
       yield* setAutomine(world, true)
       yield* warp(world, 1)
-      const receipt = yield* eventually(Effect.flatMap(l1.receipt(nothing.hash), Effect.fromOption))
+      const receipt = yield* until("the cancellation has a receipt", Effect.flatMap(l1.receipt(nothing.hash), Effect.fromOption), succeeds)
       assert.deepStrictEqual([receipt.succeeded, receipt.gasUsed], [true, 21_000n])
       assert.isTrue(Option.isNone(yield* l1.receipt(signed.hash)))
       // Whoever proves nothing new is refused, though the contract would take it without an error.

@@ -22,8 +22,8 @@ import { Store } from "../../../src/prover/store/Store.ts"
 import { connectionsTo } from "../store/connections.ts"
 import { activityOf } from "../roles/outboxState.ts"
 import { databases } from "../store/databases.ts"
-import { eventually } from "./realNode.ts"
 import { allEvents, gwei, prover, proofBy, registerCheckpoint, rivalSettles, setAutomine, setBaseFee, settlerWorld, startNode, warp } from "./settlerWorld.ts"
+import { succeeds, until } from "../../support/until.ts"
 
 type World = Effect.Success<ReturnType<typeof settlerWorld>>
 
@@ -138,11 +138,13 @@ for (const database of databases()) {
         yield* setBaseFee(world, 4n * gwei)
         yield* advance
         yield* setBaseFee(world, 100n * gwei)
-        yield* eventually(
+        yield* until(
+          "the replacement waits at the stop-loss",
           Effect.andThen(
             advance,
             Effect.flatMap(waits, (said) => /replacement at a higher fee waits: gas at .* stop-loss of 20 gwei/.test(said) ? Effect.void : Effect.fail(said))
-          )
+          ),
+          succeeds
         )
         const prices = yield* priceOfAll
         assert.isAtLeast(prices.length, 2)
@@ -175,14 +177,18 @@ for (const database of databases()) {
         const lineOnce = (
           holds: (line: { readonly expected: bigint; readonly credited: bigint; readonly claimable: bigint; readonly claimed: bigint }) => boolean
         ) =>
-          eventually(Effect.gen(function*() {
-            const report = yield* Effect.flatMap(Stream.runHead(Context.get(node, RewardAuditor).changes()), Effect.fromOption)
-            assert.deepStrictEqual([report.compared, report.differences], [true, []])
-            const line = report.own
-            return holds(line) ? line : yield* Effect.fail(report)
-          }))
-        const update = yield* eventually(Effect.flatMap(Context.get(node, Store).inFlight, Effect.fromOption))
-        yield* eventually(Effect.flatMap(world.l1.knows(update.id), (known) => known ? Effect.void : Effect.fail("it is not sent")))
+          until(
+            `the books show ${holds}`,
+            Effect.gen(function*() {
+              const report = yield* Effect.flatMap(Stream.runHead(Context.get(node, RewardAuditor).changes()), Effect.fromOption)
+              assert.deepStrictEqual([report.compared, report.differences], [true, []])
+              const line = report.own
+              return holds(line) ? line : yield* Effect.fail(report)
+            }),
+            succeeds
+          )
+        const update = yield* until("the update is stored", Effect.flatMap(Context.get(node, Store).inFlight, Effect.fromOption), succeeds)
+        yield* until("L1 knows the update", Effect.flatMap(world.l1.knows(update.id), (known) => known ? Effect.void : Effect.fail("it is not sent")), succeeds)
         // A block that it offers too little for.
         yield* setBaseFee(world, 100n * gwei)
         const before = yield* lineOnce(({ expected }) => expected > 0n)

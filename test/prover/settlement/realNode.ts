@@ -2,7 +2,7 @@
  * A whole node over the real contracts on a real chain, with real proofs of the two blocks of a {@link fixedLedger}.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Context, Effect, Layer, Schedule } from "effect"
+import { Context, Effect, Layer } from "effect"
 import { freshWorld, send, type World } from "../../../bench/L1World.ts"
 import { ProverGas } from "../../../src/domain/Amount.ts"
 import { defaultParameters, type ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
@@ -56,6 +56,3 @@ export const realNode = (
     Layer.provideMerge(NodeServices.layer)
   )
 }
-
-/** Tries again for minutes: the machine may be busy. */
-export const eventually = <A, E, R>(what: Effect.Effect<A, E, R>) => what.pipe(Effect.retry({ schedule: Schedule.spaced("100 millis"), times: 1_800 }))

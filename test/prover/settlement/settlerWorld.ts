@@ -34,7 +34,7 @@ import * as SqliteDatabase from "../../../src/prover/store/SqliteDatabase.ts"
 import * as SqlStore from "../../../src/prover/store/SqlStore.ts"
 import { type Expected, isDoing } from "../roles/activity.ts"
 import { fixedLedger } from "./fixedLedger.ts"
-import { eventually } from "./realNode.ts"
+import { succeeds, until } from "../../support/until.ts"
 
 const ledger = fixedLedger("settler", 4)
 const { blocks, genesis, genesisRef } = ledger
@@ -211,11 +211,13 @@ export const allEvents = ({ deployment, l1 }: World): Effect.Effect<ReadonlyArra
 
 /** The first event of a kind, once there is one. */
 export const eventOf = <Tag extends L1Event["_tag"]>(world: World, tag: Tag) =>
-  eventually(
+  until(
+    `L1 has the event ${tag}`,
     Effect.flatMap(
       allEvents(world),
       (events) => Effect.fromNullishOr(events.find((event): event is Extract<L1Event, { readonly _tag: Tag }> => event._tag === tag))
-    )
+    ),
+    succeeds
   )
 
 const now = <A, E>(stream: Stream.Stream<A, E>) => Effect.flatMap(Stream.runHead(stream), Effect.fromOption)
@@ -224,18 +226,30 @@ export const statusOf = ({ node }: Node) => Effect.provideContext(Effect.flatMap
 
 /** Waits until the settler is in a state. */
 export const settlerIs = (node: Node, expected: Expected) =>
-  eventually(Effect.flatMap(statusOf(node), ({ activity }) => isDoing(activity, expected) ? Effect.succeed(activity) : Effect.fail(activity)))
+  until(
+    `the settler is ${expected._tag}`,
+    Effect.flatMap(statusOf(node), ({ activity }) => isDoing(activity, expected) ? Effect.succeed(activity) : Effect.fail(activity)),
+    succeeds
+  )
 
 /** Waits until the node's redundancy turn is in a state. */
 export const turnIs = (node: Node, expected: Expected) =>
-  eventually(Effect.flatMap(statusOf(node), ({ redundancy }) => isDoing(redundancy?.activity, expected) ? Effect.void : Effect.fail(redundancy)))
+  until(
+    `the turn is ${expected._tag}`,
+    Effect.flatMap(statusOf(node), ({ redundancy }) => isDoing(redundancy?.activity, expected) ? Effect.void : Effect.fail(redundancy)),
+    succeeds
+  )
 
 /** The auditor's report of the newest block that compared so many blocks; it must have found nothing. */
 export const booksHold = Effect.fnUntraced(function*(world: World, { node }: Node, checkedBlocks: number) {
-  const report = yield* eventually(Effect.gen(function*() {
-    const found = yield* Effect.provideContext(Effect.flatMap(RewardAuditor, (auditor) => now(auditor.changes())), node)
-    return found.l1Block === (yield* world.l1.latest).number && found.checkedBlocks === checkedBlocks ? found : yield* Effect.fail(found)
-  }))
+  const report = yield* until(
+    `the auditor has checked ${checkedBlocks} blocks`,
+    Effect.gen(function*() {
+      const found = yield* Effect.provideContext(Effect.flatMap(RewardAuditor, (auditor) => now(auditor.changes())), node)
+      return found.l1Block === (yield* world.l1.latest).number && found.checkedBlocks === checkedBlocks ? found : yield* Effect.fail(found)
+    }),
+    succeeds
+  )
   assert.deepStrictEqual([report.compared, report.differences], [true, []])
   return report
 })

@@ -7,7 +7,8 @@ import { Effect, Fiber, Option } from "effect"
 import { randomBytes } from "node:crypto"
 import { range } from "../../domain/builders.ts"
 import { can, spec } from "../jobs/conformance.ts"
-import { putMany, until, usePostgres } from "./behindLine.ts"
+import { putMany, usePostgres } from "./behindLine.ts"
+import { until } from "../../support/until.ts"
 
 const openBehind = usePostgres()
 
@@ -55,11 +56,11 @@ describe("Postgres behind a slow line", { concurrent: true, timeout: 300_000 }, 
       const { database, home, jobs, near } = yield* openBehind({ uplink: 2 })
       const job = spec("far", { input: randomBytes(600_000) })
       const submitting = yield* Effect.forkChild(jobs.submit([job]))
-      yield* until(home.uploaded, (bytes) => bytes > 100_000)
+      yield* until("the upload has begun", home.uploaded, { holds: (bytes) => bytes > 100_000 })
       yield* home.silence
       // This needs the lock that the upload's transaction holds.
       yield* near.submit([spec("near")])
-      assert.match((yield* until(database.trouble, Boolean))!, /said nothing|timed out/i)
+      assert.match((yield* until("the trouble is reported", database.trouble))!, /said nothing|timed out/i)
       yield* home.heal
       yield* Fiber.join(submitting)
       assert.isTrue(Buffer.from(job.input).equals(yield* near.input(job.id)))

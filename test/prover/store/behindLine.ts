@@ -1,5 +1,5 @@
 /** A host that reaches its database over a slow line. */
-import { Context, Effect, Layer, ManagedRuntime, Redacted, Schedule } from "effect"
+import { Context, Effect, Layer, ManagedRuntime, Redacted } from "effect"
 import { randomBytes } from "node:crypto"
 import { afterAll } from "vitest"
 import { ProofFiles } from "../../../src/proofs/ProofFiles.ts"
@@ -33,9 +33,6 @@ const openBehind = Effect.fnUntraced(function*(postgres, line: HostOptions) {
   const jobs = yield* openJobs(Layer.succeedContext(services))
   return { near, home, jobs, database: Context.get(services, Database), files: Context.get(services, ProofFiles) }
 })
-
-export const until = <A>(look: Effect.Effect<A>, holds: (found: A) => boolean): Effect.Effect<A> =>
-  Effect.repeat(look, { until: holds, schedule: Schedule.spaced("100 millis") })
 
 /** Stores as many proofs at once as a host has connections. */
 export const putMany = (files: ProofFiles, size: number): Effect.Effect<void> => {

@@ -12,7 +12,7 @@ import { ModelLedger } from "../../../../src/laboratory/ModelLedger.ts"
 import { flipBit, withBytes } from "../../../proofs/fixture.ts"
 import { isConnected, statusOf } from "../conformance.ts"
 import { range } from "../../../domain/builders.ts"
-import { barePeer, live, until } from "../peers.ts"
+import { barePeer, live } from "../peers.ts"
 import {
   accountOf,
   assertUnharmed,
@@ -27,6 +27,7 @@ import {
   world
 } from "./honest.ts"
 import { flood, frameLength, messageFrame, pour, rawStream } from "./wire.ts"
+import { until } from "../../../support/until.ts"
 
 const bytesOf = (proof: Proof) => messageCodec.encode(proofMessage(proof))
 

@@ -9,8 +9,9 @@ import { makeProofJudge } from "../../../../src/prover/roles/exchange/ProofJudge
 import { TreePlanner } from "../../../../src/prover/roles/planner/TreePlanner.ts"
 import { bob, flipBit, quiet, withBytes, witnesses, alice } from "../../../proofs/fixture.ts"
 import { statusOf } from "../conformance.ts"
-import { barePeer, live, startGossip, until } from "../peers.ts"
+import { barePeer, live, startGossip } from "../peers.ts"
 import { sharedProofs } from "../../../proofs/sharedProofs.ts"
+import { until } from "../../../support/until.ts"
 
 describe("OC-1: false proofs of the real proof system", () => {
   live("OC-1: forged, stolen and damaged Groth16 proofs: three verifications, and what they cost", () =>

@@ -18,7 +18,8 @@ import { defaultHintRules } from "../../../../src/domain/planning/Hint.ts"
 import { makeOperator } from "../../../laboratory/simulation/EagerOperator.ts"
 import { layer, type Operator } from "../../../../src/laboratory/Simulation.ts"
 import type { Gossip } from "../conformance.ts"
-import { addressOf, type BarePeer, domain, startGossip, until } from "../peers.ts"
+import { addressOf, type BarePeer, domain, startGossip } from "../peers.ts"
+import { until } from "../../../support/until.ts"
 
 const keyOf = (number: number) => pad(`0x${number.toString(16).padStart(2, "0")}`, { size: 32 })
 export const accountOf = (number: number): Address => toAddress(privateKeyToAddress(keyOf(number)))

@@ -13,7 +13,8 @@ import { proofMessage } from "../../../../src/prover/gossip/Messages.ts"
 import { range } from "../../../domain/builders.ts"
 import { accountOf, signerOf } from "../adversaries/honest.ts"
 import { isConnected, listen, statusOf } from "../conformance.ts"
-import { addressOf, barePeer, domain, live, startGossip, until } from "../peers.ts"
+import { addressOf, barePeer, domain, live, startGossip } from "../peers.ts"
+import { until } from "../../../support/until.ts"
 
 /** A node with its key and what it has stored. Each start has a new port. */
 const makeNode = Effect.fnUntraced(function*(options: object = {}, prover?: number) {

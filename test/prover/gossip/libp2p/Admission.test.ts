@@ -7,7 +7,8 @@ import { defaultScores, PeerScores } from "../../../../src/prover/gossip/PeerSco
 import { type Guest, networkOf, whoLeaves } from "../../../../src/prover/gossip/libp2p/Admission.ts"
 import { PeerId } from "../../../../src/prover/gossip/ProofGossip.ts"
 import { statusOf } from "../conformance.ts"
-import { addressOf, barePeer, live, startGossip, until } from "../peers.ts"
+import { addressOf, barePeer, live, startGossip } from "../peers.ts"
+import { until } from "../../../support/until.ts"
 
 const minute = 60_000
 

@@ -7,7 +7,8 @@ import { endpointOf } from "../../../../src/prover/gossip/discovery/AddressRule.
 import { proofMessage } from "../../../../src/prover/gossip/Messages.ts"
 import { range } from "../../../domain/builders.ts"
 import { isConnected, listen, statusOf } from "../conformance.ts"
-import { addressOf, live, startGossip, until } from "../peers.ts"
+import { addressOf, live, startGossip } from "../peers.ts"
+import { until } from "../../../support/until.ts"
 
 const pingInterval = 100
 

@@ -15,6 +15,7 @@ import { Store } from "../../../../src/prover/store/Store.ts"
 import { assertDoing } from "../activity.ts"
 import { gwei, Knobs, modelPorts, modelSettling } from "../model.ts"
 import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
+import { untilWith } from "../../../support/until.ts"
 
 /** Proving costs twice what the floor pays: every block of the model leaves too little. */
 const flags: FlagOptions = {
@@ -36,13 +37,7 @@ const worldWith = (flagging: Partial<FlagOptions>, settling: Partial<SettlerOpti
 const world = worldWith({})
 
 const now = <A, E>(stream: Stream.Stream<A, E>) => Effect.flatMap(Stream.runHead(stream), Effect.fromOption)
-const until = Effect.fnUntraced(function*<E, R>(what: string, condition: Effect.Effect<boolean, E, R>, seconds = 120) {
-  for (let step = 0; step < 4 * seconds; step++) {
-    if (yield* condition) return
-    yield* pass("250 millis")
-  }
-  assert.fail(`not in time: ${what}`)
-})
+const until = untilWith({ every: pass("250 millis"), within: "2 minutes" })
 
 const onL1 = <Tag extends "Flagged" | "StateUpdated">(tag: Tag) =>
   Effect.flatMap(Knobs, ({ events }) => Effect.map(events, (all) => all.filter((event) => event._tag === tag)))
@@ -81,7 +76,7 @@ describe("FM-3: flagging by policy", () => {
       yield* pass(40)
       assertDoing(yield* flagging, { _tag: "LowForMoments", minMargin: 0n, flagAfter: 60n })
       assert.deepStrictEqual(yield* flagged, [])
-      yield* until("the flag", Effect.map(flagged, (all) => all.length > 0), 60)
+      yield* until("the flag", Effect.map(flagged, (all) => all.length > 0), { within: "60 seconds" })
     }).pipe(Effect.provide(worldWith({ flagAfter: 60n }))))
 
   virtual("waits for cheaper gas, and says so", () =>

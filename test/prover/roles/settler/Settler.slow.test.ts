@@ -15,6 +15,7 @@ import { Store } from "../../../../src/prover/store/Store.ts"
 import { assertDoing, isDoing } from "../activity.ts"
 import { gwei, Knobs, modelPorts, modelSettling } from "../model.ts"
 import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
+import { untilWith } from "../../../support/until.ts"
 
 const worldWith = (settling: Partial<SettlerOptions>) =>
   connectRoles.pipe(Layer.provideMerge(Layer.mergeAll(
@@ -26,13 +27,7 @@ const worldWith = (settling: Partial<SettlerOptions>) =>
 const world = worldWith({})
 
 /** Virtual time until something is so; a minute at most. */
-const until = Effect.fnUntraced(function*<R>(what: string, condition: Effect.Effect<boolean, never, R>) {
-  for (let step = 0; step < 240; step++) {
-    if (yield* condition) return
-    yield* pass("250 millis")
-  }
-  assert.fail(`not within a minute: ${what}`)
-})
+const until = untilWith({ every: pass("250 millis"), within: "1 minute" })
 
 const activity = Effect.gen(function*() {
   return (yield* Effect.flatMap(Stream.runHead((yield* Settler).changes()), Effect.fromOption)).activity
