@@ -18,7 +18,7 @@ export const Batch = Schema.Struct({
   header: Header,
   /** The height of the batch's last block in the source. */
   height: Height,
-  /** The height of its first block, if the chain has restarted there. Otherwise that block follows the parent's last. */
+  /** The height of its first block, if the chain has restarted there. Otherwise that follows the parent's last. */
   from: Schema.optionalKey(Height),
   /** Prover fees and prover gas since genesis, as a checkpoint states them. */
   totals: Schema.Struct({ fees: ChainTotal, gas: ChainTotal })

@@ -25,7 +25,7 @@ export type SourceBlock = typeof SourceBlock.Type
 /** As seconds, this is in the year 5138. */
 const impossibleTime = 10n ** 11n
 
-/** After a hard fork, a chain may count milliseconds or less. Its batches would wait for ever for L1 to reach that time. */
+/** After a hard fork, a chain may count milliseconds or less. Its batches would wait for L1 to reach that time. */
 export const inSeconds = <A extends Pick<SourceBlock, "timestamp">>(block: A): A =>
   block.timestamp < impossibleTime ? block : inSeconds({ ...block, timestamp: block.timestamp / 1_000n })
 

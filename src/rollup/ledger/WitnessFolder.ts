@@ -31,7 +31,11 @@ export interface PutOptions {
 
 export interface WitnessFolder {
   /** Stores a block's file so that it survives a power cut. After a failure, the former file is still there. */
-  readonly put: (number: BlockNumber, bytes: WitnessBytes, options?: PutOptions) => Effect.Effect<StoredWitness, LedgerUnavailable>
+  readonly put: (
+    number: BlockNumber,
+    bytes: WitnessBytes,
+    options?: PutOptions
+  ) => Effect.Effect<StoredWitness, LedgerUnavailable>
   /** The bytes as they are stored. */
   readonly read: (number: BlockNumber) => Stream.Stream<Uint8Array, LedgerUnavailable>
   /** The numbers of the blocks that have a file. */
@@ -63,7 +67,7 @@ const leavingFree = (path: string, keepFree: number, bytes: WitnessBytes): Witne
 }
 
 /** Every node can read gzip. Higher levels take much longer for the hashes in a witness, and save little. */
-const compress = (bytes: WitnessBytes): WitnessBytes => NodeStream.pipeThroughDuplex(bytes, { evaluate: () => createGzip({ level: 1, chunkSize: 2 ** 20 }) })
+const fastGzip = { evaluate: () => createGzip({ level: 1, chunkSize: 2 ** 20 }) }
 
 const write = Effect.fnUntraced(function*(
   path: string,
@@ -79,7 +83,7 @@ const write = Effect.fnUntraced(function*(
     size += chunk.length
     return chunk
   })
-  const file = yield* store(compress(counted))
+  const file = yield* store(NodeStream.pipeThroughDuplex(counted, fastGzip))
   return { size, sha256: `0x${hash.digest("hex")}`, gzip: file }
 })
 

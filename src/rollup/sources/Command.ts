@@ -40,7 +40,7 @@ const converse = Effect.fnUntraced(function*(
       const { nextLine, send } = yield* RcRef.get(running)
       send(JSON.stringify(request))
       // Each attempt at a witness names another file.
-      const line = yield* limits.within(JSON.stringify({ ...request, output: null }), within, nextLine)
+      const line = yield* limits.within(JSON.stringify({ ...request, output: null }), within, () => nextLine)
       const json = yield* Effect.mapError(parseLine(line), () => ({ reason: `logs belong on standard error, and this answer is no JSON: ${line}` }))
       if (isRefusal(json)) return (json.pruned ? pruned : down)(`the command says: ${excerpt(json.error)}`)
       return yield* decodeDocument(answer, documentOf("its answer", json), "ignore")

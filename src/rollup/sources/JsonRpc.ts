@@ -49,21 +49,22 @@ export const jsonRpc = Effect.fnUntraced(function*(url: string): Effect.fn.Retur
   const client = yield* HttpClient.HttpClient
   const limits = new TimeLimits()
   const broken = Effect.mapError((error: unknown): Failure => ({ reason: innermostReason(error) }))
-  const post = Effect.fnUntraced(function*(request: string): Effect.fn.Return<unknown, Failure> {
+  const post = Effect.fnUntraced(function*(request: string, progress: () => void): Effect.fn.Return<unknown, Failure> {
     const { status, stream } = yield* broken(client.post(url, { body: HttpBody.text(request, "application/json") }))
-    return yield* resultOf(status, Buffer.concat(yield* broken(Stream.runCollect(stream))))
+    const chunks = yield* broken(Stream.runCollect(Stream.tap(stream, () => Effect.sync(progress))))
+    return yield* resultOf(status, Buffer.concat(chunks))
   })
   return (result, method, params, within = Duration.seconds(15)) => {
     const request = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params })
-    const decode = Schema.decodeUnknownEffect(result)
-    return limits.within(request, within, post(request)).pipe(
-      Effect.mapError(({ reason }) => down(excerpt(withoutKeysOf(url, reason)))),
-      retry({ what: `ask the chain's node for ${method}`, pause, times: 5, while: ({ reason }) => passing.test(reason) }),
-      Effect.flatMap((json) => Effect.mapError(decode(json), ({ message }) => ({ reason: `a wrong answer: ${message}` }))),
-      Effect.mapError((failure) => {
-        const reason = excerpt(withoutKeysOf(url, failure.reason))
-        return (lacking.test(reason) ? pruned : down)(`${method} failed: ${reason}`)
-      })
+    const faultOf = (text: string): SourceFault => {
+      const reason = excerpt(withoutKeysOf(url, text))
+      return (lacking.test(reason) ? pruned : down)(`${method} failed: ${reason}`)
+    }
+    return limits.within(request, within, (progress) => post(request, progress)).pipe(
+      Effect.mapError(({ reason }) => faultOf(reason)),
+      retry({ what: "ask the chain's node", pause, times: 5, while: ({ reason }) => passing.test(reason) }),
+      Effect.flatMap((json) => Schema.decodeUnknownEffect(result)(json)),
+      Effect.catchTag("SchemaError", ({ message }) => faultOf(`a wrong answer: ${message}`))
     )
   }
 })

@@ -18,7 +18,9 @@ export const down = (reason: string): SourceFault => new SourceFault({ code: "So
 export const behind = (reason: string): SourceFault => new SourceFault({ code: "SourceBehind", reason })
 export const pruned = (reason: string): SourceFault => new SourceFault({ code: "SourcePruned", reason })
 export const forked = (reason: string): SourceFault => new SourceFault({ code: "SourceForked", reason })
-export const restarted = (first: number): SourceFault => new SourceFault({ code: "SourceRestarted", reason: `its block ${first} has no parent` })
+export const restarted = (first: number): SourceFault => {
+  return new SourceFault({ code: "SourceRestarted", reason: `its block ${first} has no parent` })
+}
 
 /** Whether the node will never give the block. */
 export const isGone = ({ code }: SourceFault): boolean => code === "SourcePruned" || code === "SourceRestarted"

@@ -6,6 +6,7 @@
  * So a request that was late gets four times as long, and more only while the node answers others.
  */
 import { Duration, Effect } from "effect"
+import { unlessStalled } from "../../platform/time/Stall.ts"
 
 const growth = 4
 const mostRemembered = 1_000
@@ -15,11 +16,14 @@ export class TimeLimits {
   readonly #late = new Map<string, { readonly limit: Duration.Duration; readonly answers: number }>()
   #answers = 0
 
-  /** @param request the same text for each attempt */
+  /**
+   * @param request the same text for each attempt
+   * @param ask calls `progress` for each part of the answer, which starts the time anew
+   */
   within<A, E, R>(
     request: string,
     usual: Duration.Duration,
-    asking: Effect.Effect<A, E, R>
+    ask: (progress: () => void) => Effect.Effect<A, E, R>
   ): Effect.Effect<A, E | { readonly reason: string }, R> {
     return Effect.suspend(() => {
       const late = this.#late.get(request)
@@ -32,7 +36,7 @@ export class TimeLimits {
         return Effect.fail({ reason: `no answer in ${Duration.format(limit)}` })
       }
       // The longer limit stays, because a validator reads a block again before it signs.
-      return Effect.tap(Effect.timeoutOrElse(asking, { duration: limit, orElse }), Effect.sync(() => this.#answers++))
+      return Effect.tap(unlessStalled(ask, { duration: limit, orElse }), Effect.sync(() => this.#answers++))
     })
   }
 }

@@ -18,7 +18,7 @@ export interface LedgerParts {
   readonly genesis: Header
   readonly kind: string
   readonly store: BatchStore
-  readonly maker: Pick<BatchMaker, "dropped">
+  readonly maker: Pick<BatchMaker, "refuseDropped">
   /** Undefined if the source has no witness files. */
   readonly witnesses: WitnessStore | undefined
 }
@@ -47,14 +47,14 @@ const witnessOf = Effect.fnUntraced(function*(
 ): Effect.fn.Return<BlockWitness, Refusal> {
   if (number === 0) return yield* refuse("the genesis block is not proven")
   yield* checkServed(store, number - 1)
-  // Dropped blocks may be valid. If they were proven, no revert could take them back.
-  if (number >= (maker.dropped ?? Infinity)) return yield* refuse(`the chain's node has dropped batch ${maker.dropped}`)
+  yield* maker.refuseDropped(number)
   const [parent, batch] = yield* store.at(number - 1, number)
   if (parent === undefined || batch === undefined) return yield* refuse(`the newest batch is ${store.standing.newest.header.number}`)
   const file = yield* store.fileOf(number)
   if (file === undefined && witnesses !== undefined) return yield* refuse("the chain's node has not given its witness")
   const data = { source: kind, from: batch.from ?? parent.height + 1, to: batch.height }
-  return new BlockWitness({ parent: parent.header, header: batch.header, data, ...file?.size ? { file: { size: file.size, sha256: file.sha256 } } : {} })
+  const named = file?.size ? { file: { size: file.size, sha256: file.sha256 } } : {}
+  return new BlockWitness({ parent: parent.header, header: batch.header, data, ...named })
 })
 
 export const batchLedger = (parts: LedgerParts): LedgerSource["Service"] => {

@@ -68,7 +68,7 @@ export class BatchMaker {
   /** Whether the node had the newest batch when it last answered. */
   isInStep = false
   /** The first stored batch whose blocks the node has replaced. */
-  dropped: number | undefined
+  #dropped: number | undefined
   readonly #parts: MakerParts
   readonly #reader: BlockReader
   /** The batch that the next one continues. While stored batches are computed again, it is not the newest. */
@@ -110,6 +110,12 @@ export class BatchMaker {
     if (verdict !== "same") return yield* behind(`its node lacks block ${batch.height}`)
   })
 
+  /** Provers get nothing to prove of a dropped batch. It may be valid, and no revert takes a settled batch back. */
+  refuseDropped(number: number): Effect.Effect<void, SourceFault> {
+    const isDropped = number >= (this.#dropped ?? Infinity)
+    return isDropped ? Effect.fail(forked(`the chain's node has dropped batch ${this.#dropped}`)) : Effect.void
+  }
+
   /** Batches before this number are of the chain before its restart, so the node is not asked about them. */
   get #restartedAt(): number {
     const { restart, store: { standing: { contradicted = Infinity, newest } } } = this.#parts
@@ -126,7 +132,7 @@ export class BatchMaker {
     if (stored === undefined || stored.from === restart.height) return
     const fixed = yield* this.#lastFixed(rollup)
     if (fixed.header.number < restart.batch) return this.#goOnFrom(fixed)
-    yield* Effect.logWarning(`--restart-at has no effect, because L1 has another batch ${restart.batch}. Name a later one`)
+    yield* Effect.logWarning(`--restart-at has no effect: L1 has another batch ${restart.batch}. Name a later one`)
   })
 
   #goOnFrom(parent: Batch, checkUpTo = this.#checkUpTo): void {
@@ -192,7 +198,7 @@ export class BatchMaker {
 
   #agree(): void {
     this.isInStep = true
-    this.dropped = undefined
+    this.#dropped = undefined
     this.#disputedSince = undefined
   }
 
@@ -280,8 +286,8 @@ export class BatchMaker {
   readonly #findFork = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup, sign: string): Step<void, StoreFault> {
     const { signal, source, store } = this.#parts
     const search = firstDropped(source, store, Math.max(rollup.tip.number, this.#restartedAt))
-    this.dropped = yield* Effect.catchTag(search, "SourceFault", () => Effect.succeed(this.dropped))
-    const first = Math.min(this.dropped ?? Infinity, store.standing.contradicted ?? Infinity)
+    this.#dropped = yield* Effect.catchTag(search, "SourceFault", () => Effect.succeed(this.#dropped))
+    const first = Math.min(this.#dropped ?? Infinity, store.standing.contradicted ?? Infinity)
     const where = first <= rollup.tip.number ? "has settled" : "has a checkpoint of"
     const isOnL1 = first <= Math.max(rollup.tip.number, headOf(rollup).number)
     const reason = isOnL1 ? `it contradicts batch ${first}, which L1 ${where}` : sign
@@ -291,7 +297,7 @@ export class BatchMaker {
     signal.forget()
     const fixed = yield* this.#lastFixed(rollup)
     // The batch before a dropped one may have ended because a dropped block did not fit in.
-    const [sound] = this.dropped === undefined || isOnL1 ? [] : yield* store.at(this.dropped - 2)
+    const [sound] = this.#dropped === undefined || isOnL1 ? [] : yield* store.at(this.#dropped - 2)
     this.#goOnFrom(sound !== undefined && sound.header.number > fixed.header.number ? sound : fixed, Infinity)
   })
 

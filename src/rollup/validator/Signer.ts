@@ -106,7 +106,10 @@ export class Signer {
     if (checkpoint === undefined) return yield* refuse("it signs only the checkpoints of GET /offer")
     if (!signatures.has(checkpoint.id)) {
       yield* this.#askNode(checkpoint)
-      yield* protection.note(checkpoint, (yield* follower.present).generation, follower.finalGeneration)
+      // The node may have taken a while.
+      const { generation } = yield* follower.present
+      if (!protection.isComplete) return yield* refuse("its signing record is incomplete")
+      yield* protection.note(checkpoint, generation, follower.finalGeneration)
       const digest = checkpointDigest({ chainId, registry, epoch }, checkpoint.id)
       signatures.set(checkpoint.id, signDigest(key.secretKey, digest))
     }

@@ -44,8 +44,10 @@ export const layerRecordFile = (file: string): Layer.Layer<SqlClient.SqlClient, 
   return layerSqlite(file, { synchronous: "FULL" })
 }
 
-export const createSignedTable = (sql: SqlClient.SqlClient): Effect.Effect<unknown, SqlError.SqlError> => sql`CREATE TABLE IF NOT EXISTS signed (
+export const createSignedTable = (sql: SqlClient.SqlClient): Effect.Effect<unknown, SqlError.SqlError> => {
+  return sql`CREATE TABLE IF NOT EXISTS signed (
     signatory TEXT, number INTEGER, block TEXT NOT NULL, PRIMARY KEY (signatory, number)) WITHOUT ROWID`
+}
 
 /** Several keys and processes can share a file. */
 export const openSigningRecord = Effect.fnUntraced(function*(

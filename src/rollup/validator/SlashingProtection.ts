@@ -101,8 +101,10 @@ export class SlashingProtection {
     const own = sql`signatory = ${this.#name}`
     for (const set of sets) if (set.publicKeys.includes(signatory.publicKey)) this.#sets.set(set.epoch, set)
     // Earlier releases stored no generation.
-    yield* sql`UPDATE signed SET generation = ${generation} WHERE ${own} AND number > ${tip.number} AND generation ISNULL`
-    const [highest] = yield* sql<{ number: number }>`SELECT number FROM signed WHERE ${own} ORDER BY number DESC LIMIT 1`
+    yield* sql`UPDATE signed SET generation = ${generation}
+      WHERE ${own} AND number > ${tip.number} AND generation ISNULL`
+    const [highest] = yield* sql<{ number: number }>`
+      SELECT number FROM signed WHERE ${own} ORDER BY number DESC LIMIT 1`
     const isNew = highest === undefined && (yield* sql`SELECT 1 FROM audited WHERE ${own}`).length === 0
 
     const floor = Math.min(tip.number, highest?.number ?? 0)

@@ -116,9 +116,11 @@ const make = Effect.fnUntraced(function*(
     signal: new FinalSignal(signal, join.rollup.parameters, signalDelay),
     copyFromPeers: (rollup) => withHttp(copyFromPeers({ peers, restart, source, store }, rollup))
   })
-  const signer = signing && protection && new Signer({ key: signing.key, pace, store, protection, maker, follower, l1, peers })
+  const signer = signing && protection &&
+    new Signer({ key: signing.key, pace, store, protection, maker, follower, l1, peers })
   const { present } = follower
-  const witnesses = source.witness && folder && new WitnessStore({ source, store, folder, present, maxBlocks: pace.maxBlocks })
+  const witnesses = source.witness && folder &&
+    new WitnessStore({ source, store, maker, folder, present, maxBlocks: pace.maxBlocks })
   yield* superviseLoops({
     "checkpoint-follower": follower.followCheckpoints(),
     "finality-follower": follower.followFinality(),

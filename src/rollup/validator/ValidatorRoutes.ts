@@ -23,7 +23,9 @@ export const validatorRoutes = (
   store: BatchStore,
   { offer, sign }: Pick<Validator["Service"], "offer" | "sign">
 ): Layer.Layer<never, never, HttpRouter.HttpRouter> => {
-  const signature = (number: number) => Effect.flatMap(HttpServerRequest.ParsedSearchParams, ({ parent }) => answerSigned(sign(String(parent), number)))
+  const signature = (number: number) => Effect.flatMap(HttpServerRequest.ParsedSearchParams, ({ parent }) => {
+    return answerSigned(sign(String(parent), number))
+  })
   return Layer.mergeAll(
     HttpRouter.add("GET", "/batches", withNumber("from", (from) => answerBatches(store.batchesFrom(from)))),
     HttpRouter.add("GET", "/offer", answerOffer(offer)),

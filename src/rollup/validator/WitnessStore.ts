@@ -26,6 +26,7 @@ import type { StoredBytes } from "../ledger/LedgerServer.ts"
 import { isDiskFull, type WitnessFolder } from "../ledger/WitnessFolder.ts"
 import { Overlap } from "../sources/Overlap.ts"
 import { forked, type Source, type SourceFault } from "../sources/Source.ts"
+import type { BatchMaker } from "./BatchMaker.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import { blockIfAny, blocksAtOnce } from "./BlockReader.ts"
 import { keptBatches } from "./PeerCopy.ts"
@@ -35,6 +36,7 @@ type Step<A = void> = Effect.fn.Return<A, StoreFault>
 export interface WitnessParts {
   readonly source: Source
   readonly store: BatchStore
+  readonly maker: Pick<BatchMaker, "refuseDropped">
   readonly folder: WitnessFolder
   readonly present: Effect.Effect<Rollup, StoreFault>
   /** The most batches in an update. */
@@ -76,7 +78,8 @@ export class WitnessStore {
 
   readonly open = (number: BlockNumber): Effect.Effect<StoredBytes, LedgerUnavailable> =>
     Effect.gen({ self: this }, function*() {
-      const { folder, store } = this.#parts
+      const { folder, maker, store } = this.#parts
+      yield* maker.refuseDropped(number)
       const file = yield* store.fileOf(number)
       if (file === undefined) return yield* Effect.fail({ message: `it has no witness file of batch ${number}` })
       this.#downloaded.add(number)

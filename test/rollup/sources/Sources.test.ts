@@ -60,7 +60,9 @@ test("a block gets as long as it needs, and a silent node at most a minute", fun
   const slow = yield* open(cometBftSource, { ...comet, block_results: () => Effect.delay(Effect.sync(comet.block_results), "10 minutes") })
   assert.strictEqual((yield* Effect.retry(slow.block(12), { times: 3 })).gas, 5n)
   const silent = yield* open(cometBftSource, { status: () => Effect.never })
-  assert.include((yield* Effect.flip(Effect.retry(silent.finalHeight, { times: 9 }))).reason, "no answer in 1m")
+  // A signer asks in this way.
+  const asking = Effect.uninterruptible(silent.finalHeight)
+  assert.include((yield* Effect.flip(Effect.retry(asking, { times: 9 }))).reason, "no answer in 1m")
 })
 
 test("a closed connection and a rate limit are no fault", function*() {

@@ -63,6 +63,7 @@ test("registered: it follows once the revert is final, and again after a late ce
   yield* world.after(60, { fork: 3 })
   assert.include((yield* validator.offer).trouble, "it contradicts batch 3, which L1 has a checkpoint of")
   assert.include(yield* refusal(validator.ledger.witness(3)), "has dropped batch 3")
+  assert.include(yield* refusal(Stream.runHead(validator.ledger.witnessFile(4))), "has dropped batch 3")
 
   world.finalizesUpTo = (yield* world.l1.head).number
   yield* world.revert()

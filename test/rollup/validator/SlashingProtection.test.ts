@@ -1,6 +1,6 @@
 /** A validator whose signing record is lost, restored, or of an earlier release. */
 import { assert } from "@effect/vitest"
-import { refusal, test } from "./committee.ts"
+import { refusal, test, wait } from "./committee.ts"
 import { batchesUpTo, root } from "./model.ts"
 
 /** Returns the alarm's code. */
@@ -49,6 +49,21 @@ test("notices that the record alone is lost, although L1 has no signature", func
   yield* validator.start({ confirmation: yield* assertStopped(world, validator) })
   assert.isEmpty(yield* validator.codes())
 })
+
+test("asks for a confirmation of a new record if its provider has no old certificates", function*(world, validator, other) {
+  yield* world.after(5, { final: 6 })
+  yield* world.post(2)
+  yield* world.settle(batchesUpTo(2), 2)
+  const logsFrom = (yield* world.l1.head).number + 1
+  for (let i = 0; i < 300; i++) yield* world.l1.mine
+  validator.record = validator.batches = undefined
+  for (const member of [validator, other]) {
+    yield* member.start({ logsFrom })
+    yield* wait(40)
+  }
+  yield* assertStopped(world, validator)
+  assert.deepStrictEqual(yield* other.offered(), [4, 6])
+}, { size: 2 })
 
 test("needs no confirmation to start late, or without its batches", function*(world, first, ...others) {
   yield* world.after(5, { final: 4 })

@@ -4,6 +4,7 @@ import { Context, Duration, Effect, Exit, Layer, Logger, Option, Result, Scope, 
 import { HttpClient, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { SqlClient } from "effect/sql"
 import { sha256 } from "viem/utils"
+import { L1 } from "../../../src/chains/l1/L1.ts"
 import { CertificateCheck } from "../../../src/chains/l1/RollupView.ts"
 import { QuorumCertificate } from "../../../src/domain/Checkpoint.ts"
 import { defaultParameters, scaleTime } from "../../../src/domain/contracts/ProtocolParameters.ts"
@@ -62,12 +63,14 @@ class Member {
   }
 
   /** Starts the validator, or starts it again. */
-  *start({ confirmation, restartAt } = {}) {
+  *start({ confirmation, logsFrom = 0, restartAt } = {}) {
     const { client, join, signal } = this.committee
     yield* this.stop()
     const signing = this.key && { key: this.key, record: this.record ??= yield* database, confirmation }
     const files = { batches: this.batches ??= yield* database, witnesses: folderOf(this.files) }
-    const outside = Layer.mergeAll(ModelL1.layer(sender), Alarms.layer, Layer.succeed(HttpClient.HttpClient, client))
+    const pruning = Effect.map(L1, (l1) => ({ ...l1, events: (from, to) => l1.events(Math.max(from, logsFrom), to) }))
+    const provider = Layer.provide(Layer.effect(L1, pruning), ModelL1.layer(sender))
+    const outside = Layer.mergeAll(provider, Alarms.layer, Layer.succeed(HttpClient.HttpClient, client))
     const layer = Validator.layer({ ...files, join, signal, signing, restartAt, source: sourceOf(this.node) })
     this.scope = yield* Scope.fork(yield* Effect.scope)
     this.services = yield* Layer.buildWithScope(Layer.fresh(Layer.provideMerge(layer, outside)), this.scope)
