@@ -2,17 +2,37 @@
 /** What a merged proof binds: the node and the verifier on a real chain refuse everything else. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
-import { Context, Effect, Layer } from "effect"
+import { Context, Effect, Layer, Schema } from "effect"
+import { readFileSync, writeFileSync } from "node:fs"
 import { defaultDevnet } from "../../../src/devnet/DevnetConfig.ts"
 import { prepareUltraHonk } from "../../../src/devnet/DevnetProofs.ts"
 import { Wei } from "../../../src/domain/Amount.ts"
 import { BlockWitness } from "../../../src/domain/BlockWitness.ts"
-import type { HexBytes } from "../../../src/domain/Hash.ts"
-import { Leaf, type Proof, Statement } from "../../../src/domain/Proof.ts"
+import { Address, HexBytes } from "../../../src/domain/Hash.ts"
+import { AncestryProof, Leaf, Proof, Statement } from "../../../src/domain/Proof.ts"
 import * as UltraHonk from "../../../src/proofs/honk/UltraHonk.ts"
 import { ProofSystem, type Submission } from "../../../src/proofs/ProofSystem.ts"
 import { alice, bob, flipBit, headers, quiet, withBytes, withStatement, witnesses } from "../fixture.ts"
 import { verifierOnL1 } from "../onL1.ts"
+
+/** Making these proofs takes minutes, and `OwnRulesMerged.heavy.test.ts` makes one of each kind. */
+const recording = new URL("recordedMerge.json", import.meta.url)
+
+const Recording = Schema.fromJsonString(Schema.toCodecJson(Schema.Struct({
+  verifyingKeys: Schema.String,
+  blocks: Schema.Tuple([Proof, Proof]),
+  submission: Schema.Struct({ submitter: Address, proof: Proof, ancestry: AncestryProof }),
+  bytes: HexBytes
+})))
+
+const record = Effect.gen(function*() {
+  const system = yield* ProofSystem
+  const blocks = [yield* system.proveBlock(witnesses[0]!, alice, quiet), yield* system.proveBlock(witnesses[1]!, bob, quiet)]
+  const proof = yield* system.merge(...blocks, bob, quiet)
+  const submission = { submitter: alice, proof, ancestry: yield* system.proveAncestry(headers.slice(2, 5), quiet) }
+  const bytes = yield* system.proveForL1(submission, quiet)
+  writeFileSync(recording, Schema.encodeSync(Recording)({ verifyingKeys: system.verifyingKeys, blocks, submission, bytes }))
+})
 
 /** Blocks 1 (alice) and 2 (bob), merged by bob, with a proof for L1 that pays alice and leads to the checkpoint of block 4. */
 class Merged extends Context.Service<Merged, {
@@ -25,14 +45,12 @@ class Merged extends Context.Service<Merged, {
   static readonly layer = Layer.effect(
     Merged,
     Effect.gen(function*() {
-      const system = yield* ProofSystem
-      const [first, second] = [yield* system.proveBlock(witnesses[0]!, alice, quiet), yield* system.proveBlock(witnesses[1]!, bob, quiet)]
-      const proof = yield* system.merge(first, second, bob, quiet)
-      const submission = { submitter: alice, proof, ancestry: yield* system.proveAncestry(headers.slice(2, 5), quiet) }
-      const bytes = yield* system.proveForL1(submission, quiet)
+      if (process.env.LIGNUM_TEST_RECORD !== undefined) yield* record
+      const { blocks, bytes, submission, verifyingKeys } = Schema.decodeSync(Recording)(readFileSync(recording, "utf8"))
+      assert.strictEqual(verifyingKeys, (yield* ProofSystem).verifyingKeys, "a circuit has changed: run this file with LIGNUM_TEST_RECORD=1")
       const { keys } = yield* prepareUltraHonk(defaultDevnet.ledger)
       return Merged.of({
-        blocks: [first, second],
+        blocks,
         submission,
         bytes,
         acceptedOnL1: yield* verifierOnL1(keys)
