@@ -8,6 +8,7 @@ import { Result, Schema } from "effect"
 import { concat, encodeAbiParameters, hexToBytes, keccak256, sha256, sliceHex, stringToHex } from "viem/utils"
 import { type CertificateDomain, type Checkpoint, checkpointDigest, QuorumCertificate } from "./Checkpoint.ts"
 import { type Address, type Bytes32, HexBytes } from "./Hash.ts"
+import { remembered } from "./Remembered.ts"
 
 const { shortSignatures } = bls12_381
 const G1 = bls12_381.G1.Point
@@ -210,7 +211,7 @@ const validatorPoint = (set: ValidatorSet, index: number): Result.Result<G2Point
 }
 
 /** Checks that the named signers, and at least `needed` validators of the set, signed a digest. */
-const verifySigners = (
+const checkSigners = (
   set: ValidatorSet,
   digest: Bytes32,
   certificate: QuorumCertificate,
@@ -228,6 +229,13 @@ const verifySigners = (
     for (const index of indices) key = key.add(yield* validatorPoint(set, index))
     return yield* pairs(signature, digest, checkpointDst, key)
   })
+
+/** A check takes tens of milliseconds, and a poster meets each certificate before it sends it, and again on L1. */
+const verifySigners = remembered(
+  checkSigners,
+  ({ publicKeys }, digest, { signature, signers }, needed) => [digest, signature, signers, needed, ...publicKeys].join(),
+  64
+)
 
 /** Whether validator `index` of a set signed a digest. */
 export const verifySignature = (set: ValidatorSet, index: number, digest: Bytes32, signature: HexBytes): boolean =>

@@ -174,7 +174,8 @@ const hashOfName = remembered((name: string) => Bytes32.make(keccak256(stringToH
 const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
   const { chainId, genesis, parameters, validators } = options
   const slot = Duration.toMillis(options.slot)
-  const domain = { chainId, registry: modelContracts.registry, epoch: validators.epoch }
+  /** The validators of each epoch. */
+  const sets = new Map([[validators.epoch, validators]])
   let fork = 0
   const nameOf = (number: number) => hashOfName(`${options.seed}/${fork}/${number}`)
   const seconds = Effect.map(Clock.currentTimeMillis, (now) => BigInt(Math.floor(now / 1_000)))
@@ -228,8 +229,8 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
   const headOf = (blocks: ReadonlyArray<ModelBlock>) => blocks[blocks.length - 1]!
   const head = Effect.map(SubscriptionRef.get(chain), headOf)
 
-  const signatureHolds = ({ certificate, checkpoint }: Extract<ModelCall, { readonly kind: "checkpoint" }>): boolean =>
-    Result.isSuccess(checkCertificate(validators, domain, checkpoint, certificate))
+  const signatureHolds = ({ registry: { epoch } }: State) => ({ certificate, checkpoint }: Extract<ModelCall, { readonly kind: "checkpoint" }>): boolean =>
+    Result.isSuccess(checkCertificate(sets.get(epoch) ?? validators, { chainId, registry: modelContracts.registry, epoch }, checkpoint, certificate))
 
   /** Another block with these transactions, in this order; those whose nonce is not next are left out. */
   const build = (
@@ -245,7 +246,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
     for (const { hash: name, transaction } of candidates) {
       const { call, nonce, sender } = transaction
       if (nonce !== (nonces.get(sender) ?? 0)) continue
-      const done = execute(state, call, sender, { timestamp, baseFee }, signatureHolds)
+      const done = execute(state, call, sender, { timestamp, baseFee }, signatureHolds(state))
       const isLate = Result.isSuccess(done) && done.success.effects.some(({ _tag }) => _tag === "AlreadyProven")
       if (options.relay && call.kind === "update" && (isLate || Result.isFailure(done))) continue
       nonces.set(sender, nonce + 1)
@@ -326,7 +327,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
     attempt: (call, sender, behind) =>
       Effect.map(
         behind === "pending" ? pendingFor(sender) : being([]),
-        (block) => Result.map(execute(block.state, call, sender, block, signatureHolds), ({ effects }) => ({ gas: options.gas(call), effects }))
+        (block) => Result.map(execute(block.state, call, sender, block, signatureHolds(block.state)), ({ effects }) => ({ gas: options.gas(call), effects }))
       ),
     send: Effect.fnUntraced(function*(raw) {
       const hash = hashOf(raw)
@@ -375,6 +376,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
           transaction: TransactionHash.make(block.hash)
         })
         const events = effects.flatMap((emission) => eventOf(emission, position))
+        for (const event of events) if (event._tag === "ValidatorSetChanged") sets.set(event.validators.epoch, event.validators)
         yield* SubscriptionRef.update(chain, (blocks) => [...blocks, { ...block, state, events }])
       }))
   })

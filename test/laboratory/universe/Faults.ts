@@ -17,7 +17,7 @@ import { endOf, type Fault, type FaultOf, faultsOf, hits, isActive, suffers } fr
 import { upgradeKeys } from "./Upgrade.ts"
 import { usualGasPrice, type World } from "./World.ts"
 
-const sleepUntil = ({ journal }: Run, second: number): Effect.Effect<void> =>
+export const sleepUntil = ({ journal }: Run, second: number): Effect.Effect<void> =>
   Effect.suspend(() => Effect.sleep(Duration.seconds(Math.max(second - journal.now, 0))))
 
 /** Does something at the start and at the end of each of these faults. */

@@ -7,6 +7,7 @@ import { Clock, Deferred, Effect, Logger, References } from "effect"
 export type Invariant =
   | "money"
   | "once"
+  | "one signature"
   | "limits"
   | "progress"
   | "agreement"

@@ -63,7 +63,7 @@ const proofSystems: Readonly<Record<Plan["proofs"], Partial<ModelProofsOptions>>
 }
 
 /** Costs that no price covers. */
-const flagging = { costPerGas: 10n ** 18n, minMargin: 0n, leafShare: 7_500, flagAfter: 20n }
+export const flagging = { costPerGas: 10n ** 18n, minMargin: 0n, leafShare: 7_500, flagAfter: 20n }
 
 const optionsOf = (plan: Plan, prover: number, machines: Machines): OperatorOptions => ({
   name: `prover-${prover}`,

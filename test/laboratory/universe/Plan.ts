@@ -3,10 +3,9 @@
  * file can hold it. Times are in seconds from the start.
  */
 import { Schema } from "effect"
-import { readFileSync } from "node:fs"
 import { roleNames } from "../../../src/prover/rpc/RoleTransport.ts"
 
-const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }))
+export const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }))
 
 const Seconds = between(0, 86_400)
 
@@ -43,7 +42,7 @@ export const ledgerFaults = ["invalidData", "crashingData", "wrongParent"] as co
 export type LedgerFault = typeof ledgerFaults[number]
 
 const instant = { at: Seconds }
-const lasting = { at: Seconds, lasts: Seconds }
+export const lasting = { at: Seconds, lasts: Seconds }
 /** The provers that a fault hits. */
 const some = { provers: Places }
 
@@ -137,10 +136,6 @@ export const Plan = Fields.check(
   })
 )
 export type Plan = typeof Plan.Type
-
-/** Throws if the file has no plan. */
-export const readPlan = (path: string | URL): Plan =>
-  Schema.decodeUnknownSync(Schema.fromJsonString(Plan))(readFileSync(path, "utf8"), { onExcessProperty: "error" })
 
 export const endOf = (fault: Fault): number => fault.at + ("lasts" in fault ? fault.lasts : 0)
 

@@ -12,10 +12,10 @@ import { endOf, type Fault, hits, ledgerFaults, type Plan, proverFaults, type Pr
 /** All faults but a long one are over after so many seconds. */
 const faultyTime = 480
 
-const pick = <A>(random: SeededRandom, all: ReadonlyArray<A>): A => all[random.integer(all.length)]!
+export const pick = <A>(random: SeededRandom, all: ReadonlyArray<A>): A => all[random.integer(all.length)]!
 
 /** One place of a list in half of the cases, and otherwise any number of them. */
-const someOf = (random: SeededRandom, length: number): ReadonlyArray<number> => {
+export const someOf = (random: SeededRandom, length: number): ReadonlyArray<number> => {
   return random.choose(random.chance(1, 2) ? 1 : 1 + random.integer(length), length)
 }
 

@@ -47,6 +47,7 @@ const dropProvers = async (start: Plan, fails: Fails): Promise<Plan> => {
 export const shrink = async (plan: Plan, fails: Fails): Promise<Plan> => {
   if (plan.scenario !== undefined) return plan
   const fewerFaults = await dropFaults(plan, fails)
+  if ("side" in plan) return fewerFaults
   const fewerProvers = await dropProvers(fewerFaults, fails)
   return fewerProvers === fewerFaults ? fewerFaults : shrink(fewerProvers, fails)
 }

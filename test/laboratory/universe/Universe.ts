@@ -12,6 +12,8 @@ import { monitor } from "./Monitor.ts"
 import { Node, type Run } from "./Node.ts"
 import type { Plan } from "./Plan.ts"
 import { expectRecovery, expectRestart } from "./Recovery.ts"
+import type { RollupPlan } from "./rollup/Plan.ts"
+import { playRollup } from "./rollup/Rollup.ts"
 import { runScenario } from "./scenarios/Scenarios.ts"
 import { ageL1, unprovableBlocks, worldOf } from "./World.ts"
 
@@ -52,11 +54,14 @@ const guardSteps = (now: () => number) => {
   }
 }
 
-export const runPlan = async (plan: Plan): Promise<Outcome> => {
-  const journal = new Journal()
+const playNodes = (plan: Plan, journal: Journal) => {
   const unprovable = unprovableBlocks(plan)
-  const program = Effect.scoped(live({ plan, journal, unprovable })).pipe(
-    Effect.provide(worldOf(plan, unprovable)),
+  return Effect.provide(Effect.scoped(live({ plan, journal, unprovable })), worldOf(plan, unprovable))
+}
+
+export const runPlan = async (plan: Plan | RollupPlan): Promise<Outcome> => {
+  const journal = new Journal()
+  const program = ("side" in plan ? playRollup(plan, journal) : playNodes(plan, journal)).pipe(
     Effect.provide(Logger.layer([journal.logger])),
     Effect.withTracerEnabled(false)
   )

@@ -38,7 +38,7 @@ export const blockTime = 30
 
 const blockGas = 22_000n
 
-const parametersOf = ({ blocksPerUpdate, market }: Plan): ProtocolParameters => {
+export const parametersOf = ({ blocksPerUpdate, market }: Plan): ProtocolParameters => {
   if (market === undefined) return parameters
   const fund = { refundMaxBaseFee: 100n * gwei, refundBlockGas: 260_000, refundUpdateGas: 300_000, minPot: 10n ** 14n }
   const rules = { ...fund, updateBlocks: blocksPerUpdate, updateInterval: 0, rollover: true, signalIdle: 45, ...market }

@@ -10,7 +10,9 @@ import { join, relative } from "node:path"
 import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
 import type { Violation } from "./Journal.ts"
-import { type Plan, readPlan } from "./Plan.ts"
+import type { Plan } from "./Plan.ts"
+import { readPlan } from "./PlanFile.ts"
+import { rollupPlanOf } from "./rollup/RandomPlan.ts"
 import { plansOf, scenarioPlanOf } from "./scenarios/ScenarioPlans.ts"
 import { scenarioNames } from "./scenarios/Scenarios.ts"
 import { shrink } from "./Shrink.ts"
@@ -24,6 +26,7 @@ const help = `npm run -s universe -- [OPTIONS]
   --from N         Start at this seed (default: 1)
   --seed N         Run one seed, and print its two logs and their hashes
   --scenario NAME  Run only this scenario with each seed; "all" runs every scenario
+  --rollup         Play the rollup's side: validators, posters and provers
   --plan FILE      Run the plan in a file, and print its log
   --no-shrink      Do not reduce a failure to its fewest faults
   --workers N      Use so many processes (default: one for each core)
@@ -42,7 +45,7 @@ const readOptions = () => {
   const numbers = { seeds: text, from: text, seed: text, workers: text }
   try {
     return parseArgs({
-      options: { ...numbers, plan: text, scenario: text, "no-shrink": flag, json: flag, help: flag }
+      options: { ...numbers, plan: text, scenario: text, rollup: flag, "no-shrink": flag, json: flag, help: flag }
     }).values
   } catch (error) {
     return refuse((error as Error).message)
@@ -68,23 +71,25 @@ const planIn = (path: string): Plan => {
 const lanes = numberOf("workers", availableParallelism())
 
 const plansOfSeed = (seed: number): ReadonlyArray<Plan> => {
+  if (options.rollup) return options.scenario === undefined ? [rollupPlanOf(seed)] : refuse("--rollup takes no --scenario")
   if (options.scenario === undefined) return plansOf(seed)
   const names = scenarioNames.filter((name) => options.scenario === "all" || options.scenario === name)
   if (names.length === 0) refuse(`there is no scenario "${options.scenario}", only ${scenarioNames.join(", ")}`)
   return names.map((name) => scenarioPlanOf(name, seed))
 }
 
-/** Shrinks a failure, and writes its plan to a file. */
-const explain = async (plan: Plan, violation: Violation, runner: Runner) => {
+/** Writes a failure's log to a file, shrinks the failure, and writes that plan beside the log. */
+const explain = async (plan: Plan, violation: Violation, log: ReadonlyArray<string>, runner: Runner) => {
   say(`seed ${plan.seed} violates "${violation.invariant}" at second ${violation.second}: ${violation.detail}`)
+  const folder = join(root, "build", "universe")
+  const file = join(folder, `${[encodeURIComponent(plan.seed), plan.side ?? plan.scenario].filter(Boolean).join("-")}.json`)
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(file.replace(/json$/, "log"), `${log.join("\n")}\n`)
   if (options["no-shrink"]) return { ...violation, plan }
   const shrunk = await shrink(
     plan,
     async (each) => (await runner.run(each)).violation?.invariant === violation.invariant
   )
-  const folder = join(root, "build", "universe")
-  const file = join(folder, `${encodeURIComponent(plan.seed)}${plan.scenario === undefined ? "" : `-${plan.scenario}`}.json`)
-  mkdirSync(folder, { recursive: true })
   writeFileSync(file, `${JSON.stringify(shrunk, undefined, 2)}\n`)
   const faults = shrunk.faults.map((fault) => `\n    ${JSON.stringify(fault)}`).join("")
   say(
@@ -97,11 +102,11 @@ const runPlans = async (plans: ReadonlyArray<Plan>, printsLog: boolean) => {
   const runs = await inLanes(plans, lanes, async (plan, runner) => {
     const { cpu, hash, log, seconds, violation } = await runner.run(plan)
     if (printsLog) console.log(`${log.join("\n")}\nsha256 ${hash}`)
-    const what = plan.scenario ?? `${plan.provers.length} provers, ${plan.faults.length} faults`
+    const what = plan.scenario ?? `${plan.side ?? `${plan.provers.length} provers`}, ${plan.faults.length} faults`
     say(
       `seed ${plan.seed}: ${what}, ${Math.round(seconds / 60)} min, ${cpu.toFixed(1)} s of CPU`
     )
-    return { cpu, seconds, faults: plan.faults.length, failure: violation && await explain(plan, violation, runner) }
+    return { cpu, seconds, faults: plan.faults.length, failure: violation && await explain(plan, violation, log, runner) }
   })
   const sum = (name: "cpu" | "seconds" | "faults") => Math.round(runs.reduce((all, run) => all + run[name], 0))
   const failures = runs.flatMap(({ failure }) => failure ?? [])

@@ -40,7 +40,7 @@ const question = <A>(answer: Effect.Effect<A, unknown>, toJson: (answer: A) => u
 })
 
 /** Stands in for the ABI. It gives each value a word, and equal values the same one. */
-class Words {
+export class Words {
   readonly #words = new Map<string, string>()
   readonly #values = new Map<string, unknown>()
 
@@ -59,10 +59,10 @@ class Words {
   }
 }
 
-const quantity = (ask: Ask, method: string, answer: Effect.Effect<number | bigint, unknown>, block = "latest") =>
+export const quantity = (ask: Ask, method: string, answer: Effect.Effect<number | bigint, unknown>, block = "latest") =>
   Effect.map(request<string>(ask, method, question(answer, numberToHex), block), BigInt)
 
-const estimate = (
+export const estimate = (
   ask: Ask,
   gas: Effect.Effect<bigint, unknown>
 ): Effect.Effect<bigint, CallRefused | L1Unavailable> =>

@@ -6,8 +6,8 @@ import { numberToHex } from "viem/utils"
 import { type Provider, ProviderError, type RpcRequest } from "../../../../src/chains/l1/providers/Provider.ts"
 import { blocksOf } from "../../../../src/chains/l1/providers/Replies.ts"
 import type { ModelBlock, ModelChain } from "../../../../src/laboratory/ModelChain.ts"
-import type { Run } from "../Node.ts"
-import { type FaultOf, faultsOf, hits, isActive, type ProviderFault } from "../Plan.ts"
+import type { Journal } from "../Journal.ts"
+import { type FaultOf, isActive, type ProviderFault } from "../Plan.ts"
 import { answerRequest, type RpcAnswer } from "./ModelClient.ts"
 
 type Blocks = ReadonlyArray<ModelBlock>
@@ -65,19 +65,18 @@ const answers: Readonly<Partial<Record<ProviderFault, (asked: Asked) => RpcAnswe
 
 export class FaultyProvider implements Provider {
   readonly name: string
-  readonly #run: Run
+  readonly #journal: Journal
   readonly #chain: ModelChain["Service"]
   readonly #faults: ReadonlyArray<FaultOf<"Provider">>
   /** The blocks that it had when it froze, which a reorganisation does not change. */
   readonly #frozen = new Map<FaultOf<"Provider">, Blocks>()
 
-  /** @param place its place in the prover's `l1.url` */
-  constructor(run: Run, chain: ModelChain["Service"], prover: number, place: number) {
+  /** @param place its place in the list of the party that has these faults */
+  constructor(journal: Journal, chain: ModelChain["Service"], faults: ReadonlyArray<FaultOf<"Provider">>, place: number) {
     this.name = `provider-${place}`
-    this.#run = run
+    this.#journal = journal
     this.#chain = chain
-    this.#faults = faultsOf(run.plan, "Provider")
-      .filter((fault) => hits(fault, prover) && fault.providers.includes(place))
+    this.#faults = faults.filter((fault) => fault.providers.includes(place))
   }
 
   readonly request = (request: RpcRequest): RpcAnswer =>
@@ -85,7 +84,7 @@ export class FaultyProvider implements Provider {
       const luck = yield* Random.next
       // Blocks may come between two requests, as they do in real time.
       yield* Effect.sleep(yield* Random.nextIntBetween(10, 150))
-      const active = this.#faults.filter((fault) => isActive(fault, this.#run.journal.now))
+      const active = this.#faults.filter((fault) => isActive(fault, this.#journal.now))
       const blocks = active.reduce((had, fault) => this.#blocksDuring(fault, had, luck), yield* this.#chain.blocks)
       const age = blocks.length - 1 - (blocksOf(request)?.from ?? Infinity)
       return yield* active.reduce(
@@ -100,7 +99,7 @@ export class FaultyProvider implements Provider {
         if (!this.#frozen.has(fault)) this.#frozen.set(fault, blocks)
         return this.#frozen.get(fault)!
       case "syncing":
-        return blocks.slice(0, 1 + Math.floor(blocks.length * (this.#run.journal.now - fault.at) / fault.lasts))
+        return blocks.slice(0, 1 + Math.floor(blocks.length * (this.#journal.now - fault.at) / fault.lasts))
       case "loadBalanced":
         // The request reaches one of three clients, which are up to two blocks apart.
         return blocks.slice(0, Math.max(blocks.length - Math.floor(3 * luck), 1))

@@ -8,6 +8,7 @@ import type { Provider } from "../../../../src/chains/l1/providers/Provider.ts"
 import { Alarms } from "../../../../src/platform/telemetry/Alarms.ts"
 import { type ModelChain, modelContracts } from "../../../../src/laboratory/ModelChain.ts"
 import type { Run } from "../Node.ts"
+import { faultsOf, hits } from "../Plan.ts"
 import type { Records } from "../Records.ts"
 import { connectedL1 } from "./ConnectedL1.ts"
 import { FaultyProvider } from "./FaultyProvider.ts"
@@ -31,9 +32,10 @@ export const makeProviders = (
   records: Records,
   clock: Clock.Clock
 ) => {
+  const faults = faultsOf(run.plan, "Provider").filter((fault) => hits(fault, prover))
   const providers = Array.from(
     { length: run.plan.provers[prover]!.providers },
-    (_, place) => counted(new FaultyProvider(run, chain, prover, place), records, clock)
+    (_, place) => counted(new FaultyProvider(run.journal, chain, faults, place), records, clock)
   )
   const expected = { chainId: Number(chain.chainId), contract: modelContracts.registry }
   return (model: L1["Service"], alarms: Alarms["Service"]): L1["Service"] =>

@@ -1,0 +1,63 @@
+/** Makes a fault happen. The chain, the network and L1's providers read the plan themselves. */
+import { Effect, Ref, Result } from "effect"
+import { seededRandom } from "../../../../src/devnet/ledger/SeededRandom.ts"
+import { step } from "../../../../src/domain/contracts/Settlement.ts"
+import { consensusAccount } from "../../../../src/laboratory/ModelConsensus.ts"
+import { eventsIn } from "../ChainChecks.ts"
+import { sleepUntil } from "../Faults.ts"
+import { endOf } from "../Plan.ts"
+import { usualGasPrice } from "../World.ts"
+import type { Party } from "./Party.ts"
+import type { Fault } from "./Plan.ts"
+import type { Signatures } from "./Signatures.ts"
+import { copyFiles, ValidatorParty } from "./ValidatorParty.ts"
+import { keyOf, seats, type World } from "./World.ts"
+
+/** The approvals are taken as given: `test/rollup/decisions` has real ones. */
+const handOver = (state, at) => {
+  const validators = seats.after.map((name) => ({ key: keyOf(name).publicKey, possessionHolds: true }))
+  const approved = { certificate: { signers: 0b111n }, signatureHolds: true, validUntil: at + 1n }
+  return Result.getOrThrow(step(state, { _tag: "HandOver", sender: consensusAccount, at, validators, ...approved }))
+}
+
+export const playFault = Effect.fnUntraced(function*(world: World, parties: ReadonlyArray<Party>, signatures: Signatures, fault: Fault) {
+  const { journal, l1, plan } = world
+  const hit = parties.filter(({ name }) => fault.parties?.includes(name))
+  const untilEnd = sleepUntil(world, endOf(fault))
+  const atBothEnds = (adjust) => Effect.all([adjust, untilEnd, adjust])
+  const restart = (some) => Effect.forEach(some, (party) => party.restart(), { concurrency: "unbounded" })
+  yield* sleepUntil(world, fault.at)
+  journal.write("FAULT", JSON.stringify(fault))
+  switch (fault._tag) {
+    case "Kill":
+    case "OtherFile":
+      return yield* atBothEnds(restart(hit))
+    case "FeeSpike": {
+      const factor = () => Math.max(1, ...world.active("FeeSpike").map((each) => each.factor))
+      return yield* atBothEnds(Ref.update(l1.gasPrice, () => usualGasPrice * BigInt(factor())))
+    }
+    case "MempoolLost":
+      return yield* l1.forget
+    case "Reorg": {
+      // A hand-over has no transaction here, so no new block could repeat it.
+      if (eventsIn((yield* l1.blocks).slice(-fault.depth), "ValidatorSetChanged").length > 0) return
+      const random = seededRandom(plan.seed, "reorg", fault.at)
+      return yield* l1.reorg(fault.depth, () => random.chance(fault.keptPercent, 100))
+    }
+    case "HandOver":
+      yield* l1.amend(handOver)
+      yield* untilEnd
+      return yield* restart(parties.filter((party) => party instanceof ValidatorParty))
+    case "Folder": {
+      const replace = Effect.fnUntraced(function*(party: ValidatorParty) {
+        const files = yield* copyFiles(fault.files, fault.restored ? party.folder : {})
+        yield* untilEnd
+        yield* party.restart(Effect.sync(() => {
+          Object.assign(party.folder, files)
+          if ("signed.db" in files) signatures.lose(party.name, fault.restored ? fault.at : 0)
+        }))
+      })
+      return yield* Effect.forEach(hit, replace, { concurrency: "unbounded" })
+    }
+  }
+})

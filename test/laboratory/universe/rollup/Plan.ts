@@ -1,0 +1,68 @@
+/**
+ * The plan of a run on the rollup's side: an existing chain with its validators, posters and provers, and the faults
+ * that they meet. Times are in seconds from the start.
+ */
+import { Schema } from "effect"
+import { between, Fault as NodeFault, lasting, providerFaults } from "../Plan.ts"
+
+/** The fifth one runs only if a hand-over gives it the fourth one's seat. */
+export const validatorNames = ["validator-1", "validator-2", "validator-3", "validator-4", "validator-5"] as const
+export const posterNames = ["poster-1", "poster-2"] as const
+export const proverNames = ["prover-1", "prover-2"] as const
+
+const PartyName = Schema.Literals([...validatorNames, ...posterNames, ...proverNames])
+export type PartyName = typeof PartyName.Type
+
+/** What is wrong with a validator's node of the chain. `SourceChain.ts` has each of them. */
+export const sourceFaults = ["down", "slow", "frozen", "pruned", "forked", "wrongState", "wrongGas", "badWitness"] as const
+
+export const folderFiles = ["signed.db", "batches.db", "witnesses", "l1-view.json"] as const
+export const joinFields = ["checkpointInterval", "blockGas", "blockTime", "validators"] as const
+
+const some = { ...lasting, parties: Schema.Array(PartyName) }
+const someValidators = { ...lasting, parties: Schema.Array(Schema.Literals(validatorNames)) }
+
+export const Fault = Schema.Union([
+  NodeFault.cases.Reorg,
+  NodeFault.cases.MempoolLost,
+  NodeFault.cases.FeeSpike,
+  Schema.TaggedUnion({
+    Kill: some,
+    /** The providers at these places of each party's list are faulty. */
+    Provider: { ...some, providers: Schema.Array(between(0, 2)), how: Schema.Literals(providerFaults) },
+    /** L1 makes blocks, and finalizes none. */
+    NoFinality: lasting,
+    /** No request reaches these validators' servers. */
+    Unreachable: someValidators,
+    Source: { ...someValidators, how: Schema.Literals(sourceFaults) },
+    /** At its end, the whole chain drops the blocks of this time. If they are `invalid`, no prover can prove them. */
+    Rollback: { ...lasting, invalid: Schema.Boolean },
+    /** At its end, the validators restart without these files, or with a backup from its start. */
+    Folder: { ...someValidators, files: Schema.Array(Schema.Literals(folderFiles)), restored: Schema.Boolean },
+    /** The parties run with a `join.json` in which one field differs. */
+    OtherFile: { ...some, field: Schema.Literals(joinFields) },
+    /** L1 gives the fourth seat to the fifth validator. Only at the end do the others get the new `join.json`. */
+    HandOver: lasting
+  })
+])
+export type Fault = typeof Fault.Type
+
+export const RollupPlan = Schema.Struct({
+  side: Schema.Literal("rollup"),
+  seed: Schema.String,
+  /** The number of each party's L1 providers. */
+  providers: between(1, 3),
+  checkpointInterval: between(1, 8),
+  /** Whether the second poster pays from the first one's account. Otherwise it only registers, from its own. */
+  sharedAccount: Schema.Boolean,
+  /** Whether the posters keep a settlement fund (RW-11). */
+  market: Schema.Boolean,
+  /** Whether the provers raise the price, so that headers depend on L1 (FM-3). */
+  flags: Schema.Boolean,
+  faults: Schema.Array(Fault)
+})
+export type RollupPlan = typeof RollupPlan.Type
+
+/** The faults of one kind that hit a party. Those of L1 and of the whole chain hit all. */
+export const faultsAt = ({ faults }: RollupPlan, tag: Fault["_tag"], party?: PartyName) =>
+  faults.filter((fault) => fault._tag === tag && (party === undefined || (fault.parties?.includes(party) ?? true)))

@@ -1,0 +1,60 @@
+/** A whole node that reads its ledger from the validators. Its proofs are the model's. */
+import { Effect } from "effect"
+import { HttpClient } from "effect/http"
+import { LedgerSource } from "../../../../src/chains/ledger/LedgerSource.ts"
+import * as RemoteLedger from "../../../../src/chains/ledger/RemoteLedger.ts"
+import { ModelChain } from "../../../../src/laboratory/ModelChain.ts"
+import { ModelLedger } from "../../../../src/laboratory/ModelLedger.ts"
+import { makeOperator, type Operator } from "../../../../src/laboratory/Simulation.ts"
+import { ProvingFailed } from "../../../../src/proofs/ProofSystem.ts"
+import { HintSigner } from "../../../../src/prover/gossip/HintSignature.ts"
+import { ProofGossip } from "../../../../src/prover/gossip/ProofGossip.ts"
+import { flagging, hintSignerOf } from "../Node.ts"
+import { viewOf } from "../providers/ChainView.ts"
+import { connectedL1 } from "../providers/ConnectedL1.ts"
+import { accountOf } from "../World.ts"
+import { Party } from "./Party.ts"
+import { connectionOf } from "./PartyL1.ts"
+import { type PartyName, proverNames } from "./Plan.ts"
+import type { World } from "./World.ts"
+
+export class ProverParty extends Party {
+  operator: Operator
+  /** The header of each batch that it has proven, by its hash. */
+  readonly proven = new Map()
+
+  static readonly make = Effect.fnUntraced(function*(world: World, name: PartyName) {
+    const party = new ProverParty(world, name)
+    const { rollup, settling, validators } = world.joinOf(name)
+    const execute = (witness) => {
+      const reason = world.source.refusalOf(witness)
+      if (reason !== undefined) return Effect.fail(new ProvingFailed({ subject: `batch ${witness.header.number}`, reason, retry: false }))
+      return Effect.sync(() => party.proven.set(witness.header.hash, witness.header))
+    }
+    party.operator = yield* makeOperator({
+      name,
+      account: accountOf(proverNames.indexOf(name)),
+      settling,
+      ...world.plan.flags && { fees: { flagging } },
+      provider: (model) => connectedL1(model, connectionOf(world, name)),
+      programs: (model) => ({ ...model, proveBlock: (witness, ...rest) => Effect.tap(model.proveBlock(witness, ...rest), () => execute(witness)) })
+    }).pipe(
+      Effect.provideServiceEffect(LedgerSource, RemoteLedger.make(validators.map(({ url }) => url).join())),
+      Effect.provideService(HttpClient.HttpClient, world.network.client),
+      Effect.provideService(ModelChain, viewOf(world.l1)),
+      // An operator takes only the rollup's pace and price from it.
+      Effect.provideService(ModelLedger, { options: rollup }),
+      Effect.annotateLogs({ node: name })
+    )
+    return party
+  })
+
+  protected *launch() {
+    const gossip = yield* this.world.gossip.join(this.name)
+    yield* Effect.addFinalizer(() => this.operator.stop)
+    yield* this.operator.start.pipe(
+      Effect.provideService(ProofGossip, gossip),
+      Effect.provideService(HintSigner, hintSignerOf(proverNames.indexOf(this.name)))
+    )
+  }
+}

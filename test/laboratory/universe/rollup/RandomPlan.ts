@@ -1,0 +1,90 @@
+/** The plan of a seed. As for nodes, a seed first chooses some kinds of faults, and then has only those. */
+import { Array, Struct } from "effect"
+import { type SeededRandom, seededRandom } from "../../../../src/devnet/ledger/SeededRandom.ts"
+import { endOf, providerFaults } from "../Plan.ts"
+import { pick, someOf } from "../RandomPlan.ts"
+import { type Fault, folderFiles, joinFields, posterNames, proverNames, type RollupPlan, sourceFaults, validatorNames } from "./Plan.ts"
+
+/** Faults begin within so many seconds. */
+const faultyTime = 480
+
+/** How often each kind occurs, where a seed has it. */
+const weights: Readonly<Record<Fault["_tag"], number>> = {
+  Kill: 3,
+  Provider: 4,
+  Reorg: 3,
+  MempoolLost: 1,
+  FeeSpike: 1,
+  NoFinality: 1,
+  Unreachable: 1,
+  Source: 5,
+  Rollback: 2,
+  Folder: 2,
+  OtherFile: 2,
+  HandOver: 1
+}
+
+const seated = validatorNames.slice(0, 4)
+
+const randomFault = (random: SeededRandom, _tag: Fault["_tag"], providers: number): Fault => {
+  const among = (all) => someOf(random, all.length).map((place) => all[place])
+  const at = random.integer(faultyTime)
+  // Most faults are short. The long ones last until the alarms are due.
+  const time = { at, lasts: random.chance(1, 8) ? 720 : 1 + random.integer(pick(random, [20, 60, 180, 360])) }
+  const parties = among(pick(random, [seated, seated, posterNames, posterNames, proverNames]))
+  switch (_tag) {
+    case "Kill":
+      return { _tag, ...time, parties }
+    case "Provider":
+      return { _tag, ...time, parties, providers: someOf(random, providers), how: pick(random, providerFaults) }
+    case "Reorg":
+      return { _tag, at, depth: pick(random, [1, 2, 4, 8, 18]), keptPercent: pick(random, [0, 50, 50, 100]) }
+    case "MempoolLost":
+      return { _tag, at }
+    case "FeeSpike":
+      return { _tag, ...time, factor: pick(random, [3, 300, 100_000]) }
+    case "NoFinality":
+    case "HandOver":
+      return { _tag, ...time }
+    case "Unreachable":
+      return { _tag, ...time, parties: among(seated) }
+    case "Source":
+      return { _tag, ...time, parties: among(seated), how: pick(random, sourceFaults) }
+    case "Rollback":
+      return { _tag, at, lasts: 10 + random.integer(pick(random, [30, 90, 240])), invalid: random.chance(2, 3) }
+    case "Folder":
+      return { _tag, ...time, parties: among(seated), files: pick(random, [folderFiles, among(folderFiles)]), restored: random.chance(1, 2) }
+    case "OtherFile":
+      return { _tag, ...time, parties: among(pick(random, [seated, seated, posterNames])), field: pick(random, joinFields) }
+  }
+}
+
+/** A party must believe a lie that no working provider contradicts. It backs off from one for up to five minutes. */
+const isUnopposedLie = (lie: Fault, faults: ReadonlyArray<Fault>, providers: number): boolean =>
+  lie.how === "liesAboutMoney" &&
+  (lie.providers.length === providers ||
+    faults.some((other) =>
+      other !== lie && other._tag === "Provider" && other.parties.some((party) => lie.parties.includes(party)) &&
+      other.at <= endOf(lie) && endOf(other) + 300 >= lie.at
+    ))
+
+export const rollupPlanOf = (seed: number): RollupPlan => {
+  const random = seededRandom("rollup", seed)
+  const providers = pick(random, [1, 2, 3])
+  const kinds = Struct.keys(weights).filter(() => random.chance(1, 2)).flatMap((kind) => Array.replicate(kind, weights[kind]))
+  const count = pick(random, [2, 4, 8, 16])
+  const faults = kinds.length === 0 ? [] : Array.makeBy(count, () => randomFault(random, pick(random, kinds), providers))
+  const handOver = faults.find(({ _tag }) => _tag === "HandOver")
+  return {
+    side: "rollup",
+    seed: String(seed),
+    providers,
+    checkpointInterval: pick(random, [1, 2, 2, 3]),
+    sharedAccount: random.chance(1, 2),
+    market: random.chance(1, 2),
+    flags: random.chance(1, 4),
+    faults: faults
+      .filter((fault) => fault._tag === "HandOver" ? fault === handOver : !isUnopposedLie(fault, faults, providers))
+      .sort((one, other) => one.at - other.at)
+  }
+}

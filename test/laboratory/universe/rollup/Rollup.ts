@@ -1,0 +1,61 @@
+/** Plays a plan of the rollup's side, and checks the invariants that must hold at every moment. */
+import { Effect, Stream } from "effect"
+import { doneTwice, lostMoney } from "../ChainChecks.ts"
+import type { Invariant, Journal } from "../Journal.ts"
+import { unnamedCause } from "./Blame.ts"
+import { playFault } from "./Faults.ts"
+import { faultsAt, posterNames, proverNames, type RollupPlan, validatorNames } from "./Plan.ts"
+import { PosterParty } from "./PosterParty.ts"
+import { ProverParty } from "./ProverParty.ts"
+import { expectRecovery } from "./Recovery.ts"
+import { Signatures } from "./Signatures.ts"
+import { copyFiles, ValidatorParty } from "./ValidatorParty.ts"
+import { openWorld, seats, type World } from "./World.ts"
+
+/** Returns the checks that follow each L1 block. */
+const monitor = (world: World, posters: ReadonlyArray<PosterParty>, signatures: Signatures) => {
+  const { journal, l1, plan } = world
+  const report = (invariant: Invariant, found: string | undefined) => found && journal.violate(invariant, found)
+  const firstFault = Math.min(...plan.faults.map(({ at }) => at))
+  const written = new Set<string>()
+  let head = { id: "", since: 0 }
+  return Effect.map(l1.blocks, (blocks) => {
+    for (const { hash, number, state, transactions } of blocks.filter((block) => !written.has(block.hash))) {
+      written.add(hash)
+      for (const { error, transaction: { call, nonce, sender } } of transactions) {
+        const what = `${call.kind} ${call.checkpoint?.number ?? call.amount ?? ""}`.trim()
+        journal.write("L1", `block ${number}: ${what} by …${sender.slice(-4)} with nonce ${nonce}: ${error ?? `tip ${state.tip.number}`}`)
+      }
+    }
+    const { headId } = blocks.at(-1).state.registry
+    if (headId !== head.id) head = { id: headId, since: journal.now }
+    report("money", lostMoney(blocks))
+    report("once", doneTwice(blocks) ?? signatures.overpaid(blocks))
+    for (const poster of posters) report("silent stall", unnamedCause(world, poster, head.since))
+    if (journal.warning?.second < firstFault) report("alarm without cause", journal.warning.text)
+    report("defect", journal.lines.find((line) => line.includes("failed and will restart")))
+  })
+}
+
+export const playRollup = Effect.fnUntraced(function*(plan: RollupPlan, journal: Journal) {
+  const world = yield* openWorld(plan, journal)
+  const signatures = new Signatures(world)
+  world.network.onSigned = signatures.hear
+
+  const names = faultsAt(plan, "HandOver").length > 0 ? validatorNames : seats.before
+  const validators = names.map((name) => new ValidatorParty(world, name))
+  for (const validator of validators) validator.folder = yield* copyFiles()
+  const posters = posterNames.map((name) => new PosterParty(world, name))
+  const provers = yield* Effect.forEach(proverNames, (name) => ProverParty.make(world, name))
+  const parties = [...validators, ...posters, ...provers]
+
+  const check = monitor(world, posters, signatures)
+  const life = Effect.all([
+    // Processes do not start in step.
+    Effect.forEach(parties, (party) => Effect.delay(party.restart(), 700)),
+    ...plan.faults.map((fault) => playFault(world, parties, signatures, fault)),
+    ...validators.map(({ operate }) => operate),
+    Stream.runForEach(world.l1.changes, () => check)
+  ], { concurrency: "unbounded" })
+  yield* Effect.raceAllFirst([life, journal.violation, expectRecovery(world, { posters, provers, validators })])
+}, Effect.scoped)

@@ -1,0 +1,68 @@
+/** Every signature that has left a validator, and the two invariants that follow from them. */
+import { Effect } from "effect"
+import { sumOf } from "../../../../src/domain/Amount.ts"
+import { generationOf } from "../../../../src/domain/contracts/Registry.ts"
+import type { ModelBlock } from "../../../../src/laboratory/ModelChain.ts"
+import { eventsIn } from "../ChainChecks.ts"
+import { seats, type World } from "./World.ts"
+
+interface Signature {
+  readonly validator: string
+  readonly number: number
+  readonly blockHash: string
+  readonly fees: bigint
+  readonly second: number
+  /** The reverts that L1 had finalized. */
+  readonly finalReverts: number
+  /** Whether the validator has lost its record of it. */
+  isLost: boolean
+}
+
+export const feesPaidIn = (blocks: ReadonlyArray<ModelBlock>): bigint => {
+  const payments = blocks.flatMap(({ transactions }) => transactions).filter(({ error, transaction }) => !error && transaction.call.kind === "fund")
+  return sumOf(payments.map(({ transaction }) => transaction.call.amount))
+}
+
+const isOnL1 = (blocks: ReadonlyArray<ModelBlock>, { blockHash, validator }: Signature): boolean =>
+  eventsIn(blocks, "CheckpointRegistered").some(({ at, certificate, checkpoint }) => {
+    const seat = (blocks[at.block].state.registry.epoch === 0n ? seats.before : seats.after).indexOf(validator)
+    return checkpoint.blockHash === blockHash && seat >= 0 && (certificate.signers >> BigInt(seat) & 1n) === 1n
+  })
+
+export class Signatures {
+  readonly #world: World
+  readonly #all: Array<Signature> = []
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  readonly hear = (validator: string, { checkpoint: { blockHash, number, totalProverFees } }): Effect.Effect<void> =>
+    Effect.map(this.#world.l1.blocks, (blocks) => {
+      const { finalIn, journal } = this.#world
+      const finalReverts = generationOf(finalIn(blocks).state.registry)
+      const binding = this.#all.filter((each) => each.validator === validator && each.number === number && each.finalReverts >= finalReverts)
+      if (binding.some((each) => each.blockHash === blockHash && !each.isLost)) return
+      journal.write(validator, `signs batch ${number}: ${blockHash.slice(0, 10)}`)
+      for (const other of binding.filter((each) => each.blockHash !== blockHash)) {
+        const what = `${validator} signs a second batch ${number}, after ${other.blockHash.slice(0, 10)}`
+        // No program can know of a signature that is neither in its record nor on L1.
+        if (other.isLost && !isOnL1(blocks, other)) journal.write("LIMIT", `${what}, of which it has no trace`)
+        else journal.violate("one signature", what)
+      }
+      this.#all.push({ validator, number, blockHash, fees: BigInt(totalProverFees), second: journal.now, finalReverts, isLost: false })
+    })
+
+  /** Notes that a validator's record now ends at a second. */
+  lose(validator: string, second: number): void {
+    for (const each of this.#all) each.isLost ||= each.validator === validator && each.second >= second
+  }
+
+  /** The posters owe at most the fees up to a batch that a quorum has signed. */
+  overpaid(blocks: ReadonlyArray<ModelBlock>): string | undefined {
+    const paid = feesPaidIn(blocks)
+    const batches = Map.groupBy(this.#all.filter(({ fees }) => fees >= paid), ({ blockHash }) => blockHash)
+    const isOwed = paid === 0n || batches.values().some((all) => new Set(all.map(({ validator }) => validator)).size >= 3)
+    return isOwed ? undefined : `the posters have paid ${paid} wei, which is more than any certified checkpoint's fees`
+  }
+}

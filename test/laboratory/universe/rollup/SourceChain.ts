@@ -1,0 +1,104 @@
+/**
+ * A model of an existing chain, of each validator's node of it, and of the program that proves its blocks.
+ */
+import { Effect, Stream } from "effect"
+import { createHash } from "node:crypto"
+import type { BlockWitness } from "../../../../src/domain/BlockWitness.ts"
+import type { SourceBlock } from "../../../../src/domain/source/SourceChain.ts"
+import { behind, down, pruned, type Source } from "../../../../src/rollup/sources/Source.ts"
+import type { Journal } from "../Journal.ts"
+import { endOf, isActive } from "../Plan.ts"
+import { type Fault, faultsAt, type PartyName, type RollupPlan } from "./Plan.ts"
+
+/** Seconds between the chain's blocks. */
+const pace = 10
+
+/** A pruned node keeps so many blocks. */
+const keptBlocks = 3
+
+export const sha256 = (content: string | Uint8Array): `0x${string}` => `0x${createHash("sha256").update(content).digest("hex")}`
+
+const witnessOf = (blocks: ReadonlyArray<SourceBlock>): string => blocks.map(({ hash }) => hash).join()
+
+export class SourceChain {
+  /** The chain as consensus has it now. A block's height is its place. */
+  blocks: ReadonlyArray<SourceBlock>
+  readonly #plan: RollupPlan
+  readonly #journal: Journal
+  /** The valid blocks of all forks, by their hashes. */
+  readonly #valid = new Map<string, SourceBlock>()
+  /** What frozen and forked nodes have instead. */
+  readonly #strayed = new Map<Fault, ReadonlyArray<SourceBlock>>()
+
+  /** @param start the time of block 0, in seconds since 1970 */
+  constructor(plan: RollupPlan, journal: Journal, start: bigint) {
+    this.#plan = plan
+    this.#journal = journal
+    this.blocks = [{ height: 0, hash: sha256("start"), parentHash: sha256(""), stateRoot: sha256("state"), gas: 0n, timestamp: start }]
+  }
+
+  readonly run: Effect.Effect<never> = Effect.forever(Effect.delay(Effect.sync(() => this.#grow()), 1_000 * pace))
+
+  #grow(): void {
+    const { now } = this.#journal
+    for (const fault of faultsAt(this.#plan, "Source").filter((each) => isActive(each, now))) {
+      const had = this.#strayed.get(fault) ?? this.blocks
+      if (fault.how === "frozen") this.#strayed.set(fault, had)
+      if (fault.how === "forked") this.#strayed.set(fault, this.#extend(had, `fork at ${fault.at}`, true))
+    }
+    const rollbacks = faultsAt(this.#plan, "Rollback")
+    for (const { at } of rollbacks.filter((fault) => now - pace < endOf(fault) && endOf(fault) <= now)) {
+      this.blocks = this.blocks.filter(({ height, timestamp }) => height === 0 || timestamp - this.blocks[0].timestamp < at)
+      this.#journal.write("CHAIN", `rolls back to block ${this.blocks.length - 1}`)
+    }
+    this.blocks = this.#extend(this.blocks, "", !rollbacks.some((fault) => fault.invalid && isActive(fault, now)))
+  }
+
+  #extend(blocks: ReadonlyArray<SourceBlock>, fork: string, isValid: boolean): ReadonlyArray<SourceBlock> {
+    const height = blocks.length
+    const parentHash = blocks.at(-1).hash
+    const timestamp = blocks[0].timestamp + BigInt(Math.round(this.#journal.now))
+    const hash = sha256(`${parentHash} ${timestamp} ${fork}`)
+    // Now and then, a batch is full before its time.
+    const block = { height, hash, parentHash, stateRoot: sha256(hash), gas: BigInt(height % 7) * 1_600n, timestamp }
+    if (isValid) this.#valid.set(hash, block)
+    return [...blocks, block]
+  }
+
+  /** A validator's node, with its faults. */
+  nodeOf(party: PartyName): Source {
+    const faults = faultsAt(this.#plan, "Source", party)
+    const active = () => faults.filter((fault) => isActive(fault, this.#journal.now))
+    const is = (how) => active().some((fault) => fault.how === how)
+    const read = Effect.gen({ self: this }, function*() {
+      yield* Effect.sleep(is("slow") ? 8_000 : 20)
+      if (is("down")) return yield* down("it cannot be reached (ECONNREFUSED)")
+      return active().map((fault) => this.#strayed.get(fault)).find(Boolean) ?? this.blocks
+    })
+    const block = Effect.fnUntraced(function*(height: number) {
+      const blocks = yield* read
+      if (height >= blocks.length) return yield* behind(`it lacks block ${height}`)
+      if (is("pruned") && height < blocks.length - keptBlocks) return yield* pruned(`it has deleted block ${height}`)
+      const { gas, hash } = blocks[height]
+      return { ...blocks[height], ...is("wrongState") && { stateRoot: hash }, ...is("wrongGas") && { gas: gas + 1n } }
+    })
+    const witness = (blocks) => Buffer.from(is("badWitness") ? "a trie node is missing" : witnessOf(blocks))
+    return {
+      finalHeight: Effect.map(read, (blocks) => blocks.length - 1),
+      block,
+      witness: (blocks) => Stream.fromEffect(Effect.map(block(blocks[0].height), () => witness(blocks)))
+    }
+  }
+
+  /** Why the program refuses a batch. Like a real one, it proves valid blocks of any fork. */
+  refusalOf({ file, header, parent }: BlockWitness): string | undefined {
+    const blocks: Array<SourceBlock> = []
+    for (let hash = header.transactionsRoot; hash !== parent.transactionsRoot; hash = blocks[0].parentHash) {
+      if (!this.#valid.has(hash)) return "a block is invalid"
+      blocks.unshift(this.#valid.get(hash))
+    }
+    if (file?.sha256 !== sha256(witnessOf(blocks))) return "the witness lacks a trie node"
+    if (header.stateRoot !== blocks.at(-1).stateRoot) return "the state root is wrong"
+    return header.proverGasUsed === blocks.reduce((sum, { gas }) => sum + gas, 0n) ? undefined : "the gas is wrong"
+  }
+}

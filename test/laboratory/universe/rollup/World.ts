@@ -1,0 +1,115 @@
+/** What the parties of a run share: L1, the chain, the network and `join.json`. */
+import { Clock, Context, Duration, Effect, Layer } from "effect"
+import { genesisCheckpoint } from "../../../../src/domain/Checkpoint.ts"
+import { rulesOf } from "../../../../src/domain/contracts/MarketRules.ts"
+import { ProtocolParameters } from "../../../../src/domain/contracts/ProtocolParameters.ts"
+import { advanceFor } from "../../../../src/domain/fees/MarketSizing.ts"
+import { PriceRule, usualRule } from "../../../../src/domain/fees/ProverPrice.ts"
+import { toAddress } from "../../../../src/domain/Hash.ts"
+import { genesisBatch } from "../../../../src/domain/source/Batch.ts"
+import { validatorKeys } from "../../../../src/laboratory/Certificates.ts"
+import { layerNetwork, MemoryNetwork } from "../../../../src/laboratory/MemoryGossip.ts"
+import { layer as layerChain, ModelChain, modelContracts } from "../../../../src/laboratory/ModelChain.ts"
+import { consensusAccount, modelValidators } from "../../../../src/laboratory/ModelConsensus.ts"
+import type { Journal } from "../Journal.ts"
+import { endOf, isActive } from "../Plan.ts"
+import { accountOf, parametersOf, usualGasPrice } from "../World.ts"
+import { Network } from "./Network.ts"
+import { faultsAt, type PartyName, proverNames, type RollupPlan, validatorNames } from "./Plan.ts"
+import { SourceChain } from "./SourceChain.ts"
+
+/** L1 finalizes a block after so many seconds, which is more than any reorganisation takes back. */
+export const finalityTime = 240
+
+export const proofDeadline = 480
+
+/** L1 runs for so many seconds before the chain, so that the deployment is older than what pruned providers keep. */
+const ageOfL1 = 1_801
+
+/** The planned seconds between two batches. */
+export const blockTime = 60
+
+const blockGas = 32_000n
+
+export const keyOf = (name: PartyName) => validatorKeys("universe", validatorNames.length)[validatorNames.indexOf(name)]
+
+export const seats = { before: validatorNames.slice(0, 4), after: validatorNames.toSpliced(3, 1) }
+
+const entriesOf = (names) => names.map((name) => ({ publicKey: keyOf(name).publicKey, url: `http://${name}` }))
+
+const withRollup = (change) => (join) => ({ ...join, rollup: { ...join.rollup, ...change(join.rollup) } })
+
+/** The mistakes of the fault `OtherFile`. */
+const mistakes = {
+  checkpointInterval: withRollup(() => ({ checkpointInterval: 7 })),
+  blockGas: withRollup((rollup) => ({ blockGas: rollup.blockGas / 2n })),
+  blockTime: withRollup((rollup) => ({ blockTime: Duration.times(rollup.blockTime, 2) })),
+  validators: (join) => ({ ...join, validators: join.validators.map((each, seat) => seat < 2 ? { ...each, url: `${each.url}.old` } : each) })
+}
+
+const joinFileOf = ({ checkpointInterval, market }: RollupPlan, start) => {
+  const usual = parametersOf({ blocksPerUpdate: checkpointInterval, ...market && { market: { assignedBlocks: false } } })
+  const parameters = new ProtocolParameters({ ...usual, proofDeadline })
+  const pace = { blockTime: BigInt(blockTime), targetLag: BigInt(parameters.targetLag) }
+  const price = new PriceRule({ ...usualRule(20n * 10n ** 9n, blockGas, pace, false), demand: false })
+  const { header } = genesisBatch(start, price.floor)
+  const root = genesisCheckpoint(header.ref, header.stateRoot)
+  const join = {
+    ...modelContracts,
+    vault: toAddress(`0x${"7a".repeat(20)}`),
+    chainId: 1,
+    genesis: root.id,
+    rollup: { parameters, price, blockGas, blockTime: Duration.seconds(blockTime), checkpointInterval },
+    settling: { blocksPerUpdate: checkpointInterval, maxBlocks: 16 },
+    source: { kind: "command", start, signalDelay: Duration.seconds(finalityTime + 60) }
+  }
+  return { join, root }
+}
+
+/** Deploys the rollup, and starts the chain and the journal's time. */
+export const openWorld = Effect.fnUntraced(function*(plan: RollupPlan, journal: Journal) {
+  const start = (yield* Clock.currentTimeMillis) / 1_000 + ageOfL1
+  const source = new SourceChain(plan, journal, BigInt(start))
+  const { join, root } = joinFileOf(plan, source.blocks[0])
+  const { parameters } = join.rollup
+  const models = yield* Layer.build(Layer.merge(
+    layerNetwork({ seed: plan.seed }),
+    layerChain({
+      parameters,
+      genesis: root,
+      validators: modelValidators("universe", 4),
+      gasPrice: usualGasPrice,
+      leastTip: 1n,
+      first: [
+        { sender: consensusAccount, call: { kind: "endow", amount: 10n ** 18n } },
+        ...plan.market ? [{ sender: consensusAccount, call: { kind: "fundSettlement", amount: advanceFor(rulesOf(parameters)) } }] : [],
+        ...proverNames.map((_, prover) => ({ sender: accountOf(prover), call: { kind: "join" } }))
+      ]
+    })
+  ))
+  yield* Effect.sleep(1_000 * ageOfL1)
+  yield* journal.open
+  yield* Effect.forkScoped(source.run)
+
+  const active = (tag, party?: PartyName) => faultsAt(plan, tag, party).filter((fault) => isActive(fault, journal.now))
+  /** The validators as the team has last told them. */
+  const seated = () => faultsAt(plan, "HandOver").some((fault) => endOf(fault) <= journal.now) ? seats.after : seats.before
+  return {
+    plan,
+    journal,
+    source,
+    active,
+    seated,
+    l1: Context.get(models, ModelChain),
+    gossip: Context.get(models, MemoryNetwork),
+    network: new Network((host) => active("Unreachable", host).length > 0),
+    /** The `join.json` that a party has now. */
+    joinOf: (party: PartyName) => active("OtherFile", party).reduce((file, { field }) => mistakes[field](file), { ...join, validators: entriesOf(seated()) }),
+    /** L1's finalized block, among those that a client has. */
+    finalIn: (blocks) => {
+      const second = Math.min(journal.now, ...active("NoFinality").map(({ at }) => at)) - finalityTime
+      return blocks.findLast(({ timestamp }) => timestamp <= start + second) ?? blocks[0]
+    }
+  }
+})
+export type World = Effect.Success<ReturnType<typeof openWorld>>
