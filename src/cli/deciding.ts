@@ -6,7 +6,8 @@ import { Flag } from "effect/cli"
 import { refuse } from "../rollup/decisions/Proposal.ts"
 import { type FileStep, openConfig, openJoin, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
 import { findRollupFile } from "./rollupFile.ts"
-import { l1Flag, l1Variable } from "./urlFlags.ts"
+import { l1Flag } from "./urlFlags.ts"
+import { l1Variable } from "../chains/UrlsVariable.ts"
 
 const config = Flag.String("config").pipe(
   Flag.withDescription("The rollup's configuration (default without --join: rollup.json)")

@@ -1,26 +1,12 @@
 /**
  * Flags with URLs. Each has a variable that stands in for it, so that an API key need not appear in the process list.
  */
-import { Effect, type FileSystem, Option } from "effect"
+import { Effect } from "effect"
 import { CliError, Flag } from "effect/cli"
-import { HttpUrls, UrlsText } from "../chains/JoinFile.ts"
-import { type ConfigurationUnusable, decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
+import { UrlsText } from "../chains/JoinFile.ts"
+import { l1Variable, type Variable } from "../chains/UrlsVariable.ts"
 import { readUrlVariable } from "../platform/config/UrlVariables.ts"
 
-type Variable = Effect.Effect<string | undefined, ConfigurationUnusable, FileSystem.FileSystem>
-
-/** One URL, or several with commas between them. */
-const urlsIn = (name: string): Variable =>
-  Effect.flatMap(readUrlVariable(name), (text) => {
-    if (text === undefined) return Effect.undefined
-    // A node also takes a list in JSON, or one with a comma at its end.
-    const list = Option.getOrElse(Option.liftThrowable(JSON.parse)(text), () => text.replace(/,$/, ""))
-    return decodeConfiguration(HttpUrls, name)(list)
-  })
-
-export const l1Variable: Variable = urlsIn("LIGNUM_L1_URL")
-export const ledgerVariable: Variable = urlsIn("LIGNUM_LEDGER_URL")
-export const nodeVariable: Variable = urlsIn("LIGNUM_NODE_URL")
 /** A URL or a command. */
 export const sourceVariable: Variable = readUrlVariable("LIGNUM_SOURCE_URL")
 

@@ -15,8 +15,8 @@ import { json } from "../output.ts"
 import { report } from "./Findings.ts"
 import { proverChecks } from "./ProverChecks.ts"
 import { decodeText } from "../../platform/config/SmallFile.ts"
-import { l1Variable, ledgerVariable } from "../urlFlags.ts"
 import { UrlsText } from "../../chains/JoinFile.ts"
+import { l1Variable, ledgerVariable } from "../../chains/UrlsVariable.ts"
 
 /** The check has no blocks to prove. */
 export class WitnessesMissing extends Schema.TaggedError<WitnessesMissing>()("WitnessesMissing", { reason: Schema.String }) {

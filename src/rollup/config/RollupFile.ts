@@ -13,9 +13,10 @@ import { maxValidators, ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { defaultParameters, ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { RewardShares } from "../../domain/contracts/Rewards.ts"
 import { HttpUrl, HttpUrls, LedgerConfig } from "../../chains/JoinFile.ts"
+import { urlsOf } from "../../chains/l1/Providers.ts"
 import { genesisBatch } from "../../domain/source/Batch.ts"
 import { WithBootstrap } from "../../chains/Multiaddress.ts"
-import { readUrlVariable } from "../../platform/config/UrlVariables.ts"
+import { l1Variable } from "../../chains/UrlsVariable.ts"
 import { complete, field, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeDocument, type Document, readConfigurationFile, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { isObject, rewriteJson } from "../../platform/config/TypedJson.ts"
@@ -318,8 +319,8 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
 
 /** The variable does not override the file, because a prover on the same machine may have set it for itself. */
 const withL1Url = Effect.fnUntraced(function*(document: Document) {
-  const url = valueAt(statedIn(document), "l1.url") === undefined ? yield* readUrlVariable("LIGNUM_L1_URL") : undefined
-  return url === undefined ? document : { ...document, json: complete(document.json, { l1: { url } }) }
+  const url = valueAt(statedIn(document), "l1.url") === undefined ? yield* l1Variable : undefined
+  return url === undefined ? document : { ...document, json: complete(document.json, { l1: { url: urlsOf(url) } }) }
 })
 
 /** Reads a rollup's configuration with the content of its validators' files in the place of their names. */

@@ -7,7 +7,8 @@ import type { AddressInfo } from "node:net"
 import { createPublicClient } from "viem"
 import { reasonOf as reasonOfStep } from "../../../src/chains/l1/contracts/DeploymentFailed.ts"
 import { answerIn, lacksHistory, makeProviders, reasonOf } from "../../../src/chains/l1/Providers.ts"
-import { commandClient } from "../../../src/chains/l1/L1Client.ts"
+import { commandClient, readL1, withL1Client } from "../../../src/chains/l1/L1Client.ts"
+import { layerL1 } from "../../../src/chains/l1/view/ViewLayer.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
 
@@ -80,6 +81,17 @@ describe("providers over HTTP", () => {
         provider.lie("eth_getBalance", () => Promise.reject(new RpcRefusal(message)))
         assert.strictEqual(lacksHistory(yield* errorOf(() => client.getBalance({ address: account, blockNumber: 1n }))), lacks)
       }
+    }))
+
+  it.live("a program that keeps running trusts no provider after one failure of the other, nor do its steps", () =>
+    Effect.gen(function*() {
+      const [liar, sound] = [yield* soundProvider, yield* soundProvider]
+      for (const each of [liar, sound]) each.lie("eth_getCode", () => "0x60")
+      sound.lie("eth_getBalance", () => Promise.reject(new RpcRefusal("internal error")))
+      const rollup = { url: `${liar.url},${sound.url}`, deployment: { chainId: 1, registry: account, vault: account } }
+      const step = withL1Client(readL1("reading", (client) => client.getBalance({ address: account })), rollup)
+      assert.strictEqual(yield* step, 5n)
+      assert.match((yield* Effect.flip(Effect.provide(step, layerL1(rollup)))).message, /too early to trust/)
     }))
 
   it.live("commands compare answers about money, and do not wait for a provider that fails", () =>

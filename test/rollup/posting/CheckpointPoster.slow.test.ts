@@ -1,7 +1,7 @@
 // @module-tag realtime
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Duration, Effect, Fiber, FileSystem, Schedule } from "effect"
+import { Duration, Effect, Fiber, FileSystem } from "effect"
 import { createPublicClient, createTestClient, http, pad, parseEventLogs, toHex } from "viem"
 import { l1Accounts, putContracts, startL1 } from "../../../src/devnet/Chain.ts"
 import { prepareProofs } from "../../../src/devnet/DevnetProofs.ts"
@@ -16,6 +16,7 @@ import { postCheckpoints } from "../../../src/rollup/posting/PostCheckpoints.ts"
 import { DevnetLedger } from "../../../src/devnet/ledger/DevnetLedger.ts"
 import { DevnetLedgerConfig } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { blocks, checkpoints } from "../../devnet/ledger/devnet.ts"
+import { until } from "../../support/until.ts"
 
 const config = { ...defaultDevnet, ledger: new DevnetLedgerConfig({ blockTime: Duration.millis(500) }) }
 
@@ -41,8 +42,7 @@ describe("what the sequencers post and pay", () => {
         return parseEventLogs({ abi: rewardVaultAbi, eventName: "Funded", logs }).reduce((sum, { args }) => sum + args.amount, 0n)
       })
       /** The checkpoints that the registry took so far, dead ones too, once they are what is waited for. */
-      const until = (done: (all: Effect.Success<typeof registered>) => boolean) =>
-        Effect.repeat(registered, { schedule: Schedule.spaced("100 millis"), until: done })
+      const registeredWhen = (holds) => until("L1 has the checkpoints", registered, { holds })
       const feesUpTo = (number: number) => Effect.map(blocks(1, number), (made) => made.reduce((sum, { header }) => sum + header.proverFees, 0n))
 
       /** The registry as a revert leaves it: an older checkpoint is the head again. */
@@ -61,7 +61,7 @@ describe("what the sequencers post and pay", () => {
         const ledger = yield* DevnetLedger
         const posting = Effect.forkChild(postCheckpoints({ ...contracts, account: l1Accounts.sequencer }))
         const first = yield* posting
-        yield* until((all) => all.at(-1)!.number >= 12n)
+        yield* registeredWhen((all) => all.at(-1)!.number >= 12n)
         const [head] = yield* checkpoints(0, 1)
         const tip = (yield* blocks(3, 1))[0]!.ref
 
@@ -71,7 +71,7 @@ describe("what the sequencers post and pay", () => {
         yield* ledger.rebuild({ tip, head: head!.checkpoint.id, generation: 1 })
         yield* putHead(head!.checkpoint.id)
         const rebuilt = (yield* checkpoints(2, 3)).map(({ checkpoint }) => checkpoint)
-        const all = yield* until((seen) => seen.some(({ id }) => id === rebuilt[2]!.id))
+        const all = yield* registeredWhen((seen) => seen.some(({ id }) => id === rebuilt[2]!.id))
         assert.deepStrictEqual(all.filter(({ id }) => rebuilt.some((each) => each.id === id)).map(({ number, parentId }) => [number, parentId]), [
           [numbers[0], head!.checkpoint.id],
           [numbers[1], rebuilt[0]!.id],
@@ -81,9 +81,9 @@ describe("what the sequencers post and pay", () => {
         // Stopped and started again, it finds the same.
         yield* Fiber.interrupt(first)
         const second = yield* posting
-        yield* until((all) => all.at(-1)!.number >= 14n)
+        yield* registeredWhen((all) => all.at(-1)!.number >= 14n)
         yield* Fiber.interrupt(second)
-        const newest = Number((yield* until(() => true)).at(-1)!.number)
+        const newest = Number((yield* registeredWhen(() => true)).at(-1)!.number)
         const [total, owed] = [yield* paid, yield* feesUpTo(newest)]
         assert.isTrue(total >= owed, "what is registered is paid for")
         // The poster may have stopped within a burst. Then it has paid exactly up to that burst's last checkpoint.

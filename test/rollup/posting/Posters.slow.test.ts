@@ -18,10 +18,10 @@ import { postCheckpoints } from "../../../src/rollup/posting/PostCheckpoints.ts"
 import { CertificateJudge } from "../../../src/rollup/posting/CertificateJudge.ts"
 import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
 import { deployCounter, genesis, l1Of, validators } from "../counter.ts"
+import { until } from "../../support/until.ts"
 
 const fee = 10n ** 18n
 const strangers = validators.map((_, index) => validatorKeyPairFrom(`stranger ${index}`))
-const until = (holds) => Effect.repeat(Effect.delay(Effect.promise(async () => holds()), "40 millis"), { until: Boolean })
 const range = (first, last) => Array.from({ length: last - first + 1 }, (_, index) => first + index)
 
 const deploy = Effect.gen(function*() {
@@ -55,10 +55,10 @@ const deploy = Effect.gen(function*() {
     paidBlocks: async () => Number(await chain.readContract({ ...vault, functionName: "unallocated" })) / Number(fee),
     deposits: async () => (await chain.getContractEvents({ ...vault, eventName: "Reserved", fromBlock })).length,
     /** Mines one block when so many transactions wait. */
-    mine: (count, account) => Effect.andThen(until(async () => await pending(account) === count), Effect.promise(() => chain.mine({ blocks: 1 }))),
+    mine: (count, account) => Effect.andThen(until("the transactions are pending", async () => await pending(account) === count), Effect.promise(() => chain.mine({ blocks: 1 }))),
     /** Supplies the checkpoints of a list of blocks, which may grow. All but the first lack a signer. */
     supply: (blocks) => (head) =>
-      Effect.map(until(() => blocks.at(-1) > numbers.get(head)), () =>
+      Effect.map(until("there is a new block", () => blocks.at(-1) > numbers.get(head)), () =>
         blocks.filter((number) => number > numbers.get(head)).reduce((made, number, index) => {
           return [...made, certify(made.at(-1)?.checkpoint.id ?? head, number, validators.slice(0, index === 0 ? 4 : 3))]
         }, [])),
@@ -161,17 +161,17 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
         await rig.chain.mine({ blocks: 1 })
       }
       for (const last of [first, first + 3]) {
-        yield* until(() => pools.every(({ offers }) => offers.has(last)))
+        yield* until("both have offered", () => pools.every(({ offers }) => offers.has(last)))
         yield* Effect.promise(include)
       }
       yield* Effect.andThen(Fiber.interrupt(second), start(1))
-      yield* until(include)
+      yield* until("all is posted", include)
       yield* rig.expect({ paid: 4, deposits: 1 })
       for (const { offers } of pools) offers.clear()
       const depth = (yield* Effect.promise(() => rig.nonce("latest"))) - first
       yield* Effect.promise(() => rig.chain.request({ method: "anvil_reorg", params: [depth, []] }))
       chains[1].push(40)
-      yield* until(include)
+      yield* until("all is posted again", include)
       yield* rig.expect({ paid: 40, deposits: 1 })
     })
   }
@@ -187,7 +187,7 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
       throw new RpcRefusal("nonce too low")
     })
     yield* rig.start({ ...noFund, url: provider.url, waiting: rig.supply(blocks), replaceAfter: "1 second" })
-    yield* until(() => lost > 2)
+    yield* until("two payments are lost", () => lost > 2)
     yield* rig.mine(1)
     yield* rig.expect({ head: 1, paid: 0 })
     blocks.push(2)
@@ -198,7 +198,7 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
   test("the loser of a race stands back, and takes over when the winner dies", function*(rig) {
     const [pool, blocks] = [yield* privatePool(rig), [1]]
     yield* rig.start({ ...noFund, url: pool.url, waiting: rig.supply([3]) })
-    yield* until(() => pool.offers.size === 2)
+    yield* until("the loser has offered", () => pool.offers.size === 2)
     const winner = yield* rig.start({ ...noFund, waiting: rig.supply(blocks) })
     yield* rig.mine(2)
     blocks.push(2)
@@ -206,7 +206,7 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
     yield* Fiber.interrupt(winner)
     yield* Effect.sleep("500 millis")
     assert.strictEqual(pool.offers.size, 2)
-    yield* until(() => rig.chain.mine({ blocks: 1 }).then(() => pool.offers.size > 2))
+    yield* until("the loser offers again", () => rig.chain.mine({ blocks: 1 }).then(() => pool.offers.size > 2))
   })
 
   test("one does not answer a rival's offer with a higher one, unless that is overdue", function*(rig) {
@@ -219,7 +219,7 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
     })
     const options = { ...noFund, url: provider.url, waiting: rig.supply([1]) }
     const patient = yield* rig.start(options)
-    yield* Effect.andThen(until(() => tips.length > 0), Effect.sleep("500 millis"))
+    yield* Effect.andThen(until("it has offered", () => tips.length > 0), Effect.sleep("500 millis"))
     yield* Fiber.interrupt(patient)
     assert.lengthOf(tips, 1)
     refusals = 2
@@ -234,7 +234,7 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
     yield* rig.start({ account, registersOnly: true, waiting: rig.supply([100]) })
     yield* Effect.sleep("1 second")
     assert.strictEqual(yield* Effect.promise(() => rig.pending(account)), 0)
-    yield* until(() => rig.chain.mine({ blocks: 1 }).then(rig.head))
+    yield* until("it has registered", () => rig.chain.mine({ blocks: 1 }).then(rig.head))
     yield* rig.expect({ head: 100, paid: 0, deposits: 0 })
 
     const alarms = yield* Layer.build(Alarms.layer)

@@ -1,0 +1,23 @@
+/**
+ * Reads a list of servers from a variable or its file, in the forms that a node takes for `l1.url`.
+ */
+import { Effect, type FileSystem, Option } from "effect"
+import { type ConfigurationUnusable, decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
+import { readUrlVariable } from "../platform/config/UrlVariables.ts"
+import { HttpUrls } from "./JoinFile.ts"
+import { urlsOf } from "./l1/Providers.ts"
+
+export type Variable = Effect.Effect<string | undefined, ConfigurationUnusable, FileSystem.FileSystem>
+
+/** One URL, or several with commas between them. */
+const urlsIn = (name: string): Variable =>
+  Effect.flatMap(readUrlVariable(name), (text) => {
+    if (text === undefined) return Effect.undefined
+    const urls = urlsOf(text.replace(/,$/, ""))
+    const stated = Option.getOrElse(Option.liftThrowable(JSON.parse)(text), () => urls.length > 1 ? urls : urls[0])
+    return decodeConfiguration(HttpUrls, name)(stated)
+  })
+
+export const l1Variable: Variable = urlsIn("LIGNUM_L1_URL")
+export const ledgerVariable: Variable = urlsIn("LIGNUM_LEDGER_URL")
+export const nodeVariable: Variable = urlsIn("LIGNUM_NODE_URL")

@@ -1,0 +1,94 @@
+import { assert } from "@effect/vitest"
+import { Duration, Effect, Fiber, Layer, Ref } from "effect"
+import { toFunctionSelector } from "viem"
+import { L1Account } from "../../../../src/chains/l1/account/L1Account.ts"
+import { TxManager } from "../../../../src/chains/l1/account/TxManager.ts"
+import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
+import { openModelPayer } from "../../../support/modelPayer.ts"
+import { modelGetters } from "../../../support/modelPosting.ts"
+
+const payment = { data: toFunctionSelector("fund()"), value: 7n }
+
+/** An account whose goal is that the vault has got 7 wei. */
+const open = Effect.fnUntraced(function*(limits = {}, options = {}) {
+  const model = yield* openModelPayer(options)
+  const layer = Layer.provide(TxManager.layer(limits), Layer.succeed(L1Account, model.account))
+  const manager = yield* Effect.provide(Effect.service(TxManager), layer)
+  const paidAt = (block) => Effect.map(modelGetters(model.chain).stateAt(Number(block)), ({ paid }) => paid)
+  const pay = ({ isHidden = () => false, ...more } = {}) =>
+    manager.send({
+      step: "paying",
+      missing: (block) => Effect.map(paidAt(block), (paid) => paid === 0n || isHidden() ? payment : undefined),
+      ...more
+    })
+  const confirmations = Effect.map(model.chain.blocks, (all) => all.length - all.findIndex((one) => one.transactions[0]))
+  return { ...model, manager, pay, confirmations, paid: Effect.flatMap(model.account.blockNumber, paidAt) }
+})
+
+const test = (name, body) => virtual(name, () => Effect.gen(body))
+
+test("a step ends with its confirmations, also if an interrupted run has sent it", function*() {
+  const { confirmations, paid, pay } = yield* open({ confirmations: 3 })
+  yield* pass("1 minute")
+  assert.strictEqual((yield* Effect.timeoutOption(pay(), "20 seconds"))._tag, "None")
+  assert.strictEqual((yield* pay()).paid, 0n)
+  assert.deepStrictEqual([yield* confirmations, yield* paid], [3, 7n])
+  assert.deepStrictEqual((yield* Effect.timed(pay()))[0].pipe(Duration.toMillis), 0)
+})
+
+for (const isMoved of [true, false]) {
+  test(`a payment that a reorganisation ${isMoved ? "keeps" : "drops"} is made once, and confirmed`, function*() {
+    const { chain, confirmations, paid, pay } = yield* open({ confirmations: 3 })
+    const paying = yield* Effect.forkChild(pay())
+    yield* pass(30)
+    yield* chain.reorg(2, () => isMoved)
+    assert.strictEqual((yield* Fiber.join(paying)).paid, 7n)
+    assert.strictEqual(yield* paid, 7n)
+    assert.isAtLeast(yield* confirmations, 3)
+  })
+}
+
+for (const [chainId, outcome] of [[31_337n, "Some"], [1n, "None"]]) {
+  test(`without further blocks, only a development chain ends the wait: chain ${chainId}`, function*() {
+    const { pay } = yield* open({ confirmations: 3 }, { chainId, emptyBlocks: Duration.infinity })
+    assert.strictEqual((yield* Effect.timeoutOption(pay(), "1 minute"))._tag, outcome)
+  })
+}
+
+for (const nonces of [1, 3]) {
+  test(`stale readings cause neither a failure nor a second payment: ${nonces} nonces`, function*() {
+    const { paid, pay } = yield* open()
+    let stale = 3
+    yield* pay({ nonces, isHidden: () => stale-- > 0 })
+    assert.strictEqual(yield* paid, 7n)
+  })
+}
+
+test("a payment that L1 never admits is not made again", function*() {
+  const { paid, pay } = yield* open()
+  assert.match((yield* Effect.flip(pay({ isHidden: () => true }))).message, /does not show the transaction/)
+  assert.strictEqual(yield* paid, 7n)
+})
+
+test("a short outage does not fail a step that is on its way", function*() {
+  const { line, pay } = yield* open()
+  const paying = yield* Effect.forkChild(pay())
+  for (const isCut of [true, false]) yield* Effect.andThen(pass(8), Ref.set(line.cut, isCut))
+  assert.strictEqual((yield* Fiber.join(paying)).paid, 7n)
+})
+
+test("a transaction that the provider keeps is not blamed on the price of gas, unless gas is dear", function*() {
+  const { chain, line, manager, paid, pay } = yield* open()
+  yield* Ref.set(line.loses, true)
+  const paying = yield* Effect.forkChild(pay())
+  yield* pass("1 hour")
+  assert.match(yield* manager.waitsFor, /transaction 0x\w{64} with nonce 0 .* L1's price of 1 gwei .* provider passes/)
+  assert.isAtMost((yield* Ref.get(line.sent)).length, 61)
+
+  const usual = yield* Ref.getAndSet(chain.gasPrice, 500n * 10n ** 9n)
+  yield* pass("2 minutes")
+  assert.match(yield* manager.waitsFor, /L1 asks for .* raise max/)
+
+  yield* Effect.all([Ref.set(chain.gasPrice, usual), Ref.set(line.loses, false), Fiber.join(paying)])
+  assert.deepStrictEqual([yield* paid, yield* manager.waitsFor], [7n, undefined])
+})

@@ -1,0 +1,148 @@
+import { assert } from "@effect/vitest"
+import { Context, Duration, Effect, Layer, Option, Ref, Schema, Stream } from "effect"
+import { HttpClient } from "effect/http"
+import { L1Account } from "../../../src/chains/l1/account/L1Account.ts"
+import { TxManager } from "../../../src/chains/l1/account/TxManager.ts"
+import { RollupView } from "../../../src/chains/l1/RollupView.ts"
+import { LedgerSource, LedgerUnavailable } from "../../../src/chains/ledger/LedgerSource.ts"
+import { Checkpoint, checkpointDigest } from "../../../src/domain/Checkpoint.ts"
+import { toHex32, zeroAddress } from "../../../src/domain/Hash.ts"
+import { signDigest } from "../../../src/domain/QuorumCertificate.ts"
+import { Offer, Signed } from "../../../src/domain/source/Offer.ts"
+import { validatorKeys } from "../../../src/laboratory/Certificates.ts"
+import { modelContracts } from "../../../src/laboratory/ModelChain.ts"
+import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
+import { layerGatherer } from "../../../src/rollup/posting/Gatherer.ts"
+import { layerLedgerCheckpoints } from "../../../src/rollup/posting/LedgerCheckpoints.ts"
+import { Poster } from "../../../src/rollup/posting/Poster.ts"
+import { PostingGetters } from "../../../src/rollup/posting/PostingGetters.ts"
+import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
+import { genesis, openModelPayer } from "../../support/modelPayer.ts"
+import { modelGetters } from "../../support/modelPosting.ts"
+
+const { registry } = modelContracts
+const keys = validatorKeys("payer", 4)
+const settings = {
+  deployment: { chainId: 1, registry, vault: zeroAddress, genesis: genesis.id },
+  blockTime: Duration.seconds(30),
+  checkpointInterval: 2,
+  validators: Effect.succeed(keys.map(({ publicKey }, index) => ({ publicKey, url: `http://v${index + 1}/SECRET/` })))
+}
+
+const offering = (number, hash = 2n) => ({
+  checkpoints: [new Checkpoint({ ...genesis, parent: genesis.id, number, blockHash: toHex32(hash), totalProverFees: 9n })]
+})
+const sound = offering(2)
+const all = (offer) => [offer, offer, offer, offer]
+
+/** Stands in for four validators, whose offers the test writes. The universe has real ones. */
+const scripted = (chain, offers) =>
+  HttpClient.make(Effect.fnUntraced(function*(_, { host, pathname }) {
+    const index = Number(host[1]) - 1
+    const { publicKey, secretKey } = keys[index]
+    const head = (yield* chain.head).state.registry.headId
+    const offer = { publicKey, head, checkpoints: [], ...head === genesis.id && offers[index] }
+    const [checkpoint] = sound.checkpoints
+    const sign = () => signDigest(secretKey, checkpointDigest({ chainId: 1n, registry, epoch: 0n }, checkpoint.id))
+    const json = pathname.endsWith("offer")
+      ? Schema.encodeSync(Offer)(offer)
+      : Schema.encodeSync(Signed)({ checkpoint, signature: sign() })
+    return { status: 200, headers: {}, stream: Stream.make(Buffer.from(JSON.stringify(json))) }
+  }))
+
+const start = Effect.fnUntraced(function*(offers, source = layerGatherer(settings)) {
+  const model = yield* openModelPayer()
+  const getters = modelGetters(model.chain)
+  const outside = model.services.pipe(
+    Context.add(L1Account, model.account),
+    Context.add(PostingGetters, getters),
+    Context.add(HttpClient.HttpClient, scripted(model.chain, offers))
+  )
+  const services = yield* Poster.layer(settings).pipe(
+    Layer.provide([source, TxManager.layer({})]),
+    Layer.provide(RollupView.layer),
+    Layer.provideMerge(Alarms.layer),
+    Layer.build,
+    Effect.provideContext(outside)
+  )
+  const alarms = Effect.map(Stream.runHead(Context.get(services, Alarms).changes), Option.getOrThrow)
+  return {
+    ...model,
+    alarms,
+    expectStall: Effect.fnUntraced(function*(words) {
+      yield* pass("4 minutes")
+      const { message, severity } = (yield* alarms).find(({ cause }) => cause._tag === "PostingStalled") ?? {}
+      assert.match(message, words)
+      assert.notInclude(message, "SECRET")
+      assert.strictEqual(severity, "blocking")
+    }),
+    expectRecovery: Effect.gen(function*() {
+      yield* pass("2 minutes")
+      assert.include(yield* Effect.flatMap(model.account.blockNumber, getters.stateAt), { head: sound.checkpoints[0].id, paid: 9n })
+      assert.isEmpty(yield* alarms)
+    })
+  }
+})
+
+const test = (name, body) => virtual(name, () => Effect.gen(body))
+
+for (
+  const [what, offers, words] of [
+    ["have other intervals", [sound, sound, offering(3), offering(3)], /3 \(v3\) and 4 \(v4\): offering batch 3 .*join\.json/],
+    ["have other blocks", [sound, offering(2, 5n), sound, offering(2, 5n)], /2 \(v2\) and 4 \(v4\): .*another batch 2/],
+    ["stand still without a word", [{}, {}, {}, sound], /1 \(v1\), 2 \(v2\) and 3 \(v3\): offering nothing\. Validator 4/],
+    ["have batches, and offer none", all({ newest: 9 }), /offering nothing, at batch 9/],
+    ["state a fault", all({ trouble: "L1 is slow to finalise" }), /L1 is slow to finalise/]
+  ]
+) {
+  test(`the alarm says what validators offer that ${what}`, function*() {
+    const { expectRecovery, expectStall } = yield* start(offers)
+    yield* expectStall(words)
+    offers.fill(sound)
+    yield* expectRecovery
+  })
+}
+
+for (
+  const [what, part, faulty, words] of [
+    ["a provider that keeps transactions", "loses", true, /L1 to include the transaction 0x\w+ with nonce 0/],
+    ["an empty account", "funds", 0n, /has 0 ETH/],
+    ["a provider that is down", "cut", true, /the line is cut/]
+  ]
+) {
+  test(`the alarm names ${what}`, function*() {
+    const offers = all({})
+    const { expectRecovery, expectStall, line } = yield* start(offers)
+    yield* pass(5)
+    const usual = yield* Ref.getAndSet(line[part], faulty)
+    offers.fill(sound)
+    yield* expectStall(words)
+    yield* Ref.set(line[part], usual)
+    yield* expectRecovery
+  })
+}
+
+test("an idle chain is only a warning, also with a failing validator, and when it goes on", function*() {
+  const offers = [{}, {}, { newest: 1 }, { trouble: "its node is down" }]
+  const { alarms, expectRecovery } = yield* start(offers)
+  yield* pass("16 minutes")
+  assert.sameMembers((yield* alarms).map(({ cause }) => cause._tag), ["ValidatorFailing", "ChainIdle"])
+  offers.fill(sound)
+  yield* pass(11)
+  assert.isEmpty((yield* alarms).filter(({ severity }) => severity === "blocking"))
+  yield* expectRecovery
+})
+
+for (
+  const [what, checkpoints, words] of [
+    ["makes blocks without certificates", Stream.never, /from the ledger at sequencer, which has block 4 already/],
+    ["fails", Stream.fail(new LedgerUnavailable({ number: 0, reason: "it is down" })), /it is down/]
+  ]
+) {
+  test(`the alarm names a ledger that ${what}`, function*() {
+    const ledger = { name: "sequencer", checkpoints: () => checkpoints, blocks: (number) => Stream.make({ number }) }
+    const { expectStall } = yield* start([], Layer.provide(layerLedgerCheckpoints(2), Layer.succeed(LedgerSource, ledger)))
+    yield* pass("1 minute")
+    yield* expectStall(words)
+  })
+}
