@@ -31,4 +31,8 @@ export const sourceFlag: Flag.Flag<string | undefined> = Flag.String("source").p
 )
 
 export const requiredL1Flag: Flag.Flag<string> = required(l1Flag, l1Variable, "--l1, or set LIGNUM_L1_URL")
-export const requiredSourceFlag: Flag.Flag<string> = required(sourceFlag, sourceVariable, "--source, or set LIGNUM_SOURCE_URL")
+export const requiredSourceFlag: Flag.Flag<string> = required(
+  sourceFlag,
+  sourceVariable,
+  "--source, or set LIGNUM_SOURCE_URL"
+)

@@ -45,7 +45,8 @@ export const quorumWait = (answers: ReadonlyArray<LastAnswer>, head: number, che
   const due = checkpointInterval * (Math.floor(head / checkpointInterval) + 1)
   const sound = answers.filter(({ checkpoints, fault }) => checkpoints !== undefined && fault === undefined)
   // One validator with a due batch may be the only one whose node still follows the chain.
-  const isIdle = sound.length >= quorum && sound.every(({ checkpoints, newest = 0 }) => !checkpoints?.length && newest < due)
+  const isIdle = sound.length >= quorum &&
+    sound.every(({ checkpoints, newest = 0 }) => !checkpoints?.length && newest < due)
   const groups = [...Map.groupBy(answers, answerText)].map(([text, alike]) =>
     `Validator${alike.length > 1 ? "s" : ""} ${list.format(alike.map(({ name }) => name))}: ${text}`
   )

@@ -13,13 +13,19 @@ export const OnSecretRead = Context.Reference<(text: string) => void>("lignum/On
 })
 
 /** A file has one URL in each line. Returns them with commas between them. */
-const readUrlFile = (variable: string, path: string): Effect.Effect<string, ConfigurationUnusable, FileSystem.FileSystem> =>
+const readUrlFile = (
+  variable: string,
+  path: string
+): Effect.Effect<string, ConfigurationUnusable, FileSystem.FileSystem> =>
   readSecretText("the URL", expandPath(path, ".")).pipe(
     Effect.map((text) => Redacted.value(text).split(/[\r\n]+/).map((line) => line.trim().replace(/,$/, ""))),
     Effect.map((lines) => lines.filter((line) => line !== "" && !line.startsWith("#")).join(",")),
     Effect.filterOrFail((urls) => urls !== "", () => ({ reason: "it has no URL", cure: "Write one into it" })),
     Effect.mapError(({ cure, reason }) => {
-      return new ConfigurationUnusable({ path: `the file in ${variable}`, reason: cure ? `${reason}. ${cure}` : reason })
+      return new ConfigurationUnusable({
+        path: `the file in ${variable}`,
+        reason: cure ? `${reason}. ${cure}` : reason
+      })
     })
   )
 

@@ -10,7 +10,9 @@ import type { Wait } from "../../domain/source/QuorumWait.ts"
 
 export class CheckpointSource extends Context.Service<CheckpointSource, {
   /** Waits until a certified checkpoint continues a head, and returns a chain from that head. */
-  readonly after: (head: CheckpointId) => Effect.Effect<ReadonlyArray<CertifiedCheckpoint>, L1StepFailed | LedgerUnavailable>
+  readonly after: (
+    head: CheckpointId
+  ) => Effect.Effect<ReadonlyArray<CertifiedCheckpoint>, L1StepFailed | LedgerUnavailable>
   /** Why it has none yet. Answers at once. */
   readonly wait: Effect.Effect<Wait>
 }>()("lignum/CheckpointSource") {}

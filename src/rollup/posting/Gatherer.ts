@@ -42,10 +42,17 @@ interface Member {
 /** The rest of a URL may contain a key. */
 const nameOf = ({ index, url }: Member): string => `${index + 1}${url === undefined ? "" : ` (${new URL(url).host})`}`
 
-const ask = <A, I>(url: string, question: string, answer: Schema.Codec<A, I>): Effect.Effect<A, Fault, HttpClient.HttpClient> =>
+const ask = <A, I>(
+  url: string,
+  question: string,
+  answer: Schema.Codec<A, I>
+): Effect.Effect<A, Fault, HttpClient.HttpClient> =>
   askJson(url, question, answer).pipe(
     Effect.mapError(({ reason }) => absent(reason)),
-    Effect.timeoutOrElse({ duration: "10 seconds", orElse: () => Effect.fail(wrong("it gave no answer in 10 seconds")) })
+    Effect.timeoutOrElse({
+      duration: "10 seconds",
+      orElse: () => Effect.fail(wrong("it gave no answer in 10 seconds"))
+    })
   )
 
 const askOffer = ({ url }: Member): Effect.Effect<Offer, Fault, HttpClient.HttpClient> =>
@@ -90,7 +97,10 @@ class Gatherer {
 
   readonly wait: Effect.Effect<Wait> = Effect.gen({ self: this }, function*() {
     const head = headOf(yield* this.#parts.view.present)
-    const answers = this.#members.map((member) => ({ name: nameOf(member), ...member.answer?.head === head.id && member.answer }))
+    const answers = this.#members.map((member) => ({
+      name: nameOf(member),
+      ...member.answer?.head === head.id && member.answer
+    }))
     return quorumWait(answers, head.number, this.#parts.checkpointInterval)
   })
 
@@ -116,7 +126,8 @@ class Gatherer {
     return Effect.map(this.#parts.view.present, (rollup) => {
       const [name, validators] = [roundOf(rollup), rollup.validators.at(-1)!]
       const domain = { ...certificateDomainOf(this.#parts.deployment), epoch: validators.epoch }
-      if (this.#round?.name !== name) this.#round = { name, gathering: new Gathering(headOf(rollup).id, validators, domain) }
+      if (this.#round?.name !== name)
+        this.#round = { name, gathering: new Gathering(headOf(rollup).id, validators, domain) }
       return this.#round.gathering
     })
   }
@@ -162,7 +173,8 @@ class Gatherer {
     const { index, url } = member
     if (publicKey !== member.publicKey) return yield* Effect.fail(wrong("it runs with another key than L1 has for it"))
     const ownFault = trouble === undefined ? undefined : wrong(excerpt(trouble))
-    if (head !== gathering.head) return ownFault ?? late("it sees another newest checkpoint on L1, so its L1 provider or the poster's is behind")
+    if (head !== gathering.head)
+      return ownFault ?? late("it sees another newest checkpoint on L1, so its L1 provider or the poster's is behind")
     if (gathering.hear(index, checkpoints)) yield* this.#wake.release
     const dissent = gathering.dissent(index)
     member.owesSignature ||= dissent !== undefined
@@ -170,7 +182,8 @@ class Gatherer {
 
     for (const checkpoint of gathering.unsigned(index)) {
       const { number, parent } = checkpoint
-      if (!gathering.isOffered(index, checkpoint)) return ownFault ?? late(`it does not offer the checkpoint of batch ${number}`)
+      if (!gathering.isOffered(index, checkpoint))
+        return ownFault ?? late(`it does not offer the checkpoint of batch ${number}`)
       const { signature } = yield* ask(url!, `signature?parent=${parent}&number=${number}`, Signed)
       member.owesSignature = !gathering.add(index, checkpoint, signature)
       if (member.owesSignature) return yield* Effect.fail(wrong(`its signature for batch ${number} is wrong`))

@@ -143,7 +143,10 @@ class Rounds {
       const source = yield* CheckpointSource
       const [first, ...later] = yield* this.#tracker.during(source.wait, source.after(head))
       if (first !== undefined) return [first, ...later.slice(0, checkpointsAtOnce - 1)] as const
-      return yield* new L1StepFailed({ step: "continuing the registry's head", reason: "the ledger gave no checkpoint" })
+      return yield* new L1StepFailed({
+        step: "continuing the registry's head",
+        reason: "the ledger gave no checkpoint"
+      })
     })
   }
 
@@ -193,7 +196,10 @@ class Rounds {
    * The payment of the prover fees that are missing up to a checkpoint, if any are. Lost races and reorganisations use
    * up the cap, too, and only further checkpoints raise it. So the cap holds back the payment, and no registration.
    */
-  #paymentUpTo({ number, totalProverFees: due }: Checkpoint, { nonce, paid }: PosterState): Step<ReadonlyArray<TxCandidate>> {
+  #paymentUpTo(
+    { number, totalProverFees: due }: Checkpoint,
+    { nonce, paid }: PosterState
+  ): Step<ReadonlyArray<TxCandidate>> {
     if (due <= paid) return Effect.succeed([])
     const step = `paying the prover fees up to block ${number}`
     const allowance = withProgress(this.#payments ?? startAllowance(paid), due, paymentGrant)

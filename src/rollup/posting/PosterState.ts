@@ -53,7 +53,9 @@ export const readPosterState = Effect.fnUntraced(function*(): Effect.fn.Return<
     return yield* new L1StepFailed({ step: "reading the payments to the vault", reason })
   }
   const { number } = seen.block
-  const read = Effect.all([getters.stateAt(number), account.nonceAt(number), account.balanceAt(number)], { concurrency: 3 })
+  const read = Effect.all([getters.stateAt(number), account.nonceAt(number), account.balanceAt(number)], {
+    concurrency: 3
+  })
   // With the nonce of the next block, or of another fork, a payment in that block would be made again.
   const [stored, nonce, balance] = yield* readAsOf(l1, seen.block, read)
   const { baseFee, hash } = yield* account.block(number)

@@ -33,7 +33,11 @@ export interface HeadAndFees {
   readonly fund: bigint
 }
 
-export const readHeadAndFees = async (client: PublicClient, deployment: Deployment, block: number): Promise<HeadAndFees> => {
+export const readHeadAndFees = async (
+  client: PublicClient,
+  deployment: Deployment,
+  block: number
+): Promise<HeadAndFees> => {
   const active = await activeStateUpdate(client, deployment, block)
   const { epoch, fund, headId, isWoundDown, owed, settledFees, unallocated } = await readAt(client, block, {
     ...Struct.pick(registryGetters(deployment), ["headId", "epoch"]),
@@ -51,7 +55,10 @@ export const readHeadAndFees = async (client: PublicClient, deployment: Deployme
 }
 
 export const readFundRules = async (client: PublicClient, deployment: Deployment): Promise<MarketRules | undefined> => {
-  const market = await rulesInOffice(client, { ...deployment, stateUpdate: await activeStateUpdate(client, deployment) })
+  const market = await rulesInOffice(client, {
+    ...deployment,
+    stateUpdate: await activeStateUpdate(client, deployment)
+  })
   return hasFund({ market }) ? market : undefined
 }
 

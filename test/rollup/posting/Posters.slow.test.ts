@@ -55,13 +55,17 @@ const deploy = Effect.gen(function*() {
     paidBlocks: async () => Number(await chain.readContract({ ...vault, functionName: "unallocated" })) / Number(fee),
     deposits: async () => (await chain.getContractEvents({ ...vault, eventName: "Reserved", fromBlock })).length,
     /** Mines one block when so many transactions wait. */
-    mine: (count, account) => Effect.andThen(until("the transactions are pending", async () => await pending(account) === count), Effect.promise(() => chain.mine({ blocks: 1 }))),
+    mine: (count, account) =>
+      Effect.andThen(until("the transactions are pending", async () => await pending(account) === count), Effect.promise(() => chain.mine({ blocks: 1 }))),
     /** Supplies the checkpoints of a list of blocks, which may grow. All but the first lack a signer. */
     supply: (blocks) => (head) =>
-      Effect.map(until("there is a new block", () => blocks.at(-1) > numbers.get(head)), () =>
-        blocks.filter((number) => number > numbers.get(head)).reduce((made, number, index) => {
-          return [...made, certify(made.at(-1)?.checkpoint.id ?? head, number, validators.slice(0, index === 0 ? 4 : 3))]
-        }, [])),
+      Effect.map(
+        until("there is a new block", () => blocks.at(-1) > numbers.get(head)),
+        () =>
+          blocks.filter((number) => number > numbers.get(head)).reduce((made, number, index) => {
+            return [...made, certify(made.at(-1)?.checkpoint.id ?? head, number, validators.slice(0, index === 0 ? 4 : 3))]
+          }, [])
+      ),
     start: (changes) => {
       const options = { ...rollup, replaceAfter: "1 hour", ...changes }
       return Effect.forkScoped(Effect.provide(postCheckpoints(options), layerView(options, options.account)))

@@ -53,7 +53,9 @@ export const explainNoBid = (hold: NoBid, account: string): string => {
     case "AccountEmpty":
       return `${account} has ${ether(hold.balance)}, and the transaction may cost ${ether(hold.needed)}`
     case "BudgetSpent": {
-      const wait = hold.resumesAt === null ? "Wait until gas is cheaper" : `Wait until ${new Date(hold.resumesAt).toISOString()}`
+      const wait = hold.resumesAt === null
+        ? "Wait until gas is cheaper"
+        : `Wait until ${new Date(hold.resumesAt).toISOString()}`
       return `its gas may cost ${ether(hold.needed)}, and ${ether(hold.spent)} of the ${ether(hold.budget)} ` +
         `for 24 hours are spent. ${wait}, or raise dailyBudget`
     }
@@ -110,7 +112,10 @@ export class Bidding {
     const defers = this.#limits.shared === true && !this.isOffered
     if (defers && (yield* this.#isUsed("pending"))) {
       const notice = `${this.step} waits for the account's pending transaction with nonce ${this.nonce}`
-      return yield* Effect.as(Effect.logInfo(`${notice}. If that is stuck, run this again with --replace-pending`), false)
+      return yield* Effect.as(
+        Effect.logInfo(`${notice}. If that is stuck, run this again with --replace-pending`),
+        false
+      )
     }
     const takesOver = isOverdue && !defers && !this.isTaken
     do {

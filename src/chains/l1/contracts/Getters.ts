@@ -50,7 +50,10 @@ export const registryGetters = ({ registry }: Pick<Deployment, "registry">) => {
     epoch: get("validatorSet", ([epoch]) => epoch),
     validatorKeys: get("validatorKeys"),
     stateUpdate: get("stateUpdate", toAddress),
-    successor: get("successor", ([named, dueAt]) => named === zeroAddress ? null : { contract: toAddress(named), dueAt }),
+    successor: get(
+      "successor",
+      ([named, dueAt]) => named === zeroAddress ? null : { contract: toAddress(named), dueAt }
+    ),
     successionDelay: get("successionDelay"),
     emptyNamingDigest: get("successorDigest", identity, zeroAddress, 0n),
     predecessorOf: (stateUpdate: Address) => get("predecessorOf", toAddress, stateUpdate),
@@ -92,7 +95,10 @@ export const proverGetters = ({ provers }: Pick<Deployment, "provers">) => {
 export const stateUpdateGetters = (stateUpdate: Address) => {
   const get = gettersOf(stateUpdateAbi, stateUpdate)
   return {
-    tip: get("tip", ([hash, at]) => new BlockRef({ number: toBlockNumber(at), hash: BlockHash.make(hash as BlockHash) })),
+    tip: get(
+      "tip",
+      ([hash, at]) => new BlockRef({ number: toBlockNumber(at), hash: BlockHash.make(hash as BlockHash) })
+    ),
     settledFees: get("claimed", ([fees]) => fees),
     turn: get("turn", ([isOn, , by, endsAt]) => ({ isOn, holder: by === zeroAddress ? null : toAddress(by), endsAt })),
     idleSince: get("idleSince"),

@@ -34,5 +34,7 @@ export const layerL1 = (
   )
 
 /** The same, with the rollup's state. */
-export const layerView = (contracts: RollupContracts, account?: LocalAccount): Layer.Layer<RollupView | L1 | L1Client> =>
-  RollupView.layer.pipe(Layer.provideMerge(layerL1(contracts, account)), Layer.provide(givenOrOwnAlarms))
+export const layerView = (
+  contracts: RollupContracts,
+  account?: LocalAccount
+): Layer.Layer<RollupView | L1 | L1Client> => RollupView.layer.pipe(Layer.provideMerge(layerL1(contracts, account)), Layer.provide(givenOrOwnAlarms))
