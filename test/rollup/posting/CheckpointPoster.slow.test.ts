@@ -48,10 +48,11 @@ describe("what the sequencers post and pay", () => {
       /** The registry as a revert leaves it: an older checkpoint is the head again. */
       const putHead = (id: CheckpointId) =>
         Effect.promise(async () => {
-          const head = await client.readContract({ ...registry, functionName: "headId" })
+          const blockNumber = await client.getBlockNumber() - 1n
+          const head = await client.readContract({ ...registry, functionName: "headId", blockNumber })
           for (let slot = 0; slot < 16; slot++) {
             const index = pad(toHex(slot))
-            if ((await client.getStorageAt({ address: deployment.registry, slot: index })) !== head) continue
+            if ((await client.getStorageAt({ address: deployment.registry, slot: index, blockNumber })) !== head) continue
             return createTestClient({ mode: "anvil", transport: http(url) }).setStorageAt({ address: deployment.registry, index, value: id })
           }
           throw new Error("the registry keeps its head elsewhere")

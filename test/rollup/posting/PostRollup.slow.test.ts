@@ -208,7 +208,15 @@ describe("RW-11: lignum post with a settlement fund", () => {
 
   behindLiar(
     "pays no more than its blocks allow if the provider shows an empty fund",
-    (provider) => Effect.sync(() => provider.lie("eth_call", ([call], ask) => asks(call, "settlementFund()") ? pad("0x00") : ask())),
+    // The poster reads the fund together with the head. It gets the vault's debts instead, which are zero.
+    (provider, { chain }) =>
+      Effect.sync(() => {
+        const [head, fund, owed] = ["headId()", "settlementFund()", "owed()"].map((name) => toFunctionSelector(name).slice(2))
+        provider.lie(
+          "eth_call",
+          ([{ data }, block], ask) => data.includes(head) ? chain.request({ method: "eth_call", params: [{ data: data.replace(fund, owed) }, block] }) : ask()
+        )
+      }),
     Effect.fnUntraced(function*(its) {
       const rules = yield* rulesIn(its)
       for (let block = 2n; block <= 12n; block += 2n) yield* Effect.andThen(its.makeBlocks(2), its.registers(block))

@@ -11,6 +11,7 @@
  */
 import { Array, Context, Duration, Effect, Layer } from "effect"
 import { isDevelopmentChain } from "../../../domain/DevelopmentChain.ts"
+import { ether } from "../../../domain/Ether.ts"
 import { pauseAfter, retry } from "../../../platform/telemetry/Retry.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { L1StepFailed, named } from "./AccountSteps.ts"
@@ -26,7 +27,10 @@ export interface TxLimits extends FeeLimits {
 
 export const ReplaceAfter = Context.Reference<Duration.Input>("lignum/ReplaceAfter", { defaultValue: () => "1 minute" })
 
-/** `lost` means that L1 has reverted a transaction, or has included another one in its place. */
+/**
+ * `lost`: L1 has reverted a transaction, or has included another one in its place.
+ * `pending`: L1 has taken back an earlier nonce, and may still include these transactions.
+ */
 export type Outcome = "included" | "lost" | "pending" | "unsent"
 
 /** A transaction that a goal still needs. */
@@ -168,9 +172,9 @@ class Manager {
           continue
         }
         if (isUnexpected && (planned !== undefined || offered.size >= (goal.nonces ?? 1))) {
-          const reason = "L1 does not show the transaction's effect, or has another one in its place. " +
-            `Look at the transactions of ${this.#account.address} before you run this again`
-          const outcome = offered.get(planned ?? nonce - 1)?.outcome
+          const { outcome, value = 0n } = offered.get(planned ?? Math.max(...offered.keys())) ?? {}
+          const reason = `L1 does not show the transaction, which paid ${ether(value)}, or has another one ` +
+            `in its place. Look at the transactions of ${this.#account.address} before you run this again`
           return yield* Effect.fail(goal.onSpent?.(missing, outcome) ?? new L1StepFailed({ step, reason }))
         }
         if (goal.beforeOffer !== undefined) yield* goal.beforeOffer(nonce, BigInt(block))
@@ -216,7 +220,6 @@ class Manager {
       const next = yield* this.#offerUntilUsed(burst)
       this.#due = { nonce: -1, at: 0 }
       const decided = burst.filter((each) => each.isOffered && each.nonce < next)
-      // L1 has taken back an earlier transaction. It may still include those that were offered.
       if (decided.length === 0) return burst[0].isOffered ? "pending" : "unsent"
       return (yield* Effect.forEach(decided, (each) => each.close())).every(Boolean) ? "included" : "lost"
     }).pipe(Effect.ensuring(Effect.sync(() => this.#describe = undefined)))
