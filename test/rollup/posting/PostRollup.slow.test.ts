@@ -93,7 +93,7 @@ const behindLiar = (name: string, lie, test, options = {}) =>
       const provider = yield* startHostileProvider(l1)
       yield* lie(provider, rollup)
       writeFileSync(config, readFileSync(config, "utf8").replace(l1, provider.url))
-      const { url } = yield* postRollup(config, loopback)
+      const { url } = yield* Effect.provideService(postRollup(config, loopback), ReplaceAfter, "5 seconds")
       yield* test({ ...rollup, provider, heard, url, makeBlocks: (count) => Effect.repeat(makeBlock(url), { times: count - 1 }) })
     }).pipe(
       Effect.scoped,
@@ -126,13 +126,15 @@ describe("lignum post behind a provider that lies", () => {
     Effect.fnUntraced(function*(provider, { chain }) {
       const before = toHex(yield* Effect.promise(() => chain.getBlockNumber()))
       provider.lie("eth_getLogs", async (_, ask) => (await ask()).filter(({ blockNumber }) => Number(blockNumber) <= Number(before)))
-      provider.lie("eth_call", ([call]) => chain.request({ method: "eth_call", params: [call, before] }))
+      for (const method of ["eth_call", "eth_estimateGas"]) {
+        provider.lie(method, ([call]) => chain.request({ method, params: [call, before] }))
+      }
     }),
     Effect.fnUntraced(function*({ chain, heard, makeBlocks, paid, provider, registers }) {
       yield* makeBlocks(2)
       yield* heard("does not show earlier payments")
       assert.strictEqual(yield* paid, 4n * price)
-      for (const method of ["eth_getLogs", "eth_call"]) provider.lie(method, undefined)
+      for (const method of ["eth_getLogs", "eth_call", "eth_estimateGas"]) provider.lie(method, undefined)
       // Final blocks are read again.
       yield* Effect.promise(() => chain.mine({ blocks: 150 }))
       yield* makeBlocks(2)
