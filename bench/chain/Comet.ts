@@ -72,6 +72,10 @@ export class Comet {
   /** Stops the consensus, and returns the last height. */
   async halt(): Promise<number> {
     await this.#programs.kill("comet0", "comet2", "comet3")
+    return this.height()
+  }
+
+  async height(): Promise<number> {
     return Number(JSON.parse(await this.#ask("status")).result.sync_info.latest_block_height)
   }
 

@@ -45,7 +45,14 @@ export const lostMachines: Act = async (network, { missedIntervals }) => {
   ]
 }
 
-const withOtherState = (mark: number) => (answer: string): string => answer.replaceAll(/"app_hash":\s*"/g, `"app_hash":"${(0x1000 + mark).toString(16)}`)
+/** Gives the next blocks of node 3 other states. If earlier ones changed, the validator would stop at once. */
+const forkNode = async (network: Network, mark: number): Promise<void> => {
+  const from = await network.comet.height() + 3
+  network.nodeProxy.change = (answer) => {
+    const isForked = Number(/"height":\s*"(\d+)"/.exec(answer)?.[1]) >= from
+    return isForked ? answer.replaceAll(/"app_hash":\s*"/g, `"app_hash":"${(0x1000 + mark).toString(16)}`) : answer
+  }
+}
 
 /** @param firstWrong the first number for which validator 3 has gone wrong */
 const leftOut = async (network: Network, name: string, firstWrong: () => Promise<number>): Promise<ReadonlyArray<Bar>> => {
@@ -64,7 +71,7 @@ const leftOut = async (network: Network, name: string, firstWrong: () => Promise
 
 export const forkedNode: Act = async (network) => {
   const from = await network.contracts.tip()
-  network.nodeProxy.change = withOtherState(0)
+  await forkNode(network, 0)
   const bars = await leftOut(network, "forked", async () => {
     const [own, right] = [await network.batches(3, from), await network.batches(1, from)]
     return own.find(({ header }, i) => header.hash !== right[i]?.header.hash)!.header.number
@@ -110,14 +117,15 @@ export const kills: Act = async (network, size, random) => {
   }
   try {
     await contracts.client.setIntervalMining({ interval: 0 })
-    network.nodeProxy.change = withOtherState(0)
+    await forkNode(network, 0)
     await until("a signature on a fork", signedOnForks)
     for (let kill = 0; kill < size.kills; kill++) {
       await contracts.client.setIntervalMining({ interval: kill % 10 < 5 ? 0 : 1 })
       if (random() < 0.8) await until("validator 3", () => network.ask("validator3", "genesis"))
       await sleep(2_500 * random())
       await programs.kill("validator3")
-      network.nodeProxy.change = kill % 2 === 1 ? withOtherState(kill) : undefined
+      if (kill % 2 === 1) await forkNode(network, kill)
+      else network.nodeProxy.change = undefined
       network.startValidator(3)
     }
   } finally {

@@ -27,11 +27,10 @@ const restartLedger = async (network, height) => {
   await until("later batches to settle", async () => await contracts.tip() > resumed)
   const [settled] = await network.batches(1, await contracts.tip())
   assert.strictEqual(settled.header.stateRoot, await comet.appHashAfter(settled.height))
-  for (const name of ["switch-off.json", "upgrade.json"]) rmSync(programs.at(name))
   return settled
 }
 
-it.skipIf(!hasGo)("a chain settles again after a new genesis, and after it has dropped a settled block", async () => {
+it.skipIf(!hasGo)("a chain settles again after a new genesis, and stops when it drops a settled block", async () => {
   const network = new Network(await Effect.runPromise(freePorts(portsNeeded)))
   const { comet, programs } = network
   try {
@@ -48,8 +47,6 @@ it.skipIf(!hasGo)("a chain settles again after a new genesis, and after it has d
 
     await comet.restartFromGenesis(height)
     await network.alarm("validator0", "SourceForked", "which L1 has settled")
-    await restartLedger(network, height)
-    assert.strictEqual(await network.contracts.blocksPaidTwice(), 0)
   } finally {
     await network.stop()
   }
