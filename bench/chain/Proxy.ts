@@ -16,6 +16,7 @@ export class Proxy {
       const { headers, method, url: path = "" } = incoming
       const hangUp = (): unknown => outgoing.destroy()
       const forward = request({ host: "127.0.0.1", port: target, method, path, headers }, (answer) => {
+        if (outgoing.destroyed) return void answer.destroy()
         const { change } = this
         outgoing.statusCode = answer.statusCode!
         if (change !== undefined && changed.test(path)) text(answer).then((body) => outgoing.end(change(body)), hangUp)
