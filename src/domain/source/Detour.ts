@@ -15,9 +15,12 @@ export const blockedNumbers = (
   head: CheckpointId,
   offers: ReadonlyArray<Offer>
 ): ReadonlySet<number> => {
-  const heard = keys.flatMap((key) => offers.findLast((offer) => offer.publicKey === key && offer.head === head) ?? [])
-  const working = heard.filter(({ trouble }) => trouble === undefined).map(({ taken }) => new Set(taken))
-  const isBlocked = (number: number) => working.filter((taken) => !taken.has(number)).length < quorumOf(keys.length)
+  const heard = offers.filter((offer) => keys.includes(offer.publicKey) && offer.head === head)
+  const working = heard.filter(({ trouble }) => trouble === undefined)
+    .map(({ publicKey, taken }) => ({ publicKey, taken: new Set(taken) }))
+  // Offers have no signature, so one that names another validator's key must not displace that validator's own.
+  const freeKeys = (number: number) => working.flatMap(({ publicKey, taken }) => taken.has(number) ? [] : [publicKey])
+  const isBlocked = (number: number) => new Set(freeKeys(number)).size < quorumOf(keys.length)
   return new Set(heard.flatMap(({ taken = [] }) => taken).filter(isBlocked))
 }
 

@@ -236,6 +236,8 @@ export class BatchMaker {
     const rollup = yield* follower.present
     if (stored !== undefined) yield* this.#dispute(rollup, number)
     yield* store.put([batch])
+    // A chain that has rolled back may need days to reach its former height.
+    if (stored !== undefined) this.#highestRead = 0
     yield* Effect.logInfo(`batch ${number} has the blocks ${batch.from ?? this.#parent.height + 1} to ${batch.height}`)
     this.#goOnFrom(batch)
     this.#agree()

@@ -43,6 +43,10 @@ interface Gap {
 /** Verifying takes tens of milliseconds, and a newcomer's seat may be in thousands of earlier certificates. */
 const mostVerified = 16
 
+/** A view that starts from the contracts' state, or from its own file, has not read the earlier certificates. */
+const lacksHistory = ({ behind, snapshotAt }: Rollup, certified: ReadonlyArray<Certified>): boolean =>
+  snapshotAt !== undefined || (behind.number > 0 && !certified.some(({ checkpoint }) => checkpoint.id === behind.id))
+
 export class SlashingProtection {
   readonly #parts: Parts
   readonly #name: string
@@ -120,7 +124,7 @@ export class SlashingProtection {
     if (proof !== undefined) {
       yield* this.#openGap(`L1 has this key's signature of batch ${proof.checkpoint.number}`)
       yield* sql.withTransaction(Effect.forEach(lacking, ({ checkpoint }) => this.#write(checkpoint, generation, 0)))
-    } else if (isNew && rollup.snapshotAt !== undefined && this.#sets.size > 0 && headOf(rollup).number > 0) {
+    } else if (isNew && lacksHistory(rollup, certified) && this.#sets.size > 0 && headOf(rollup).number > 0) {
       yield* this.#openGap("the file is new, although this key is in the validator set of a rollup with checkpoints")
     } else if (isNew) {
       yield* sql`INSERT OR IGNORE INTO audited (signatory) VALUES (${this.#name})`

@@ -113,3 +113,10 @@ test("copies no batches that L1's checkpoint or its own node contradicts", funct
   assert.notInclude(yield* mirror.codes(), "SourcePruned")
   assert.include(yield* refusal(Stream.runHead(mirror.ledger.blocks(1))), "begins at batch 15")
 }, { maxBlocks: 20 })
+
+test("a chain that goes on below its former height is not idle", function*(world, validator) {
+  yield* world.after(930, { final: 10 })
+  assert.deepStrictEqual(yield* validator.codes(), ["SourceIdle"])
+  yield* world.after(40, { final: 4, fork: 3, blocks: { 3: { timestamp: 200n }, 4: { timestamp: 210n } } })
+  assert.isEmpty(yield* validator.codes())
+})

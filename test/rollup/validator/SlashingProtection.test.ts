@@ -1,5 +1,6 @@
 /** A validator whose signing record is lost, restored, or of an earlier release. */
 import { assert } from "@effect/vitest"
+import { Effect, Option } from "effect"
 import { refusal, test, wait } from "./committee.ts"
 import { batchesUpTo, root } from "./model.ts"
 
@@ -64,6 +65,25 @@ test("asks for a confirmation of a new record if its provider has no old certifi
   yield* assertStopped(world, validator)
   assert.deepStrictEqual(yield* other.offered(), [4, 6])
 }, { size: 2 })
+
+test("notices that both databases are lost, although it remembers what it has read of L1", function*(world, validator) {
+  let view = Option.none()
+  validator.memory = {
+    recall: () => Effect.succeed(view),
+    remember: (_, text) => Effect.sync(() => view = Option.some(text))
+  }
+  yield* world.after(5, { final: 6 })
+  yield* world.post(2)
+  yield* world.settle(batchesUpTo(2), 2)
+  for (let i = 0; i < 300; i++) yield* world.l1.mine
+  yield* validator.start()
+  assert.isTrue(Option.isSome(view))
+  validator.record = validator.batches = undefined
+  yield* validator.start()
+  assert.deepStrictEqual(yield* validator.codes(), ["SigningRecordIncomplete"])
+  yield* validator.start({ confirmation: yield* assertStopped(world, validator) })
+  assert.deepStrictEqual(yield* validator.offered(), [4, 6])
+})
 
 test("needs no confirmation to start late, or without its batches", function*(world, first, ...others) {
   yield* world.after(5, { final: 4 })

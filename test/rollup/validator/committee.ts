@@ -5,7 +5,7 @@ import { HttpClient, HttpRouter, HttpServerRequest, HttpServerResponse } from "e
 import { SqlClient } from "effect/sql"
 import { sha256 } from "viem/utils"
 import { L1 } from "../../../src/chains/l1/L1.ts"
-import { CertificateCheck } from "../../../src/chains/l1/RollupView.ts"
+import { CertificateCheck, RollupMemory } from "../../../src/chains/l1/RollupView.ts"
 import { QuorumCertificate } from "../../../src/domain/Checkpoint.ts"
 import { defaultParameters, scaleTime } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { step } from "../../../src/domain/contracts/Settlement.ts"
@@ -70,7 +70,8 @@ class Member {
     const files = { batches: this.batches ??= yield* database, witnesses: folderOf(this.files) }
     const pruning = Effect.map(L1, (l1) => ({ ...l1, events: (from, to) => l1.events(Math.max(from, logsFrom), to) }))
     const provider = Layer.provide(Layer.effect(L1, pruning), ModelL1.layer(sender))
-    const outside = Layer.mergeAll(provider, Alarms.layer, Layer.succeed(HttpClient.HttpClient, client))
+    const memory = Layer.succeed(RollupMemory, this.memory)
+    const outside = Layer.mergeAll(provider, memory, Alarms.layer, Layer.succeed(HttpClient.HttpClient, client))
     const layer = Validator.layer({ ...files, join, signal, signing, restartAt, source: sourceOf(this.node) })
     this.scope = yield* Scope.fork(yield* Effect.scope)
     this.services = yield* Layer.buildWithScope(Layer.fresh(Layer.provideMerge(layer, outside)), this.scope)
