@@ -12,15 +12,28 @@ export const OnSecretRead = Context.Reference<(text: string) => void>("lignum/On
   defaultValue: () => () => {}
 })
 
+const isUrl = (text: string): boolean => /^https?:\/\//i.test(text)
+
+/** A line that is no URL would pass for the end of the one before, and its key would go to the wrong server. */
+const joinLines = (text: string): Effect.Effect<string, { readonly reason: string; readonly cure: string }> => {
+  const lines = text.split(/\r\n?|\n/).map((line) => line.trim())
+  const entries = lines.filter((line) => line !== "" && !line.startsWith("#"))
+  if (entries.length === 0) return Effect.fail({ reason: "it has no URL", cure: "Write one into it" })
+  const wrong = entries.length > 1 ? entries.find((line) => !isUrl(line)) : undefined
+  if (wrong !== undefined) {
+    const reason = `line ${lines.indexOf(wrong) + 1} does not start with http:// or https://`
+    return Effect.fail({ reason, cure: "Write one URL into each line, and # before a remark" })
+  }
+  return Effect.succeed(entries.map((line) => isUrl(line) ? line.replace(/,?(\s+#.*)?$/, "") : line).join(","))
+}
+
 /** A file has one URL in each line. Returns them with commas between them. */
 const readUrlFile = (
   variable: string,
   path: string
 ): Effect.Effect<string, ConfigurationUnusable, FileSystem.FileSystem> =>
   readSecretText("the URL", expandPath(path, ".")).pipe(
-    Effect.map((text) => Redacted.value(text).split(/[\r\n]+/).map((line) => line.trim().replace(/,$/, ""))),
-    Effect.map((lines) => lines.filter((line) => line !== "" && !line.startsWith("#")).join(",")),
-    Effect.filterOrFail((urls) => urls !== "", () => ({ reason: "it has no URL", cure: "Write one into it" })),
+    Effect.flatMap((text) => joinLines(Redacted.value(text))),
     Effect.mapError(({ cure, reason }) => {
       return new ConfigurationUnusable({
         path: `the file in ${variable}`,
@@ -39,6 +52,9 @@ export const readUrlVariable = Effect.fnUntraced(function*(
     return yield* new ConfigurationUnusable({ path: name, reason: `${name}_FILE is set, too. Remove one of them` })
   }
   const text = path === undefined ? value : yield* readUrlFile(`${name}_FILE`, path)
-  if (text !== undefined) (yield* OnSecretRead)(text)
-  return text
+  if (text === undefined) return undefined
+  const listed = isUrl(text) ? text.replace(/\s*,?\s+(?=https?:\/\/)/gi, ",") : text
+  const onRead = yield* OnSecretRead
+  onRead(listed)
+  return listed
 })

@@ -3,6 +3,7 @@
  */
 import { Effect, type FileSystem, Layer, type Scope } from "effect"
 import { HttpUrl } from "../../chains/JoinFile.ts"
+import { urlsOf } from "../../chains/l1/Providers.ts"
 import { layerKeptHttp } from "../../chains/ledger/RemoteLedger.ts"
 import type { SourceRules } from "../../domain/source/SourceChain.ts"
 import { ConfigurationUnusable, decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
@@ -13,19 +14,26 @@ import { jsonRpc } from "./JsonRpc.ts"
 import type { Source } from "./Source.ts"
 
 /** Marks a command in the place of a URL. Without a mark, a mistyped URL would go to the shell. */
-const commandMark = /^command:\s*(?=\S)/
+const commandMark = /^command:\s*/
+
+const refuse = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path: "--source", reason })
 
 /** @param node a URL or a command. No shared file names it, so a rollup's team cannot make an operator run a program. */
 export const openSource = Effect.fnUntraced(function*(
   rules: SourceRules,
   node: string
 ): Effect.fn.Return<Source, ConfigurationUnusable, FileSystem.FileSystem | Scope.Scope> {
-  if (commandMark.test(node)) return yield* commandSource(node.replace(commandMark, ""))
-  if (rules.kind === "command" && /^\s*(\w+:\/\/|$)/.test(node)) {
-    const reason = `the source's kind is "command", so name a program, such as "python3 source.py"`
-    return yield* new ConfigurationUnusable({ path: "--source", reason })
+  if (rules.kind === "command" || commandMark.test(node)) {
+    const command = node.replace(commandMark, "")
+    // The shell's error would repeat a URL, and a validator shows its source's errors to strangers.
+    if (!/^\s*(\w+:\/\/|$)/.test(command)) return yield* commandSource(command)
+    const why = rules.kind === "command" ? `the source's kind is "command"` : `it starts with "command:"`
+    return yield* refuse(`${why}, so name a program, such as "python3 source.py"`)
   }
-  if (rules.kind === "command") return yield* commandSource(node)
+  if (!node.includes(":")) {
+    return yield* refuse(`name an address like http://127.0.0.1:8545, or write "command:" before a program`)
+  }
+  if (urlsOf(node).length > 1) return yield* refuse("it has several URLs, and lignum reads only one node of the chain")
   // CometBFT's own configuration writes its RPC address with tcp://.
   const url = yield* decodeConfiguration(HttpUrl, "--source")(node.replace(/^tcp:/, "http:"))
   const call = yield* Effect.provideContext(jsonRpc(url), yield* Layer.build(layerKeptHttp))
