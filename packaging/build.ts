@@ -17,9 +17,9 @@ import { compressPoints } from "./compressPoints.ts"
 
 const dist = join(packageRoot, "dist")
 rmSync(dist, { recursive: true, force: true })
-// Declarations are for what the package exports.
+// Declarations are for what the package exports. With one thread, their bytes cannot depend on timing.
 for (const project of ["tsconfig.json", "declarations.json"]) {
-  execFileSync(join(packageRoot, "node_modules", ".bin", "tsc"), ["--checkers", "1", "--project", join(packageRoot, "packaging", project)], {
+  execFileSync(join(packageRoot, "node_modules", ".bin", "tsc"), ["--singleThreaded", "--project", join(packageRoot, "packaging", project)], {
     stdio: "inherit"
   })
 }

@@ -10,5 +10,7 @@ it("`npm pack` gives the same bytes in another folder and time zone", async ({ o
   const { tarball } = await packClone(join(folder, "first"))
   await packClone(join(folder, "second"))
   await shellIn(join(folder, "second")).run(`rm ${tarball} && TZ=Asia/Tokyo npm pack --silent`)
+  // If they differ, this says where.
+  await shellIn(folder).run(`for name in first second; do tar -xzf $name/${tarball} -C $name; done; diff -r {first,second}/package`)
   assert.isTrue(readFileSync(join(folder, "first", tarball)).equals(readFileSync(join(folder, "second", tarball))))
 })
