@@ -28,7 +28,7 @@ const buildKeys = async (): Promise<void> => {
   if (status !== 0) throw new BadInput(`cannot build the prover, which needs Go 1.25 or newer: ${error?.message ?? "see above"}`)
   const manifest = JSON.parse(readFileSync(join(example, "keys", "manifest.json"), "utf8"))
   const verifier = join(example, "keys", manifest.verifier)
-  writeFileSync(join(keys, "manifest.json"), JSON.stringify({ ...manifest, verifier, command: ["./prover", "mainnet"] }))
+  writeFileSync(join(keys, "manifest.json"), JSON.stringify({ ...manifest, verifier, command: ["./prover", "mainnet", "--withdrawals=allow"] }))
 }
 
 /** Starts a rollup that continues mainnet with these blocks. Returns when its ledger has them all. */

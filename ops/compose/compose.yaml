@@ -31,6 +31,8 @@ services:
     ports: ["127.0.0.1:7710:7710", "9000:9000"]
     # The node takes no job that needs more memory than this.
     mem_limit: ${NODE_MEMORY:-8g}
+    # SP1 keeps its traces in /dev/shm, for which Docker's 64 MB are too few.
+    shm_size: ${NODE_MEMORY:-8g}
     # A host of several finishes its proofs first.
     stop_grace_period: 90s
 

@@ -73,6 +73,7 @@ spec:
             - { name: config, mountPath: /etc/lignum, readOnly: true }
             - { name: data, mountPath: /var/lib/lignum }
             - { name: tmp, mountPath: /tmp }
+            - { name: shm, mountPath: /dev/shm }
       volumes:
         - name: config
           projected:
@@ -81,6 +82,8 @@ spec:
               - configMap: { name: lignum-rollup }
               - secret: { name: lignum-node }
         - { name: tmp, emptyDir: {} }
+        # SP1 keeps its traces there, and a pod's usual 64 MB are too few.
+        - { name: shm, emptyDir: { medium: Memory } }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

@@ -16,6 +16,7 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/core/vm"
 	"github.com/ethereum/go-ethereum/params"
+	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/ethereum/go-ethereum/trie"
 	"github.com/ethereum/go-ethereum/triedb"
 )
@@ -31,8 +32,8 @@ type evmBlock struct {
 //
 // core.ExecuteStateless is not enough for that: it checks neither header nor body, and it goes on
 // with zero where the witness lacks a value.
-func (b *evmBlock) execute(rules *params.ChainConfig, parentHash, parentRoot common.Hash) error {
-	chain := &ancestors{rules: rules, headers: b.witness.Headers}
+func (b *evmBlock) execute(rules chainRules, parts *extraParts, parentHash, parentRoot common.Hash) error {
+	chain := &ancestors{rules: rules.ChainConfig, headers: b.witness.Headers, parts: parts}
 	if err := expect("its parent", b.ParentHash(), parentHash); err != nil {
 		return err
 	}
@@ -50,7 +51,7 @@ func (b *evmBlock) execute(rules *params.ChainConfig, parentHash, parentRoot com
 		return err
 	}
 
-	disk := b.witness.MakeHashDB()
+	disk := completedDB{b.witness.MakeHashDB(), parts}
 	tries := triedb.NewDatabase(disk, triedb.HashDefaults)
 	db, err := state.New(parentRoot, state.NewDatabase(tries, state.NewCodeDB(disk)))
 	if err != nil {
@@ -60,7 +61,7 @@ func (b *evmBlock) execute(rules *params.ChainConfig, parentHash, parentRoot com
 	result, err := processor.Process(context.Background(), b.Block, db, nil, nil, vm.Config{}, nil)
 	if err == nil {
 		// Compares gas, bloom, receipts, requests and the state root with the block's header.
-		err = core.NewBlockValidator(rules, nil).ValidateState(b.Block, db, result, false)
+		err = core.NewBlockValidator(rules.ChainConfig, nil).ValidateState(b.Block, db, result, false)
 	}
 	if missing := errors.Join(db.Error(), chain.missing); missing != nil {
 		return fmt.Errorf("a part of its witness is missing or changed: %w", missing)
@@ -68,11 +69,14 @@ func (b *evmBlock) execute(rules *params.ChainConfig, parentHash, parentRoot com
 	return err
 }
 
-// checkBody checks that the block's header commits to its body.
-func (b *evmBlock) checkBody(rules *params.ChainConfig) error {
+// checkBody checks that the block's header commits to its body, and that the rules allow that body.
+func (b *evmBlock) checkBody(rules chainRules) error {
 	h, blobs := b.Header(), 0
 	if h.WithdrawalsHash == nil || h.BlobGasUsed == nil {
 		return errors.New("it is older than the Cancun fork")
+	}
+	if len(b.Withdrawals()) > 0 && !rules.allowWithdrawals {
+		return errors.New("it has withdrawals, which create ether, and the rules allow none")
 	}
 	if rules.IsOsaka(h.Number, h.Time) && b.Size() > params.MaxBlockSize {
 		return core.ErrBlockOversized
@@ -96,6 +100,7 @@ type ancestors struct {
 	consensus.ChainHeaderReader
 	rules   *params.ChainConfig
 	headers []*types.Header
+	parts   *extraParts
 	missing error
 }
 
@@ -105,6 +110,11 @@ func (a *ancestors) Engine() consensus.Engine    { return beacon.New(ethash.NewF
 func (a *ancestors) GetHeader(hash common.Hash, number uint64) *types.Header {
 	for _, h := range a.headers {
 		if h.Number.Uint64() == number && h.Hash() == hash {
+			return h
+		}
+	}
+	if encoded, err := a.parts.get(hash); err == nil {
+		if h := new(types.Header); rlp.DecodeBytes(encoded, h) == nil {
 			return h
 		}
 	}

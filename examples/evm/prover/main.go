@@ -1,5 +1,5 @@
 // The rollup's prover: it speaks command protocol 2 (docs/rollup/prover-protocol.md) and answers one request
-// after another. Its argument names the chain whose rules it follows.
+// after another. Its arguments name the rules that it follows.
 package main
 
 import (
@@ -10,14 +10,7 @@ import (
 	"io/fs"
 	"log"
 	"os"
-
-	"github.com/ethereum/go-ethereum/params"
 )
-
-var chains = map[string]*params.ChainConfig{
-	"dev":     params.AllDevChainProtocolChanges,
-	"mainnet": params.MainnetChainConfig,
-}
 
 type request struct {
 	ID        int
@@ -34,8 +27,9 @@ type answer map[string]any
 
 func main() {
 	log.SetFlags(0)
-	if len(os.Args) != 2 || chains[os.Args[1]] == nil {
-		log.Fatal("usage: prover dev|mainnet")
+	rules, err := parseRules(os.Args[1:])
+	if err != nil {
+		log.Fatal(err)
 	}
 	input, output := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	for {
@@ -49,13 +43,13 @@ func main() {
 		if r.Request == "cancel" {
 			continue
 		}
-		if err := output.Encode(r.answer(chains[os.Args[1]])); err != nil {
+		if err := output.Encode(r.answer(rules)); err != nil {
 			log.Fatalf("cannot answer: %v", err)
 		}
 	}
 }
 
-func (r request) answer(rules *params.ChainConfig) answer {
+func (r request) answer(rules chainRules) answer {
 	switch r.Request {
 	case "start":
 		return answer{"ready": true}
@@ -80,9 +74,12 @@ func (r request) write(proof []byte, err error) error {
 // result tells a fault of the disk, after which the node tries again, from a refusal, which is final.
 func (r request) result(success string, err error) answer {
 	var disk *fs.PathError
+	var lack incomplete
 	switch {
 	case err == nil:
 		return answer{"id": r.ID, success: true}
+	case errors.As(err, &lack) && r.Witness.Parts != "":
+		return answer{"id": r.ID, "missing": lack.hashes}
 	case errors.As(err, &disk):
 		return answer{"id": r.ID, "failed": err.Error()}
 	}

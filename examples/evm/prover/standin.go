@@ -9,7 +9,6 @@ import (
 	"os"
 
 	"github.com/ethereum/go-ethereum/crypto"
-	"github.com/ethereum/go-ethereum/params"
 )
 
 // part is a statement with the path of its proof.
@@ -23,7 +22,7 @@ func seal(s statement) []byte {
 }
 
 // prove is where a zkVM would run checkBatch, and prove that it did.
-func prove(rules *params.ChainConfig, s statement, w witness) ([]byte, error) {
+func prove(rules chainRules, s statement, w witness) ([]byte, error) {
 	if err := checkBatch(rules, s, w); err != nil {
 		return nil, fmt.Errorf("the witness of batch %d is refused: %w", w.Header.Number, err)
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
-	"github.com/ethereum/go-ethereum/params"
 	"github.com/holiman/uint256"
 )
 
@@ -74,7 +73,7 @@ func (s statement) checkShape() error {
 }
 
 // checkBatch checks the whole statement, from the witness alone.
-func checkBatch(rules *params.ChainConfig, s statement, w witness) error {
+func checkBatch(rules chainRules, s statement, w witness) error {
 	if err := s.checkShape(); err != nil {
 		return err
 	}
@@ -82,13 +81,22 @@ func checkBatch(rules *params.ChainConfig, s statement, w witness) error {
 	if err != nil {
 		return err
 	}
+	parts, err := readParts(w.Parts)
+	if err != nil {
+		return err
+	}
 	parent, batch, paid := w.Parent, w.Header, s.Leaves[0]
 	hash, root, gas := parent.TransactionsRoot, parent.StateRoot, uint64(0)
+	// The blocks after a refused one run too, so that one answer names what all of them lack.
+	var refusal error
 	for _, block := range blocks {
-		if err := block.execute(rules, hash, root); err != nil {
-			return fmt.Errorf("EVM block %d: %w", block.Number(), err)
+		if err := block.execute(rules, parts, hash, root); err != nil && refusal == nil {
+			refusal = fmt.Errorf("EVM block %d: %w", block.Number(), err)
 		}
 		hash, root, gas = block.Hash(), block.Root(), gas+block.GasUsed()
+	}
+	if refusal != nil {
+		return parts.explain(refusal)
 	}
 	fees := new(big.Int).Mul(new(big.Int).SetUint64(gas), new(big.Int).SetUint64(batch.ProverPrice))
 	return errors.Join(

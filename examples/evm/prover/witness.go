@@ -19,6 +19,8 @@ type witness struct {
 	// Data names the file's format: "geth" or "zisk".
 	Data any
 	File string
+	// Parts is the file of what the node has fetched. Without it, the node cannot fetch anything.
+	Parts string
 }
 
 func (w witness) blocks() ([]*evmBlock, error) {
@@ -43,26 +45,39 @@ func newBlock(encoded []byte, parts *stateless.ExtWitness) (*evmBlock, error) {
 	if err := rlp.DecodeBytes(encoded, b.Block); err != nil {
 		return nil, err
 	}
-	for _, h := range parts.Headers {
-		if h == nil {
-			return nil, errors.New("a header is null")
-		}
-	}
 	return b, b.witness.FromExtWitness(parts)
 }
 
-// readGeth reads the witness file of the source "evm": geth's answers for each block, in JSON.
+// anyHeader is a header as geth sends it, which is an object, or as other clients do, in RLP.
+type anyHeader struct{ types.Header }
+
+func (h *anyHeader) UnmarshalJSON(text []byte) error {
+	var encoded hexutil.Bytes
+	if encoded.UnmarshalJSON(text) == nil {
+		return rlp.DecodeBytes(encoded, &h.Header)
+	}
+	return h.Header.UnmarshalJSON(text)
+}
+
+// readGeth reads the witness file of the source "evm": a client's answers for each block, in JSON.
 func readGeth(file []byte) ([]*evmBlock, error) {
 	var answers []struct {
 		Block   hexutil.Bytes
-		Witness stateless.ExtWitness
+		Witness struct {
+			Headers      []anyHeader
+			Codes, State []hexutil.Bytes
+		}
 	}
 	if err := json.Unmarshal(file, &answers); err != nil {
 		return nil, err
 	}
 	var blocks []*evmBlock
 	for _, each := range answers {
-		block, err := newBlock(each.Block, &each.Witness)
+		parts := stateless.ExtWitness{Codes: each.Witness.Codes, State: each.Witness.State}
+		for _, h := range each.Witness.Headers {
+			parts.Headers = append(parts.Headers, &h.Header)
+		}
+		block, err := newBlock(each.Block, &parts)
 		if err != nil {
 			return nil, err
 		}

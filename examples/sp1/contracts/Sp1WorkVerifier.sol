@@ -12,6 +12,13 @@ interface ISP1Verifier {
     function verifyProof(bytes32 program, bytes calldata publicValues, bytes calldata proof) external view;
 }
 
+/// @notice Deploys only if SP1's verifier has this code. Any contract can state the right `VERIFIER_HASH`.
+abstract contract PinnedCode {
+    constructor(ISP1Verifier verifier, bytes32 codeHash) {
+        require(address(verifier).codehash == codeHash, "the code at --sp1-verifier does not have --sp1-code-hash");
+    }
+}
+
 /// @title Verifies an update by one Groth16 proof of SP1
 /// @notice The program cannot contain its own key, so a prover tells it the key against which it verifies inner proofs.
 /// The program makes that key public, and this contract accepts only the real one. Otherwise a prover could merge the

@@ -7,9 +7,7 @@ import { expect, it } from "vitest"
 import { buildFolder, packageRoot } from "../../../src/platform/process/Folders.ts"
 import { digestWork, unmerged } from "../../../src/proofs/WorkTree.ts"
 import { counterChain, hashOf } from "./headers.ts"
-
-const hasRust = Number(/^cargo 1\.(\d+)/.exec(spawnSync("cargo", ["--version"], { encoding: "utf8" }).stdout ?? "")?.[1]) >= 95
-if (!hasRust) console.warn("The statement of examples/sp1 is not tested, because this machine has no Rust 1.95.")
+import { hasRust } from "../../support/rust.ts"
 
 const account = (byte) => toHex(new Uint8Array(20).fill(byte))
 

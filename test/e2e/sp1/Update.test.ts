@@ -30,12 +30,15 @@ const rival = toAddress(pad("0x05", { size: 20 }))
 const proofInvalid = /ProofInvalid|0x7fcdd1f4/
 const parameters = new ProtocolParameters({ ...defaultParameters, submissionGas: 0 })
 
+/** Keccak-256 of the code that the recorded verifier leaves on L1. */
+const recordedCodeHash = "0x174b0704f11f84573e90d9f9fd4872161bcc0a235d09b52b9f89a9ebc97de965"
+
 const verifierOf = Effect.fnUntraced(function*(changes) {
-  const { circuit, program, rules, sp1Verifier } = { ...recorded, ...changes }
+  const { circuit, codeHash = recordedCodeHash, program, rules, sp1Verifier } = { ...recorded, ...changes }
   const code = yield* compileContract(join(import.meta.dirname, "RecordedVerifier.sol"))
   const contracts = [
     { name: "SP1's verifier", data: () => toHex(brotliDecompressSync(Buffer.from(sp1Verifier, "base64"))) },
-    { name: "RecordedVerifier", data: (_, sp1) => concat([code, pad(sp1), circuit, program, rules]) }
+    { name: "RecordedVerifier", data: (_, sp1) => concat([code, pad(sp1), circuit, program, rules, codeHash]) }
   ]
   return { system: "sp1", verifyingKeys: sha256(concat([program, rules])), developmentOnly: true, contracts }
 })
@@ -81,6 +84,8 @@ live("L1 refuses SP1's proof for any other work or account, and pays each accoun
   // A gateway of SP1 names no circuit, and so fails the same check.
   const forOtherKeys = createVerifier(world, yield* verifierOf({ circuit: pad("0x01") }))
   assert.match(yield* Effect.catchDefect(forOtherKeys, (error) => Effect.succeed(String(error))), /not SP1's Groth16 verifier for this circuit/)
+  const forOtherCode = createVerifier(world, yield* verifierOf({ codeHash: pad("0x01") }))
+  assert.match(yield* Effect.catchDefect(forOtherCode, (error) => Effect.succeed(String(error))), /does not have --sp1-code-hash/)
 })
 
 for (const key of ["program", "rules"]) {

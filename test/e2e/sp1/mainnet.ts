@@ -54,7 +54,7 @@ export const mainnetBars = (folder) => {
     const files = new Programs()
     process.on("exit", () => rmSync(files.folder, { recursive: true }))
     files.write("genesis.json", { config })
-    for (const program of programs) makeKeys(files.at(program), program, "--quick", "--genesis", files.at("genesis.json"))
+    for (const program of programs) makeKeys(files.at(program), program, "--quick", "--allow-withdrawals", "--genesis", files.at("genesis.json"))
     return blocks.flatMap((path) => blockBars(files, path))
   }
 }

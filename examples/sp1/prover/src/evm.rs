@@ -111,9 +111,6 @@ pub fn rules(genesis: &[u8]) -> Result<Vec<u8>> {
     let mut rules = json!({ "depositContractAddress": format!("0x{}", "00".repeat(20)) });
     for (name, value) in config.iter().filter(|(_, value)| !value.is_null()) {
         match name.as_str() {
-            "optimism" | "arbitrum" | "clique" | "parlia" | "bor" => {
-                bail!("`config.{name}` belongs to a chain whose rules are not Ethereum's")
-            }
             "shanghaiTime" | "cancunTime" | "pragueTime" | "osakaTime" | "bpo1Time"
             | "bpo2Time" | "bpo3Time" | "bpo4Time" | "bpo5Time" | "chainId" => {
                 ensure!(value.is_u64(), "`config.{name}` is no number")
@@ -128,12 +125,61 @@ pub fn rules(genesis: &[u8]) -> Result<Vec<u8>> {
             }
             "blobSchedule" => ensure!(is_schedule(value), "`config.{name}` lacks a number"),
             // Forks by block number are older than Cancun. ethrex asks only whether they are past.
-            _ if name.ends_with("Block") => ensure!(value.is_u64(), "`config.{name}` is no number"),
-            _ => continue,
+            "homesteadBlock"
+            | "daoForkBlock"
+            | "eip150Block"
+            | "eip155Block"
+            | "eip158Block"
+            | "byzantiumBlock"
+            | "constantinopleBlock"
+            | "petersburgBlock"
+            | "istanbulBlock"
+            | "muirGlacierBlock"
+            | "berlinBlock"
+            | "londonBlock"
+            | "arrowGlacierBlock"
+            | "grayGlacierBlock"
+            | "mergeNetsplitBlock" => {
+                ensure!(value.is_u64(), "`config.{name}` is no number")
+            }
+            // These concern only blocks before the Merge.
+            "daoForkSupport"
+            | "eip150Hash"
+            | "ethash"
+            | "terminalTotalDifficulty"
+            | "terminalTotalDifficultyPassed" => continue,
+            _ => bail!(
+                "`config.{name}` is unknown, and the program proves only Ethereum's unchanged \
+                 rules. If that field changes no rule, remove it from a copy of the file"
+            ),
         }
         rules[name] = value.clone();
     }
+    for (address, account) in genesis["alloc"].as_object().into_iter().flatten() {
+        ensure!(
+            !has_only_storage(account),
+            "the account {address} has storage, but no code and no nonce. geth would let a \
+             contract be created there, and the program would not (EIP-7610). Give it a nonce"
+        );
+    }
     Ok(serde_json::to_vec(&rules)?)
+}
+
+/// The same rules for a chain whose blocks may create ether, as mainnet's do.
+pub fn allow_withdrawals(rules: &[u8]) -> Result<Vec<u8>> {
+    let mut rules: Value = serde_json::from_slice(rules)?;
+    rules["allowWithdrawals"] = true.into();
+    Ok(serde_json::to_vec(&rules)?)
+}
+
+fn has_only_storage(account: &Value) -> bool {
+    let is_zero = |value: &Value| match value.as_str() {
+        Some(text) => text.trim_start_matches("0x").bytes().all(|digit| digit == b'0'),
+        None => value.is_null() || *value == 0,
+    };
+    let has_code = !matches!(account["code"].as_str(), None | Some("" | "0x"));
+    let has_storage = account["storage"].as_object().is_some_and(|it| !it.values().all(is_zero));
+    has_storage && !has_code && is_zero(&account["nonce"])
 }
 
 fn is_schedule(schedule: &Value) -> bool {

@@ -1,6 +1,7 @@
 //! `lignum-sp1`: proves a rollup's blocks with SP1 for a lignum node.
 
 mod circuit;
+mod dry_run;
 mod evm;
 mod key_folder;
 mod make_keys;

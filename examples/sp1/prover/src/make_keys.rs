@@ -21,6 +21,9 @@ pub struct Options {
     /// For the program `evm`: the chain's genesis file, as geth reads it
     #[arg(long, value_name = "FILE", group = "constants")]
     genesis: Option<PathBuf>,
+    /// For the program `evm`: accept withdrawals, with which validators can create ether
+    #[arg(long, conflicts_with = "rules")]
+    allow_withdrawals: bool,
     /// For other programs: the constants that the range function gets, in hexadecimal
     #[arg(long, value_name = "0x…", group = "constants")]
     rules: Option<String>,
@@ -30,6 +33,9 @@ pub struct Options {
     /// The address of SP1's Groth16 verifier on L1, of version v6.1.0
     #[arg(long, value_name = "ADDRESS", group = "verifier", value_parser = address)]
     sp1_verifier: Option<Hex<20>>,
+    /// The Keccak-256 of that verifier's code. The deployment fails for any other code
+    #[arg(long, value_name = "HASH", conflicts_with = "quick")]
+    sp1_code_hash: Option<Hex<32>>,
     /// The folder of that verifier's circuit, if it is not SP1's official one
     #[arg(long, value_name = "FOLDER", conflicts_with = "quick")]
     circuit: Option<PathBuf>,
@@ -46,6 +52,13 @@ pub fn make(options: &Options) -> Result<()> {
             .with_context(|| format!("{} is not a genesis that can be proven", file.display()))?,
         (_, rules) => unhex(rules.as_deref().unwrap_or_default()).context("--rules")?,
     };
+    if options.allow_withdrawals {
+        rules = evm::allow_withdrawals(&rules)?;
+        eprintln!("Warning: with withdrawals, validators can create any amount of ether.");
+    }
+    if options.sp1_verifier.is_some() && options.sp1_code_hash.is_none() {
+        eprintln!("Warning: without --sp1-code-hash, any contract can pose as SP1's verifier.");
+    }
     let circuit = match &options.circuit {
         Some(folder) => Some(circuit::hash_of(folder)?),
         None => (!options.quick).then(circuit::official),
@@ -69,7 +82,7 @@ pub fn make(options: &Options) -> Result<()> {
     let files = [
         ("sp1.json", serde_json::to_string_pretty(&settings)?),
         ("manifest.json", format!("{:#}", manifest(&program, options.quick, development))),
-        ("RollupVerifier.sol", contract(&program, verifier, development)),
+        ("RollupVerifier.sol", contract(&program, verifier, options.sp1_code_hash, development)),
         ("Sp1WorkVerifier.sol", include_str!("../../contracts/Sp1WorkVerifier.sol").into()),
     ];
     files.iter().try_for_each(|(name, text)| write(&draft.join(name), text))?;
@@ -124,7 +137,12 @@ fn manifest(program: &Program, quick: bool, development: bool) -> Value {
 }
 
 /// `lignum deploy` passes no arguments to a verifier, so this contract has them in its source.
-fn contract(program: &Program, verifier: Option<(Hex<20>, Hash)>, development: bool) -> String {
+fn contract(
+    program: &Program,
+    verifier: Option<(Hex<20>, Hash)>,
+    code_hash: Option<Hex<32>>,
+    development: bool,
+) -> String {
     let mut imports =
         vec![r#"import {ISP1Verifier, Sp1WorkVerifier} from "./Sp1WorkVerifier.sol";"#];
     let (sp1, circuit) = match verifier {
@@ -138,6 +156,10 @@ fn contract(program: &Program, verifier: Option<(Hex<20>, Hash)>, development: b
         imports
             .push(r#"import {DevelopmentOnly} from "lignum/contracts/src/DevelopmentOnly.sol";"#);
     }
+    if code_hash.is_some() {
+        imports.push(r#"import {PinnedCode} from "./Sp1WorkVerifier.sol";"#);
+    }
+    let pin = code_hash.map(|hash| format!("PinnedCode({sp1}, {hash}), ")).unwrap_or_default();
     let (imports, guard) = (imports.join("\n"), if development { "DevelopmentOnly, " } else { "" });
     let (circuit, key, rules) = (Hex(circuit), Hex(program.key.0), Hex(program.rules));
     format!(
@@ -146,7 +168,7 @@ pragma solidity 0.8.37;
 
 {imports}
 
-contract RollupVerifier is {guard}Sp1WorkVerifier(
+contract RollupVerifier is {guard}{pin}Sp1WorkVerifier(
     {sp1},
     {circuit}, // the circuit
     {key}, // the program

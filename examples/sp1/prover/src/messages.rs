@@ -47,6 +47,8 @@ pub struct Witness {
     #[serde(default)]
     pub data: serde_json::Value,
     pub file: Option<PathBuf>,
+    /// Absent if the node cannot fetch missing parts.
+    pub parts: Option<PathBuf>,
 }
 
 #[derive(Deserialize)]

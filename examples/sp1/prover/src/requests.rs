@@ -6,7 +6,7 @@ use crate::provers::{self, Prover};
 use crate::sp1::{Execution, Inner, Run};
 use crate::step::Step;
 use crate::task::{Task, invalid};
-use crate::{evm, read, write};
+use crate::{dry_run, evm, read, write};
 use anyhow::{Context, Result};
 use statement::{Address, Claim, Frames, Header, Input, Mode, frames};
 
@@ -69,7 +69,12 @@ impl Work<'_> {
 
     fn leaf(&self, witness: &Witness, prover: Address) -> Result<Run> {
         let (parent, header) = (header(&witness.parent)?, header(&witness.header)?);
-        let (witness, inner) = self.prove_range(witness_bytes(witness)?)?;
+        let mut bytes = witness_bytes(witness)?;
+        if let Some(parts) = witness.parts.as_ref().filter(|_| witness.data["source"] == "evm") {
+            self.task.enter("completing the witness");
+            bytes = dry_run::complete(&self.keys.rules, &bytes, parts)?;
+        }
+        let (witness, inner) = self.prove_range(bytes)?;
         let mode = Mode::Leaf { rules: &self.keys.rules, parent, header, witness: &witness };
         Ok(self.run(prover, mode, inner))
     }

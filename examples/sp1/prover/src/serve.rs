@@ -81,6 +81,7 @@ fn finish(open: &Open, id: u64, result: Result<&str>) {
         Err(error) => match error.downcast_ref() {
             Some(Stop::Cancelled) => json!({ "id": id, "cancelled": true }),
             Some(Stop::Invalid(reason)) => json!({ "id": id, "invalid": reason }),
+            Some(Stop::Missing(hashes)) => json!({ "id": id, "missing": hashes }),
             None => json!({ "id": id, "failed": format!("{error:#}") }),
         },
     };

@@ -8,12 +8,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 pub enum Stop {
     /// The block or the proof is wrong, so no host should try again.
     Invalid(String),
+    /// The hashes of the parts that the node must add to the witness.
+    Missing(Vec<String>),
     Cancelled,
 }
 
 impl std::fmt::Display for Stop {
     fn fmt(&self, formatter: &mut std::fmt::Formatter) -> std::fmt::Result {
-        formatter.write_str(if let Self::Invalid(reason) = self { reason } else { "cancelled" })
+        match self {
+            Self::Invalid(reason) => formatter.write_str(reason),
+            Self::Missing(hashes) => write!(formatter, "the witness lacks {}", hashes.join(", ")),
+            Self::Cancelled => formatter.write_str("cancelled"),
+        }
     }
 }
 

@@ -13,7 +13,7 @@ use ethrex_common::validation::{
     validate_requests_hash,
 };
 use ethrex_rlp::decode::RLPDecode;
-use ethrex_vm::{Evm, GuestProgramStateWrapper as State};
+use ethrex_vm::{Evm, GuestProgramStateWrapper as State, VmDatabase};
 use statement::{Frames, Hash};
 use std::sync::Arc;
 
@@ -29,6 +29,14 @@ pub fn execute(
     parent_hash: Hash,
     parent_root: Hash,
 ) -> statement::Result<BlockHeader> {
+    let (block, witness) = decode(frame)?;
+    open(config, witness, &block.header, parent_hash, parent_root)
+        .and_then(|state| check(config, &block, state.clone(), state))
+        .map_err(|reason| format!("EVM block {}: {reason}", block.header.number))?;
+    Ok(block.header)
+}
+
+pub fn decode(frame: &[u8]) -> statement::Result<(Block, RpcExecutionWitness)> {
     let mut parts = Frames(frame);
     let block = Block::decode(parts.bytes()?)
         .map_err(|error| format!("an EVM block cannot be decoded: {error}"))?;
@@ -37,14 +45,11 @@ pub fn execute(
     };
     let witness =
         RpcExecutionWitness { state: list()?, codes: list()?, headers: list()?, keys: vec![] };
-    open(config, witness, &block.header, parent_hash, parent_root)
-        .and_then(|state| check(config, &block, state))
-        .map_err(|reason| format!("EVM block {}: {reason}", block.header.number))?;
-    Ok(block.header)
+    Ok((block, witness))
 }
 
 /// Builds the state before the block, and ties it and the older headers to the known parent.
-fn open(
+pub fn open(
     config: &ChainConfig,
     witness: RpcExecutionWitness,
     header: &BlockHeader,
@@ -64,18 +69,25 @@ fn open(
     Ok(state)
 }
 
-fn check(config: &ChainConfig, block: &Block, mut state: State) -> Result<()> {
+/// Executes the block, and changes `state`. The EVM reads that state through `reader`.
+pub fn check(
+    config: &ChainConfig,
+    block: &Block,
+    reader: impl VmDatabase + 'static,
+    mut state: State,
+) -> Result<()> {
     let header = &block.header;
     // Later forks add parts to a block that nothing below checks, such as its access list.
     let known = (Fork::Cancun..Fork::Amsterdam).contains(&config.get_fork(header.timestamp));
     require(known, "the program knows only the forks from Cancun to Osaka")?;
+    require(header.gas_limit < 1 << 63, "its gas limit is 2^63 or more")?;
     let signed = block.body.transactions.iter().all(is_ethereums);
     require(signed, "it has a type of transaction that Ethereum does not have")?;
     let parent = state.get_block_parent_header(header.number)?;
     validate_block_body(header, &block.body, &Sp1Crypto)?;
     validate_block_pre_execution(block, &parent, config, ELASTICITY_MULTIPLIER)?;
 
-    let mut evm = Evm::new_for_l1(state.clone(), Arc::new(Sp1Crypto));
+    let mut evm = Evm::new_for_l1(reader, Arc::new(Sp1Crypto));
     let (result, _) = evm.execute_block(block)?;
     // A removal that leaves a branch with one child needs that child. geth removes last, so its
     // witness lacks the child if the block also adds an account to that branch.

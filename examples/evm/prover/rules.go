@@ -1,0 +1,43 @@
+// The rules that the command's arguments choose.
+package main
+
+import (
+	"errors"
+	"log"
+	"os"
+
+	"github.com/ethereum/go-ethereum/params"
+)
+
+var chains = map[string]*params.ChainConfig{
+	"dev":     params.AllDevChainProtocolChanges,
+	"mainnet": params.MainnetChainConfig,
+}
+
+type chainRules struct {
+	*params.ChainConfig
+	// A withdrawal credits any account, and only Ethereum's beacon chain would check it.
+	allowWithdrawals bool
+}
+
+func parseRules(args []string) (chainRules, error) {
+	usage := errors.New("usage: prover dev|mainnet [--withdrawals=refuse|--withdrawals=allow]")
+	if len(args) < 1 || len(args) > 2 || chains[args[0]] == nil {
+		return chainRules{}, usage
+	}
+	rules := chainRules{ChainConfig: chains[args[0]]}
+	switch {
+	case len(args) == 1:
+		// A key folder that names no choice is older than the option, and its rollup keeps its rules.
+		_, err := os.Stat("manifest.json")
+		rules.allowWithdrawals = err == nil
+	case args[1] == "--withdrawals=allow":
+		rules.allowWithdrawals = true
+	case args[1] != "--withdrawals=refuse":
+		return chainRules{}, usage
+	}
+	if rules.allowWithdrawals {
+		log.Print("warning: validators can create ether, unless the manifest's command has --withdrawals=refuse")
+	}
+	return rules, nil
+}

@@ -1,0 +1,72 @@
+//! For tests: does to a batch what `lignum-sp1` does, but runs the program natively and not in SP1.
+//! It answers each line of JSON with one, which has `missing`, `invalid` or the last block's `hash`.
+
+#[path = "../../prover/src/evm.rs"]
+mod json;
+#[allow(dead_code)]
+#[path = "../../prover/src/messages.rs"]
+mod messages;
+
+use anyhow::{Error, Result};
+use messages::{Hex, unhex};
+use serde_json::{Value, json};
+use statement::{Block, Header, Vm};
+
+#[derive(serde::Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Request {
+    genesis: String,
+    #[serde(default)]
+    allow_withdrawals: bool,
+    /// Without it, only the genesis is checked.
+    batch: Option<Batch>,
+}
+
+#[derive(serde::Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Batch {
+    parent_hash: Hex<32>,
+    parent_root: Hex<32>,
+    /// The text of the witness file.
+    witness: String,
+    parts: Vec<String>,
+}
+
+struct NoInnerProofs;
+
+impl Vm for NoInnerProofs {
+    fn verify(&mut self, _: &[u32; 8], _: &[u8]) {
+        unreachable!("the program evm verifies no proof")
+    }
+}
+
+fn judge(request: Request) -> Result<Value> {
+    let mut rules = json::rules(request.genesis.as_bytes())?;
+    if request.allow_withdrawals {
+        rules = json::allow_withdrawals(&rules)?;
+    }
+    let Some(batch) = request.batch else { return Ok(json!({})) };
+    let witness = json::witness(batch.witness.as_bytes())?;
+    let parts = batch.parts.iter().map(|part| unhex(part)).collect::<Result<Vec<_>>>()?;
+    let parts: Vec<_> = parts.iter().map(Vec::as_slice).collect();
+    let completion = evm_dry_run::complete(&rules, &witness, &parts).map_err(Error::msg)?;
+    if !completion.missing.is_empty() {
+        return Ok(json!({ "missing": Vec::from_iter(completion.missing.into_iter().map(Hex)) }));
+    }
+    let parent = Header {
+        state_root: batch.parent_root.0,
+        transactions_root: batch.parent_hash.0,
+        ..Header::default()
+    };
+    let block = Block { rules: &rules, parent: &parent, witness: &completion.witness };
+    let outcome = evm::range(&block, &mut NoInnerProofs).map_err(Error::msg)?;
+    Ok(json!({ "hash": Hex(outcome.transactions_root) }))
+}
+
+fn main() -> Result<()> {
+    for line in std::io::stdin().lines() {
+        let answer = judge(serde_json::from_str(&line?)?);
+        println!("{}", answer.unwrap_or_else(|error| json!({ "invalid": format!("{error:#}") })));
+    }
+    Ok(())
+}

@@ -1,0 +1,7 @@
+/** Whether this machine can build the native parts of the SP1 example. */
+import { spawnSync } from "node:child_process"
+
+const version = spawnSync("cargo", ["--version"], { encoding: "utf8" }).stdout ?? ""
+
+export const hasRust = Number(/^cargo 1\.(\d+)/.exec(version)?.[1]) >= 95
+if (!hasRust) console.warn("The Rust of examples/sp1 is not tested, because this machine has no Rust 1.95.")
