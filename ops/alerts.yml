@@ -434,13 +434,21 @@ groups:
           summary: "A validator's `signed.db` is lost, or older than its last signature. It serves the ledger, and signs nothing."
           description: "Check that `--data` names the right folder, and that the key runs nowhere else. If the file is gone, check that the node has the same blocks as other validators, and start again with `--confirm-record CODE`."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumClientUnsafe
+        expr: "lignum_condition{code=\"ClientUnsafe\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A validator's node is geth 1.16.4 to 1.17.1, which may refuse all blocks after a request for a witness."
+          description: "Update it to geth 1.17.2 or newer. Until then, a validator that has no witnesses yet asks for them only with `--unsafe-witnesses`."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessMissing
         expr: "lignum_condition{code=\"WitnessMissing\"} == 1"
         labels:
           severity: warning
         annotations:
           summary: "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger."
-          description: "Let the node keep the states of unproven blocks. An EVM node must also offer its `debug` methods. Keep more than 1 GB free on the disk of `--data`."
+          description: "Run `lignum check source`. geth needs `--gcmode archive --state.scheme hash`, and its `debug` methods. Keep more than 1 GB free on the disk of `--data`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumValidatorFailing
         expr: "lignum_condition{code=\"ValidatorFailing\"} == 1"

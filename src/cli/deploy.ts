@@ -55,13 +55,13 @@ interface Given {
   readonly json: boolean
 }
 
-/** Prints the preview. Most values are final, so a warning outside development chains comes with a question. */
+/** Prints the preview. Most values are final, so a warning about the source or on a public L1 comes with a question. */
 const review = Effect.fnUntraced(function*(preview: Preview, { config, dryRun, json }: Given) {
   // Advice must not fail a deployment.
   const none = (): Outlook => ({ risks: [], nodes: undefined })
   const outlook = yield* Effect.orElseSucceed(readOutlook(config, preview.terms), none)
   deployLines(preview, outlook, dryRun).forEach(toStderr)
-  const isRisky = preview.baseFee !== undefined && deployWarnings(preview, outlook).length > 0
+  const isRisky = preview.hasSourceWarning || (preview.baseFee !== undefined && deployWarnings(preview, outlook).length > 0)
   if (!isRisky || dryRun || json || (yield* mayGoOn("Deploy in spite of the warnings?"))) return
   return yield* new DeploymentFailed({ step: "its warnings", reason: "you declined, and this run has sent nothing" })
 })

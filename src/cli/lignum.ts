@@ -101,6 +101,7 @@ const nouns: Readonly<Record<string, Noun>> = {
     verbs: {
       ledger: async () => (await import("./check/ledger.ts")).checkLedger,
       prover: async () => (await import("./check/prover.ts")).checkProver,
+      source: async () => (await import("./check/source.ts")).checkSource,
       deployment: async () => (await import("./check/deployment.ts")).checkDeployment
     }
   },

@@ -63,6 +63,10 @@ const run = Command.make(
       Flag.withDefault(undefined)
     ),
     restartAt,
+    unsafeWitnesses: Flag.Boolean("unsafe-witnesses").pipe(
+      Flag.withDescription("Ask geth 1.16.4 to 1.17.1 for witnesses, although that can halt it"),
+      Flag.withDefault(false)
+    ),
     ...serverFlags(4_600)
   },
   ({ host, json, keyFile, port, ...options }) =>

@@ -6,6 +6,8 @@ import { BlockNumber } from "../../domain/Amount.ts"
 import type { BlockRef, Header } from "../../domain/Block.ts"
 import type { BlockWitness } from "../../domain/BlockWitness.ts"
 import type { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
+import type { Bytes32 } from "../../domain/Hash.ts"
+import type { Parts } from "../../domain/WitnessParts.ts"
 
 /** The ledger cannot answer: the block is not made yet, or its storage failed. Ask again later. */
 export class LedgerUnavailable extends Schema.TaggedError<LedgerUnavailable>()("LedgerUnavailable", {
@@ -44,6 +46,8 @@ export class LedgerSource extends Context.Service<LedgerSource, {
   readonly witness: (number: BlockNumber) => Effect.Effect<BlockWitness, LedgerUnavailable>
   /** The bytes that a witness names as its `file`. A ledger whose witnesses have no files can leave this out. */
   readonly witnessFile?: (number: BlockNumber) => Stream.Stream<Uint8Array, LedgerUnavailable>
+  /** Some or all of the parts with these hashes, which a block's witness lacks. Only a remote server has this. */
+  readonly witnessParts?: (number: BlockNumber, hashes: ReadonlyArray<Bytes32>) => Effect.Effect<Parts, LedgerUnavailable>
   /**
    * Every certified checkpoint of a block after `number`, in order, without an end, replacements included. The parent of each is the
    * checkpoint before it. The parent of the first replacement is the newest checkpoint that stayed: all later ones are replaced.

@@ -15,6 +15,7 @@ import { BlockNumber } from "../../domain/Amount.ts"
 import { Header } from "../../domain/Block.ts"
 import { BlockWitness } from "../../domain/BlockWitness.ts"
 import { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
+import { Parts } from "../../domain/WitnessParts.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { unlessStalled } from "../../platform/time/Stall.ts"
@@ -61,6 +62,7 @@ const decoderOf = <A, I>(schema: Schema.Codec<A, I>) => {
 
 const decodeHeader = decoderOf(Header)
 const decodeWitness = decoderOf(BlockWitness)
+const decodeParts = decoderOf(Parts)
 const decodeCheckpoint = decoderOf(CertifiedCheckpoint)
 
 /** Collects a whole answer as text. */
@@ -164,6 +166,7 @@ const makeServer = Effect.fnUntraced(function*(url: string, silence: Duration.Du
     blocks: (from) => listen(`blocks?from=${from}`, from, decodeHeader),
     witness: (number) => ask(`witness?block=${number}`, number, decodeWitness),
     witnessFile: (number) => Stream.mapError(notSilent(silentFor)(request(client, `witness-file?block=${number}`)), unavailable(number)),
+    witnessParts: (number, hashes) => ask(`witness-parts?hashes=${hashes.join(",")}`, number, decodeParts),
     checkpoints: (after) => listen(`checkpoints?after=${after}`, after, decodeCheckpoint)
   })
 })

@@ -65,11 +65,12 @@ const downloadFiles = Effect.fnUntraced(function*(witnesses: ReadonlyArray<Block
   const named = witnesses.slice(0, 2).filter(({ file }) => file !== undefined)
   if (named.length === 0) return Context.empty()
   if (url === undefined) return yield* new WitnessesMissing({ reason: "the witnesses name files: add --ledger URL, which serves them" })
+  const fromLedger = yield* witnessFilesFrom({ ledger: { url } }, fetchOnce)
   const paths = yield* Effect.forEach(named, witnessFile).pipe(
-    Effect.provideContext(yield* witnessFilesFrom({ ledger: { url } }, fetchOnce)),
+    Effect.provideContext(fromLedger),
     Effect.mapError(({ reason }) => new WitnessesMissing({ reason: `${reason}. \`lignum check ledger URL\` checks the ledger` }))
   )
-  return Context.make(WitnessFiles, ({ hash }) => Effect.succeed(paths[named.findIndex(({ header }) => header.hash === hash)]!))
+  return Context.add(fromLedger, WitnessFiles, ({ hash }) => Effect.succeed(paths[named.findIndex(({ header }) => header.hash === hash)]!))
 })
 
 export const checkProver = Command.make(

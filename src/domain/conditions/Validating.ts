@@ -71,6 +71,15 @@ export const validatingConditions = {
     cure: ({ code }) => recordCure(code),
     usualCure: recordCure("CODE")
   }),
+  ClientUnsafe: kind({
+    severity: "warning",
+    meaning: "A validator's node is geth 1.16.4 to 1.17.1, which may refuse all blocks after a request for a witness.",
+    facts: { client: Schema.String },
+    message: ({ client }) => `a request for a witness can halt the chain's node, ${client}`,
+    cure: () =>
+      "Update it to geth 1.17.2 or newer. Until then, a validator that has no witnesses yet asks for them only with " +
+      "`--unsafe-witnesses`."
+  }),
   WitnessMissing: kind({
     severity: "warning",
     after: "10 seconds",
@@ -78,7 +87,7 @@ export const validatingConditions = {
     facts,
     message: ({ reason }) => `this validator has no witness of ${reason}`,
     cure: () =>
-      "Let the node keep the states of unproven blocks. An EVM node must also offer its `debug` methods. " +
+      "Run `lignum check source`. geth needs `--gcmode archive --state.scheme hash`, and its `debug` methods. " +
       "Keep more than 1 GB free on the disk of `--data`."
   }),
   ValidatorFailing: kind({

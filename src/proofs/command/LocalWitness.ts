@@ -11,7 +11,9 @@ export const LocalWitness = Schema.Struct({
   parent: Header,
   header: Header,
   data: Schema.Json,
-  file: Schema.optionalKey(Schema.String)
+  file: Schema.optionalKey(Schema.String),
+  /** The file with the parts that the command has missed (`MissingParts.ts`). */
+  parts: Schema.optionalKey(Schema.String)
 })
 export type LocalWitness = typeof LocalWitness.Type
 

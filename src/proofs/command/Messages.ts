@@ -3,7 +3,7 @@
  */
 import { Schema } from "effect"
 import { Header } from "../../domain/Block.ts"
-import { Address } from "../../domain/Hash.ts"
+import { Address, Bytes32 } from "../../domain/Hash.ts"
 import { RangeClaim } from "../MergedProofs.ts"
 import { LocalWitness } from "./LocalWitness.ts"
 
@@ -56,7 +56,8 @@ const Answer = Schema.Union([
   Schema.Struct({ id, failed: Schema.String }),
   Schema.Struct({ id, cancelled: yes }),
   Schema.Struct({ id, done: yes }),
-  Schema.Struct({ id, valid: yes })
+  Schema.Struct({ id, valid: yes }),
+  Schema.Struct({ id, missing: Schema.Array(Bytes32) })
 ])
 export type Answer = typeof Answer.Type
 

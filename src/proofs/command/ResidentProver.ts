@@ -17,6 +17,7 @@ import { keptRunning } from "./KeptRunning.ts"
 import { localWitness } from "./LocalWitness.ts"
 import type { Answer, Part, Request } from "./Messages.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
+import { askWithParts } from "./MissingParts.ts"
 
 /** The largest output of `encode`. The gas of one transaction pays for less calldata. */
 const largestUpdate = 2 * 2 ** 20
@@ -28,7 +29,7 @@ const writePart = (file: string, { proof, statement }: ProvenRange): Effect.Effe
 
 /** Why an answer is neither the result nor a refusal. */
 const faultIn = (answer: Answer): Error =>
-  new Error("failed" in answer ? excerpt(answer.failed) : `its answer does not fit the request: ${JSON.stringify(answer)}`)
+  new Error("failed" in answer ? excerpt(answer.failed) : `its answer does not fit the request: ${excerpt(JSON.stringify(answer))}`)
 
 /** Prepares both processes. Each starts with its first request, and ends with the scope. */
 export const residentProver = Effect.fnUntraced(function*(
@@ -71,7 +72,10 @@ export const residentProver = Effect.fnUntraced(function*(
       const output = path.join(folder, "output")
       const prepared = yield* prepare(output, folder)
       yield* awaitMemory(options, kind, onProgress)
-      const answer = yield* prover.ask(prepared, onProgress)
+      const ask = (sent: Request) => prover.ask(sent, onProgress)
+      const answer = yield* prepared.request === "prove"
+        ? askWithParts(prepared.witness, path.join(folder, "parts"), (witness) => ask({ ...prepared, witness }), onProgress)
+        : ask(prepared)
       if ("invalid" in answer) return yield* refused(excerpt(answer.invalid))
       if (!("done" in answer)) return yield* Effect.fail(faultIn(answer))
       const file = yield* onDisk(() => fs.stat(output).catch((error: unknown) => hasCode(error, "ENOENT") ? undefined : Promise.reject(error)))

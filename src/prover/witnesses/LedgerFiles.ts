@@ -16,6 +16,8 @@ import { type NodeConfig } from "../node/NodeConfig.ts"
 import { defaultMaxWitnessFile } from "../../chains/JoinFile.ts"
 import { download, type DownloadError, type DownloadOptions } from "./Download.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
+import { WitnessParts } from "../../proofs/command/MissingParts.ts"
+import { partsFrom } from "./LedgerParts.ts"
 
 /** Delays between downloads that break. They are longer than for other questions, which cost less. */
 const downloadAgain = { first: "500 millis", longest: "30 seconds" } as const
@@ -106,5 +108,5 @@ export const witnessFilesFrom = Effect.fnUntraced(function*<R>(
   yield* removeAbandoned(data)
   const ledger = yield* Layer.build(RemoteLedger.layer(url))
   const fetch = yield* Effect.provideContext(fetcher({ folder: data, limit: maxWitnessFile }), ledger)
-  return Context.make(WitnessFiles, fetch)
+  return Context.add(Context.make(WitnessFiles, fetch), WitnessParts, partsFrom(Context.get(ledger, LedgerSource)))
 })

@@ -324,7 +324,7 @@ const withL1Url = Effect.fnUntraced(function*(document: Document) {
 })
 
 /** Reads a rollup's configuration with the content of its validators' files in the place of their names. */
-const readRollupDocument = Effect.fnUntraced(function*(path: string) {
+export const readRollupDocument = Effect.fnUntraced(function*(path: string) {
   const document = yield* withL1Url(yield* readDocument(path))
   const { folder, json } = document
   if (!isObject(json) || json["validators"] === undefined) return document

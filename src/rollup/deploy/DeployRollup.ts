@@ -39,6 +39,7 @@ import { l1Reader, readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import type { Payer } from "../../chains/l1/account/Payer.ts"
 import { rereading } from "../../chains/l1/account/TxManager.ts"
 import { withAccountLock } from "../../chains/l1/account/AccountLock.ts"
+import { reviewSource } from "./SourceReview.ts"
 
 /** A deployment that has begun. With the configuration, it determines every transaction. */
 const Started = Schema.Struct({
@@ -233,7 +234,7 @@ interface Files {
 }
 
 /** Deploys the contracts unless they exist. Returns undefined after a dry run. */
-const deployContracts = Effect.fnUntraced(function*(stated: Deployable, files: Files, dryRun: boolean) {
+const deployContracts = Effect.fnUntraced(function*(stated: Deployable, files: Files, dryRun: boolean, node?: string) {
   const fs = yield* FileSystem.FileSystem
   const { addresses, started: path } = files
   if (yield* fs.exists(addresses)) {
@@ -243,7 +244,7 @@ const deployContracts = Effect.fnUntraced(function*(stated: Deployable, files: F
     )
     yield* checkValidatorsOfSource(rollup, deployment, addresses)
     if (!dryRun && deployment !== before) yield* writeDeployment(addresses, deployment)
-    yield* showPreview(rollup)
+    yield* showPreview(rollup, yield* reviewSource(rollup.file, node, { isNew: false }))
     yield* Effect.logInfo(`the contracts in ${addresses} are deployed already`)
     return dryRun ? undefined : { deployment, rollup }
   }
@@ -252,7 +253,7 @@ const deployContracts = Effect.fnUntraced(function*(stated: Deployable, files: F
   const { options } = rollup
   const cost = yield* rehearse(options, plan.creations, reserveOf(rollup.file) + advanceOf(rollup.file))
   const { contracts, maxFeePerGas } = cost
-  yield* showPreview(rollup, cost, refunds)
+  yield* showPreview(rollup, yield* reviewSource(rollup.file, node, { isNew: true }), cost, refunds)
   const all = plan.creations.length
   if (contracts < all) yield* Effect.logInfo(`going on with the deployment that has begun: L1 has ${all - contracts} of ${all} contracts`)
   if (dryRun) return undefined
@@ -283,7 +284,7 @@ export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dr
   const folder = dirname(resolve(path))
   const files: Files = { addresses: join(folder, "addresses.json"), join: join(folder, "join.json"), started: join(folder, "deployment.json") }
   return yield* Effect.gen(function*() {
-    const deployed = yield* deployContracts(stated, files, dryRun)
+    const deployed = yield* deployContracts(stated, files, dryRun, node)
     if (deployed === undefined) return undefined
     const { deployment, rollup } = deployed
     const joinFile = joinFileOf(rollup, deployment)

@@ -8,6 +8,7 @@ import { ether, gwei, roughEther } from "../../domain/Ether.ts"
 import { toAddress } from "../../domain/Hash.ts"
 import type { Refund } from "../refund/Refunds.ts"
 import { advanceOf, reserveOf, type RollupTerms } from "../RollupTerms.ts"
+import type { SourceFinding } from "../sources/SourceCheck.ts"
 import type { Deployable } from "./DeployRollup.ts"
 import { type Fact, sharingWarnings, summariseMarket, summariseRefunds, withoutMarket } from "./MarketSummary.ts"
 import { marketWarnings } from "./MarketWarnings.ts"
@@ -19,6 +20,7 @@ export interface Preview {
   readonly baseFee: bigint | undefined
   /** With the market rules that the contracts get. */
   readonly terms: RollupTerms
+  readonly hasSourceWarning: boolean
   readonly warnings: ReadonlyArray<string>
   readonly facts: ReadonlyArray<Fact>
 }
@@ -33,6 +35,15 @@ const logPreview: Show = Effect.fnUntraced(function*({ facts, warnings }) {
 
 /** A program that embeds lignum gets the preview in its log. `lignum deploy` prints a table instead. */
 export const ShowPreview = Context.Reference<Show>("lignum/ShowPreview", { defaultValue: () => logPreview })
+
+const barretenbergFault = "UltraHonk uses Barretenberg 5.0.0, whose verifier has a published fault: a node may accept " +
+  "a peer's proof that it cannot settle. Read SECURITY.md, or choose another proof system"
+
+const sourceWarning = (finding: SourceFinding): ReadonlyArray<string> =>
+  "cure" in finding ? [`the source's ${finding.subject}: ${finding.text}. ${finding.cure}`] : []
+
+const sourceFact = ({ result, subject, text }: SourceFinding): ReadonlyArray<Fact> =>
+  result === "ok" && ["chain id", "client", "pace"].includes(subject) ? [[`source's ${subject}`, "", text]] : []
 
 const warningsOf = ({ l1: { chainId, maxFeePerGas }, market }: Deployable["file"]): ReadonlyArray<string> => {
   if (market === undefined) {
@@ -59,18 +70,22 @@ function* factsOf({ file, options }: Deployable, cost: CreationCost): Generator<
 /** @param cost undefined if the contracts are deployed already */
 export const showPreview = (
   rollup: Deployable,
+  findings: ReadonlyArray<SourceFinding>,
   cost?: CreationCost,
   refunds: ReadonlyArray<Refund> = []
 ): Effect.Effect<void, DeploymentFailed> =>
   Effect.flatMap(ShowPreview, (show) => {
     const { file, options, systems } = rollup
-    const facts = cost === undefined ? [] : [...factsOf(rollup, cost), ...summariseRefunds(refunds, systems)]
+    const facts = cost === undefined ? [] : [...factsOf(rollup, cost), ...findings.flatMap(sourceFact), ...summariseRefunds(refunds, systems)]
     const baseFee = isDevelopmentChain(options.chainId) ? undefined : cost?.baseFee
     const warnings = [
+      ...findings.flatMap(sourceWarning),
+      ...options.verifiers.some(({ system }) => system === "ultrahonk") ? [barretenbergFault] : [],
       ...warningsOf(file),
       ...baseFee === undefined ? [] : marketWarnings(file, baseFee),
       ...sharingWarnings(file),
       ...refunds.flatMap(({ warning }) => warning ?? [])
     ]
-    return show({ isDeployed: cost === undefined, baseFee, terms: file, warnings, facts })
+    const hasSourceWarning = findings.some((finding) => "cure" in finding)
+    return show({ isDeployed: cost === undefined, hasSourceWarning, baseFee, terms: file, warnings, facts })
   })

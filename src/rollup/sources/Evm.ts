@@ -6,6 +6,7 @@ import { toHex } from "viem/utils"
 import { cappedGas } from "../../domain/Amount.ts"
 import type { Bytes32 } from "../../domain/Hash.ts"
 import type { SourceBlock, SourceRules } from "../../domain/source/SourceChain.ts"
+import { evmPart } from "./EvmParts.ts"
 import type { Call } from "./JsonRpc.ts"
 import { Overlap } from "./Overlap.ts"
 import { behind, pruned, type Source, type SourceFault } from "./Source.ts"
@@ -25,8 +26,8 @@ const EvmBlock = Schema.NullOr(Schema.Struct({
   timestamp: Quantity
 }))
 
-/** Only a prover reads the digits, and it checks them by their hashes. */
-const Unordered = Schema.NullOr(Schema.Array(Schema.String))
+/** Only a prover reads the digits, and it checks them by their hashes. op-geth sends a map from those. */
+const Unordered = Schema.NullOr(Schema.Union([Schema.Array(Schema.String), Schema.Record(Schema.String, Schema.String)]))
 
 /** geth sends the headers as objects, and reth as RLP. */
 const ExecutionWitness = Schema.Struct({
@@ -44,7 +45,7 @@ const partsAtOnce = 2_048
 
 /** geth lists the parts in another order each time. Sorted, they are the same bytes at every validator. */
 function* sortedList(name: string, unordered: typeof Unordered.Type | undefined): Generator<string> {
-  const parts = (unordered ?? []).toSorted()
+  const parts = Object.values(unordered ?? []).toSorted()
   yield `,"${name}":[`
   for (let at = 0; at < parts.length; at += partsAtOnce) {
     if (at > 0) yield ","
@@ -56,7 +57,7 @@ function* sortedList(name: string, unordered: typeof Unordered.Type | undefined)
 /** One block's entry in the file. */
 const witnessOf = Effect.fnUntraced(function*(call: Call, at: SourceBlock): Effect.fn.Return<Buffer, SourceFault> {
   const witness = yield* call(ExecutionWitness, "debug_executionWitness", [toHex(at.height)], witnessWithin)
-  const block = yield* call(Schema.String, "debug_getRawBlock", [at.hash])
+  const block = yield* call(Schema.String, "debug_getRawBlock", [toHex(at.height)])
   const start = `{"block":${JSON.stringify(block)},"witness":{"headers":${JSON.stringify(witness.headers ?? [])}`
   const lists = (["codes", "state", "keys"] as const).flatMap((name) => [...sortedList(name, witness[name])])
   return Buffer.concat([start, ...lists, "}}"].map((text) => Buffer.from(text)))
@@ -82,11 +83,19 @@ const witnessesBy = (call: Call): NonNullable<Source["witness"]> => {
   return (blocks) => Stream.intersperseAffixes(Stream.paginate(blocks, next), affixes)
 }
 
+/** What Besu, geth and older clients say in the place of null. */
+const unknownTag = /unknown block|block not found|tag not supported|invalid (argument|param)/i
+
 export const evmSource = (call: Call, { finality = "finalized" }: SourceRules): Source => ({
   finalHeight: Effect.gen(function*() {
     const [tag, depth] = typeof finality === "number" ? ["latest", finality] : [finality, 0]
-    const block = yield* call(EvmBlock, "eth_getBlockByNumber", [tag, false])
-    if (block === null) return yield* behind(`the node has no block with the tag "${tag}" of \`source.finality\``)
+    const block = yield* call(EvmBlock, "eth_getBlockByNumber", [tag, false]).pipe(
+      Effect.catchIf(({ reason }) => unknownTag.test(reason), () => Effect.succeed(null))
+    )
+    if (block === null) {
+      const cure = `If the chain has no such tag, set it to "latest" or to a depth`
+      return yield* behind(`the node has no block with the tag "${tag}" of \`source.finality\`. ${cure}`)
+    }
     return Math.max(Number(block.number) - depth, 0)
   }),
 
@@ -103,5 +112,7 @@ export const evmSource = (call: Call, { finality = "finalized" }: SourceRules): 
     }
   }),
 
-  witness: witnessesBy(call)
+  witness: witnessesBy(call),
+  part: (hash) => evmPart(call, hash),
+  evm: call
 })

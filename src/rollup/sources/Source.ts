@@ -1,8 +1,10 @@
 /**
  * One node of an existing chain, as a validator reads it.
  */
-import { type Effect, Schema, type Stream } from "effect"
+import { type Effect, type Option, Schema, type Stream } from "effect"
+import type { Bytes32, HexBytes } from "../../domain/Hash.ts"
 import type { SourceBlock } from "../../domain/source/SourceChain.ts"
+import type { Call } from "./JsonRpc.ts"
 
 /** The node does not give the next final block. `code` is the alarm that says so. */
 export class SourceFault extends Schema.TaggedError<SourceFault>()("SourceFault", {
@@ -34,4 +36,8 @@ export interface Source {
   readonly header?: (height: number) => Effect.Effect<Omit<SourceBlock, "gas">, SourceFault>
   /** What a prover needs to execute these consecutive blocks. Without it, provers get only the heights. */
   readonly witness?: (blocks: ReadonlyArray<SourceBlock>) => Stream.Stream<Uint8Array, SourceFault>
+  /** The trie node, code or header with this Keccak-256, for a prover that misses it in a witness. */
+  readonly part?: (hash: Bytes32) => Effect.Effect<Option.Option<HexBytes>, SourceFault>
+  /** The JSON-RPC of an EVM node, for the checks that only such a node has. */
+  readonly evm?: Call
 }

@@ -30,7 +30,7 @@ export const KnownStart = Schema.Struct({ source: Schema.optionalKey(Schema.Stru
 type Reading<A> = Effect.fn.Return<A, ConfigurationUnusable, FileSystem.FileSystem>
 
 /** The start of a deployment that has begun or ended in a folder. */
-const knownStart = Effect.fnUntraced(function*(folder: string, isDeploying: boolean): Reading<SourceBlock | undefined> {
+export const knownStart = Effect.fnUntraced(function*(folder: string, isDeploying: boolean): Reading<SourceBlock | undefined> {
   const fs = yield* FileSystem.FileSystem
   const has = (name: string) => Effect.orElseSucceed(fs.exists(resolve(folder, name)), () => false)
   // A team moves addresses.json away to deploy another rollup. Then join.json is that of the old one.

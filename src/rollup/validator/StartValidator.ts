@@ -28,6 +28,7 @@ import { startWatch } from "../watch/Watch.ts"
 import { signalPort } from "./FinalSignal.ts"
 import { layerRecordFile } from "./SigningRecord.ts"
 import { Validator, type ValidatorParts } from "./Validator.ts"
+import { guardWitnesses } from "../sources/EvmClient.ts"
 
 export interface ValidatorOptions {
   /** The path of the rollup's `join.json`. */
@@ -43,6 +44,8 @@ export interface ValidatorOptions {
   /** The code of the alarm `SigningRecordIncomplete`, which lets the validator sign again. */
   readonly confirmRecord?: string | undefined
   readonly restartAt?: Restart | undefined
+  /** Whether to ask for witnesses even if that can halt the node. */
+  readonly unsafeWitnesses?: boolean | undefined
   readonly listen: Address
 }
 
@@ -77,7 +80,10 @@ const openParts = Effect.fnUntraced(function*(options: ValidatorOptions): Starti
   })
   const batches = yield* openDatabase(layerLedgerFile(resolve(data, "batches.db")))
   const signing = key && { key, confirmation, record: yield* openDatabase(layerRecordFile(resolve(data, "signed.db"))) }
-  return { join, source, batches, signing, restartAt, witnesses: witnessFolder(resolve(data, "witnesses")) }
+  const witnesses = witnessFolder(resolve(data, "witnesses"))
+  // An upgrade must not stop the witnesses of a rollup that settles. Its validators only get the alarm.
+  const insists = options.unsafeWitnesses || (yield* Effect.orElseSucceed(witnesses.list, () => [])).length > 0
+  return { join, source: guardWitnesses(source, { insists }), batches, signing, restartAt, witnesses }
 })
 
 /** Runs a validator until the scope closes. Returns its URL. */

@@ -39,6 +39,7 @@ import { type Refusal, Signer } from "./Signer.ts"
 import { SlashingProtection } from "./SlashingProtection.ts"
 import { validatorRoutes } from "./ValidatorRoutes.ts"
 import { WitnessStore } from "./WitnessStore.ts"
+import { partRoute } from "./PartServer.ts"
 
 export interface Signing {
   readonly key: ValidatorKeyPair
@@ -135,6 +136,6 @@ const make = Effect.fnUntraced(function*(
     return { ...yield* signer?.offer() ?? withoutKey, ...trouble !== undefined && { trouble } }
   })
   const sign = (parent: string, number: number) => signer?.sign(parent, number) ?? withoutKey
-  const routes = Layer.merge(routesOf(ledger, witnesses?.open), validatorRoutes(store, { offer, sign }))
+  const routes = Layer.mergeAll(routesOf(ledger, witnesses?.open), validatorRoutes(store, { offer, sign }), partRoute(source))
   return { ledger, offer, sign, routes }
 })

@@ -26,13 +26,19 @@ export class Geth {
   }
 
   /** Writes `genesis.json`, and starts geth with it. geth's own one also turns on a later fork, which the program does not know. */
-  async start() {
+  async start({ alloc = {}, forks = {}, gasLimit = 11_500_000, program = "geth", scheme = "hash" } = {}) {
     const { programs } = this
-    const { config: { bogotaTime: _, ...config }, ...genesis } = JSON.parse(await programs.run(["geth", "--dev", "dumpgenesis"]))
-    programs.write("genesis.json", { config, ...genesis, alloc: { ...genesis.alloc, [account.address]: { balance: toHex(parseEther("1000000")) } } })
-    const geth = "geth --datadir chain --state.scheme hash".split(" ")
+    const usual = JSON.parse(await programs.run([program, "--dev", "dumpgenesis"]))
+    this.genesis = {
+      ...usual,
+      gasLimit: toHex(gasLimit),
+      config: { ...usual.config, bogotaTime: undefined, ...forks },
+      alloc: { ...usual.alloc, ...alloc, [account.address]: { balance: toHex(parseEther("1000000")) } }
+    }
+    programs.write("genesis.json", this.genesis)
+    const geth = [program, "--datadir", "chain", "--state.scheme", scheme]
     await programs.run([...geth, "init", "genesis.json"])
-    const flags = `--dev --gcmode archive --ipcdisable --cache 64 --http --http.api eth,debug,admin --http.port ${new URL(this.url).port}`
+    const flags = `--dev --gcmode archive --ipcdisable --cache 64 --http --http.api eth,debug,admin,dev,web3 --http.port ${new URL(this.url).port}`
     programs.start("geth", [...geth, ...flags.split(" ")])
     await until("geth", () => this.client.getChainId())
   }

@@ -30,11 +30,11 @@ export const evmExample = join(packageRoot, "examples/evm")
 const sum = (amounts) => amounts.reduce((total, { amount }) => total + amount, 0n)
 
 /** Runs something with a rollup of so many provers, and ends all processes. After a failure, their logs stay. */
-export const withRollup = async (provers, use) => {
+export const withRollup = async (provers, use, chain = {}) => {
   const rollup = new Rollup(provers, await runEffect(freePorts(3 + provers)))
   say(`the programs' logs are in ${rollup.programs.folder}`)
   try {
-    await Promise.all([rollup.geth.start(), until("L1", () => rollup.l1.getChainId())])
+    await Promise.all([rollup.geth.start(chain), until("L1", () => rollup.l1.getChainId())])
     const result = await use(rollup)
     await rollup.programs.kill()
     rmSync(rollup.programs.folder, { recursive: true })
@@ -74,7 +74,7 @@ class Rollup {
   }
 
   /** Starts the validator, the poster and the provers, and waits until the provers know each other. */
-  async start({ l1BlockSeconds, settling }) {
+  async start({ l1BlockSeconds, settling, source = this.geth.url }) {
     const { nodes, programs } = this
     await Promise.all(nodes.map(({ account, address, name }, i) => {
       programs.write(`${name}.key`, toHex(account.getHdKey().privateKey))
@@ -91,14 +91,14 @@ class Rollup {
     }))
     await this.l1.mine({ blocks: 8, interval: 0 })
     await this.l1.setIntervalMining({ interval: l1BlockSeconds })
-    const flags = `--source ${this.geth.url} --l1 ${this.url} --port ${new URL(this.ledger).port}`
+    const flags = `--source ${source} --l1 ${this.url} --port ${new URL(this.ledger).port}`
     programs.start("validator", lignum(`validator run --join join.json --key-file validator.key ${flags}`))
     await until("the validator", async () => (await fetch(`${this.ledger}/genesis`)).ok)
     programs.start("post", lignum("post --config rollup.json"))
     for (const { name } of nodes) programs.start(name, lignum(`node --config ${name}.json --json`))
-    await until("the provers to meet", async () => nodes.every((node) => this.logOf(node).some(({ code }) => code === "PeersFound")))
+    await until("the provers to meet", async () => nodes.length === 1 || nodes.every((node) => this.logOf(node).some(({ code }) => code === "PeersFound")))
     // Each prover has then heard a hint of the others.
-    await sleep(15_000)
+    if (nodes.length > 1) await sleep(15_000)
   }
 
   logOf({ name }) {
@@ -131,6 +131,17 @@ class Rollup {
 
   async tip() {
     return Number((await this.l1.readContract({ address: this.join.stateUpdate, abi: stateUpdateAbi, functionName: "tip" }))[1])
+  }
+
+  /** Waits until L1 has settled geth's block at this height. */
+  async awaitSettled(height) {
+    for (let round = 0; round < 600; round++) {
+      await sleep(3_000)
+      this.showLogs(({ code, level }) => level !== "INFO" || code === "TransactionConfirmed")
+      const tip = await this.tip()
+      if (tip > 0 && (await (await fetch(`${this.ledger}/witness?block=${tip}`)).json()).data.to >= height) return
+    }
+    assert.fail(`L1 has not settled geth's block ${height} in half an hour`)
   }
 
   /** Stops the provers. Compares the settled batches with geth's blocks, and each prover's credits with what the rules give it. */

@@ -1,7 +1,6 @@
 /** Runs the real programs in SP1's VM without proving them. The proofs and their verifier are STAND-INS. */
 import assert from "node:assert/strict"
 import { join } from "node:path"
-import { setTimeout as sleep } from "node:timers/promises"
 import { encodeFunctionData, parseAbi, parseEventLogs } from "viem"
 import { lignum } from "../../../bench/chain/Programs.ts"
 import { traffic } from "./Geth.ts"
@@ -11,6 +10,7 @@ import { configuration, opStackChain } from "./opStack.ts"
 import { precompileCalls, products } from "./precompiles.ts"
 import { compile, evmExample, withRollup } from "./Rollup.ts"
 import { bin, count, makeKeys, run, say } from "./tools.ts"
+import { genesisAccounts, makeAwkwardBlocks } from "../evm/transactions.ts"
 
 const abi = parseAbi([
   "function record(address target, bytes input)",
@@ -37,16 +37,6 @@ const callPrecompiles = async (geth) => {
   await geth.makeBlock(products.map((operands) => call("multiply", operands)))
 }
 
-const awaitSettled = async (rollup, height) => {
-  for (let round = 0; round < 600; round++) {
-    await sleep(3_000)
-    rollup.showLogs(({ code, level }) => level !== "INFO" || code === "TransactionConfirmed")
-    const tip = await rollup.tip()
-    if (tip > 0 && (await (await fetch(`${rollup.ledger}/witness?block=${tip}`)).json()).data.to >= height) return
-  }
-  assert.fail(`L1 has not settled geth's block ${height} in half an hour`)
-}
-
 export const quickBars = () =>
   withRollup(3, async (rollup) => {
     const { geth, programs } = rollup
@@ -58,13 +48,14 @@ export const quickBars = () =>
     await rollup.deploy({})
     await rollup.start({ l1BlockSeconds: 1, settling: { patience: "1 minute" } })
 
-    say("geth makes blocks that call every precompile, and 200 with a transfer and a contract call")
+    say("geth makes blocks that call every precompile, some with incomplete witnesses, and 200 with a transfer and a contract call")
     await callPrecompiles(geth)
+    await makeAwkwardBlocks(geth)
     for (let number = 0; number < 200; number++) await geth.makeBlock(traffic(number))
     const last = Number(await geth.client.getBlockNumber())
     // Only a block of a later period ends the last batch.
     for (let number = 200; number < 212; number++) await geth.makeBlock(traffic(number))
-    await awaitSettled(rollup, last)
+    await rollup.awaitSettled(last)
 
     const { batches, provers } = await rollup.audit()
     return [
@@ -73,4 +64,4 @@ export const quickBars = () =>
       count("provers-paid", provers.filter(({ paid }) => paid.some(({ kind }) => kind === "leaf")).length, { atLeast: 3 }),
       { id: "pay-error", value: provers.reduce((sum, { error }) => sum + error, 0), unit: "wei", atMost: 0 }
     ]
-  })
+  }, { alloc: genesisAccounts(100) })

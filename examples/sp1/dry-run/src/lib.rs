@@ -76,7 +76,10 @@ fn gaps(config: &ChainConfig, block: &Block, witness: &RpcExecutionWitness) -> G
     let chain: Vec<_> =
         std::iter::successors(find(parent_hash), |it| find(it.parent_hash)).collect();
     let next_header = chain.last().map_or(parent_hash, |oldest| oldest.parent_hash);
-    let Some(parent) = chain.first() else { return Gaps::from([(Kind::Header, next_header)]) };
+    let Some(parent) = chain.first() else {
+        // With other headers and not its parent's, the block is of another chain.
+        return Gaps::from_iter(headers.is_empty().then_some((Kind::Header, parent_hash)));
+    };
 
     let mut gaps = Gaps::new();
     let opened =

@@ -1,0 +1,89 @@
+/**
+ * `lignum check source`: tells a team or a validator whether a node's chain can be settled and proven.
+ */
+import { Effect, type FileSystem, Schema } from "effect"
+import { Command, Flag } from "effect/cli"
+import { existsSync } from "node:fs"
+import { HttpUrls, readJoinFile } from "../../chains/JoinFile.ts"
+import { ConfigurationUnusable, decodeDocument } from "../../platform/config/ConfigurationFile.ts"
+import { readRollupDocument, statedIn } from "../../rollup/config/RollupFile.ts"
+import { reviewSource, type SourcedRollup } from "../../rollup/deploy/SourceReview.ts"
+import type { SourceFinding } from "../../rollup/sources/SourceCheck.ts"
+import { knownStart, SourceSection } from "../../rollup/sources/SourceSection.ts"
+import { requiredSourceFlag } from "../urlFlags.ts"
+import { type Check, Finding, report, Unchecked } from "./Findings.ts"
+
+/** A team can check its chain before it has validators or keys. */
+const Sections = Schema.Struct({
+  source: Schema.optionalKey(SourceSection),
+  l1: Schema.optionalKey(Schema.Struct({ chainId: Schema.Int, url: Schema.optionalKey(HttpUrls) }))
+})
+
+type Reading = Effect.fn.Return<SourcedRollup, ConfigurationUnusable, FileSystem.FileSystem>
+
+const withoutSource = (path: string): ConfigurationUnusable =>
+  new ConfigurationUnusable({ path, reason: "it has no `source`. Check a sequencer with `lignum check ledger`" })
+
+const readConfig = Effect.fnUntraced(function*(path: string): Reading {
+  const document = yield* readRollupDocument(path)
+  const { l1, source } = yield* decodeDocument(Sections, { ...document, json: statedIn(document) }, "ignore")
+  if (source === undefined) return yield* withoutSource(path)
+  const start = source.start ?? (yield* knownStart(document.folder, true))
+  return { l1, source: { ...source, ...start && { start } } }
+})
+
+const readJoin = Effect.fnUntraced(function*(path: string): Reading {
+  const { source } = yield* readJoinFile(path)
+  return source === undefined ? yield* withoutSource(path) : { source }
+})
+
+const findRollup = Effect.fnUntraced(function*(config: string | undefined, join: string | undefined): Reading {
+  if (config !== undefined && join !== undefined) {
+    return yield* new ConfigurationUnusable({ path: "--join", reason: "--config names a rollup, too. Leave one out" })
+  }
+  if (join !== undefined) return yield* readJoin(join)
+  if (config !== undefined || existsSync("rollup.json")) return yield* readConfig(config ?? "rollup.json")
+  if (existsSync("join.json")) return yield* readJoin("join.json")
+  return { source: Schema.decodeSync(SourceSection)({ kind: "evm" }) }
+})
+
+const checkOf = (finding: SourceFinding): Check => {
+  const { subject, text } = finding
+  switch (finding.result) {
+    case "ok":
+      return { subject, look: Effect.void, remark: Effect.succeed(text) }
+    case "unchecked":
+      return { subject, look: Effect.fail(new Unchecked({ reason: text })) }
+    case "limit":
+      return { subject, look: Effect.void, caution: Effect.succeed({ problem: text, cure: finding.cure }) }
+    case "fault":
+      return { subject, look: Effect.fail(new Finding({ problem: text, advice: { cure: finding.cure } })) }
+  }
+}
+
+export const checkSource = Command.make(
+  "source",
+  {
+    source: requiredSourceFlag,
+    config: Flag.String("config").pipe(
+      Flag.withDescription("The rollup's configuration (default: rollup.json, or else an EVM chain)"),
+      Flag.withDefault(undefined)
+    ),
+    join: Flag.String("join").pipe(
+      Flag.withDescription("The rollup's join.json, in the place of its configuration"),
+      Flag.withDefault(undefined)
+    ),
+    json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object as the last line"), Flag.withDefault(false))
+  },
+  Effect.fn(function*({ config, join, json, source }) {
+    const rollup = yield* findRollup(config, join)
+    const findings = yield* reviewSource(rollup, source, { isNew: rollup.source?.start === undefined })
+    yield* report("docs/rollup/sources.md", findings.map(checkOf), json)
+  })
+).pipe(
+  Command.withDescription("Say whether a node's chain can be settled and proven"),
+  Command.withExamples([
+    { command: "lignum check source --source http://127.0.0.1:9545", description: "Check a chain before you deploy" },
+    { command: "lignum check source --source http://127.0.0.1:9545 --join join.json", description: "Check a validator's node" }
+  ])
+)

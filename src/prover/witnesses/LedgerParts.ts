@@ -1,0 +1,36 @@
+/**
+ * Fetches the parts that a witness lacks from the rollup's ledger.
+ */
+import { Effect } from "effect"
+import { keccak256 } from "viem/utils"
+import { askAny } from "../../chains/ledger/Failover.ts"
+import { type Ledger, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
+import type { BlockNumber } from "../../domain/Amount.ts"
+import type { Bytes32, HexBytes } from "../../domain/Hash.ts"
+import { hashesPerRequest } from "../../domain/WitnessParts.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
+import type { FetchParts } from "../../proofs/command/MissingParts.ts"
+import { ProvingFailed } from "../../proofs/ProofSystem.ts"
+
+const askServer = Effect.fnUntraced(function*(
+  { name = "the ledger", witnessParts }: Ledger,
+  number: BlockNumber,
+  hashes: ReadonlyArray<Bytes32>
+): Effect.fn.Return<ReadonlyMap<Bytes32, HexBytes>, LedgerUnavailable> {
+  const sent = witnessParts === undefined ? [] : yield* witnessParts(number, hashes)
+  const named = sent.slice(0, hashes.length).map((part) => [keccak256(part), part] as const)
+  const wanted = new Map(named.filter(([hash]) => hashes.includes(hash)))
+  if (wanted.size > 0) return wanted
+  return yield* new LedgerUnavailable({ number, reason: `${name}: it does not have that part` })
+})
+
+/** Outlasts a restart of the ledger, and then fails the attempt, because the next one may get a better witness. */
+export const partsFrom = (ledger: Ledger): FetchParts => ({ number }, hashes) =>
+  askAny(ledger, (server) => askServer(server, number, hashes.slice(0, hashesPerRequest))).pipe(
+    retry({ what: `complete the witness of block ${number}`, pause: "3 seconds", times: 5 }),
+    Effect.mapError((failure) => {
+      const reason = `its witness lacks the part ${hashes[0]}, and no validator sends it (${failure.reason}). ` +
+        "Ask the validators to run `lignum check source`"
+      return new ProvingFailed({ subject: `block ${number}`, reason, retry: true, byLedger: true })
+    })
+  )

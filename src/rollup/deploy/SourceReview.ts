@@ -1,0 +1,39 @@
+/**
+ * Checks the node of `--source` against a rollup's files and its L1.
+ */
+import { Effect, type FileSystem, type Scope } from "effect"
+import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
+import type { ProviderUrls } from "../../chains/l1/Providers.ts"
+import type { Bytes32 } from "../../domain/Hash.ts"
+import type { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import { openSource } from "../sources/openSource.ts"
+import { examineSource, type SourceFinding } from "../sources/SourceCheck.ts"
+import type { SourceSection } from "../sources/SourceSection.ts"
+
+export interface SourcedRollup {
+  readonly source?: SourceSection | undefined
+  readonly l1?: { readonly chainId: number; readonly url?: ProviderUrls | undefined } | undefined
+}
+
+/** Two development chains may have one id. If L1 cannot be asked, the id alone decides. */
+const hasBlock = (chainId: number, url: ProviderUrls | undefined) => (hash: Bytes32): Effect.Effect<boolean> => {
+  if (url === undefined) return Effect.succeed(true)
+  const block = readL1("comparing the source with L1", ({ request }) => {
+    return request({ method: "eth_getBlockByHash", params: [hash, false] })
+  })
+  return Effect.match(withL1Client(block, { chainId, url }), { onSuccess: (found) => found !== null, onFailure: () => true })
+}
+
+/** Finds nothing for a rollup without a source, or without a node to ask. */
+export const reviewSource = Effect.fnUntraced(function*(
+  { l1, source }: SourcedRollup,
+  node: string | undefined,
+  { isNew }: { readonly isNew: boolean }
+): Effect.fn.Return<ReadonlyArray<SourceFinding>, ConfigurationUnusable, FileSystem.FileSystem | Scope.Scope> {
+  if (source === undefined || node === undefined) return []
+  return yield* examineSource(yield* openSource(source, node), {
+    start: source.start,
+    firstUnproven: isNew ? (source.start?.height ?? source.height ?? Infinity) + 1 : undefined,
+    l1: l1 && { chainId: l1.chainId, hasBlock: hasBlock(l1.chainId, l1.url) }
+  })
+}, Effect.scoped)

@@ -1,0 +1,153 @@
+/**
+ * Asks a node whether its chain can be settled and proven. A deployment makes the chain final, and the first proof
+ * comes only afterwards.
+ */
+import { Effect, Option, Result, Schema, Stream } from "effect"
+import { toHex } from "viem/utils"
+import type { Bytes32 } from "../../domain/Hash.ts"
+import type { SourceBlock } from "../../domain/source/SourceChain.ts"
+import { clientOf, haltsOnWitness } from "./EvmClient.ts"
+import { evmPart } from "./EvmParts.ts"
+import type { Call } from "./JsonRpc.ts"
+import { isGone, type Source, type SourceFault } from "./Source.ts"
+
+/** What the rollup's files say. */
+export interface Expectation {
+  readonly start?: SourceBlock | undefined
+  /** The height from which the rollup needs witnesses, if that is known. */
+  readonly firstUnproven?: number | undefined
+  readonly l1?: { readonly chainId: number; readonly hasBlock: (hash: Bytes32) => Effect.Effect<boolean> } | undefined
+}
+
+/** A `limit` matters only to the proof programs of lignum's examples, and a `fault` to every rollup. */
+type Verdict =
+  | { readonly result: "ok" | "unchecked"; readonly text: string }
+  | { readonly result: "fault" | "limit"; readonly text: string; readonly cure: string }
+
+export type SourceFinding = Verdict & { readonly subject: string }
+
+type Checking = Effect.fn.Return<Verdict, SourceFault>
+
+const ok = (text: string): Verdict => ({ result: "ok", text })
+const unchecked = (text: string): Verdict => ({ result: "unchecked", text })
+const fault = (text: string, cure: string): Verdict => ({ result: "fault", text, cure })
+const limit = (text: string, cure: string): Verdict => ({ result: "limit", text, cure })
+
+const otherNode = "Name a running node of the rollup's own chain with --source."
+const gethFlags = "Run geth 1.17.2 or newer with `--gcmode archive --state.scheme hash --http.api eth,debug,web3`."
+
+/** geth's default scheme has the states of 128 blocks. */
+const oldAfter = 200
+
+/** The blocks over which the pace is measured. */
+const paceBlocks = 100
+
+const checkStart = Effect.fnUntraced(function*(source: Source, final: SourceBlock, start?: SourceBlock): Checking {
+  if (start === undefined) return unchecked("the rollup has no start yet")
+  const stated = `the rollup starts at block ${start.height} with the hash ${start.hash}`
+  const cure = `${otherNode} If the start itself is wrong, move addresses.json away, and deploy again.`
+  if (final.height < start.height) return fault(`${stated}, but --source ends at block ${final.height}`, cure)
+  const found = yield* Effect.catchIf(source.block(start.height), isGone, () => Effect.undefined)
+  if (found === undefined) return unchecked(`the node no longer has block ${start.height}`)
+  if (found.hash === start.hash && found.stateRoot === start.stateRoot) return ok(`block ${start.height}`)
+  return fault(`${stated}, but --source has another block there`, cure)
+})
+
+const measurePace = Effect.fnUntraced(function*(source: Source, final: SourceBlock): Checking {
+  // The time of block 0 is often arbitrary.
+  const blocks = Math.min(paceBlocks, final.height - 1)
+  if (blocks < 1) return unchecked("the chain has too few final blocks")
+  const earlier = yield* source.block(final.height - blocks)
+  return ok(`a block every ${Number((Number(final.timestamp - earlier.timestamp) / blocks).toFixed(2))} s`)
+}, Effect.catch(({ reason }) => Effect.succeed(unchecked(reason))))
+
+const checkChainId = Effect.fnUntraced(function*(call: Call, final: SourceBlock, { l1 }: Expectation): Checking {
+  const id = Number(yield* call(Schema.String, "eth_chainId", []))
+  const isL1 = id === l1?.chainId && (yield* l1.hasBlock(final.hash))
+  return isL1 ? fault(`the source is L1 itself, chain ${id}`, otherNode) : ok(String(id))
+})
+
+const checkClient = (client: string | undefined): Verdict => {
+  if (client === undefined) return unchecked("the node does not offer `web3_clientVersion`")
+  return haltsOnWitness(client) ? fault(`a request for a witness can halt ${client}`, gethFlags) : ok(client)
+}
+
+const Signs = Schema.Struct({
+  difficulty: Schema.optionalKey(Schema.NullOr(Schema.String)),
+  extraData: Schema.optionalKey(Schema.NullOr(Schema.String)),
+  parentBeaconBlockRoot: Schema.optionalKey(Schema.NullOr(Schema.String)),
+  withdrawals: Schema.optionalKey(Schema.NullOr(Schema.Array(Schema.Unknown)))
+})
+
+/** Sees only what one header shows. `lignum-sp1 keys` checks the genesis. */
+const checkRules = Effect.fnUntraced(function*(call: Call, source: Source, { height, timestamp }: SourceBlock): Checking {
+  const block = yield* call(Signs, "eth_getBlockByNumber", [toHex(height), false])
+  const parent = yield* source.block(height - 1)
+  const differences = [
+    ...block.parentBeaconBlockRoot ? [] : ["is older than the Cancun fork"],
+    ...Number(block.difficulty ?? 0) === 0 ? [] : ["has a difficulty"],
+    ...(block.extraData ?? "").length <= 66 ? [] : ["has over 32 bytes of extra data"],
+    ...timestamp > parent.timestamp ? [] : ["is not later than its parent"]
+  ]
+  if (differences.length > 0) {
+    const cure = "The examples' programs prove only Ethereum's rules from Cancun on, so bring a program of your own."
+    return limit(`block ${height} ${differences.join(", and ")}`, cure)
+  }
+  if (!block.withdrawals?.length) return ok(`block ${height} looks like one of Ethereum's`)
+  const cure = "The examples' programs refuse them unless the key folder allows them, which lets validators create ether."
+  return limit(`block ${height} has withdrawals`, cure)
+})
+
+const checkWitness = Effect.fnUntraced(function*(source: Source, height: number): Checking {
+  if (height < 1) return unchecked("the chain has too few final blocks")
+  yield* Stream.runDrain(source.witness!([yield* source.block(height)]))
+  return ok(`block ${height} has one`)
+})
+
+const checkParts = Effect.fnUntraced(function*(call: Call, { stateRoot }: SourceBlock): Checking {
+  if (Option.isSome(yield* evmPart(call, stateRoot))) return ok("the node finds trie nodes by their hashes")
+  return fault("the node finds no trie node by its hash, so one transaction could make a batch unprovable", gethFlags)
+})
+
+/** @param cure what to do if the node refuses a request */
+const examine = (subject: string, check: Effect.Effect<Verdict, SourceFault>, cure = otherNode): Effect.Effect<SourceFinding> =>
+  Effect.match(check, {
+    onSuccess: (verdict) => ({ subject, ...verdict }),
+    onFailure: ({ reason }) => ({ subject, ...fault(reason, cure) })
+  })
+
+const examineEvm = Effect.fnUntraced(function*(
+  call: Call,
+  source: Source,
+  final: SourceBlock,
+  expected: Expectation
+): Effect.fn.Return<ReadonlyArray<SourceFinding>> {
+  const client = yield* examine("client", Effect.map(clientOf(call), checkClient))
+  const witnessOf = (height: number) => client.result === "fault" ? Effect.succeed(unchecked("that could halt the node")) : checkWitness(source, height)
+  const old = Math.min(Math.max(final.height - oldAfter, 1), expected.firstUnproven ?? Infinity, final.height - 1)
+  const rules = final.height < 1 ? Effect.succeed(unchecked("only the genesis is final")) : checkRules(call, source, final)
+  return [
+    yield* examine("chain id", checkChainId(call, final, expected)),
+    client,
+    yield* examine("rules", rules),
+    yield* examine("witnesses", witnessOf(final.height), gethFlags),
+    yield* examine("old witnesses", witnessOf(old), gethFlags),
+    yield* examine("missing parts of witnesses", checkParts(call, final), gethFlags)
+  ]
+})
+
+export const examineSource = Effect.fnUntraced(function*(
+  source: Source,
+  expected: Expectation
+): Effect.fn.Return<ReadonlyArray<SourceFinding>> {
+  const subject = "final block"
+  const asked = yield* Effect.result(Effect.flatMap(source.finalHeight, source.block))
+  if (Result.isFailure(asked)) return [{ subject, ...fault(asked.failure.reason, otherNode) }]
+  const final = asked.success
+  return [
+    { subject, ...ok(String(final.height)) },
+    yield* examine("pace", measurePace(source, final)),
+    yield* examine("start", checkStart(source, final, expected.start)),
+    ...source.evm === undefined ? [] : yield* examineEvm(source.evm, source, final, expected)
+  ]
+})
