@@ -1,10 +1,11 @@
 /** geth in development mode, as the rollup's chain. */
+import { Effect } from "effect"
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs"
 import { dirname } from "node:path"
 import { createWalletClient, encodeFunctionData, getContractAddress, http, keccak256, parseAbi, parseEther, publicActions, slice, toHex } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { localhost } from "viem/chains"
-import { until } from "../../../bench/chain/Programs.ts"
+import { until } from "../../support/until.ts"
 
 /** The public key of the account that `geth --dev` funds. */
 const account = privateKeyToAccount("0xb71c71a67e1177ad4e901695e1b4b9ee17ae16c6668d313eac2f96dbcda3f291")
@@ -22,7 +23,7 @@ export class Geth {
   constructor(programs, port) {
     this.programs = programs
     this.url = `http://127.0.0.1:${port}`
-    this.client = createWalletClient({ account, chain: localhost, transport: http(this.url), cacheTime: 0, pollingInterval: 20 }).extend(publicActions)
+    this.client = createWalletClient({ account, chain: localhost, transport: http(this.url), cacheTime: 0 }).extend(publicActions)
   }
 
   /** Writes `genesis.json`, and starts geth with it. geth's own one also turns on a later fork, which the program does not know. */
@@ -38,9 +39,11 @@ export class Geth {
     programs.write("genesis.json", this.genesis)
     const geth = [program, "--datadir", "chain", "--state.scheme", scheme]
     await programs.run([...geth, "init", "genesis.json"])
-    const flags = `--dev --gcmode archive --ipcdisable --cache 64 --http --http.api eth,debug,admin,dev,web3 --http.port ${new URL(this.url).port}`
+    const flags = `--dev --gcmode archive --ipcdisable --history.logs.disable --cache 64 --http --http.api eth,debug,admin,dev,web3 --http.port ${
+      new URL(this.url).port
+    }`
     programs.start("geth", [...geth, ...flags.split(" ")])
-    await until("geth", () => this.client.getChainId())
+    await Effect.runPromise(until("geth answers", () => this.client.getChainId()))
   }
 
   /** Returns the receipts. geth makes a block as soon as it can, so the later transactions go first, and wait. */
@@ -50,7 +53,9 @@ export class Geth {
     for (const [i, transaction] of [...transactions.entries()].toReversed()) {
       hashes.unshift(await this.client.sendTransaction({ ...terms, ...transaction, nonce: first + i }))
     }
-    return Promise.all(hashes.map((hash) => this.client.waitForTransactionReceipt({ hash, checkReplacement: false })))
+    // viem's own wait asks again only after another block, and so hangs if geth's index lags.
+    const receiptOf = (hash) => until("geth has a receipt", () => this.client.getTransactionReceipt({ hash }), { every: "40 millis" })
+    return Effect.runPromise(Effect.forEach(hashes, receiptOf))
   }
 
   /** Makes blocks and saves them, or imports the saved ones. New blocks would have other timestamps, and so need new proofs. */
