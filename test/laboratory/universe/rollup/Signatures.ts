@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import { sumOf } from "../../../../src/domain/Amount.ts"
 import { generationOf } from "../../../../src/domain/contracts/Registry.ts"
-import type { ModelBlock } from "../../../../src/laboratory/ModelChain.ts"
+import type { Mined, ModelBlock } from "../../../../src/laboratory/ModelChain.ts"
 import { eventsIn } from "../ChainChecks.ts"
 import { seats, type World } from "./World.ts"
 
@@ -18,9 +18,9 @@ interface Signature {
   isLost: boolean
 }
 
-export const feesPaidIn = (blocks: ReadonlyArray<ModelBlock>): bigint => {
+export const feesPaidIn = (blocks: ReadonlyArray<ModelBlock>, counts = (_: Mined) => true): bigint => {
   const payments = blocks.flatMap(({ transactions }) => transactions).filter(({ error, transaction }) => !error && transaction.call.kind === "fund")
-  return sumOf(payments.map(({ transaction }) => transaction.call.amount))
+  return sumOf(payments.filter(counts).map(({ transaction }) => transaction.call.amount))
 }
 
 const isOnL1 = (blocks: ReadonlyArray<ModelBlock>, { blockHash, validator }: Signature): boolean =>
@@ -58,9 +58,12 @@ export class Signatures {
     for (const each of this.#all) each.isLost ||= each.validator === validator && each.second >= second
   }
 
-  /** The posters owe at most the fees up to a batch that a quorum has signed. */
+  /**
+   * The posters owe at most the fees up to a batch that a quorum has signed. But no poster can take back a payment that
+   * it signed on a fork which L1 has dropped. Such a surplus must pay for later batches, which `Recovery.ts` checks.
+   */
   overpaid(blocks: ReadonlyArray<ModelBlock>): string | undefined {
-    const paid = feesPaidIn(blocks)
+    const paid = feesPaidIn(blocks, (payment) => blocks.some(({ hash }) => hash === this.#world.signedOn.get(payment.hash)))
     const batches = Map.groupBy(this.#all.filter(({ fees }) => fees >= paid), ({ blockHash }) => blockHash)
     const isOwed = paid === 0n || batches.values().some((all) => new Set(all.map(({ validator }) => validator)).size >= 3)
     return isOwed ? undefined : `the posters have paid ${paid} wei, which is more than any certified checkpoint's fees`

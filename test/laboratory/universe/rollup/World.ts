@@ -100,6 +100,8 @@ export const openWorld = Effect.fnUntraced(function*(plan: RollupPlan, journal: 
     source,
     active,
     seated,
+    /** For each transaction of a poster, the hash of L1's newest block when it was first signed. */
+    signedOn: new Map<string, string>(),
     l1: Context.get(models, ModelChain),
     gossip: Context.get(models, MemoryNetwork),
     network: new Network((host) => active("Unreachable", host).length > 0),

@@ -1,0 +1,54 @@
+/** Incidents that operators of other chains have reported, and a few seeds. Each run checks all invariants. */
+import { afterAll, assert, test } from "@effect/vitest"
+import { Schema } from "effect"
+import { Runner } from "../Runner.ts"
+import { posterNames, RollupPlan } from "./Plan.ts"
+import { rollupPlanOf } from "./RandomPlan.ts"
+import { seats } from "./World.ts"
+
+const runner = new Runner()
+afterAll(() => runner.stop())
+
+const usual = { side: "rollup", seed: "story", providers: 1, checkpointInterval: 2, sharedAccount: false, market: false, flags: false }
+
+const play = async (plan) => {
+  const { log, violation } = await runner.run(Schema.decodeSync(RollupPlan)({ ...usual, ...plan }))
+  assert.isUndefined(violation, violation?.detail)
+  return log.join("\n")
+}
+
+test("reorganisations drop or move the payments, and the fees are still exact", async () => {
+  const faults = [[100, 7, 0], [220, 18, 50]].map(([at, depth, keptPercent]) => ({ _tag: "Reorg", at, depth, keptPercent }))
+  assert.match(await play({ faults, sharedAccount: true, market: true }), /poster-1 Warn: L1 replaced block[^]*all is well/)
+})
+
+test("a hand-over overtakes a registration, and the new set signs", async () => {
+  const log = await play({ faults: [{ _tag: "Kill", at: 0, lasts: 100, parties: ["poster-2"] }, { _tag: "HandOver", at: 70, lasts: 60 }] })
+  assert.match(log, /checkpoint 2 by .*: CP2_[^]*validator-5 signs/)
+})
+
+test("a provider passes no transaction on, and the poster does not blame the price of gas", async () => {
+  const log = await play({ faults: [{ _tag: "Provider", at: 30, lasts: 300, parties: posterNames, providers: [0], how: "dropsTransactions" }] })
+  assert.match(log, /poster-1 Error: a checkpoint is overdue: .*nonce 0.*provider/)
+  assert.notMatch(log, /until gas is cheaper/)
+})
+
+test("L1 stops finalizing, and the poster learns that from the validators", async () => {
+  assert.match(await play({ faults: [{ _tag: "NoFinality", at: 0, lasts: 480 }] }), /poster-1 Error: a checkpoint is overdue: .*final/)
+})
+
+test("all clients give a faulty witness until they are updated, and no revert is needed", async () => {
+  const log = await play({ faults: [{ _tag: "Source", at: 0, lasts: 100, parties: seats.before, how: "badWitness" }] })
+  assert.include(log, "the witness lacks a trie node")
+  assert.notMatch(log, /: revert by/)
+})
+
+test("the chain drops registered blocks that no prover can prove, and goes on after a finalized revert", async () => {
+  assert.match(await play({ faults: [{ _tag: "Rollback", at: 20, lasts: 80, invalid: true }] }), /: revert by[^]*all is well/)
+})
+
+test("the chain drops settled blocks, and the validators name the procedure", async () => {
+  assert.include(await play({ faults: [{ _tag: "Rollback", at: 20, lasts: 180, invalid: false }] }), "a dropped batch has settled")
+})
+
+test.each([5002, 5004, 5005])("seed %i violates no invariant", (seed) => play(rollupPlanOf(seed)))
