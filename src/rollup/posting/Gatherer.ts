@@ -178,18 +178,19 @@ class Gatherer {
     if (gathering.hear(index, checkpoints)) yield* this.#wake.release
     const dissent = gathering.dissent(index)
     member.owesSignature ||= dissent !== undefined
-    if (dissent !== undefined) return wrong(`it has another batch ${dissent} than other validators`)
+    const fault = dissent === undefined ? ownFault : wrong(`it has another batch ${dissent} than other validators`)
 
+    // A split of two and two makes dissenters of all. They must still sign the batches before the split.
     for (const checkpoint of gathering.unsigned(index)) {
       const { number, parent } = checkpoint
       if (!gathering.isOffered(index, checkpoint))
-        return ownFault ?? late(`it does not offer the checkpoint of batch ${number}`)
+        return fault ?? late(`it does not offer the checkpoint of batch ${number}`)
       const { signature } = yield* ask(url!, `signature?parent=${parent}&number=${number}`, Signed)
       member.owesSignature = !gathering.add(index, checkpoint, signature)
       if (member.owesSignature) return yield* Effect.fail(wrong(`its signature for batch ${number} is wrong`))
       yield* SubscriptionRef.update(this.#progress, (count) => count + 1)
     }
-    return ownFault
+    return fault
   })
 
   #report(member: Member, fault: Fault | undefined): Effect.Effect<void> {

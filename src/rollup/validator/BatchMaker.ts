@@ -16,6 +16,7 @@ import type { L1Unavailable } from "../../chains/l1/L1.ts"
 import type { Rollup } from "../../chains/l1/RollupView.ts"
 import type { Condition, ConditionCode } from "../../domain/Condition.ts"
 import { type Batch, type BatchRules, closeBatch, offerBlock, type OpenBatch } from "../../domain/source/Batch.ts"
+import type { Pace } from "../../domain/source/Offer.ts"
 import { inSeconds, type Restart, type SourceBlock } from "../../domain/source/SourceChain.ts"
 import { describeError } from "../../platform/errors/InnermostReason.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
@@ -33,7 +34,7 @@ type Fault = SourceFault | StoreFault | L1Unavailable
 type Step<A = void, E = Fault> = Effect.fn.Return<A, E>
 
 export interface MakerParts {
-  readonly rules: BatchRules & { readonly checkpointInterval: number }
+  readonly rules: BatchRules & Pace
   readonly source: Source
   readonly store: BatchStore
   readonly signal: FinalSignal
@@ -67,6 +68,8 @@ const isOver = (...codes: ReadonlyArray<ConditionCode>): Effect.Effect<void> =>
 export class BatchMaker {
   /** Whether the node had the newest batch when it last answered. */
   isInStep = false
+  /** The reverts that it has dealt with. Until it has, a signature could bring an unprovable batch back. */
+  generation = 0
   /** The first stored batch whose blocks the node has replaced. */
   #dropped: number | undefined
   readonly #parts: MakerParts
@@ -156,6 +159,7 @@ export class BatchMaker {
     const { restart, rules, signal, store } = this.#parts
     const { contradicted = Infinity } = store.standing
     if (this.#parent.header.number >= contradicted) return yield* forked(`L1 has a checkpoint of another batch ${contradicted}`)
+    yield* this.#doubtIfReverted(rollup)
     yield* this.#doubtIfUnconfirmed(rollup)
 
     const parent = this.#parent
@@ -204,7 +208,7 @@ export class BatchMaker {
 
   /** A node that told a wrong state for a while leaves no trace in later blocks. Only the missing quorum shows it. */
   readonly #doubtIfUnconfirmed = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step {
-    const { rules, signal, store: { standing: { confirmed, newest } } } = this.#parts
+    const { rules, store: { standing: { confirmed, newest } } } = this.#parts
     const { number } = confirmed.header
     const now = yield* uptime
     const isSame = number === this.#lastConfirmed.number
@@ -212,11 +216,27 @@ export class BatchMaker {
     this.#lastConfirmed = { number, at: now }
     const isDue = number + rules.checkpointInterval <= newest.header.number
     if (!isSame || !isDue || this.#parent.header.hash !== newest.header.hash) return
+    yield* this.#computeAgain(rollup)
+  })
+
+  /** If a quorum's nodes had the same fault, only the missing proof shows it. */
+  readonly #doubtIfReverted = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step {
+    if (rollup.generation !== this.generation && rollup.reverts.at(-1)?.event.head === headOf(rollup).id) {
+      this.isInStep = false
+      this.#comparedAt = -Infinity
+      yield* this.#computeAgain(rollup)
+    }
+    this.generation = rollup.generation
+  })
+
+  /** Checks the batches that the next checkpoint or update may cover. A taken number moves that checkpoint on. */
+  readonly #computeAgain = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step {
+    const { rules, signal } = this.#parts
     const fixed = yield* this.#lastFixed(rollup)
     this.#reader.forget()
     signal.forget()
-    // If the next checkpoint's number is taken, the validators sign a later one.
-    this.#goOnFrom(fixed, fixed.header.number + 2 * rules.checkpointInterval)
+    const last = fixed.header.number + 2 * Math.max(rules.checkpointInterval, rules.maxBlocks)
+    this.#goOnFrom(fixed, this.dropped === undefined ? last : Infinity)
   })
 
   #wait(rollup: Rollup): Effect.Effect<void, SourceFault> {

@@ -133,7 +133,8 @@ export class Signer {
     const round = this.#round
     const newest = store.standing.newest.header.number
     const nothing: Offer = { publicKey, head: headOf(rollup).id, newest, checkpoints: [] }
-    if (!maker.isInStep || !protection.isComplete) return { rollup, round, offer: nothing }
+    const isInStep = maker.isInStep && maker.generation === rollup.generation
+    if (!isInStep || !protection.isComplete) return { rollup, round, offer: nothing }
 
     const inputs = [store.standing, round.blocked, follower.finalGeneration]
     if (!round.offered?.inputs.every((input, i) => input === inputs[i])) {

@@ -109,7 +109,7 @@ const make = Effect.fnUntraced(function*(
   const protection = signing && (yield* protect(signing))
   const follower = new L1Follower({ view: yield* RollupView, heard, signal, store, protection })
   const maker = new BatchMaker({
-    rules: join.rollup,
+    rules: pace,
     source,
     store,
     follower,

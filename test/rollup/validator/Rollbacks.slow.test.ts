@@ -133,3 +133,13 @@ test("a new genesis that counts its heights anew is crossed in the same way", fu
   const { blockHash, stateRoot } = yield* world.post(8)
   assert.deepStrictEqual([stateRoot, blockHash], [blockAt(2, 1).stateRoot, (yield* mirror.header(8)).hash])
 })
+
+test("registered with wrong gas, which no hash shows: it computes the batch again before it signs after the revert", function*(world, validator) {
+  yield* world.after(5, { final: 6, blocks: { 1: { gas: 8n } } })
+  yield* world.post(2)
+  world.chain.blocks = {}
+  yield* world.revert()
+  assert.isEmpty(yield* validator.offered())
+  yield* wait(75)
+  assert.strictEqual((yield* world.post(1)).blockHash, kept[1].header.hash)
+})

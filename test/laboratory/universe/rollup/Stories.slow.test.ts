@@ -51,4 +51,10 @@ test("the chain drops settled blocks, and the validators name the procedure", as
   assert.include(await play({ faults: [{ _tag: "Rollback", at: 20, lasts: 180, invalid: false }] }), "a dropped batch has settled")
 })
 
-test.each([5002, 5004, 5005])("seed %i violates no invariant", (seed) => play(rollupPlanOf(seed)))
+test("two validators disagree with two others, and all still sign the batches before that", async () => {
+  const split = { _tag: "Source", at: 130, lasts: 30, parties: ["validator-3", "validator-4"], how: "wrongGas" }
+  const log = await play({ faults: [split, { _tag: "Kill", at: 0, lasts: 200, parties: posterNames }] })
+  assert.match(log, /checkpoint 2 by[^]*replace the batches from 4 on/)
+})
+
+test.each([5000, 5005, 5028])("seed %i violates no invariant", (seed) => play(rollupPlanOf(seed)))
