@@ -1,6 +1,6 @@
 /**
  * Runs the static checks, forge and vitest's projects, and sums them up. The last line is `N passed, N failed`.
- * Arguments name steps, or paths of tests. Without a step, it runs those of `npm test`.
+ * Arguments name steps, or paths of tests. Without either, it runs the steps of `npm test`.
  */
 import { spawn } from "node:child_process"
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs"
@@ -70,7 +70,9 @@ if (unknown.length > 0) {
   console.error(`There is no step ${unknown.join(", ")}. Name a path below test/, or some of: ${steps.join(", ")}`)
   process.exit(2)
 }
-const wanted = named.length > 0 ? named : usual
+const namedSizes = ["slow", "heavy", "long"].filter((size) => paths.some((path) => path.includes(`.${size}`)))
+const byDefault = paths.length > 0 ? ["devnet", "quick", ...namedSizes] : usual
+const wanted = named.length > 0 ? named : byDefault
 const projects = wanted.filter((step) => !(step in checks))
 
 const times: Array<{ readonly name: string; readonly seconds: number }> = []

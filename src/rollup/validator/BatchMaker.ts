@@ -131,6 +131,13 @@ export class BatchMaker {
     if (rollup.behind.number > store.standing.newest.header.number + keptBatches) yield* copyFromPeers(rollup)
     this.#goOnFrom(store.standing.newest)
     if (restart === undefined) return
+    const next = Math.max(headOf(rollup).number, rollup.tip.number) + 1
+    if (restart.batch > next) {
+      yield* Effect.logWarning(
+        `--restart-at names batch ${restart.batch}, but the first batch that L1 lacks is ${next}. ` +
+          "The ledger keeps the batches in between, even if the chain has dropped them. Check BATCH:HEIGHT"
+      )
+    }
     const [stored] = yield* store.at(restart.batch)
     if (stored === undefined || stored.from === restart.height) return
     const fixed = yield* this.#lastFixed(rollup)

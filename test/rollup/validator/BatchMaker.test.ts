@@ -1,6 +1,6 @@
 /** A validator beside a node that has faults, or a chain that is unusual. */
 import { assert } from "@effect/vitest"
-import { Effect, Option, Stream } from "effect"
+import { Effect, Logger, Option, Stream } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 import { Batch } from "../../../src/domain/source/Batch.ts"
@@ -119,4 +119,14 @@ test("a chain that goes on below its former height is not idle", function*(world
   assert.deepStrictEqual(yield* validator.codes(), ["SourceIdle"])
   yield* world.after(40, { final: 4, fork: 3, blocks: { 3: { timestamp: 200n }, 4: { timestamp: 210n } } })
   assert.isEmpty(yield* validator.codes())
+})
+
+test("warns of a restart beyond L1's next batch, as when batch and height are swapped", function*(_, validator) {
+  const lines = []
+  const logger = Logger.layer([Logger.make(({ message }) => void lines.push(message))])
+  const start = (restartAt) => Effect.provide(Effect.gen(() => validator.start({ restartAt })), logger)
+  yield* start({ batch: 1, height: 500 })
+  assert.notInclude(lines.join(), "Check BATCH:HEIGHT")
+  yield* start({ batch: 500, height: 1 })
+  assert.include(lines.join(), "names batch 500, but the first batch that L1 lacks is 1")
 })
