@@ -243,7 +243,7 @@ export class BatchMaker {
     this.#reader.forget()
     signal.forget()
     const last = fixed.header.number + 2 * Math.max(rules.checkpointInterval, rules.maxBlocks)
-    this.#goOnFrom(fixed, this.dropped === undefined ? last : Infinity)
+    this.#goOnFrom(fixed, this.#dropped === undefined ? last : Infinity)
   })
 
   #wait(rollup: Rollup): Effect.Effect<void, SourceFault> {
