@@ -36,7 +36,8 @@ const settle = async (rollup, source) => {
   await rollup.awaitSettled(last)
 
   const { gasLimit } = await geth.client.getBlock()
-  const [{ blockNumber }] = await geth.makeBlock([0, 1, 2].map((i) => failingDestructions(gasLimit * 33n / 100n, i * 1_000_000)))
+  // On a slow machine, geth would spread several transactions over two blocks.
+  const [{ blockNumber }] = await geth.makeBlock([failingDestructions(gasLimit * 99n / 100n)])
   const full = await geth.client.getBlock({ blockNumber })
   assert.isTrue(full.gasUsed > full.gasLimit * 98n / 100n)
   const began = Date.now()
@@ -49,5 +50,5 @@ it.skipIf(!hasGo || !hasRust)("blocks settle although every witness lacks parts,
   withRollup(
     1,
     (rollup) => runEffect(Effect.flatMap(changingWitnesses(rollup.geth, omitOne), (source) => Effect.promise(() => settle(rollup, source)))),
-    { program: buildGeth(), alloc: genesisAccounts(bystanders), gasLimit: 30_000_000 }
+    { program: buildGeth(), alloc: genesisAccounts(bystanders) }
   ))

@@ -119,8 +119,8 @@ export const randomTransaction = async (geth, { chance, integer }, { bystanders,
 }
 
 /** Spends all its gas on SELFDESTRUCTs that run out of gas, each with the next bystander as its heir. */
-export const failingDestructions = (gas, from) => {
-  const start = assemble(firstBystander + from)
+export const failingDestructions = (gas) => {
+  const start = assemble(firstBystander)
   const loop = ["JUMPDEST", 1, "ADD", "DUP1", 0, "MSTORE", 0, 0, 32, 0, toolAt("destroy"), 10, "DELEGATECALL", "POP"]
   return { gas, data: concat([start, assemble(loop, "GAS", 500, "SLT", start.length / 2 - 1, "JUMPI")]) }
 }
@@ -129,7 +129,7 @@ export const failingDestructions = (gas, from) => {
 export const makeAwkwardBlocks = async (geth) => {
   await geth.makeBlock([await delegation(geth, wallets[0], bystander(2))])
   await geth.makeBlock([{ data: assemble(use(toolAt("call"), 100_000, wallets[0].address, tooMuch)) }])
-  await geth.makeBlock([failingDestructions(60_000n, 0)])
+  await geth.makeBlock([failingDestructions(60_000n)])
 
   // One account goes and another comes, in a branch of the trie that has only one more.
   const { account } = geth.client
