@@ -20,4 +20,5 @@ const urlsIn = (name: string): Variable =>
 
 export const l1Variable: Variable = urlsIn("LIGNUM_L1_URL")
 export const ledgerVariable: Variable = urlsIn("LIGNUM_LEDGER_URL")
+export const quoteVariable: Variable = urlsIn("LIGNUM_RPC_URL")
 export const nodeVariable: Variable = urlsIn("LIGNUM_NODE_URL")

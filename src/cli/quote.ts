@@ -9,6 +9,8 @@ import { Quote, type SettlementShare } from "../domain/fees/Quote.ts"
 import { FeeControllerRpcs } from "../prover/roles/fees/FeeController.ts"
 import { callOverHttp } from "../prover/rpc/HttpRpc.ts"
 import { typedFlag } from "./typedFlag.ts"
+import { quoteVariable } from "../chains/UrlsVariable.ts"
+import { required } from "./urlFlags.ts"
 import { printLines } from "./output.ts"
 
 const isWebAddress = Schema.makeFilter((text: string) =>
@@ -63,7 +65,9 @@ export const quote = Command.make(
   {
     rpc: Flag.String("rpc").pipe(
       Flag.withSchema(Schema.String.check(isWebAddress)),
-      Flag.withDescription("URL of a running node, as `devnet --rpc-port` prints it")
+      Flag.withDescription("URL of a running node, as `devnet --rpc-port` prints it"),
+      Flag.withDefault(undefined),
+      (flag) => required(flag, quoteVariable, "--rpc, or set LIGNUM_RPC_URL")
     ),
     proverGas: typedFlag("prover-gas", amount((1n << 32n) - 1n)).pipe(
       Flag.withDescription("Prover gas of the transaction (a transfer: 11000)")

@@ -10,7 +10,7 @@ import { readUrlVariable } from "../platform/config/UrlVariables.ts"
 /** A URL or a command. */
 export const sourceVariable: Variable = readUrlVariable("LIGNUM_SOURCE_URL")
 
-const required = (flag: Flag.Flag<string | undefined>, variable: Variable, missing: string): Flag.Flag<string> =>
+export const required = (flag: Flag.Flag<string | undefined>, variable: Variable, missing: string): Flag.Flag<string> =>
   Flag.mapEffect(flag, (given) =>
     given !== undefined ? Effect.succeed(given) : variable.pipe(
       Effect.filterOrFail((text) => text !== undefined, () => new Error(`Missing required flag: ${missing}`)),

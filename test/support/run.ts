@@ -63,11 +63,11 @@ const usual = [...Object.keys(checks), "devnet", "quick"]
 const steps = [...usual, "slow", "heavy", "long"]
 
 const words = process.argv.slice(2).flatMap((word) => word === "usual" ? usual : word)
-const paths = words.filter((word) => word.includes("/"))
-const named = words.filter((word) => !paths.includes(word))
-const unknown = named.filter((word) => !steps.includes(word))
-if (unknown.length > 0) {
-  console.error(`There is no step ${unknown.join(", ")}. Name a path below test/, or some of: ${steps.join(", ")}`)
+const named = words.filter((word) => steps.includes(word))
+/** Vitest's filters and flags. */
+const paths = words.filter((word) => !steps.includes(word))
+if (named.every((step) => step in checks) && paths.length > 0 && !paths[0].includes("/")) {
+  console.error(`There is no step ${paths[0]}. Name a path below test/, or some of: ${steps.join(", ")}`)
   process.exit(2)
 }
 const namedSizes = ["slow", "heavy", "long"].filter((size) => paths.some((path) => path.includes(`.${size}`)))
