@@ -1,6 +1,7 @@
 // @module-tag realtime
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
+import { vi } from "vitest"
 import { openRpcDoor } from "../../src/devnet/RpcDoor.ts"
 import { Quote } from "../../src/domain/fees/Quote.ts"
 import { connectRoles, startRoles } from "../../src/prover/node/ProverNode.ts"
@@ -21,6 +22,9 @@ describe("FM-5: lignum quote", () => {
       yield* startRoles()
       const url = yield* openRpcDoor(0)
       const ten = answered(yield* ask(url, "--json"))
+      vi.stubEnv("LIGNUM_RPC_URL", url)
+      const withoutFlag = yield* Effect.promise(() => lignumHere(["quote", "--prover-gas", "11000", "--json"]).finally(vi.unstubAllEnvs))
+      assert.strictEqual(answered(withoutFlag).proverGas, 11_000n)
       const one = answered(yield* ask(url, "--blocks", "1", "--json"))
       const inTime = answered(yield* ask(url, "--overdue", "0", "--json"))
       assert.strictEqual(ten.proverGas, 11_000n)

@@ -166,6 +166,7 @@ export class BatchMaker {
     const { restart, rules, signal, store } = this.#parts
     const { contradicted = Infinity } = store.standing
     if (this.#parent.header.number >= contradicted) return yield* forked(`L1 has a checkpoint of another batch ${contradicted}`)
+    yield* this.#compareWithTip(rollup)
     yield* this.#doubtIfReverted(rollup)
     yield* this.#doubtIfUnconfirmed(rollup)
 
@@ -224,6 +225,16 @@ export class BatchMaker {
     const isDue = number + rules.checkpointInterval <= newest.header.number
     if (!isSame || !isDue || this.#parent.header.hash !== newest.header.hash) return
     yield* this.#computeAgain(rollup)
+  })
+
+  /** After a revert, no checkpoint may be left to show that L1 has settled another batch than the stored one. */
+  readonly #compareWithTip = Effect.fnUntraced(function*(this: BatchMaker, { tip }: Rollup): Step {
+    const { store } = this.#parts
+    if (tip.number <= store.standing.confirmed.header.number || tip.number > this.#parent.header.number) return
+    const [own] = yield* store.at(tip.number)
+    if (own?.header.hash === tip.hash) return
+    const isRestored = yield* store.restore(tip.hash)
+    if (isRestored || this.#restartedAt <= tip.number) return yield* forked(`L1 has settled another batch ${tip.number}`)
   })
 
   /** If a quorum's nodes had the same fault, only the missing proof shows it. */

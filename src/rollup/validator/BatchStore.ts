@@ -122,11 +122,17 @@ export class BatchStore {
 
   /** Takes back replaced batches of which L1 has got a checkpoint after all. Returns whether there were any. */
   readonly restoreRegistered = Effect.fnUntraced(function*(this: BatchStore): Effect.fn.Return<boolean, StoreFault> {
+    const [last] = yield* this.#sql<{ hash: string }>`
+      SELECT r.hash FROM checkpoint c CROSS JOIN replaced r ON r.hash = c.hash
+      WHERE c.live AND c.number > ${this.standing.confirmed.header.number} ORDER BY c.number DESC LIMIT 1`
+    return last !== undefined && (yield* this.restore(last.hash))
+  })
+
+  /** Takes back a replaced batch with those before it. Returns whether it had them. */
+  readonly restore = Effect.fnUntraced(function*(this: BatchStore, hash: string): Effect.fn.Return<boolean, StoreFault> {
     const sql = this.#sql
     const chain: Array<Batch> = []
-    let [batch] = yield* batches.read(sql`
-      SELECT r.json FROM checkpoint c CROSS JOIN replaced r ON r.hash = c.hash
-      WHERE c.live AND c.number > ${this.standing.confirmed.header.number} ORDER BY c.number DESC LIMIT 1`)
+    let [batch] = yield* batches.read(sql`SELECT json FROM replaced WHERE hash = ${hash}`)
     while (batch !== undefined) {
       const { number, parentHash } = batch.header
       const [parent] = yield* this.at(number - 1)

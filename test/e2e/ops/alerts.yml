@@ -1,6 +1,6 @@
 # What the alert rules do with series of metrics: `promtool test rules` runs it.
 rule_files:
-  - ../../ops/alerts.yml
+  - ../../../ops/alerts.yml
 
 evaluation_interval: 5m
 

@@ -143,3 +143,20 @@ test("registered with wrong gas, which no hash shows: it computes the batch agai
   yield* wait(75)
   assert.strictEqual((yield* world.post(1)).blockHash, kept[1].header.hash)
 })
+
+for (const known of [2, 3]) {
+  test(`settled, and its checkpoint reverted: one that had read ${known} batches stops, too`, function*(world, late, ...others) {
+    late.node.final = known
+    yield* world.after(5, { final: 4 })
+    yield* world.post(2, others)
+    yield* world.post(4, others)
+    delete late.node.final
+    yield* world.after(40, { final: 6, fork: 3 })
+    yield* world.settle(dropped, 3)
+    yield* world.revert()
+    yield* wait(10)
+    const { checkpoints, trouble } = yield* late.offer
+    assert.isEmpty(checkpoints)
+    assert.include(trouble, "has settled")
+  }, { size: 4 })
+}

@@ -2,6 +2,7 @@
 import { Effect, Stream } from "effect"
 import { doneTwice, lostMoney } from "../ChainChecks.ts"
 import type { Invariant, Journal } from "../Journal.ts"
+import { endOf } from "../Plan.ts"
 import { unnamedCause } from "./Blame.ts"
 import { playFault } from "./Faults.ts"
 import { faultsAt, posterNames, proverNames, type RollupPlan, validatorNames } from "./Plan.ts"
@@ -31,7 +32,12 @@ const monitor = (world: World, posters: ReadonlyArray<PosterParty>, signatures: 
     if (headId !== head.id) head = { id: headId, since: journal.now }
     report("money", lostMoney(blocks))
     report("once", doneTwice(blocks) ?? signatures.overpaid(blocks))
-    for (const poster of posters) report("silent stall", unnamedCause(world, poster, head.since))
+    for (const poster of posters) {
+      const unnamed = unnamedCause(world, poster, head.since)
+      // When a fault ends, its alarms end, and the next checkpoint still takes some L1 blocks.
+      const isCatchingUp = plan.faults.some((fault) => endOf(fault) <= journal.now && journal.now < endOf(fault) + 120)
+      if (!isCatchingUp) report("silent stall", unnamed)
+    }
     if (journal.warning?.second < firstFault) report("alarm without cause", journal.warning.text)
     report("defect", journal.lines.find((line) => line.includes("failed and will restart")))
   })
