@@ -17,7 +17,7 @@ import { askPassword } from "./passwords.ts"
 import { plainText } from "../platform/errors/PlainText.ts"
 import { withPlainConsole } from "../platform/process/PlainOutput.ts"
 import { withoutTypedSecrets } from "./typedSecrets.ts"
-import { OnSecretRead } from "../platform/config/UrlVariables.ts"
+import { OnSecretRead } from "../platform/config/OnSecretRead.ts"
 
 /** The exit code of the process. Help and a wrong command line end the command with the same kind of error. */
 export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {

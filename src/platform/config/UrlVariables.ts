@@ -2,15 +2,11 @@
  * Reads a URL from a variable, or from the file that the variable with `_FILE` names. A URL often contains an API key,
  * and every user of a machine can see a command's arguments.
  */
-import { Context, Effect, type FileSystem, Redacted } from "effect"
+import { Effect, type FileSystem, Redacted } from "effect"
 import { ConfigurationUnusable } from "./ConfigurationFile.ts"
+import { OnSecretRead } from "./OnSecretRead.ts"
 import { readSecretText } from "./PrivateFile.ts"
 import { expandPath } from "./TypedPath.ts"
-
-/** Hears each value, so that the command line can keep it out of its error message. */
-export const OnSecretRead = Context.Reference<(text: string) => void>("lignum/OnSecretRead", {
-  defaultValue: () => () => {}
-})
 
 const isUrl = (text: string): boolean => /^https?:\/\//i.test(text)
 
