@@ -83,10 +83,13 @@ const timed = async <A>(name: string, step: (name: string) => Promise<A>): Promi
   return result
 }
 
-const first = (await Promise.all([
-  ...wanted.filter((step) => step in checks).map((step) => timed(step, checks[step])),
-  projects.length === 0 ? [] : timed(projects.join(", "), () => vitest([...projects.map((name) => `--project=${name}`), ...paths]))
-])).flat()
+const runChecks = (names: ReadonlyArray<string>) => Promise.all(names.map((name) => timed(name, checks[name])))
+const runProjects = () => timed(projects.join(", "), () => vitest([...projects.map((name) => `--project=${name}`), ...paths]))
+
+// The static checks come first, because beside them the first test files would look slow.
+const statics = await runChecks(wanted.filter((step) => step in checks && step !== "contracts"))
+const tests = await Promise.all([runChecks(wanted.filter((step) => step === "contracts")), projects.length > 0 ? runProjects() : []])
+const first = [...statics, ...tests.flat()]
 
 // A busy machine can break a test in real time. Its second try has the machine, and a new process, for itself.
 const retried = first.filter((file) => file.isRealTime && hasFailed(file))
@@ -100,7 +103,7 @@ const skipping = outcomes.filter(({ skipped }) => skipped > 0)
 const failures = outcomes.flatMap((each) => each.failures)
 
 console.log("\n== Summary")
-list("The steps, which run side by side", times.map(withTime))
+list("The steps, of which some run side by side", times.map(withTime))
 list("The slowest files, with their setup", slowest.slice(0, 30).map(withTime))
 list("These files skipped tests", skipping.map(({ name, skipped }) => `${name}: ${skipped}`))
 if (skipping.length > 0) list("This machine skips these tags", needs.flatMap(({ missing, tag }) => missing ? `${tag}: ${missing}` : []))

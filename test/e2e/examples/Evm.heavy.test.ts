@@ -6,6 +6,7 @@ import { Effect } from "effect"
 import { execFileSync } from "node:child_process"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
+import { gunzipSync } from "node:zlib"
 import { concat, createPublicClient, encodePacked, fromRlp, http, keccak256, pad, parseAbi, sha256, slice, toHex, toRlp } from "viem"
 import { privateKeyToAddress } from "viem/accounts"
 import { rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
@@ -46,7 +47,7 @@ const prove = (at, { header, parent }, blocks) => {
 }
 
 const checkRefusals = (at, batch) => {
-  const file = readFileSync(at(`validator-data/witnesses/${batch.header.number}`), "utf8")
+  const file = gunzipSync(readFileSync(at(`validator-data/witnesses/${batch.header.number}`))).toString()
   assert.deepStrictEqual(prove(at, batch, JSON.parse(file)), { id: 1, done: true })
   const other = toHex(1, { size: 32 })
   for (

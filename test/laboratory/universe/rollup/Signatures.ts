@@ -18,7 +18,7 @@ interface Signature {
   isLost: boolean
 }
 
-export const feesPaidIn = (blocks: ReadonlyArray<ModelBlock>, counts = (_: Mined) => true): bigint => {
+export const feesPaidIn = (blocks: ReadonlyArray<ModelBlock>, counts = (_payment: Mined) => true): bigint => {
   const payments = blocks.flatMap(({ transactions }) => transactions).filter(({ error, transaction }) => !error && transaction.call.kind === "fund")
   return sumOf(payments.filter(counts).map(({ transaction }) => transaction.call.amount))
 }
