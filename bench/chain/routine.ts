@@ -22,7 +22,9 @@ export const agreement: Act = async (network, { batches }) => {
   const tip = await contracts.tip()
   const ledgers = await Promise.all(four.map((i) => network.ledger(i, tip)))
   const settled = (await network.batches(1, 1)).slice(0, tip)
-  const { header, height } = settled.at(-1)!
+  // An update that catches up may end between two checkpoints, where no bridge can read.
+  const checkpointed = (await contracts.checkpoints()).findLast(({ number }) => number <= tip)!
+  const { header, height } = settled[Number(checkpointed.number) - 1]!
   const { root } = await Effect.runPromise(Effect.provide(readRoot({ deployment: join, url: network.url("l1") }, header), NodeServices.layer))
   return [
     some("settled", tip, "batches", batches),

@@ -133,6 +133,8 @@ const allRolesRun = (api: string) => stateAt(api, ({ roles }) => roles.filter(({
 /** The data in a service or in options, without methods. */
 const dataIn = (value: unknown, name = ""): unknown => {
   if (name === "reservationPrice" && Effect.isEffect(value)) return Effect.runSync(value as Effect.Effect<bigint>)
+  // viem gives each client a random one.
+  if (name === "uid") return undefined
   if (Duration.isDuration(value)) return Duration.format(value)
   if (Array.isArray(value)) return value.map((item) => dataIn(item))
   if (!Predicate.isObjectKeyword(value)) return value
