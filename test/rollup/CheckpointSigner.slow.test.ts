@@ -75,7 +75,7 @@ describe("lignum validator", () => {
           abi: checkpointRegistryAbi,
           functionName: "register",
           args: [encodeCheckpoint(child), 1n, signed.certificate.signature]
-        })
+        }).then((hash) => chain.waitForTransactionReceipt({ hash }))
       )
       assert.strictEqual(yield* Effect.promise(() => chain.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "headId" })), child.id)
 
