@@ -64,7 +64,8 @@ describe("lignum validator", () => {
 
       // After a hand-over (CP-3), a certificate of the former validators is worthless.
       const pairs = yield* Effect.forEach(keyFiles, readValidatorKey)
-      yield* handOver({ address: registry, chain, wallet }, pairs, [pairs[2]!])
+      const handedOver = yield* handOver({ address: registry, chain, wallet }, pairs, [pairs[2]!])
+      yield* Effect.promise(() => chain.waitForTransactionReceipt({ hash: handedOver }))
       const child = new Checkpoint({ ...checkpoint, parent: checkpoint.id, number: BlockNumber.make(8) })
       const signed = JSON.parse(yield* certify(keyFiles[2]!, JSON.stringify({ checkpoint: Schema.encodeSync(Checkpoint)(child) }))) as {
         certificate: { signature: `0x${string}` }
