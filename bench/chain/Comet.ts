@@ -41,10 +41,12 @@ export class Comet {
     await until("CometBFT's blocks", () => this.appHashAfter(2))
   }
 
-  start(i: number): void {
+  start(i: number, isCutOff = false): void {
+    const network = isCutOff
+      ? "--p2p.laddr tcp://127.0.0.1:0"
+      : `--p2p.laddr tcp://127.0.0.1:${this.#peerPorts[i]} --p2p.persistent_peers ${this.#peers.toSpliced(i, 1).join()}`
     const flags = `--home node${i} --proxy_app persistent_kvstore --log_level error --p2p.pex=false ` +
-      `--p2p.persistent_peers ${this.#peers.toSpliced(i, 1).join()} ` +
-      `--p2p.laddr tcp://127.0.0.1:${this.#peerPorts[i]} --rpc.laddr tcp://127.0.0.1:${this.rpcPorts[i]}`
+      `${network} --rpc.laddr tcp://127.0.0.1:${this.rpcPorts[i]}`
     this.#programs.start(`comet${i}`, [cometbft, "start", ...flags.split(" ")], settings)
   }
 

@@ -72,8 +72,10 @@ export const slowL1: Act = async (network, { slots }) => {
 
 /** Stops the chain, so that no payment is on its way. It must be the last act. */
 export const books: Act = async (network) => {
-  const { contracts, programs } = network
+  const { comet, contracts, programs } = network
+  // Two nodes without peers stop the chain. They must still answer, because a validator asks its node before it signs.
   await programs.kill("comet0", "comet2")
+  for (const i of [0, 2]) comet.start(i, true)
   await until("the last checkpoint", async () => {
     const [head, tip] = [await contracts.head(), await contracts.tip()]
     const next = await Promise.all([0, 1, 2].map((i) => network.batches(i, head + contracts.join.rollup.checkpointInterval)))
