@@ -1,6 +1,6 @@
 /**
  * A part is a trie node, a contract's code or a header that a prover needs, and that a witness lacks. Its name is its
- * Keccak-256, so nobody has to trust the server that sends it.
+ * Keccak-256, so the prover need not trust the server that sends it.
  */
 import { Schema } from "effect"
 import { Bytes32, HexBytes } from "./Hash.ts"

@@ -31,7 +31,7 @@ export const inSeconds = <A extends Pick<SourceBlock, "timestamp">>(block: A): A
 
 /**
  * Where the ledger goes on with a chain that does not continue it: the batch with this number has only
- * the block at this height, whatever that block's parent is. No program can prove that batch.
+ * the block at this height, whose parent the validator does not check. No program can prove that batch.
  */
 export interface Restart {
   readonly batch: number

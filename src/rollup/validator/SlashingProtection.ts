@@ -61,7 +61,7 @@ export class SlashingProtection {
     this.#name = nameOf(parts.signatory)
   }
 
-  /** @param confirmation the code of an alarm that an earlier run has raised */
+  /** @param confirmation the code with which the operator accepts a gap in the record */
   static readonly open = Effect.fnUntraced(function*(
     parts: ProtectionParts,
     confirmation: string | undefined

@@ -146,7 +146,7 @@ class Manager {
     })
   }
 
-  /** Whether an earlier run's transaction has its confirmations. A contract may not exist that far back. */
+  /** Whether the goal already has its confirmations. A contract may not exist that far back. */
   #wasReached<E, R>(goal: Goal<E, R>, block: number): Effect.Effect<boolean, never, R> {
     const earlier = this.#read(goal, Math.max(block - this.#depth, 0))
     return Effect.match(earlier, { onSuccess: ({ missing }) => missing === undefined, onFailure: () => false })
