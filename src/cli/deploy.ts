@@ -9,57 +9,52 @@ import { turnWarning } from "../domain/ProofTimes.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { defaultConfirmations, JoinFile } from "../chains/JoinFile.ts"
 import { DeploymentFailed } from "../chains/l1/contracts/DeploymentFailed.ts"
-import { sourceFlag, sourceVariable } from "./urlFlags.ts"
-import { valueAt } from "../platform/config/ConfigurationFields.ts"
-import { readDocument, readJson } from "../platform/config/ConfigurationFile.ts"
+import { sourceFlag } from "./urlFlags.ts"
 import { readProofTimes } from "../proofs/KeyFolder.ts"
-import { statedIn } from "../rollup/config/RollupFile.ts"
 import { deployRollup } from "../rollup/deploy/DeployRollup.ts"
 import { type Preview, ShowPreview } from "../rollup/deploy/Preview.ts"
 import { rollupConfigOf, type RollupTerms } from "../rollup/RollupTerms.ts"
 import { cautiousGasFor, type SystemTraits, usualSettling } from "../laboratory/market/Market.ts"
-import { readTerms } from "../laboratory/market/Study.ts"
+import { readTraits } from "../laboratory/market/Study.ts"
 import { deployLines, deployWarnings, type Outlook } from "./deployLines.ts"
 import { mayGoOn } from "./goOn.ts"
 import { toStderr, withSentences } from "./log.ts"
 import { rollupFile } from "./rollupFile.ts"
+import { nodeFor } from "./sourceNode.ts"
 
 const withoutCeiling = "blocks that are over half full raise the prover price without limit, and the rollup's " +
   "account pays it: set `price.ceiling`, or set `price.demand` to false if users do not pay that price"
 
-const defaultNodes = (terms: RollupTerms, system: SystemTraits): LivenessTerms => ({
+const defaultNodes = (terms: RollupTerms, system: SystemTraits, blockTime: number): LivenessTerms => ({
   ...rollupConfigOf(terms, system.id),
-  blockTime: Duration.toMillis(terms.blockTime),
+  blockTime,
   gas: cautiousGasFor(terms, system),
   confirmations: defaultConfirmations,
   settling: usualSettling(terms, system.id)
 })
 
 /** Its risks are settings that work on a development chain, and fail on Ethereum or under load. */
-const readOutlook = Effect.fnUntraced(function*(config: string, terms: RollupTerms) {
-  const read = yield* readTerms(config)
-  const system = Option.getOrUndefined(read.system)
-  const hasSource = valueAt(yield* readJson(config), "source") !== undefined
-  const pace = paceWarning({ ...terms, skipsUpTo: hasSource ? terms.settling.maxBlocks : undefined })
-  const turns = (yield* Effect.forEach(read.folders, readProofTimes)).map((times) => turnWarning(times, terms.parameters))
+const readOutlook = Effect.fnUntraced(function*({ batchTime, keys, terms }: Preview) {
+  const system = Option.getOrUndefined(yield* Effect.option(readTraits(keys[0]!)))
+  const blockTime = Math.round(batchTime ?? Duration.toMillis(terms.blockTime))
+  const skipsUpTo = batchTime === undefined ? undefined : terms.settling.maxBlocks
+  const pace = paceWarning({ ...terms, blockTime: Duration.min(terms.blockTime, Duration.millis(blockTime)), skipsUpTo })
+  const turns = (yield* Effect.forEach(keys, readProofTimes)).map((times) => turnWarning(times, terms.parameters))
   const risks = [
     ...[pace, ...turns].flatMap((warning) => warning === undefined ? [] : [`${warning.problem}. ${warning.cure}`]),
     ...terms.price.demand === false || terms.price.ceiling !== undefined ? [] : [withoutCeiling]
   ]
-  return { risks, nodes: system && defaultNodes(terms, system) } satisfies Outlook
+  return { risks, nodes: system && defaultNodes(terms, system, blockTime) } satisfies Outlook
 })
 
 interface Given {
-  readonly config: string
   readonly dryRun: boolean
   readonly json: boolean
 }
 
 /** Prints the preview. Most values are final, so a warning about the source or on a public L1 comes with a question. */
-const review = Effect.fnUntraced(function*(preview: Preview, { config, dryRun, json }: Given) {
-  // Advice must not fail a deployment.
-  const none = (): Outlook => ({ risks: [], nodes: undefined })
-  const outlook = yield* Effect.orElseSucceed(readOutlook(config, preview.terms), none)
+const review = Effect.fnUntraced(function*(preview: Preview, { dryRun, json }: Given) {
+  const outlook = yield* readOutlook(preview)
   deployLines(preview, outlook, dryRun).forEach(toStderr)
   const isRisky = preview.hasSourceWarning || (preview.baseFee !== undefined && deployWarnings(preview, outlook).length > 0)
   if (!isRisky || dryRun || json || (yield* mayGoOn("Deploy in spite of the warnings?"))) return
@@ -76,14 +71,13 @@ export const deploy = Command.make(
   },
   Effect.fn(function*({ config, dryRun, json, source }) {
     const context = yield* Effect.context<Effect.Services<ReturnType<typeof review>>>()
-    const show = (preview: Preview) => Effect.provideContext(review(preview, { config, dryRun, json }), context)
-    const hasSource = valueAt(statedIn(yield* readDocument(config)), "source") !== undefined
-    const node = source ?? (hasSource ? yield* sourceVariable : undefined)
+    const show = (preview: Preview) => Effect.provideContext(review(preview, { dryRun, json }), context)
+    const node = yield* nodeFor(config, source)
     const joinFile = yield* deployRollup(config, dryRun, node).pipe(
       Effect.provideService(ShowPreview, show),
       withSentences
     )
-    const simulate = shellCommand("lignum", "simulate", "--config", config)
+    const simulate = shellCommand("lignum", "simulate", "--config", config, ...source === undefined ? [] : ["--source", "URL"])
     if (dryRun) toStderr(`${simulate} says what to change. To deploy, leave out --dry-run.`)
     if (json && joinFile !== undefined) yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(JoinFile))(joinFile))
   })

@@ -13,10 +13,14 @@ import { pureEngine } from "../laboratory/market/PureEngine.ts"
 import { reportPage } from "../laboratory/market/ReportPage.ts"
 import { readStudy } from "../laboratory/market/Study.ts"
 import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
+import { batchPace, timesTraffic } from "../domain/source/Traffic.ts"
+import { sizesOf } from "../rollup/config/Workload.ts"
 import { json, print } from "./output.ts"
 import { confirmInputs, type Inputs, inputs, optional, scenarioOf } from "./simulateInputs.ts"
 import { answerLines, figureLines } from "./simulateLines.ts"
 import { rollupFile } from "./rollupFile.ts"
+import { nodeFor } from "./sourceNode.ts"
+import { sourceFlag } from "./urlFlags.ts"
 
 /** Prints each stage on standard error. On a terminal, one line shows the stage and its percentage. */
 const makeProgress = (): OnProgress => {
@@ -42,8 +46,13 @@ const engineOf = (name: "pure" | "nodes") =>
     ? Effect.succeed(pureEngine)
     : Effect.promise(async () => (await import("../laboratory/market/NodeEngine.ts")).nodeEngine)
 
-/** Fails if the scenario has a player that an unchanged node cannot play. */
-const checkPlayers = ({ scenario }: Setting): Effect.Effect<void, ConfigurationUnusable> => {
+/** Fails if the scenario has a player that an unchanged node cannot play, or batches whose pace changes. */
+const checkForNodes = ({ scenario, source, terms }: Setting): Effect.Effect<void, ConfigurationUnusable> => {
+  const timeAt = (factor: number) => source && batchPace(timesTraffic(source.traffic, factor), sizesOf(terms)).time
+  if (scenario.shocks.some(({ demand = 1 }) => timeAt(demand) !== timeAt(1))) {
+    const reason = "whole nodes get batches at an even pace, and a shock of demand changes that pace: use --engine pure"
+    return Effect.fail(new ConfigurationUnusable({ path: "--engine", reason }))
+  }
   const found = scenario.provers.find(({ player }) => needsPureEngine(players[player]))
   const reason = `whole nodes cannot play "${found?.player}", which needs a changed node: use --engine pure`
   return found === undefined ? Effect.void : Effect.fail(new ConfigurationUnusable({ path: "--engine", reason }))
@@ -65,6 +74,7 @@ export const simulate = Command.make(
   "simulate",
   {
     config: rollupFile,
+    source: sourceFlag,
     inputs,
     engine: Flag.Literals("engine", ["pure", "nodes"]).pipe(
       Flag.withDescription("pure runs months, nodes runs hours"),
@@ -77,7 +87,7 @@ export const simulate = Command.make(
     report: optional("report", "Also write the answer with charts to this HTML file"),
     json
   },
-  Effect.fn(function*({ config, engine, figure, inputs, json, report }) {
+  Effect.fn(function*({ config, engine, figure, inputs, json, report, source }) {
     const given: Inputs = Record.getSomes(inputs)
     if (Option.isSome(figure) && Option.isSome(report)) {
       return yield* new ConfigurationUnusable({
@@ -86,8 +96,8 @@ export const simulate = Command.make(
       })
     }
     if (engine === "nodes" && given.scenario === undefined) given.duration ??= "20 minutes"
-    const study = yield* readStudy(config, yield* scenarioOf(given))
-    if (engine === "nodes") yield* checkPlayers(study.cases[0]!.setting)
+    const study = yield* readStudy(config, yield* scenarioOf(given), yield* nodeFor(config, source))
+    if (engine === "nodes") yield* checkForNodes(study.cases[0]!.setting)
     if (Option.isSome(report)) yield* checkReport(report.value)
     yield* confirmInputs(study, !json)
     const [{ setting }, onProgress] = [study.cases[0]!, makeProgress()]
@@ -99,7 +109,7 @@ export const simulate = Command.make(
     yield* print(json, found.answer, answerLines(found.answer))
     if (Option.isNone(report)) return
 
-    const flags = Object.entries({ config, ...given, engine }).flatMap(([name, value]) => [`--${name}`, value])
+    const flags = Object.entries({ config, ...source !== undefined && { source: "URL" }, ...given, engine }).flatMap(([name, value]) => [`--${name}`, value])
     const page = reportPage(found, shellCommand("lignum", "simulate", ...flags).slice(1, -1))
     yield* (yield* FileSystem.FileSystem).writeFileString(report.value, page)
     process.stderr.write(`wrote ${report.value}\n`)

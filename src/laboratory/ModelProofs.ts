@@ -127,6 +127,8 @@ export interface ModelProofsOptions {
   readonly blockTime: (witness: BlockWitness) => Duration.Duration
   /** How long a merge takes, and the proof for L1. Undefined: proofs are put together at no cost. */
   readonly mergeTime?: Duration.Duration
+  /** How long the proof for L1 takes, if not as long as a merge. */
+  readonly submissionTime?: Duration.Duration
   /** The most blocks that one merge adds to a proof. Undefined: it only merges two proofs. */
   readonly maxAppended?: number
   /** How long a proof may hang. Default: as for a proof system that names no limit. */
@@ -172,9 +174,9 @@ export class ModelProver extends Context.Service<ModelProver, {
 }>()("lignum/simulation/ModelProver") {}
 
 const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
-  const { keysOf, mergeTime, system: id } = options
+  const { keysOf, mergeTime, submissionTime = mergeTime, system: id } = options
   // The planner leaves one machine to proofs for L1, if these take time.
-  const capacity = options.capacity + (mergeTime === undefined ? 0 : 1)
+  const capacity = options.capacity + (submissionTime === undefined ? 0 : 1)
   const machines = yield* Semaphore.make(capacity)
   const prover = ModelProver.of({
     begun: yield* Ref.make<ReadonlyArray<number>>([]),
@@ -191,8 +193,8 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
   }
 
   /** The time that a proof of proofs takes. */
-  const recursively = (...what: ReadonlyArray<string>) =>
-    mergeTime === undefined ? Effect.void : machines.withPermits(1)(Effect.sleep(stretched(mergeTime, ...what)))
+  const recursively = (time: Duration.Duration | undefined, ...what: ReadonlyArray<string>) =>
+    time === undefined ? Effect.void : machines.withPermits(1)(Effect.sleep(stretched(time, ...what)))
 
   /**
    * Makes one proof of neighbours.
@@ -204,7 +206,7 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
     // Callers put verified neighbours together.
     const statement = yield* Effect.orDie(Effect.fromOption(concatStatements(...statements)))
     const mergers = mergeTime === undefined ? [] : [...parts.flatMap(mergersOf), ...statements.slice(1).map(() => merger)]
-    yield* recursively(...statements.map(({ to }) => to.hash))
+    yield* recursively(mergeTime, ...statements.map(({ to }) => to.hash))
     const keys = keysOf(mergeTime === undefined ? "verifier" : "prover")
     const bytes = concatHex([leavesProof(`${id}${keys}`, statement.from.hash, statement.leaves), mergersProof(mergers)])
     return new Proof({ statement, system: id, bytes })
@@ -216,7 +218,7 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
     capacity,
     memoryFor: mergeTime === undefined ? circuitMemory : recursiveCircuitMemory,
     mergeWork: mergeTime !== undefined,
-    updateWork: mergeTime !== undefined,
+    updateWork: submissionTime !== undefined,
     maxLeaves: options.maxLeaves,
     ...(options.timeLimit === undefined ? {} : { timeLimit: options.timeLimit }),
     usualTimes: options.usualTimes ?? {},
@@ -260,7 +262,7 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
         ? Effect.void
         : Effect.fail(new ProofInvalid({ reason: "its bytes are not those of its chain" })),
     mergersOf,
-    proveForL1: (submission) => Effect.as(recursively(submission.proof.id), forL1(submission)),
+    proveForL1: (submission) => Effect.as(recursively(submissionTime, submission.proof.id), forL1(submission)),
     verifyForL1: (submission, bytes) =>
       bytes === forL1(submission) ? Effect.void : Effect.fail(new ProofInvalid({ reason: "its bytes are not those of its proofs" }))
   })

@@ -17,6 +17,7 @@ const names = [
   "reserve",
   "price",
   "market",
+  "settleWithin",
   "blockGas",
   "blockTime",
   "checkpointInterval",

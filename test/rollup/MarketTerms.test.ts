@@ -108,7 +108,11 @@ describe("what follows from the highest base fee", () => {
     [{ signalIdle: "10 seconds" }, /^`market.signalIdle`.* 16m /],
     [{ advance: "0 ETH" }, /^`market.advance` is 0 ETH/]
   ])("%j gets the warning %s with real money", async (section, warning) => {
-    expect([...marketWarnings(await termsOf({ market: { ...market, ...section } }), gwei)].join()).toMatch(warning)
+    expect([...marketWarnings(await termsOf({ checkpointInterval: 64, market: { ...market, ...section } }), gwei)].join()).toMatch(warning)
+  })
+
+  it("warns of many checkpoints within one update", async () => {
+    expect([...marketWarnings(await termsOf({ market }), 1n)].join()).toMatch(/raise `checkpointInterval` to 64$/)
   })
 
   it("a later proof system that cannot fill an update keeps the vault's rules", async () => {

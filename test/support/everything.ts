@@ -20,6 +20,7 @@ const benchMinutes: Readonly<Record<string, number>> = {
   "transfer-cost": 90,
   "large-proofs": 45,
   chain: 60,
+  busy: 45,
   gas: 15,
   forest: 10,
   race: 30,

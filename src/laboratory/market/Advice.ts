@@ -11,7 +11,9 @@ import { advanceFor } from "../../domain/fees/MarketSizing.ts"
 import { highestPrice } from "../../domain/fees/ProverPrice.ts"
 import { leadWarnings } from "../../rollup/deploy/MarketSummary.ts"
 import { highestBaseFeeLimit } from "../../rollup/config/MarketTerms.ts"
-import type { Outcome } from "./Books.ts"
+import { sizesJson } from "../../rollup/config/SizingReview.ts"
+import { wastesCheckpoints } from "../../rollup/deploy/MarketWarnings.ts"
+import { type Outcome, usersPay } from "./Books.ts"
 import { revised, states } from "./Draft.ts"
 import { lastingPeak } from "./FittedFees.ts"
 import { costAndRefund, livenessTermsOf, type Market, marketOf, racerCount, type Setting, usualSize } from "./Market.ts"
@@ -42,10 +44,10 @@ interface Step {
 /** Looks at a setting that earlier remedies have changed, and at the outcome without any change. */
 type Remedy = (setting: OwnSetting, market: Market, outcome: Outcome) => Step | undefined
 
-/** A target lag more than a block's proof, its update and its checkpoint take. */
-export const allowedWait = ({ blockTime, groups, rollup, usualTime }: Market): number => {
+/** What the team wants, or else a target lag more than a block's proof, its update and its checkpoint take. */
+export const allowedWait = ({ blockTime, encodeTime = 0, groups, rollup, settleWithin, usualTime }: Market): number => {
   const blocks = Math.max(...groups.map(({ settling }) => settling.blocksPerUpdate)) + rollup.checkpointInterval
-  return rollup.parameters.targetLag + usualTime + blocks * blockTime
+  return settleWithin ?? rollup.parameters.targetLag + usualTime + encodeTime + blocks * blockTime
 }
 
 export const isLate = (market: Market, { longestWait }: Outcome): boolean => {
@@ -96,14 +98,36 @@ const fewerCheckpoints: Remedy = (_, market) => {
   return { changes: [inRollup("checkpointInterval", Math.ceil(slot / market.blockTime), "the poster falls behind")] }
 }
 
-const moreWorkers: Remedy = (_, { blockTime, groups, usualTime }) => {
+const derivedSizes: Remedy = (_, { sizing }) => {
+  if (sizing?.better === undefined) return undefined
+  const { blockGas, blockTime, checkpointInterval, settling } = sizesJson(sizing.better)
+  return {
+    changes: [
+      inRollup("blockGas", blockGas, sizing.problems[0]!),
+      inRollup("blockTime", blockTime, "a batch ends by time before it is full"),
+      inRollup("checkpointInterval", checkpointInterval, "each update needs one checkpoint"),
+      inRollup("settling.blocksPerUpdate", settling.blocksPerUpdate, "larger updates take less gas a batch"),
+      inRollup("settling.maxBlocks", settling.maxBlocks, "provers catch up with updates of this size")
+    ]
+  }
+}
+
+/** Only if checkpoints are a tenth of the cost: each advice takes another run. */
+const oneCheckpointAnUpdate: Remedy = ({ terms }, market, { perBlock }) => {
+  const blocks = usualSize(market)
+  const matters = terms.market !== undefined && 10n * perBlock.checkpoints > usersPay(perBlock)
+  if (!matters || !wastesCheckpoints(terms.checkpointInterval, blocks)) return undefined
+  return { changes: [inRollup("checkpointInterval", blocks, "more checkpoints than updates cost gas, and settle nothing sooner")] }
+}
+
+const moreWorkers: Remedy = (_, { busyWorkers, groups }) => {
   const capacity = groups.reduce(
     (sum, { accounts, speed, workers }) => sum + accounts.length * workers * speed,
     0
   )
-  if (capacity * blockTime >= 1.1 * usualTime) return undefined
+  if (capacity >= 1.1 * busyWorkers) return undefined
   const workers = Math.ceil(
-    1.5 * usualTime / blockTime / groups.reduce((sum, { accounts, speed }) => sum + accounts.length * speed, 0)
+    1.5 * busyWorkers / groups.reduce((sum, { accounts, speed }) => sum + accounts.length * speed, 0)
   )
   return {
     changes: [{
@@ -332,11 +356,13 @@ const largerReserve: Remedy = (setting, market, outcome) => {
 
 /** In this order, because the floor depends on the size of updates, and the budget on both. */
 const remedies = [
+  derivedSizes,
   moreWorkers,
   fewerCheckpoints,
   settlementFund,
   largerUpdates,
   nearerCheckpoints,
+  oneCheckpointAnUpdate,
   largerRefund,
   ledRuns,
   higherStopLoss,
@@ -347,6 +373,9 @@ const remedies = [
   knownCosts,
   largerReserve
 ]
+
+/** These also help a run that is sound. */
+const savings = [derivedSizes, oneCheckpointAnUpdate]
 
 /** Leaves out a step that would make the team's file invalid. */
 const withStep = (before: Advice, { changes, provers }: Step): Advice => {
@@ -361,11 +390,11 @@ const withStep = (before: Advice, { changes, provers }: Step): Advice => {
   }
 }
 
-/** No changes if the run is sound, or if no parameter helps. */
+/** No changes if the run is sound and wastes no gas, or if no parameter helps. */
 export const adviceOn = (setting: OwnSetting, outcome: Outcome): Advice => {
   const none: Advice = { changes: [], setting }
-  if (!isLate(marketOf(setting), outcome) && !losesMoney(outcome)) return none
-  return remedies.reduce((before, remedy) => {
+  const isSound = !isLate(marketOf(setting), outcome) && !losesMoney(outcome)
+  return (isSound ? savings : remedies).reduce((before, remedy) => {
     const step = remedy(before.setting, marketOf(before.setting), outcome)
     return step === undefined ? before : withStep(before, step)
   }, none)

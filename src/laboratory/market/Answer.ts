@@ -4,6 +4,7 @@
 import { Effect, Struct } from "effect"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { type LiveLimit, liveUpTo, paysUpTo } from "../../domain/fees/Liveness.ts"
+import type { SizingReview } from "../../rollup/config/SizingReview.ts"
 import { adviceOn, allowedWait, type Change, isLate, losesMoney } from "./Advice.ts"
 import type { Outcome, Sample } from "./Books.ts"
 import { costAndRefund, gasSourceOf, livenessTermsOf, marketOf, racerCount, usualSize } from "./Market.ts"
@@ -54,6 +55,8 @@ export interface Answer extends Pick<Study, "notes" | "read" | "warnings"> {
   readonly hasRelay: boolean
   /** What stalls the rollup at any base fee. */
   readonly obstacle: string | null
+  /** With a source: what its sizes lead to, as `deploy` prints it. */
+  readonly sizing?: Pick<SizingReview, "facts" | "warnings">
   /** With two L1 providers for each node, as in the runs, and with one. */
   readonly liveUpTo: LiveLimit
   readonly liveWithOneProvider: LiveLimit
@@ -133,6 +136,7 @@ export const runStudy = Effect.fnUntraced(function*(
     seesPending: market.seesPending,
     hasRelay: market.hasRelay,
     obstacle,
+    ...market.sizing && { sizing: Struct.pick(market.sizing, ["facts", "warnings"]) },
     liveUpTo: limitWith(true),
     liveWithOneProvider: limitWith(false),
     paysUpTo: paysUpTo(terms, racers, provingCost),

@@ -100,8 +100,8 @@ export class Books {
 
   /** Records the next block. */
   block(price: bigint, gas: bigint): void {
-    const [blocks, { baseFee, blockTime, rollup, seconds }] = [this.#blocks, this.#market]
-    const second = ++blocks.count * blockTime
+    const [blocks, { baseFee, madeAt, rollup, seconds }] = [this.#blocks, this.#market]
+    const second = madeAt(++blocks.count)
     blocks.fees += price * gas
     blocks.gas += gas
     if (price > blocks.highestPrice) blocks.highestPrice = price
@@ -185,7 +185,7 @@ export class Books {
   }
 
   #lagAt(second: number): number {
-    return Math.max(second - (this.#waits.length + 1) * this.#market.blockTime, 0)
+    return Math.max(second - this.#market.openedAt(this.#waits.length + 1), 0)
   }
 
   #earningsOf({ accounts, name, player, playerName }: Group): Earnings {

@@ -4,7 +4,7 @@
  */
 import { Array, Duration } from "effect"
 import { privateKeyToAddress } from "viem/accounts"
-import { ProverGas, type Wei } from "../../domain/Amount.ts"
+import { cappedGas, ProverGas, type Wei } from "../../domain/Amount.ts"
 import { usualHonkHeaders } from "../../domain/BuiltInSystems.ts"
 import { refundGas, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { type CallGas, isMeasured, updateGas } from "../../domain/fees/CallGas.ts"
@@ -16,6 +16,10 @@ import { expectedGas, gasOfUpdate, statedGas, worstGas, worstShape } from "../..
 import type { LivenessTerms } from "../../domain/fees/Liveness.ts"
 import { type Address, type Bytes32, toAddress, toHex32 } from "../../domain/Hash.ts"
 import type { ProofSystemId } from "../../domain/Proof.ts"
+import { provingTime, type Workload } from "../../domain/source/Sizing.ts"
+import { batchPace } from "../../domain/source/Traffic.ts"
+import { reviewSizes, type SizingReview } from "../../rollup/config/SizingReview.ts"
+import { sizesOf, wishesOf, workloadOf } from "../../rollup/config/Workload.ts"
 import { defaultConfirmations, type RollupConfig } from "../../chains/JoinFile.ts"
 import { SettlingConfig, usualFlagAfter } from "../../prover/node/NodeConfig.ts"
 import { callGasFor, withExpectedRules } from "../../rollup/config/MarketTerms.ts"
@@ -25,6 +29,7 @@ import { drawsOf } from "./Draws.ts"
 import type { BaseFees } from "./FeeSeries.ts"
 import { type Player, type PlayerName, players } from "./Players.ts"
 import { nameOf, type ProverGroup, type Scenario, type Shock } from "./Scenario.ts"
+import { batchesOf, type SourceLoad, sourceLoadOf } from "./SourceLoad.ts"
 
 /** What the market needs to know of a proof system. */
 export interface SystemTraits {
@@ -49,6 +54,8 @@ export interface Setting {
   readonly provingTimes?: ReadonlyArray<number> | undefined
   /** Whether the rollup follows an existing chain, so that its poster skips checkpoints. */
   readonly hasSource?: boolean
+  /** That chain. Default: it follows from the scenario. */
+  readonly source?: SourceLoad | undefined
   /** Another price rule than the rollup's. */
   readonly baseline?: BaselineName | undefined
 }
@@ -77,7 +84,13 @@ export interface Market {
   readonly seed: number
   readonly seconds: number
   readonly rollup: RollupConfig
+  /** The mean time between blocks. A source's batches can come faster than the rollup's `blockTime`. */
   readonly blockTime: number
+  /** When a block is made, and since when its first user waits. */
+  readonly madeAt: (block: number) => number
+  readonly openedAt: (block: number) => number
+  readonly settleWithin: number | undefined
+  readonly sizing: SizingReview | undefined
   readonly reserve: Wei
   /** What the settlement fund holds beyond the cost of the blocks that wait; 0 without a fund. */
   readonly advance: bigint
@@ -92,12 +105,16 @@ export interface Market {
   readonly baseline: BaselineName | undefined
   readonly seesPending: boolean
   readonly hasRelay: boolean
-  /** The prover gas that users buy in a block at its price. */
+  /** The prover gas that users buy in a block at its price. Block 0 is a typical one. */
   readonly demand: (block: number, price: bigint) => ProverGas
   /** Seconds of work at speed 1: for a block, for a block at the target on average, and for a merge. */
   readonly provingTime: (block: number, gas: bigint) => number
   readonly usualTime: number
   readonly mergeTime: number
+  /** The same for the proof for L1. Undefined if it takes no longer than a merge. */
+  readonly encodeTime: number | undefined
+  /** The workers at speed 1 that the blocks keep busy. */
+  readonly busyWorkers: number
 }
 
 const isOn = (shock: Shock, second: number): boolean => {
@@ -135,7 +152,7 @@ const settlingOf = ({ system, terms }: Setting, given: ProverGroup): typeof Sett
 
 const accountsOf = ({ count, player }: ProverGroup): number => count * (players[player].registrations ?? 1)
 
-const groupOf = (setting: Setting, rollup: RollupConfig, usualTime: number, index: number): Group => {
+const groupOf = (setting: Setting, rollup: RollupConfig, { busyWorkers, usualTime }: Blocks, index: number): Group => {
   const { scenario } = setting
   const given = scenario.provers[index]!
   const [name, player] = [nameOf(given), players[given.player]]
@@ -163,8 +180,7 @@ const groupOf = (setting: Setting, rollup: RollupConfig, usualTime: number, inde
     playerName: given.player,
     player,
     accounts: Array.makeBy(accountsOf(given), (i) => accountOf(before + i)),
-    workers: given.workers ??
-      Math.min(Math.ceil(usualTime / given.speed / Duration.toSeconds(rollup.blockTime)), 1_000),
+    workers: given.workers ?? Math.min(Math.ceil(busyWorkers / given.speed), 1_000),
     speed: given.speed,
     settling: settlingOf(setting, given),
     isAway: (second) => isOff(second) || player.pauses?.(second) === true || outages.some((shock) => isOn(shock, second)),
@@ -185,6 +201,56 @@ const demandOf = (scenario: Scenario, { blockGas, blockTime, price: rule }: Roll
       (1 + spread * (2 * draws(block) - 1))
     const wanted = rule.floor === 0n ? atFloor : atFloor * (Number(price) / Number(rule.floor)) ** -elasticity
     return ProverGas.make(BigInt(Math.round(Math.min(wanted, Number(blockGas)))))
+  }
+}
+
+/** When a market's blocks come, and what work they are. */
+type Blocks = Pick<
+  Market,
+  "blockTime" | "madeAt" | "openedAt" | "demand" | "provingTime" | "usualTime" | "mergeTime" | "encodeTime" | "busyWorkers"
+>
+
+export const evenPace = (blockTime: number): Pick<Market, "blockTime" | "madeAt" | "openedAt"> => {
+  return { blockTime, madeAt: (block) => block * blockTime, openedAt: (block) => block * blockTime }
+}
+
+const meanOf = (values: ReadonlyArray<number>): number => values.reduce((sum, each) => sum + each, 0) / values.length
+
+const sequencerBlocks = ({ provingTimes, scenario, system }: Setting, rollup: RollupConfig): Blocks => {
+  const { emptyPart, encodeTime, mergeTime, time } = scenario.proving
+  const times = provingTimes ?? [Duration.toSeconds(time)]
+  const blockTime = Duration.toSeconds(rollup.blockTime)
+  const partOfTime = (gas: bigint) => emptyPart + (1 - emptyPart) * Number(gas) / Number(rollup.price.target)
+  return {
+    ...evenPace(blockTime),
+    demand: demandOf(scenario, rollup),
+    provingTime: (block, gas) => times[block % times.length]! * partOfTime(gas),
+    usualTime: meanOf(times),
+    mergeTime: system.merges ? Duration.toSeconds(mergeTime) : 0,
+    encodeTime: encodeTime && Duration.toSeconds(encodeTime),
+    busyWorkers: meanOf(times) / blockTime
+  }
+}
+
+const sourceBatches = (setting: Setting, { price }: RollupConfig, { speed, traffic }: Workload): Blocks => {
+  const { provingTimes: times = [1], scenario, system, terms } = setting
+  const shocks = factorOf(scenario, "demand")
+  const draws = drawsOf(scenario.seed, "demand")
+  const batch = batchesOf(traffic, sizesOf(terms), (height) => {
+    return shocks(height * traffic.blockTime / 1_000) * (1 + scenario.demand.spread * (2 * draws(height) - 1))
+  })
+  const pace = batchPace(traffic, sizesOf(terms))
+  const meanTime = meanOf(times)
+  return {
+    blockTime: pace.time / 1_000,
+    madeAt: (block) => block < 1 ? 0 : batch(block).to / 1_000,
+    openedAt: (block) => batch(block).from / 1_000,
+    demand: (block) => cappedGas(BigInt(Math.round((block === 0 ? pace : batch(block)).gas))),
+    provingTime: (block, gas) => times[block % times.length]! / meanTime * provingTime(speed, Number(gas)) / 1_000,
+    usualTime: provingTime(speed, Number(price.target)) / 1_000,
+    mergeTime: system.merges ? speed.mergeTime / 1_000 : 0,
+    encodeTime: speed.encodeTime / 1_000,
+    busyWorkers: provingTime(speed, Math.max(pace.gas, Number(price.target))) / pace.time
   }
 }
 
@@ -233,32 +299,30 @@ const ruledTerms = ({ scenario: { proving: { gas } }, system, terms }: Setting):
 export const marketOf = (given: Setting): Market => {
   const setting = { ...given, terms: ruledTerms(given) }
   const { baseFees, scenario, system, terms } = setting
-  const { emptyPart, gas: stated, mergeTime, time } = scenario.proving
   const rollup = rollupConfigOf(terms, system.id)
-  const times = setting.provingTimes ?? [Duration.toSeconds(time)]
-  const usualTime = times.reduce((sum, each) => sum + each, 0) / times.length
-  const partOfTime = (gas: bigint) => emptyPart + (1 - emptyPart) * Number(gas) / Number(rollup.price.target)
+  const gas = scenario.proving.gas === undefined ? receiptGasFor(terms, system) : statedGas(scenario.proving.gas)
+  const source = given.hasSource ? given.source ?? sourceLoadOf(given) : undefined
+  const workload = source && { ...workloadOf(terms, source.traffic, system, source.speed), gas }
+  const blocks = workload === undefined ? sequencerBlocks(setting, rollup) : sourceBatches(setting, rollup, workload)
   const feeFactor = factorOf(scenario, "baseFee")
   return {
     seed: scenario.seed,
     seconds: Duration.toSeconds(scenario.duration),
     rollup,
-    blockTime: Duration.toSeconds(rollup.blockTime),
+    ...blocks,
+    settleWithin: terms.settleWithin && Duration.toSeconds(terms.settleWithin),
+    sizing: workload && reviewSizes(workload, sizesOf(terms), wishesOf(terms, true)),
     reserve: reserveOf(terms),
     advance: advanceOf(terms),
     system,
     maxHeaders: system.maxHeaders ?? (system.id === "ultrahonk" ? usualHonkHeaders : undefined),
-    gas: stated === undefined ? receiptGasFor(terms, system) : statedGas(stated),
+    gas,
     intervalsAtOnce: given.hasSource ? Math.max(Math.floor(terms.settling.maxBlocks / terms.checkpointInterval), 1) : 1,
-    groups: Array.map(scenario.provers, (_, index) => groupOf(setting, rollup, usualTime, index)),
+    groups: Array.map(scenario.provers, (_, index) => groupOf(setting, rollup, blocks, index)),
     baseFee: (second) => BigInt(Math.round(Number(baseFees(second)) * feeFactor(second))),
     baseline: setting.baseline,
     seesPending: scenario.l1.seesPending && !scenario.l1.relay,
-    hasRelay: scenario.l1.relay,
-    demand: demandOf(scenario, rollup),
-    provingTime: (block, gas) => times[block % times.length]! * partOfTime(gas),
-    usualTime,
-    mergeTime: system.merges ? Duration.toSeconds(mergeTime) : 0
+    hasRelay: scenario.l1.relay
   }
 }
 

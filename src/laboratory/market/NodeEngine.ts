@@ -18,7 +18,7 @@ import { modelProofSystems } from "../ModelProofs.ts"
 import { modelGas } from "../ModelTransaction.ts"
 import { layer, makeOperator, type Operator, type OperatorOptions } from "../Simulation.ts"
 import { runVirtual } from "../VirtualTime.ts"
-import type { Group, Market } from "./Market.ts"
+import { evenPace, type Group, type Market } from "./Market.ts"
 import { closeBooks, type RunningNode } from "./NodeBooks.ts"
 import { slot } from "./pure/Chain.ts"
 import type { Engine } from "./PureEngine.ts"
@@ -46,7 +46,8 @@ const onModelL1 = (parameters: ProtocolParameters): ProtocolParameters => {
 }
 
 const worldOf = (market: Market) => {
-  const { blockTime, checkpointInterval, parameters, price } = market.rollup
+  const { checkpointInterval, parameters, price } = market.rollup
+  const blockTime = Duration.millis(Math.round(1_000 * market.blockTime))
   const simulation = layer({
     seed: `${market.seed}`,
     parameters: onModelL1(parameters),
@@ -82,7 +83,8 @@ const settingsOf = (
       capacity: workers,
       maxLeaves: market.system.maxBlocks,
       blockTime: ({ header }) => lasting(market.provingTime(header.number, header.proverGasUsed)),
-      ...(market.system.merges ? { mergeTime: lasting(market.mergeTime) } : {})
+      ...(market.system.merges ? { mergeTime: lasting(market.mergeTime) } : {}),
+      ...(market.encodeTime === undefined ? {} : { submissionTime: lasting(market.encodeTime) })
     },
     settling: {
       ...settling,
@@ -151,7 +153,8 @@ const run = Effect.fnUntraced(function*(market: Market, onProgress: (done: numbe
   return yield* closeBooks(market, nodes, yield* chain.blocks, yield* (yield* ModelLedger).rollup)
 })
 
-export const nodeEngine: Engine = (market, onProgress = () => undefined) => {
+export const nodeEngine: Engine = (given, onProgress = () => undefined) => {
+  const market = { ...given, ...evenPace(Math.round(1_000 * given.blockTime) / 1_000) }
   const program = Effect.provide(Effect.scoped(run(market, onProgress)), worldOf(market))
   return Effect.flatten(Effect.promise(() => runVirtual(program, { seed: `${market.seed}` })))
 }

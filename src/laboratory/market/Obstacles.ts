@@ -4,6 +4,7 @@
 import { checkpointsAtOnce } from "../../domain/CheckpointPace.ts"
 import { explainCondition } from "../../domain/Condition.ts"
 import { beyondReach } from "../../domain/settling/Reach.ts"
+import { explainPace } from "../../rollup/config/SizingReview.ts"
 import type { Market } from "./Market.ts"
 import { slot } from "./pure/Chain.ts"
 
@@ -19,6 +20,7 @@ export const reachObstacle = ({ groups, maxHeaders, rollup, system }: Market): s
 }
 
 export const obstacleOf = (market: Market): string | undefined => {
+  if (market.sizing?.usual.wait === Infinity) return explainPace(market.sizing.usual)
   if (posterLoad(market) <= 1) return reachObstacle(market)
   return `checkpoints come faster than the ${checkpointsAtOnce} that a poster sends for one L1 block`
 }

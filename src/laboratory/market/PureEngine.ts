@@ -48,7 +48,7 @@ const ledField = (groups: ReadonlyArray<ReadonlyArray<Prover>>, world: World): F
   return { teams, networks: () => teams.map(drawn).sort((a, b) => a.rank - b.rank).map(({ network }) => network) }
 }
 
-class Run {
+export class Run {
   readonly books: Books
   readonly chain: Chain
   readonly #ledger: Ledger

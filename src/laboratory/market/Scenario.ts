@@ -85,7 +85,7 @@ const L1 = Schema.Struct({
 
 const Demand = Schema.Struct({
   targets: field(
-    "The prover gas that users want at the floor, in targets. A full block has two",
+    "The prover gas that users want at the floor, in targets. A full block has two. If a source's traffic is known, a multiple of that",
     defaulting(between(0, 1_000), 1)
   ),
   elasticity: field("Demand falls with this power of the price", defaulting(between(0, 10), 0.5)),
@@ -113,6 +113,10 @@ const Proving = Schema.Struct({
     "The time of a merge, and of the proof for L1, in a system that merges",
     defaulting(ProofTime, Duration.seconds(2))
   ),
+  encodeTime: field(
+    "The time of the proof for L1. Default: `durations.encode` in the key folder",
+    Schema.optionalKey(ProofTime)
+  ),
   gas: field(
     "The gas of an update with a verifier that lignum has not measured",
     Schema.optionalKey(Schema.Struct({
@@ -121,6 +125,8 @@ const Proving = Schema.Struct({
     }))
   )
 })
+
+export const usualProving: typeof Proving.Type = Proving.make({})
 
 /** A node's section `settling`. The rollup has the defaults of the sizes, and its market those of the limits. */
 const Settling = Schema.Struct({
@@ -191,7 +197,7 @@ const Fields = Schema.Struct({
   etherPrice: field("The price of 1 ETH, in the currency of all costs", defaulting(between(0.001, 10 ** 12), 3_000)),
   l1: defaulting(L1, L1.make({})),
   demand: defaulting(Demand, Demand.make({})),
-  proving: defaulting(Proving, Proving.make({})),
+  proving: defaulting(Proving, usualProving),
   provers: field(
     "Groups of provers that are alike",
     defaulting(Schema.NonEmptyArray(ProverGroup), [ProverGroup.make({ count: 3 })])

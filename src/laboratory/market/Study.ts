@@ -1,18 +1,23 @@
 /**
  * Reads a rollup and a scenario with its files, and makes a setting for each of its cases.
  */
-import { Duration, Effect, Option } from "effect"
+import { Duration, Effect, Option, Schema } from "effect"
 import { dirname, resolve } from "node:path"
 import { builtInSystems } from "../../domain/BuiltInSystems.ts"
-import { ConfigurationUnusable, readDocument } from "../../platform/config/ConfigurationFile.ts"
+import { ConfigurationUnusable, decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { expandPath } from "../../platform/config/TypedPath.ts"
 import { readReach, readSystem } from "../../proofs/KeyFolder.ts"
+import { batchPace, timesTraffic } from "../../domain/source/Traffic.ts"
+import { withSizes } from "../../rollup/config/RollupFile.ts"
+import { explainAssumed, readSpeed, sizesOf, trafficOf } from "../../rollup/config/Workload.ts"
+import { StatedTraffic } from "../../rollup/sources/SourceSection.ts"
 import { defaultsBeside } from "../../rollup/Defaults.ts"
 import { statedGasWarning } from "../../rollup/refund/StatedGas.ts"
 import { type Draft, draftOf, states } from "./Draft.ts"
 import { type FeesRead, type FileRead, loadFees, loadTimes } from "./Inputs.ts"
 import { gasSourceOf, type Setting, type SystemTraits } from "./Market.ts"
 import type { Scenario } from "./Scenario.ts"
+import { peakFactor, sourceLoadOf } from "./SourceLoad.ts"
 
 /** A setting with the team's own files behind it. */
 export interface OwnSetting extends Setting {
@@ -40,15 +45,15 @@ export { builtInSystems }
 /** The most blocks in a run. A rollup that settles nothing keeps all of them in memory. */
 const mostBlocks = 3_000_000
 
-const readTraits = Effect.fnUntraced(function*(folder: string) {
+export const readTraits = Effect.fnUntraced(function*(folder: string) {
   const system = yield* readSystem(folder)
   const traits: SystemTraits = { ...system, maxHeaders: (yield* readReach(folder, system.maxBlocks)).maxHeaders }
   return traits
 })
 
 /** Reads the terms of a `rollup.json`, its key folders, and the proof system of the first one. */
-export const readTerms = Effect.fnUntraced(function*(path: string) {
-  const document = yield* readDocument(path)
+export const readTerms = Effect.fnUntraced(function*(path: string, node?: string) {
+  const document = yield* withSizes(yield* readDocument(path), node)
   const draft = yield* draftOf(document, yield* defaultsBeside(path))
   const folders = draft.keys.map((keys) => resolve(document.folder, expandPath(keys, document.folder)))
   const system = folders[0] === undefined ? Option.none<SystemTraits>() : yield* Effect.option(readTraits(folders[0]))
@@ -88,15 +93,45 @@ const gasWarnings = (setting: Pick<Setting, "scenario" | "system" | "terms">): R
   return warning === undefined ? [] : [`${warning}.`]
 }
 
-/** @param config the path of `rollup.json` */
-export const readStudy = Effect.fnUntraced(function*(config: string, scenario: Scenario) {
-  const { draft, folders: [keys], system: ofKeys, terms } = yield* readTerms(config)
-  if (Duration.toMillis(scenario.duration) > mostBlocks * Duration.toMillis(terms.blockTime)) {
-    const hours = Math.floor(mostBlocks * Duration.toHours(terms.blockTime))
-    const reason = `a run has at most ${mostBlocks} blocks, ` +
-      `which this \`blockTime\` makes in ${hours} hours: shorten --duration`
-    return yield* new ConfigurationUnusable({ path: config, reason })
-  }
+const WithTraffic = Schema.Struct({ source: Schema.Struct({ traffic: StatedTraffic }) })
+
+type Demanded = Pick<Setting, "scenario" | "source" | "terms">
+
+const checkLength = (path: string, { scenario, source, terms }: Demanded): Effect.Effect<void, ConfigurationUnusable> => {
+  const blockTime = source === undefined
+    ? Duration.toMillis(terms.blockTime)
+    : batchPace(timesTraffic(source.traffic, peakFactor(scenario)), sizesOf(terms)).time
+  if (Duration.toMillis(scenario.duration) <= mostBlocks * blockTime) return Effect.void
+  const reason = `a run has at most ${mostBlocks} blocks, which this ${source ? "traffic" : "`blockTime`"} makes in ` +
+    `${Math.floor(mostBlocks * blockTime / 3_600_000)} hours: shorten --duration`
+  return Effect.fail(new ConfigurationUnusable({ path, reason }))
+}
+
+const demandNotes = ({ scenario, source }: Demanded, knowsTraffic: boolean): ReadonlyArray<string> => {
+  const fullBlocks = scenario.demand.targets * peakFactor(scenario) / 2
+  const assumed = source && explainAssumed(source.speed)
+  return [
+    source === undefined && fullBlocks > 1 &&
+    `At the floor, users want up to ${Number(fullBlocks.toFixed(2))} times \`blockGas\`. The sequencer turns away ` +
+      "what does not fit into a block, and the run does not count those users.",
+    source !== undefined && !knowsTraffic &&
+    "The chain's traffic is not known, so the run takes the scenario's `demand`: name a node with --source.",
+    assumed !== undefined && `The run assumes ${assumed}.`
+  ].filter((note) => note !== false)
+}
+
+/**
+ * @param config the path of `rollup.json`
+ * @param node a node of its source
+ */
+export const readStudy = Effect.fnUntraced(function*(config: string, given: Scenario, node?: string) {
+  const { draft, folders: [keys], system: ofKeys, terms } = yield* readTerms(config, node)
+  const speed = keys === undefined || given.proving.system !== undefined ? {} : yield* readSpeed(keys)
+  const encoding = speed.encodeTime !== undefined && { encodeTime: Duration.millis(speed.encodeTime) }
+  const scenario: Scenario = { ...given, proving: { ...encoding, ...given.proving } }
+  const traffic = states(draft, "source.traffic")
+    ? trafficOf((yield* decodeDocument(WithTraffic, draft.document, "ignore")).source.traffic)
+    : undefined
   const named = scenario.proving.system
   const own = Option.filter(ofKeys, ({ id }) => named === undefined || named === id)
   const system: SystemTraits = Option.getOrElse(own, () => {
@@ -105,8 +140,14 @@ export const readStudy = Effect.fnUntraced(function*(config: string, scenario: S
   const times = yield* loadTimes(scenario)
   const fees = yield* loadFees(scenario)
   const [provingTimes, recordedPeak] = [times.seconds, scenario.l1.fees === "fitted" ? undefined : fees.read?.highest]
-  const common = { draft, terms, system, scenario, provingTimes, recordedPeak, hasSource: states(draft, "source") }
-  const warnings = [...fees.warnings, ...times.warnings, ...gasWarnings(common)]
+  const hasSource = states(draft, "source")
+  const source = hasSource ? sourceLoadOf({ provingTimes, scenario, terms }, traffic, speed) : undefined
+  const common = { draft, terms, system, scenario, provingTimes, recordedPeak, hasSource, source }
+  yield* checkLength(config, common)
+  const unmeasured = node !== undefined && traffic === undefined
+    ? ["--source does not show the chain's traffic: `lignum check source` says why."]
+    : []
+  const warnings = [...unmeasured, ...fees.warnings, ...times.warnings, ...gasWarnings(common)]
   const noKeys = keys === undefined ? "No proving keys are named" : `The proving keys in ${keys} cannot be read`
   const study: Study = {
     cases: fees.cases.map(({ baseFees, name }) => ({ name, setting: { ...common, baseFees } })),
@@ -118,6 +159,7 @@ export const readStudy = Effect.fnUntraced(function*(config: string, scenario: S
       ...gasSourceOf(common) === "groth16" && system.id !== "groth16"
         ? [`${system.id} counts with the gas of Groth16: \`proving.gas\` states its own.`]
         : [],
+      ...demandNotes(common, traffic !== undefined),
       ...fees.notes,
       ...times.notes,
       ...afterTheEnd(scenario)

@@ -89,6 +89,7 @@ export const limitsOf = (answer: Answer): ReadonlyArray<string> => {
     seconds < Math.max(86_400, 2 * allowedWait) &&
     `A run of ${timeOf(seconds)} can end before a backlog shows, or a daily budget runs out.`,
     ...liveLines(answer),
+    ...(answer.sizing?.warnings ?? []).map((warning) => `With these sizes, ${warning}.`),
     ...headroomLines(answer),
     paysUpTo === 0n
       ? "At the floor, provers lose money at any base fee."
@@ -112,7 +113,7 @@ export const serviceRows = (answer: Answer): Rows => {
   const aDay = (count: number): string => threeDigits(count * 86_400 / answer.seconds)
   return rowsFor(answer, [
     ["the rollup is", stateOf],
-    ["blocks settled", ({ blocks, settledBlocks }) => `${(100 * settledBlocks / Math.max(blocks, 1)).toFixed(1)} %`],
+    [`${answer.sizing ? "batches" : "blocks"} settled`, ({ blocks, settledBlocks }) => `${(100 * settledBlocks / Math.max(blocks, 1)).toFixed(1)} %`],
     ["users wait, median", ({ medianWait }) => timeOf(medianWait)],
     ["users wait, longest", ({ longestWait }) => timeOf(longestWait)],
     ["a revert was possible", ({ revertPossibleAt: at }) => at === null ? "no" : `after ${timeOf(at)}`],
@@ -139,7 +140,7 @@ export const costRows = (answer: Answer): Rows => {
     ["  prover fees", daily(({ proverFees }) => proverFees)],
     ["  settlement fund", daily(({ settlement }) => settlement)],
     ["  checkpoints", daily(({ checkpoints }) => checkpoints)],
-    ["a block costs its users", money(({ perBlock }) => usersPay(perBlock))],
+    [answer.sizing ? "a batch costs" : "a block costs its users", money(({ perBlock }) => usersPay(perBlock))],
     ["the fund needs at most", ({ fundPeak, values }) => values.highestBaseFee === 0n ? "no fund" : etherOf(fundPeak)],
     ...profits
   ])
@@ -165,7 +166,7 @@ export const assumedRows = (answer: Answer): Rows => {
   return [
     ["run", `${timeOf(seconds)}, seed ${seed}`],
     ["provers", `${provers}, each with two L1 providers; they ${sending}`],
-    ["proving", `${system}; a block takes ${timeOf(provingTime)} and costs ${moneyOf(answer, provingCost)}`],
+    ["proving", `${system}; a ${answer.sizing ? "half-full batch" : "block"} takes ${timeOf(provingTime)} and costs ${moneyOf(answer, provingCost)}`],
     ["gas of updates", gasSources[gasSource]],
     ["gas of checkpoints", `${checkpoint} with four validators, and ${payment} to pay the prover fees`],
     ["L1", "the tip is a tenth of the base fee; the rollup's data is not counted"],

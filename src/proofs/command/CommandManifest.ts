@@ -81,6 +81,8 @@ export const CommandManifest = Schema.Struct({
     "The most headers between an update's last block and its checkpoint's block, which is included",
     defaulting(natural, 64)
   ),
+  maxBlockGas: field("The most gas in one batch of a source", Schema.optionalKey(natural)),
+  gasPerSecond: field("The gas of a source that one worker proves in a second", Schema.optionalKey(natural)),
   maxProofBytes: field("The most bytes of one proof", Schema.optionalKey(MaxProofBytes)),
   memory: field("The MiB that a host needs for each request", Schema.optionalKey(Memory)),
   durations: field("How long each request usually takes", Schema.optionalKey(Durations)),

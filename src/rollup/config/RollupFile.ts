@@ -1,7 +1,7 @@
 /**
  * The file behind `lignum deploy --config FILE`: what a rollup's team decides about its rollup.
  */
-import { Duration, Effect, Schema, SchemaTransformation } from "effect"
+import { Duration, Effect, Schema, SchemaTransformation, Struct } from "effect"
 import { resolve } from "node:path"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../domain/Amount.ts"
 import { Header, noInbox, rootsFitHashing, signalOne } from "../../domain/Block.ts"
@@ -22,6 +22,7 @@ import { ConfigurationUnusable, decodeDocument, type Document, readConfiguration
 import { isObject, rewriteJson } from "../../platform/config/TypedJson.ts"
 import { expandPath } from "../../platform/config/TypedPath.ts"
 import { defaultsBeside, type Edition, newParameters, withDefaults } from "../Defaults.ts"
+import { derivedFields } from "./DerivedSizes.ts"
 import { refuseDoubleRefund } from "./MarketChecks.ts"
 import { MarketSection } from "./MarketTerms.ts"
 import { findStart, SourceSection } from "../sources/SourceSection.ts"
@@ -280,6 +281,12 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
     "The settlement fund and the other rules for expensive gas. Without this section, they are off",
     Schema.optionalKey(MarketSection)
   ),
+  settleWithin: field(
+    "With a `source`: the longest wait from a final block to its settlement. The sizes that are left out follow from it",
+    Schema.optionalKey(FiniteDuration.check(
+      Schema.makeFilter((wait: Duration.Duration) => Duration.toDays(wait) <= 1 || "at most a day")
+    ))
+  ),
   blockGas: field(
     "Prover gas of a full block. Half of it holds the price",
     Schema.Int.check(Schema.isGreaterThanOrEqualTo(2))
@@ -364,10 +371,6 @@ const decodeWithSource = Effect.fnUntraced(function*(document: Document, node: s
 
 const decodeRollup = Effect.fnUntraced(function*(document: Document, node?: string) {
   const hasSource = valueAt(statedIn(document), "source") !== undefined
-  if (!hasSource && node !== undefined) {
-    const reason = `--source needs the kind of the chain in this file, as in "source": { "kind": "evm" }`
-    return yield* new ConfigurationUnusable({ path: document.name, reason })
-  }
   const file = yield* hasSource ? decodeWithSource(document, node) : decodeDocument(RollupFile, document)
   const isStated = valueAt(statedIn(document), "parameters.submissionGas") !== undefined
   yield* refuseDoubleRefund(document, file, isStated ? file.parameters.submissionGas : 0)
@@ -376,7 +379,7 @@ const decodeRollup = Effect.fnUntraced(function*(document: Document, node?: stri
 
 /** Reads a rollup's configuration, and the files of its validators. */
 export const readRollupFile = Effect.fnUntraced(function*(path: string) {
-  const document = yield* readRollupDocument(path)
+  const document = yield* withSizes(yield* readRollupDocument(path))
   return withDefaults(yield* defaultsBeside(path), yield* decodeRollup(document), statedIn(document))
 })
 
@@ -384,6 +387,31 @@ export const readRollupFile = Effect.fnUntraced(function*(path: string) {
 export const UpdateSize = Schema.Struct({ blocksPerUpdate: natural, maxBlocks: natural }).check(
   Schema.makeFilter(({ blocksPerUpdate, maxBlocks }) => blocksPerUpdate <= maxBlocks || "a `blocksPerUpdate` of at most `maxBlocks`")
 )
+
+const Unsized = Schema.Struct({
+  ...Struct.pick(RollupFile.fields, ["market", "parameters", "price", "settleWithin"]),
+  source: SourceSection,
+  proofSystems: Schema.optionalKey(RollupFile.fields.proofSystems),
+  blockGas: Schema.optionalKey(RollupFile.fields.blockGas),
+  blockTime: Schema.optionalKey(RollupFile.fields.blockTime),
+  checkpointInterval: Schema.optionalKey(RollupFile.fields.checkpointInterval),
+  settling: Schema.optionalKey(UpdateSize)
+})
+
+/** Adds the source's traffic, if a node shows it, and the sizes that follow from `settleWithin`. */
+export const withSizes = Effect.fnUntraced(function*(document: Document, node?: string) {
+  const stated = statedIn(document)
+  const hasWait = valueAt(stated, "settleWithin") !== undefined
+  if (valueAt(stated, "source") === undefined) {
+    const reason = node === undefined
+      ? "`settleWithin` needs a `source`. With a sequencer, state `blockGas`, `blockTime` and `checkpointInterval`"
+      : `--source needs the kind of the chain in this file, as in "source": { "kind": "evm" }`
+    return hasWait || node !== undefined ? yield* new ConfigurationUnusable({ path: document.name, reason }) : document
+  }
+  if (!hasWait && node === undefined) return document
+  const file = yield* decodeDocument(Unsized, document, "ignore")
+  return { ...document, json: complete(document.json, yield* derivedFields(document, file, node)) }
+})
 
 /** The values that only provers use. A mistake in them stops a deployment, but not the sequencer of a deployed rollup. */
 const ForProvers = Schema.Struct({
@@ -393,7 +421,7 @@ const ForProvers = Schema.Struct({
 
 /** Reads a rollup's configuration, and also checks what `join.json` will pass on to provers. */
 export const readRollupFileToPublish = Effect.fnUntraced(function*(path: string, edition: Edition, node?: string) {
-  const document = yield* readRollupDocument(path)
+  const document = yield* withSizes(yield* readRollupDocument(path), node)
   const file = yield* decodeRollup(document, node)
   yield* decodeDocument(ForProvers, document, "ignore")
   return withDefaults(edition, file, statedIn(document))

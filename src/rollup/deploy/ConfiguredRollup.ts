@@ -13,6 +13,7 @@ import { defaultsBeside, type Edition, markOf } from "../Defaults.ts"
 import { readSystem } from "../../proofs/KeyFolder.ts"
 import { applyMarket } from "../config/MarketChecks.ts"
 import { readRollupFileToPublish } from "../config/RollupFile.ts"
+import { readSpeed } from "../config/Workload.ts"
 
 /** The contracts to check others against. */
 export const compiledContracts = buildContracts({ onCompile: Effect.logInfo("compiling the contracts, which takes a minute") })
@@ -40,7 +41,7 @@ export const readRollup = Effect.fn("readRollup")(function*(path: string, given?
     parameters: file.parameters,
     ...markOf(edition)
   } satisfies Omit<DeployOptions, keyof Creator>
-  return { at, file, contracts, systems }
+  return { at, file, contracts, systems, speed: yield* readSpeed(at(stated.proofSystems[0].keys)) }
 })
 export type ConfiguredRollup = Effect.Success<ReturnType<typeof readRollup>>
 

@@ -26,6 +26,7 @@ import { retry } from "../../platform/telemetry/Retry.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import { openRollupAccount } from "../config/RollupAccount.ts"
 import { markOf } from "../Defaults.ts"
+import { KnownSizes } from "../config/DerivedSizes.ts"
 import { refuseChangedMarket } from "../config/MarketChecks.ts"
 import type { Refund } from "../refund/Refunds.ts"
 import { changedGas, keptRules, refundsOf, withRefunds, withRules } from "../refund/RollupRefunds.ts"
@@ -51,7 +52,8 @@ const Started = Schema.Struct({
   defaults: Deployment.fields.defaults,
   /** The refunds that were measured. Another measurement could give other transactions. */
   refunds: Schema.optionalKey(Schema.Array(RefundGas)),
-  ...KnownStart.fields
+  ...KnownStart.fields,
+  ...KnownSizes.fields
 })
 
 /** A deployment has begun that cannot be completed as the configuration says now. Nothing was sent. */
@@ -223,7 +225,8 @@ const planOrResume = Effect.fnUntraced(function*(stated: Deployable, path: strin
   }
   const source = file.source?.start === undefined ? {} : { source: { start: file.source.start } }
   const measured = Struct.pick(rulesOf(file.parameters), ["refunds"])
-  const begun = { ...start, account, contracts, ...source, ...measured, ...markOf(options.defaults ?? 1) }
+  const sizes = file.settleWithin && Struct.pick(joinFileOf(rollup, plan.deployment), ["rollup", "settling"])
+  const begun = { ...start, account, contracts, ...source, ...sizes, ...measured, ...markOf(options.defaults ?? 1) }
   return { plan, refunds, rollup, started: started ?? begun }
 })
 

@@ -25,23 +25,33 @@ export type Fact = readonly [name: string, value: string, note: string]
 const count = (value: number | bigint): string => value.toLocaleString("en")
 const inMinutes = (seconds: number): string => seconds < 6 ? `${seconds} s` : `${Number((seconds / 60).toFixed(1))} min`
 
-/** Facts about terms whose market rules are complete. */
-export const summariseMarket = (terms: RollupTerms, system: ProofSystemId, baseFee: bigint): ReadonlyArray<Fact> => {
+/**
+ * Facts about terms whose market rules are complete.
+ *
+ * @param batchTime with a source, the mean milliseconds between its batches
+ */
+export const summariseMarket = (
+  terms: RollupTerms,
+  system: ProofSystemId,
+  baseFee: bigint,
+  batchTime?: number
+): ReadonlyArray<Fact> => {
+  const blocks = batchTime === undefined ? "blocks" : "batches"
   const { blocksPerUpdate, maxBlocks } = terms.settling
   const rules = rulesOf(terms.parameters)
   const blockTime = Duration.toMillis(terms.blockTime)
   const { settlementGas } = rollupConfigOf(terms, system)
-  const blocksADay = BigInt(Math.ceil(day / blockTime))
+  const blocksADay = BigInt(Math.ceil(day / (batchTime ?? blockTime)))
   const gasADay = (fee: bigint): string => {
     const { checkpoint, refund } = settlementCost(rules, settlementGas, fee)
     return ether(blocksADay * (checkpoint + refund))
   }
   const [highest, patience] = [rules.refundMaxBaseFee, patienceFor(blocksPerUpdate, blockTime) / 1_000]
   return [
-    ["cost a day", gasADay(baseFee), `for refunds and checkpoints of ${count(blocksADay)} blocks, at ${gwei(baseFee)}`],
+    ["cost a day", gasADay(baseFee), `for refunds and checkpoints of ${count(blocksADay)} ${blocks}, at ${gwei(baseFee)}`],
     ["  in a spike", gasADay(highest), `at ${gwei(highest)}, the highest base fee that the fund refunds`],
-    ["  empty blocks", ether(blocksADay * rules.minPot), `more at most: the fund fills pots to ${ether(rules.minPot)}`],
-    ["update", `${blocksPerUpdate} blocks`, `and up to ${maxBlocks} after a delay`],
+    [`  empty ${blocks}`, ether(blocksADay * rules.minPot), `more at most: the fund fills pots to ${ether(rules.minPot)}`],
+    ["update", `${blocksPerUpdate} ${blocks}`, `and up to ${maxBlocks} after a delay`],
     ["  provers wait", inMinutes(patience), "at most for a full update"],
     ...rules.leadTime ? [["  lead time", inMinutes(rules.leadTime), "for the leader of a run"] as const] : [],
     ["  flags count", inMinutes(rules.signalIdle), "after the last update"]

@@ -10,6 +10,11 @@ import { advanceOf, type RollupTerms } from "../RollupTerms.ts"
 /** Ethereum's median base fee in the week from 2 March 2024. */
 export const expensiveWeek: bigint = 60n * 10n ** 9n
 
+/** Whether an update passes so many checkpoints that they are a large part of its cost. */
+export const wastesCheckpoints = (checkpointInterval: number, blocksPerUpdate: number): boolean => {
+  return blocksPerUpdate >= 4 * checkpointInterval
+}
+
 /** @param baseFee L1's present base fee */
 export function* marketWarnings(terms: RollupTerms, baseFee: bigint): Generator<string> {
   const { blockGas, market, parameters, price } = terms
@@ -28,6 +33,10 @@ export function* marketWarnings(terms: RollupTerms, baseFee: bigint): Generator<
     const patience = Duration.format(Duration.seconds(rules.updateInterval))
     yield `\`market.signalIdle\` can never change, and is no longer than the ${patience} that provers wait for an ` +
       "update. So provers can raise the price while they settle on time: remove the value"
+  }
+  if (wastesCheckpoints(terms.checkpointInterval, rules.updateBlocks)) {
+    yield `an update passes ${Math.floor(rules.updateBlocks / terms.checkpointInterval)} checkpoints, which cost gas, ` +
+      `and settle nothing sooner: raise \`checkpointInterval\` to ${rules.updateBlocks}`
   }
   const [advance, update] = [advanceOf(terms), fullUpdateCost(rules, baseFee)]
   if (advance < update) {

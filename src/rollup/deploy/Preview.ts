@@ -1,11 +1,13 @@
 /**
  * What a rollup's team learns before a deployment sends anything.
  */
-import { Context, Effect } from "effect"
+import { Context, Duration, Effect } from "effect"
 import type { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { ether, gwei, roughEther } from "../../domain/Ether.ts"
 import { toAddress } from "../../domain/Hash.ts"
+import { reviewSizes, type SizingReview } from "../config/SizingReview.ts"
+import { explainAssumed, sizesOf, trafficOf, wishesOf, workloadOf } from "../config/Workload.ts"
 import type { Refund } from "../refund/Refunds.ts"
 import { advanceOf, reserveOf, type RollupTerms } from "../RollupTerms.ts"
 import type { SourceFinding } from "../sources/SourceCheck.ts"
@@ -20,6 +22,10 @@ export interface Preview {
   readonly baseFee: bigint | undefined
   /** With the market rules that the contracts get. */
   readonly terms: RollupTerms
+  /** The key folders. */
+  readonly keys: ReadonlyArray<string>
+  /** With a source, the mean milliseconds between its batches. */
+  readonly batchTime?: number | undefined
   readonly hasSourceWarning: boolean
   readonly warnings: ReadonlyArray<string>
   readonly facts: ReadonlyArray<Fact>
@@ -54,7 +60,16 @@ const warningsOf = ({ l1: { chainId, maxFeePerGas }, market }: Deployable["file"
     : []
 }
 
-function* factsOf({ file, options }: Deployable, cost: CreationCost): Generator<Fact> {
+/** Undefined unless the traffic of a source is known. */
+const sizingOf = ({ file, options, speed, systems }: Deployable): SizingReview | undefined => {
+  if (file.source?.traffic === undefined) return undefined
+  const workload = workloadOf(file, trafficOf(file.source.traffic), systems[0], speed)
+  const review = reviewSizes(workload, sizesOf(file), wishesOf(file, !isDevelopmentChain(options.chainId)))
+  const assumed = explainAssumed(speed)
+  return assumed === undefined ? review : { ...review, facts: [...review.facts, ["  assumed", "", assumed]] }
+}
+
+function* factsOf({ file, options }: Deployable, cost: CreationCost, batchTime: number | undefined): Generator<Fact> {
   const { baseFee, contracts, gas, maxFeePerGas, wei } = cost
   const [reserve, advance, first] = [reserveOf(file), advanceOf(file), file.source?.start]
   const size = `${gas.toLocaleString("en")} gas of ${contracts === 1 ? "1 contract" : `${contracts} contracts`}`
@@ -63,7 +78,7 @@ function* factsOf({ file, options }: Deployable, cost: CreationCost): Generator<
   yield ["  gas", roughEther(wei), `for ${size}; at most ${roughEther(gas * maxFeePerGas)} if the price rises`]
   yield ["  reserve", ether(reserve), "into the protocol reserve"]
   if (advance > 0n) yield ["  advance", ether(advance), "into the settlement fund; it cannot be taken back"]
-  if (file.market !== undefined) yield* summariseMarket(file, options.verifiers[0].system, baseFee)
+  if (file.market !== undefined) yield* summariseMarket(file, options.verifiers[0].system, baseFee, batchTime)
   if (first !== undefined) yield ["starts at", `block ${first.height}`, first.hash]
 }
 
@@ -76,16 +91,21 @@ export const showPreview = (
 ): Effect.Effect<void, DeploymentFailed> =>
   Effect.flatMap(ShowPreview, (show) => {
     const { file, options, systems } = rollup
-    const facts = cost === undefined ? [] : [...factsOf(rollup, cost), ...findings.flatMap(sourceFact), ...summariseRefunds(refunds, systems)]
+    const sizing = sizingOf(rollup)
+    const batchTime = file.source && (sizing?.usual.batch.time ?? Duration.toMillis(file.blockTime))
+    const costs = cost && [...factsOf(rollup, cost, batchTime), ...findings.flatMap(sourceFact), ...summariseRefunds(refunds, systems)]
+    const facts = [...sizing?.facts ?? [], ...costs ?? []]
     const baseFee = isDevelopmentChain(options.chainId) ? undefined : cost?.baseFee
     const warnings = [
       ...findings.flatMap(sourceWarning),
       ...options.verifiers.some(({ system }) => system === "ultrahonk") ? [barretenbergFault] : [],
+      ...sizing?.warnings ?? [],
       ...warningsOf(file),
       ...baseFee === undefined ? [] : marketWarnings(file, baseFee),
       ...sharingWarnings(file),
       ...refunds.flatMap(({ warning }) => warning ?? [])
     ]
     const hasSourceWarning = findings.some((finding) => "cure" in finding)
-    return show({ isDeployed: cost === undefined, hasSourceWarning, baseFee, terms: file, warnings, facts })
+    const keys = file.proofSystems.map(({ keys }) => rollup.at(keys))
+    return show({ isDeployed: cost === undefined, hasSourceWarning, baseFee, batchTime, keys, terms: file, warnings, facts })
   })

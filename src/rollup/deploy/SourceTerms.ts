@@ -11,7 +11,7 @@ export const sourceFieldsOf = (
   file: Pick<RollupFile, "ledger" | "source" | "validators">
 ): Pick<JoinFile, "ledger" | "source" | "validators"> => {
   if (file.source?.start === undefined) return {}
-  const { height: _, ...rules } = file.source
+  const { height: _, traffic: _traffic, ...rules } = file.source
   const validators = file.validators.flatMap(({ publicKey, url }) => url === undefined ? [] : [{ publicKey, url }])
   const ledger = file.ledger ?? { url: validators.map(({ url }) => url).join(",") }
   return { source: { ...rules, start: file.source.start }, validators, ledger }

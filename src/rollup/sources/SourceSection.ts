@@ -1,13 +1,30 @@
 /**
  * The section `source` of `rollup.json`, and the block of the source at which a rollup starts.
  */
-import { Clock, Effect, FileSystem, Schema } from "effect"
+import { Clock, Duration, Effect, FileSystem, Schema } from "effect"
 import { resolve } from "node:path"
+import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import { Height, SourceBlock, SourceRules } from "../../domain/source/SourceChain.ts"
 import { field } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeDocument, type Document, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { openSource } from "./openSource.ts"
 import { behind } from "./Source.ts"
+
+const Gas = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 2 ** 64 }))
+
+export const StatedTraffic = Schema.Struct({
+  blockTime: field(
+    "The mean time between the chain's blocks",
+    FiniteDuration.check(
+      Schema.makeFilter((time: Duration.Duration) => Duration.toMillis(time) >= 1 || "at least a millisecond")
+    )
+  ),
+  gas: field(
+    "The mean gas of a block, or the gas of several typical ones",
+    Schema.Union([Gas, Schema.NonEmptyArray(Gas).check(Schema.isMaxLength(10_000))])
+  )
+})
+export type StatedTraffic = typeof StatedTraffic.Type
 
 export const SourceSection = Schema.Struct({
   ...SourceRules.fields,
@@ -15,6 +32,7 @@ export const SourceSection = Schema.Struct({
     "The height at which the rollup starts. Default: that of the newest final block at the deployment",
     Schema.optionalKey(Height)
   ),
+  traffic: field("The traffic to plan for. Default: that of the chain's last day", Schema.optionalKey(StatedTraffic)),
   start: field("The block at that height. Default: as the chain's node tells it", Schema.optionalKey(SourceBlock))
 }).check(
   Schema.makeFilter(({ finality, kind }) => kind === "evm" || finality === undefined || "`finality` only for the kind evm"),
@@ -29,15 +47,19 @@ export const KnownStart = Schema.Struct({ source: Schema.optionalKey(Schema.Stru
 
 type Reading<A> = Effect.fn.Return<A, ConfigurationUnusable, FileSystem.FileSystem>
 
-/** The start of a deployment that has begun or ended in a folder. */
-export const knownStart = Effect.fnUntraced(function*(folder: string, isDeploying: boolean): Reading<SourceBlock | undefined> {
+/** The file of a deployment that has begun or ended in a folder. */
+export const readDeploymentRecord = Effect.fnUntraced(function*(folder: string, isDeploying: boolean): Reading<Document | undefined> {
   const fs = yield* FileSystem.FileSystem
   const has = (name: string) => Effect.orElseSucceed(fs.exists(resolve(folder, name)), () => false)
   // A team moves addresses.json away to deploy another rollup. Then join.json is that of the old one.
   const isAnother = isDeploying && !(yield* has("addresses.json"))
   const [name] = yield* Effect.filter(isAnother ? ["deployment.json"] : ["deployment.json", "join.json"], has)
-  if (name === undefined) return undefined
-  return (yield* decodeDocument(KnownStart, yield* readDocument(resolve(folder, name)), "ignore")).source?.start
+  return name === undefined ? undefined : yield* readDocument(resolve(folder, name))
+})
+
+export const knownStart = Effect.fnUntraced(function*(folder: string, isDeploying: boolean): Reading<SourceBlock | undefined> {
+  const record = yield* readDeploymentRecord(folder, isDeploying)
+  return record && (yield* decodeDocument(KnownStart, record, "ignore")).source?.start
 })
 
 const askForStart = (section: SourceSection, node: string) =>

@@ -78,13 +78,15 @@ const jsonSchemaOf = (outer: SchemaAST.AST, isPartial = false): Json => {
     : { anyOf: ast.types.map((type) => jsonSchemaOf(type, isPartial)) }
 }
 
-/** Adds what `readRollupFile` does before it decodes: it reads validators' files, and derives a source's genesis. */
+/** Adds what `readRollupFile` does before it decodes: it reads validators' files, and derives a source's genesis and sizes. */
 const rollupSchema = (): Json => {
   const schema = jsonSchemaOf(RollupFile.ast)
   const { validators } = schema.properties
   validators.items = { anyOf: [{ type: "string" }, validators.items] }
-  const required = schema.required.filter((name) => name !== "genesis")
-  return { ...schema, required, oneOf: [{ required: ["genesis"] }, { required: ["source"] }] }
+  const sizes = ["blockGas", "blockTime", "checkpointInterval"]
+  const required = schema.required.filter((name) => name !== "genesis" && !sizes.includes(name))
+  const anyOf = [{ required: sizes }, { required: ["source", "settleWithin"] }]
+  return { ...schema, required, anyOf, oneOf: [{ required: ["genesis"] }, { required: ["source"] }] }
 }
 
 /** Editors support draft 7 best. */

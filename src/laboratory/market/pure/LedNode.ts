@@ -117,7 +117,7 @@ export class LedNode implements Proofs {
     if (takes === "none" && !leads) return Infinity
     if (takes === "late" && !leads) {
       const { updateBlocks, updateInterval } = rulesOf(market.rollup.parameters)
-      return (leaders.endOf(number) - updateBlocks) * market.blockTime + updateInterval
+      return market.madeAt(leaders.endOf(number) - updateBlocks) + updateInterval
     }
     const heard = this.#gossip.get(number) ?? []
     const isTaken = heard.some(({ name }) => name === leaders.of(number) || !leaders.shuns(name, number))

@@ -62,15 +62,16 @@ export class Ledger {
   /** Makes the blocks up to L1's time, and returns them. */
   grow(): ReadonlyArray<Block> {
     const made: Array<Block> = []
-    const { blockTime, seconds } = this.#market
-    while ((this.head + 1) * blockTime <= Math.min(this.#chain.second, seconds)) made.push(this.#make())
+    const { madeAt, seconds } = this.#market
+    while (madeAt(this.head + 1) <= Math.min(this.#chain.second, seconds)) made.push(this.#make())
     return made
   }
 
   /** Does what a poster does in one L1 block: a deposit into the fund, or else a payment and several checkpoints. */
   post(): void {
-    const [chain, { blockTime, intervalsAtOnce, rollup: { checkpointInterval } }] = [this.#chain, this.#market]
-    const certified = Math.min(this.head, (chain.second - certificationTime) / blockTime)
+    const [chain, { intervalsAtOnce, madeAt, rollup: { checkpointInterval } }] = [this.#chain, this.#market]
+    let certified = this.head
+    while (certified > 0 && madeAt(certified) > chain.second - certificationTime) certified--
     const posted = chain.checkpoints.length
     const count = Math.min(Math.floor(certified / checkpointInterval) - posted, checkpointsAtOnce * intervalsAtOnce)
     if (count <= 0) return
@@ -92,9 +93,9 @@ export class Ledger {
   }
 
   #make(): Block {
-    const { blockTime, demand, rollup: { checkpointInterval, parameters, price } } = this.#market
+    const { demand, madeAt, rollup: { checkpointInterval, parameters, price } } = this.#market
     const number = BlockNumber.make(++this.head)
-    const second = number * blockTime
+    const second = madeAt(number)
     const timestamp = BigInt(Math.floor(second))
     if ((number - 1) % checkpointInterval === 0) {
       this.#multiplier = multiplierIn(parameters, this.#chain.state.signal, epochOf(parameters, timestamp))

@@ -1,7 +1,7 @@
 /**
  * The race for state updates in the pure engine. The node's own functions decide what each prover sends.
  */
-import { Duration, Option, Result } from "effect"
+import { Array, Duration, Option, Result } from "effect"
 import { BlockNumber } from "../../../domain/Amount.ts"
 import type { Emission } from "../../../domain/contracts/Emission.ts"
 import { type CreditLine, earningsOf, updateCredits } from "../../../domain/contracts/UpdateRewards.ts"
@@ -33,6 +33,11 @@ interface Settler extends Team {
   memory: SettlingMemory
   /** After its nodes have held an overdue update back, they look again at this time. */
   restsUntil: number
+}
+
+interface Known {
+  readonly proven: ReadonlyArray<BlockProof>
+  readonly rollup: RollupFacts
 }
 
 /** An update that some provers want to send. */
@@ -116,7 +121,7 @@ export class Race {
         prover.ready = heldBack(prover.ready!)
         continue
       }
-      prover.payFor(this.#market.mergeTime)
+      prover.payFor(this.#market.encodeTime ?? this.#market.mergeTime)
       // A relay drops the loser's update. The node then frees its nonce with an empty transaction.
       const lostGas = this.#market.hasRelay ? emptyGas : gasOfLostRace(this.#market.gas, shapeIn(plan))
       prover.send(weight, bid.success, winner && lostGas)
@@ -133,11 +138,26 @@ export class Race {
     return undefined
   }
 
-  #proposalsOf(settler: Settler, rollup: RollupFacts): ReadonlyArray<Proposal> {
-    const { network, policy, provers } = settler
+  /** An update that is ready now has only what its node had when it began the proof for L1. */
+  #knownAtStart({ network, policy, provers }: Settler, rollup: RollupFacts): Known {
+    const { encodeTime, mergeTime } = this.#market
+    const proven = network.provenFromTip(policy.maxBlocks)
+    if (encodeTime === undefined) return { proven, rollup }
+    const { speed } = provers[0]!.group
+    const took = encodeTime / speed + noticeTime
+    const wasKnown = (time: bigint): boolean => Number(this.#chain.at - time) >= took
+    const provenBy = this.#chain.second - took - mergeTime / speed * Math.ceil(Math.log2(policy.blocksPerUpdate))
+    return {
+      proven: wasKnown(rollup.updatedAt) ? Array.takeWhile(proven, ({ doneAt }) => doneAt <= provenBy) : [],
+      rollup: { ...rollup, open: rollup.open.filter(({ registeredAt }) => wasKnown(registeredAt)) }
+    }
+  }
+
+  #proposalsOf(settler: Settler, present: RollupFacts): ReadonlyArray<Proposal> {
+    const { policy, provers } = settler
     const { second } = this.#chain
     if (second < settler.restsUntil || provers[0]!.group.isAway(second)) return []
-    const proven = network.provenFromTip(policy.maxBlocks)
+    const { proven, rollup } = this.#knownAtStart(settler, present)
     const wantsRaiseOf = provers.every(({ wantsRaise }) => wantsRaise) ? multiplierNow(this.#chain) : undefined
     const facts = { now: 1_000 * second, rollup, heaviest: proven.map(({ piece }) => piece), wantsRaiseOf }
     const holder = Option.getOrUndefined(rollup.turn.holder)

@@ -1,0 +1,204 @@
+/**
+ * Derives the sizes of batches, checkpoints and updates from the wait that a team wants. Times are in milliseconds.
+ *
+ * More workers prove more batches, but updates come one after another, because each continues the one before. So the
+ * largest update must cover more of the chain's time than its own proof for L1 takes. Among the sizes that do so at
+ * twice the traffic, and keep the wait, the one with the least gas on L1 wins.
+ *
+ * Example: a chain uses 22.5 million gas a second, and a batch takes at most a billion. So a batch has 40 seconds,
+ * and takes a worker up to 12 minutes. For a wait of an hour, an update of 64 such batches is too slow. It gets
+ * 64 batches of 36 seconds, which costs less than 32 of 40.
+ */
+import type { SystemLimits } from "../BuiltInSystems.ts"
+import { leadTimeFor, sizeWithin, type UpdateSize } from "../fees/MarketSizing.ts"
+import { gasOfUpdate, postingGas, type UpdateGas, worstShape } from "../fees/ReceiptGas.ts"
+import { day } from "../SpanText.ts"
+import { type BatchPace, batchPace, type BatchSize, meanGas, timesTraffic, type Traffic } from "./Traffic.ts"
+
+/** What one worker of a proof system does. */
+export interface ProofSpeed {
+  /** A batch takes `fixedTime`, and its gas at this rate. */
+  readonly gasPerSecond: number
+  readonly fixedTime: number
+  readonly mergeTime: number
+  /** The time of the proof for L1. */
+  readonly encodeTime: number
+  readonly maxBlockGas: number
+}
+
+/** The rate is that of Ethereum's blocks on eight RTX 5090. The other figures are guesses. */
+export const assumedSpeed: ProofSpeed = {
+  gasPerSecond: 1_400_000,
+  fixedTime: 0,
+  mergeTime: 2_000,
+  encodeTime: 60_000,
+  maxBlockGas: 1_000_000_000
+}
+
+/** All that sizes depend on, except the wait. */
+export interface Workload {
+  readonly traffic: Traffic
+  readonly speed: ProofSpeed
+  readonly system: Pick<SystemLimits, "maxBlocks" | "merges">
+  readonly gas: UpdateGas
+  /** With led runs, the lead time must stay below this. No update is then larger than the usual one (ST-12). */
+  readonly longestLead?: number | undefined
+  /** Whether batches that are over half full raise the price. */
+  readonly pricesDemand?: boolean | undefined
+}
+
+export interface Sizes extends BatchSize {
+  readonly checkpointInterval: number
+  readonly settling: UpdateSize
+}
+
+export interface Forecast {
+  readonly batch: BatchPace
+  /** The time that the largest update takes, and the chain's time that it covers. */
+  readonly updateTime: number
+  readonly updateSpan: number
+  /** From an update's last block until L1 has the update, and from its first block. Infinite if updates fall behind. */
+  readonly delay: number
+  readonly wait: number
+  /** Of all provers together. */
+  readonly workers: number
+  readonly updatesADay: number
+  /** For checkpoints, payments and updates. */
+  readonly gasADay: number
+}
+
+/** The multiple of the traffic that sizes must bear. */
+export const room = 2
+
+/** From a batch to its checkpoint on L1, and from a finished update to its third confirmation. */
+const checkpointTime = 36_000
+const sendingTime = 48_000
+
+/** Workers that are always busy never catch up after a delay. */
+const workerLoad = 0.9
+
+/** While gas is cheap, provers make each proof again, for the redundancy share (RW-4). */
+const proofsOfEach = 2
+
+/** The part of the wanted wait that is planned. The rest is for slow proofs and missed slots. */
+const plannedPart = 0.9
+
+export const provingTime = ({ fixedTime, gasPerSecond }: ProofSpeed, gas: number): number => {
+  return fixedTime + 1_000 * gas / gasPerSecond
+}
+
+const forecastAt = ({ gas, longestLead, speed, system }: Workload, sizes: Sizes, batch: BatchPace): Forecast => {
+  const { checkpointInterval } = sizes
+  const { blocksPerUpdate, maxBlocks } = sizeWithin(sizes.settling, system.maxBlocks, checkpointInterval)
+  const mergeTime = system.merges ? speed.mergeTime : 0
+  const usualSpan = blocksPerUpdate * batch.time
+
+  // A node that is behind joins several usual updates into one.
+  const timeOf = (joined: number): number => (joined - 1) * mergeTime + speed.encodeTime + sendingTime
+  const most = longestLead === undefined ? Math.max(Math.floor(maxBlocks / blocksPerUpdate), 1) : 1
+  const keepsUp = timeOf(most) <= most * usualSpan
+  const needed = keepsUp && timeOf(1) > usualSpan ? (timeOf(1) - mergeTime) / (usualSpan - mergeTime) : 1
+  const joined = keepsUp ? Math.min(Math.max(needed, checkpointInterval / blocksPerUpdate), most) : most
+
+  const shape = worstShape(blocksPerUpdate, checkpointInterval)
+  const proofs = provingTime(speed, batch.mostGas) + mergeTime * Math.ceil(Math.log2(blocksPerUpdate))
+  const sending = timeOf(Math.ceil(joined)) * (needed > 1 ? 2 : 1)
+  const delay = keepsUp ? Math.max(proofs, checkpointTime) + sending : Infinity
+  const work = (provingTime(speed, batch.gas) + mergeTime) / batch.time + speed.encodeTime / (joined * usualSpan)
+
+  const updatesADay = day / (joined * usualSpan)
+  const updateGas = Number(gasOfUpdate(gas, { ...shape, blocks: 0, checkpoints: 0 }) + postingGas.deposit)
+  const checkpointGas = Number(postingGas.checkpoint + postingGas.payment + gas.checkpoint)
+  return {
+    batch,
+    updateTime: timeOf(most),
+    updateSpan: most * usualSpan,
+    delay,
+    wait: usualSpan + shape.headers * batch.time + delay,
+    workers: Math.max(Math.ceil(proofsOfEach * work / workerLoad), 1),
+    updatesADay,
+    gasADay: updatesADay * updateGas + day / batch.time * (Number(gas.block) + checkpointGas / checkpointInterval)
+  }
+}
+
+/** What some sizes lead to, at a multiple of the traffic. */
+export const forecast = (workload: Workload, sizes: Sizes, factor: number = 1): Forecast => {
+  return forecastAt(workload, sizes, batchPace(timesTraffic(workload.traffic, factor), sizes))
+}
+
+const batchSeconds = [1, 2, 3, 4, 5, 6, 8, 10, 12, 15, 18, 20, 24, 30, 36, 40, 48, 60, 72, 90, 120, 150, 180, 240, 300, 360, 480, 600]
+
+/** A chain that is idle today must not get a batch for each transaction tomorrow. */
+const leastBlockGas = 30_000_000
+
+const roundedUp = (value: number): number => {
+  const unit = 10 ** (Math.floor(Math.log10(value)) - 1)
+  return Math.ceil(value / unit) * unit
+}
+
+/**
+ * Budgets, patience and alarms all count on one batch for each `blockTime`. So at the usual traffic, no batch is full.
+ * An update has several batches, which provers can share.
+ */
+const batchSizes = (workload: Workload, wait: number, stated: Partial<Sizes>): ReadonlyArray<BatchSize> => {
+  const { pricesDemand, speed, traffic } = workload
+  const gasIn = (blockTime: number): number => 1.1 * meanGas(traffic) * Math.ceil(blockTime / traffic.blockTime)
+  const sizeOf = (blockTime: number): BatchSize => {
+    const wanted = roundedUp(Math.max(room * gasIn(blockTime), leastBlockGas))
+    return { blockTime, blockGas: stated.blockGas ?? Math.min(wanted, speed.maxBlockGas) }
+  }
+  if (stated.blockTime !== undefined) return [sizeOf(stated.blockTime)]
+  const shortest = 1_000 * Math.max(Math.round(traffic.blockTime / 1_000), 1)
+  const longer = batchSeconds.map((seconds) => sizeOf(1_000 * seconds)).filter(({ blockGas, blockTime }) => {
+    return blockTime > shortest && blockTime <= wait / 8 && gasIn(blockTime) <= blockGas / (pricesDemand ? 2 : 1)
+  })
+  return [sizeOf(shortest), ...longer]
+}
+
+/** Provers merge aligned ranges of 2, 4, 8 … batches, so an update of another size would wait for the next range. */
+const updateSizes = ({ system: { maxBlocks: most, merges } }: Workload): ReadonlyArray<UpdateSize> =>
+  Array.from({ length: Math.min(most, 256) }, (_, i) => i + 1)
+    .filter((blocks) => !merges || Number.isInteger(Math.log2(blocks)))
+    .map((blocksPerUpdate) => {
+      const largest = Math.min(Math.max(4 * blocksPerUpdate, 64), most)
+      return { blocksPerUpdate, maxBlocks: largest - largest % blocksPerUpdate }
+    })
+
+interface Candidate {
+  readonly sizes: Sizes
+  /** The shortest wait that may be wanted of them. */
+  readonly wait: number
+  readonly gasADay: number
+}
+
+function* candidates(workload: Workload, wanted: number, stated: Partial<Sizes>): Generator<Candidate> {
+  const { longestLead = Infinity, traffic } = workload
+  for (const size of batchSizes(workload, wanted, stated)) {
+    const pace = batchPace(traffic, size)
+    const busyPace = batchPace(timesTraffic(traffic, room), size)
+    // The wait is longest just before batches overflow: they are slow to come, and slow to prove.
+    const slowPace = { ...busyPace, time: Math.max(pace.time, size.blockTime) }
+    for (const settling of stated.settling === undefined ? updateSizes(workload) : [stated.settling]) {
+      if (stated.settling === undefined && leadTimeFor(settling.blocksPerUpdate, size.blockTime) >= longestLead) break
+      // Further checkpoints within an update would cost gas, and settle nothing sooner.
+      const checkpointInterval = stated.checkpointInterval ?? Math.min(settling.blocksPerUpdate, workload.system.maxBlocks)
+      const sizes = { ...size, settling, checkpointInterval }
+      const wait = Math.max(forecastAt(workload, sizes, slowPace).wait, forecastAt(workload, sizes, busyPace).wait)
+      yield { sizes, wait: wait / plannedPart, gasADay: forecastAt(workload, sizes, pace).gasADay }
+    }
+  }
+}
+
+/** The cheapest sizes that keep a wait, with those values that are stated. Undefined if there are none. */
+export const deriveSizes = (workload: Workload, wait: number, stated: Partial<Sizes> = {}): Sizes | undefined => {
+  const timely = [...candidates(workload, wait, stated)].filter((each) => each.wait <= wait)
+  return timely.sort((one, other) => one.gasADay - other.gasADay)[0]?.sizes
+}
+
+/** The shortest wait, in whole minutes, for which there are sizes. Infinite if no sizes keep up. */
+export const shortestWait = (workload: Workload, stated: Partial<Sizes> = {}): number => {
+  const waits = Array.from(candidates(workload, Infinity, stated), ({ wait }) => wait)
+  let wait = 60_000 * Math.ceil(Math.min(...waits) / 60_000)
+  while (Number.isFinite(wait) && deriveSizes(workload, wait, stated) === undefined) wait += 60_000
+  return wait
+}

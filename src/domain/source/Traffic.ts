@@ -1,0 +1,68 @@
+/**
+ * Predicts the batches that `Batch.ts` cuts from a chain's traffic. Times are in milliseconds.
+ *
+ * Neither `blockTime` nor the chain's gas over `blockGas` gives their number: a batch has whole blocks, and each
+ * period ends with a partial batch. So this file cuts a sample of the chain.
+ */
+
+export interface Traffic {
+  /** The mean time between the chain's blocks. */
+  readonly blockTime: number
+  /** The gas of some typical blocks. */
+  readonly gas: ReadonlyArray<number>
+}
+
+export interface BatchSize {
+  readonly blockGas: number
+  readonly blockTime: number
+}
+
+export interface PredictedBatch {
+  /** The times of its first and its last block. */
+  readonly from: number
+  readonly to: number
+  readonly gas: number
+}
+
+export const meanGas = ({ gas }: Traffic): number => gas.reduce((sum, each) => sum + each, 0) / gas.length
+
+export const timesTraffic = (traffic: Traffic, factor: number): Traffic => {
+  return { ...traffic, gas: traffic.gas.map((gas) => factor * gas) }
+}
+
+/** Never ends. `factorOf` multiplies the gas of the block at a height. */
+export function* predictBatches(
+  traffic: Traffic,
+  { blockGas, blockTime }: BatchSize,
+  factorOf: (height: number) => number = () => 1
+): Generator<PredictedBatch, never> {
+  const gasOf = (height: number): number => traffic.gas[height % traffic.gas.length]! * factorOf(height)
+  const periodOf = (height: number): number => Math.floor(height * traffic.blockTime / blockTime + 1e-9)
+  for (let last = 0;;) {
+    const first = ++last
+    let gas = gasOf(first)
+    while (periodOf(last) === periodOf(first - 1) && gas + gasOf(last + 1) <= blockGas) gas += gasOf(++last)
+    yield { from: first * traffic.blockTime, to: last * traffic.blockTime, gas }
+  }
+}
+
+export interface BatchPace {
+  /** The mean time between batches, and their mean gas. */
+  readonly time: number
+  readonly gas: number
+  readonly mostGas: number
+}
+
+export const batchPace = (traffic: Traffic, size: BatchSize): BatchPace => {
+  const span = Math.max(20 * size.blockTime, Math.max(traffic.gas.length, 1_000) * traffic.blockTime)
+  const batches = predictBatches(traffic, size)
+  const sum = { count: 0, gas: 0, mostGas: 0, time: 0 }
+  while (sum.time < span) {
+    const { gas, to } = batches.next().value
+    sum.count++
+    sum.gas += gas
+    sum.mostGas = Math.max(sum.mostGas, gas)
+    sum.time = to
+  }
+  return { time: sum.time / sum.count, gas: sum.gas / sum.count, mostGas: sum.mostGas }
+}

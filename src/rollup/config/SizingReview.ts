@@ -1,0 +1,119 @@
+/**
+ * Says what a rollup's sizes lead to on its chain, what is wrong with them, and which ones are better. Pure.
+ */
+import { deriveSizes, type Forecast, forecast, room, shortestWait, type Sizes, type Workload } from "../../domain/source/Sizing.ts"
+import { meanGas } from "../../domain/source/Traffic.ts"
+import { day, spanText } from "../../domain/SpanText.ts"
+import type { Fact } from "../deploy/MarketSummary.ts"
+
+export interface SizingReview {
+  readonly usual: Forecast
+  readonly facts: ReadonlyArray<Fact>
+  /** What other sizes would cure, the gravest first. */
+  readonly problems: ReadonlyArray<string>
+  readonly better: Sizes | undefined
+  readonly warnings: ReadonlyArray<string>
+}
+
+/** Times are in milliseconds. */
+export interface Wishes {
+  readonly wait: number | undefined
+  readonly targetLag: number
+  /** False for a rehearsal, whose sizes are meant to be quick. */
+  readonly mindsGas: boolean
+}
+
+/** The wait for which sizes are advised if a team states none, and its own sizes have none. */
+const usualWait = 3_600_000
+
+const count = (value: number): string => Math.round(value).toLocaleString("en")
+const rough = (value: number): string => value.toLocaleString("en", { maximumSignificantDigits: 3 })
+const gasText = (gas: number): string => gas < 1e6 ? `${count(gas)} gas` : `${rough(gas / 1e6)} million gas`
+const timeText = (time: number): string => time < 120_000 ? `${rough(time / 1_000)} s` : spanText(time)
+
+/** As `rollup.json` has them. */
+export const sizesJson = ({ blockGas, blockTime, checkpointInterval, settling }: Sizes) => {
+  const { blocksPerUpdate, maxBlocks } = settling
+  return { blockGas, blockTime: `${blockTime / 1_000} seconds`, checkpointInterval, settling: { blocksPerUpdate, maxBlocks } }
+}
+
+/** Says why `deriveSizes` has found nothing, and what helps. */
+export const explainNoSizes = (workload: Workload, wait: number, stated: Partial<Sizes> = {}): string => {
+  const { longestLead, speed, system } = workload
+  const failure = `no values settle twice this chain's traffic within ${spanText(wait)}`
+  const names = Object.keys(stated).map((name) => `\`${name}\``).join(", ")
+  if (deriveSizes(workload, wait) !== undefined) return `beside the stated ${names}, ${failure}. Remove what is stated`
+  if (longestLead !== undefined && deriveSizes({ ...workload, longestLead: Infinity }, wait) !== undefined) {
+    return `${failure}, with a lead time below \`parameters.targetLag\`. Raise that, or remove \`market.ledRuns\``
+  }
+  const shortest = shortestWait(workload)
+  if (shortest <= day) return `${failure}. Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or use faster proofs`
+  return `${failure}, or within a day. An update has at most ${system.maxBlocks} batches of ${gasText(speed.maxBlockGas)}, ` +
+    `and its proof for L1 takes ${spanText(speed.encodeTime)}. The proof system must be faster, or allow a higher ` +
+    "`maxBlocks` or `maxBlockGas` in its manifest"
+}
+
+export const explainPace = ({ updateSpan, updateTime }: Forecast): string => {
+  return `the largest update covers ${timeText(updateSpan)} of the chain, and takes ${timeText(updateTime)}`
+}
+
+function* problemsOf(workload: Workload, sizes: Sizes, usual: Forecast, busy: Forecast, wait = Infinity): Generator<string> {
+  const { maxBlockGas } = workload.speed
+  if (usual.wait === Infinity) yield `settlement falls behind for ever, however many provers join: ${explainPace(usual)}`
+  else if (busy.wait === Infinity) yield `settlement falls behind at twice the traffic: ${explainPace(busy)}`
+  else if (usual.wait > wait) yield `a block waits up to ${spanText(usual.wait)}, which is longer than \`settleWithin\``
+  if (usual.batch.time < sizes.blockTime / room) {
+    yield `batches reach \`blockGas\` every ${timeText(usual.batch.time)}, and the provers' budgets allow for one ` +
+      `every ${timeText(sizes.blockTime)}`
+  }
+  if (sizes.blockGas > maxBlockGas) yield `\`blockGas\` is above the proof system's \`maxBlockGas\` of ${gasText(maxBlockGas)}`
+}
+
+const factsOf = ({ traffic }: Workload, sizes: Sizes, usual: Forecast, busy: Forecast): ReadonlyArray<Fact> => {
+  const waitText = ({ wait }: Forecast): string => wait === Infinity ? "for ever" : `up to ${spanText(wait)}`
+  const limits = `at most ${timeText(sizes.blockTime)} or ${gasText(sizes.blockGas)}`
+  const rhythm = `${count(usual.updatesADay)} updates, and a checkpoint every ${sizes.checkpointInterval} batches`
+  return [
+    ["traffic", gasText(meanGas(traffic)), `in a block, every ${timeText(traffic.blockTime)}`],
+    ["batches a day", count(day / usual.batch.time), `each of ${limits}`],
+    ["L1 gas a day", gasText(usual.gasADay), `for ${rhythm}`],
+    ["a block waits", waitText(usual), `and ${waitText(busy)} at twice the traffic`],
+    ["workers", count(usual.workers), `of all provers together, and ${count(busy.workers)} at twice the traffic`]
+  ]
+}
+
+/** What no sizes cure. */
+function* limitsOf({ speed, traffic }: Workload, { delay }: Forecast, { targetLag }: Wishes): Generator<string> {
+  const largest = Math.max(...traffic.gas)
+  if (largest > speed.maxBlockGas) {
+    yield `the chain has a block of ${gasText(largest)}, which is above the proof system's \`maxBlockGas\`. ` +
+      "A batch has at least one block, so it may be unprovable: lower the chain's gas limit"
+  }
+  if (delay > targetLag && delay < Infinity) {
+    yield `a checkpoint waits ${spanText(delay)} for its proofs, so the reserve pays a bonus for batches that are ` +
+      "on time: raise `parameters.targetLag` above that"
+  }
+}
+
+export const reviewSizes = (workload: Workload, sizes: Sizes, wishes: Wishes): SizingReview => {
+  const usual = forecast(workload, sizes)
+  const busy = forecast(workload, sizes, room)
+  const problems = [...problemsOf(workload, sizes, usual, busy, wishes.wait)]
+  const wait = wishes.wait ?? (problems.length === 0 ? usual.wait : Math.min(Math.max(usualWait, shortestWait(workload)), day))
+  const best = deriveSizes(workload, wait)
+  const leastGas = best === undefined ? Infinity : forecast(workload, best).gasADay
+  if ((wishes.mindsGas || problems.length > 0) && usual.gasADay > 1.5 * leastGas) {
+    problems.push(`a day takes ${gasText(usual.gasADay)} on L1, and ${gasText(leastGas)} would do`)
+  }
+  const cure = (): string => {
+    if (best === undefined) return `But ${explainNoSizes(workload, wait)}`
+    return `For a wait of ${spanText(wait)}, \`settleWithin\` derives these values: ${JSON.stringify(sizesJson(best))}`
+  }
+  return {
+    usual,
+    facts: factsOf(workload, sizes, usual, busy),
+    problems,
+    better: problems.length === 0 ? undefined : best,
+    warnings: [...problems.length === 0 ? [] : [`${problems.join("; ")}. ${cure()}`], ...limitsOf(workload, usual, wishes)]
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * Reads what `domain/source/Sizing.ts` needs from a rollup's file and its key folder.
+ */
+import { Duration, Effect } from "effect"
+import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
+import { expectedGas, statedGas } from "../../domain/fees/ReceiptGas.ts"
+import { assumedSpeed, type ProofSpeed, type Sizes, type Workload } from "../../domain/source/Sizing.ts"
+import type { Traffic } from "../../domain/source/Traffic.ts"
+import { spanText } from "../../domain/SpanText.ts"
+import { proofTimesOf, readCommandManifest } from "../../proofs/command/CommandManifest.ts"
+import type { RollupTerms } from "../RollupTerms.ts"
+import type { StatedTraffic } from "../sources/SourceSection.ts"
+import type { Wishes } from "./SizingReview.ts"
+
+/** What a key folder's manifest says of its speed. */
+export const readSpeed = (folder: string): Effect.Effect<Partial<ProofSpeed>> =>
+  Effect.match(readCommandManifest(folder), {
+    onFailure: () => ({}),
+    onSuccess: (manifest) => {
+      const { gasPerSecond, maxBlockGas } = manifest
+      const { block, merge, submission } = proofTimesOf(manifest)
+      return {
+        ...gasPerSecond !== undefined ? { gasPerSecond } : block !== undefined && { fixedTime: block },
+        ...merge !== undefined && { mergeTime: merge },
+        ...submission !== undefined && { encodeTime: submission },
+        ...maxBlockGas !== undefined && { maxBlockGas }
+      }
+    }
+  })
+
+/** Names what a manifest leaves open. Undefined if it states all. */
+export const explainAssumed = ({ encodeTime, gasPerSecond, maxBlockGas }: Partial<ProofSpeed>): string | undefined => {
+  const assumed = [
+    gasPerSecond === undefined && `\`gasPerSecond\` ${assumedSpeed.gasPerSecond.toLocaleString("en")}`,
+    maxBlockGas === undefined && `\`maxBlockGas\` ${assumedSpeed.maxBlockGas.toLocaleString("en")}`,
+    encodeTime === undefined && `\`durations.encode\` ${spanText(assumedSpeed.encodeTime)}`
+  ].filter((each) => each !== false)
+  return assumed.length === 0 ? undefined : `${assumed.join(", ")}: state your own in the key folder's manifest`
+}
+
+export const trafficOf = ({ blockTime, gas }: StatedTraffic): Traffic => {
+  return { blockTime: Duration.toMillis(blockTime), gas: [gas].flat() }
+}
+
+export const sizesOf = (terms: Pick<RollupTerms, keyof Sizes>): Sizes => {
+  const { blockGas, blockTime, checkpointInterval, settling } = terms
+  return { blockGas, blockTime: Duration.toMillis(blockTime), checkpointInterval, settling }
+}
+
+export const wishesOf = ({ parameters, settleWithin }: RollupTerms, mindsGas: boolean): Wishes => {
+  return { wait: settleWithin && Duration.toMillis(settleWithin), targetLag: 1_000 * parameters.targetLag, mindsGas }
+}
+
+export const workloadOf = (
+  { market, parameters, price }: Pick<RollupTerms, "market" | "parameters" | "price">,
+  traffic: Traffic,
+  system: SystemLimits,
+  speed: Partial<ProofSpeed>
+): Workload => ({
+  traffic,
+  system,
+  speed: { ...assumedSpeed, ...speed },
+  gas: market?.gas === undefined ? expectedGas(system, market) : statedGas(market.gas),
+  longestLead: market?.ledRuns ? 1_000 * parameters.targetLag : undefined,
+  pricesDemand: price.demand
+})
