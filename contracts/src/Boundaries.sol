@@ -26,21 +26,24 @@ abstract contract Boundaries is Verifiers {
     }
 
     mapping(bytes32 blockHash => Boundary) internal _boundaries;
+    /// @dev The state update that answers for the time before this one (ST-10). Zero for the first one, and after a
+    /// recovery, which disowns that time (ST-11). Asking it costs updates no gas, and needs no getter that deployed
+    /// contracts lack. It opens no further block, because the vault refuses its updates.
+    IStateUpdate internal _predecessor;
 
     /// @inheritdoc IStateUpdate
     function boundary(bytes32 blockHash) external view returns (bool proven, uint64 number, uint184 claim) {
         Boundary memory known = _boundaries[blockHash];
-        return (known.standing == Standing.Checkpointed, known.number, known.claim);
+        if (known.standing == Standing.Checkpointed) return (true, known.number, known.claim);
+        if (address(_predecessor) != address(0)) (proven, number,) = _predecessor.boundary(blockHash);
+        return (proven, proven ? number : known.number, known.claim);
     }
 
     /// @dev ST-9: a state update without a revision calls every update's end proven, so its word is not taken.
-    function _standingIn(IStateUpdate predecessor, bytes32 blockHash) internal view returns (Standing) {
+    function _inheritFrom(IStateUpdate predecessor) internal {
         try predecessor.revision() {
-            (bool checkpointed,,) = predecessor.boundary(blockHash);
-            return checkpointed ? Standing.Checkpointed : Standing.Accepted;
-        } catch {
-            return Standing.Accepted;
-        }
+            _predecessor = predecessor;
+        } catch {} // solhint-disable-line no-empty-blocks
     }
 
     /// @dev ST-9: only a broken verifier can end an update at a known block. Overwriting that block's word would

@@ -2,16 +2,16 @@
 pragma solidity 0.8.37;
 
 import {SafeCastLib} from "solady/utils/SafeCastLib.sol";
+import {Governed} from "./Governed.sol";
 import {Parameters} from "./Parameters.sol";
 import {Succession} from "./Succession.sol";
 import {Checkpoint, CheckpointRecord, FIELD_ORDER, checkpointId} from "./Types.sol";
 import {ICheckpointRegistry} from "./interfaces/ICheckpointRegistry.sol";
 import {IProverRegistry} from "./interfaces/IProverRegistry.sol";
 
-/// @title Registry of L1 checkpoints (CP-1 to CP-4)
-/// @notice Keeps one chain of checkpoints, each certified by more than two thirds of the validator set. The contract
-/// has no owner. Only certificates of the current set extend the chain, and only the age of an unproven checkpoint
-/// reverts a part of it.
+/// @title Registry of L1 checkpoints (CP-1 to CP-5)
+/// @notice Keeps one chain of checkpoints, each certified by more than two thirds of the validator set. Only
+/// certificates of the current set extend the chain, and only the age of an unproven checkpoint reverts a part of it.
 /// @dev Storage is one word per checkpoint. The preimage is passed in calldata and checked against its id. The word has
 /// what later transactions cannot derive from the preimage:
 /// - `registeredAt`: when the checkpoint was registered.
@@ -50,14 +50,16 @@ contract CheckpointRegistry is Succession {
     /// @param provers_ The registry of the provers that take turns (ST-6, RW-4).
     /// @param stateUpdate_ The first state update. It may be deployed later.
     /// @param parameters The protocol's parameters.
+    /// @param governor_ The account that decides in the validators' place; zero for none (CP-5).
     constructor(
         Checkpoint memory genesis,
         bytes memory keys,
         bytes memory possessions,
         IProverRegistry provers_,
         address stateUpdate_,
-        Parameters memory parameters
-    ) Succession(stateUpdate_, parameters.successionDelay) {
+        Parameters memory parameters,
+        address governor_
+    ) Governed(governor_) Succession(stateUpdate_, parameters.successionDelay) {
         if (genesis.parentId != 0) revert CP1_ParentIsNotHead(genesis.parentId, 0);
         provers = provers_;
         floor = genesis.number;

@@ -3,6 +3,7 @@ pragma solidity 0.8.37;
 
 import {Header, ProvenHeader} from "./ProvenHeader.sol";
 import {ICheckpointRegistry} from "./interfaces/ICheckpointRegistry.sol";
+import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 
 /// @title Proven keccak headers (ST-9)
 /// @notice `ProvenHeader` for a rollup whose headers have `"hashing": "keccak256"`. Their three roots may use all 256
@@ -13,6 +14,13 @@ library KeccakHeader {
     /// @param registry The rollup's checkpoint registry.
     function requireProven(Header memory header, ICheckpointRegistry registry) internal view {
         ProvenHeader.requireProvenHash(hash(header), registry);
+    }
+
+    /// @notice The same check with a fixed state update, for a bridge that has its own governance.
+    /// @param header The block's header.
+    /// @param stateUpdate The state update that the bridge trusts.
+    function requireProven(Header memory header, IStateUpdate stateUpdate) internal view {
+        ProvenHeader.requireProvenHash(hash(header), stateUpdate);
     }
 
     /// @notice The block's hash.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 pragma solidity 0.8.37;
 
+import {Boundaries} from "./Boundaries.sol";
 import {MarketRules} from "./Parameters.sol";
-import {Turns} from "./Turns.sol";
 import {Checkpoint} from "./Types.sol";
 import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 
@@ -20,14 +20,19 @@ import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 ///   A registration or a departure shifts later runs once, and every prover still leads once in each round. A bond
 ///   that has left leads nothing for `leaveDelay`.
 /// - Stall the rollup with absent leaders. The rule ends in a turn, and for a checkpoint as old as `idleFallback`.
-abstract contract LedRuns is Turns {
+abstract contract LedRuns is Boundaries {
+    /// @dev `isNamed` lets a prover revoke a sender that it has named to the predecessor.
+    struct Sender {
+        address account;
+        bool isNamed;
+    }
+
     uint256 private constant BACKLOG_DIVISOR = 8;
 
     /// @inheritdoc IStateUpdate
     uint32 public immutable leadTime;
     uint256 private immutable _runBlocks;
-    /// @inheritdoc IStateUpdate
-    mapping(address prover => address) public senderOf;
+    mapping(address prover => Sender) private _senders;
 
     constructor(uint32 leadTime_, MarketRules memory rules) {
         if (leadTime_ != 0 && (rules.updateBlocks == 0 || rules.assignedBlocks)) revert ST12_RulesConflict();
@@ -37,8 +42,20 @@ abstract contract LedRuns is Turns {
 
     /// @inheritdoc IStateUpdate
     function nameSender(address sender) external {
-        senderOf[msg.sender] = sender;
+        _senders[msg.sender] = Sender({account: sender, isNamed: true});
         emit SenderNamed(msg.sender, sender);
+    }
+
+    /// @inheritdoc IStateUpdate
+    function senderOf(address prover) public view returns (address) {
+        Sender storage own = _senders[prover];
+        if (own.isNamed || address(_predecessor) == address(0)) return own.account;
+        // Neither a wind-down nor a state update of the second revision has senders.
+        try _predecessor.senderOf(prover) returns (address inherited) {
+            return inherited;
+        } catch {
+            return address(0);
+        }
     }
 
     /// @dev The caller has checked that the named checkpoints lead from the tip to block `toNumber` (ST-2).
@@ -57,12 +74,13 @@ abstract contract LedRuns is Turns {
             if (leader == address(0)) return;
             uint256 lastBlock = (run + 1) * _runBlocks;
             if (toNumber > lastBlock) revert ST12_BeyondRun(lastBlock);
-            if (msg.sender == leader || msg.sender == senderOf[leader]) return;
+            if (msg.sender == leader) return;
 
             uint256 endsAt = since + leadTime;
             uint256 earliestEnd = _updatedAt + leadTime / BACKLOG_DIVISOR;
             if (tipNumber % _runBlocks == 0 && endsAt < earliestEnd) endsAt = earliestEnd;
-            if (block.timestamp < endsAt) revert ST12_NotYourRun(leader, endsAt);
+            // The sender is looked up last, so that no predecessor can hold an update up after the lead.
+            if (block.timestamp < endsAt && msg.sender != senderOf(leader)) revert ST12_NotYourRun(leader, endsAt);
         }
     }
 

@@ -39,18 +39,35 @@ library ProvenHeader {
     error ST9_NotProven(bytes32 blockHash);
 
     /// @notice Reverts unless an update recorded the block with this header as proven and checkpointed. Asks the state
-    /// update in office, which knows the last block of its predecessor and none before (ST-10).
+    /// update in office, so the bridge trusts whoever can name a successor (ST-10).
     /// @param header The block's header.
     /// @param registry The rollup's checkpoint registry.
     function requireProven(Header memory header, ICheckpointRegistry registry) internal view {
         requireProvenHash(hash(header), registry);
     }
 
+    /// @notice The check of `requireProven` for a bridge that has its own governance. No successor can deceive that
+    /// bridge, but it sees no new blocks after an upgrade until its owner moves it to the successor.
+    /// @dev A successor believes its predecessor. So move only to one that is in office already, and check that the
+    /// registry's `predecessorOf` it is the state update that the bridge has trusted.
+    /// @param header The block's header.
+    /// @param stateUpdate The state update that the bridge trusts.
+    function requireProven(Header memory header, IStateUpdate stateUpdate) internal view {
+        requireProvenHash(hash(header), stateUpdate);
+    }
+
     /// @notice The check of `requireProven` for any kind of header.
     /// @param blockHash The header's hash.
     /// @param registry The rollup's checkpoint registry.
     function requireProvenHash(bytes32 blockHash, ICheckpointRegistry registry) internal view {
-        (bool proven,,) = IStateUpdate(registry.stateUpdate()).boundary(blockHash);
+        requireProvenHash(blockHash, IStateUpdate(registry.stateUpdate()));
+    }
+
+    /// @notice The check of `requireProven` for any kind of header, with a fixed state update.
+    /// @param blockHash The header's hash.
+    /// @param stateUpdate The state update that the bridge trusts.
+    function requireProvenHash(bytes32 blockHash, IStateUpdate stateUpdate) internal view {
+        (bool proven,,) = stateUpdate.boundary(blockHash);
         if (!proven) revert ST9_NotProven(blockHash);
     }
 

@@ -6,10 +6,10 @@ import {ICheckpointRegistry} from "./interfaces/ICheckpointRegistry.sol";
 import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 
 /// @title The state update in office, and its successor (ST-10, ST-11)
-/// @notice No account owns the contracts. The validators can replace the state update after a delay, and switch a
+/// @notice The governor, or else the validators, can replace the state update after a delay. Either can switch a
 /// verifier off at once. Credits and bonds are out of their reach.
 abstract contract Succession is Validators {
-    /// @dev One word: the named successor, from when on it may take office, and how often the validators decided on one.
+    /// @dev One word: the named successor, from when on it may take office, and the number of decisions on one.
     struct Named {
         address successor;
         uint40 dueAt;
@@ -69,7 +69,11 @@ abstract contract Succession is Validators {
         if (stateUpdate_ != stateUpdate && (stateUpdate_ == address(0) || stateUpdate_ != _named.successor)) {
             revert ST10_NoSuccessor();
         }
-        _requireDecision(SWITCH_OFF_TAG, _switching(stateUpdate_, system), validUntil, signers, signature);
+        _requireUnexpired(validUntil);
+        // Validators may notice a false proof first, and a switch-off lets no false state in.
+        if (!_isCaller(governor)) {
+            _requireCertificate(switchOffDigest(stateUpdate_, system, validUntil), signers, signature);
+        }
         IStateUpdate(stateUpdate_).switchOff(system);
     }
 
@@ -84,7 +88,7 @@ abstract contract Succession is Validators {
     }
 
     /// @inheritdoc ICheckpointRegistry
-    function switchOffDigest(address stateUpdate_, uint8 system, uint64 validUntil) external view returns (bytes32) {
+    function switchOffDigest(address stateUpdate_, uint8 system, uint64 validUntil) public view returns (bytes32) {
         return _decisionDigest(SWITCH_OFF_TAG, _switching(stateUpdate_, system), validUntil);
     }
 

@@ -5,11 +5,13 @@ import {LibBit} from "solady/utils/LibBit.sol";
 import {SafeCastLib} from "solady/utils/SafeCastLib.sol";
 import {SSTORE2} from "solady/utils/SSTORE2.sol";
 import {BLS} from "./BLS.sol";
+import {Governed} from "./Governed.sol";
 import {ICheckpointRegistry} from "./interfaces/ICheckpointRegistry.sol";
 
 /// @title The validator set and its certificates (CP-2, CP-3)
-/// @notice More than two thirds of the current set certify every change of the registry, including the next set.
-abstract contract Validators is ICheckpointRegistry {
+/// @notice More than two thirds of the current set certify every checkpoint. Without a governor, they also make every
+/// decision, including that on the next set.
+abstract contract Validators is Governed {
     /// @dev One word, so that a registration reads all of it at once.
     struct ValidatorSet {
         address keys;
@@ -92,13 +94,14 @@ abstract contract Validators is ICheckpointRegistry {
         emit ValidatorSetChanged(epoch, validators, keys);
     }
 
-    /// @dev The current set decided `what` until `validUntil`, so that a decision that was given up expires.
+    /// @dev The governor decides by calling. Only a rollup without one takes a certificate over `what` (CP-5).
     function _requireDecision(bytes32 tag, bytes32 what, uint64 validUntil, uint256 signers, bytes calldata signature)
         internal
         view
     {
-        if (block.timestamp > validUntil) revert CP3_DecisionExpired(validUntil);
-        _requireCertificate(_decisionDigest(tag, what, validUntil), signers, signature);
+        _requireUnexpired(validUntil);
+        if (governor != address(0)) _requireGovernor();
+        else _requireCertificate(_decisionDigest(tag, what, validUntil), signers, signature);
     }
 
     function _checkpointDigest(bytes32 id) internal view returns (bytes32) {

@@ -42,7 +42,19 @@ library Deploy {
         address stateUpdate_,
         Parameters memory parameters
     ) internal returns (ICheckpointRegistry) {
-        bytes memory arguments = abi.encode(genesis, keys, possessions, provers, stateUpdate_, parameters);
+        return checkpointRegistry(genesis, keys, possessions, provers, stateUpdate_, parameters, address(0));
+    }
+
+    function checkpointRegistry(
+        Checkpoint memory genesis,
+        bytes memory keys,
+        bytes memory possessions,
+        IProverRegistry provers,
+        address stateUpdate_,
+        Parameters memory parameters,
+        address governor
+    ) internal returns (ICheckpointRegistry) {
+        bytes memory arguments = abi.encode(genesis, keys, possessions, provers, stateUpdate_, parameters, governor);
         return ICheckpointRegistry(create("CheckpointRegistry", arguments));
     }
 

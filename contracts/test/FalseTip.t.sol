@@ -88,6 +88,44 @@ contract FalseTipTest is Settlement {
         vm.assertTrue(isOpen(4) && isOpen(8));
     }
 
+    function test_ST10_openBlocksOutlastUpgrades_butNoRecovery() public {
+        extend(2);
+        extend(4);
+        Checkpoint memory last = extend(8);
+        settle(0, 3, SUBMITTER);
+        installSuccessor();
+        settle(3, 6, SUBMITTER);
+        installSuccessor();
+        installSuccessor();
+        vm.assertTrue(isOpen(2) && !isOpen(3) && isOpen(4) && !isOpen(6) && !isOpen(8));
+
+        I.Update memory forged = unproven(6, 7);
+        forged.leaves[0].blockHash = blockHash(4);
+        submit(forged);
+        (bool proven, uint64 number,) = state.boundary(blockHash(4));
+        vm.assertTrue(proven && number == 4);
+
+        nameSuccessor(last);
+        registry.installSuccessor();
+        installSuccessor();
+        vm.assertFalse(isOpen(2) || isOpen(4) || isOpen(8));
+    }
+
+    function test_ST9_aFixedStateUpdateOpensNoBlockOfASuccessor() public {
+        I trusted = state;
+        Header memory before = settleHeader(1, 0, 0);
+        installSuccessor();
+        Header memory later = settleHeader(2, 0, 0);
+        this.openIn(trusted, before);
+        this.openIn(state, later);
+        vm.expectRevert(abi.encodeWithSelector(ProvenHeader.ST9_NotProven.selector, ProvenHeader.hash(later)));
+        this.openIn(trusted, later);
+    }
+
+    function openIn(I stateUpdate, Header memory header) external view {
+        ProvenHeader.requireProven(header, stateUpdate);
+    }
+
     function test_ST11_aRecoveryPaysNoFeeAndNoWithdrawalTwice() public {
         Header memory before = settleHeader(1, rootWith(OWNER, 2 ether), 0);
         chain.push(head);

@@ -21,6 +21,11 @@ contract RootReader {
         KeccakHeader.requireProven(header, registry);
         return (header.stateRoot, before - gasleft());
     }
+
+    function readIn(Header calldata header, IStateUpdate stateUpdate) external view returns (bytes32) {
+        KeccakHeader.requireProven(header, stateUpdate);
+        return header.stateRoot;
+    }
 }
 
 /// @dev `test/chains/l1/contracts/KeccakHeader.slow.test.ts` compares the hash with the node's.
@@ -52,6 +57,7 @@ contract KeccakHeaderTest is Settlement {
     function test_ST9_readsARootOf256Bits() public {
         (bytes32 root,) = reader.read(settled, registry);
         vm.assertEq(root, ROOT);
+        vm.assertEq(reader.readIn(settled, state), ROOT);
     }
 
     function test_gas_readingARoot() public {
@@ -64,5 +70,7 @@ contract KeccakHeaderTest is Settlement {
         header.stateRoot = ROOT >> 1;
         vm.expectRevert(abi.encodeWithSignature("ST9_NotProven(bytes32)", KeccakHeader.hash(header)));
         reader.read(header, registry);
+        vm.expectRevert(abi.encodeWithSignature("ST9_NotProven(bytes32)", KeccakHeader.hash(header)));
+        reader.readIn(header, state);
     }
 }

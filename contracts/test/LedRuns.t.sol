@@ -64,6 +64,17 @@ contract LedRunsTest is Settlement {
         assertTip(4);
     }
 
+    function test_ST10_aSenderOutlastsUpgradesUntilItIsRevoked() public {
+        vm.prank(FIRST);
+        state.nameSender(address(this));
+        lead(LEAD);
+        lead(LEAD);
+        state.submit(unproven(0, 2));
+        vm.prank(FIRST);
+        state.nameSender(address(0));
+        _refused(unproven(2, 4), FIRST, BEGIN + 14 days + LEAD);
+    }
+
     function test_ST12_namingOtherCheckpointsMovesNoClock() public {
         settle(0, 4, FIRST);
         vm.warp(BEGIN + LEAD);

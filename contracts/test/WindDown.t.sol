@@ -84,6 +84,22 @@ contract WindDownTest is Settlement {
         assertTip(4);
     }
 
+    function test_ST10_keepsBlocksOpenThatWereSettledBeforeAnUpgrade() public {
+        extend(4);
+        extend(8);
+        settle(0, 6, SUBMITTER);
+        installSuccessor();
+        _nameAnother();
+        registry.installSuccessor();
+        (bool proven,,) = end.boundary(blockHash(4));
+        vm.assertTrue(proven);
+
+        installSuccessor();
+        (proven,,) = state.boundary(blockHash(4));
+        vm.assertTrue(proven);
+        vm.assertEq(state.senderOf(prover(1)), address(0));
+    }
+
     function test_ST11_holdsNothingAgainstProvers() public {
         _name();
         state.announceRevert();

@@ -32,6 +32,7 @@ abstract contract World is Base {
     Checkpoint internal genesis;
     Checkpoint internal head;
     uint256 internal salt;
+    address internal firstGovernor;
 
     function deploy() internal {
         groth16 = Deploy.groth16BatchVerifier(SimulatedGroth16.blockKey(), SimulatedGroth16.ancestryKey());
@@ -69,7 +70,7 @@ abstract contract World is Base {
         (bytes memory keys, bytes memory possessions) = Signers.set(FIRST_VALIDATOR, VALIDATORS);
         provers = Deploy.proverRegistry(parameters);
         address predicted = vm.computeCreateAddress(address(this), vm.getNonce(address(this)) + 2);
-        registry = Deploy.checkpointRegistry(genesis, keys, possessions, provers, predicted, parameters);
+        registry = Deploy.checkpointRegistry(genesis, keys, possessions, provers, predicted, parameters, firstGovernor);
         vault = Deploy.rewardVault(registry, shares, parameters);
     }
 

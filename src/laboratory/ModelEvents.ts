@@ -51,6 +51,8 @@ export const eventOf = (emission: Emission, at: Events.L1Position): ReadonlyArra
     case "VerifierSwitchedOff":
       return [new Events.VerifierSwitchedOff({ at, system: emission.system })]
     case "AlreadyProven":
+    case "GovernorNamed":
+    case "GovernorChanged":
     case "PayoutChanged":
     case "Petitioned":
     case "SenderNamed":

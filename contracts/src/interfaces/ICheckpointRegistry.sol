@@ -5,7 +5,8 @@ import {Checkpoint, CheckpointRecord} from "../Types.sol";
 import {IProverRegistry} from "./IProverRegistry.sol";
 
 /// @notice The single chain of L1 checkpoints, and the validator set that certifies them (CP-1 to CP-4) and appoints the
-/// state update (ST-10, ST-11).
+/// state update (ST-10, ST-11). If there is a governor, it calls `handOver` and `nameSuccessor` in the validators' place,
+/// and may call `switchOff`. It passes no signers and an empty signature (CP-5).
 interface ICheckpointRegistry {
     /// @notice A checkpoint was registered. The event has its preimage and certificate, so a watcher can verify both
     /// from events alone.
@@ -44,7 +45,7 @@ interface ICheckpointRegistry {
     /// @param tipNumber Number of the proven tip, from which consensus continues.
     event CheckpointsReverted(uint32 indexed generation, bytes32 indexed headId, uint64 headNumber, uint64 tipNumber);
 
-    /// @notice The validators named a successor of the state update, or withdrew it (ST-10).
+    /// @notice A successor of the state update was named or withdrawn (ST-10).
     /// @param successor The next state update; zero if it was withdrawn.
     /// @param dueAt L1 time from which on it may take office; zero if it was withdrawn.
     event SuccessorNamed(address indexed successor, uint64 dueAt);
@@ -52,6 +53,14 @@ interface ICheckpointRegistry {
     /// @param predecessor The old state update.
     /// @param successor The new one.
     event SuccessorInstalled(address indexed predecessor, address indexed successor);
+
+    /// @notice The governor offered its role to another account, or withdrew the offer (CP-5).
+    /// @param next The account that may accept; zero if the offer was withdrawn.
+    event GovernorNamed(address indexed next);
+    /// @notice Another account governs (CP-5).
+    /// @param previous The old governor; zero at deployment.
+    /// @param next The new one.
+    event GovernorChanged(address indexed previous, address indexed next);
 
     /// @notice The checkpoint does not continue the chain's head. Build it on `head`.
     error CP1_ParentIsNotHead(bytes32 given, bytes32 head);
@@ -69,7 +78,7 @@ interface ICheckpointRegistry {
     /// @notice The signature does not match these signers and this digest. Check chain id, registry address, epoch and
     /// bitmap.
     error CP2_SignatureInvalid();
-    /// @notice The validators' decision expired at this L1 time. Have the current set sign it again.
+    /// @notice The decision expired at this L1 time. Propose it again.
     error CP3_DecisionExpired(uint64 validUntil);
     /// @notice Wrong length: there must be 256 bytes per key, 128 bytes per proof of possession, and equally many of
     /// both.
@@ -87,13 +96,17 @@ interface ICheckpointRegistry {
     error CP4_OnlyStateUpdate(address caller);
     /// @notice The checkpoint is not live, or the number is not between the last revert's and the head's.
     error CP4_NotRevertible(bytes32 id, uint64 tipNumber);
+    /// @notice Only `governor` may decide this. If that is zero, the rollup has no governor, and cannot get one.
+    error CP5_OnlyGovernor(address governor);
+    /// @notice Only `pendingGovernor` may accept the role. Have the governor name the caller first.
+    error CP5_NotNamed(address pendingGovernor);
     /// @notice At deployment: the delay before a successor is active must not be zero.
     error ST10_NoDelay();
     /// @notice There is no contract at the successor's address, or none is named. Deploy it first, then name it.
     error ST10_NoSuccessor();
     /// @notice The successor can be activated from this L1 time on.
     error ST10_NotDue(uint64 dueAt);
-    /// @notice The successor could be activated until this L1 time. Have the current set name it again.
+    /// @notice The successor could be activated until this L1 time. Name it again.
     error ST10_Expired(uint64 endedAt);
 
     /// @notice Appends a certified checkpoint to the chain (CP-1, CP-2). Anyone may relay it.
@@ -139,11 +152,27 @@ interface ICheckpointRegistry {
     function switchOff(address stateUpdate_, uint8 system, uint64 validUntil, uint256 signers, bytes calldata signature)
         external;
 
+    /// @notice Offers the governor's role to another account, or withdraws the offer (CP-5). Only for the governor.
+    /// @param next The account; zero to withdraw the offer.
+    /// @param validUntil Last L1 time at which the decision is valid.
+    function nameGovernor(address next, uint64 validUntil) external;
+
+    /// @notice Makes the caller the governor at once (CP-5). Only for the account that the governor has named.
+    function acceptGovernor() external;
+
     /// @notice Reverts the chain to a live checkpoint (CP-4). Only for the state update, which knows the tip and checks
     /// the age.
     /// @param id Key of the newest checkpoint that is not beyond the proven tip.
     /// @param tipNumber Number of the proven tip. New checkpoints must be beyond it.
     function revertTo(bytes32 id, uint64 tipNumber) external;
+
+    /// @notice The account that decides in the validators' place (CP-5).
+    /// @return Its address; zero if the validators decide.
+    function governor() external view returns (address);
+
+    /// @notice The account that may accept the governor's role (CP-5).
+    /// @return Its address; zero for none.
+    function pendingGovernor() external view returns (address);
 
     /// @notice Key of the newest checkpoint.
     /// @return Its id.

@@ -129,7 +129,7 @@ interface IStateUpdate {
     /// @param dueAt L1 time in seconds after which any account can revert.
     event RevertAnnounced(uint64 indexed tipNumber, uint64 dueAt);
 
-    /// @notice The validators switched off a verifier, for good (ST-11).
+    /// @notice A verifier was switched off, for good (ST-11).
     /// @param system Id of its proof system.
     event VerifierSwitchedOff(uint8 indexed system);
     /// @notice At deployment: this successor will skip all proofs up to a checkpoint if it takes office (ST-11).
@@ -221,9 +221,9 @@ interface IStateUpdate {
     error ST3_SystemUnknown(uint8 system);
     /// @notice The proof does not verify.
     error ST3_ProofInvalid();
-    /// @notice Only the checkpoint registry may call this, when the validators decided it.
+    /// @notice Only the checkpoint registry may call this, after a decision.
     error ST10_OnlyRegistry(address caller);
-    /// @notice This state update has been active before. Deploy another one, and have the validators name it.
+    /// @notice This state update has been active before. Deploy another one, and name it.
     error ST10_OnlyOnce();
     /// @notice The checkpoint registry names another state update. Call that one.
     error ST10_NotInOffice();
@@ -257,7 +257,7 @@ interface IStateUpdate {
     function submitOrRevert(Update calldata update) external;
 
     /// @notice Lets one more account send the updates of the runs that the caller leads, so that the key of the bond
-    /// can stay offline (ST-12). A successor must be told again.
+    /// can stay offline (ST-12). Only a successor that skips proofs must be told again.
     /// @param sender The account; zero for none.
     function nameSender(address sender) external;
 
@@ -362,10 +362,12 @@ interface IStateUpdate {
 
     /// @notice The revision of the rules. The first state update of lignum does not have this function.
     /// @return 2: `boundary` demands a checkpoint (ST-9), and no merge is paid twice (RW-3). 3: also has
-    /// `submitOrRevert`, led runs (ST-12), `refundGasOf` and `resumeAt`.
+    /// `submitOrRevert`, led runs (ST-12), `refundGasOf` and `resumeAt`. 4: keeps its predecessor's open blocks and
+    /// senders (ST-10).
     function revision() external view returns (uint8);
 
-    /// @notice Whether a bridge may open a block (ST-9), and whether an update may start there (ST-1).
+    /// @notice Whether a bridge may open a block (ST-9), and whether an update may start there (ST-1). A
+    /// predecessor's blocks stay open, but an update may start only at its tip (ST-10).
     /// @param blockHash Hash of the block.
     /// @return proven Whether it has both a proof and a checkpoint. Each update records the newest such block.
     /// @return number Its number, if it is proven or an update ended there; else zero.

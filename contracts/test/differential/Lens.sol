@@ -20,7 +20,7 @@ contract Lens {
         IFeeSignal signal;
     }
 
-    uint256 private constant FIXED = 33;
+    uint256 private constant FIXED = 35;
 
     /// @notice All that can be observed now.
     /// @param at Where the contracts are.
@@ -35,7 +35,7 @@ contract Lens {
         address[] calldata accounts
     ) external view returns (uint256[] memory words) {
         uint256 count = at.provers.count();
-        words = new uint256[](FIXED + 2 * count + 7 * checkpoints.length + 3 * blocks.length + 7 * accounts.length);
+        words = new uint256[](FIXED + 2 * count + 7 * checkpoints.length + 3 * blocks.length + 8 * accounts.length);
         uint256 next = _fixed(at, words);
         words[next++] = count;
         for (uint256 i; i < count; ++i) {
@@ -94,6 +94,8 @@ contract Lens {
         words[next++] = epoch;
         words[next++] = validators;
         words[next++] = at.registry.validatorKeys().length;
+        words[next++] = uint160(at.registry.governor());
+        words[next++] = uint160(at.registry.pendingGovernor());
     }
 
     function _turn(Contracts calldata at, uint256[] memory words, uint256 next) private view returns (uint256) {
@@ -135,6 +137,7 @@ contract Lens {
         (words[next], words[next + 1]) = IReputation(address(at.vault)).reputationOf(account);
         next += 2;
         words[next++] = at.signal.hasFlagged(account) ? 1 : 0;
+        words[next++] = uint160(at.state.senderOf(account));
         return next;
     }
 }

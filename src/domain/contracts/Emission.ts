@@ -30,6 +30,9 @@ interface EmissionArguments {
     readonly headNumber: BlockNumber
     readonly tipNumber: BlockNumber
   }
+  /** CP-5. */
+  readonly GovernorNamed: { readonly next: Address }
+  readonly GovernorChanged: { readonly previous: Address; readonly next: Address }
   /** ST-1 to ST-3. */
   readonly StateUpdated: {
     readonly fromHash: BlockHash

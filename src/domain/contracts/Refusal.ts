@@ -24,6 +24,8 @@ export interface RefusalArguments {
   readonly CP4_AlreadyAnnounced: readonly [dueAt: bigint]
   readonly CP4_NothingUnproven: readonly []
   readonly CP4_NotAnnounced: readonly []
+  readonly CP5_OnlyGovernor: readonly [governor: Address]
+  readonly CP5_NotNamed: readonly [pendingGovernor: Address]
   readonly ST1_AlreadyProven: readonly [toNumber: bigint, tipNumber: bigint]
   readonly ST1_NoBlocks: readonly []
   readonly ST1_FromIsNotABoundary: readonly [from: Bytes32]

@@ -4,9 +4,10 @@
 import { Result } from "effect"
 import { BlockNumber } from "../Amount.ts"
 import type { Checkpoint, QuorumCertificate } from "../Checkpoint.ts"
-import type { CheckpointId } from "../Hash.ts"
+import { type Address, type CheckpointId, zeroAddress } from "../Hash.ts"
 import { maxValidators, quorumOf, signerIndices, type ValidatorKey } from "../QuorumCertificate.ts"
 import type { Outcome } from "./Emission.ts"
+import { type Governed, requireGovernor, requireUnexpired } from "./Governor.ts"
 import { type Refusal, refuse } from "./Refusal.ts"
 
 /** What L1 knows of a checkpoint. */
@@ -24,7 +25,7 @@ export interface CheckpointRecord {
   readonly generation: number
 }
 
-export interface Registry {
+export interface Registry extends Governed {
   readonly records: ReadonlyMap<CheckpointId, CheckpointRecord>
   readonly headId: CheckpointId
   /** Depth of the checkpoint that each revert fell back to; there are as many as the generation says. */
@@ -66,10 +67,12 @@ export const mostSpan = 2_048
 export interface Signed {
   readonly certificate: QuorumCertificate
   readonly signatureHolds: boolean
+  /** The caller. A governor needs no certificate for its decisions (CP-5). */
+  readonly sender?: Address
 }
 
 /** CP-2: more than two thirds signed. */
-const requireCertificate = ({ validators }: Registry, { certificate: { signers }, signatureHolds }: Signed): Result.Result<void, Refusal> => {
+export const requireCertificate = ({ validators }: Registry, { certificate: { signers }, signatureHolds }: Signed): Result.Result<void, Refusal> => {
   if (signers >> BigInt(validators) !== 0n) return refuse("CP2_UnknownSigner", signers, BigInt(validators))
   const [given, needed] = [signerIndices(signers).length, quorumOf(validators)]
   if (given < needed) return refuse("CP2_QuorumNotReached", BigInt(given), BigInt(needed))
@@ -130,12 +133,16 @@ export interface NewValidator {
   readonly possessionHolds: boolean
 }
 
-/** CP-3, ST-10, ST-11: the validators' decisions expire, so that one that was given up cannot be carried out later. */
+/** CP-3, CP-5, ST-10: the governor decides, or else the validators. */
 export const requireDecision = (
   registry: Registry,
   { validUntil, ...signed }: Signed & { readonly validUntil: bigint },
   now: bigint
-): Result.Result<void, Refusal> => now > validUntil ? refuse("CP3_DecisionExpired", validUntil) : requireCertificate(registry, signed)
+): Result.Result<void, Refusal> =>
+  Result.flatMap(requireUnexpired(validUntil, now), () => {
+    const { governor = zeroAddress } = registry
+    return governor === zeroAddress ? requireCertificate(registry, signed) : requireGovernor(registry, signed.sender)
+  })
 
 /**
  * The set in force appoints the next (CP-3).

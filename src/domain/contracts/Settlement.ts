@@ -13,13 +13,14 @@ import { type Address, type BlockHash, type CheckpointId, zeroAddress } from "..
 import type { ProtocolParameters } from "./ProtocolParameters.ts"
 import { reputationAt, totalAt } from "./Reputation.ts"
 import type { Emission, Outcome } from "./Emission.ts"
+import { acceptGovernor, nameGovernor } from "./Governor.ts"
 import { rulesOf } from "./MarketRules.ts"
 import { type Petition, signPetition } from "./Petition.ts"
 import * as Provers from "./Provers.ts"
 import type { Redundancy } from "./Redundancy.ts"
 import { type Refusal, refuse } from "./Refusal.ts"
 import * as Registry from "./Registry.ts"
-import { type Candidate, installSuccessor, nameSuccessor, switchOff } from "./Succession.ts"
+import { type Candidate, installSuccessor, knownBoundaries, nameSuccessor, switchOff } from "./Succession.ts"
 import { idleClock, revertDueAt, type Turn, turnAt } from "./Turns.ts"
 import {
   type AllowedSystem,
@@ -62,6 +63,9 @@ export type Event =
     | { readonly _tag: "InstallSuccessor" }
     /** `CheckpointRegistry.switchOff`. */
     | ({ readonly _tag: "SwitchOff"; readonly stateUpdate: Address; readonly system: number; readonly validUntil: bigint } & Registry.Signed)
+    /** `CheckpointRegistry.nameGovernor`. */
+    | { readonly _tag: "NameGovernor"; readonly next: Address; readonly validUntil: bigint }
+    | { readonly _tag: "AcceptGovernor" }
     /** `StateUpdate.submit`; `proofHolds` says what the named system's verifier answers, and `baseFee` is L1's. */
     | ({ readonly _tag: "SubmitUpdate"; readonly update: Update; readonly proofHolds: boolean; readonly baseFee: bigint } & Pick<Sending, "revertIfLost">)
     /** `StateUpdate.nameSender`. */
@@ -96,6 +100,7 @@ export interface Deployment {
   readonly genesis: Checkpoint
   /** Size of the first validator set. */
   readonly validators: number
+  readonly governor?: Address | undefined
   /** The allowed proof systems by id (ST-3). */
   readonly systems: ReadonlyMap<number, AllowedSystem>
   readonly stateUpdate: Address
@@ -105,10 +110,10 @@ export interface Deployment {
 }
 
 /** The state in which a deployment leaves the contracts. */
-export const start = ({ genesis, parameters, registryAt, stateUpdate, stateUpdateAt, systems, validators }: Deployment): State => ({
+export const start = ({ genesis, governor, parameters, registryAt, stateUpdate, stateUpdateAt, systems, validators }: Deployment): State => ({
   parameters,
   systems,
-  registry: Registry.startRegistry(genesis, validators, registryAt),
+  registry: { ...Registry.startRegistry(genesis, validators, registryAt), ...governor && { governor } },
   provers: Provers.noProvers,
   tip: {
     hash: genesis.blockHash,
@@ -197,6 +202,10 @@ export const step = (state: State, event: Event): Stepped => {
       return chained(state, installSuccessor(state, at))
     case "SwitchOff":
       return chained(state, switchOff(state, event, event, at))
+    case "NameGovernor":
+      return within(state, "registry", nameGovernor(registry, event, at))
+    case "AcceptGovernor":
+      return within(state, "registry", acceptGovernor(registry, sender))
     case "SubmitUpdate":
       return chained(state, submit(state, event.update, event.proofHolds, event.baseFee, at, event))
     case "NameSender":
@@ -250,6 +259,9 @@ export interface Observation {
   readonly floor: BlockNumber
   readonly checkpoints: ReadonlyArray<Registry.CheckpointRecord & { readonly id: CheckpointId; readonly live: boolean }>
   readonly validators: { readonly epoch: bigint; readonly count: number }
+  /** The zero address for none (CP-5). */
+  readonly governor: Address
+  readonly pendingGovernor: Address
   /** In the order of turns. */
   readonly provers: ReadonlyArray<Provers.Place>
   /** Since when there are so many of them. */
@@ -270,6 +282,8 @@ export interface Observation {
     readonly reputation: bigint
     readonly updates: number
     readonly hasFlagged: boolean
+    /** The account that may send its updates; the zero address for none (ST-12). */
+    readonly sender: Address
   }>
   readonly totalReputation: bigint
   readonly unallocated: bigint
@@ -292,12 +306,12 @@ export interface Observation {
  * @param accounts whose books to include
  */
 export const observe = (state: State, at: bigint, accounts: ReadonlyArray<Address>): Observation => {
-  const { boundaries, office, parameters, provers, registry, signal, tip, vault } = state
+  const { office, parameters, provers, registry, signal, tip, vault } = state
   const halfLife = BigInt(parameters.reputationHalfLife)
   const epoch = epochOf(parameters, at)
   return {
     tip: { hash: tip.hash, number: tip.number },
-    boundaries: [...boundaries].map(([hash, boundary]) => ({ hash, ...boundary })),
+    boundaries: [...knownBoundaries(state)].map(([hash, boundary]) => ({ hash, ...boundary })),
     claimed: state.claimed,
     stateUpdate: office.stateUpdate,
     successor: office.named?.stateUpdate ?? zeroAddress,
@@ -307,6 +321,8 @@ export const observe = (state: State, at: bigint, accounts: ReadonlyArray<Addres
     floor: registry.floor,
     checkpoints: [...registry.records].map(([id, record]) => ({ id, ...record, live: Registry.isLive(registry, id) })),
     validators: { epoch: registry.epoch, count: registry.validators },
+    governor: registry.governor ?? zeroAddress,
+    pendingGovernor: registry.pendingGovernor ?? zeroAddress,
     provers: provers.order,
     proversSince: provers.countSince,
     idleSince: idleClock(state).since,
@@ -322,7 +338,8 @@ export const observe = (state: State, at: bigint, accounts: ReadonlyArray<Addres
         receiver: Vault.receiverOf(vault, account),
         reputation: reputationAt(reputation, at, halfLife),
         updates: reputation.updates,
-        hasFlagged: hasFlaggedIn(signal, account, epoch)
+        hasFlagged: hasFlaggedIn(signal, account, epoch),
+        sender: office.senders?.get(account) ?? zeroAddress
       }
     }),
     totalReputation: totalAt(vault.totalReputation, at, halfLife),

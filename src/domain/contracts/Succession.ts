@@ -3,13 +3,14 @@
  */
 import { Result } from "effect"
 import type { Checkpoint, ProverTotals } from "../Checkpoint.ts"
-import { type Address, zeroAddress } from "../Hash.ts"
+import { type Address, type BlockHash, zeroAddress } from "../Hash.ts"
 import type { Outcome } from "./Emission.ts"
+import { isCaller, requireUnexpired } from "./Governor.ts"
 import { type MarketRules, rulesOf } from "./MarketRules.ts"
 import { ProtocolParameters } from "./ProtocolParameters.ts"
 import { refuse, type Refusal } from "./Refusal.ts"
-import { isLive, requireDecision, type Signed } from "./Registry.ts"
-import type { AllowedSystem, Chain } from "./Update.ts"
+import { isLive, requireCertificate, requireDecision, type Signed } from "./Registry.ts"
+import type { AllowedSystem, Boundary, Chain } from "./Update.ts"
 
 /** A contract that can replace the state update. In this model, only its `rules` differ from the parameters. */
 export interface Candidate {
@@ -35,6 +36,18 @@ export interface Office {
   readonly decisions: bigint
   /** The account that may send a leader's updates, by leader (ST-12). */
   readonly senders?: ReadonlyMap<Address, Address> | undefined
+  /** The predecessors' blocks that bridges may still open. No update can start at one. */
+  readonly inherited?: ReadonlyMap<BlockHash, Boundary>
+}
+
+/** What `StateUpdate.boundary` answers for each block that it knows (ST-9, ST-10). */
+export const knownBoundaries = ({ boundaries, office }: Chain): ReadonlyMap<BlockHash, Boundary> => {
+  const known = new Map(boundaries)
+  for (const [hash, open] of office.inherited ?? []) {
+    const own = boundaries.get(hash)
+    if (own?.checkpointed !== true) known.set(hash, { ...open, claim: own?.claim ?? 0n })
+  }
+  return known
 }
 
 /** A decision of the validators, valid until an L1 time. */
@@ -70,7 +83,7 @@ const larger = (left: ProverTotals, right: ProverTotals): ProverTotals => ({
   gas: left.gas > right.gas ? left.gas : right.gas
 })
 
-/** Puts the named successor in office. It goes on from the tip or its checkpoint; boundaries, turns and an announced revert stay behind. */
+/** Puts the named successor in office. It goes on from the tip or its checkpoint; turns and an announced revert stay behind. */
 export const installSuccessor = (chain: Chain, now: bigint): Result.Result<Outcome<Chain>, Refusal> => {
   const { claimed, office, parameters, provers, registry, tip } = chain
   const { named, stateUpdate } = office
@@ -84,7 +97,7 @@ export const installSuccessor = (chain: Chain, now: bigint): Result.Result<Outco
     return refuse("ST11_CannotResume", resumeAt.id, BigInt(tip.number))
   }
   const { hash, number } = resumeAt?.block ?? tip
-  const checkpointed = resumeAt === undefined && chain.boundaries.get(hash)?.checkpointed === true
+  const inherited = new Map([...knownBoundaries(chain)].filter(([, { checkpointed }]) => checkpointed))
   return Result.succeed({
     state: {
       ...chain,
@@ -102,13 +115,15 @@ export const installSuccessor = (chain: Chain, now: bigint): Result.Result<Outco
         running: undefined,
         revertAnnouncedAt: 0n
       },
-      boundaries: new Map([[hash, { number, claim: 0n, checkpointed }]]),
+      boundaries: new Map([[hash, { number, claim: 0n, checkpointed: false }]]),
       office: {
         decisions: office.decisions,
         stateUpdate: named.stateUpdate,
         since: now,
         predecessors: [...office.predecessors, stateUpdate],
-        named: undefined
+        named: undefined,
+        // A recovery disowns all that its predecessors know.
+        ...resumeAt === undefined ? { inherited, senders: office.senders } : {}
       }
     },
     effects: [
@@ -129,7 +144,8 @@ export const switchOff = (
     const { office, registry } = chain
     const successor = office.stateUpdate !== stateUpdate && office.named?.stateUpdate === stateUpdate ? office.named : undefined
     if (office.stateUpdate !== stateUpdate && successor === undefined) return yield* refuse("ST10_NoSuccessor")
-    yield* requireDecision(registry, decision, now)
+    yield* requireUnexpired(decision.validUntil, now)
+    if (!isCaller(registry.governor, decision.sender)) yield* requireCertificate(registry, decision)
     const systems = successor?.systems ?? chain.systems
     if (!systems.has(system)) return yield* refuse("ST3_SystemUnknown", BigInt(system))
     const left = new Map([...systems].filter(([id]) => id !== system))

@@ -5,7 +5,7 @@ import { Effect, Result } from "effect"
 import { concat, encodeDeployData, type Hex } from "viem"
 import { BlockRef, type Header } from "../../domain/Block.ts"
 import { type Checkpoint, encodeCheckpoint, genesisCheckpoint } from "../../domain/Checkpoint.ts"
-import { type Address, type HexBytes, toAddress } from "../../domain/Hash.ts"
+import { type Address, type HexBytes, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { type ValidatorKey, verifyPossession } from "../../domain/QuorumCertificate.ts"
 import { hasFund, refundFigures, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { designations, type ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
@@ -29,6 +29,8 @@ export interface DeployOptions extends Creator {
   readonly genesis: Genesis & Pick<Header, "hashing">
   /** The first validator set, in the order of the signer bitmap, with a proof of possession for each key (CP-2). */
   readonly validators: { readonly publicKeys: ReadonlyArray<ValidatorKey>; readonly possessions: ReadonlyArray<HexBytes> }
+  /** The account that decides in the validators' place, usually a Safe (CP-5). Default: the validators decide. */
+  readonly governor?: Address | undefined
   /** The proof systems that updates may use, the one that provers use first at the front (ST-3, ST-7). */
   readonly verifiers: readonly [VerifierCode, ...Array<VerifierCode>]
   /** Allows development keys on a testnet. Default: they are refused on every chain but a developer's own. */
@@ -173,7 +175,7 @@ export const startDeployment = Effect.fn("startDeployment")(function*(options: D
  * account and its nonces, so no owner has to link the contracts afterwards.
  */
 export const planDeployment = (options: DeployOptions, { block, nonce }: Start): DeploymentPlan => {
-  const { chainId, contracts: { contracts }, genesis, parameters, validators } = options
+  const { chainId, contracts: { contracts }, genesis, governor = zeroAddress, parameters, validators } = options
   const { add, addressAt, creations } = listCreations(toAddress(options.account.address), nonce)
   const afterVerifiers = 2 + options.verifiers.reduce((count, { contracts }) => count + contracts.length, 0)
   const [vault, stateUpdate] = [addressAt(afterVerifiers), addressAt(afterVerifiers + 1)]
@@ -187,7 +189,7 @@ export const planDeployment = (options: DeployOptions, { block, nonce }: Start):
     encodeDeployData({
       abi: checkpointRegistryAbi,
       bytecode: contracts.CheckpointRegistry.bytecode,
-      args: [root, concat(validators.publicKeys), concat(validators.possessions), provers, stateUpdate, given]
+      args: [root, concat(validators.publicKeys), concat(validators.possessions), provers, stateUpdate, given, governor]
     })
   )
   const verifiers = addVerifiers(options, add)
@@ -230,7 +232,7 @@ export const carryOut = Effect.fn("carryOut")(function*(
 
 /**
  * Deploys all contracts, one transaction each, and checks that they refer to each other and have the given keys, parameters and genesis. No
- * account has any rights over them afterwards.
+ * account but the governor has any rights over them afterwards.
  */
 export const deploy = Effect.fn("deploy")(function*(options: DeployOptions): Effect.fn.Return<Deployment, DeploymentFailed, L1Client> {
   const plan = planDeployment(options, yield* startDeployment(options))

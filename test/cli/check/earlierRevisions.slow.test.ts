@@ -1,5 +1,5 @@
 // @module-tag realtime
-/** The contracts as the revisions a59f82e and 8ac1db2a compiled them. */
+/** The contracts as the revisions a59f82e, 8ac1db2a and 1622caf2 compiled them. */
 import { assert } from "@effect/vitest"
 import { Effect, Layer, Stream } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
@@ -145,7 +145,7 @@ const payForBlock = async ({ chain, wallet }, { stateUpdate, vault }) => {
 }
 
 /** What a node finds on L1, and the function that its updates call. */
-const seenByNode = (deployment, url, sendUrl) => {
+const seenByNode = (deployment, name, url, sendUrl) => {
   const options = { ...deployment, url, sendUrl, signer: account, deployedAt: deployment.block }
   return Effect.gen(function*() {
     const l1 = yield* L1
@@ -157,7 +157,7 @@ const seenByNode = (deployment, url, sendUrl) => {
     yield* l1.checkOwn(signed)
     const { data } = parseTransaction(signed.raw)
     assert.deepStrictEqual(updateWork(data).provers, [leaf.prover])
-    assert.notProperty(yield* l1.signal, "petitioned")
+    assert.strictEqual("petitioned" in (yield* l1.signal), name === "third")
     return [decodeFunctionData({ abi: stateUpdateAbi, data }).functionName, (yield* l1.deployedRules).vaultRevision]
   }).pipe(Effect.provide(Layer.provide(ViemL1.layer, Layer.succeed(ViemL1.ViemL1Options, options))), Effect.runPromise)
 }
@@ -171,11 +171,12 @@ const ledgerWithoutBlocks = Effect.provideService(serveLedger({ at: { host: "127
 
 const revisions = [
   { commit: "a59f82e", name: "first" },
-  { commit: "8ac1db2a", name: "second", market: { highestBaseFee: "100 gwei" }, vaultRevision: 2 }
+  { commit: "8ac1db2a", name: "second", market: { highestBaseFee: "100 gwei" }, vaultRevision: 2 },
+  { commit: "1622caf2", name: "third", market: { highestBaseFee: "100 gwei" }, relayed: "submitOrRevert" }
 ]
 
-for (const { commit, market, name, vaultRevision } of revisions) {
-  live(`ST-1: commands work on the ${name} revision, and a lost race reverts only after an upgrade`, (its) =>
+for (const { commit, market, name, relayed = "submit", vaultRevision } of revisions) {
+  live(`ST-1: commands work on the ${name} revision, and a lost race reverts after an upgrade`, (its) =>
     Effect.gen(function*() {
       const { at, configure, url } = its
       const { checking, deploying, joined, ok, pass, passDays } = commandsIn(its)
@@ -197,14 +198,19 @@ for (const { commit, market, name, vaultRevision } of revisions) {
         const earned = `${parseEther("0.85")}`
         assert.strictEqual(lastLine({ stdout: await run("rewards", "--json") }).total, earned)
         assert.strictEqual(lastLine({ stdout: await run("claim", "--json") }).claimed, earned)
-        assert.deepStrictEqual(await seenByNode(deployment, url, url), ["submit", vaultRevision])
+        assert.deepStrictEqual(await seenByNode(deployment, name, url, url), [relayed, vaultRevision])
 
         const { deciding } = await pass("upgrade")
         await passDays(7)
         await ok(deciding)
         assert.notInclude(await ok(checking()), `${name} revision`)
-        assert.deepStrictEqual(await seenByNode(deployment, url, url), ["submitOrRevert", vaultRevision])
-        assert.deepStrictEqual(await seenByNode(deployment, url), ["submit", vaultRevision])
+        const registry = { address: deployment.registry, abi: checkpointRegistryAbi }
+        const address = await its.chain.readContract({ ...registry, functionName: "stateUpdate" })
+        const read = (functionName, ...args) => its.chain.readContract({ address, abi: stateUpdateAbi, functionName, args })
+        assert.strictEqual((await read("boundary", options.genesis.hash))[0], name !== "first")
+        assert.strictEqual(BigInt(await read("senderOf", account.address)), 0n)
+        assert.deepStrictEqual(await seenByNode(deployment, name, url, url), ["submitOrRevert", vaultRevision])
+        assert.deepStrictEqual(await seenByNode(deployment, name, url), ["submit", vaultRevision])
       })
     }))
 }

@@ -143,6 +143,10 @@ export const transactionOf = (
       const { certificate: { signature, signers }, successor, validUntil } = event
       return to(at.registry, "CheckpointRegistry", "nameSuccessor", [addressOf(successor), validUntil, signers, signature])
     }
+    case "NameGovernor":
+      return to(at.registry, "CheckpointRegistry", "nameGovernor", [event.next, event.validUntil])
+    case "AcceptGovernor":
+      return to(at.registry, "CheckpointRegistry", "acceptGovernor")
     case "InstallSuccessor":
       return to(at.registry, "CheckpointRegistry", "installSuccessor")
     case "SwitchOff": {

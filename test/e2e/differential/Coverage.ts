@@ -11,6 +11,8 @@ export const successes: ReadonlyArray<string> = [
     "NameSuccessor",
     "InstallSuccessor",
     "SwitchOff",
+    "NameGovernor",
+    "AcceptGovernor",
     "SubmitUpdate",
     "SubmitRedundant",
     "AnnounceRevert",
@@ -56,8 +58,10 @@ export const refusals: ReadonlyArray<string> = Object.entries({
     "CP2_SignatureInvalid",
     "CP4_Reverted"
   ],
-  HandOver: ["CP2_SignatureInvalid", "CP3_DecisionExpired", "CP3_ValidatorCount", "CP3_DuplicateKey", "CP3_PossessionInvalid"],
-  NameSuccessor: ["CP2_SignatureInvalid", "CP3_DecisionExpired", "ST10_NoSuccessor"],
+  HandOver: ["CP2_SignatureInvalid", "CP3_DecisionExpired", "CP3_ValidatorCount", "CP3_DuplicateKey", "CP3_PossessionInvalid", "CP5_OnlyGovernor"],
+  NameSuccessor: ["CP2_SignatureInvalid", "CP3_DecisionExpired", "CP5_OnlyGovernor", "ST10_NoSuccessor"],
+  NameGovernor: ["CP5_OnlyGovernor"],
+  AcceptGovernor: ["CP5_NotNamed"],
   InstallSuccessor: ["ST10_NoSuccessor", "ST10_NotDue", "ST10_Expired", "ST10_OnlyOnce"],
   SwitchOff: ["CP3_DecisionExpired", "ST3_SystemUnknown", "ST10_NoSuccessor"],
   SubmitUpdate: [

@@ -62,8 +62,9 @@ const weights: ReadonlyArray<readonly [number, Kind]> = [
 ]
 
 /** The same later in a history. Little can be proven after a verifier is switched off, so that comes late. Some refusals take several decisions. */
-const lateWeights = ({ office, systems }: State): typeof weights => [
+const lateWeights = ({ office, registry: { governor = zeroAddress }, systems }: State): typeof weights => [
   ...weights,
+  ...(governor === zeroAddress ? [] : [[5, "NameGovernor"], [5, "AcceptGovernor"]] as const),
   office.named !== undefined ? [4, "InstallSuccessor"] : office.predecessors.length > 0 ? [8, "NameSuccessor"] : [0, "NameSuccessor"],
   ...(systems.size === 0 ? [[20, "AnnounceRevert"], [20, "RevertUnproven"]] as const : [[systems.size === 1 ? 8 : 2, "SwitchOff"] as const])
 ]
@@ -99,6 +100,13 @@ const certified = (draft: Draft) => {
   return { certificate: new QuorumCertificate({ signers, signature: "0x" }), signatureHolds: signing.genuine && signing.epoch === epoch, signing }
 }
 
+/** Mostly the account that has a role, if there is one. */
+const mostly = ({ random }: Draft, holder: Address = zeroAddress): Address => {
+  return holder !== zeroAddress && random.chance(2, 3) ? holder : caller(random)
+}
+
+const decider = (draft: Draft): Address => mostly(draft, draft.state.registry.governor)
+
 const drawCheckpoint = (draft: Draft): Checkpoint => {
   const { checkpoints, random, state: { registry: { floor, headId }, tip } } = draft
   const head = checkpoints.find(({ id }) => id === headId)!
@@ -132,7 +140,7 @@ const drawHandOver = (draft: Draft, pairs: ReadonlyArray<ValidatorKeyPair>): Scr
     [1, () => next.with(next.length - 1, { ...next[next.length - 1]!, possessionHolds: false })],
     [1, () => Array.from({ length: 65 }, () => next[0]!)]
   ])()
-  return { event: { _tag: "HandOver", sender: caller(random), at, validators, validUntil: drawExpiry(draft), ...signed }, signing }
+  return { event: { _tag: "HandOver", sender: decider(draft), at, validators, validUntil: drawExpiry(draft), ...signed }, signing }
 }
 
 /** The last L1 time at which a decision of the validators can be carried out. */
@@ -144,7 +152,7 @@ const drawSuccessor = (draft: Draft): Scripted => {
   const used = candidates.filter(({ stateUpdate }) => stateUpdate === office.stateUpdate || office.predecessors.includes(stateUpdate))
   const candidate = pick(random, used.length > 0 && random.chance(1, 2) ? used : candidates)
   const successor = weighted<Candidate | Address | undefined>(random, [[8, candidate], [2, undefined], [1, pick(random, accounts)]])
-  return { event: { _tag: "NameSuccessor", sender: caller(random), at, successor, validUntil: drawExpiry(draft), ...signed }, signing }
+  return { event: { _tag: "NameSuccessor", sender: decider(draft), at, successor, validUntil: drawExpiry(draft), ...signed }, signing }
 }
 
 const drawSwitchOff = (draft: Draft): Scripted => {
@@ -155,7 +163,7 @@ const drawSwitchOff = (draft: Draft): Scripted => {
   return {
     event: {
       _tag: "SwitchOff",
-      sender: caller(random),
+      sender: decider(draft),
       at,
       stateUpdate: random.chance(1, 15) ? pick(random, accounts) : stateUpdate,
       system,
@@ -193,6 +201,10 @@ const draw = (draft: Draft, kind: Kind, pairs: ReadonlyArray<ValidatorKeyPair>):
       return only({ _tag: kind, sender, at })
     case "SwitchOff":
       return drawSwitchOff(draft)
+    case "NameGovernor":
+      return only({ _tag: kind, sender: decider(draft), at, next: anyone(random), validUntil: drawExpiry(draft) })
+    case "AcceptGovernor":
+      return only({ _tag: kind, sender: mostly(draft, state.registry.pendingGovernor), at })
     case "SubmitUpdate":
       return only(drawUpdate(draft))
     case "SubmitRedundant":

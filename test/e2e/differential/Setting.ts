@@ -28,10 +28,11 @@ export const candidatesAt = (addresses: ReadonlyArray<Address>, rules: ReadonlyA
   addresses.map((stateUpdate, i) => ({ stateUpdate, systems: bothSystems, ...rules[i] && { rules: rules[i] } }))
 
 /** The state of a deployment. Times are L1 times in seconds. */
-export const deployed = (parameters: ProtocolParameters, stateUpdate: Address, registryAt: bigint, stateUpdateAt: bigint): State =>
+export const deployed = (parameters: ProtocolParameters, stateUpdate: Address, registryAt: bigint, stateUpdateAt: bigint, governor?: Address): State =>
   start({
     parameters,
     genesis,
+    governor,
     validators: validatorsOf(pairs, 0n).length,
     systems: bothSystems,
     stateUpdate,

@@ -36,6 +36,8 @@ export const wordsOf = (observed: Observation, at: bigint, { bond }: ProtocolPar
     ["validators.epoch", observed.validators.epoch],
     ["validators.count", BigInt(observed.validators.count)],
     ["validators.keys", BigInt(observed.validators.count * keyLength)],
+    ["governor", BigInt(observed.governor)],
+    ["pendingGovernor", BigInt(observed.pendingGovernor)],
     ["idleSince", observed.idleSince],
     ["turn.inFallback", yes(observed.turn.inFallback)],
     ["turn.index", BigInt(observed.turn.index)],
@@ -72,14 +74,15 @@ export const wordsOf = (observed: Observation, at: bigint, { bond }: ProtocolPar
       [`boundary ${hash} number`, BigInt(number)],
       [`boundary ${hash} claim`, claim]
     ]),
-    ...observed.accounts.flatMap(({ account, credit, hasFlagged, receiver, registered, reputation, unlocksAt, updates }): ReadonlyArray<Word> => [
+    ...observed.accounts.flatMap(({ account, credit, hasFlagged, receiver, registered, reputation, sender, unlocksAt, updates }): ReadonlyArray<Word> => [
       [`account ${account} registered`, yes(registered)],
       [`account ${account} unlocksAt`, unlocksAt],
       [`account ${account} credit`, credit],
       [`account ${account} receiver`, BigInt(receiver)],
       [`account ${account} reputation`, reputation],
       [`account ${account} updates`, BigInt(updates)],
-      [`account ${account} hasFlagged`, yes(hasFlagged)]
+      [`account ${account} hasFlagged`, yes(hasFlagged)],
+      [`account ${account} sender`, BigInt(sender)]
     ])
   ]
 }

@@ -92,7 +92,7 @@ const mined = async (rpc: Rpc, transaction: Readonly<Record<string, string>>, at
   return receipt
 }
 
-/** Deploys a world for each set of parameters on one chain. */
+/** Deploys a world for each set of parameters on one chain. Every third one has a governor. */
 export const deployWorlds = async (
   rpc: Rpc,
   contracts: Readonly<Record<string, Compiled>>,
@@ -114,7 +114,7 @@ export const deployWorlds = async (
   }
   const [plain, merging, lens] = [await create("BindingVerifier", [false]), await create("BindingVerifier", [true]), await create("Lens", [])]
 
-  const deployOne = async (parameters: ProtocolParameters) => {
+  const deployOne = async (parameters: ProtocolParameters, governor: Address) => {
     const given = { ...parameters, designation: designations.indexOf(parameters.designation), market: rulesOf(parameters) }
     const [same, changed] = successorRules(parameters)
     const root = encodeCheckpoint(genesis)
@@ -122,7 +122,7 @@ export const deployWorlds = async (
     const [keys, possessions] = [joined(validators.map(({ publicKey }) => publicKey)), joined(validators.map(provePossession))]
     const stateUpdate = toAddress(getContractAddress({ from: deployer, nonce: BigInt(nonce + 3) }))
     const provers = await create("ProverRegistry", [given])
-    const registry = await create("CheckpointRegistry", [root, keys, possessions, provers, stateUpdate, given])
+    const registry = await create("CheckpointRegistry", [root, keys, possessions, provers, stateUpdate, given, governor])
     const registryAt = BigInt(at)
     const older = given.market.vaultRevision && releasedContracts("8ac1db2a").contracts.RewardVault.bytecode
     const vault = await create("RewardVault", [registry, parameters.shares, given], older)
@@ -133,10 +133,10 @@ export const deployWorlds = async (
       await create("StateUpdate", [registry, vault, provers, root, [plain, merging], given, same]),
       await create("StateUpdate", [registry, vault, provers, root, [plain, merging], given, changed])
     ]
-    return { addresses: { registry, provers, vault, state, signal }, successors, state: deployed(parameters, state, registryAt, stateUpdateAt) }
+    return { addresses: { registry, provers, vault, state, signal }, successors, state: deployed(parameters, state, registryAt, stateUpdateAt, governor) }
   }
   const made: Array<Awaited<ReturnType<typeof deployOne>>> = []
-  for (const parameters of sets) made.push(await deployOne(parameters))
+  for (const parameters of sets) made.push(await deployOne(parameters, made.length % 3 === 2 ? accounts[0]! : zeroAddress))
   const abi = Object.values(contracts).flatMap((contract) => contract.abi)
   const chain: Chain = { rpc, contracts, abi, lens, at: BigInt(at), snapshot: await rpc.call("evm_snapshot") }
   return made.map(({ addresses, state, successors }) => new World(chain, addresses, successors, state, makeCertifier(chainId, addresses.registry, pairs)))

@@ -193,6 +193,8 @@ describe("deployment on a real chain", () => {
     assert.sameMembers(callable, [
       "register",
       "handOver",
+      "nameGovernor",
+      "acceptGovernor",
       "revertTo",
       "nameSuccessor",
       "installSuccessor",

@@ -11,7 +11,9 @@ export const revisionLacks = {
     "proven blocks pays their merges again (RW-3). A successor has both fixes: see docs/rollup/deployment.md",
   2: "the state update is of lignum's second revision. Nodes work with it, but a lost race costs gas even " +
     "through a relay (ST-1), a broken verifier can close a header to bridges (ST-9), and the refund cannot " +
-    "follow L1's gas (RW-11). A successor has these fixes: see docs/rollup/deployment.md"
+    "follow L1's gas (RW-11). A successor has these fixes: see docs/rollup/deployment.md",
+  3: "the state update is of lignum's third revision. Nodes work with it, and it needs no upgrade. Propose the next " +
+    "one with this version, whose successor keeps settled blocks open to bridges (ST-10)"
 } as const
 
 /** A released contract whose code has changed since. */
@@ -107,6 +109,28 @@ const released: ReadonlyArray<Released> = [
     immutables: [
       208, 274, 354, 418, 585, 751, 828, 999, 1111, 1267, 1657, 1698, 1948, 3066, 3146, 3210, 3334, 3396, 3691,
       3921
+    ]
+  },
+  {
+    name: "CheckpointRegistry",
+    revision: 2,
+    creation: { size: 17137, sha256: "0x7c630fe7af08679bb95b28da5a769604d4d27f095d2fa09f2ef542b235fccd7c" },
+    sha256: "0xf25acacacfd5d26c05f3359a24cb873bf0e41f9771faff8ea0f04782289eb1da",
+    immutables: [
+      908, 1396, 4020, 4539, 6294, 7682
+    ]
+  },
+  {
+    name: "StateUpdate",
+    revision: 3,
+    creation: { size: 28177, sha256: "0xdeabf104f299048a02eb396cc2c5929974828b85f9900e35dd2f6c04ffb63a3c" },
+    sha256: "0xbde5c8104bfcee43260d32a6d602a271ce1934136f49c33b5493962eb7ea2c88",
+    immutables: [
+      441, 528, 652, 723, 794, 862, 930, 1048, 1117, 1207, 2149, 2421, 2469, 3060, 4444, 4771, 4842, 5132, 5263,
+      6290, 6357, 6477, 6564, 8235, 8558, 8972, 9501, 10599, 10658, 10715, 11839, 11990, 13538, 13870, 14298,
+      14834, 16645, 16757, 16845, 16981, 17142, 17346, 17671, 17842, 18342, 18420, 18692, 18870, 19187, 19434,
+      19695, 19892, 20099, 20263, 20310, 20504, 20546, 20594, 20657, 20703, 20769, 21007, 21350, 22206, 22239,
+      22273, 22427, 22478, 22546, 22603
     ]
   }
 ]
