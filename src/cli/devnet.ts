@@ -10,6 +10,7 @@ import { maxValidators } from "../domain/QuorumCertificate.ts"
 import { ProverPrice } from "../domain/Amount.ts"
 import { readKeyFolder } from "../proofs/KeyFolder.ts"
 import { typedFlag } from "./typedFlag.ts"
+import { toStderr } from "./log.ts"
 
 /** A flag for a whole number from 1 to `maximum`. Its description ends with the default. */
 const whole = (name: string, description: string, fallback: number, maximum: number) =>
@@ -140,6 +141,7 @@ export const devnet = Command.make(
   Effect.fnUntraced(function*(given) {
     const systems = given.proofSystems.length > 0 ? given.proofSystems : defaultDevnet.proofSystems
     if (systems.includes("groth16")) yield* readKeyFolder(given.keys)
+    if (!given.json) toStderr("starting a rollup, its L1 and its provers on this machine")
     // Imported here, so that an invalid flag is refused before the devnet's code is loaded.
     const { runDevnet } = yield* Effect.promise(() => import("./runDevnet.ts"))
     return yield* runDevnet(given)

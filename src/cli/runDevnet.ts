@@ -1,24 +1,28 @@
 /**
  * Runs a devnet with the given flags, shows its progress and prints a report at the end.
  */
-import { Clock, Console, Duration, Effect, Option, Redacted, Runtime, Schedule, Schema, type Scope, Stream } from "effect"
+import { Console, Duration, Effect, Fiber, Option, Redacted, Runtime, Schema, Stream } from "effect"
 import logUpdate from "log-update"
 import { requireFresh } from "../devnet/DataFolder.ts"
-import { type RunningDevnet, startDevnet, untilUpdates } from "../devnet/Devnet.ts"
+import { startDevnet, untilUpdates } from "../devnet/Devnet.ts"
 import { defaultDevnet, defaultPolicy, type DevnetConfig, devnetParameters, healthyLag } from "../devnet/DevnetConfig.ts"
 import { withMarket } from "../devnet/DevnetMarket.ts"
-import { emptyPicture, feed, paint } from "../devnet/Feed.ts"
-import { renderFrame } from "../devnet/LiveView.ts"
-import { plainLines, updateLine } from "../devnet/PlainView.ts"
+import { forVisitor, showLines, showLive } from "../devnet/demo/Demo.ts"
+import { mayReadKeys } from "../devnet/demo/Keys.ts"
+import type { Told } from "../devnet/demo/LiveView.ts"
+import { updateLine } from "../devnet/demo/Narration.ts"
+import { welcomeLines, writeAccounts } from "../devnet/demo/Welcome.ts"
+import { KillStops } from "../devnet/OperatorProcess.ts"
 import { DevnetReport, isSound, makeReport } from "../devnet/Report.ts"
-import { welcomeLines } from "../devnet/Welcome.ts"
-import { scenarios } from "../devnet/scenarios/all.ts"
 import { playScenario } from "../devnet/scenarios/Scenario.ts"
 import { ether } from "../domain/Ether.ts"
 import { DevnetLedgerConfig, ledgerWithBlocksOf, priceRuleFor } from "../devnet/ledger/DevnetLedgerConfig.ts"
 import type { DevnetFlags } from "./devnet.ts"
-import { plainLine, toStderr, withLog } from "./log.ts"
+import { type LogLine, plainLine, toStderr, withLog } from "./log.ts"
 import { endAtSecondSignal, stoppable } from "./signals.ts"
+import type { Operator } from "../devnet/Operator.ts"
+import { devnetName } from "../domain/DevnetNames.ts"
+import { mineEvery } from "../devnet/Chain.ts"
 
 /** An invariant is broken. The report names it. */
 class InvariantBroken extends Schema.TaggedError<InvariantBroken>()("InvariantBroken", { names: Schema.Array(Schema.String) }) {
@@ -61,32 +65,8 @@ class ReportLate extends Schema.TaggedError<ReportLate>()("ReportLate", { within
   }
 }
 
-/** Prints one line per event. */
-const showLines = (devnet: RunningDevnet) => {
-  let picture = emptyPicture(devnet.operators)
-  return Stream.runForEach(feed(devnet), (news) => {
-    const lines = plainLines(picture, news)
-    picture = paint(picture, news)
-    return Effect.forEach(lines, (line) => Effect.logInfo(line), { discard: true })
-  })
-}
-
-/** Redraws the terminal four times a second. */
-const showLive = (devnet: RunningDevnet, log: ReadonlyArray<string>): Effect.Effect<void, unknown, Scope.Scope> =>
-  Effect.gen(function*() {
-    const since = yield* Clock.currentTimeMillis
-    let picture = emptyPicture(devnet.operators)
-    yield* Effect.forkScoped(Stream.runForEach(feed(devnet), (news) => Effect.sync(() => (picture = paint(picture, news)))))
-    yield* Effect.addFinalizer(() => Effect.sync(() => logUpdate.done()))
-    const draw = Effect.flatMap(
-      Clock.currentTimeMillis,
-      (now) =>
-        Effect.sync(() =>
-          logUpdate(renderFrame(picture, { title: `watch it at ${devnet.pages[0]}`, now, since, columns: process.stdout.columns, log: log.slice(-3) }))
-        )
-    )
-    return yield* Effect.repeat(draw, Schedule.spaced("250 millis"))
-  }).pipe(Effect.asVoid)
+const isRunning = ({ hosts }: Operator): Effect.Effect<boolean> =>
+  Effect.map(Effect.forEach(hosts, ({ isStopped }) => Stream.runHead(isStopped)), (all) => all.some(Option.contains(false)))
 
 const printReport = Effect.fnUntraced(function*(report: DevnetReport, json: boolean) {
   if (json) yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(Schema.toCodecJson(DevnetReport)))(report))
@@ -97,7 +77,7 @@ const printReport = Effect.fnUntraced(function*(report: DevnetReport, json: bool
       yield* Console.log(`${name} proved ${blocksProven} blocks, was paid for ${leaves}, brought ${updates} updates, and was credited ${ether(credited)}`)
     }
     for (const { account, credited, operator } of report.credits) {
-      if (operator === null) yield* Console.log(`${account} was credited ${ether(credited)}`)
+      if (operator === null) yield* Console.log(`${devnetName(account) ?? account} was credited ${ether(credited)}`)
     }
     for (const { evidence, step } of report.scenario?.seen ?? []) {
       yield* Console.log(`seen: ${step} (${Object.entries(evidence).map(([name, value]) => `${name} ${value}`).join(", ")})`)
@@ -146,23 +126,34 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
     keys: given.keys,
     proverCommand: Option.getOrUndefined(given.proverCommand)
   }
-  const scenario = Option.getOrUndefined(Option.map(given.scenario, (name) => scenarios[name]))
+  const scenario = Option.isNone(given.scenario)
+    ? undefined
+    : (yield* Effect.promise(() => import("../devnet/scenarios/all.ts"))).scenarios[given.scenario.value]
   if (scenario !== undefined) yield* requireFresh(asked.data, scenario.name)
-  const config = scenario === undefined ? withMarket(asked) : scenario.configure(asked)
+  const live = !given.json && process.stdout.isTTY === true
+  const hasKeys = live && scenario === undefined && mayReadKeys()
+  const config = scenario === undefined ? withMarket(hasKeys ? forVisitor(asked) : asked) : scenario.configure(asked)
   if (config.postgres !== undefined && config.hosts === 1) return yield* new HostsMissing()
   if (proofSystems.includes("ultrahonk") && !given.developmentCrs) return yield* new SetupMissing()
-  const live = !given.json && process.stdout.isTTY
-  const log: Array<string> = []
-  const write = live ? (line: string) => void log.push(line) : toStderr
+  /** Set while the live view has the terminal. */
+  let story: Array<Told> | undefined
+  const write = (line: LogLine): void => {
+    if (story === undefined) toStderr(live ? line.message : plainLine(line))
+    else story.push({ weight: "usual", text: line.message, at: Date.parse(line.time) })
+  }
   yield* endAtSecondSignal(130, () => (live ? logUpdate.persist : toStderr)("stopping: press Ctrl-C again to end at once, without a report"))
 
-  const run = Effect.fnUntraced(function*(stopped: Effect.Effect<void>) {
-    if (live) toStderr("starting the devnet: L1, contracts, proving keys …")
-    const running = yield* Effect.raceFirst(startDevnet(config), Effect.as(stopped, undefined))
+  const run = Effect.fnUntraced(function*(signalled: Effect.Effect<void>) {
+    const running = yield* Effect.raceFirst(startDevnet(config), Effect.as(signalled, undefined))
     // The devnet was stopped before it had started.
     if (running === undefined) return undefined
+    yield* writeAccounts(running)
+    if (hasKeys) yield* Effect.forkScoped(mineEvery(running.url, "12 seconds"))
     if (!given.json) welcomeLines(running).forEach(toStderr)
-    if (!given.json) yield* Effect.forkScoped(live ? showLive(running, log) : showLines(running))
+    if (!given.json && !live) yield* Effect.forkScoped(showLines(running))
+    story = live ? [] : undefined
+    const view = yield* Effect.forkScoped(story === undefined ? Effect.never : showLive(running, story, hasKeys))
+    const stopped = Effect.raceFirst(signalled, Fiber.join(view))
     const played = scenario === undefined
       ? undefined
       : yield* Effect.raceAllFirst([
@@ -178,12 +169,15 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
       })
       yield* Effect.raceAllFirst([until, running.run, stopped])
     }
+    // A stopped prover cannot answer for the report.
+    const operators = yield* Effect.filter(running.operators, isRunning)
     const late = Effect.andThen(stopped, Effect.delay(new ReportLate({ within: Duration.format(reportTimeout) }), reportTimeout))
-    return yield* Effect.raceAllFirst([makeReport(running, played), running.run, late])
+    return yield* Effect.raceAllFirst([makeReport({ ...running, operators }, played), running.run, late])
   })
   yield* stoppable((stopped) =>
     Effect.scoped(run(stopped)).pipe(
-      withLog(given.json ? "Warn" : "Info", (line) => write(plainLine(line))),
+      withLog(given.json ? "Warn" : "Info", write),
+      Effect.provideService(KillStops, hasKeys),
       Effect.flatMap((report) => report === undefined ? Effect.void : printReport(report, given.json))
     )
   )

@@ -1,10 +1,10 @@
 /**
  * The devnet's L1: anvil with the contracts. Every block is saved, so that the chain resumes after a restart.
  */
-import { Context, Effect, Exit, FileSystem, Redacted, Schedule, Scope } from "effect"
+import { Context, type Duration, Effect, Exit, FileSystem, Redacted, Schedule, Scope } from "effect"
 import { pbkdf2Sync } from "node:crypto"
 import { join } from "node:path"
-import { type LocalAccount, toHex } from "viem"
+import { createTestClient, http, type LocalAccount, toHex } from "viem"
 import { HDKey, hdKeyToAccount } from "viem/accounts"
 import * as Anvil from "./anvil/Anvil.ts"
 import { buildContracts } from "../chains/l1/contracts/ContractBuild.ts"
@@ -76,6 +76,13 @@ export const startL1 = Effect.fnUntraced(function*(port: number, folder: string)
   return { url, folder, renew } satisfies DevnetL1
 })
 
+/** anvil makes a block only for a transaction, and lignum takes a chain without new blocks for a frozen provider. */
+export const mineEvery = (url: string, pause: Duration.Input): Effect.Effect<never> => {
+  const anvil = createTestClient({ mode: "anvil", transport: http(url) })
+  const mine = Effect.tryPromise(() => anvil.request({ method: "evm_mine", params: undefined }))
+  return Effect.forever(Effect.delay(Effect.ignore(mine), pause))
+}
+
 /** Saves the running chain continuously until the scope closes. */
 const keepSaving = Effect.fnUntraced(function*({ folder, renew, url }: DevnetL1) {
   const renewAfter = yield* RenewAfter
@@ -111,6 +118,7 @@ export const putContracts = Effect.fnUntraced(function*<E = never>(
     deployment = yield* readDeployment(addresses)
     yield* prepare({ url, deployment })
   } else {
+    yield* Effect.logInfo("deploying the contracts")
     deployment = yield* deploy({
       url,
       chainId: l1ChainId,
@@ -121,11 +129,11 @@ export const putContracts = Effect.fnUntraced(function*<E = never>(
       verifiers: yield* verifiers,
       parameters: config.parameters
     })
+    yield* Effect.logInfo("registering the provers")
     yield* prepare({ url, deployment })
     // The order matters: if the addresses file exists, the saved chain must have the contracts.
     yield* makeKeeper(url, stateFile(folder)).snapshot
     yield* writeDeployment(addresses, deployment)
-    yield* Effect.logInfo(`contracts are deployed at block ${deployment.block}`)
   }
   yield* keepSaving(l1)
   return { url, deployment } satisfies RollupContracts

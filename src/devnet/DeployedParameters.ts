@@ -2,7 +2,7 @@
  * The parameters that a devnet's first start chose. Its contracts keep them at any later pace, and in later versions.
  */
 import { Effect, FileSystem, Struct } from "effect"
-import { stateUpdateAbi } from "../chains/l1/contracts/abi.ts"
+import { proverRegistryAbi, stateUpdateAbi } from "../chains/l1/contracts/abi.ts"
 import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
 import { attempt } from "../chains/l1/contracts/DeploymentFailed.ts"
 import { rulesInOffice } from "../chains/l1/contracts/MarketCheck.ts"
@@ -16,14 +16,19 @@ import type { DevnetConfig } from "./DevnetConfig.ts"
 export const withDeployedParameters = Effect.fnUntraced(function*(config: DevnetConfig, { folder, url }: DevnetL1) {
   const fs = yield* FileSystem.FileSystem
   if (!(yield* fs.exists(addressesFile(folder)))) return config
-  const { chainId, stateUpdate: address, vault } = yield* readDeployment(addressesFile(folder))
+  const { chainId, provers, stateUpdate: address, vault } = yield* readDeployment(addressesFile(folder))
   const { client } = yield* commandClient({ url, chainId })
-  const read = (functionName: "idleFallback" | "proofDeadline" | "submissionGas" | "targetLag") =>
+  const read = (functionName: "idleFallback" | "proofDeadline" | "redundancyWindow" | "submissionGas" | "targetLag" | "turnLength") =>
     attempt(`reading ${functionName}`, async () => Number(await client.readContract({ address, abi: stateUpdateAbi, functionName })))
   const kept = yield* Effect.all({
     targetLag: read("targetLag"),
     idleFallback: read("idleFallback"),
     proofDeadline: read("proofDeadline"),
+    turnLength: read("turnLength"),
+    redundancyWindow: read("redundancyWindow"),
+    leaveDelay: attempt("reading leaveDelay", async () => {
+      return Number(await client.readContract({ address: provers, abi: proverRegistryAbi, functionName: "leaveDelay" }))
+    }),
     submissionGas: read("submissionGas")
   })
   const rules = yield* attempt("reading the market", () => rulesInOffice(client, { stateUpdate: address, vault }))

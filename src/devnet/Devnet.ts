@@ -14,7 +14,6 @@ import { DevnetLedger } from "./ledger/DevnetLedger.ts"
 import { JoinFile, writeJoinFile } from "../chains/JoinFile.ts"
 import { supervise, type SupervisorOptions } from "../platform/process/Supervisor.ts"
 import * as ExternalProver from "../proofs/groth16/ExternalProver.ts"
-import { CheckpointWatcher } from "../prover/roles/watcher/CheckpointWatcher.ts"
 import { FeeController } from "../prover/roles/fees/FeeController.ts"
 import { connectToL1 } from "../rollup/sequencer/L1Connection.ts"
 import { serveLedger } from "../rollup/ledger/LedgerServer.ts"
@@ -64,7 +63,7 @@ const makeBrake = (pace: Pace) => {
     const waits = waitsForProvers(pace, { newest, onL1 })
     if (waits && onL1 !== undefined && !hasExplained) {
       hasExplained = true
-      yield* Effect.logInfo(`block ${newest + 1} waits until the provers catch up; with --fixed-pace, no block waits`)
+      yield* Effect.logInfo(`block ${newest + 1} waits until the provers catch up (see --fixed-pace)`)
     }
     return waits
   })
@@ -77,6 +76,7 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   yield* requireHosts(folder, tracesOf(folder), asked.hosts)
   const domain = yield* Deferred.make<CertificateDomain>()
   // Check first what the processes need, so that errors appear early.
+  yield* Effect.logInfo("loading the proving keys")
   const proofs = yield* prepareProofs(asked)
   if (asked.proverCommand !== undefined) yield* ExternalProver.find(asked.proverCommand)
   const database = isSpread(asked, 0) ? yield* openDatabase(asked, folder) : undefined
@@ -100,6 +100,7 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   yield* keepPorts(folder, ports)
   const surroundings = { l1, ledger, gossip: ports.gossip, api: ports.api, proofs }
   yield* Effect.forEach(config.operators, (_, index) => configureOperator(config, surroundings, index), { discard: true })
+  yield* Effect.logInfo(`starting ${operators.map(({ name }) => name).join(", ")}`)
   // The processes start while the contracts are compiled and deployed. They send nothing before the first checkpoint.
   const processes = yield* supervise(
     operators.flatMap(({ hosts }) => hosts.map(({ child }) => child)),
@@ -152,5 +153,5 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
 })
 
 /** Waits until L1 has had this many state updates since the devnet's first start. */
-export const untilUpdates = (count: number) => ({ operators }: RunningDevnet) =>
-  Context.get(operators[0]!.node, CheckpointWatcher).changes().pipe(Stream.takeUntil(({ updates }) => updates >= count), Stream.runDrain)
+export const untilUpdates = (count: number) => ({ rollup }: RunningDevnet) =>
+  Context.get(rollup, RollupView).changes.pipe(Stream.takeUntil(({ counts }) => counts.updates >= count), Stream.runDrain)

@@ -22,6 +22,8 @@ export interface OperatorPolicy {
   readonly provingCost: bigint | undefined
   /** How long prices must have been too low before it flags. */
   readonly flagAfter: Duration.Duration
+  /** In wei per gas. */
+  readonly highestTip: bigint
 }
 
 export interface DevnetConfig {
@@ -118,10 +120,12 @@ export const defaultPolicy: OperatorPolicy = {
   exchangesProofs: true,
   reservationPrice: ProverPrice.make(0n),
   provingCost: undefined,
-  flagAfter: Duration.minutes(1)
+  flagAfter: Duration.minutes(1),
+  highestTip: 10_000_000_000n
 }
 
-const defaultPace = { blocksPerUpdate: 3, ledger: new DevnetLedgerConfig({}) }
+/** Each update ends at a checkpoint, so that it needs no proof of ancestry. */
+const defaultPace = { blocksPerUpdate: 2, ledger: new DevnetLedgerConfig({}) }
 
 export const defaultDevnet: DevnetConfig = {
   ...defaultPace,

@@ -131,7 +131,7 @@ const nodeConfig = (config: DevnetConfig, surroundings: Surroundings, index: num
       ...settling,
       when: policy.settling,
       maxFeePerGas: 500_000_000_000n,
-      maxPriorityFeePerGas: 10_000_000_000n,
+      maxPriorityFeePerGas: policy.highestTip,
       // One hundredth of an anvil account's initial balance.
       dailyBudget: 100n * 10n ** 18n,
       replaceAfter: Duration.seconds(30),

@@ -1,7 +1,7 @@
 /**
  * Runs an operator's host as a child process. The child ends with this process, even if this process is killed.
  */
-import { Duration, Effect, Latch, Option, Schema, type Scope, Stream, SubscriptionRef } from "effect"
+import { Context, Duration, Effect, Latch, Option, Schema, type Scope, Stream, SubscriptionRef } from "effect"
 import { type ChildProcess, spawn } from "node:child_process"
 import { createInterface } from "node:readline"
 import type { Readable } from "node:stream"
@@ -10,9 +10,9 @@ import type { Child } from "../platform/process/Supervisor.ts"
 import { moduleUrl } from "../platform/process/ModuleUrl.ts"
 
 /** The node's own configuration says all. Variables for another node must not change it. */
-const environment = () => Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("LIGNUM_")))
+export const environment = () => Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("LIGNUM_")))
 
-const main = fileURLToPath(moduleUrl("../main.ts", import.meta.url))
+export const main = fileURLToPath(moduleUrl("../main.ts", import.meta.url))
 
 /** The node's process ended unexpectedly. It is restarted. If it keeps failing, the last line of its output says why. */
 export class ProcessEnded extends Schema.TaggedError<ProcessEnded>()("ProcessEnded", { how: Schema.String, said: Schema.String }) {
@@ -38,20 +38,20 @@ const decodeLine = Schema.decodeUnknownOption(NodeLine)
 
 const cut = (text: string): string => text.length <= limits.length ? text : `${text.slice(0, limits.length)}…`
 
-/** Forwards a process's log to this process's log, with a name in front. */
+/** Forwards a process's log to this process's log, with a name in front. The devnet tells the usual events itself. */
 const passOn = (name: string, log: (effect: Effect.Effect<void>) => void, output: Readable) => {
   let second = 0
   let count = 0
   createInterface({ input: output }).on("line", (line) => {
+    const { code, facts = {}, level, message } = Option.getOrElse(decodeLine(line), (): typeof NodeLine.Type => ({ level: "WARN", message: line }))
     const now = Math.floor(performance.now() / 1000)
     if (now !== second) {
       if (count > limits.perSecond) log(Effect.logWarning(`${name}: ${count - limits.perSecond} more lines`))
       second = now
       count = 0
     }
-    if (++count > limits.perSecond) return
-    const { code, facts = {}, level, message } = Option.getOrElse(decodeLine(line), (): typeof NodeLine.Type => ({ level: "WARN", message: line }))
-    const write = level === "INFO" ? Effect.logInfo : level === "WARN" ? Effect.logWarning : Effect.logError
+    if (level !== "INFO" && ++count > limits.perSecond) return
+    const write = level === "INFO" ? Effect.logDebug : level === "WARN" ? Effect.logWarning : Effect.logError
     log(Effect.annotateLogs(write(`${name}: ${cut(message)}`), { ...facts, ...(code === undefined ? {} : { code }) }))
   })
 }
@@ -102,13 +102,20 @@ const startProcess = Effect.fnUntraced(function*(name: string, args: ReadonlyArr
   return { pid: child.pid, ended }
 })
 
-/** A host's process, which is restarted whenever it ends. */
+/** Whether a process that a signal has ended counts as stopped. That suits a visitor, who has a key to start it. */
+export const KillStops = Context.Reference<boolean>("lignum/devnet/KillStops", { defaultValue: () => false })
+
+/** A host's process, which is restarted whenever it ends, unless it was stopped. */
 export interface HostProcess {
   readonly name: string
   /** Its process id. Waits for the next start while the process is down. */
   readonly pid: Effect.Effect<number>
   /** Sends a signal, waits for the exit, and prevents a restart until the scope closes. Returns the result, such as `code 0`. */
   readonly takeDown: (signal: NodeJS.Signals) => Effect.Effect<string, never, Scope.Scope>
+  /** Kills the process as a power cut would. It stays down until `start`. */
+  readonly stop: Effect.Effect<void>
+  readonly start: Effect.Effect<void>
+  readonly isStopped: Stream.Stream<boolean>
   /** The process as a supervisor's child. */
   readonly child: Child
 }
@@ -121,13 +128,20 @@ export interface HostProcess {
 export const makeHostProcess = Effect.fnUntraced(function*(name: string, args: Effect.Effect<ReadonlyArray<string>>): Effect.fn.Return<HostProcess> {
   const mayRun = yield* Latch.make(true)
   const present = yield* SubscriptionRef.make<RunningProcess | undefined>(undefined)
+  const stopped = yield* SubscriptionRef.make(false)
+  const killStops = yield* KillStops
+  const untilStopped = (wanted: boolean) => Stream.runHead(Stream.filter(SubscriptionRef.changes(stopped), (is) => is === wanted))
+  const killAtStop = (pid: number) => Effect.andThen(untilStopped(true), Effect.ignore(Effect.try(() => process.kill(pid, "SIGKILL"))))
   const life = mayRun.await.pipe(
+    Effect.andThen(untilStopped(false)),
     Effect.andThen(args),
     Effect.flatMap((words) => startProcess(name, words)),
     Effect.tap((process) => SubscriptionRef.set(present, process)),
-    Effect.flatMap(({ ended }) => ended),
+    Effect.flatMap(({ ended, pid }) => Effect.raceFirst(ended, killAtStop(pid))),
+    Effect.catchIf(({ how }) => killStops && (how === "SIGKILL" || how === "code 0"), () => SubscriptionRef.set(stopped, true)),
     Effect.ensuring(SubscriptionRef.set(present, undefined)),
-    Effect.scoped
+    Effect.scoped,
+    Effect.forever
   )
   const running = SubscriptionRef.changes(present).pipe(
     Stream.filter((process) => process !== undefined),
@@ -145,6 +159,9 @@ export const makeHostProcess = Effect.fnUntraced(function*(name: string, args: E
         yield* Effect.ignore(Effect.try({ try: () => process.kill(pid, signal), catch: String }))
         return (yield* Effect.flip(ended)).how
       }),
+    stop: SubscriptionRef.set(stopped, true),
+    start: SubscriptionRef.set(stopped, false),
+    isStopped: SubscriptionRef.changes(stopped),
     // Waiting for the arguments happens in the child's loop, so that other children can start.
     child: { name, start: Effect.succeed(life) }
   }

@@ -9,8 +9,8 @@ import { print, table } from "../../src/cli/output.ts"
 import { statusLines } from "../../src/cli/statusLines.ts"
 import { withoutTypedSecrets } from "../../src/cli/typedSecrets.ts"
 import { watchLines } from "../../src/cli/watchLines.ts"
-import { emptyPicture } from "../../src/devnet/Feed.ts"
-import { renderFrame } from "../../src/devnet/LiveView.ts"
+import { emptyPicture } from "../../src/devnet/demo/Picture.ts"
+import { renderFrame } from "../../src/devnet/demo/LiveView.ts"
 import { plainText } from "../../src/platform/errors/PlainText.ts"
 import { withPlainOutput } from "../../src/platform/process/PlainOutput.ts"
 import { reportFailure } from "../../src/platform/process/RunMain.ts"
@@ -63,7 +63,7 @@ describe("foreign text stays text", () => {
   it("in the views of a node, a rollup and the devnet", () => {
     expectText(statusLines(data, 0, 200).join("\n"))
     expectText(watchLines({ ...statusOf(), alarms }, 200).join("\n"))
-    expectText(renderFrame(picture, { title: "", now: 0, since: 0, columns: 200, log: [] }))
+    expectText(renderFrame(picture, { pages: [], now: 0, since: 0, columns: 200, rows: 24, story: [{ at: 0, text: foreign }] }))
   })
 
   it("in the answer to a wrong command line", async () => {

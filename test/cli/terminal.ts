@@ -2,23 +2,36 @@
 import { spawn, spawnSync } from "node:child_process"
 import { once } from "node:events"
 import { join } from "node:path"
+import { stripVTControlCharacters } from "node:util"
 import { expect, onTestFinished } from "vitest"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
 
 export const hasScript = spawnSync("script", ["--version"]).status === 0
 
-/** Types each answer once its question shows. Returns the exit code. */
-export const inTerminal = async (words: string, answers: Readonly<Record<string, string>>): Promise<number> => {
-  const command = `stty cols 200; exec "${process.execPath}" "${join(packageRoot, "src", "main.ts")}" ${words}`
+export const openTerminal = (words, columns = 200) => {
+  const command = `stty cols ${columns} rows 24; exec "${process.execPath}" "${join(packageRoot, "src", "main.ts")}" ${words}`
   const child = spawn("script", ["-qec", command, "/dev/null"], { env: { ...process.env, TERM: "xterm" } })
   onTestFinished(() => void child.kill())
+  let output = ""
+  child.stdout.setEncoding("utf8").on("data", (chunk) => output += chunk)
+  return {
+    /** All that was drawn, also what was drawn over. */
+    shown: () => stripVTControlCharacters(output),
+    forget: () => output = "",
+    onOutput: (listener) => child.stdout.on("data", listener),
+    type: (keys) => child.stdin.write(keys),
+    ended: once(child, "close").then(([code]) => code)
+  }
+}
+
+/** Types each answer once its question shows. Returns the exit code. */
+export const inTerminal = async (words: string, answers: Readonly<Record<string, string>>): Promise<number> => {
+  const { ended, onOutput, shown, type } = openTerminal(words)
   const open = Object.entries(answers)
-  let shown = ""
-  child.stdout.on("data", (chunk) => {
-    shown += chunk
-    if (open.length > 0 && shown.includes(open[0][0])) child.stdin.write(open.shift()[1])
+  onOutput(() => {
+    if (open.length > 0 && shown().includes(open[0][0])) type(open.shift()[1])
   })
-  const [code] = await once(child, "close")
-  expect(open, shown).toEqual([])
+  const code = await ended
+  expect(open, shown()).toEqual([])
   return code
 }

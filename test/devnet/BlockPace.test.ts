@@ -9,5 +9,5 @@ it.each([
   ["provers that are far behind do", 38, { settled: 30, checkpointed: 36 }, true],
   ["after a revert, the next checkpoint may need further blocks", 38, { settled: 30, checkpointed: 30 }, false]
 ])("%s", (_, newest, onL1, waits) => {
-  expect(waitsForProvers(defaultDevnet, { newest, onL1 })).toBe(waits)
+  expect(waitsForProvers({ ...defaultDevnet, blocksPerUpdate: 3 }, { newest, onL1 })).toBe(waits)
 })

@@ -46,9 +46,10 @@ it("a stranger joins a devnet by a few commands, is paid, earns on after the dev
   devnet.interrupt()
   const ended = await devnet.ended
   assert.strictEqual(ended.code, 0, ended.stderr)
-  assert.match(ended.stderr, /^mnemonic +test test .* junk$/m)
+  assert.lengthOf(ended.stderr.match(/^free key +0x\w{64}$/gm), 1)
+  assert.include(readFileSync(join(folder, "accounts.txt"), "utf8"), `${Redacted.value(operator.privateKey)}  free`)
   assert.include(ended.stderr, joinFile)
-  assert.include(ended.stdout, `${operator.account.address} was credited`)
+  assert.include(ended.stdout, "prover-7 was credited")
 
   const restarted = start()
   await whileRunning(restarted, journey.earnMore())

@@ -13,7 +13,7 @@ import { executeBlock, type TransferRefused } from "../payments/Execution.ts"
 import { admit, afterBlock, type MempoolFull } from "../payments/Mempool.ts"
 import { PaymentBlock } from "../payments/PaymentBlock.ts"
 import { transfersIn } from "../payments/PaymentWitness.ts"
-import type { SignedTransfer } from "../payments/Transfer.ts"
+import type { SignedTransfer, Transfer } from "../payments/Transfer.ts"
 import type { BlockCheck } from "../../proofs/BlockCheck.ts"
 import type { SqliteOpenError } from "../../platform/sql/Sqlite.ts"
 import { type DevnetLedgerConfig, devnetGenesis } from "./DevnetLedgerConfig.ts"
@@ -22,7 +22,7 @@ import type { LedgerDamaged, LedgerMismatch } from "../../rollup/ledger/LedgerTa
 import { openPaymentTables, type PaymentState } from "./PaymentTables.ts"
 import { headerTime, inEverySlot } from "../../rollup/ledger/Slots.ts"
 import { layerLedgerFile, openLedger, type StoredLedger } from "../../rollup/ledger/StoredLedger.ts"
-import { makeKeyring, withTraffic } from "./Traffic.ts"
+import { makeKeyring, sampleTransfer, withTraffic } from "./Traffic.ts"
 import { certifyAsQuorum, devnetValidatorKeys } from "./Validators.ts"
 
 /** What the ledger learns from outside. */
@@ -83,7 +83,7 @@ const make = Effect.fnUntraced(function*(asked: DevnetLedgerConfig, inputs: Devn
   }).pipe(Effect.withSpan("DevnetLedger.produce"))
   yield* Effect.forkScoped(inEverySlot(config.blockTime, produce))
 
-  const ledger = DevnetLedger.of({
+  const ledger: DevnetLedger["Service"] = DevnetLedger.of({
     config,
     blocks: (from) => Stream.map(blocks(from), ({ data, header }) => new PaymentBlock({ header, transfers: header.number === 0 ? [] : transfersIn(data) })),
     submit: Effect.fn("DevnetLedger.submit")((signed) =>
@@ -94,6 +94,10 @@ const make = Effect.fnUntraced(function*(asked: DevnetLedgerConfig, inputs: Devn
         }))
       )
     ),
+    sendSample: Effect.flatMap(present, ({ state }) => {
+      const signed = sampleTransfer(config, keyring, state)
+      return Effect.as(ledger.submit(signed), signed.transfer)
+    }),
     rebuild,
     status: Effect.map(present, ({ header, state }) => ({ tip: header.ref, pending: state.mempool.length }))
   })
@@ -108,6 +112,8 @@ export class DevnetLedger extends Context.Service<DevnetLedger, {
   readonly blocks: (from: BlockNumber) => Stream.Stream<PaymentBlock, LedgerUnavailable>
   /** Takes a transfer in; once this succeeds it is stored and waits for a block. */
   readonly submit: (transfer: SignedTransfer) => Effect.Effect<void, TransferRefused | MempoolFull | LedgerUnavailable>
+  /** Submits a transfer between two of the devnet's accounts. */
+  readonly sendSample: Effect.Effect<Transfer, TransferRefused | MempoolFull | LedgerUnavailable>
   /** Follows a revert on L1 (CP-4). The transfers of dropped blocks wait again before all others. */
   readonly rebuild: StoredLedger<PaymentState>["rebuild"]
   readonly status: Effect.Effect<DevnetLedgerStatus>

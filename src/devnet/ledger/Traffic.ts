@@ -9,7 +9,7 @@ import { AccountIndex, ownerOf } from "../payments/Account.ts"
 import { BlockNumber, Wei } from "../../domain/Amount.ts"
 import type { SpendingKey } from "../payments/EddsaPoseidon.ts"
 import type { Owner } from "../../domain/Hash.ts"
-import { signTransfer, Transfer } from "../payments/Transfer.ts"
+import { type SignedTransfer, signTransfer, Transfer } from "../payments/Transfer.ts"
 import { type DevnetLedgerConfig, devnetKey } from "./DevnetLedgerConfig.ts"
 import { accountAfter, admit, type Mempool } from "../payments/Mempool.ts"
 import { type SeededRandom, seededRandom } from "./SeededRandom.ts"
@@ -94,4 +94,25 @@ export const withTraffic = (
     )
   }
   return grown
+}
+
+/** A transfer that pays any likely price. Its sender has the fewest waiting ones, because those would come first. */
+export const sampleTransfer = (
+  config: DevnetLedgerConfig,
+  keyring: ReturnType<typeof makeKeyring>,
+  { mempool, tree }: { readonly mempool: Mempool; readonly tree: StateTree }
+): SignedTransfer => {
+  const waitingOf = (index: AccountIndex): Mempool => mempool.filter(({ signed }) => signed.transfer.from === index)
+  const accounts = Array.from({ length: config.accounts }, (_, index) => AccountIndex.make(index))
+  const from = accounts.reduce((best, other) => waitingOf(other).length < waitingOf(best).length ? other : best)
+  const to = accounts.at(from - 1)!
+  const transfer = new Transfer({
+    from,
+    to,
+    toOwner: keyring(to).owner,
+    amount: Wei.make(10n ** 16n),
+    maxProverFee: Wei.make(256n * config.rules.schedule.transfer * config.price.floor),
+    nonce: accountAfter(tree.account(from)!, waitingOf(from)).nonce
+  })
+  return signTransfer(transfer, keyring(from).key, config.chainId)
 }

@@ -21,7 +21,7 @@ const partOf = ({ folder }: Page, name: "browser" | "built"): string => fileURLT
 /** What all pages use. */
 const common: Page = {
   folder: new URL(".", import.meta.url),
-  shared: ["platform/monitor/Health.ts", "platform/errors/PlainText.ts", "domain/AmountText.ts"]
+  shared: ["platform/monitor/Health.ts", "platform/errors/PlainText.ts", "domain/AmountText.ts", "domain/DevnetNames.ts"]
 }
 
 /** The page cannot be built. Fix the source that the message names. If a package is missing, run `npm ci`. */

@@ -28,8 +28,7 @@ export const chainLine = (blocks: ReadonlyArray<number>, { checkpoints, provenTo
   return `${label("chain")} ${blocks.slice(-fit).map(cell).join(" ")}`
 }
 
-const bar = (fraction: number): string => {
-  const width = 24
+export const bar = (fraction: number, width = 24): string => {
   const full = Math.round(fraction * width)
   return green("█".repeat(full)) + dim("░".repeat(width - full))
 }

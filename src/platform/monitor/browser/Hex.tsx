@@ -3,6 +3,7 @@
  */
 import { signal, useSignal } from "@preact/signals"
 import { shortAddress } from "./Format.ts"
+import { devnetName } from "../../../domain/DevnetNames.ts"
 
 /** The page sets L1's chain id once it is known. */
 export const chainId = signal(0)
@@ -14,16 +15,18 @@ const explorers: Readonly<Record<number, string>> = {
   560_048: "https://hoodi.etherscan.io"
 }
 
-export const Hex = ({ kind, value }: { readonly kind: "address" | "tx"; readonly value: string }) => {
+export const proverName = (prover: string): string => devnetName(prover, chainId.value) ?? shortAddress(prover)
+
+export const Hex = ({ kind, value }: { readonly kind: "address" | "prover" | "tx"; readonly value: string }) => {
   const isOpen = useSignal(false)
   const explorer = explorers[chainId.value]
   if (explorer !== undefined) {
-    const href = `${explorer}/${kind}/${value}`
+    const href = `${explorer}/${kind === "tx" ? kind : "address"}/${value}`
     return <a class="hex" href={href} target="_blank" rel="noreferrer" title={value}>{shortAddress(value)}</a>
   }
   if (isOpen.value) return <span class="hex whole">{value}</span>
   const open = () => {
     isOpen.value = true
   }
-  return <button type="button" class="hex" title={value} onClick={open}>{shortAddress(value)}</button>
+  return <button type="button" class="hex" title={value} onClick={open}>{kind === "prover" ? proverName(value) : shortAddress(value)}</button>
 }

@@ -55,7 +55,7 @@ export const Provers = (summary: Summary): VNode => (
           {summary.provers.map((prover) => (
             <tr key={prover.address}>
               <th scope="row">
-                <Crown prover={prover.address} /> <Hex kind="address" value={prover.address} />
+                <Crown prover={prover.address} /> <Hex kind="prover" value={prover.address} />
                 {prover.isRegistered === false && <p class="note">not registered</p>}
               </th>
               {proverCells(summary, prover).map((cell, column) => <td key={column}>{cell}</td>)}

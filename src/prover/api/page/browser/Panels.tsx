@@ -7,12 +7,13 @@ import { useRemaining } from "./Clock.ts"
 import { Ether } from "./Ether.tsx"
 import { chain, earnings, node, peers, price, scene, settling, type State, work } from "./Connection.ts"
 import { clockTime, count, countdown, sentence, short } from "../../../../platform/monitor/browser/Format.ts"
-import { Hex } from "../../../../platform/monitor/browser/Hex.tsx"
+import { chainId, Hex } from "../../../../platform/monitor/browser/Hex.tsx"
 import { Panel } from "../../../../platform/monitor/browser/Parts.tsx"
 import { Prose } from "../../../../platform/monitor/browser/Prose.tsx"
 import { shares } from "./Scene.ts"
 import { Prover } from "./Species.tsx"
 import { countWorkers } from "../../Workers.ts"
+import { withDevnetNames } from "../../../../domain/DevnetNames.ts"
 
 const Waiting = () => <p class="note">Not known yet.</p>
 
@@ -65,7 +66,7 @@ export const SettlingPanel = () => {
       <dl>
         <dt>This node</dt>
         <dd>
-          <Prose text={now.activity} />
+          <Prose text={withDevnetNames(now.activity, chainId.value)} />
           {now.until !== null && now.until !== now.phaseEndsAt && <Timer label="for at most" until={now.until} />}
         </dd>
         {now.sending !== null && (
@@ -213,7 +214,7 @@ export const WorkPanel = () => {
         {now.idle !== null && (
           <>
             <dt>Idle</dt>
-            <dd>{asFarAsKnown(node.value!, now.idle)}</dd>
+            <dd>{asFarAsKnown(node.value!, withDevnetNames(now.idle, chainId.value))}</dd>
           </>
         )}
         {now.waiting > 0 && (

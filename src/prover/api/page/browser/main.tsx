@@ -20,7 +20,7 @@ const Page = () => (
       <h1>lignum</h1>
       {node.value && (
         <p>
-          prover <Crown prover={node.value.account} /> <Hex kind="address" value={node.value.account} /> on chain {node.value.chainId}
+          prover <Crown prover={node.value.account} /> <Hex kind="prover" value={node.value.account} /> on chain {node.value.chainId}
         </p>
       )}
     </header>

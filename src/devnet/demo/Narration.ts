@@ -1,0 +1,88 @@
+/**
+ * Tells a devnet's news in sentences. Every node sees each event, so the devnet tells it in their place, and only once.
+ */
+import type { L1Event } from "../../chains/l1/Events.ts"
+import { shortAmount } from "../../domain/Ether.ts"
+import type { SettledUpdate } from "../Report.ts"
+import { nameOf, type News, type Picture, transferWay } from "./Picture.ts"
+
+/** A live view draws what is `routine` in its row of blocks, and keeps a `highlight` longer than the rest. */
+export interface Sentence {
+  readonly weight: "routine" | "usual" | "highlight"
+  readonly text: string
+}
+
+const routine = (text: string): Sentence => ({ weight: "routine", text })
+const usual = (text: string): Sentence => ({ weight: "usual", text })
+const highlight = (text: string): Sentence => ({ weight: "highlight", text })
+
+export const updateLine = ({ from, gasUsed, submitter, to }: SettledUpdate): string =>
+  `${nameOf(submitter)} settled ${to === from + 1 ? `block ${to}` : `blocks ${from + 1} to ${to}`} on L1, ` +
+  `in an update of ${gasUsed.toLocaleString("en")} gas`
+
+const aboutEvent = (event: L1Event): ReadonlyArray<Sentence> => {
+  switch (event._tag) {
+    case "CheckpointRegistered": {
+      const signers = event.certificate.signers.toString(2).replaceAll("0", "").length
+      return [routine(`checkpoint ${event.checkpoint.number} is on L1, certified by ${signers} validators`)]
+    }
+    case "CheckpointsReverted":
+      return [highlight(`the checkpoints after ${event.headNumber} are reverted: they were not proven in time`)]
+    case "UpdatedInTurn":
+      return event.bounty > 0n || event.holder === event.submitter
+        ? []
+        : [highlight(`${nameOf(event.submitter)} gets no bounty, because it is the turn of ${nameOf(event.holder)}`)]
+    case "Credited":
+      if (event.kind !== "bounty") return []
+      return [highlight(`${nameOf(event.account)} settled in its turn, and earned a bounty of ${shortAmount(event.amount)}`)]
+    case "RedundancyProven":
+      return [usual(`${nameOf(event.holder)} earned ${shortAmount(event.earned)} for a redundant proof of settled blocks`)]
+    default:
+      return []
+  }
+}
+
+const aboutNews = (before: Picture, news: News, after: Picture): ReadonlyArray<Sentence> => {
+  switch (news._tag) {
+    case "Block": {
+      const { header: { number, proverFees }, transfers } = news.block
+      const newest = before.blocks.at(-1)?.number ?? 0
+      const made = routine(`block ${number}: ${transfers.length} transfers, prover fees ${shortAmount(proverFees)}`)
+      if (newest < number) return [made]
+      return [highlight(`blocks ${number} to ${newest} are dropped: the ledger resumes from block ${number - 1}`), made]
+    }
+    case "OnL1":
+      return aboutEvent(news.event)
+    case "Update":
+      return [usual(updateLine(news.update))]
+    case "Turn": {
+      const begins = news.turn.inFallback && before.turn?.inFallback !== true
+      return begins ? [highlight("no prover has settled in time, so L1 gives them turns with a bounty")] : []
+    }
+    case "Node": {
+      const taken = [...before.abandoned].filter(([block, from]) => !after.abandoned.has(block) && from !== news.account)
+      const proven = [...after.proven].filter(([block]) => !before.proven.has(block))
+      return [
+        ...taken.map(([block, from]) => highlight(`${nameOf(news.account)} took over block ${block} from ${nameOf(from)}`)),
+        ...proven.map(([block, prover]) => usual(`${nameOf(prover)} proved block ${block}`))
+      ]
+    }
+    case "Switched": {
+      if (!news.isStopped) return [highlight(`${nameOf(news.account)} starts again`)]
+      const left = [...after.abandoned.keys()].filter((block) => !before.abandoned.has(block))
+      const work = left.length === 0 ? "" : `, and leaves block ${left.join(" and ")} unproven`
+      return [highlight(`${nameOf(news.account)} has stopped${work}`)]
+    }
+    default:
+      return []
+  }
+}
+
+export const narrate = (before: Picture, news: News, after: Picture): ReadonlyArray<Sentence> => {
+  const way = transferWay(after)
+  const hasArrived = way.isSettled && !transferWay(before).isSettled
+  return [
+    ...aboutNews(before, news, after),
+    ...hasArrived ? [highlight(`your transfer in block ${way.block} is settled on L1`)] : []
+  ]
+}
