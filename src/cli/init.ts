@@ -24,6 +24,7 @@ import { askForCost, askForLedger, askForProvider, askForTrust, InitStopped, typ
 import { chooseLimits } from "./init/spendingLimits.ts"
 import { summarise } from "./init/summary.ts"
 import { printLines } from "./output.ts"
+import { Multiaddress } from "../chains/Multiaddress.ts"
 
 const optional = <A>(flag: Flag.Flag<A>, description: string): Flag.Flag<A | undefined> => {
   return flag.pipe(Flag.withDescription(description), Flag.optional, Flag.map(Option.getOrUndefined))
@@ -48,6 +49,10 @@ const flags = {
   provingKeys: Flag.String("proving-keys").pipe(
     Flag.withDescription("Use this key folder, and trust the command that it starts; repeatable"),
     Flag.atLeast(0)
+  ),
+  gossipListen: optional(
+    Flag.withSchema(Flag.String("gossip-listen"), Multiaddress),
+    "Let other provers dial this address, like /ip4/0.0.0.0/tcp/9000"
   ),
   provingCost: optional(amount("proving-cost"), "Your cost for each prover gas, like \"2 gwei\", for flags on L1"),
   highestBaseFee: optional(
@@ -98,6 +103,7 @@ const chooseSections = Effect.fnUntraced(function*(given: Flags, rollup: JoinFil
     },
     ...ledger !== undefined && { ledger: urlField(ledger) },
     ...keys.length > 0 && { proving: { keys: keys.map(from) } },
+    ...given.gossipListen !== undefined && { gossip: { listen: [given.gossipListen] } },
     ...cost !== undefined && { flagging: { provingCost: String(cost) } }
   }
 })

@@ -87,7 +87,7 @@ describe("lignum doctor", () => {
           assert.notStrictEqual(stdout, "", stderr)
           if (code === 0) assert.match(stdout, /"the highest gas price".*with this node's settings, .*base fee/)
           if (code === 0) assert.match(stdout, /"the cost of proving".*it is not set.*lignum price --config \S+ --cost-per-hour/)
-          return { code, stderr, faults: (JSON.parse(stdout) as Report).checks.filter(({ result }) => result !== "ok") }
+          return { code, stderr, faults: (JSON.parse(stdout) as Report).checks.filter(({ result }) => result === "missing") }
         })
 
         yield* lignum(`init --join ${at("join.json")} --config ${config} --key-file ${at("l1.key")} --l1 ${url}`)

@@ -16,6 +16,7 @@ import { builtInSystems, type SystemLimits } from "../../domain/BuiltInSystems.t
 import { hasFund, type MarketRules, refundFigures, refundGas } from "../../domain/contracts/MarketRules.ts"
 import { samplesWanted } from "../../domain/fees/MeasuredGas.ts"
 import { expectedGas, gasOfUpdate, type UpdateGas, worstShape } from "../../domain/fees/ReceiptGas.ts"
+import { Unchecked } from "../../platform/errors/Unchecked.ts"
 
 export interface GapOptions {
   readonly client: PublicClient
@@ -36,10 +37,12 @@ interface Gap {
 const step = "comparing the refund with an update's gas"
 
 /** One update may have been padded, or have paid for a new prover's storage. So all recent ones must fall short. */
-const gapInReceipts = async ({ client, deployment }: GapOptions, rules: MarketRules): Promise<Gap | undefined> => {
+const gapInReceipts = async ({ client, deployment }: GapOptions, rules: MarketRules): Promise<Gap | "too few" | undefined> => {
   const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
   const gaps: Array<Gap> = []
-  for (const update of await readRecentUpdates(client, deployment.registry, deployment.block)) {
+  const updates = await readRecentUpdates(client, deployment.registry, deployment.block)
+  if (updates.length < samplesWanted) return "too few"
+  for (const update of updates) {
     const { blocks, checkpoint, end, gas, system } = update
     const { number } = await client.readContract({ ...registry, functionName: "record", args: [checkpoint] })
     // A small update that comes early gets less on purpose, so each counts as if it had come late.
@@ -64,25 +67,30 @@ const gapOfSystem = (options: GapOptions, rules: MarketRules, limits: SystemLimi
   ) ?? Effect.succeed(assumed)
 }
 
-const findGap = Effect.fnUntraced(function*(options: GapOptions): Effect.fn.Return<Gap | undefined, DeploymentFailed> {
+const findGap = Effect.fnUntraced(function*(options: GapOptions): Effect.fn.Return<Gap | undefined, DeploymentFailed | Unchecked> {
   const { client, deployment } = options
   const { isWoundDown, served: [stateUpdate] } = yield* attempt(step, () => readLine(client, deployment))
   const rules = yield* attempt(step, () => rulesInOffice(client, { ...deployment, stateUpdate }))
-  if (isWoundDown || !hasFund({ market: rules })) return undefined
+  if (isWoundDown || !hasFund({ market: rules })) return yield* new Unchecked({ reason: "the contracts in office refund no gas" })
+  let isCompared = false
   for (const system of Object.values(builtInSystems)) {
     const { id = 0, verifier } = deployment.proofSystems[system.id] ?? {}
     if (id === 0 || (yield* attempt(step, () => verifierIn(client, stateUpdate, id))) !== verifier) continue
     const gap = yield* gapOfSystem(options, rules, system, id)
     if (gap.refund < gap.gas) return gap
+    isCompared = true
   }
-  return yield* attempt(step, () => gapInReceipts(options, rules))
+  const seen = yield* attempt(step, () => gapInReceipts(options, rules))
+  if (seen !== "too few") return seen
+  const reason = `the gas of the rollup's own verifier shows only after ${samplesWanted} recent updates`
+  return isCompared ? undefined : yield* new Unchecked({ reason })
 })
 
 type Warning = { readonly problem: string; readonly cure: string } | undefined
 
-export const refundWarning = (options: GapOptions): Effect.Effect<Warning> =>
-  Effect.match(findGap(options), {
-    onFailure: ({ reason }) => ({ problem: `L1 did not tell the refund: ${reason}`, cure: "Check again." }),
+export const refundWarning = (options: GapOptions): Effect.Effect<Warning, Unchecked> =>
+  Effect.mapBoth(findGap(options), {
+    onFailure: ({ _tag, reason }) => new Unchecked({ reason: _tag === "Unchecked" ? reason : `L1 did not tell the refund: ${reason}` }),
     onSuccess: (gap) =>
       gap && {
         problem: `the refund does not cover an update: ${gap.subject} ${gap.gas.toLocaleString("en")} gas, and the ` +

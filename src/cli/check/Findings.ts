@@ -5,6 +5,7 @@ import { Console, Effect, Fiber, Schema } from "effect"
 import { type Condition, cureOf, explainCondition, Severity, severityOf } from "../../domain/Condition.ts"
 import type { Caution } from "../../prover/checks/Check.ts"
 import { printLines } from "../output.ts"
+import { Unchecked } from "../../platform/errors/Unchecked.ts"
 
 /** What helps to correct a finding. */
 const Advice = Schema.Struct({
@@ -31,8 +32,7 @@ export class Finding extends Schema.TaggedError<Finding>()("Finding", {
 export const findingOf = (condition: Condition) =>
   new Finding({ problem: explainCondition(condition), advice: { code: condition._tag, severity: severityOf(condition), cure: cureOf(condition) } })
 
-/** The check cannot be made. The reason says what it needs. */
-export class Unchecked extends Schema.TaggedError<Unchecked>()("Unchecked", { reason: Schema.String }) {}
+export { Unchecked }
 
 export interface Check<R = never> {
   /** What is checked, in a few words. */
@@ -41,9 +41,9 @@ export interface Check<R = never> {
   readonly needs?: string
   readonly look: Effect.Effect<void, Finding | Unchecked, R>
   /** What the user should know although the check passes. */
-  readonly remark?: Effect.Effect<string | undefined> | undefined
+  readonly remark?: Effect.Effect<string | undefined, Unchecked, R> | undefined
   /** What the user should change although the check passes. */
-  readonly caution?: Effect.Effect<Caution | undefined> | undefined
+  readonly caution?: Effect.Effect<Caution | undefined, Unchecked> | undefined
 }
 
 const Result = Schema.Struct({

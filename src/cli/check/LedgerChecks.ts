@@ -78,6 +78,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
   /** The chain as the shared stream has told it, from the first block on. */
   const chain: Array<Header> = []
   const at = (number: number): Header | undefined => chain[number - start]
+  let hasReplaced = false
   const changes = yield* SubscriptionRef.make(0)
 
   /** Whether something becomes true of the chain in time. */
@@ -120,6 +121,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
         ? notTold(number - 1, parentHash)
         : finding("order", `the parentHash of block ${number} is ${parentHash}, but the hash of block ${number - 1} is ${parent.hash}`)
     }
+    hasReplaced ||= number < next
     chain.splice(number - start, Infinity, header)
     yield* SubscriptionRef.update(changes, (count) => count + 1)
   })
@@ -190,6 +192,8 @@ export const ledgerChecks = Effect.fnUntraced(function*(
         Effect.flatMap((fault) => fault === undefined ? Effect.void : finding("file", fault))
       )
     }
+    const asked = yield* Effect.forEach(chain.slice(1, blocks + 1), ({ number }) => Effect.option(ledger.witness(number)))
+    if (!asked.some(Option.exists(({ file }) => file !== undefined))) return yield* new Unchecked({ reason: "no witness names a file" })
   })
 
   const errors = Effect.gen(function*() {
@@ -270,7 +274,10 @@ export const ledgerChecks = Effect.fnUntraced(function*(
       Stream.take(Math.min(blocks, chain.length - 1)),
       Stream.runForEach(({ hash, number }) => expectTold(number, hash, () => notTold(number, hash)))
     )
-  ).pipe(whileFollowing)
+  ).pipe(
+    whileFollowing,
+    Effect.flatMap(() => hasReplaced ? Effect.void : new Unchecked({ reason: "the ledger has replaced none meanwhile" }))
+  )
 
   return [
     { subject: "the first block", look: genesis },

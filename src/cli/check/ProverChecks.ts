@@ -136,10 +136,11 @@ export const proverChecks = Effect.fnUntraced(function*(
   })
 
   const refusesChangedBytes = Effect.fnUntraced(function*({ proof, statement }: ProvenRange) {
-    for (const at of proof.length === 0 ? [] : new Set([0, proof.length >> 1, proof.length - 1])) {
+    if (proof.length === 0) return yield* new Unchecked({ reason: "the proof has no bytes" })
+    for (const at of new Set([0, proof.length >> 1, proof.length - 1])) {
       yield* refuses("bytes", `a changed bit in byte ${at}`, { statement, proof: flipped(proof, at) })
     }
-    if (proof.length > 0) yield* refuses("bytes", "its last byte missing", { statement, proof: proof.subarray(0, -1) })
+    yield* refuses("bytes", "its last byte missing", { statement, proof: proof.subarray(0, -1) })
   })
 
   const refusesLeaf = (what: string, change: (leaf: RangeClaim["leaves"][0]) => Partial<Leaf>) =>

@@ -4,6 +4,7 @@
 import { Effect, Option, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import type { PublicClient } from "viem"
+import { concat } from "viem/utils"
 import { hasFund } from "../../domain/contracts/MarketRules.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { defaultParameters, ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
@@ -12,7 +13,7 @@ import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deplo
 import { decidedIn, deploymentRules, type Expected, fundsOf, lacksOf, type Requirement, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { rulesIn, rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
 import { describedBy } from "../../chains/l1/contracts/Successors.ts"
-import { RollupConfig } from "../../chains/JoinFile.ts"
+import { JoinFile, RollupConfig } from "../../chains/JoinFile.ts"
 import type { ProviderUrls } from "../../chains/l1/Providers.ts"
 import { WithBootstrap } from "../../chains/Multiaddress.ts"
 import { ConfigurationUnusable, decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
@@ -34,6 +35,7 @@ import { type Check, Finding, report, Unchecked } from "./Findings.ts"
 /** The part of `join.json` that `addresses.json` does not have. */
 const Joined = Schema.Struct({
   ...WithBootstrap.fields,
+  validators: JoinFile.fields.validators,
   rollup: Schema.optionalKey(Schema.Struct({
     parameters: ProtocolParameters,
     checkpointInterval: Schema.optionalKey(RollupConfig.fields.checkpointInterval)
@@ -51,7 +53,7 @@ const readOffice = async (client: PublicClient, deployment: Deployment) => {
 /** Reads what the contracts should be: by the rollup's configuration, or else by `join.json`. */
 const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Option<string>, l1: ProviderUrls) {
   const deployed = yield* readDeployment(file)
-  const { rollup: joined } = yield* decodeDocument(Joined, yield* readDocument(file), "ignore")
+  const { validators, rollup: joined } = yield* decodeDocument(Joined, yield* readDocument(file), "ignore")
   const edition = editionOf(deployed.defaults, joined?.parameters)
   const rollup = Option.isSome(config) ? yield* readRollup(config.value, edition) : undefined
   const configured = rollup && configuredDeployment(rollup, deployed)
@@ -61,7 +63,8 @@ const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Op
   const { fundRules, office } = yield* Effect.promise(() => readOffice(client, deployment))
   const kept = rollup && fundRules && { ...keptRules(rollup, fundRules), ...statedRefund(rollup, fundRules) }
   const terms = rollup === undefined ? joined : withChangedRules(rollup.file, kept ?? {})
-  const stated = configured?.expected ?? { contracts: yield* compiledContracts }
+  const keys = validators && concat(validators.map(({ publicKey }) => publicKey))
+  const stated = configured?.expected ?? { validators: keys, contracts: yield* compiledContracts }
   const expected: Expected = { ...stated, parameters: terms?.parameters, office }
   return { l1Client, client, deployment, expected, fundRules, checkpointInterval: terms?.checkpointInterval }
 })
@@ -114,7 +117,7 @@ const uncheckedIn = ({ parameters, validators }: Expected): ReadonlyArray<Check>
     ? [{ subject: "the parameters", look: new Unchecked({ reason: "addresses.json does not have them: pass join.json or --config" }) }]
     : []),
   ...(validators === undefined
-    ? [{ subject: "the validators", look: new Unchecked({ reason: "only rollup.json has their keys: pass it with --config" }) }]
+    ? [{ subject: "the validators", look: new Unchecked({ reason: "the file does not have their keys: pass rollup.json with --config" }) }]
     : [])
 ]
 

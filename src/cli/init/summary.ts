@@ -29,6 +29,9 @@ type Lines = ReadonlyArray<string>
 const plainKeyWarning = "The key is not encrypted, so anyone who gets the file or a copy has the account. " +
   "`--password-file` encrypts a new key."
 
+const withoutPeers = "join.json names no peer, so the node would repeat the work of other provers. " +
+  "Ask the rollup's team for the section `gossip`."
+
 const nextSteps = ({ config, key, node, rollup }: NewNode): Lines => [
   `${config} is ready. The prover's account is ${key.address}.`,
   `Back up ${key.keyFile}${key.isEncrypted ? " and its password" : ""} first: ` +
@@ -41,6 +44,7 @@ const nextSteps = ({ config, key, node, rollup }: NewNode): Lines => [
 
 const advice = ({ config, node, rollup }: NewNode): Lines => [
   ...isDevelopmentChain(rollup.chainId) ? [] : explainOneProvider(node),
+  ...node.gossip === undefined ? [withoutPeers] : [],
   ...node.flagging === undefined
     ? [`The node asks for a higher price only if it knows your cost. ${costCure(["--config", config])}`]
     : []

@@ -141,6 +141,13 @@ export const setupConditions = {
     message: ({ peers }) => `no peer in gossip.bootstrap can be reached: ${peers.join(", ")}`,
     cure: () => "Check this machine's network, and name provers that are running in `gossip.bootstrap`."
   }),
+  NodeIsolated: kind({
+    severity: "warning",
+    meaning: "Other provers settle blocks, and the node has no peer. So it repeats their work, and L1 pays for each block once.",
+    facts: { other: Address },
+    message: ({ other }) => `the node has no peer, although ${other} has settled blocks lately, so it may repeat that prover's work`,
+    cure: () => "Name a running prover in `gossip.bootstrap`. The rollup's team knows its address."
+  }),
   DiskLow: kind({
     severity: "warning",
     meaning: "The disk of the data folder has less than 1 GB left.",

@@ -3,6 +3,7 @@
  */
 import { Duration, Effect } from "effect"
 import type { Condition } from "../../domain/Condition.ts"
+import type { Unchecked } from "../../platform/errors/Unchecked.ts"
 
 /** A risk that does not fail a check. */
 export interface Caution {
@@ -17,10 +18,10 @@ export interface Check<R = never> {
   readonly needs?: string
   /** Returns undefined if all is well. */
   readonly look: Effect.Effect<Condition | undefined, never, R>
-  /** What `lignum doctor` adds if all is well. */
-  readonly remark?: Effect.Effect<string | undefined>
+  /** What `lignum doctor` adds if `look` found nothing. It fails if that was because there was nothing to look at. */
+  readonly remark?: Effect.Effect<string | undefined, Unchecked, R>
   /** What `lignum doctor` warns of, without failing. */
-  readonly caution?: Effect.Effect<Caution | undefined>
+  readonly caution?: Effect.Effect<Caution | undefined, Unchecked>
 }
 
 /** Time limit for an answer over the network. */

@@ -7,7 +7,7 @@ import { dirname, join } from "node:path"
 import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { expectStoreOf } from "../node/EmbeddedStore.ts"
-import type { NodeConfig } from "../node/NodeConfig.ts"
+import { keyFolders, type NodeConfig } from "../node/NodeConfig.ts"
 import { checkDataFolder, storeFile } from "../node/NodeFiles.ts"
 import { expectKeysOf } from "../node/ProofPorts.ts"
 import { systemFault } from "../../platform/errors/SystemFault.ts"
@@ -17,6 +17,8 @@ import { layerSqlite, SqliteOpenError } from "../../platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../store/SqliteDatabase.ts"
 import * as SqlStore from "../store/SqlStore.ts"
 import type { Check } from "./Check.ts"
+import { Unchecked } from "../../platform/errors/Unchecked.ts"
+import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 
 /** An error whose message may end with a cure. */
 interface Failure {
@@ -38,6 +40,12 @@ export const attemptCheck = <R>(subject: string, attempt: Effect.Effect<unknown,
   look: Effect.match(attempt, { onSuccess: () => undefined, onFailure: conditionOf })
 })
 
+/** For checks that pass over the key folders which cannot be read. */
+export const expectKeyFolder = (proving: NodeConfig["proving"]): Effect.Effect<undefined, Unchecked> =>
+  Effect.flatMap(Effect.forEach(keyFolders(proving), (folder) => Effect.isSuccess(readKeyFolder(folder))), (read) => {
+    return read.includes(true) ? Effect.undefined : new Unchecked({ reason: "the node has no key folder that it can read" })
+  })
+
 /** The folder itself, or the nearest one above it that exists. */
 const existing = Effect.fnUntraced(function*(folder: string) {
   const fs = yield* FileSystem.FileSystem
@@ -51,6 +59,10 @@ const mostlyFull = 1e9
 /** Checks whether the disk of the data folder has room left. */
 export const diskCheck = (data: string): Check<FileSystem.FileSystem> => ({
   subject: "the disk",
+  remark: Effect.mapBoth(Effect.flatMap(existing(data), (folder) => Effect.tryPromise(() => statfs(folder))), {
+    onSuccess: ({ bavail, bsize }) => `${Math.floor(bavail * bsize / 1e9)} GB are free`,
+    onFailure: () => new Unchecked({ reason: "its file system does not tell the free space" })
+  }),
   look: Effect.gen(function*(): Effect.fn.Return<Condition | undefined, unknown, FileSystem.FileSystem> {
     const folder = yield* existing(data)
     const { bavail, bsize } = yield* Effect.tryPromise(() => statfs(folder))
@@ -81,7 +93,7 @@ const openStore = Effect.fnUntraced(function*(data: string, deployment: Deployme
 
 /** Checks the files that the configuration names, except for the L1 key. */
 export const fileChecks = ({ data, l1, proving, rpc }: NodeConfig, deployment: Deployment): ReadonlyArray<Check<FileSystem.FileSystem>> => [
-  attemptCheck("the proving keys", expectKeysOf(deployment, l1.addressesFile, proving)),
+  { ...attemptCheck("the proving keys", expectKeysOf(deployment, l1.addressesFile, proving)), remark: expectKeyFolder(proving) },
   ...(proving.command === undefined ? [] : [attemptCheck("the external prover", findProver(proving.command))]),
   attemptCheck("the data folder", openStore(data, deployment)),
   ...(rpc === undefined ? [] : [attemptCheck("the secret of `rpc`", readSecret(rpc.secretFile))])

@@ -5,6 +5,7 @@ import { Effect } from "effect"
 import { checkHistory } from "../../chains/l1/account/History.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import type { Check } from "./Check.ts"
+import { Unchecked } from "../../platform/errors/Unchecked.ts"
 
 export const historyCheck = (contracts: RollupContracts): Check => ({
   subject: "the logs on L1",
@@ -14,11 +15,9 @@ export const historyCheck = (contracts: RollupContracts): Check => ({
     Effect.as(undefined),
     Effect.timeout("30 seconds"),
     Effect.catch((error) =>
-      Effect.succeed(
-        error._tag === "LogsMissing"
-          ? `${error.finding}. Only \`lignum rewards\` and \`lignum updates explain\` need older ones`
-          : `it is not known how far back they reach: ${error.message}`
-      )
+      error._tag === "LogsMissing"
+        ? Effect.succeed(`${error.finding}. Only \`lignum rewards\` and \`lignum updates explain\` need older ones`)
+        : new Unchecked({ reason: `L1 did not tell how far back they reach: ${error.message}` })
     )
   )
 })

@@ -25,6 +25,8 @@ import { keyFolders, type NodeConfig } from "../node/NodeConfig.ts"
 import { takeMachineLock } from "../../platform/process/MachineLock.ts"
 import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { answerWithin, type Check } from "./Check.ts"
+import { Unchecked } from "../../platform/errors/Unchecked.ts"
+import { expectKeyFolder } from "./FileChecks.ts"
 
 type Urls = NodeConfig["l1"]["url"]
 
@@ -45,6 +47,10 @@ const timeAt = (url: string) =>
 export const clockCheck = (urls: Urls): Check => ({
   subject: "the clock",
   needs: "L1",
+  remark: Effect.firstSuccessOf(urlsOf(urls).map(timeAt)).pipe(
+    Effect.filterOrFail(Number.isFinite),
+    Effect.mapBoth({ onSuccess: () => undefined, onFailure: () => new Unchecked({ reason: "the L1 provider tells no time" }) })
+  ),
   look: Effect.gen(function*(): Effect.fn.Return<Condition | undefined, { readonly reason: string }> {
     const time = yield* Effect.firstSuccessOf(urlsOf(urls).map(timeAt))
     const behind = time - (yield* Clock.currentTimeMillis)
@@ -143,6 +149,7 @@ export const gasCheck = ({ l1, rollup, settling }: Pick<NodeConfig, "l1" | "roll
 export const verifiersCheck = (urls: Urls, deployment: Deployment, proving: NodeConfig["proving"]): Check<FileSystem.FileSystem> => ({
   subject: "the verifiers on L1",
   needs: "the contracts",
+  remark: expectKeyFolder(proving),
   look: answered(urls, deployment, (client) => Effect.gen(function*() {
     const inOffice = yield* ask(() => activeStateUpdate(client, deployment))
     const folders = Array.getSomes(yield* Effect.forEach(keyFolders(proving), (folder) => Effect.option(readKeyFolder(folder))))

@@ -16,6 +16,7 @@ import { urlsOf } from "../../chains/l1/Providers.ts"
 import { tryPort } from "../../platform/net/FreePorts.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"
 import { answerWithin, type Check } from "./Check.ts"
+import { Unchecked } from "../../platform/errors/Unchecked.ts"
 
 const lookAtLedger = (url: string, deployment: Deployment): Effect.Effect<Condition | undefined> =>
   Effect.gen(function*(): Effect.fn.Return<Condition | undefined, LedgerUnavailable, LedgerSource> {
@@ -60,7 +61,7 @@ const tcpAddressOf = (address: string): Address | undefined => {
   return host === undefined || port === undefined ? undefined : { host, port: Number(port) }
 }
 
-/** Whether a peer takes a connection. Addresses other than those of TCP cannot be tried, and count as reachable. */
+/** Whether a peer takes a connection. Addresses other than those of TCP cannot be tried, and raise no alarm. */
 const isReachable = (address: string) =>
   Effect.callback<boolean>((resume) => {
     const at = tcpAddressOf(address)
@@ -97,8 +98,12 @@ const isOwn = (address: string, { announce = [], listen }: Gossip, peerId: strin
  */
 export const peersCheck = (gossip: Gossip | undefined, peerId: string | undefined): Check => {
   const peers = gossip?.bootstrap.filter((address) => !isOwn(address, gossip, peerId)) ?? []
+  const reason = gossip === undefined
+    ? "neither join.json nor `gossip` names a peer. This node shares no proofs, and repeats the work of other provers"
+    : "`gossip.bootstrap` names no other node by TCP. `lignum status` shows who has connected"
   return {
     subject: "the other provers",
+    remark: peers.some((address) => tcpAddressOf(address) !== undefined) ? Effect.undefined : new Unchecked({ reason }),
     look: Effect.map(
       Effect.forEach(peers, isReachable, { concurrency: "unbounded" }),
       (reachable) => peers.length === 0 || reachable.includes(true) ? undefined : { _tag: "PeersUnreachable", peers }

@@ -6,9 +6,11 @@ import { beyondReach } from "../../domain/settling/Reach.ts"
 import { readReach } from "../../proofs/KeyFolder.ts"
 import { keyFolders, type NodeConfig } from "../node/NodeConfig.ts"
 import type { Check } from "./Check.ts"
+import { expectKeyFolder } from "./FileChecks.ts"
 
 export const reachCheck = ({ proving, rollup, settling }: NodeConfig): Check => ({
   subject: "the distance between checkpoints",
+  remark: expectKeyFolder(proving),
   look: Effect.gen(function*() {
     // Another check reports the folders that cannot be read.
     const read = (folder: string) => Effect.option(readReach(folder, settling.maxBlocks))

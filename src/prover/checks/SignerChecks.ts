@@ -15,11 +15,17 @@ import { authorisationOf, hintDomain, hintSecretOf } from "../node/Ports.ts"
 import { readPrivateFile } from "../../platform/config/PrivateFile.ts"
 import type { Check } from "./Check.ts"
 import { attemptCheck } from "./FileChecks.ts"
+import { Unchecked } from "../../platform/errors/Unchecked.ts"
+
+const needsTyping = ({ keyFile, passwordFile }: NodeConfig["l1"]): Effect.Effect<boolean, never, FileSystem.FileSystem> => {
+  if (keyFile === undefined || passwordFile !== undefined) return Effect.succeed(false)
+  return Effect.match(readPrivateFile(keyFile), { onSuccess: (text) => isKeystore(Redacted.value(text)), onFailure: () => false })
+}
 
 /** Opens the account as a starting node does, unless the operator would have to type a password. Creates nothing. */
 const openAccount = Effect.fnUntraced(function*({ data, gossip, l1 }: NodeConfig, deployment: Deployment) {
-  const { keyFile, passwordFile, prover } = l1
-  if (keyFile !== undefined && passwordFile === undefined && isKeystore(Redacted.value(yield* readPrivateFile(keyFile)))) return
+  const { prover } = l1
+  if (yield* needsTyping(l1)) return
   const signer = yield* openSigner(l1)
   if (gossip === undefined || prover === undefined) return
   const peerKey = join(data, identityFile)
@@ -37,6 +43,11 @@ const remoteSignerCheck = (signer: RemoteSigner): Check => ({
 
 /** Checks the key's password, the authorisation of hints, and the remote signer. */
 export const signerChecks = (config: NodeConfig, deployment: Deployment): ReadonlyArray<Check<FileSystem.FileSystem>> => [
-  attemptCheck("the signing keys", openAccount(config, deployment), "the L1 account"),
+  {
+    ...attemptCheck("the signing keys", openAccount(config, deployment), "the L1 account"),
+    remark: Effect.flatMap(needsTyping(config.l1), (needs) => {
+      return needs ? new Unchecked({ reason: "the key is encrypted, and `l1.passwordFile` is not set" }) : Effect.undefined
+    })
+  },
   ...(config.l1.signer === undefined ? [] : [remoteSignerCheck(config.l1.signer)])
 ]

@@ -50,6 +50,7 @@ import type { MachineProving, OperatorSettings } from "./OperatorSettings.ts"
 import { l1Port, peersPort } from "./Ports.ts"
 import { expectKeysOf, inRollupsOrder, ownSystems, provingSystems } from "./ProofPorts.ts"
 import { roleSettings } from "./RoleSettings.ts"
+import { watchIsolation } from "../checks/Isolation.ts"
 
 export interface NodeOptions<E = never> {
   /** A proof system of the rollup's own, beside those of the configured keys. */
@@ -138,6 +139,7 @@ const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment
   const serve = Effect.fnUntraced(function*(port: ApiPort, changes: Supervisor["changes"], reprice: Reprice) {
     const node = yield* NodeService.make({ account: proverOf(operator), chainId }, { changes }, reprice)
     yield* Effect.provideService(serveApi(port, Redacted.make(api.token)), NodeService, node)
+    yield* Effect.forkScoped(watchIsolation(proverOf(operator)))
     yield* Effect.logInfo(`the node can be watched at ${port.url}`)
     if (quotePort !== undefined) {
       const url = yield* serveOverHttp(FeeControllerRpcs, FeeController, quotePort, "as `quotePort`")

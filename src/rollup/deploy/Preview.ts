@@ -45,6 +45,9 @@ export const ShowPreview = Context.Reference<Show>("lignum/ShowPreview", { defau
 const barretenbergFault = "UltraHonk uses Barretenberg 5.0.0, whose verifier has a published fault: a node may accept " +
   "a peer's proof that it cannot settle. Read SECURITY.md, or choose another proof system"
 
+const withoutFirstPeer = "provers cannot find each other, so each would prove every block. Name a prover of your own " +
+  'in `bootstrap`, such as "/dns4/prover.example/tcp/9000". You can also do so later, and deploy again'
+
 const sourceWarning = (finding: SourceFinding): ReadonlyArray<string> =>
   "cure" in finding ? [`the source's ${finding.subject}: ${finding.text}. ${finding.cure}`] : []
 
@@ -101,6 +104,7 @@ export const showPreview = (
       ...options.verifiers.some(({ system }) => system === "ultrahonk") ? [barretenbergFault] : [],
       ...sizing?.warnings ?? [],
       ...warningsOf(file),
+      ...file.bootstrap.length === 0 ? [withoutFirstPeer] : [],
       ...baseFee === undefined ? [] : marketWarnings(file, baseFee),
       ...sharingWarnings(file),
       ...refunds.flatMap(({ warning }) => warning ?? [])

@@ -3,6 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { createServer } from "node:net"
 import { peersCheck } from "../../../src/prover/checks/NetworkChecks.ts"
+import { examineAll } from "../../../src/cli/check/Findings.ts"
 
 const id = "12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA"
 
@@ -35,3 +36,10 @@ it.live("a node that reaches only itself names the other peers", () =>
     const found = yield* peersCheck({ listen: [own], bootstrap: [own, other] }, id).look
     assert.deepStrictEqual(found, { _tag: "PeersUnreachable", peers: [other] })
   }).pipe(Effect.scoped))
+
+it.live("a node that names no other peer gets no tick", () =>
+  Effect.gen(function*() {
+    const own = `/ip4/127.0.0.1/tcp/${(yield* listening).address().port}`
+    const checks = [undefined, { listen: [own], bootstrap: [own] }, { listen: [], bootstrap: [own] }].map((gossip) => peersCheck(gossip, id))
+    assert.deepStrictEqual((yield* examineAll(checks)).map(({ result }) => result), ["unchecked", "unchecked", "ok"])
+  }))

@@ -1,0 +1,29 @@
+/**
+ * Warns a node that has no peer while other provers are at work. It proves the same blocks as they do, and L1 pays for
+ * each block only once. Registration is no sign of work, because a prover may stay registered long after it has gone.
+ */
+import { Effect, Stream } from "effect"
+import type { Condition } from "../../domain/Condition.ts"
+import type { Address } from "../../domain/Hash.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { ProofExchange } from "../roles/exchange/ProofExchange.ts"
+import { CheckpointWatcher, type SettledRange } from "../roles/watcher/CheckpointWatcher.ts"
+
+/** Isolated provers win the race by turns, so the newest update alone would switch the alarm on and off. */
+const recentUpdates = 3
+
+const isolationOf = (account: Address, peers: number, updates: ReadonlyArray<SettledRange>): Condition | undefined => {
+  const other = updates.slice(-recentUpdates).findLast(({ submitter }) => submitter !== account)?.submitter
+  return peers > 0 || other === undefined ? undefined : { _tag: "NodeIsolated", other }
+}
+
+export const watchIsolation = Effect.fnUntraced(function*(
+  account: Address
+): Effect.fn.Return<void, never, Alarms | CheckpointWatcher | ProofExchange> {
+  const alarms = yield* Alarms
+  yield* Stream.zipLatest((yield* ProofExchange).changes(), (yield* CheckpointWatcher).changes()).pipe(
+    Stream.map(([{ gossip }, { newestUpdates }]) => isolationOf(account, gossip.peers.length, newestUpdates)),
+    Stream.changes,
+    Stream.runForEach((condition) => alarms.observe("the check of the peers", condition, { after: "2 minutes" }))
+  )
+})
