@@ -168,7 +168,7 @@
 
           # `npm ci` for the development shell, with nixpkgs' programs in the place of npm's.
           installModules = pkgs.writeShellScriptBin "install-modules" ''
-            npm ci "$@" && ln -sf ${nodejs}/bin/node ${pkgs.foundry}/bin/{anvil,forge} node_modules/.bin/
+            npm ci --ignore-scripts "$@" && ln -sf ${nodejs}/bin/node ${pkgs.foundry}/bin/{anvil,forge} node_modules/.bin/
           '';
         in
         {

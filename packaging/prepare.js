@@ -14,13 +14,13 @@ const refuse = (reason) => {
   process.exit(1)
 }
 
-/** The packages for x64 and arm64 name the same programs. When npm 10 drops one of them, it deletes the other's link. */
+/** The packages of all platforms name the same programs. When npm 10 drops one of them, it deletes the link. */
 const restoreLinks = () => {
   const arch = process.arch === "x64" ? "amd64" : process.arch
   const packages = {
-    node: `node-linux-${process.arch}`,
-    anvil: `@foundry-rs/anvil-linux-${arch}`,
-    forge: `@foundry-rs/forge-linux-${arch}`
+    node: `node-${process.platform}-${process.arch}`,
+    anvil: `@foundry-rs/anvil-${process.platform}-${arch}`,
+    forge: `@foundry-rs/forge-${process.platform}-${arch}`
   }
   for (const [program, name] of Object.entries(packages)) {
     const [link, target] = [`${root}/node_modules/.bin/${program}`, `${name}/bin/${program}`]

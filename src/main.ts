@@ -14,14 +14,14 @@ const refuseOldNode = (cure: string): never => refuse(`lignum needs Node 22.19 o
 
 const restartWithBundledNode = (): void => {
   const upgrade = "install a newer one from https://nodejs.org"
-  const node = findBundledNode() ?? refuseOldNode(`${upgrade}, or install lignum without --omit=optional, which adds Node 24`)
+  const node = findBundledNode() ?? refuseOldNode(`${upgrade}, or install lignum without --omit=optional, which adds Node 24 on Linux`)
   restartWith(node, moduleUrl("./cli/restarted.ts", import.meta.url), ({ message }) => {
     refuseOldNode(`${upgrade}. The Node that came with lignum does not start here (${message})`)
   })
 }
 
-if (process.platform !== "linux") {
-  refuse(`lignum runs on Linux (x64 or arm64), and this is ${process.platform} (${process.arch}): use a Linux machine, a virtual one or a container`)
+if (process.platform !== "linux" && process.platform !== "darwin") {
+  refuse(`lignum runs on Linux and macOS, and this is ${process.platform} (${process.arch}): use a Linux machine, a virtual one or a container`)
 }
 if (isRecentNode(process.versions.node)) await import("./cli/start.ts")
 else restartWithBundledNode()

@@ -20,7 +20,7 @@ describe("lignum on another machine", () => {
   it("names the platforms that it runs on", () => {
     const { status, stderr } = pretending({ platform: "win32" }, "--version")
     assert.strictEqual(status, 2)
-    assert.match(stderr, /^lignum runs on Linux \(x64 or arm64\), and this is win32/)
+    assert.match(stderr, /^lignum runs on Linux and macOS, and this is win32/)
   })
 
   it("names the version of Node that it needs, if none came with it", () => {

@@ -13,7 +13,7 @@ export class BinaryMissing extends Schema.TaggedError<BinaryMissing>()("BinaryMi
   variable: Schema.String
 }) {
   override get message() {
-    return `${this.binary} was not found: run \`npm ci\` without --omit=optional on Linux x64, or set ${this.variable} to its path`
+    return `${this.binary} was not found: run \`npm ci\` without --omit=optional, or set ${this.variable} to its path`
   }
 }
 
@@ -41,7 +41,7 @@ export interface Anvil {
 
 /** The folders in which npm puts a program of Foundry. npm 10 leaves no link to it in `.bin`. */
 const installedPrograms = (binary: string): ReadonlyArray<string> => {
-  const name = `@foundry-rs/${binary}-linux-${process.arch === "x64" ? "amd64" : process.arch}`
+  const name = `@foundry-rs/${binary}-${process.platform}-${process.arch === "x64" ? "amd64" : process.arch}`
   return createRequire(import.meta.url).resolve.paths(name)!.flatMap((modules) => [join(modules, ".bin"), join(modules, name, "bin")])
 }
 

@@ -15,9 +15,9 @@ export const isRecentNode = (version: string): boolean => {
   return major > 22 || (major === 22 && minor >= 19)
 }
 
-/** The path of the bundled Node. Undefined if optional packages were omitted. */
+/** The path of the bundled Node. Undefined on a Mac, or if optional packages were omitted. */
 export const findBundledNode = (): string | undefined => {
-  const name = `node-linux-${process.arch}`
+  const name = `node-${process.platform}-${process.arch}`
   const folder = createRequire(import.meta.url).resolve.paths(name)!
     .map((modules) => join(modules, name))
     .find((place) => existsSync(join(place, "package.json")))

@@ -3,9 +3,12 @@
  */
 import { Effect } from "effect"
 import { readFileSync } from "node:fs"
+import { availableParallelism } from "node:os"
 
 /** CPU time in seconds of this process and of all its children that have ended. Linux counts in hundredths. */
 const processorSeconds = (): number => {
+  // Elsewhere, Node cannot ask for its children's time. Their work fills all cores, so this is an upper bound.
+  if (process.platform !== "linux") return process.uptime() * availableParallelism()
   const fields = readFileSync("/proc/self/stat", "utf8").replace(/^.*\) /, "").split(" ")
   return [11, 12, 13, 14].reduce((sum, at) => sum + Number(fields[at]), 0) / 100
 }

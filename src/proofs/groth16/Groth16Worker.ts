@@ -81,6 +81,6 @@ const start = async (port: NonNullable<typeof parentPort>, keys: WorkerKeys): Pr
 if (parentPort !== null) {
   const { keys, niceness } = workerData as { readonly keys: WorkerKeys; readonly niceness: number }
   // On Linux it is this thread's alone, and those that it starts: the process's others answer as fast as ever.
-  if (niceness > 0) setPriority(niceness)
+  if (niceness > 0 && process.platform === "linux") setPriority(niceness)
   await start(parentPort, keys)
 }

@@ -3,7 +3,6 @@
  */
 import { peerIdFromPrivateKey } from "@libp2p/peer-id"
 import { Effect, FileSystem, Option, Result, Schema, type Scope } from "effect"
-import { existsSync } from "node:fs"
 import { join } from "node:path"
 import type { NodeUnfit } from "../../domain/Condition.ts"
 import type { Address } from "../../domain/Hash.ts"
@@ -30,6 +29,7 @@ import { relayChecks } from "./RelayCheck.ts"
 import { signerChecks } from "./SignerChecks.ts"
 import { turnChecks } from "./TurnCheck.ts"
 import { awaitSound, keepWatching } from "./Watch.ts"
+import { hasCode } from "../../platform/errors/SystemFault.ts"
 
 type Files = FileSystem.FileSystem
 
@@ -83,11 +83,15 @@ const isRunning = (data: string) =>
     Effect.orElseSucceed(() => false)
   )
 
+/** Signal 0 only asks. A process of another user refuses it. */
+const exists = (pid: number): boolean =>
+  Result.getOrElse(Result.try(() => process.kill(pid, 0)), (error) => hasCode(error, "EPERM"))
+
 /** Whether the data folder names a host at this port, whose process exists. */
 const isHostAt = (data: string, port: number) =>
   readIn(data, rpcFile).pipe(
     Effect.flatMap(Schema.decodeUnknownEffect(RpcFile)),
-    Effect.map((host) => host.port === port && existsSync(`/proc/${host.pid}`)),
+    Effect.map((host) => host.port === port && exists(host.pid)),
     Effect.orElseSucceed(() => false)
   )
 
