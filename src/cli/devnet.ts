@@ -1,7 +1,7 @@
 /**
  * `lignum devnet`: runs a rollup on this machine until it is stopped.
  */
-import { Duration, Effect, Schema } from "effect"
+import { Duration, Effect, Equal, Option, Record, Schema } from "effect"
 import { FiniteDuration } from "../domain/FiniteDuration.ts"
 import { Command, Flag } from "effect/cli"
 import { defaultDevnet, devnetProofSystems, maxBlocksPerUpdate, maxHosts, maxOperators } from "../devnet/DevnetConfig.ts"
@@ -11,6 +11,7 @@ import { ProverPrice } from "../domain/Amount.ts"
 import { readKeyFolder } from "../proofs/KeyFolder.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { toStderr } from "./log.ts"
+import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 
 /** A flag for a whole number from 1 to `maximum`. Its description ends with the default. */
 const whole = (name: string, description: string, fallback: number, maximum: number) =>
@@ -23,8 +24,12 @@ const whole = (name: string, description: string, fallback: number, maximum: num
 const { ledger: defaults } = defaultDevnet
 
 const flags = {
+  source: Flag.String("source").pipe(
+    Flag.withDescription("Rehearse your own chain: URL of its node, or command:PROGRAM"),
+    Flag.optional
+  ),
   data: Flag.String("data").pipe(
-    Flag.withDescription("Folder to keep data in and to resume from (default: a temporary one)"),
+    Flag.withDescription("Folder to keep data in and to resume from (default: temporary)"),
     Flag.optional
   ),
   untilUpdates: Flag.Int("until-updates").pipe(
@@ -66,11 +71,10 @@ const flags = {
     defaultDevnet.blocksPerUpdate,
     maxBlocksPerUpdate
   ),
-  operators: whole(
-    "operators",
-    `Prover operators, each a separate node, at most ${maxOperators}`,
-    defaultDevnet.operators.length,
-    maxOperators
+  operators: Flag.Int("operators").pipe(
+    Flag.withSchema(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: maxOperators }))),
+    Flag.withDescription(`Provers, at most ${maxOperators} (default ${defaultDevnet.operators.length}, and 2 with --source)`),
+    Flag.withDefault(undefined)
   ),
   hosts: whole(
     "hosts",
@@ -135,12 +139,46 @@ const flags = {
 /** The parsed flags. */
 export type DevnetFlags = Command.Command.Config.Infer<typeof flags>
 
+/** Whether each flag was given that only the payments rollup understands. */
+const paymentFlags = (given: DevnetFlags): Readonly<Record<string, boolean>> => ({
+  "seed": given.seed !== defaults.seed,
+  "block-time": !Equal.equals(given.blockTime, defaults.blockTime),
+  "fixed-pace": given.fixedPace,
+  "transfers-per-block": given.transfersPerBlock !== defaults.slots,
+  "checkpoint-interval": given.checkpointInterval !== defaults.checkpointInterval,
+  "blocks-per-update": given.blocksPerUpdate !== defaultDevnet.blocksPerUpdate,
+  "hosts": given.hosts !== defaultDevnet.hosts,
+  "postgres": Option.isSome(given.postgres),
+  "scenario": Option.isSome(given.scenario),
+  "workers": Option.isSome(given.workers),
+  "rpc-port": Option.isSome(given.rpcPort),
+  "proving-cost": Option.isSome(given.provingCost),
+  "proof-system": given.proofSystems.length > 0,
+  "development-crs": given.developmentCrs,
+  "prover-command": Option.isSome(given.proverCommand)
+})
+
+const rehearseChain = Effect.fnUntraced(function*(source: string, given: DevnetFlags) {
+  const folder = Option.getOrElse(given.data, () => "rehearsal")
+  const [unfit] = Record.keys(Record.filter(paymentFlags(given), Boolean))
+  if (unfit !== undefined) {
+    const reason = `it does not go with --source. Leave it out, and edit the files that the first run writes into ${folder}`
+    return yield* new ConfigurationUnusable({ path: `--${unfit}`, reason })
+  }
+  const { json, l1Port, operators: provers = 2, validators } = given
+  const keys = given.keys === defaultDevnet.keys ? undefined : given.keys
+  const untilUpdates = Option.getOrUndefined(given.untilUpdates)
+  const { rehearse } = yield* Effect.promise(() => import("./rehearse.ts"))
+  yield* rehearse({ folder, json, keys, l1Port, provers, source, untilUpdates, validators })
+})
+
 export const devnet = Command.make(
   "devnet",
   flags,
   Effect.fnUntraced(function*(given) {
     const systems = given.proofSystems.length > 0 ? given.proofSystems : defaultDevnet.proofSystems
     if (systems.includes("groth16")) yield* readKeyFolder(given.keys)
+    if (Option.isSome(given.source)) return yield* rehearseChain(given.source.value, given)
     if (!given.json) toStderr("starting a rollup, its L1 and its provers on this machine")
     // Imported here, so that an invalid flag is refused before the devnet's code is loaded.
     const { runDevnet } = yield* Effect.promise(() => import("./runDevnet.ts"))
@@ -149,6 +187,7 @@ export const devnet = Command.make(
 ).pipe(
   Command.withExamples([
     { command: "lignum devnet", description: "Prove and settle, live in the terminal" },
+    { command: "lignum devnet --source http://127.0.0.1:9545", description: "Settle your own chain; its files stay in ./rehearsal" },
     { command: "lignum devnet --until-updates 2 --json", description: "Stop after two state updates and print what happened" },
     { command: "lignum devnet --operators 1", description: "Run a single prover operator on all cores" },
     { command: "lignum devnet --operators 1 --hosts 3", description: "Run one operator on three hosts, any of which may die" },

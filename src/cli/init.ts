@@ -2,29 +2,27 @@
  * `lignum init`: writes the configuration of a prover's node from a rollup's `join.json`, and makes its L1 key. It asks
  * and checks first, and writes last: a failed run that left files behind would make the next run fail, too.
  */
-import { Effect, FileSystem, Option } from "effect"
+import { Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
 import { basename, dirname, relative, resolve } from "node:path"
-import { pathToFileURL } from "node:url"
 import { type JoinFile, readJoinFile, UrlsText } from "../chains/JoinFile.ts"
 import { urlsOf } from "../chains/l1/Providers.ts"
 import { l1Variable, ledgerVariable } from "../chains/UrlsVariable.ts"
 import { isDevelopmentChain } from "../domain/DevelopmentChain.ts"
 import { AmountWithUnit } from "../domain/Ether.ts"
-import { ConfigurationUnusable, documentOf, writeJson } from "../platform/config/ConfigurationFile.ts"
-import { writePrivateFile } from "../platform/config/PrivateFile.ts"
-import { packageRoot } from "../platform/process/Folders.ts"
+import { documentOf } from "../platform/config/ConfigurationFile.ts"
 import { readKeyFolder } from "../proofs/KeyFolder.ts"
 import { describeCommands } from "../prover/node/KeyCommands.ts"
 import { readNodeConfig } from "../prover/node/NodeConfig.ts"
 import { MarketSection } from "../rollup/config/MarketTerms.ts"
 import { usualFile } from "./configuration.ts"
-import { type PreparedKey, prepareKey } from "./init/accountKey.ts"
-import { askForCost, askForLedger, askForProvider, askForTrust, InitStopped, type Step } from "./init/questions.ts"
+import { prepareKey } from "./init/accountKey.ts"
+import { askForCost, askForLedger, askForProvider, askForTrust, type Step } from "./init/questions.ts"
 import { chooseLimits } from "./init/spendingLimits.ts"
 import { summarise } from "./init/summary.ts"
 import { printLines } from "./output.ts"
 import { Multiaddress } from "../chains/Multiaddress.ts"
+import { expectNew, writeFiles } from "./init/newFiles.ts"
 
 const optional = <A>(flag: Flag.Flag<A>, description: string): Flag.Flag<A | undefined> => {
   return flag.pipe(Flag.withDescription(description), Flag.optional, Flag.map(Option.getOrUndefined))
@@ -108,30 +106,12 @@ const chooseSections = Effect.fnUntraced(function*(given: Flags, rollup: JoinFil
   }
 })
 
-/** Lets editors complete and check the file. A URL stays right when the operator moves the file. */
-const $schema = pathToFileURL(resolve(packageRoot, "schemas", "prover.schema.json")).href
-
-/** Writes both files or neither. The key comes last, so that `init` never has to delete a key. */
-const writeFiles = Effect.fnUntraced(function*(config: string, json: object, key: PreparedKey): Step<void> {
-  const fs = yield* FileSystem.FileSystem
-  // Only its owner may read the file, because the provider's address may contain a key.
-  yield* writeJson(config, { $schema, ...json }, 0o600)
-  if (key.content === undefined) return
-  yield* Effect.onError(writePrivateFile(key.keyFile, key.content), () => Effect.ignore(fs.remove(config)))
-}, Effect.uninterruptible)
-
 export const init = Command.make(
   "init",
   flags,
   Effect.fn(function*(given): Step<void> {
     const { config } = given
-    if (yield* (yield* FileSystem.FileSystem).exists(config)) {
-      const reason = "it exists already: delete it, or write another file with --config"
-      return yield* new ConfigurationUnusable({ path: config, reason })
-    }
-    if (resolve(config) === resolve(given.keyFile)) {
-      return yield* new InitStopped({ reason: "--config and --key-file name the same file: give each its own" })
-    }
+    yield* expectNew(given)
     const rollup = yield* readJoinFile(given.join)
     const sections = yield* chooseSections(given, rollup)
     const limits = yield* chooseLimits(rollup, given)
@@ -139,7 +119,7 @@ export const init = Command.make(
     const node = yield* readNodeConfig({ ...documentOf(config, json), folder: dirname(resolve(config)) })
     const key = yield* prepareKey(given, isDevelopmentChain(rollup.chainId))
     const summary = yield* summarise({ config, key, limits, node, rollup })
-    yield* writeFiles(config, json, key)
+    yield* writeFiles(config, "prover", json, key)
     yield* printLines(summary)
   })
 ).pipe(

@@ -88,6 +88,10 @@ const nouns: Readonly<Record<string, Noun>> = {
     description: "Let a prover's account vouch for the hints of its node",
     load: async () => (await import("./authorise.ts")).authorise
   },
+  configure: {
+    description: "Write the rollup.json that settles an existing chain",
+    load: async () => (await import("./configure.ts")).configure
+  },
   simulate: {
     description: "Find up to which gas price a rollup is live, and what it costs",
     load: async () => (await import("./simulate.ts")).simulate

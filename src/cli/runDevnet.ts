@@ -105,7 +105,7 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
   const asked: DevnetConfig = {
     data: Option.getOrUndefined(given.data),
     ...pace,
-    operators: Array.from({ length: given.operators }, () => ({
+    operators: Array.from({ length: given.operators ?? defaultDevnet.operators.length }, () => ({
       ...defaultPolicy,
       // A second proof by merges takes hours of proving, and earns less.
       redundancy: proofSystems.includes("groth16"),

@@ -55,7 +55,10 @@ describe("a rollup with keccak headers", () => {
 
       const checks = yield* ledgerChecks(ledger, { blocks: 3, deployed: yield* readCertification(config) })
       const results = yield* examineAll(checks)
-      assert.deepStrictEqual(results.filter(({ result }) => result !== "ok").map(({ reason }) => reason), ["no witness names a file", "the ledger has replaced none meanwhile"])
+      assert.deepStrictEqual(results.filter(({ result }) => result !== "ok").map(({ reason }) => reason), [
+        "no witness names a file",
+        "the ledger has replaced none meanwhile"
+      ])
 
       assert.isUndefined(yield* ledgerCheck(ledger, deployment).look)
       const circuits = { ...deployment, proofSystems: { groth16: deployment.proofSystems.counter } }

@@ -11,7 +11,8 @@ import { reviewSource, type SourcedRollup } from "../../rollup/deploy/SourceRevi
 import type { SourceFinding } from "../../rollup/sources/SourceCheck.ts"
 import { knownStart, SourceSection } from "../../rollup/sources/SourceSection.ts"
 import { requiredSourceFlag } from "../urlFlags.ts"
-import { type Check, Finding, report, Unchecked } from "./Findings.ts"
+import { type Check, type ChecksFailed, Finding, report, Unchecked } from "./Findings.ts"
+import { recogniseSource } from "../../rollup/sources/recogniseSource.ts"
 
 /** A team can check its chain before it has validators or keys. */
 const Sections = Schema.Struct({
@@ -37,14 +38,14 @@ const readJoin = Effect.fnUntraced(function*(path: string): Reading {
   return source === undefined ? yield* withoutSource(path) : { source }
 })
 
-const findRollup = Effect.fnUntraced(function*(config: string | undefined, join: string | undefined): Reading {
+const findRollup = Effect.fnUntraced(function*(config: string | undefined, join: string | undefined, node: string): Reading {
   if (config !== undefined && join !== undefined) {
     return yield* new ConfigurationUnusable({ path: "--join", reason: "--config names a rollup, too. Leave one out" })
   }
   if (join !== undefined) return yield* readJoin(join)
   if (config !== undefined || existsSync("rollup.json")) return yield* readConfig(config ?? "rollup.json")
   if (existsSync("join.json")) return yield* readJoin("join.json")
-  return { source: Schema.decodeSync(SourceSection)({ kind: "evm" }) }
+  return { source: Schema.decodeSync(SourceSection)({ kind: (yield* recogniseSource(node)).kind }) }
 })
 
 const checkOf = (finding: SourceFinding): Check => {
@@ -61,12 +62,16 @@ const checkOf = (finding: SourceFinding): Check => {
   }
 }
 
+/** Prints the findings, and fails if one is a fault. */
+export const reportSource = (findings: ReadonlyArray<SourceFinding>, json: boolean): Effect.Effect<void, ChecksFailed> =>
+  report("docs/rollup/sources.md", findings.map(checkOf), json)
+
 export const checkSource = Command.make(
   "source",
   {
     source: requiredSourceFlag,
     config: Flag.String("config").pipe(
-      Flag.withDescription("The rollup's configuration (default: rollup.json, or else an EVM chain)"),
+      Flag.withDescription("The rollup's configuration (default: rollup.json, if there is one)"),
       Flag.withDefault(undefined)
     ),
     join: Flag.String("join").pipe(
@@ -76,9 +81,9 @@ export const checkSource = Command.make(
     json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object as the last line"), Flag.withDefault(false))
   },
   Effect.fn(function*({ config, join, json, source }) {
-    const rollup = yield* findRollup(config, join)
+    const rollup = yield* findRollup(config, join, source)
     const findings = yield* reviewSource(rollup, source, { isNew: rollup.source?.start === undefined })
-    yield* report("docs/rollup/sources.md", findings.map(checkOf), json)
+    yield* reportSource(findings, json)
   })
 ).pipe(
   Command.withDescription("Say whether a node's chain can be settled and proven"),

@@ -17,7 +17,7 @@ export class InitStopped extends Schema.TaggedError<InitStopped>()("InitStopped"
 export type Step<A> = Effect.fn.Return<A, Error, Prompt.Environment>
 
 /** Returns undefined without a terminal. Ctrl-C stops `init`: taking it for an empty answer would write a plain key. */
-const ask = Effect.fnUntraced(function*<A>(prompt: Prompt.Prompt<A>, explanation?: string): Step<A | undefined> {
+export const ask = Effect.fnUntraced(function*<A>(prompt: Prompt.Prompt<A>, explanation?: string): Step<A | undefined> {
   if (!(yield* TerminalCapabilities.TerminalCapabilities).canPrompt) return undefined
   if (explanation !== undefined) yield* Console.log(explanation)
   return yield* Effect.mapError(Prompt.run(prompt), () => new InitStopped({ reason: "a question got no answer" }))

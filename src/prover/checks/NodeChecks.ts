@@ -84,8 +84,7 @@ const isRunning = (data: string) =>
   )
 
 /** Signal 0 only asks. A process of another user refuses it. */
-const exists = (pid: number): boolean =>
-  Result.getOrElse(Result.try(() => process.kill(pid, 0)), (error) => hasCode(error, "EPERM"))
+const exists = (pid: number): boolean => Result.getOrElse(Result.try(() => process.kill(pid, 0)), (error) => hasCode(error, "EPERM"))
 
 /** Whether the data folder names a host at this port, whose process exists. */
 const isHostAt = (data: string, port: number) =>

@@ -330,9 +330,8 @@ const withL1Url = Effect.fnUntraced(function*(document: Document) {
   return url === undefined ? document : { ...document, json: complete(document.json, { l1: { url: urlsOf(url) } }) }
 })
 
-/** Reads a rollup's configuration with the content of its validators' files in the place of their names. */
-export const readRollupDocument = Effect.fnUntraced(function*(path: string) {
-  const document = yield* withL1Url(yield* readDocument(path))
+const withValidators = Effect.fnUntraced(function*(stated: Document) {
+  const document = yield* withL1Url(stated)
   const { folder, json } = document
   if (!isObject(json) || json["validators"] === undefined) return document
   const readValidator = (entry: unknown) =>
@@ -341,6 +340,9 @@ export const readRollupDocument = Effect.fnUntraced(function*(path: string) {
       : Effect.succeed(entry)
   return { ...document, json: { ...json, validators: yield* Effect.forEach([json["validators"]].flat(), readValidator) } }
 })
+
+/** Reads a rollup's configuration with the content of its validators' files in the place of their names. */
+export const readRollupDocument = (path: string) => Effect.flatMap(readDocument(path), withValidators)
 
 /** The fields that a configuration states, in their strict form. People may write "parameters.bond" as one name. */
 export const statedIn = ({ folder, json }: Document): unknown => rewriteJson(RollupFile.ast, json, folder).json
@@ -417,6 +419,11 @@ export const withSizes = Effect.fnUntraced(function*(document: Document, node?: 
 const ForProvers = Schema.Struct({
   ...WithBootstrap.fields,
   settling: Schema.optionalKey(UpdateSize)
+})
+
+/** Decodes a configuration that is not in a file yet. */
+export const decodeDraft = Effect.fnUntraced(function*(draft: Document, node: string) {
+  return yield* decodeRollup(yield* withSizes(yield* withValidators(draft), node), node)
 })
 
 /** Reads a rollup's configuration, and also checks what `join.json` will pass on to provers. */

@@ -46,7 +46,7 @@ const barretenbergFault = "UltraHonk uses Barretenberg 5.0.0, whose verifier has
   "a peer's proof that it cannot settle. Read SECURITY.md, or choose another proof system"
 
 const withoutFirstPeer = "provers cannot find each other, so each would prove every block. Name a prover of your own " +
-  'in `bootstrap`, such as "/dns4/prover.example/tcp/9000". You can also do so later, and deploy again'
+  "in `bootstrap`, such as \"/dns4/prover.example/tcp/9000\". You can also do so later, and deploy again"
 
 const sourceWarning = (finding: SourceFinding): ReadonlyArray<string> =>
   "cure" in finding ? [`the source's ${finding.subject}: ${finding.text}. ${finding.cure}`] : []

@@ -1,0 +1,125 @@
+/**
+ * `lignum configure`: writes the `rollup.json` of an existing chain. As `init` does, it checks first and writes last.
+ */
+import { Effect, Schema } from "effect"
+import { Argument, Command, Flag } from "effect/cli"
+import { dirname, relative, resolve } from "node:path"
+import { urlsOf } from "../chains/l1/Providers.ts"
+import { httpProvider } from "../chains/l1/providers/HttpProvider.ts"
+import { Upstream } from "../chains/l1/providers/Upstream.ts"
+import { l1Variable } from "../chains/UrlsVariable.ts"
+import { isDevelopmentChain } from "../domain/DevelopmentChain.ts"
+import { shellCommand } from "../domain/ShellCommand.ts"
+import { decodeConfiguration, documentOf } from "../platform/config/ConfigurationFile.ts"
+import { readKeyFolder } from "../proofs/KeyFolder.ts"
+import { answerWithin } from "../prover/checks/Check.ts"
+import { decodeDraft } from "../rollup/config/RollupFile.ts"
+import { reviewSource } from "../rollup/deploy/SourceReview.ts"
+import { recogniseSource } from "../rollup/sources/recogniseSource.ts"
+import { SourceSection } from "../rollup/sources/SourceSection.ts"
+import { reportSource } from "./check/source.ts"
+import { type Answers, askTeam, questionFlags } from "./configure/questions.ts"
+import { type PreparedKey, prepareKey } from "./init/accountKey.ts"
+import { expectNew, writeFiles } from "./init/newFiles.ts"
+import { InitStopped, type Step } from "./init/questions.ts"
+import { printLines } from "./output.ts"
+import { sourceVariable } from "./urlFlags.ts"
+
+const text = <A>(name: string, description: string, usual: A): Flag.Flag<string | A> =>
+  Flag.String(name).pipe(Flag.withDescription(description), Flag.withDefault(usual))
+
+const flags = {
+  validators: Argument.String("validators").pipe(
+    Argument.withDescription("The file that each validator's `lignum validator create` has printed"),
+    Argument.atLeast(1)
+  ),
+  ...questionFlags,
+  finality: text("finality", "For a chain without the tag \"finalized\": safe, latest or a depth", undefined),
+  config: text("config", "File to write (default rollup.json)", "rollup.json"),
+  keyFile: text("key-file", "Key of the paying account, made if it does not exist (default l1.key)", "l1.key"),
+  passwordFile: text("password-file", "Password that encrypts this key (default: ask in a terminal)", undefined)
+}
+type Flags = Command.Command.Config.Infer<typeof flags>
+
+const chainIdAt = Effect.fnUntraced(function*(url: string): Step<number> {
+  const provider = httpProvider(url)
+  const upstream = new Upstream(provider, provider.name, { chainId: 0, timeout: answerWithin })
+  const reply = yield* upstream.send({ method: "eth_chainId" })
+  if (reply._tag === "Result" && Number.isSafeInteger(Number(reply.value))) return Number(reply.value)
+  const why = reply._tag === "Failure" ? reply.reason : "it tells no chain id"
+  return yield* new InitStopped({ reason: `${provider.name} does not answer as an L1 provider: ${why}. Correct --l1` })
+})
+
+const findChainId = Effect.fnUntraced(function*(l1: string): Step<number> {
+  const ids = [...new Set(yield* Effect.forEach(urlsOf(l1), chainIdAt))]
+  if (ids.length === 1) return ids[0]!
+  return yield* new InitStopped({ reason: `--l1 names providers of the chains ${ids.join(" and ")}: keep those of one` })
+})
+
+/** Only the team knows whether its chain replaces blocks, so "latest" is never a default. */
+const chooseSource = Effect.fnUntraced(function*(node: string, finality: string | undefined): Step<object> {
+  const found = yield* recogniseSource(node)
+  if (finality !== undefined) return { ...found, finality: /^\d+$/.test(finality) ? Number(finality) : finality }
+  if (found.finality === undefined) return found
+  const reason = `the node has no block with the tag "finalized". Add --finality with the depth at which blocks are final, ` +
+    "or --finality latest if the chain never replaces one"
+  return yield* new InitStopped({ reason })
+})
+
+const rollupJson = Effect.fnUntraced(function*(given: Flags, answers: Answers, chainId: number): Step<{ source: object }> {
+  const from = (path: string): string => relative(dirname(resolve(given.config)), resolve(path)) || "."
+  const isFromVariable = given.l1 === undefined && (yield* l1Variable) !== undefined
+  const verifierGas = yield* decodeConfiguration(Schema.Natural, "--verifier-gas")(answers["verifier-gas"])
+  const json = {
+    l1: {
+      ...!isFromVariable && { url: urlsOf(answers.l1) },
+      chainId,
+      keyFile: from(given.keyFile),
+      ...given.passwordFile !== undefined && { passwordFile: from(given.passwordFile) }
+    },
+    source: yield* chooseSource(answers.source, given.finality),
+    validators: given.validators.map(from),
+    ...answers.governor !== "" && { governor: answers.governor },
+    proofSystems: [{ keys: from(answers.keys) }],
+    settleWithin: answers["settle-within"],
+    price: { floor: answers.price },
+    market: { highestBaseFee: answers["highest-base-fee"], verifierGas: { update: verifierGas } },
+    bootstrap: answers["first-peer"] === "" ? [] : [answers["first-peer"]]
+  }
+  return json
+})
+
+const nextSteps = (config: string, { address, isEncrypted, keyFile }: PreparedKey): ReadonlyArray<string> => [
+  `${config} is ready. The rollup's account is ${address}.`,
+  `1. Back up ${keyFile}${isEncrypted ? " and its password" : ""}, and send ether to that account.`,
+  `2. Run ${shellCommand("lignum", "deploy", "--config", config, "--source", "URL", "--dry-run")}.`,
+  "   It prints the cost, and the sizes that follow from your chain's traffic."
+]
+
+export const configure = Command.make(
+  "configure",
+  flags,
+  Effect.fn(function*(given): Step<void> {
+    const { config } = given
+    yield* expectNew(given)
+    const answers = yield* askTeam({ ...given, l1: given.l1 ?? (yield* l1Variable), source: given.source ?? (yield* sourceVariable) })
+    yield* readKeyFolder(answers.keys)
+    const chainId = yield* findChainId(answers.l1)
+    const json = yield* rollupJson(given, answers, chainId)
+
+    const source = yield* decodeConfiguration(SourceSection, "--finality")(json.source)
+    const findings = yield* reviewSource({ source, l1: { chainId, url: answers.l1 } }, answers.source, { isNew: true })
+    // A node's other faults do not change the file, and `deploy` warns of them.
+    const isWrongChain = findings.some(({ result, subject }) => result === "fault" && /^(final block|chain id)$/.test(subject))
+    if (isWrongChain) yield* reportSource(findings, false)
+    yield* decodeDraft({ ...documentOf("these answers", json), folder: dirname(resolve(config)) }, answers.source)
+
+    const key = yield* prepareKey(given, isDevelopmentChain(chainId))
+    yield* writeFiles(config, "rollup", json, key)
+    yield* printLines(nextSteps(config, key))
+  })
+).pipe(
+  Command.withExamples([
+    { command: "lignum configure alice.json bob.json carol.json dave.json", description: "Answer the rest in the terminal" }
+  ])
+)

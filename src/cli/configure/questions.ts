@@ -1,0 +1,64 @@
+/**
+ * What only a rollup's team knows. Each answer comes from a flag, else from the terminal, else from a default.
+ */
+import { Effect, Record, Schema } from "effect"
+import { Flag, Prompt } from "effect/cli"
+import { UrlsText } from "../../chains/JoinFile.ts"
+import { Multiaddress } from "../../chains/Multiaddress.ts"
+import { AmountWithUnit } from "../../domain/Ether.ts"
+import { Address } from "../../domain/Hash.ts"
+import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
+import { MarketSection } from "../../rollup/config/MarketTerms.ts"
+import { RollupFile } from "../../rollup/config/RollupFile.ts"
+import { ask, InitStopped, type Step } from "../init/questions.ts"
+
+interface Question {
+  readonly text: string
+  readonly schema: Schema.Codec<unknown, unknown>
+  /** Without one, the team must answer. An empty one leaves the field out. */
+  readonly usual?: string
+}
+
+const questions = {
+  "source": { text: "URL of a node of your chain, or command:PROGRAM", schema: Schema.NonEmptyString },
+  "l1": { text: "JSON-RPC URL of L1; better two, with a comma", schema: UrlsText },
+  "keys": { text: "Key folder of your proof system", schema: Schema.NonEmptyString, usual: "keys" },
+  "verifier-gas": { text: "Gas of its verifier on L1, such as SP1's", schema: Schema.Natural, usual: "280000" },
+  "price": { text: `What you pay provers for each unit of gas, like "0.001 gwei"`, schema: AmountWithUnit },
+  "settle-within": { text: "Longest wait of a final block", schema: RollupFile.fields.settleWithin.schema, usual: "1 hour" },
+  "highest-base-fee": {
+    text: "Highest base fee of L1 that you refund",
+    schema: MarketSection.fields.highestBaseFee,
+    usual: "100 gwei"
+  },
+  "first-peer": { text: "Your own prover, like /dns4/prover.example/tcp/9000", schema: Multiaddress, usual: "" },
+  "governor": { text: "Address of the Safe that governs the rollup", schema: Address, usual: "" }
+} as const satisfies Record<string, Question>
+
+type Name = keyof typeof questions
+export type Answers = Readonly<Record<Name, string>>
+
+const withDefault = ({ text, usual }: Question): string => usual === undefined ? text : `${text} (default: ${usual || "none"})`
+
+export const questionFlags = Record.map(questions, (question, name) => {
+  return Flag.String(name).pipe(Flag.withDescription(withDefault(question)), Flag.withDefault(undefined))
+})
+
+const answer = Effect.fnUntraced(function*(name: Name, given: string | undefined): Step<string | undefined> {
+  const question: Question = questions[name]
+  const check = (text: string) => Effect.as(decodeConfiguration(question.schema, `--${name}`)(text), text)
+  if (given !== undefined) return yield* check(given)
+  const validate = (typed: string): Effect.Effect<string, string> => {
+    if (typed.trim() === "" && question.usual !== undefined) return Effect.succeed(question.usual)
+    return Effect.mapError(check(typed.trim()), ({ reason }) => reason)
+  }
+  return (yield* ask(Prompt.String({ message: withDefault(question), validate }))) ?? question.usual
+})
+
+export const askTeam = Effect.fnUntraced(function*(given: Readonly<Record<Name, string | undefined>>): Step<Answers> {
+  const answers = yield* Effect.all(Record.map(questions, (_, name) => answer(name, given[name])))
+  const missing = Record.keys(questions).filter((name) => answers[name] === undefined)
+  if (missing.length === 0) return answers as Answers
+  const flags = missing.map((name) => `--${name} (${questions[name].text})`).join(", and ")
+  return yield* new InitStopped({ reason: `there is no terminal to ask in, so add ${flags}` })
+})

@@ -1,0 +1,37 @@
+/**
+ * Writes a new configuration and its key, and never overwrites one.
+ */
+import { Effect, FileSystem } from "effect"
+import { resolve } from "node:path"
+import { pathToFileURL } from "node:url"
+import { ConfigurationUnusable, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { writePrivateFile } from "../../platform/config/PrivateFile.ts"
+import { packageRoot } from "../../platform/process/Folders.ts"
+import type { PreparedKey } from "./accountKey.ts"
+import { InitStopped, type Step } from "./questions.ts"
+
+export const expectNew = Effect.fnUntraced(function*({ config, keyFile }: Record<"config" | "keyFile", string>): Step<void> {
+  if (yield* (yield* FileSystem.FileSystem).exists(config)) {
+    const reason = "it exists already: delete it, or write another file with --config"
+    return yield* new ConfigurationUnusable({ path: config, reason })
+  }
+  if (resolve(config) === resolve(keyFile)) {
+    return yield* new InitStopped({ reason: "--config and --key-file name the same file: give each its own" })
+  }
+})
+
+/** Writes both files or neither. The key comes last, so that no command ever has to delete a key. */
+export const writeFiles = Effect.fnUntraced(function*(
+  config: string,
+  kind: "prover" | "rollup",
+  json: object,
+  key: PreparedKey
+): Step<void> {
+  const fs = yield* FileSystem.FileSystem
+  // Lets editors complete and check the file. A URL stays right when the file is moved.
+  const $schema = pathToFileURL(resolve(packageRoot, "schemas", `${kind}.schema.json`)).href
+  // Only its owner may read the file, because the provider's address may contain a key.
+  yield* writeJson(config, { $schema, ...json }, 0o600)
+  if (key.content === undefined) return
+  yield* Effect.onError(writePrivateFile(key.keyFile, key.content), () => Effect.ignore(fs.remove(config)))
+}, Effect.uninterruptible)

@@ -1,0 +1,102 @@
+/**
+ * `lignum devnet --source URL`: checks a team's chain, settles it on a local L1, and tells what happens.
+ */
+import { Console, Effect, Option, Schema, Stream } from "effect"
+import { join } from "node:path"
+import { readChoices, type RehearsalConfig, urlOf } from "../devnet/rehearsal/Files.ts"
+import { type Rehearsal, startRehearsal } from "../devnet/rehearsal/Rehearsal.ts"
+import { withDevnetNames } from "../domain/DevnetNames.ts"
+import { shortAmount } from "../domain/Ether.ts"
+import { decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
+import { reviewSource } from "../rollup/deploy/SourceReview.ts"
+import { SourceSection } from "../rollup/sources/SourceSection.ts"
+import { type Status, statusJson, type Summary } from "../rollup/watch/Status.ts"
+import { reportSource } from "./check/source.ts"
+import { toStderr, withSentences } from "./log.ts"
+import { table } from "./output.ts"
+import { endAtSecondSignal, stoppable } from "./signals.ts"
+
+export interface RehearsalFlags extends RehearsalConfig {
+  readonly untilUpdates: number | undefined
+  readonly json: boolean
+}
+
+/** With a fault in one of these, no batch would settle. `deploy` warns of the others. */
+const vital: ReadonlyArray<string> = ["final block", "start", "client", "witnesses"]
+
+const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): ReadonlyArray<string> => {
+  const { l1, post, provers, validators, watch } = rehearsal
+  return [
+    "",
+    ...table([
+      ["proofs", keys ?? "STAND-INS, which execute nothing. Name your key folder with --keys"],
+      ["L1", l1],
+      ...[watch, post, ...validators, ...provers].map((server) => [server.name, urlOf(server)]),
+      ["to read", `${rehearsal.folder}, which has each program's files and log`],
+      ["to edit", `${join(folder, "rollup.json")} and prover.json, for the next run`],
+      ["to try", `kill $(cat ${join(rehearsal.folder, "prover-1.pid")})`]
+    ]),
+    "",
+    "waiting for the chain's next final blocks; Ctrl-C stops everything"
+  ]
+}
+
+const settledLine = ({ provers, settling }: Summary): string => {
+  const earnings = provers.map(({ address, earnedWei }) => `${withDevnetNames(address)} ${shortAmount(earnedWei)}`)
+  return `L1 has settled batch ${settling.settledBlock}. Earned: ${earnings.toSorted().join(", ")}`
+}
+
+const updatesIn = (status: Status | undefined): number => status?.rollup?.provers.reduce((sum, { updates }) => sum + updates, 0) ?? 0
+
+/** Logs what has changed since the last look, and returns the newest status of `watch`. */
+const makeLook = ({ post, statusOf, validators, watch }: Rehearsal): Effect.Effect<Status | undefined> => {
+  let newest: Status | undefined
+  let warned: ReadonlySet<string> = new Set()
+  return Effect.gen(function*() {
+    const before = newest?.rollup?.settling
+    const statuses = yield* Effect.forEach([watch, post, ...validators], statusOf, { concurrency: "unbounded" })
+    newest = Option.getOrUndefined(statuses[0]!) ?? newest
+    // All validators read one node, so they have the same alarms.
+    const alarms = new Map(statuses.flatMap(Option.toArray).flatMap(({ alarms }) => alarms.map((it) => [it.code, it] as const)))
+    for (const { code, cure, message } of alarms.values()) {
+      if (!warned.has(code)) yield* Effect.logWarning(withDevnetNames(`${code}: ${message}. ${cure}`))
+    }
+    warned = new Set(alarms.keys())
+    if (!newest?.rollup) return newest
+    const { checkpointedBlock, settledBlock } = newest.rollup.settling
+    if (checkpointedBlock > (before?.checkpointedBlock ?? 0)) yield* Effect.logInfo(`the validators have signed batch ${checkpointedBlock}`)
+    if (settledBlock > (before?.settledBlock ?? 0)) yield* Effect.logInfo(settledLine(newest.rollup))
+    return newest
+  })
+}
+
+const begin = Effect.fnUntraced(function*(given: RehearsalFlags) {
+  yield* Effect.logInfo("checking the chain")
+  const choices = yield* readChoices(given)
+  const decode = decodeConfiguration(Schema.Struct({ source: SourceSection }), join(given.folder, "rollup.json"))
+  const findings = yield* reviewSource(yield* decode({ source: choices.rollup["source"] }), given.source, { isNew: true })
+  if (findings.some(({ result, subject }) => result === "fault" && vital.includes(subject))) {
+    yield* reportSource(findings, given.json)
+  }
+  return yield* startRehearsal(given, choices)
+})
+
+const run = Effect.fnUntraced(function*(given: RehearsalFlags, stopped: Effect.Effect<void>) {
+  const { json, untilUpdates = Infinity } = given
+  const rehearsal = yield* Effect.raceFirst(begin(given), Effect.as(stopped, undefined))
+  if (rehearsal === undefined) return
+  welcomeLines(given, rehearsal).forEach(toStderr)
+  const look = makeLook(rehearsal)
+  yield* Effect.raceAllFirst([
+    Effect.repeat(Effect.delay(look, "1 second"), { until: (status) => updatesIn(status) >= untilUpdates }),
+    Stream.runForEach(rehearsal.ends, (ended) => ended.error === undefined ? Effect.logWarning(ended.message) : ended),
+    stopped
+  ])
+  const status = yield* look
+  if (json && status !== undefined) yield* Console.log(statusJson(status))
+}, Effect.scoped)
+
+export const rehearse = Effect.fnUntraced(function*(given: RehearsalFlags) {
+  yield* endAtSecondSignal(130, () => toStderr("stopping: press Ctrl-C again to end at once"))
+  yield* stoppable((stopped) => withSentences(run(given, stopped)))
+})

@@ -1,0 +1,159 @@
+/**
+ * The files of a rehearsal.
+ *
+ * The team edits `rollup.json` and `prover.json` at the top of the folder. Most of those values are final once they are
+ * deployed, so each run has a new L1, and a new folder `run-N` with complete copies. No run changes or deletes a file
+ * of the team, and the copies always name the local L1, so the team can also rehearse its real `rollup.json`.
+ */
+import { Effect, FileSystem, Struct } from "effect"
+import { existsSync } from "node:fs"
+import { join, resolve } from "node:path"
+import { provePossession } from "../../domain/QuorumCertificate.ts"
+import { complete } from "../../platform/config/ConfigurationFields.ts"
+import { ConfigurationUnusable, readDocument, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { writePrivateFile } from "../../platform/config/PrivateFile.ts"
+import { isObject, rewriteJson } from "../../platform/config/TypedJson.ts"
+import { freePorts } from "../../platform/net/FreePorts.ts"
+import { packageRoot } from "../../platform/process/Folders.ts"
+import { NodeConfig } from "../../prover/node/NodeConfig.ts"
+import { RollupFile } from "../../rollup/config/RollupFile.ts"
+import { recogniseSource } from "../../rollup/sources/recogniseSource.ts"
+import { provideValidatorKey } from "../../rollup/ValidatorKeyFile.ts"
+import { l1Account, operatorAccount } from "../Chain.ts"
+import { l1ChainId } from "../DevnetConfig.ts"
+import { gossipAddress } from "../Joining.ts"
+import { operatorName } from "../Operator.ts"
+
+type Json = Readonly<Record<string, unknown>>
+type WithFiles<A> = Effect.fn.Return<A, Error, FileSystem.FileSystem>
+
+export interface RehearsalConfig {
+  readonly folder: string
+  /** The URL or the command of the chain's node. */
+  readonly source: string
+  /** The team's key folder. Undefined: proofs are stand-ins. */
+  readonly keys: string | undefined
+  readonly validators: number
+  readonly provers: number
+  /** 0 picks a free one. */
+  readonly l1Port: number
+}
+
+/** The contents of the two files that the team edits. */
+export interface Choices {
+  readonly rollup: Json
+  readonly prover: Json
+}
+
+/** Small batches and updates, so that the first ones settle within a minute or two. */
+const quickRollup: Json = {
+  market: { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 } },
+  price: { floor: "0.001 gwei" },
+  blockGas: 1_000_000_000,
+  blockTime: "12 seconds",
+  checkpointInterval: 2,
+  settling: { blocksPerUpdate: 2, maxBlocks: 16 }
+}
+
+/** Small updates do not pay for the tip that anvil suggests, so a node would wait for cheaper gas. */
+const quickProver: Json = { settling: { profitableOnly: false } }
+
+const readEdited = Effect.fnUntraced(function*(
+  path: string,
+  schema: typeof NodeConfig | typeof RollupFile
+): WithFiles<Json | undefined> {
+  if (!existsSync(path)) return undefined
+  const document = yield* readDocument(path)
+  const { json } = rewriteJson(schema.ast, document.json, document.folder)
+  return isObject(json) ? json : yield* new ConfigurationUnusable({ path, reason: "expected a JSON object: correct or delete it" })
+})
+
+export const readChoices = Effect.fnUntraced(function*({ folder, source }: RehearsalConfig): WithFiles<Choices> {
+  const rollup = (yield* readEdited(join(folder, "rollup.json"), RollupFile)) ?? quickRollup
+  return {
+    rollup: { source: rollup["source"] ?? (yield* recogniseSource(source)), ...rollup },
+    prover: (yield* readEdited(join(folder, "prover.json"), NodeConfig)) ?? quickProver
+  }
+})
+
+/** A program of a run, and the port of its page or ledger. */
+export interface Server {
+  readonly name: string
+  readonly port: number
+}
+
+export interface Run {
+  readonly folder: string
+  readonly validators: ReadonlyArray<Server>
+  readonly provers: ReadonlyArray<Server>
+  readonly post: Server
+  readonly watch: Server
+}
+
+export const urlOf = ({ port }: Server): string => `http://127.0.0.1:${port}`
+
+const makeRunFolder = Effect.fnUntraced(function*(top: string, choices: Choices): WithFiles<string> {
+  const fs = yield* FileSystem.FileSystem
+  yield* fs.makeDirectory(top, { recursive: true })
+  for (const [name, json] of Object.entries(choices)) {
+    if (!existsSync(join(top, `${name}.json`))) yield* writeJson(join(top, `${name}.json`), json)
+  }
+  const earlier = (yield* fs.readDirectory(top)).map((name) => Number(/^run-(\d+)$/.exec(name)?.[1] ?? 0))
+  const folder = join(top, `run-${Math.max(...earlier) + 1}`)
+  yield* fs.makeDirectory(folder)
+  return folder
+})
+
+/** It fits any chain, because it executes nothing. */
+const standInKeys = join(packageRoot, "examples/cometbft/keys")
+
+/** Copies only the contents, because an installation may be read-only. */
+const provideStandIn = Effect.fnUntraced(function*(folder: string): WithFiles<string> {
+  const fs = yield* FileSystem.FileSystem
+  if (existsSync(folder)) return folder
+  yield* fs.makeDirectory(folder)
+  for (const name of yield* fs.readDirectory(standInKeys)) {
+    const text = yield* fs.readFileString(join(standInKeys, name))
+    yield* fs.writeFileString(join(folder, name), text.replace("comet-stand-in", "stand-in"))
+  }
+  return folder
+})
+
+export const writeRun = Effect.fnUntraced(function*(config: RehearsalConfig, choices: Choices, l1: string): WithFiles<Run> {
+  const folder = yield* makeRunFolder(config.folder, choices)
+  const at = (name: string): string => join(folder, name)
+  const keys = resolve(config.keys ?? (yield* provideStandIn(join(config.folder, "stand-in"))))
+  const ports = yield* freePorts(config.validators + 2 * config.provers + 2)
+  const server = (name: string): Server => ({ name, port: ports.pop()! })
+  const validators = Array.from({ length: config.validators }, (_, i) => server(`validator-${i + 1}`))
+  const provers = Array.from({ length: config.provers }, (_, i) => server(operatorName(i)))
+  const bootstrap = provers.map(() => gossipAddress(ports.pop()!))
+
+  for (const validator of validators) {
+    const pair = yield* provideValidatorKey(at(`${validator.name}.key`))
+    const entry = { publicKey: pair.publicKey, possession: provePossession(pair), url: urlOf(validator) }
+    yield* writeJson(at(`${validator.name}.json`), entry)
+  }
+  yield* writePrivateFile(at("l1.key"), l1Account(0).privateKey)
+  yield* writeJson(at("rollup.json"), {
+    ...Struct.omit(choices.rollup, ["ledger"]),
+    l1: { url: l1, chainId: l1ChainId, keyFile: "l1.key" },
+    validators: validators.map(({ name }) => `${name}.json`),
+    proofSystems: [{ keys }],
+    bootstrap
+  })
+  for (const [i, { name, port }] of provers.entries()) {
+    const own = {
+      join: "join.json",
+      data: name,
+      l1: { url: l1, keyFile: `${name}.key` },
+      proving: { keys },
+      api: { port },
+      gossip: { listen: [bootstrap[i]], startedWithin: "2 minutes" }
+    }
+    const local = Struct.omit(choices.prover, ["api", "cluster", "gossip", "l1", "ledger"])
+    yield* writePrivateFile(at(`${name}.key`), operatorAccount(i).privateKey)
+    yield* writeJson(at(`${name}.json`), complete(own, local))
+  }
+  return { folder, provers, validators, post: server("post"), watch: server("watch") }
+})

@@ -1,0 +1,54 @@
+/**
+ * Runs the real commands for a rehearsal. Each leaves `NAME.log`, and while it runs, its process id is in `NAME.pid`.
+ */
+import { Effect, Fiber, Schema, type Scope } from "effect"
+import { appendFileSync, readFileSync, rmSync } from "node:fs"
+import { join } from "node:path"
+import { shellCommand } from "../../domain/ShellCommand.ts"
+import { runWatched } from "../../platform/process/Watched.ts"
+import { environment, main } from "../OperatorProcess.ts"
+
+/** A command of the rehearsal has failed or ended. Its log says why. */
+export class ProgramEnded extends Schema.TaggedError<ProgramEnded>()("ProgramEnded", {
+  program: Schema.String,
+  log: Schema.String,
+  /** Undefined if it printed no error, as after a signal. */
+  error: Schema.UndefinedOr(Schema.String)
+}) {
+  override get message(): string {
+    if (this.error !== undefined) return `${this.program} has failed: ${this.error}`
+    return `${this.program} has stopped. Its command is the first line of ${this.log}`
+  }
+}
+
+export interface Programs {
+  /** Returns an effect that waits for the program's end. The program is stopped when the scope closes. */
+  readonly start: (name: string, words: ReadonlyArray<string>) => Effect.Effect<Effect.Effect<ProgramEnded>, never, Scope.Scope>
+  /** Returns what the command has printed. */
+  readonly run: (name: string, words: ReadonlyArray<string>) => Effect.Effect<string, ProgramEnded>
+}
+
+const logging = `echo $$ > "$0.pid"; exec "$@" >> "$0.log" 2>&1`
+
+/** @param source goes into a variable, because a URL may have a password */
+export const programsIn = (folder: string, source: string): Programs => {
+  const logOf = (name: string): string => join(folder, `${name}.log`)
+  const endOf = (name: string): ProgramEnded => {
+    rmSync(join(folder, `${name}.pid`), { force: true })
+    const error = /^lignum: ([^]*)/m.exec(readFileSync(logOf(name), "utf8"))?.[1]?.trim()
+    return new ProgramEnded({ program: name, log: logOf(name), error })
+  }
+  const start: Programs["start"] = Effect.fnUntraced(function*(name, words) {
+    appendFileSync(logOf(name), `${shellCommand("lignum", ...words).slice(1, -1)}\n`)
+    yield* Effect.addFinalizer(() => Effect.sync(() => rmSync(join(folder, `${name}.pid`), { force: true })))
+    const env = { ...environment(), LIGNUM_SOURCE_URL: source }
+    const child = yield* runWatched(["sh", "-c", logging, join(folder, name), process.execPath, main, ...words], { env })
+    const exit = Effect.callback<void>((resume) => void child.once("exit", () => resume(Effect.void)))
+    return Effect.map(Fiber.join(yield* Effect.forkScoped(exit, { startImmediately: true })), () => endOf(name))
+  })
+  const run: Programs["run"] = Effect.fnUntraced(function*(name, words) {
+    const ended = yield* Effect.scoped(Effect.flatten(start(name, words)))
+    return ended.error === undefined ? readFileSync(ended.log, "utf8") : yield* ended
+  })
+  return { run, start }
+}

@@ -1,0 +1,29 @@
+/**
+ * Finds out what kind of chain a node has, so that a team need not say it.
+ */
+import { Effect, type FileSystem, Schema, type Scope } from "effect"
+import { SourceRules } from "../../domain/source/SourceChain.ts"
+import type { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import { openSource } from "./openSource.ts"
+
+/** The section `source` of `rollup.json`. */
+export type StatedSource = typeof SourceRules.Encoded
+
+/** Many CometBFT applications report no gas, so each transaction counts as a transfer does on Ethereum. */
+const candidates: ReadonlyArray<StatedSource> = [
+  { kind: "evm" },
+  { kind: "evm", finality: "latest" },
+  { kind: "cometbft", transactionGas: 21_000 }
+]
+
+/** A node that answers as none of them counts as an EVM node, so that the checks say what it lacks. */
+export const recogniseSource = Effect.fnUntraced(function*(
+  node: string
+): Effect.fn.Return<StatedSource, ConfigurationUnusable, FileSystem.FileSystem | Scope.Scope> {
+  if (node.startsWith("command:")) return { kind: "command" }
+  for (const candidate of candidates) {
+    const source = yield* openSource(Schema.decodeSync(SourceRules)(candidate), node)
+    if (yield* Effect.isSuccess(source.finalHeight)) return candidate
+  }
+  return { kind: "evm" }
+}, Effect.scoped)
