@@ -42,7 +42,7 @@ const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): 
 }
 
 const settledLine = ({ provers, settling }: Summary): string => {
-  const earnings = provers.map(({ address, earnedWei }) => `${withDevnetNames(address)} ${shortAmount(earnedWei)}`)
+  const earnings = provers.filter(({ earnedWei }) => earnedWei > 0n).map(({ address, earnedWei }) => `${withDevnetNames(address)} ${shortAmount(earnedWei)}`)
   return `L1 has settled batch ${settling.settledBlock}. Earned: ${earnings.toSorted().join(", ")}`
 }
 

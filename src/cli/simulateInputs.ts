@@ -1,7 +1,7 @@
 /**
  * The flags of `lignum simulate` that describe the market. Each replaces a field of the scenario.
  */
-import { Console, Effect, Record, Struct } from "effect"
+import { Console, Duration, Effect, Record, Struct } from "effect"
 import { Flag } from "effect/cli"
 import { Scenario } from "../laboratory/market/Scenario.ts"
 import { type Study, withPathsOf } from "../laboratory/market/Study.ts"
@@ -11,6 +11,7 @@ import { ConfigurationUnusable, decodeConfiguration, readConfigurationFile } fro
 import { plainText } from "../platform/errors/PlainText.ts"
 import { canAsk, mayGoOn } from "./goOn.ts"
 import { table } from "./output.ts"
+import { fittedToFees } from "../laboratory/market/Inputs.ts"
 
 export const optional = (name: string, description: string) => {
   return Flag.String(name).pipe(Flag.withDescription(description), Flag.optional)
@@ -28,7 +29,7 @@ const fieldFlags = {
   "proving-times": ["proving.times", "CSV file of the times of block proofs"],
   "proving-column": ["proving.column", "Heading of those times"],
   "proving-unit": ["proving.unit", "Unit of those times: ms, s or min"],
-  "duration": ["duration", "Simulated time (default: 2 days)"],
+  "duration": ["duration", "Simulated time (default: 2 days, or as long as a short file of fees)"],
   "seed": ["seed", "Seed of all chance (default: 1)"]
 } as const
 
@@ -62,7 +63,8 @@ export const scenarioOf = Effect.fnUntraced(function*(given: Inputs) {
     const json = objectWith(field, name === "base-fee" ? [text] : text)
     scenario = withFieldOf(yield* decodeConfiguration(Scenario, `--${name}`)(json), field, scenario)
   }
-  return scenario
+  const isStated = given.duration !== undefined || !Duration.equals(scenario.duration, Scenario.make({}).duration)
+  return isStated ? scenario : yield* fittedToFees(scenario)
 })
 
 /** Warns of doubtful files. Scripts depend on such files, so the run goes on unless a person declines. */

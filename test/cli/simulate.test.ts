@@ -56,6 +56,14 @@ describe("lignum simulate", () => {
     expect(answer.cases[0].perBlock.proverFees).toBe("225000000000000")
   })
 
+  it("runs as long as a short recording, whose fees are in two units, and recognises JSON", async () => {
+    const fees = written("short.csv", "time,base_fee_wei,base_fee_gwei\n2024-03-02 10:00,100000000,0.1\n2024-03-02 11:00,100000000,0.1\n")
+    const { stderr, stdout } = await simulate("--fees", fees, "--json")
+    expect(stderr).not.toContain("also has")
+    expect(JSON.parse(stdout).cases).toMatchObject([{ blocks: 300 }])
+    expect((await simulate("--fees", written("history.json", { result: { baseFeePerGas: ["0x1"] } }))).stderr).toContain("it is JSON")
+  })
+
   it("reads the columns that the flags name, and shows what it has read", async () => {
     const fees = written("own.csv", "Tag,Uhr,Preis\n01/02/2024,10:00,3\n01/02/2024,11:00,5\n")
     const format = ["--time-column", "Tag,Uhr", "--fee-column", "Preis", "--date-order", "day-first"]

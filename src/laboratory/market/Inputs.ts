@@ -2,6 +2,7 @@
  * Loads a scenario's base fees and proving times, with an account of what was read.
  */
 import { Duration, Effect } from "effect"
+import { statSync } from "node:fs"
 import { formatGwei } from "viem/utils"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import type { CsvUnusable } from "../../platform/files/CsvFile.ts"
@@ -53,6 +54,18 @@ const feeSpread = (series: FeeSeries): Spread<bigint> => spreadOf(series.map(({ 
 
 /** An export of a chain's whole history begins with fees that say nothing about today's. */
 const isHistory = ({ from, to }: Period): boolean => to - from > 366 * 86_400
+
+/** Shortens the default run to a recording that is too short for it. */
+export const fittedToFees = Effect.fnUntraced(function*(scenario: Scenario): Effect.fn.Return<Scenario, CsvUnusable> {
+  const { duration, l1 } = scenario
+  if (l1.fees === undefined || l1.fees === "fitted" || l1.from !== undefined) return scenario
+  // A pipe can be read only once.
+  if (statSync(l1.fees, { throwIfNoEntry: false })?.isFile() !== true) return scenario
+  const { series } = yield* readFeeFile(l1.fees, l1)
+  const start = series[0]!.at
+  if (covers(series, start, Duration.toSeconds(duration))) return scenario
+  return { ...scenario, duration: Duration.max(Duration.seconds(series.at(-1)!.at - start), Duration.minutes(10)) }
+})
 
 export const loadFees = Effect.fnUntraced(function*(
   { duration, l1, seed }: Scenario

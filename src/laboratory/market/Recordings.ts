@@ -142,7 +142,10 @@ export const readFeeFile = Effect.fnUntraced(function*(
   }
   rows.sort((a, b) => a.at - b.at || Number(a.baseFee - b.baseFee))
   const series = rows.filter(({ at }, i) => at !== rows[i + 1]?.at)
-  return { columns, rivals: rivals.fee, footer, rows, series, incomplete, chains, chain }
+  // An export may have the same fee in wei and in gwei.
+  const withoutUnit = (heading = ""): string => heading.toLowerCase().replace(/g?wei|[^a-z\d]/g, "")
+  const others = rivals.fee.filter((rival) => rival === headings.fee[0] || withoutUnit(rival) !== withoutUnit(headings.fee[0]))
+  return { columns, rivals: others, footer, rows, series, incomplete, chains, chain }
 })
 
 export const readFees = (path: string): Effect.Effect<FeeSeries, CsvUnusable> => {

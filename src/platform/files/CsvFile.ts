@@ -208,6 +208,7 @@ const incomplete = (header: Header<string>, columns: Columns<string>): string =>
 const noHeader = (head: string, columns: Columns<string>): string => {
   if (head.trim() === "") return "the file is empty"
   if (head.includes("\0")) return "it is not text: unpack it, or save the sheet as CSV"
+  if (/^\s*(\[\s*)?\{\s*"/.test(head)) return "it is JSON: convert it to CSV, with a header and one row for each value"
   const needed = Object.values(columns).filter(({ isOptional }) => !isOptional)
   const names = needed.map(nameOf)
   // With a wrong delimiter, a whole line is one heading, which can fit as well.

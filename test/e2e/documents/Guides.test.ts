@@ -67,6 +67,9 @@ const listed = {
       "kubectl exec lignum-node-0 -- lignum status"
     ]
   },
+  "docs/rollup/rehearsal.md": {
+    "run by test/e2e/install/npm.heavy.test.ts": ["lignum devnet --source http://127.0.0.1:9545"]
+  },
   "docs/rollup/watch.md": {
     "run by test/rollup/watch/Watch.slow.test.ts": ["lignum watch --join join.json --l1 https://l1.example --once"],
     "run by test/e2e/guides/Service.heavy.test.ts": ["lignum watch --join join.json --l1 https://l1.example --port 4700"]

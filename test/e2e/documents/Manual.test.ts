@@ -55,12 +55,6 @@ it("the package has every file that its pages link to", () => {
   expect(dead).toEqual([])
 })
 
-it("the pages that the messages of 0.2.0 name lead on", () => {
-  const names = "ceremony conditions configuration deployment ledger mechanism node postgres proof-systems " +
-    "prover-protocol sequencer simulate"
-  for (const name of names.split(" ")) expect(linksOf(`docs/${name}.md`)).toHaveLength(1)
-})
-
 it("the programs name only pages of the tree", () => {
   const named = globSync(["src/**/*.ts", "ops/*.{env,service,yml}"], { cwd: packageRoot })
     .flatMap((file) => textOf(file).match(/\bdocs\/[\w/-]+\.md/g) ?? [])

@@ -4,13 +4,18 @@
  * version of Node below. `npm run heavy` runs those for a tarball, on the newest.
  */
 import { assert, beforeAll, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
-import { join } from "node:path"
+import { dirname, join } from "node:path"
 import { onTestFinished } from "vitest"
 import { isRecentNode } from "../../../src/platform/process/BundledNode.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { expectLockedVersions, expectSettlement, expectSoundReport, packClone, shellIn, smallDevnet, versionOf } from "./user.ts"
+import { blocksIn, textOf } from "../documents/pages.ts"
+import { hasGo } from "../../support/go.ts"
+import { buildGeth } from "../evm/builds.ts"
+import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 
 const isLongForm = process.env.LIGNUM_TEST_NODES === "all"
 
@@ -62,7 +67,7 @@ describe("an install", () => {
       const shell = newShell()
       assert.strictEqual(await shell.run(commandsOf("From a tarball")), versionOf(commit))
       await expectLockedVersions(shell)
-      await shell.run(`cat > settled.mts <<'END'\n${/```ts\n([^]*?)```/.exec(page)[1]}END
+      await shell.run(`cat > settled.mts <<'END'\n${/```ts\n([^]*?)```/.exec(textOf("docs/start/library.md"))[1]}END
         '${tsc}' --strict --module nodenext --skipLibCheck --types node --checkers 1 settled.mts`)
       // npx would take the bundled Node.
       const updates = expectSoundReport(
@@ -72,6 +77,27 @@ describe("an install", () => {
         wait`)
       )
       assert.include(updates.map(({ to, toHash }) => `block ${to} is settled: ${toHash}`), await shell.run("cat settled"))
+    })
+
+    it.skipIf(!hasGo)("settles a running geth by docs/rollup/rehearsal.md, and pays both provers", async () => {
+      const shell = newShell()
+      await shell.run(commandsOf("For the whole machine"))
+      const [port] = await Effect.runPromise(freePorts(1))
+      const blocks = blocksIn(textOf("docs/rollup/rehearsal.md").replaceAll("9545", port)).map(({ text }) => text.trim())
+      const wrong = await shell.attempt(blocks[0])
+      assert.strictEqual(wrong.code, 2)
+      assert.match(wrong.stdout, /✗ final block: .*\n +Name a running node/)
+
+      const status = await shell.run(`test ! -e rehearsal
+        trap 'kill $(jobs -p); wait; cat log >&2' EXIT
+        '${dirname(buildGeth())}'/${blocks.at(-1)} --ipcdisable > geth.log 2>&1 &
+        until grep -q 'HTTP server started' geth.log; do kill -0 $!; sleep 1; done
+        ${blocks[0]} --json 2> log &
+        until grep -q 'prover-1 .*, prover-2 ' log; do kill -0 $!; sleep 1; done
+        kill $! && wait $!`)
+      const { provers } = JSON.parse(status).rollup
+      assert.deepStrictEqual(provers.map(({ earnedWei }) => BigInt(earnedWei) > 0n), [true, true])
+      await shell.run("grep -q STAND-INS log && ls rehearsal/rollup.json rehearsal/run-1/validator-4.log && ! ls rehearsal/run-1/*.pid")
     })
 
     if (!isLongForm) return
