@@ -40,6 +40,7 @@ describe("lignum check deployment", () => {
     Effect.gen(function*() {
       configure({ reserve: "0 wei" })
       const rehearsed = yield* Effect.promise(() => lignumHere(["deploy", "--config", at("rollup.json"), "--dry-run"]))
+      assert.include(rehearsed.stderr, "WARN provers cannot find each other")
       assert.match(rehearsed.stderr, /^. The rollup can be deployed[^]*\nlive up to [^]*`lignum simulate --config /m)
       assert.match(rehearsed.stderr, /nothing was sent/)
       assert.strictEqual(yield* Effect.promise(() => chain.getTransactionCount(account)), 0)

@@ -1,0 +1,77 @@
+// @module-tag realtime
+/** Two anvils are L1 and the chain. `test/e2e/guides/Validators.heavy.test.ts` deploys what the command writes. */
+import { expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { readdirSync, readFileSync, writeFileSync } from "node:fs"
+import { createTestClient, http } from "viem"
+import { writeStandIn } from "../../bench/rig/StandIn.ts"
+import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
+import { temporaryFolder } from "../e2e/examples/guideShell.ts"
+import { lignumHere } from "./lignum.ts"
+import { hasScript, inTerminal } from "./terminal.ts"
+
+const run = (words) => Effect.promise(() => lignumHere(words.split(" ")))
+
+const team = Effect.gen(function*() {
+  const [l1, chain] = yield* Effect.forEach([31_337, 7], (chainId) => Effect.map(Anvil.start({ port: 0, chainId }), ({ url }) => url))
+  yield* Effect.promise(() => createTestClient({ mode: "anvil", transport: http(chain) }).mine({ blocks: 70, interval: 2 }))
+  const folder = yield* temporaryFolder
+  writeStandIn(`${folder}/keys`)
+  writeFileSync(`${folder}/a.json`, (yield* run(`validator create --key-file ${folder}/a.key --url http://127.0.0.1:4600`)).stdout)
+  const command = `configure ${folder}/a.json --config ${folder}/rollup.json --key-file ${folder}/l1.key --keys ${folder}/keys`
+  return { chain, command, folder, l1 }
+})
+
+it.live("a wrong or missing answer gets its reason, and leaves no file", () =>
+  Effect.gen(function*() {
+    const { chain, command, folder, l1 } = yield* team
+    const sound = `--price 1gwei --l1 ${l1} --source ${chain}`
+    for (const [flags, reason] of [
+      [`--l1 ${l1}`, /no terminal to ask in, so add --source .*, and --price/],
+      [`--price 1gwei --l1 ${l1} --source ${l1}`, /the source is L1 itself/],
+      [`--price 1gwei --l1 ${l1},${chain} --source ${chain}`, /chains 31337 and 7/],
+      [`${sound} --first-peer prover.example:9000`, /--first-peer.*multiaddress/],
+      [`${sound} --settle-within 10s`, /Set `settleWithin` to "\d+ minutes"/],
+      [`${sound} --finality soon`, /--finality/],
+      [`${sound} ${folder}/a.json`, /validators with different keys/]
+    ]) {
+      const { code, stderr, stdout } = yield* run(`${command} ${flags}`)
+      expect([code, stdout + stderr]).toEqual([2, expect.stringMatching(reason)])
+      expect(readdirSync(folder).toSorted()).toEqual(["a.json", "a.key", "keys"])
+    }
+    expect((yield* run(`${command} ${sound}`)).code).toBe(0)
+    expect((yield* run(`${command} ${sound}`)).stderr).toContain("it exists already")
+  }))
+
+it.live.skipIf(!hasScript)("in a terminal, it asks for what the flags leave out", () =>
+  Effect.gen(function*() {
+    const { chain, command, folder, l1 } = yield* team
+    const answers = {
+      "URL of a node": `${chain}\r`,
+      "Gas of its verifier": "300000\r",
+      "What you pay": "0.002 gwei\r",
+      "Longest wait": "\r",
+      "Highest base fee": "\r",
+      "Your own prover": "/dns4/prover.example/tcp/9000\r",
+      "Address of the Safe": "\r"
+    }
+    expect(yield* Effect.promise(() => inTerminal(`${command} --l1 ${l1}`, answers))).toBe(0)
+    expect(JSON.parse(readFileSync(`${folder}/rollup.json`, "utf8"))).toMatchObject({
+      l1: { chainId: 31_337, keyFile: "l1.key" },
+      source: { kind: "evm" },
+      validators: ["a.json"],
+      settleWithin: "1 hour",
+      price: { floor: "0.002 gwei" },
+      market: { verifierGas: { update: 300_000 } },
+      bootstrap: ["/dns4/prover.example/tcp/9000"]
+    })
+  }))
+
+it.live("a rehearsal refuses a chain without witnesses and a flag of the demo, and leaves no file", () =>
+  Effect.gen(function*() {
+    const { chain, folder } = yield* team
+    const rehearse = `devnet --source ${chain} --data ${folder}/rehearsal`
+    expect((yield* run(rehearse)).stdout).toContain("✗ witnesses")
+    expect((yield* run(`${rehearse} --hosts 2`)).stderr).toMatch(/--hosts.*does not go with --source/)
+    expect(readdirSync(folder)).not.toContain("rehearsal")
+  }))
