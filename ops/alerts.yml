@@ -34,6 +34,14 @@ groups:
           summary: "None of the peers in `gossip.bootstrap` can be reached. The node keeps dialling them, and shares with the other peers that it knows."
           description: "Check this machine's network, and name provers that are running in `gossip.bootstrap`."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumNodeIsolated
+        expr: "lignum_condition{code=\"NodeIsolated\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "Other provers settle blocks, and the node has no peer. So it repeats their work, and L1 pays for each block once."
+          description: "Name a running prover in `gossip.bootstrap`. The rollup's team knows its address."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDiskLow
         expr: "lignum_condition{code=\"DiskLow\"} == 1"
         labels:
