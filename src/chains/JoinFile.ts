@@ -64,6 +64,10 @@ export const LedgerConfig = Schema.Struct({
   maxWitnessFile: field(
     `Download witness files of at most this many MiB (default: ${defaultMaxWitnessFile})`,
     Schema.optionalKey(Mebibytes)
+  ),
+  spread: field(
+    "Download witness files from all servers in turn, and not only from the first (default: true)",
+    Schema.optionalKey(Schema.Boolean)
   )
 })
 

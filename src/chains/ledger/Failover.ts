@@ -21,16 +21,18 @@ const summaryOf = <E extends Error>(failures: ReadonlyArray<E | LedgerUnavailabl
   return new LedgerUnavailable({ number: mildest.number, reason: reasons.toSorted().join("; "), ...(invalid && { invalid }) })
 }
 
-/** Asks one server after the other, until the question succeeds. */
-export const askAny = <A, E extends Error, R>(
-  ledger: Ledger,
+/**
+ * Asks one server after the other, until the question succeeds.
+ *
+ * @param onPassed gets each server before the one that has answered
+ */
+export const askInOrder = <A, E extends Error, R>(
+  order: ReadonlyArray<Ledger>,
   ask: (server: Ledger) => Effect.Effect<A, E, R>,
-  patience: Duration.Duration = usualPatience
-): Effect.Effect<A, E | LedgerUnavailable, R> => {
-  const { servers } = ledger
-  if (servers === undefined) return ask(ledger)
-  return Effect.suspend(() => {
-    const order = servers.inOrder()
+  patience: Duration.Duration,
+  onPassed: (server: Ledger) => void
+): Effect.Effect<A, E | LedgerUnavailable, R> =>
+  Effect.suspend(() => {
     const turns = order.map((_, place) => Latch.makeUnsafe(place === 0))
     const failures: Array<E> = []
     const attempts = order.map(Effect.fnUntraced(function*(server, place) {
@@ -41,11 +43,21 @@ export const askAny = <A, E extends Error, R>(
         Effect.tapError((failure) => Effect.sync(() => failures.push(failure))),
         Effect.tapCause(() => passOn)
       )
-      for (const passed of order.slice(0, place)) servers.putLast(passed)
+      for (const passed of order.slice(0, place)) onPassed(passed)
       return answer
     }))
     return Effect.mapError(Effect.raceAll(attempts), () => summaryOf(failures))
   })
+
+/** The same in the ledger's own order. */
+export const askAny = <A, E extends Error, R>(
+  ledger: Ledger,
+  ask: (server: Ledger) => Effect.Effect<A, E, R>,
+  patience: Duration.Duration = usualPatience
+): Effect.Effect<A, E | LedgerUnavailable, R> => {
+  const { servers } = ledger
+  if (servers === undefined) return ask(ledger)
+  return Effect.suspend(() => askInOrder(servers.inOrder(), ask, patience, (server) => servers.putLast(server)))
 }
 
 class Unwanted<A> extends Error {

@@ -5,6 +5,7 @@ import { Effect, Schema, type Scope, Stream } from "effect"
 import { statfs } from "node:fs/promises"
 import { join } from "node:path"
 import { LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
+import type { Rotation } from "../../chains/ledger/Rotation.ts"
 import type { Header } from "../../domain/Block.ts"
 import type { WitnessFileRef } from "../../domain/BlockWitness.ts"
 import { Condition, explainCondition } from "../../domain/Condition.ts"
@@ -17,6 +18,10 @@ export interface DownloadOptions {
   readonly folder: string
   /** The largest file, in MiB. */
   readonly limit: number
+  /** For how many further files of this size the disk must have room. */
+  readonly spare?: number
+  /** Lets the ledger's servers take turns. */
+  readonly rotation?: Rotation | undefined
 }
 
 /** The file is too large, or is not the one that its witness names. */
@@ -50,7 +55,7 @@ export const endBeyond = (size: number) => <E>(bytes: Stream.Stream<Uint8Array, 
 
 /** Returns the path of the file, which is deleted when the scope closes. */
 export const download = Effect.fnUntraced(function*(
-  { folder, limit }: DownloadOptions,
+  { folder, limit, spare = 0 }: DownloadOptions,
   { number: block }: Header,
   expected: WitnessFileRef
 ): Effect.fn.Return<string, DownloadError, LedgerSource | Scope.Scope> {
@@ -63,7 +68,7 @@ export const download = Effect.fnUntraced(function*(
     return yield* new LedgerUnavailable({ number: block, reason: "it serves no witness files" })
   }
   const path = join(yield* scratchFolder(folder), `witness-${block}`)
-  yield* expectRoom(folder, size)
+  yield* expectRoom(folder, size * (1 + spare))
   const found = yield* writeHashed(path, witnessFile(block).pipe(endBeyond(size), freeingChunks))
   if (found.size === size && found.sha256 === expected.sha256) return path
   return yield* new FileRefused({ condition: { _tag: "WitnessFileDiffers", block, expected, found } })

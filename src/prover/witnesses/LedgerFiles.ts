@@ -4,8 +4,9 @@
 import { Context, Duration, Effect, Equal, Exit, Layer, Scope } from "effect"
 import { askAny } from "../../chains/ledger/Failover.ts"
 import { askingLedger } from "../../chains/ledger/Follower.ts"
-import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { type Ledger, LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
+import { Rotation } from "../../chains/ledger/Rotation.ts"
 import type { Header } from "../../domain/Block.ts"
 import type { WitnessFileRef } from "../../domain/BlockWitness.ts"
 import { removeAbandoned, temporaryDisk } from "../../platform/files/ScratchFolder.ts"
@@ -18,6 +19,7 @@ import { download, type DownloadError, type DownloadOptions } from "./Download.t
 import { retry } from "../../platform/telemetry/Retry.ts"
 import { WitnessParts } from "../../proofs/command/MissingParts.ts"
 import { partsFrom } from "./LedgerParts.ts"
+import { HostPrefetcher, Prefetcher } from "./Prefetcher.ts"
 
 /** Delays between downloads that break. They are longer than for other questions, which cost less. */
 const downloadAgain = { first: "500 millis", longest: "30 seconds" } as const
@@ -47,10 +49,24 @@ const fetchCurrent = (options: DownloadOptions, header: Header, file: WitnessFil
     })
   )
 
-/** A download takes long, so no second server is asked meanwhile. */
+/** Different clients give different witnesses. Asking for the name first spares the download of another file. */
+const fetchSame = Effect.fnUntraced(function*(options: DownloadOptions, header: Header, file: WitnessFileRef) {
+  const named = yield* Effect.timeout((yield* LedgerSource).witness(header.number), "5 seconds")
+  if (named.header.hash === header.hash && Equal.equals(named.file, file)) return yield* attempt(options, header, file)
+  return yield* new LedgerUnavailable({ number: header.number, reason: "it has another witness file" })
+})
+
+/** Every server gets turns, so one that drips its bytes must not hold a block up. This allows for 500 kB a second. */
+const patienceFor = ({ size }: WitnessFileRef): Duration.Duration => Duration.seconds(30 + Math.ceil(size / 500_000))
+
+/** Asks the servers in turn for the very file. If none gives it, takes the file of the first server that has any. */
 const fetchFromAny = Effect.fnUntraced(function*(options: DownloadOptions, header: Header, file: WitnessFileRef) {
-  const fetch = fetchCurrent(options, header, file)
-  return yield* askAny(yield* LedgerSource, (server) => Effect.provideService(fetch, LedgerSource, server), Duration.infinity)
+  const current = (server: Ledger) => Effect.provideService(fetchCurrent(options, header, file), LedgerSource, server)
+  const inOrder = askAny(yield* LedgerSource, current, Duration.infinity)
+  if (options.rotation === undefined) return yield* inOrder
+  const same = fetchSame(options, header, file)
+  const inTurn = options.rotation.ask((server) => Effect.provideService(same, LedgerSource, server), patienceFor(file))
+  return yield* Effect.catch(inTurn, () => inOrder)
 })
 
 /** Another attempt or host may succeed, unless the file is above the limit. */
@@ -102,11 +118,21 @@ export type FileSettings = Pick<NodeConfig, "ledger"> & { readonly data?: string
 
 /** Deletes the files that crashed processes left behind. Returns the context in which proofs get their files. */
 export const witnessFilesFrom = Effect.fnUntraced(function*<R>(
-  { data = temporaryDisk(), ledger: { maxWitnessFile = defaultMaxWitnessFile, url } }: FileSettings,
+  { data = temporaryDisk(), ledger: { maxWitnessFile = defaultMaxWitnessFile, spread = true, url } }: FileSettings,
   fetcher: (options: DownloadOptions) => Effect.Effect<FetchWitnessFile, never, R>
 ) {
   yield* removeAbandoned(data)
-  const ledger = yield* Layer.build(RemoteLedger.layer(url))
-  const fetch = yield* Effect.provideContext(fetcher({ folder: data, limit: maxWitnessFile }), ledger)
-  return Context.add(Context.make(WitnessFiles, fetch), WitnessParts, partsFrom(Context.get(ledger, LedgerSource)))
+  const services = yield* Layer.build(RemoteLedger.layer(url))
+  const ledger = Context.get(services, LedgerSource)
+  const rotation = spread && ledger.servers !== undefined ? yield* Rotation.make(ledger.servers.inOrder()) : undefined
+  const options = { folder: data, limit: maxWitnessFile, rotation }
+  const prefetcher = new Prefetcher({
+    witness: ledger.witness,
+    early: yield* Effect.provideContext(fetchOnce({ ...options, spare: 2 }), services),
+    usual: yield* Effect.provideContext(fetcher(options), services)
+  })
+  return Context.make(WitnessFiles, prefetcher.fetch).pipe(
+    Context.add(HostPrefetcher, prefetcher),
+    Context.add(WitnessParts, partsFrom(ledger))
+  )
 })

@@ -227,3 +227,18 @@ test("`check ledger` finds a changed byte in a file", function*() {
   assert.isUndefined(yield* faultOfFile(ledgerWith({}), 1))
   assert.include(yield* faultOfFile(ledgerWith({ witnessFile: () => Stream.make(changed) }), 1), refOf(changed).sha256)
 })
+
+it.live("downloads in turn from the servers that have the same file, unless `ledger.spread` is off", () =>
+  Effect.gen(function*() {
+    const served = []
+    const urls = yield* Effect.forEach([bytes, changed, bytes], (content, place) =>
+      serve(ledgerWith({
+        witness: () => Effect.succeed(new BlockWitness({ ...first, file: refOf(content) })),
+        witnessFile: () => (served.push(place), Stream.make(content))
+      })))
+    for (const [settings, expected] of [[{}, [0, 0, 2, 2]], [{ spread: false }, [0, 0, 0, 0]]]) {
+      const files = yield* witnessFilesFrom({ ledger: { url: urls.join(), ...settings }, data: yield* newFolder }, fetchOnce)
+      yield* Effect.replicateEffect(Effect.provideContext(read(), files), 4)
+      assert.deepStrictEqual(served.splice(0).toSorted(), expected)
+    }
+  }).pipe(Effect.scoped))

@@ -29,11 +29,13 @@ import { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import { Proof, ProofSystemId, Statement } from "../../../domain/Proof.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
 import { ProofInvalid, ProofSystem } from "../../../proofs/ProofSystem.ts"
+import { ProvingHost } from "../../jobs/ProvingWorker.ts"
 import { Deadline } from "../../rpc/Deadline.ts"
 import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
 import type { RoleTransport } from "../../rpc/RoleTransport.ts"
 import { Database } from "../../store/Database.ts"
 import { Store } from "../../store/Store.ts"
+import { HostPrefetcher, type Prefetcher } from "../../witnesses/Prefetcher.ts"
 import { CheckpointWatcher } from "../watcher/CheckpointWatcher.ts"
 import { ChainFeed } from "./ChainFeed.ts"
 import { Planning } from "./Planning.ts"
@@ -138,6 +140,18 @@ const forest = ({ parts: { kept, system } }: Planning, store: Store["Service"], 
 
 const firstOf = <A, E>(changes: Stream.Stream<A, E>): Effect.Effect<A> => Effect.orDie(Effect.flatMap(Stream.runHead(changes), Effect.fromOption))
 
+/** Only while this host alone proves. Among several, any host may get the next job. */
+const prefetchWitnesses = Effect.fnUntraced(function*({ parts: { pool, view } }: Planning, prefetcher: Prefetcher) {
+  const { name } = yield* ProvingHost
+  const views = Stream.filter(SubscriptionRef.changes(view), (each) => each !== undefined)
+  yield* pool.changes().pipe(
+    Stream.map(({ hosts }) => hosts.every((host) => host.name === name || host.slots === 0)),
+    Stream.changes,
+    Stream.switchMap((isAlone) => isAlone ? Stream.fromEffect(prefetcher.follow(views)) : Stream.empty),
+    Stream.runDrain
+  )
+})
+
 /** Takes over from the planner before this one, and then follows L1, the ledger and the pool. */
 const follow = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) {
   const { asked, pool } = planning.parts
@@ -153,6 +167,8 @@ const follow = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) 
   yield* fibers.fork(Stream.runForEach(watcher.changes(), (view) => feed.hearL1(view)))
   yield* fibers.fork(Stream.runForEach(pool.changes(), (status) => planning.hearPool(status)))
   yield* fibers.fork(Stream.runForEachArray(revisions, (what) => feed.hearRevisions(what)))
+  const prefetcher = yield* HostPrefetcher
+  if (prefetcher !== undefined) yield* fibers.fork(prefetchWitnesses(planning, prefetcher))
   return yield* planning.run()
 })
 
