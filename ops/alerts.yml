@@ -424,7 +424,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node contradicts a checkpoint on L1, or a stored batch. The validator signs nothing."
-          description: "Compare the node's blocks, and join.json, with those of another validator. If only this node differs, bring it back to the chain, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert. If L1 has settled a dropped batch, follow \"Restart the ledger\" in docs/rollup/recovery.md."
+          description: "Compare the node's blocks, join.json and terms.json with those of another validator. If only this node differs, bring it back to the chain, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert. If L1 has settled a dropped batch, follow \"Restart the ledger\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceRestarted
         expr: "lignum_condition{code=\"SourceRestarted\"} == 1"
@@ -465,6 +465,22 @@ groups:
         annotations:
           summary: "`lignum post` leaves a validator out: it does not answer, is behind, has other batches, or signs wrongly."
           description: "Tell its operator. If it does not come back, replace it with `lignum propose hand-over`."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumTermsDiffer
+        expr: "lignum_condition{code=\"TermsDiffer\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A validator has other changes of terms than `lignum post`. One that lacks a change is left out from that batch on."
+          description: "Put the team's newest terms.json beside the join.json of both. A validator that ignores the file needs a newer lignum."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumTermsUnusable
+        expr: "lignum_condition{code=\"TermsUnusable\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "`terms.json` cannot be read, or lacks a change that the program knows. The program keeps the terms that it had."
+          description: "Get the newest terms.json from the rollup's team. If the earlier file was wrong, restart the program. For a validator, first delete batches.db, and keep signed.db."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPostingStalled
         expr: "lignum_condition{code=\"PostingStalled\"} == 1"

@@ -121,6 +121,13 @@ const nouns: Readonly<Record<string, Noun>> = {
     description: "Show a rollup's lag, deadlines, provers and money, without any key",
     load: async () => (await import("./watch.ts")).watch
   },
+  terms: {
+    description: "Change what an existing chain pays provers, and its batches: show, change",
+    verbs: {
+      show: async () => (await import("./terms/show.ts")).termsShow,
+      change: async () => (await import("./terms/change.ts")).termsChange
+    }
+  },
   propose: {
     description: "Propose a decision to the validators: hand-over, switch-off, upgrade, wind-down",
     load: async () => (await import("./propose.ts")).propose

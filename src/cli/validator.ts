@@ -51,6 +51,10 @@ const run = Command.make(
   "run",
   {
     join: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json")),
+    terms: Flag.String("terms").pipe(
+      Flag.withDescription("The changes of the rollup's terms (default: terms.json beside join.json)"),
+      Flag.withDefault(undefined)
+    ),
     source: requiredSourceFlag,
     l1: requiredL1Flag,
     keyFile: Flag.String("key-file").pipe(Flag.withDescription("File with the validator's key; without it, only serve the ledger"), Flag.optional),

@@ -12,6 +12,8 @@ import { listenHttp } from "../platform/net/HttpListener.ts"
 import { streamLimits } from "../platform/net/JsonAnswers.ts"
 import { tellServiceManager } from "../platform/process/ServiceManager.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
+import { KnownTerms } from "../rollup/terms/KnownTerms.ts"
+import { termsBeside, termsReader } from "../rollup/terms/TermsFile.ts"
 import { type Status, statusJson } from "../rollup/watch/Status.ts"
 import { startWatch } from "../rollup/watch/Watch.ts"
 import { makeWatcher, type WatchOptions } from "../rollup/watch/Watcher.ts"
@@ -80,9 +82,11 @@ export const watch = Command.make(
     const url = l1 ?? (yield* l1Variable) ?? join.l1.url
     if (url === undefined) return yield* new CannotWatch({ message: `${given.join} names no L1 provider: add --l1 URL, or set LIGNUM_L1_URL.` })
     const host = Option.getOrElse(given.host, () => "127.0.0.1")
-    const options: WatchOptions = { program: "watch", join, url, hostNames: [host, ...hostNames] }
+    const readTerms = yield* termsReader(termsBeside(given.join), join)
     const isLive = !json && process.stdout.isTTY
     const run = Effect.gen(function*() {
+      const terms = join.source && (yield* KnownTerms.follow(join.rollup, readTerms))
+      const options: WatchOptions = { program: "watch", join, terms, url, hostNames: [host, ...hostNames] }
       if (once) return yield* Console.log((json ? statusJson : textOf)(yield* readOnce(options)))
       const { routes, status } = yield* startWatch(options)
       const page = Option.isSome(port) ? yield* listenHttp(routes, { host, port: port.value }, streamLimits) : undefined

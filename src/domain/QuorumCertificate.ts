@@ -241,6 +241,12 @@ const verifySigners = remembered(
 export const verifySignature = (set: ValidatorSet, index: number, digest: Bytes32, signature: HexBytes): boolean =>
   Result.isSuccess(verifySigners(set, digest, new QuorumCertificate({ signature, signers: 1n << BigInt(index) }), 1))
 
+/** Whether the named signers signed a digest, however few. If they are a quorum, `verifyQuorum` remembers the check. */
+export const verifySum = (set: ValidatorSet, digest: Bytes32, sum: QuorumCertificate): boolean => {
+  const needed = Math.min(signerIndices(sum.signers).length, quorumOf(set.publicKeys.length))
+  return Result.isSuccess(verifySigners(set, digest, sum, needed))
+}
+
 /** Checks that more than two thirds of a set signed a digest (CP-2, CP-3). */
 export const verifyQuorum = (set: ValidatorSet, digest: Bytes32, certificate: QuorumCertificate) =>
   verifySigners(set, digest, certificate, quorumOf(set.publicKeys.length))

@@ -51,7 +51,7 @@ export const validatingConditions = {
     facts,
     message: ({ reason }) => `the chain's node is forked: ${reason}`,
     cure: () =>
-      "Compare the node's blocks, and join.json, with those of another validator. " +
+      "Compare the node's blocks, join.json and terms.json with those of another validator. " +
       "If only this node differs, bring it back to the chain, and keep the validator's data. " +
       "If the chain has rolled back, the validator follows by itself, at the latest after L1's revert. " +
       "If L1 has settled a dropped batch, follow \"Restart the ledger\" in docs/rollup/recovery.md."
@@ -97,6 +97,28 @@ export const validatingConditions = {
     about: "validator",
     message: ({ reason, validator }) => `the validator ${validator} is left out: ${reason}`,
     cure: () => "Tell its operator. If it does not come back, replace it with `lignum propose hand-over`."
+  }),
+  TermsDiffer: kind({
+    severity: "warning",
+    meaning: "A validator has other changes of terms than `lignum post`. " +
+      "One that lacks a change is left out from that batch on.",
+    facts: { validator: Schema.String, reason: Schema.String },
+    about: "validator",
+    message: ({ reason, validator }) => `the validator ${validator} ${reason}`,
+    cure: () =>
+      "Put the team's newest terms.json beside the join.json of both. " +
+      "A validator that ignores the file needs a newer lignum."
+  }),
+  TermsUnusable: kind({
+    severity: "warning",
+    after: "5 seconds",
+    meaning: "`terms.json` cannot be read, or lacks a change that the program knows. " +
+      "The program keeps the terms that it had.",
+    facts,
+    message: ({ reason }) => `the terms stay as they were: ${reason}`,
+    cure: () =>
+      "Get the newest terms.json from the rollup's team. If the earlier file was wrong, restart the program. " +
+      "For a validator, first delete batches.db, and keep signed.db."
   }),
   PostingStalled: kind({
     severity: "blocking",

@@ -5,10 +5,10 @@
  * two validators on a short fork would leave no quorum for that number. So validators first say what
  * they would sign, and are asked only for checkpoints that a quorum has offered.
  */
-import { Result } from "effect"
-import { type CertificateDomain, CertifiedCheckpoint, type Checkpoint, checkpointDigest, QuorumCertificate } from "../Checkpoint.ts"
+import { type CertificateDomain, CertifiedCheckpoint, type Checkpoint, checkpointDigest } from "../Checkpoint.ts"
 import type { CheckpointId, HexBytes } from "../Hash.ts"
-import { aggregateSignatures, quorumOf, type ValidatorKey, type ValidatorSet, verifySignature } from "../QuorumCertificate.ts"
+import { quorumOf, type ValidatorKey, type ValidatorSet } from "../QuorumCertificate.ts"
+import { SignatureSum } from "./SignatureSum.ts"
 
 export class Gathering {
   readonly head: CheckpointId
@@ -17,8 +17,7 @@ export class Gathering {
   readonly #quorum: number
   /** Each seat's checkpoints, by their numbers. */
   readonly #offers = new Map<number, ReadonlyMap<number, Checkpoint>>()
-  /** Each checkpoint's valid signatures, by their seats. */
-  readonly #signatures = new Map<CheckpointId, Map<number, HexBytes>>()
+  readonly #signatures = new Map<CheckpointId, SignatureSum>()
   /** The chain that is being signed. It stays while it can succeed, or a fast source would outrun the signatures. */
   #goal: ReadonlyArray<Checkpoint> = []
 
@@ -54,37 +53,41 @@ export class Gathering {
 
   /** The checkpoints that a validator has yet to sign, oldest first. */
   unsigned(seat: number): ReadonlyArray<Checkpoint> {
-    return this.#goal.filter((each) => !this.#signaturesOf(each).has(seat))
+    return this.#goal.filter((each) => !this.#hasSigned(seat, each))
   }
 
   isOffered(seat: number, { id, number }: Checkpoint): boolean {
     return this.#offers.get(seat)?.get(number)?.id === id
   }
 
-  /** Keeps a signature if it is valid. One wrong signature would spoil the sum. */
-  add(seat: number, checkpoint: Checkpoint, signature: HexBytes): boolean {
-    const isValid = verifySignature(this.#validators, seat, checkpointDigest(this.#domain, checkpoint.id), signature)
-    if (isValid) this.#signatures.set(checkpoint.id, this.#signaturesOf(checkpoint).set(seat, signature))
-    return isValid
+  /** Keeps a signature, which is checked later, together with others. */
+  add(seat: number, { id }: Checkpoint, signature: HexBytes): void {
+    const sum = this.#signatures.get(id) ?? new SignatureSum(this.#validators, checkpointDigest(this.#domain, id))
+    sum.add(seat, signature)
+    this.#signatures.set(id, sum)
+  }
+
+  /** Whether a validator has given a valid signature. The later this is asked, the more signatures share the check. */
+  isValid(seat: number, { id }: Checkpoint): boolean {
+    return this.#signatures.get(id)?.isValid(seat) ?? false
   }
 
   /** The whole chain once a quorum has signed it, so that the poster pays once. Until then, nothing. */
   certified(): ReadonlyArray<CertifiedCheckpoint> {
-    if (this.#goal.some((each) => this.#signaturesOf(each).size < this.#quorum)) return []
-    return this.#goal.map((checkpoint) => {
-      const signatures = this.#signaturesOf(checkpoint)
-      const signature = Result.getOrThrow(aggregateSignatures([...signatures.values()]))
-      const signers = [...signatures.keys()].reduce((bits, seat) => bits | 1n << BigInt(seat), 0n)
-      return new CertifiedCheckpoint({ checkpoint, certificate: new QuorumCertificate({ signature, signers }) })
-    })
+    const sums = this.#goal.map(({ id }) => this.#signatures.get(id))
+    const hasQuorum = (sum: SignatureSum | undefined): sum is SignatureSum => (sum?.size ?? 0) >= this.#quorum
+    if (!sums.every(hasQuorum)) return []
+    for (const sum of sums) sum.check()
+    if (!sums.every(hasQuorum)) return []
+    return this.#goal.map((checkpoint, i) => new CertifiedCheckpoint({ checkpoint, certificate: sums[i]!.certificate }))
   }
 
-  #signaturesOf({ id }: Checkpoint): Map<number, HexBytes> {
-    return this.#signatures.get(id) ?? new Map()
+  #hasSigned(seat: number, { id }: Checkpoint): boolean {
+    return this.#signatures.get(id)?.has(seat) ?? false
   }
 
   #isAgreed(checkpoint: Checkpoint): boolean {
-    const agrees = (seat: number): boolean => this.isOffered(seat, checkpoint) || this.#signaturesOf(checkpoint).has(seat)
+    const agrees = (seat: number): boolean => this.isOffered(seat, checkpoint) || this.#hasSigned(seat, checkpoint)
     return [...this.#offers.keys()].filter(agrees).length >= this.#quorum
   }
 

@@ -13,6 +13,7 @@ import { Checkpoint, nextCheckpoint } from "../Checkpoint.ts"
 import { CheckpointId, HexBytes } from "../Hash.ts"
 import { ValidatorKey } from "../QuorumCertificate.ts"
 import type { Batch } from "./Batch.ts"
+import { TermChanges } from "./Terms.ts"
 
 /** The most checkpoints in a row, and the most intervals that one of them covers. */
 const most = { steps: 8, intervals: 32 }
@@ -28,6 +29,8 @@ export const Offer = Schema.Struct({
   newest: Schema.optionalKey(Schema.Int),
   /** The numbers after the head for which it has signed a batch that its chain has dropped (`Detour.ts`). */
   taken: Schema.optionalKey(Schema.Array(Schema.Int).check(Schema.isMaxLength(mostTaken))),
+  /** The changes of terms that it runs with, if there are any. */
+  terms: Schema.optionalKey(TermChanges),
   /** Why the validator signs no further batches. */
   trouble: Schema.optionalKey(Schema.String)
 })

@@ -14,6 +14,8 @@ export interface Wait {
   readonly text: string
   /** Whether all is well, and the chain just has nothing new. */
   readonly isIdle: boolean
+  /** The planned milliseconds between two checkpoints, if they can change. */
+  readonly interval?: number
 }
 
 export interface LastAnswer {
@@ -51,7 +53,7 @@ export const quorumWait = (answers: ReadonlyArray<LastAnswer>, head: number, che
     `Validator${alike.length > 1 ? "s" : ""} ${list.format(alike.map(({ name }) => name))}: ${text}`
   )
   const firsts = new Set(answers.flatMap(({ checkpoints }) => checkpoints?.[0]?.id ?? []))
-  const hint = firsts.size > 1 ? ["The offers differ: compare the validators' join.json, versions and nodes"] : []
+  const hint = firsts.size > 1 ? ["The offers differ: compare the validators' join.json, terms.json, versions and nodes"] : []
   const goal = isIdle
     ? `the chain to complete batch ${due}`
     : `a quorum of ${quorum} to sign the same checkpoint after batch ${head}`

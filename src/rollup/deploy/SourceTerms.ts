@@ -1,5 +1,6 @@
 /**
- * What `join.json` says of a rollup's source. Validators compute every header from it, so it is final.
+ * What `join.json` says of a rollup's source. Validators compute every header from it, so it is final. Later
+ * changes are in `terms.json`.
  */
 import { Duration, Effect, type FileSystem, Option } from "effect"
 import { type JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
@@ -41,6 +42,7 @@ export const refuseOtherLedger = Effect.fnUntraced(function*(
   const present = Option.getOrUndefined(yield* Effect.option(readJoinFile(joinPath)))
   const changes = present?.source === undefined ? [] : changedTerms(ledgerTermsOf(present), ledgerTermsOf(next))
   if (changes.length === 0) return
-  const reason = `${changes.join("; ")}. Validators would compute other headers than L1 has, so undo the change`
+  const reason = `${changes.join("; ")}. Validators would compute other headers than L1 has, so undo the change. ` +
+    "`lignum terms change` sets another floor, ceiling, `blockGas` or `blockTime` for future batches"
   return yield* new ConfigurationUnusable({ path, reason })
 })

@@ -2,22 +2,24 @@
  * Asks a source's validators for their signatures, on behalf of `lignum post`, and names those that
  * give none. Each validator has a loop of its own, so a slow one holds up no other.
  */
-import { Duration, Effect, Latch, Layer, Result, type Schema, Stream, SubscriptionRef } from "effect"
+import { Array, Duration, Effect, Latch, Layer, Result, type Schema, Stream, SubscriptionRef } from "effect"
 import type { HttpClient } from "effect/http"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { certificateDomainOf } from "../../chains/l1/contracts/Deployment.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 import { askJson } from "../../chains/ledger/RemoteLedger.ts"
-import type { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
+import type { CertifiedCheckpoint, Checkpoint } from "../../domain/Checkpoint.ts"
 import type { CheckpointId } from "../../domain/Hash.ts"
 import { quorumOf, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { Gathering } from "../../domain/source/Gathering.ts"
 import { Offer, Signed } from "../../domain/source/Offer.ts"
 import { type LastAnswer, quorumWait, type Wait } from "../../domain/source/QuorumWait.ts"
+import { type Mismatch, mismatchOf } from "../../domain/source/Terms.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { headOf, roundOf } from "../../chains/l1/view/Head.ts"
+import type { KnownTerms } from "../terms/KnownTerms.ts"
 import { CheckpointSource } from "./CheckpointSource.ts"
 
 /** Why a validator gives no signature, and for how many milliseconds that is normal. */
@@ -29,6 +31,9 @@ interface Fault {
 const wrong = (reason: string): Fault => ({ reason, grace: 0 })
 const absent = (reason: string): Fault => ({ reason, grace: 5_000 })
 const late = (reason: string): Fault => ({ reason, grace: 30_000 })
+
+/** How long a signature that no certificate needs waits for others, with which it shares a check. */
+const checkAfter = Duration.millis(400)
 
 interface Member {
   readonly index: number
@@ -64,6 +69,8 @@ export interface GathererSettings extends Pick<JoinFile["rollup"], "blockTime" |
   readonly deployment: Pick<JoinFile, "chainId" | "registry">
   /** The validators' URLs. A hand-over changes them, so they are read again and again. */
   readonly validators: Effect.Effect<JoinFile["validators"]>
+  /** The team's terms. A validator that lacks a change is not asked to sign the batches from there on. */
+  readonly terms?: KnownTerms | undefined
 }
 
 interface GathererParts extends GathererSettings {
@@ -75,7 +82,7 @@ class Gatherer {
   readonly #parts: GathererParts
   #members: ReadonlyArray<Member> = []
   #round: { readonly name: string; readonly gathering: Gathering } | undefined
-  /** Counts valid signatures. */
+  /** Counts signatures. */
   readonly #progress = Effect.runSync(SubscriptionRef.make(0))
   /** Ends the pause of all members when there is something to sign. */
   readonly #wake = Latch.makeUnsafe()
@@ -101,7 +108,9 @@ class Gatherer {
       name: nameOf(member),
       ...member.answer?.head === head.id && member.answer
     }))
-    return quorumWait(answers, head.number, this.#parts.checkpointInterval)
+    const { blockTime, checkpointInterval } = this.#parts.terms?.after(head.number) ?? this.#parts
+    const interval = Duration.toMillis(blockTime) * checkpointInterval
+    return { ...quorumWait(answers, head.number, checkpointInterval), interval }
   })
 
   run(): Effect.Effect<void, never, HttpClient.HttpClient> {
@@ -160,19 +169,30 @@ class Gatherer {
       if (Result.isFailure(outcome)) gathering.hear(member.index, [])
       if (fault !== undefined || !member.owesSignature) yield* this.#report(member, fault)
       yield* Result.isFailure(outcome) ? Effect.sleep(pause) : Effect.timeoutOption(this.#wake.await, pause)
-    }).pipe(Effect.forever, Effect.ensuring(this.#report(member, undefined)))
+    }).pipe(
+      Effect.forever,
+      Effect.ensuring(this.#report(member, undefined)),
+      Effect.ensuring(this.#reportTerms(member, undefined))
+    )
   }
 
   /** Fails if the validator must be left out. Returns a fault if it is only behind: its offer still counts then. */
   readonly #askToSign = Effect.fnUntraced(function*(
     this: Gatherer,
     member: Member,
-    { checkpoints, head, publicKey, trouble }: Offer,
+    { checkpoints: offered, head, newest = 0, publicKey, terms: own = [], trouble }: Offer,
     gathering: Gathering
   ): Effect.fn.Return<Fault | undefined, Fault, HttpClient.HttpClient> {
-    const { index, url } = member
+    const { index } = member
+    const { terms } = this.#parts
     if (publicKey !== member.publicKey) return yield* Effect.fail(wrong("it runs with another key than L1 has for it"))
-    const ownFault = trouble === undefined ? undefined : wrong(excerpt(trouble))
+    const mismatch = terms && mismatchOf(terms.first, terms.changes, own)
+    yield* this.#reportTerms(member, mismatch)
+    // A signature under the old terms would keep the validator from ever signing that number under the new ones.
+    const checkpoints = mismatch?.lacks ? offered.filter(({ number }) => number < mismatch.batch) : offered
+    const isOutdated = mismatch?.lacks && (checkpoints.length < offered.length || newest >= mismatch.batch)
+    const obstacle = isOutdated ? `it ${mismatch.text}` : trouble
+    const ownFault = obstacle === undefined ? undefined : wrong(excerpt(obstacle))
     if (head !== gathering.head)
       return ownFault ?? late("it sees another newest checkpoint on L1, so its L1 provider or the poster's is behind")
     if (gathering.hear(index, checkpoints)) yield* this.#wake.release
@@ -181,17 +201,43 @@ class Gatherer {
     const fault = dissent === undefined ? ownFault : wrong(`it has another batch ${dissent} than other validators`)
 
     // A split of two and two makes dissenters of all. They must still sign the batches before the split.
-    for (const checkpoint of gathering.unsigned(index)) {
+    const unsigned = gathering.unsigned(index)
+    const due = Array.takeWhile(unsigned, (checkpoint) => gathering.isOffered(index, checkpoint))
+    const lacking = unsigned[due.length]
+    if (due.length > 0) yield* this.#collect(member, due, gathering)
+    return fault ?? (lacking && late(`it does not offer the checkpoint of batch ${lacking.number}`))
+  })
+
+  /** Fails unless the validator gives a valid signature of each checkpoint. */
+  readonly #collect = Effect.fnUntraced(function*(
+    this: Gatherer,
+    member: Member,
+    checkpoints: ReadonlyArray<Checkpoint>,
+    gathering: Gathering
+  ): Effect.fn.Return<void, Fault, HttpClient.HttpClient> {
+    const { index, url } = member
+    const expectValid = (checkpoint: Checkpoint): Effect.Effect<void, Fault> => {
+      member.owesSignature = !gathering.isValid(index, checkpoint)
+      if (!member.owesSignature) return Effect.void
+      return Effect.fail(wrong(`its signature for batch ${checkpoint.number} is wrong`))
+    }
+    for (const checkpoint of checkpoints) {
       const { number, parent } = checkpoint
-      if (!gathering.isOffered(index, checkpoint))
-        return fault ?? late(`it does not offer the checkpoint of batch ${number}`)
       const { signature } = yield* ask(url!, `signature?parent=${parent}&number=${number}`, Signed)
-      member.owesSignature = !gathering.add(index, checkpoint, signature)
-      if (member.owesSignature) return yield* Effect.fail(wrong(`its signature for batch ${number} is wrong`))
+      gathering.add(index, checkpoint, signature)
+      // A suspect's signature would spoil the sum of the whole quorum in each round.
+      if (member.owesSignature) yield* expectValid(checkpoint)
       yield* SubscriptionRef.update(this.#progress, (count) => count + 1)
     }
-    return fault
+    yield* Effect.sleep(checkAfter)
+    yield* Effect.forEach(checkpoints, expectValid)
   })
+
+  #reportTerms(member: Member, mismatch: Mismatch | undefined): Effect.Effect<void> {
+    const validator = nameOf(member)
+    const seen = mismatch && { _tag: "TermsDiffer" as const, validator, reason: mismatch.text }
+    return this.#parts.alarms.observe(`the terms of the validator ${validator}`, seen)
+  }
 
   #report(member: Member, fault: Fault | undefined): Effect.Effect<void> {
     const validator = nameOf(member)

@@ -25,6 +25,8 @@ import { sequencerRoutes } from "../sequencer/SequencerServer.ts"
 import { layerGatherer } from "./Gatherer.ts"
 import { viewFile } from "../../chains/l1/view/ViewFile.ts"
 import { layerView } from "../../chains/l1/view/ViewLayer.ts"
+import { KnownTerms } from "../terms/KnownTerms.ts"
+import { termsReader } from "../terms/TermsFile.ts"
 import { startWatch } from "../watch/Watch.ts"
 
 export interface PostOptions {
@@ -52,20 +54,21 @@ const prepareDataFolder = Effect.fnUntraced(
     })
 )
 
-const watchRoutes = ({ account, hostNames, join, registersOnly, url }: Posted) => {
+const watchRoutes = ({ account, hostNames, join, registersOnly, url }: Posted, terms?: KnownTerms) => {
   const payer = registersOnly ? {} : { account: toAddress(account.address) }
-  return Effect.map(startWatch({ program: "post", join, url, hostNames, ...payer }), ({ routes }) => routes)
+  return Effect.map(startWatch({ program: "post", join, url, hostNames, terms, ...payer }), ({ routes }) => routes)
 }
 
 const postForValidators = Effect.fnUntraced(function*(rollup: Posted, listen: Address) {
-  const url = yield* listenHttp(yield* watchRoutes(rollup), listen, streamLimits)
+  const terms = yield* KnownTerms.follow(rollup.join.rollup, yield* termsReader(rollup.at("terms.json"), rollup.join))
+  const url = yield* listenHttp(yield* watchRoutes(rollup, terms), listen, streamLimits)
   let known = rollup.join.validators
   const validators = readJoinFile(rollup.at("join.json")).pipe(
     // An editor may be writing the file.
     Effect.match({ onSuccess: (join) => known = join.validators, onFailure: () => known }),
     Effect.provideService(FileSystem.FileSystem, yield* FileSystem.FileSystem)
   )
-  const gatherer = Layer.provide(layerGatherer({ ...rollup, validators }), RemoteLedger.layerHttp)
+  const gatherer = Layer.provide(layerGatherer({ ...rollup, validators, terms }), RemoteLedger.layerHttp)
   yield* superviseLoops({ poster: postFrom(gatherer, rollup) })
   return url
 })

@@ -62,10 +62,10 @@ export class ProgressTracker {
     interval: number
   ): Effect.fn.Return<never, never, Alarms> {
     const alarms = yield* Alarms
-    const idleAfter = Math.max(Duration.toMillis("15 minutes"), 5 * interval)
     let last: CheckpointId | undefined
     while (true) {
-      const { head, isIdle, text: waitsFor } = yield* this.progress
+      const { head, interval: planned = interval, isIdle, text: waitsFor } = yield* this.progress
+      const idleAfter = Math.max(Duration.toMillis("15 minutes"), 5 * planned)
       if (head !== last) yield* alarms.observe(source, undefined)
       last = head
       yield* isIdle

@@ -18,11 +18,13 @@ import type { Condition, ConditionCode } from "../../domain/Condition.ts"
 import { type Batch, type BatchRules, closeBatch, offerBlock, type OpenBatch } from "../../domain/source/Batch.ts"
 import type { Pace } from "../../domain/source/Offer.ts"
 import { inSeconds, type Restart, type SourceBlock } from "../../domain/source/SourceChain.ts"
+import { firstDifference, rulesAt } from "../../domain/source/Terms.ts"
 import { describeError } from "../../platform/errors/InnermostReason.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { headOf } from "../../chains/l1/view/Head.ts"
 import { behind, forked, isGone, type Source, type SourceFault } from "../sources/Source.ts"
+import type { KnownTerms } from "../terms/KnownTerms.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import { BlockReader } from "./BlockReader.ts"
 import type { FinalSignal } from "./FinalSignal.ts"
@@ -34,7 +36,9 @@ type Fault = SourceFault | StoreFault | L1Unavailable
 type Step<A = void, E = Fault> = Effect.fn.Return<A, E>
 
 export interface MakerParts {
+  /** As the rollup was deployed. */
   readonly rules: BatchRules & Pace
+  readonly terms: Pick<KnownTerms, "changes">
   readonly source: Source
   readonly store: BatchStore
   readonly signal: FinalSignal
@@ -163,7 +167,8 @@ export class BatchMaker {
 
   /** Reads one block. */
   readonly #step = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step<"read" | "waiting"> {
-    const { restart, rules, signal, store } = this.#parts
+    const { restart, signal, store, terms } = this.#parts
+    if (terms.changes.length > store.changes.length) yield* this.#changeTerms(rollup)
     const { contradicted = Infinity } = store.standing
     if (this.#parent.header.number >= contradicted) return yield* forked(`L1 has a checkpoint of another batch ${contradicted}`)
     yield* this.#compareWithTip(rollup)
@@ -178,12 +183,31 @@ export class BatchMaker {
     if (block.height > this.#highestRead) yield* isOver("SourceIdle")
     this.#highestRead = Math.max(this.#highestRead, block.height)
 
+    const rules = rulesAt(this.#parts.rules, store.changes, parent.header.number + 1)
     const open = offerBlock(rules, parent.header, this.#open, block)
     if (open.isComplete || from !== undefined) {
       const batch = closeBatch(rules, parent, open, yield* signal.multiplier(parent.header, open.last.timestamp))
       yield* this.#keep(from === undefined ? batch : { ...batch, from })
     } else this.#open = open
     return "read"
+  })
+
+  /**
+   * A late change replaces the batches that L1 has not fixed. If it replaced none, each validator would start
+   * the new terms at another batch. This way, all that have the list agree on what follows L1's newest checkpoint.
+   */
+  readonly #changeTerms = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step<void, StoreFault> {
+    const { rules, store, terms: { changes } } = this.#parts
+    const added = changes.slice(store.changes.length).map(({ fromBatch }) => fromBatch)
+    const first = firstDifference(rules, store.changes, changes) ?? Infinity
+    const newest = store.standing.newest.header.number
+    const kept = Math.min(newest, Math.max(first - 1, (yield* this.#lastFixed(rollup)).header.number))
+    yield* store.changeTerms(changes, kept)
+    if (first <= this.#parent.header.number + 1) this.#goOnFrom(store.standing.newest)
+    yield* Effect.logInfo(`has new terms from batch ${added.join(", ")} on`)
+    if (kept < newest) {
+      yield* Effect.logWarning(`the new terms came late, and replace the batches ${kept + 1} to ${newest}`)
+    }
   })
 
   readonly #firstBlock = Effect.fnUntraced(function*(this: BatchMaker, height: number): Step<SourceBlock> {

@@ -5,6 +5,7 @@ import { Effect, Schema, Semaphore, SubscriptionRef } from "effect"
 import { SqlClient, type SqlError } from "effect/sql"
 import { CertifiedCheckpoint, type Checkpoint } from "../../domain/Checkpoint.ts"
 import { Batch } from "../../domain/source/Batch.ts"
+import { TermChanges } from "../../domain/source/Terms.ts"
 import { changedTerms } from "../deploy/SourceTerms.ts"
 import type { Reached } from "../ledger/ChainStream.ts"
 import { damaged, type LedgerDamaged, LedgerMismatch } from "../ledger/LedgerTables.ts"
@@ -38,8 +39,10 @@ const batches = column(Batch)
 const checkpoints = column(CertifiedCheckpoint)
 const files = column(StoredWitness)
 const terms = column(Schema.Record(Schema.String, Schema.String))
+const termChanges = column(TermChanges)
 
 const tables = [
+  "TABLE IF NOT EXISTS term_changes (id INTEGER PRIMARY KEY, json TEXT NOT NULL)",
   "TABLE IF NOT EXISTS terms (json TEXT NOT NULL)",
   "TABLE IF NOT EXISTS batch (number INTEGER PRIMARY KEY, hash TEXT NOT NULL, json TEXT NOT NULL, file TEXT)",
   "TABLE IF NOT EXISTS checkpoint (id TEXT PRIMARY KEY, number INTEGER, hash TEXT, json TEXT, live INTEGER)",
@@ -66,6 +69,8 @@ export class BatchStore {
   readonly registered = Effect.runSync(SubscriptionRef.make<Reached>({ number: 0, kept: [] }))
   /** Another object after each change. */
   standing: Standing
+  /** The changes of terms that the batches were computed with. */
+  changes: TermChanges = []
   readonly #sql: SqlClient.SqlClient
   readonly #writer = Semaphore.makeUnsafe(1)
 
@@ -74,7 +79,7 @@ export class BatchStore {
     this.standing = { oldest: 0, newest: genesis, confirmed: genesis, contradicted: undefined }
   }
 
-  /** @param given all that the headers depend on. A database of other terms is refused. */
+  /** @param given all that the headers depended on at first. A database of other terms is refused. */
   static readonly open = Effect.fnUntraced(function*(
     genesis: Batch,
     given: Record<string, string>
@@ -88,6 +93,7 @@ export class BatchStore {
     const differences = changedTerms(known ?? given, given)
     if (differences.length > 0) return yield* new LedgerMismatch({ differences })
     if (known === undefined) yield* Effect.andThen(store.put([genesis]), sql`INSERT INTO terms VALUES (${terms.encode(given)})`)
+    store.changes = (yield* termChanges.read(sql`SELECT json FROM term_changes`))[0] ?? []
     yield* store.#change(Effect.void)
     yield* advance(store.made, 0, store.standing.newest.header.number)
     const [head] = yield* sql<{ number: number }>`SELECT number FROM checkpoint WHERE live ORDER BY number DESC LIMIT 1`
@@ -118,6 +124,20 @@ export class BatchStore {
       }
     })
     return Effect.andThen(this.#change(write), advance(this.made, Math.max(first - 1, 0), first + chain.length - 1))
+  }
+
+  /** Stores a longer list of changes, and drops the batches after `kept` in the same transaction. */
+  changeTerms(changes: TermChanges, kept: number): Stored<void> {
+    const sql = this.#sql
+    const write = Effect.all([
+      sql`INSERT OR REPLACE INTO term_changes VALUES (0, ${termChanges.encode(changes)})`,
+      sql`INSERT OR IGNORE INTO replaced SELECT hash, json FROM batch WHERE number > ${kept}`,
+      sql`DELETE FROM batch WHERE number > ${kept}`
+    ])
+    return Effect.flatMap(this.#change(write), () => {
+      this.changes = changes
+      return advance(this.made, kept, kept)
+    })
   }
 
   /** Takes back replaced batches of which L1 has got a checkpoint after all. Returns whether there were any. */

@@ -10,8 +10,10 @@ import { askJson } from "../../chains/ledger/RemoteLedger.ts"
 import { type Checkpoint, checkpointDigest, nextCheckpoint } from "../../domain/Checkpoint.ts"
 import type { CheckpointId, HexBytes } from "../../domain/Hash.ts"
 import { signDigest, type ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
+import type { BatchRules } from "../../domain/source/Batch.ts"
 import { blockedNumbers, detourAfter } from "../../domain/source/Detour.ts"
 import { Offer, offeredCheckpoints, offeredNumbers, type Pace, type Signed } from "../../domain/source/Offer.ts"
+import { firstDifference } from "../../domain/source/Terms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { headOf, roundOf } from "../../chains/l1/view/Head.ts"
 import type { BatchMaker } from "./BatchMaker.ts"
@@ -24,7 +26,7 @@ type Step<A> = Effect.fn.Return<A, Refusal>
 
 export interface SignerParts {
   readonly key: ValidatorKeyPair
-  readonly pace: Pace
+  readonly pace: BatchRules & Pace
   readonly store: BatchStore
   readonly protection: SlashingProtection
   readonly maker: BatchMaker
@@ -87,8 +89,15 @@ export class Signer {
       if (offer.taken === undefined && (!waits || now < (round.waitsSince ??= now) + stalledAfter)) return
       round.waitsSince = now
       const others = yield* Effect.forEach(this.#parts.peers, offerOf, { concurrency: "unbounded" })
-      round.blocked = blockedNumbers(rollup.validators.at(-1)!.publicKeys, offer.head, [...others.flat(), offer])
+      const alike = others.flat().filter((other) => this.#sharesTerms(other))
+      round.blocked = blockedNumbers(rollup.validators.at(-1)!.publicKeys, offer.head, [...alike, offer])
     }).pipe(Effect.ignore, Effect.delay("5 seconds"), Effect.forever)
+  }
+
+  /** A validator with other terms has other batches, so a number that is free for it helps no quorum. */
+  #sharesTerms({ terms = [] }: Offer): boolean {
+    const { pace, store } = this.#parts
+    return (firstDifference(pace, store.changes, terms) ?? Infinity) > store.standing.newest.header.number
   }
 
   #onceL1IsRead<A>(work: Effect.Effect<A, Refusal>): Effect.Effect<A, Refusal> {

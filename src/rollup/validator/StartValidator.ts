@@ -22,6 +22,7 @@ import { layerL1 } from "../../chains/l1/view/ViewLayer.ts"
 import { layerLedgerFile } from "../ledger/StoredLedger.ts"
 import { witnessFolder } from "../ledger/WitnessFolder.ts"
 import { openSource } from "../sources/openSource.ts"
+import { readTermsFile, termsBeside, termsReader } from "../terms/TermsFile.ts"
 import { readValidatorKey } from "../ValidatorKeyFile.ts"
 import { viewFile } from "../../chains/l1/view/ViewFile.ts"
 import { startWatch } from "../watch/Watch.ts"
@@ -33,6 +34,8 @@ import { guardWitnesses } from "../sources/EvmClient.ts"
 export interface ValidatorOptions {
   /** The path of the rollup's `join.json`. */
   readonly join: string
+  /** The path of its `terms.json`. Default: beside `join.json`, once that file exists. */
+  readonly terms?: string | undefined
   /** The URL or the command of this validator's node of the chain. */
   readonly source: string
   /** L1's providers, with commas between them. */
@@ -66,6 +69,8 @@ const openParts = Effect.fnUntraced(function*(options: ValidatorOptions): Starti
   if (genesisCheckpoint(header.ref, header.stateRoot).id !== join.genesis) {
     return yield* unusable("`source.start` or the price's floor was changed. Get the file again from the rollup's team")
   }
+  if (options.terms !== undefined) yield* readTermsFile(options.terms, join)
+  const readTerms = yield* termsReader(options.terms ?? termsBeside(options.join), join)
   const key = keyFile === undefined ? undefined : yield* readValidatorKey(keyFile)
   if (key !== undefined && !validators.some(({ publicKey }) => publicKey === key.publicKey)) {
     yield* Effect.logWarning(
@@ -83,7 +88,7 @@ const openParts = Effect.fnUntraced(function*(options: ValidatorOptions): Starti
   const witnesses = witnessFolder(resolve(data, "witnesses"))
   // An upgrade must not stop the witnesses of a rollup that settles. Its validators only get the alarm.
   const insists = options.unsafeWitnesses || (yield* Effect.orElseSucceed(witnesses.list, () => [])).length > 0
-  return { join, source: guardWitnesses(source, { insists }), batches, signing, restartAt, witnesses }
+  return { join, source: guardWitnesses(source, { insists }), batches, signing, restartAt, readTerms, witnesses }
 })
 
 /** Runs a validator until the scope closes. Returns its URL. */
@@ -102,7 +107,8 @@ export const startValidator = Effect.fn("startValidator")(function*(options: Val
       return new ConfigurationUnusable({ path: options.join, reason })
     })
   )
-  const watch = yield* Effect.provideContext(startWatch({ program: "validator", join, url: options.l1 }), services)
+  const { terms } = Context.get(services, Validator)
+  const watch = yield* Effect.provideContext(startWatch({ program: "validator", join, terms, url: options.l1 }), services)
   const warn = () =>
     Effect.logWarning(
       `L1 has not shown the rollup yet. Check that --l1 is chain ${join.chainId}, and has the registry ${join.registry}`

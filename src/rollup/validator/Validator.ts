@@ -7,7 +7,7 @@
  * Invariants: it signs only what its node has at that moment (`BatchMaker.ts`), and one batch for each
  * number between two finalized reverts (`SlashingProtection.ts`).
  */
-import { Context, Effect, Layer, Option, type Scope, Stream } from "effect"
+import { Context, Duration, Effect, Layer, Option, type Scope, Stream } from "effect"
 import { HttpClient, type HttpRouter } from "effect/http"
 import { SqlClient } from "effect/sql"
 import type { JoinFile } from "../../chains/JoinFile.ts"
@@ -29,6 +29,9 @@ import { routesOf } from "../ledger/LedgerServer.ts"
 import type { LedgerMismatch } from "../ledger/LedgerTables.ts"
 import type { WitnessFolder } from "../ledger/WitnessFolder.ts"
 import type { Source } from "../sources/Source.ts"
+import { KnownTerms } from "../terms/KnownTerms.ts"
+import type { TermsReader } from "../terms/TermsFile.ts"
+import { agreedTerms, askTerms } from "../terms/ValidatorTerms.ts"
 import { batchLedger } from "./BatchLedger.ts"
 import { BatchMaker, makingBatches } from "./BatchMaker.ts"
 import { BatchStore, type StoreFault } from "./BatchStore.ts"
@@ -59,12 +62,15 @@ export interface ValidatorParts {
   readonly signing?: Signing | undefined
   readonly witnesses?: WitnessFolder | undefined
   readonly restartAt?: Restart | undefined
+  /** The changes of terms that the operator accepts. */
+  readonly readTerms?: TermsReader | undefined
 }
 
 type Needs = L1 | Alarms | HttpClient.HttpClient
 
 export class Validator extends Context.Service<Validator, {
   readonly ledger: Ledger
+  readonly terms: KnownTerms
   readonly offer: Effect.Effect<Offer, Refusal>
   readonly sign: (parent: string, number: number) => Effect.Effect<Signed, Refusal>
   /** All of the above over HTTP, and the batches for other validators. */
@@ -89,7 +95,7 @@ const isTrouble = ({ cause, severity }: Alarm): boolean =>
   cause._tag === "StepFailing" ? cause.step === makingBatches : severity !== "warning" && !(cause._tag in watchingConditions)
 
 const make = Effect.fnUntraced(function*(
-  { batches, join, restartAt: restart, signal, signing, source, witnesses: folder }: ValidatorParts,
+  { batches, join, readTerms, restartAt: restart, signal, signing, source, witnesses: folder }: ValidatorParts,
   heard: Set<L1Event>
 ): Effect.fn.Return<Validator["Service"], StoreFault | LedgerMismatch, Needs | RollupView | Scope.Scope> {
   const l1 = yield* L1
@@ -100,8 +106,13 @@ const make = Effect.fnUntraced(function*(
   const genesis = genesisBatch(start, join.rollup.price.floor)
   const peers = join.validators!.filter(({ publicKey }) => publicKey !== signing?.key.publicKey).map(({ url }) => url)
 
-  const terms = { ...ledgerTermsOf(join), registry: join.registry, genesis: join.genesis }
-  const store = yield* Effect.provideService(BatchStore.open(genesis, terms), SqlClient.SqlClient, batches)
+  const deployed = { ...ledgerTermsOf(join), registry: join.registry, genesis: join.genesis }
+  const store = yield* Effect.provideService(BatchStore.open(genesis, deployed), SqlClient.SqlClient, batches)
+  const isMirror = signing === undefined
+  const known = { stored: store.changes, mayLag: isMirror }
+  const terms = yield* KnownTerms.follow(join.rollup, readTerms ?? Effect.succeed([]), known)
+  // A mirror consents to nothing, and its operator may be a prover who never hears of a change.
+  const learnTerms = Effect.map(withHttp(askTerms(peers)), (answers) => terms.learn(agreedTerms(answers)))
   const protect = ({ confirmation, key: { publicKey }, record: sql }: Signing) => {
     const signatory = { chainId: l1.chainId, registry: l1.registry, publicKey }
     return SlashingProtection.open({ sql, signatory, store }, confirmation)
@@ -110,6 +121,7 @@ const make = Effect.fnUntraced(function*(
   const follower = new L1Follower({ view: yield* RollupView, heard, signal, store, protection })
   const maker = new BatchMaker({
     rules: pace,
+    terms,
     source,
     store,
     follower,
@@ -120,12 +132,17 @@ const make = Effect.fnUntraced(function*(
   const signer = signing && protection &&
     new Signer({ key: signing.key, pace, store, protection, maker, follower, l1, peers })
   const { present } = follower
+  const usualWait = (tip: number): number => {
+    const { blockTime, checkpointInterval, parameters } = terms.after(tip)
+    return Math.min(Duration.toMillis(blockTime) * checkpointInterval, 1_000 * parameters.targetLag)
+  }
   const witnesses = source.witness && folder &&
-    new WitnessStore({ source, store, maker, folder, present, maxBlocks: pace.maxBlocks })
+    new WitnessStore({ source, store, maker, folder, present, usualWait, maxBlocks: pace.maxBlocks })
   yield* superviseLoops({
     "checkpoint-follower": follower.followCheckpoints(),
     "finality-follower": follower.followFinality(),
-    "batch-maker": maker.run(),
+    "batch-maker": isMirror ? Effect.andThen(learnTerms, maker.run()) : maker.run(),
+    ...isMirror && { "terms-follower": Effect.forever(Effect.delay(learnTerms, "30 seconds")) },
     ...signer && { "detour-finder": withHttp(signer.findDetours()) },
     ...witnesses && { "witness-maker": witnesses.run() }
   })
@@ -133,9 +150,11 @@ const make = Effect.fnUntraced(function*(
   const ledger = batchLedger({ genesis: genesis.header, kind, store, maker, witnesses })
   const offer = Effect.gen(function*() {
     const trouble = Option.getOrUndefined(yield* Stream.runHead(alarms.changes))?.findLast(isTrouble)?.message
-    return { ...yield* signer?.offer() ?? withoutKey, ...trouble !== undefined && { trouble } }
+    // Read first, so that old checkpoints never come with new terms.
+    const stated = store.changes.length > 0 && { terms: store.changes }
+    return { ...yield* signer?.offer() ?? withoutKey, ...stated, ...trouble !== undefined && { trouble } }
   })
   const sign = (parent: string, number: number) => signer?.sign(parent, number) ?? withoutKey
   const routes = Layer.mergeAll(routesOf(ledger, witnesses?.open), validatorRoutes(store, { offer, sign }), partRoute(source))
-  return { ledger, offer, sign, routes }
+  return { ledger, terms, offer, sign, routes }
 })

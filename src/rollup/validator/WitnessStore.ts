@@ -41,6 +41,8 @@ export interface WitnessParts {
   readonly present: Effect.Effect<Rollup, StoreFault>
   /** The most batches in an update. */
   readonly maxBlocks: number
+  /** The milliseconds that a checkpoint may wait for its proofs while all is well. */
+  readonly usualWait: (tip: number) => number
 }
 
 /** In milliseconds. */
@@ -119,14 +121,14 @@ export class WitnessStore {
   }
 
   readonly #follow = Effect.fnUntraced(function*(this: WitnessStore, rollup: Rollup): Step {
-    const { folder, maxBlocks } = this.#parts
+    const { folder, maxBlocks, usualWait } = this.#parts
     const now = yield* uptime
     const tip = rollup.tip.number
     const head = headOf(rollup).number
     if (tip !== this.#tip) yield* folder.forgetBefore(tip - keptBatches)
     if (tip !== this.#tip || head <= tip) {
       this.#tip = tip
-      this.#stall = { since: now, patience: times.stall.first }
+      this.#stall = { since: now, patience: Math.max(times.stall.first, usualWait(tip)) }
       this.#suspects.clear()
     } else if (now >= this.#stall.since + this.#stall.patience) {
       this.#stall = { since: now, patience: Math.min(2 * this.#stall.patience, times.stall.longest) }

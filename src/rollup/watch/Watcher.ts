@@ -12,6 +12,7 @@ import type { Address } from "../../domain/Hash.ts"
 import { maskUrl, withoutKeysOf } from "../../platform/errors/MaskedUrl.ts"
 import { activeAlarm, type ShownAlarm } from "../../platform/monitor/Health.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import type { KnownTerms } from "../terms/KnownTerms.ts"
 import { conditionsOf, verdictOf } from "./Findings.ts"
 import { Reader } from "./Reader.ts"
 import type { Program, Status } from "./Status.ts"
@@ -20,6 +21,8 @@ import { summarize } from "./Summary.ts"
 export interface WatchOptions {
   readonly program: Program
   readonly join: JoinFile
+  /** What has changed since `join.json` was written. */
+  readonly terms?: KnownTerms | undefined
   /** L1's providers, with commas between them. */
   readonly url: string
   /** The account that pays for the rollup, if `join.json` names none. Default: the one that L1 shows to pay. */
@@ -52,9 +55,11 @@ export class Watcher {
 
   /** Reads L1 once. After a failure, the last summary and its alarms stay. */
   readonly refresh: Effect.Effect<void, L1Unavailable> = Effect.gen({ self: this }, function*() {
-    const { join, program } = this.#options
-    const rollup = summarize(yield* this.#reader.read, join.rollup)
-    const found = conditionsOf(rollup, join.rollup, this.#raised)
+    const { join, program, terms } = this.#options
+    const reading = yield* this.#reader.read
+    const config = terms?.after(reading.standing.head.number) ?? join.rollup
+    const rollup = summarize(reading, config)
+    const found = conditionsOf(rollup, config, this.#raised)
     yield* this.#alarms.observe("the rollup's watcher", found)
     const [before, tip] = [this.#known.rollup?.settling.settledBlock, rollup.settling.settledBlock]
     this.#raised = found.map(({ _tag }) => _tag)

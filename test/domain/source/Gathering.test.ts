@@ -54,7 +54,11 @@ it("CP-2: adds up only valid signatures", () => {
   const offer = offerOf(2)
   const gathering = gathered(offer, offer, offer, offer)
   const signatures = pairs.map(({ secretKey }) => signDigest(secretKey, checkpointDigest(domain, offer[0].id)))
-  for (const wrong of [signatures[0], "0x", `0x${"00".repeat(128)}`]) assert.isFalse(gathering.add(1, offer[0], wrong))
+  for (const wrong of [signatures[0], "0x", `0x${"00".repeat(128)}`]) {
+    gathering.add(1, offer[0], wrong)
+    assert.isFalse(gathering.isValid(1, offer[0]))
+  }
+  gathering.add(1, offer[0], signatures[0])
   for (const seat of [0, 2, 3]) {
     assert.isEmpty(gathering.certified())
     gathering.add(seat, offer[0], signatures[seat])
@@ -62,4 +66,17 @@ it("CP-2: adds up only valid signatures", () => {
   const [{ certificate, checkpoint }] = gathering.certified()
   assert.strictEqual(certificate.signers, 0b1101n)
   assert.isTrue(Result.isSuccess(verifyCertificate(set, domain, checkpoint, certificate)))
+})
+
+it("checks a quorum's signatures as one, and still finds a wrong one that comes later", () => {
+  const offer = offerOf(2, 1)
+  const gathering = gathered(offer, offer, offer, offer)
+  const signatures = pairs.map(({ secretKey }) => signDigest(secretKey, checkpointDigest(domain, offer[0].id)))
+  // Two are swapped. Only a check of their sum accepts them, as L1 does.
+  for (const [seat, signer] of [1, 0, 2].entries()) gathering.add(seat, offer[0], signatures[signer])
+  assert.lengthOf(gathering.certified(), 1)
+  assert.isTrue([0, 1, 2].every((seat) => gathering.isValid(seat, offer[0])))
+  gathering.add(3, offer[0], signatures[0])
+  assert.strictEqual(gathering.certified()[0].certificate.signers, 0b0111n)
+  assert.isFalse(gathering.isValid(3, offer[0]))
 })

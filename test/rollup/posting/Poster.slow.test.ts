@@ -39,7 +39,9 @@ const all = (offer) => [offer, offer, offer, offer]
 const scripted = (chain, offers) =>
   HttpClient.make(Effect.fnUntraced(function*(_, { host, pathname }) {
     const index = Number(host[1]) - 1
-    const { publicKey, secretKey } = keys[index]
+    const { publicKey } = keys[index]
+    const { secretKey } = keys[offers[index].signsAs ?? index]
+    if (pathname.endsWith("signature")) yield* Effect.sleep(offers[index].signsAfter ?? 0)
     const head = (yield* chain.head).state.registry.headId
     const offer = { publicKey, head, checkpoints: [], ...head === genesis.id && offers[index] }
     const [checkpoint] = sound.checkpoints
@@ -100,6 +102,15 @@ for (
     yield* expectStall(words)
     offers.fill(sound)
     yield* expectRecovery
+  })
+}
+
+for (const [when, signsAfter] of [["before", 0], ["after", 3_000]]) {
+  test(`names a wrong signer that answers ${when} the quorum, and registers the checkpoint without it`, function*() {
+    const { alarms, chain } = yield* start(all({ ...sound, signsAfter: 100 }).with(3, { ...sound, signsAs: 0, signsAfter }))
+    yield* pass("1 minute")
+    assert.strictEqual((yield* chain.head).state.registry.headId, sound.checkpoints[0].id)
+    assert.deepStrictEqual((yield* alarms).map(({ message }) => message), ["the validator 4 (v4) is left out: its signature for batch 2 is wrong"])
   })
 }
 

@@ -36,3 +36,12 @@ test("signs without witnesses, and gets them when the node has them", function*(
   yield* world.after(12, { client: "sound" })
   assert.deepStrictEqual([yield* validator.codes(), validator.files.size], [[], 4])
 })
+
+test("suspects no witness while the proofs of long batches are on time", function*(world, validator) {
+  Object.assign(world.join.rollup, { checkpointInterval: 40, parameters: { ...world.join.rollup.parameters, targetLag: 1_800 } })
+  yield* validator.start()
+  yield* world.after(5, { final: 40 })
+  yield* world.post(40)
+  yield* wait(300)
+  assert.lengthOf(world.chain.witnessed, 40)
+})

@@ -54,6 +54,8 @@ const folderOf = (files) => ({
 
 class Member {
   files = new Map()
+  /** The list in its terms.json, or an error. */
+  termsFile = []
 
   constructor(committee, key) {
     this.committee = committee
@@ -72,7 +74,8 @@ class Member {
     const provider = Layer.provide(Layer.effect(L1, pruning), ModelL1.layer(sender))
     const memory = Layer.succeed(RollupMemory, this.memory)
     const outside = Layer.mergeAll(provider, memory, Alarms.layer, Layer.succeed(HttpClient.HttpClient, client))
-    const layer = Validator.layer({ ...files, join, signal, signing, restartAt, source: sourceOf(this.node) })
+    const readTerms = Effect.suspend(() => this.termsFile instanceof Error ? Effect.fail(this.termsFile) : Effect.succeed(this.termsFile))
+    const layer = Validator.layer({ ...files, join, signal, signing, restartAt, readTerms, source: sourceOf(this.node) })
     this.scope = yield* Scope.fork(yield* Effect.scope)
     this.services = yield* Layer.buildWithScope(Layer.fresh(Layer.provideMerge(layer, outside)), this.scope)
     Object.assign(this, Context.get(this.services, Validator))

@@ -11,7 +11,7 @@ import type { Party } from "./Party.ts"
 import type { Fault } from "./Plan.ts"
 import type { Signatures } from "./Signatures.ts"
 import { copyFiles, ValidatorParty } from "./ValidatorParty.ts"
-import { keyOf, seats, type World } from "./World.ts"
+import { keyOf, otherTerms, seats, type World } from "./World.ts"
 
 /** The approvals are taken as given: `test/rollup/decisions` has real ones. */
 const handOver = (state, at) => {
@@ -36,6 +36,8 @@ export const playFault = Effect.fnUntraced(function*(world: World, parties: Read
       const factor = () => Math.max(1, ...world.active("FeeSpike").map((each) => each.factor))
       return yield* atBothEnds(Ref.update(l1.gasPrice, () => usualGasPrice * BigInt(factor())))
     }
+    case "LateTerms":
+      return world.changes.push({ ...otherTerms, fromBatch: fault.fromBatch })
     case "MempoolLost":
       return yield* l1.forget
     case "Reorg": {

@@ -41,6 +41,8 @@ export const Fault = Schema.Union([
     Folder: { ...someValidators, files: Schema.Array(Schema.Literals(folderFiles)), restored: Schema.Boolean },
     /** The parties run with a `join.json` in which one field differs. */
     OtherFile: { ...some, field: Schema.Literals(joinFields) },
+    /** The team changes all terms from a batch on. These parties get its `terms.json` only at the end. */
+    LateTerms: { ...some, fromBatch: between(1, 1_000) },
     /** L1 gives the fourth seat to the fifth validator. Only at the end do the others get the new `join.json`. */
     HandOver: lasting
   })

@@ -9,6 +9,7 @@ import { simulatedAccount } from "../../../../src/laboratory/Simulation.ts"
 import { layerGatherer } from "../../../../src/rollup/posting/Gatherer.ts"
 import { Poster } from "../../../../src/rollup/posting/Poster.ts"
 import { PostingGetters } from "../../../../src/rollup/posting/PostingGetters.ts"
+import { KnownTerms } from "../../../../src/rollup/terms/KnownTerms.ts"
 import { Party } from "./Party.ts"
 import { openL1 } from "./PartyL1.ts"
 import { memoryIn } from "./ValidatorParty.ts"
@@ -22,7 +23,8 @@ export class PosterParty extends Party {
     const registersOnly = name === "poster-2" && !world.plan.sharedAccount
     const { account, getters, l1 } = yield* openL1(world, name, simulatedAccount(registersOnly ? 2 : 1))
     const settings = { ...join.rollup, deployment: join, registersOnly, validatorKeys: join.validators.map(({ publicKey }) => publicKey) }
-    const gatherer = layerGatherer({ ...settings, validators: Effect.sync(() => world.joinOf(name).validators) })
+    const terms = yield* KnownTerms.follow(join.rollup, world.termsOf(name))
+    const gatherer = layerGatherer({ ...settings, terms, validators: Effect.sync(() => world.joinOf(name).validators) })
     const ledger = Layer.effect(LedgerSource, RemoteLedger.make(join.validators.map(({ url }) => url).join()))
     yield* Poster.layer(settings).pipe(
       Layer.provide([gatherer, TxManager.layer({})]),

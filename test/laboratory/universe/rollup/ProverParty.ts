@@ -20,11 +20,13 @@ import type { World } from "./World.ts"
 
 export class ProverParty extends Party {
   operator: Operator
+  /** Of its key. */
+  index: number
   /** The header of each batch that it has proven, by its hash. */
   readonly proven = new Map()
 
-  static readonly make = Effect.fnUntraced(function*(world: World, name: PartyName) {
-    const party = new ProverParty(world, name)
+  static readonly make = Effect.fnUntraced(function*(world: World, name: PartyName, { index = proverNames.indexOf(name), ...options } = {}) {
+    const party = Object.assign(new ProverParty(world, name), { index })
     const { rollup, settling, validators } = world.joinOf(name)
     const execute = (witness) => {
       const reason = world.source.refusalOf(witness)
@@ -33,8 +35,9 @@ export class ProverParty extends Party {
     }
     party.operator = yield* makeOperator({
       name,
-      account: accountOf(proverNames.indexOf(name)),
+      account: accountOf(index),
       settling,
+      ...options,
       ...world.plan.flags && { fees: { flagging } },
       provider: (model) => connectedL1(model, connectionOf(world, name)),
       programs: (model) => ({ ...model, proveBlock: (witness, ...rest) => Effect.tap(model.proveBlock(witness, ...rest), () => execute(witness)) })
@@ -54,7 +57,7 @@ export class ProverParty extends Party {
     yield* Effect.addFinalizer(() => this.operator.stop)
     yield* this.operator.start.pipe(
       Effect.provideService(ProofGossip, gossip),
-      Effect.provideService(HintSigner, hintSignerOf(proverNames.indexOf(this.name)))
+      Effect.provideService(HintSigner, hintSignerOf(this.index))
     )
   }
 }

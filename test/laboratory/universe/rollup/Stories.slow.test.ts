@@ -57,4 +57,12 @@ test("two validators disagree with two others, and all still sign the batches be
   assert.match(log, /checkpoint 2 by[^]*replace the batches from 4 on/)
 })
 
+test("two of four validators get a change of terms late: the poster names them beforehand, and no one signs meanwhile", async () => {
+  const log = await play({ faults: [{ _tag: "LateTerms", at: 30, lasts: 270, fromBatch: 3, parties: ["validator-3", "validator-4"] }] })
+  assert.match(log, /poster-1 Warn: .*validator-3\) lacks the change of terms from batch 3 on[^]*checkpoint 2 by[^]*QuorumMissing/)
+  assert.notMatch(log, /validator-[12]\) (lacks|is left out)|: revert by/)
+  assert.notMatch(log.slice(0, log.indexOf("the new terms came late")), /signs batch [3-9]/)
+  assert.match(log, /the new terms came late[^]*all is well/)
+})
+
 test.each([5000, 5005, 5028])("seed %i violates no invariant", (seed) => play(rollupPlanOf(seed)))

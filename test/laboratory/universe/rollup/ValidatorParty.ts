@@ -69,6 +69,7 @@ export class ValidatorParty extends Party {
       join: world.joinOf(name),
       source: world.source.nodeOf(name),
       signal,
+      readTerms: world.termsOf(name),
       batches: folder["batches.db"],
       witnesses: witnessesIn(folder.witnesses),
       signing: { key: keyOf(name), record: folder["signed.db"], confirmation }

@@ -31,6 +31,8 @@ export const blockTime = 60
 
 const blockGas = 32_000n
 
+export const otherTerms = { floor: 50n * 10n ** 9n, ceiling: 60n * 10n ** 9n, blockGas: 24_000, blockTime: Duration.seconds(40) }
+
 export const keyOf = (name: PartyName) => validatorKeys("universe", validatorNames.length)[validatorNames.indexOf(name)]
 
 export const seats = { before: validatorNames.slice(0, 4), after: validatorNames.toSpliced(3, 1) }
@@ -47,9 +49,9 @@ const mistakes = {
   validators: (join) => ({ ...join, validators: join.validators.map((each, seat) => seat < 2 ? { ...each, url: `${each.url}.old` } : each) })
 }
 
-const joinFileOf = ({ checkpointInterval, market }: RollupPlan, start) => {
+const joinFileOf = ({ checkpointInterval, market }: RollupPlan, start, given?: ProtocolParameters) => {
   const usual = parametersOf({ blocksPerUpdate: checkpointInterval, ...market && { market: { assignedBlocks: false } } })
-  const parameters = new ProtocolParameters({ ...usual, proofDeadline })
+  const parameters = given ?? new ProtocolParameters({ ...usual, proofDeadline })
   const pace = { blockTime: BigInt(blockTime), targetLag: BigInt(parameters.targetLag) }
   const price = new PriceRule({ ...usualRule(20n * 10n ** 9n, blockGas, pace, false), demand: false })
   const { header } = genesisBatch(start, price.floor)
@@ -67,10 +69,10 @@ const joinFileOf = ({ checkpointInterval, market }: RollupPlan, start) => {
 }
 
 /** Deploys the rollup, and starts the chain and the journal's time. */
-export const openWorld = Effect.fnUntraced(function*(plan: RollupPlan, journal: Journal) {
+export const openWorld = Effect.fnUntraced(function*(plan: RollupPlan, journal: Journal, given?: ProtocolParameters) {
   const start = (yield* Clock.currentTimeMillis) / 1_000 + ageOfL1
   const source = new SourceChain(plan, journal, BigInt(start))
-  const { join, root } = joinFileOf(plan, source.blocks[0])
+  const { join, root } = joinFileOf(plan, source.blocks[0], given)
   const { parameters } = join.rollup
   const models = yield* Layer.build(Layer.merge(
     layerNetwork({ seed: plan.seed }),
@@ -94,7 +96,11 @@ export const openWorld = Effect.fnUntraced(function*(plan: RollupPlan, journal: 
   const active = (tag, party?: PartyName) => faultsAt(plan, tag, party).filter((fault) => isActive(fault, journal.now))
   /** The validators as the team has last told them. */
   const seated = () => faultsAt(plan, "HandOver").some((fault) => endOf(fault) <= journal.now) ? seats.after : seats.before
+  const changes = []
   return {
+    /** The team's `terms.json`, and the one that a party has now. */
+    changes,
+    termsOf: (party: PartyName) => Effect.sync(() => active("LateTerms", party).length > 0 ? changes.slice(0, -1) : [...changes]),
     plan,
     journal,
     source,

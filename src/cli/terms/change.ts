@@ -1,0 +1,94 @@
+/**
+ * `lignum terms change`: adds a change to `terms.json`.
+ */
+import { Effect, Result, Schema } from "effect"
+import { Command, Flag } from "effect/cli"
+import { FiniteDuration } from "../../domain/FiniteDuration.ts"
+import { Price, TermChange, termsAt } from "../../domain/source/Terms.ts"
+import { nextChange, warningsOf } from "../../rollup/terms/NextChange.ts"
+import { reviewChange, surveyTerms } from "../../rollup/terms/Survey.ts"
+import { writeTermsFile } from "../../rollup/terms/TermsFile.ts"
+import { mayGoOn } from "../goOn.ts"
+import { toStderr } from "../log.ts"
+import { json, print, printLines, table } from "../output.ts"
+import { rollupFile } from "../rollupFile.ts"
+import { typedFlag } from "../typedFlag.ts"
+import { dueText, keptOf, termsJson, termsTable } from "./lines.ts"
+
+class TermsUnchanged extends Schema.TaggedError<TermsUnchanged>()("TermsUnchanged", { reason: Schema.String }) {
+  override get message(): string {
+    return `the terms were not changed: ${this.reason}`
+  }
+}
+
+const optional = <S extends Schema.Codec<unknown, unknown>>(
+  name: string,
+  schema: S,
+  description: string
+): Flag.Flag<S["Type"] | undefined> => {
+  return Flag.withDefault(Flag.withDescription(typedFlag(name, schema), description), undefined)
+}
+
+const { fields } = TermChange
+
+const flags = {
+  config: rollupFile,
+  values: {
+    floor: optional("floor", Price, `The lowest price of a unit of gas, such as "0.01 gwei"`),
+    ceiling: optional("ceiling", Schema.Union([Schema.Literal("none"), Price]), `The highest price, or "none"`),
+    blockGas: optional("block-gas", fields.blockGas, "The gas of a full batch"),
+    blockTime: optional("block-time", fields.blockTime, `The longest time of a batch, such as "2 minutes"`)
+  },
+  notice: optional("in", FiniteDuration, `Take effect after about this time (default "1 hour")`),
+  fromBatch: optional("from-batch", fields.fromBatch, "Take effect with this batch"),
+  replace: Flag.Boolean("replace").pipe(
+    Flag.withDescription("Allow a --from-batch that exists, to take a failed change back"),
+    Flag.withDefault(false)
+  ),
+  dryRun: Flag.Boolean("dry-run").pipe(
+    Flag.withDescription("Show the change, and write nothing"),
+    Flag.withDefault(false)
+  ),
+  json
+}
+
+export const termsChange = Command.make(
+  "change",
+  flags,
+  Effect.fn(function*({ config, dryRun, json: asJson, values, ...when }) {
+    if (Object.values(values).every((value) => value === undefined)) {
+      return yield* new TermsUnchanged({ reason: "name a new --floor, --ceiling, --block-gas or --block-time" })
+    }
+    const survey = yield* surveyTerms(config)
+    const { changes, join, path } = survey
+    const next = nextChange(survey, { ...values, ...when })
+    if (Result.isFailure(next)) return yield* new TermsUnchanged({ reason: next.failure })
+    const change = next.success
+    const before = termsAt(join.rollup, changes, change.fromBatch - 1)
+    const comparison = termsTable(survey, [[before, ""], [change, dueText(survey, change.fromBatch)]])
+    const kept = keptOf(join)
+    const review = yield* reviewChange(config, survey, change)
+    const forecast = review === undefined ? [] : [...table(review.facts), ""]
+    const warnings = [...warningsOf(survey, change, review)]
+    if (!asJson) yield* printLines([...comparison, "", ...forecast, ...kept.lines, ""])
+    for (const warning of warnings) toStderr(`warning: ${warning}`)
+
+    const result = { file: path, written: !dryRun, change: termsJson(change), kept: kept.json, warnings }
+    if (dryRun) return yield* print(asJson, result, ["This was a dry run, which has written nothing."])
+    if (warnings.length > 0 && !asJson && !(yield* mayGoOn("Change the terms in spite of the warnings?"))) {
+      return yield* new TermsUnchanged({ reason: "you declined" })
+    }
+    yield* writeTermsFile(path, join, [...changes, change])
+    yield* print(asJson, result, [
+      `Wrote ${path}. Each validator and each poster needs it beside its join.json.`,
+      `Checkpoints stop before batch ${change.fromBatch} until a quorum has it: check that with \`lignum terms show\`.`,
+      ...change.floor > before.floor ? ["Check that `price.dailyLimit` and `l1.dailyPayments` cover the new fees."] : []
+    ])
+  })
+).pipe(
+  Command.withDescription("Change the price or the size of batches, from a future batch on"),
+  Command.withExamples([{
+    command: `lignum terms change --floor "0.01 gwei" --in "2 hours"`,
+    description: "Write terms.json for the validators; see docs/rollup/terms.md"
+  }])
+)

@@ -1,0 +1,74 @@
+/**
+ * What the commands of `lignum terms` print.
+ */
+import { Duration } from "effect"
+import type { JoinFile } from "../../chains/JoinFile.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { exactAmount, shortAmount } from "../../domain/Ether.ts"
+import type { TermChange } from "../../domain/source/Terms.ts"
+import { meanGas, type Traffic } from "../../domain/source/Traffic.ts"
+import { day, spanText } from "../../domain/SpanText.ts"
+import { batchTimeOf } from "../../rollup/terms/NextChange.ts"
+import type { Survey } from "../../rollup/terms/Survey.ts"
+import { table } from "../output.ts"
+
+export const termsJson = ({ blockGas, blockTime, ceiling, floor, fromBatch }: TermChange): object => ({
+  fromBatch,
+  floorWei: floor,
+  ceilingWei: ceiling ?? null,
+  blockGas,
+  blockTimeSeconds: Duration.toSeconds(blockTime)
+})
+
+/** When a batch that is still to come is due. */
+export const dueText = (survey: Survey, batch: number): string => {
+  const batches = batch - (survey.newest ?? Infinity)
+  return batches > 0 ? `in about ${spanText(batches * batchTimeOf(survey))}` : ""
+}
+
+const gasADay = (traffic: Traffic): bigint => BigInt(Math.round(meanGas(traffic) * day / traffic.blockTime))
+
+/** @param rows terms with a remark each */
+export const termsTable = (
+  { recent }: Survey,
+  rows: ReadonlyArray<readonly [TermChange, string]>
+): ReadonlyArray<string> =>
+  table([
+    ["from batch", "floor", "ceiling", "blockGas", "blockTime", "fees a day", ""],
+    ...rows.map(([{ blockGas, blockTime, ceiling, floor, fromBatch }, remark]) => [
+      String(fromBatch),
+      exactAmount(floor),
+      ceiling === undefined ? "none" : exactAmount(ceiling),
+      blockGas.toLocaleString("en"),
+      Duration.format(blockTime),
+      recent === undefined ? "unknown" : shortAmount(floor * gasADay(recent.traffic)),
+      remark
+    ])
+  ])
+
+/** The values that were derived from the first terms, and that no change reaches. */
+export const keptOf = ({ rollup }: JoinFile): { readonly json: object; readonly lines: ReadonlyArray<string> } => {
+  const { checkpointInterval, parameters } = rollup
+  const { minPot, signalIdle, updateBlocks, updateInterval } = rulesOf(parameters)
+  const ofMarket = [
+    ["  minPot", `the vault fills each batch's pot to ${shortAmount(minPot)}, from your settlement fund`],
+    ["  refund", `for updates of ${updateBlocks} batches, or of any size after ${spanText(1_000 * updateInterval)}`],
+    ["  signalIdle", `the provers' flags count after ${spanText(1_000 * signalIdle)} without an update`]
+  ]
+  const rows = [
+    ...parameters.market === undefined ? [] : ofMarket,
+    ["  bonusCap", `a waiting batch earns at most ${shortAmount(parameters.bonusCap)} from the reserve`],
+    ["  checkpoints", `every ${checkpointInterval} batches`]
+  ]
+  return {
+    lines: ["These stay as they were deployed:", ...table(rows)],
+    json: {
+      minPotWei: minPot,
+      bonusCapWei: parameters.bonusCap,
+      updateBlocks,
+      updateIntervalSeconds: updateInterval,
+      signalIdleSeconds: signalIdle,
+      checkpointInterval
+    }
+  }
+}

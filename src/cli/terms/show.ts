@@ -1,0 +1,46 @@
+/**
+ * `lignum terms show`: lists a rollup's terms, and says which validators have them.
+ */
+import { Effect } from "effect"
+import { Command } from "effect/cli"
+import { quorumOf } from "../../domain/QuorumCertificate.ts"
+import { mismatchOf, type TermChange, termsAt } from "../../domain/source/Terms.ts"
+import { type Survey, surveyTerms } from "../../rollup/terms/Survey.ts"
+import { json, print } from "../output.ts"
+import { rollupFile } from "../rollupFile.ts"
+import { dueText, keptOf, termsJson, termsTable } from "./lines.ts"
+
+const remarkOn = (survey: Survey, all: ReadonlyArray<TermChange>, change: TermChange): string => {
+  const holdsAt = (batch: number): boolean => termsAt(survey.join.rollup, all, batch) === change
+  if (!holdsAt(change.fromBatch)) return "replaced"
+  const isPresent = survey.newest !== undefined && holdsAt(Math.max(survey.newest, 1))
+  return isPresent ? `now, at batch ${survey.newest}` : dueText(survey, change.fromBatch)
+}
+
+export const termsShow = Command.make(
+  "show",
+  { config: rollupFile, json },
+  Effect.fn(function*({ config, json: asJson }) {
+    const survey = yield* surveyTerms(config)
+    const { changes, join, newest = null } = survey
+    const all = [termsAt(join.rollup, [], 1), ...changes]
+    const validators = survey.validators.map(({ changes: own, failure, url }) => {
+      const problem = own === undefined ? `gives no answer: ${failure}` : mismatchOf(join.rollup, changes, own)?.text
+      return { host: new URL(url).host, problem: problem ?? null }
+    })
+    const agreeing = validators.filter(({ problem }) => problem === null).length
+    const quorum = quorumOf(validators.length)
+    const kept = keptOf(join)
+    yield* print(asJson, { terms: all.map(termsJson), newest, agreeing, quorum, validators, kept: kept.json }, [
+      ...termsTable(survey, all.map((change) => [change, remarkOn(survey, all, change)])),
+      "",
+      ...kept.lines,
+      "",
+      `Validators with these terms: ${agreeing} of ${validators.length}. A checkpoint needs ${quorum}.`,
+      ...validators.flatMap(({ host, problem }, i) => problem ? `Validator ${i + 1} (${host}) ${problem}.` : [])
+    ])
+  })
+).pipe(
+  Command.withDescription("List the terms and their changes, and name the validators that lack one"),
+  Command.withExamples([{ command: "lignum terms show", description: "See whether a quorum has the newest change" }])
+)

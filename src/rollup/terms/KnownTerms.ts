@@ -1,0 +1,65 @@
+/**
+ * The terms as a running program knows them. It follows `terms.json` without a restart.
+ *
+ * Invariant: the list only grows. A file that is half written, deleted, older or edited changes nothing, and raises
+ * `TermsUnusable`. Otherwise a restored backup would take a validator out of the quorum.
+ */
+import { Duration, Effect, Result, type Scope } from "effect"
+import type { RollupConfig } from "../../chains/JoinFile.ts"
+import { rulesAt, startsWith, type TermChanges } from "../../domain/source/Terms.ts"
+import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
+import type { TermsReader } from "./TermsFile.ts"
+
+export interface FollowOptions {
+  /** What the program knew before its start. */
+  readonly stored?: TermChanges
+  /** Whether the program also learns changes elsewhere, so that its file may be older. */
+  readonly mayLag?: boolean
+}
+
+export class KnownTerms {
+  readonly first: RollupConfig
+  /** Another object after each change. */
+  changes: TermChanges
+
+  private constructor(first: RollupConfig, changes: TermChanges) {
+    this.first = first
+    this.changes = changes
+  }
+
+  /** Reads now, and then every few seconds until the scope closes. */
+  static readonly follow = Effect.fnUntraced(function*(
+    first: RollupConfig,
+    read: TermsReader,
+    { mayLag = false, stored = [] }: FollowOptions = {}
+  ): Effect.fn.Return<KnownTerms, never, Scope.Scope> {
+    const terms = new KnownTerms(first, stored)
+    const refresh = Effect.flatMap(Effect.result(read), (file) => {
+      const reason = Result.isFailure(file) ? file.failure.message : terms.#take(file.success, mayLag)
+      return observeIfWatched("the terms", reason === undefined ? undefined : { _tag: "TermsUnusable", reason })
+    })
+    yield* refresh
+    yield* Effect.forkScoped(Effect.forever(Effect.delay(refresh, "3 seconds")))
+    return terms
+  })
+
+  /** Takes a list if it has grown from the known one. */
+  learn(changes: TermChanges): void {
+    if (changes.length > this.changes.length && startsWith(changes, this.changes)) this.changes = changes
+  }
+
+  /** The rollup's values after a checkpoint. If `blockTime` changes before the next one, the longer time counts. */
+  after(checkpoint: number): RollupConfig {
+    const next = rulesAt(this.first, this.changes, checkpoint + 1)
+    const last = rulesAt(this.first, this.changes, checkpoint + next.checkpointInterval)
+    return { ...next, blockTime: Duration.max(next.blockTime, last.blockTime) }
+  }
+
+  /** Returns what is wrong with the file. */
+  #take(file: TermChanges, mayLag: boolean): string | undefined {
+    this.learn(file)
+    if (!startsWith(this.changes, file)) return "terms.json alters an earlier change, but its list may only grow"
+    const lacking = mayLag ? undefined : this.changes[file.length]
+    return lacking && `terms.json is missing, or no longer has the change from batch ${lacking.fromBatch} on`
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * Turns what a team asks for into the next entry of `terms.json`, with the warnings that it deserves. Pure.
+ */
+import { Duration, Result } from "effect"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { shortAmount } from "../../domain/Ether.ts"
+import { quorumOf } from "../../domain/QuorumCertificate.ts"
+import { firstDifference, mostChanges, sharedBy, startsWith, termsAt } from "../../domain/source/Terms.ts"
+import type { TermChange } from "../../domain/source/Terms.ts"
+import type { SizingReview } from "../config/SizingReview.ts"
+import type { Survey } from "./Survey.ts"
+
+/** Values that it leaves out stay as they are. */
+export interface Request {
+  readonly fromBatch?: number | undefined
+  /** Whether that batch may exist. */
+  readonly replace?: boolean | undefined
+  /** The time until the change, if it names no batch. */
+  readonly notice?: Duration.Duration | undefined
+  readonly floor?: bigint | undefined
+  readonly ceiling?: bigint | "none" | undefined
+  readonly blockGas?: number | undefined
+  readonly blockTime?: Duration.Duration | undefined
+}
+
+const usualNotice = Duration.hours(1)
+
+/** The milliseconds between two batches at present. */
+export const batchTimeOf = ({ changes, join, newest = 0, recent }: Survey): number =>
+  recent?.batchTime ?? Duration.toMillis(termsAt(join.rollup, changes, newest).blockTime)
+
+/** So many validators leave no quorum among the others. */
+const vetoOf = ({ validators: { length } }: Survey): number => length - quorumOf(length) + 1
+
+const firstBatch = (survey: Survey, { fromBatch, notice, replace }: Request): Result.Result<number, string> => {
+  const { join: { rollup: { checkpointInterval } }, newest } = survey
+  if (fromBatch !== undefined) {
+    if (notice !== undefined) return Result.fail("--from-batch and --in both say when. Leave one of them out")
+    if (fromBatch > (newest ?? 0) || replace) return Result.succeed(fromBatch)
+    return Result.fail(`the validators already have batch ${newest}. Name a later one, or add --replace`)
+  }
+  if (replace) return Result.fail("--replace needs the first batch to replace. Name it with --from-batch")
+  if (newest === undefined) {
+    return Result.fail("no validator tells its newest batch. See `lignum terms show`, or name one with --from-batch")
+  }
+  const last = newest + Duration.toMillis(notice ?? usualNotice) / batchTimeOf(survey)
+  // After a checkpoint, so that all batches of the old terms settle even if the validators disagree.
+  return Result.succeed(checkpointInterval * Math.ceil(last / checkpointInterval) + 1)
+}
+
+/** Fails with the reason. */
+export const nextChange = (survey: Survey, request: Request): Result.Result<TermChange, string> =>
+  Result.flatMap(firstBatch(survey, request), (fromBatch) => {
+    const { changes, join: { rollup }, path, validators } = survey
+    if (!startsWith(changes, sharedBy(vetoOf(survey), validators.map((each) => each.changes ?? [])))) {
+      return Result.fail(`the validators have changes that ${path} lacks. Get that file back from one of them`)
+    }
+    if (changes.length >= mostChanges) return Result.fail(`${path} has ${mostChanges} changes, which is the limit`)
+    const before = termsAt(rollup, changes, fromBatch)
+    const { blockGas = before.blockGas, blockTime = before.blockTime, floor = before.floor } = request
+    const ceiling = request.ceiling ?? before.ceiling ?? "none"
+    if (ceiling !== "none" && ceiling < floor) {
+      const prices = `the ceiling of ${shortAmount(ceiling)} is below the floor of ${shortAmount(floor)}`
+      return Result.fail(`${prices}. Name a higher one with --ceiling`)
+    }
+    const change = { fromBatch, floor, ...ceiling !== "none" && { ceiling }, blockGas, blockTime }
+    const isNew = firstDifference(rollup, changes, [...changes, change]) !== undefined
+    return isNew ? Result.succeed(change) : Result.fail(`the batches from ${fromBatch} on already have these terms`)
+  })
+
+export function* warningsOf(survey: Survey, change: TermChange, review: SizingReview | undefined): Generator<string> {
+  const { changes, join: { rollup }, newest } = survey
+  const { blockGas, floor, fromBatch } = change
+  const before = termsAt(rollup, changes, fromBatch)
+  if (newest === undefined) yield `no validator tells its newest batch, so batch ${fromBatch} may already exist`
+  else if (fromBatch <= newest) {
+    yield `the batches ${fromBatch} to ${newest} exist. Those without a checkpoint are replaced, ` +
+      "and their proofs are lost. The others keep their terms, unless L1 reverts them"
+  }
+  for (const later of changes.filter((each) => each.fromBatch >= fromBatch)) {
+    if (termsAt(rollup, changes, later.fromBatch) === later) {
+      yield `this replaces the change from batch ${later.fromBatch} on`
+    }
+  }
+  if (floor > 100n * before.floor || 100n * floor < before.floor) {
+    yield `the floor moves over a hundredfold, from ${shortAmount(before.floor)} to ${shortAmount(floor)}: ` +
+      `check the unit`
+  }
+  const { minPot } = rulesOf(rollup.parameters)
+  if (floor * BigInt(blockGas) < minPot) {
+    yield `a full batch pays ${shortAmount(floor * BigInt(blockGas))}, but your settlement fund still fills each pot ` +
+      `to \`minPot\`, ${shortAmount(minPot)}. Only fewer batches cost you less`
+  }
+  if (blockGas === before.blockGas && Duration.equals(change.blockTime, before.blockTime)) return
+  yield* review?.problems ?? ["the traffic or the key folder is unknown, so try these sizes in `lignum simulate`"]
+}

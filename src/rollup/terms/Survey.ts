@@ -1,0 +1,84 @@
+/**
+ * What `lignum terms` knows of a rollup: the team's files, and the validators' answers. It needs no key and no L1.
+ */
+import type { NodeServices } from "@effect/platform-node/NodeServices"
+import { Effect, type FileSystem, Schema } from "effect"
+import { dirname, resolve } from "node:path"
+import { type JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
+import { askJson, layerHttp } from "../../chains/ledger/RemoteLedger.ts"
+import { Batch } from "../../domain/source/Batch.ts"
+import type { TermChange, TermChanges } from "../../domain/source/Terms.ts"
+import type { Traffic } from "../../domain/source/Traffic.ts"
+import { ConfigurationUnusable, readDocument } from "../../platform/config/ConfigurationFile.ts"
+import { readSystem } from "../../proofs/KeyFolder.ts"
+import { readRollupFile } from "../config/RollupFile.ts"
+import { reviewSizes, type SizingReview } from "../config/SizingReview.ts"
+import { readSpeed, sizesOf, wishesOf, workloadOf } from "../config/Workload.ts"
+import { readTermsIfAny, termsBeside } from "./TermsFile.ts"
+import { askTerms, type ValidatorTerms } from "./ValidatorTerms.ts"
+
+export interface Survey {
+  /** Of `terms.json`. */
+  readonly path: string
+  readonly join: JoinFile
+  readonly changes: TermChanges
+  readonly validators: ReadonlyArray<ValidatorTerms>
+  /** The newest batch of the median validator, so that one wrong answer does not count. */
+  readonly newest: number | undefined
+  /** The means of the newest batches. */
+  readonly recent: Recent | undefined
+}
+
+interface Recent {
+  /** The milliseconds between two batches. */
+  readonly batchTime: number
+  readonly traffic: Traffic
+}
+
+const sampledBatches = 64
+
+const recentIn = (batches: ReadonlyArray<Batch>): Recent | undefined => {
+  const first = batches[0]
+  const last = batches.at(-1)
+  if (first === undefined || last === undefined || last.header.timestamp <= first.header.timestamp) return undefined
+  const time = 1_000 * Number(last.header.timestamp - first.header.timestamp)
+  // A chain that restarts may count its heights anew.
+  const blocks = Math.max(last.height - first.height, batches.length - 1)
+  const gas = Number(last.totals.gas - first.totals.gas) / blocks
+  return { batchTime: time / (batches.length - 1), traffic: { blockTime: time / blocks, gas: [gas] } }
+}
+
+/** @param config the path of `rollup.json` */
+export const surveyTerms = (config: string): Effect.Effect<Survey, ConfigurationUnusable, FileSystem.FileSystem> =>
+  Effect.gen(function*() {
+    yield* readDocument(config)
+    const join = yield* readJoinFile(resolve(dirname(config), "join.json"))
+    if (join.source === undefined || join.validators === undefined) {
+      const reason = "this rollup has no `source`. Its sequencer makes the headers, so its validators have no terms"
+      return yield* new ConfigurationUnusable({ path: config, reason })
+    }
+    const path = termsBeside(config)
+    const changes = yield* readTermsIfAny(path, join)
+    const validators = yield* askTerms(join.validators.map(({ url }) => url))
+    const heard = validators.flatMap(({ newest, url }) => newest === undefined ? [] : [{ newest, url }])
+    const median = heard.toSorted((one, other) => one.newest - other.newest)[Math.floor(heard.length / 2)]
+    const known = { path, join, changes, validators, newest: median?.newest, recent: undefined }
+    if (median === undefined) return known
+    const question = `batches?from=${Math.max(median.newest - sampledBatches + 1, 1)}`
+    const page = Effect.timeout(askJson(median.url, question, Schema.Array(Batch)), "10 seconds")
+    return { ...known, recent: recentIn(yield* Effect.orElseSucceed(page, () => [])) }
+  }).pipe(Effect.provide(layerHttp))
+
+/** What the batches of a change lead to, as `deploy` would say it. Undefined without traffic, or without the keys. */
+export const reviewChange = (
+  config: string,
+  { join: { rollup, settling }, recent }: Survey,
+  change: TermChange
+): Effect.Effect<SizingReview | undefined, never, NodeServices> =>
+  Effect.gen(function*() {
+    if (recent === undefined) return undefined
+    const file = yield* readRollupFile(config)
+    const keys = resolve(dirname(config), file.proofSystems[0].keys)
+    const workload = workloadOf(file, recent.traffic, yield* readSystem(keys), yield* readSpeed(keys))
+    return reviewSizes(workload, sizesOf({ ...rollup, ...change, settling }), wishesOf(file, false))
+  }).pipe(Effect.orElseSucceed(() => undefined))

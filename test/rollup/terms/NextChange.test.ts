@@ -1,0 +1,69 @@
+import { expect, it } from "@effect/vitest"
+import { Duration, Effect, Result } from "effect"
+import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
+import { closeBatch } from "../../../src/domain/source/Batch.ts"
+import { mismatchOf, rulesAt } from "../../../src/domain/source/Terms.ts"
+import { KnownTerms } from "../../../src/rollup/terms/KnownTerms.ts"
+import { nextChange, warningsOf } from "../../../src/rollup/terms/NextChange.ts"
+import { blockAt, genesis, rules } from "../validator/model.ts"
+
+const change = (fromBatch, values) => ({ fromBatch, floor: 1_000n, blockGas: 100, blockTime: rules.blockTime, ...values })
+const capped = [change(41, { ceiling: 2_000n })]
+const having = (...lists) => lists.map((changes) => ({ changes }))
+
+const survey = {
+  path: "terms.json",
+  join: { rollup: { ...rules, parameters: { ...defaultParameters, market: { minPot: 12_500n } } }, settling: rules },
+  changes: capped,
+  validators: having(capped, capped, capped, []),
+  newest: 50,
+  recent: { batchTime: 5_000 }
+}
+
+it.each([
+  ["an hour at the real pace, and keeps the other values", { floor: 7n }, {}, change(771, { floor: 7n, ceiling: 2_000n })],
+  ["the batch after a checkpoint", { ceiling: "none", notice: Duration.seconds(1) }, {}, change(53)],
+  ["a past batch with --replace", { ceiling: "none", fromBatch: 41, replace: true }, {}, change(41)]
+])("takes %s", (_, request, facts, expected) => {
+  expect(Result.merge(nextChange({ ...survey, ...facts }, request))).toEqual(expected)
+})
+
+it.each([
+  ["already have batch 50", { floor: 7n, fromBatch: 50 }, {}],
+  ["--replace needs", { floor: 7n, replace: true }, {}],
+  ["both say when", { floor: 7n, fromBatch: 60, notice: Duration.zero }, {}],
+  ["below the floor", { floor: 3_000n }, {}],
+  ["already have these terms", { floor: 1_000n }, {}],
+  ["no validator tells", { floor: 7n }, { newest: undefined }],
+  ["terms.json lacks", { floor: 7n }, { changes: [] }]
+])("refuses with: %s", (reason, request, facts) => {
+  expect(nextChange({ ...survey, ...facts }, request).failure).toContain(reason)
+})
+
+it.each([
+  [[], change(60, { floor: 10_000n })],
+  [["check the unit"], change(60, { floor: 10n ** 9n })],
+  [["minPot"], change(60, { floor: 100n })],
+  [["lignum simulate"], change(60, { blockGas: 200 })],
+  [["41 to 50 exist", "replaces the change"], change(41)]
+])("warns of %j", (words, next) => {
+  expect([...warningsOf(survey, next)]).toEqual(words.map((word) => expect.stringContaining(word)))
+})
+
+it("a ceiling limits the provers' multiplier until a change lifts it", () => {
+  const priceOf = (batch) => closeBatch(rulesAt(rules, [...capped, change(45)], batch), genesis, { last: blockAt(1), gas: 7n }, 8_000_000n).header.proverPrice
+  expect([40, 41, 44, 45].map(priceOf)).toEqual([8_000n, 2_000n, 2_000n, 8_000n])
+})
+
+it("tells which side lacks a change, and ignores one that was taken back", () => {
+  expect(mismatchOf(rules, capped, [])).toMatchObject({ batch: 41, lacks: true })
+  expect(mismatchOf(rules, capped, [change(9, { floor: 1n })])).toMatchObject({ batch: 9, lacks: true })
+  expect(mismatchOf(rules, [], capped)).toMatchObject({ batch: 41, lacks: false })
+  expect(mismatchOf(rules, [...capped, change(41)], [])).toBeUndefined()
+})
+
+it.effect("alarms expect the next checkpoint by the longer of two batch times", () =>
+  Effect.gen(function*() {
+    const terms = yield* KnownTerms.follow(rules, Effect.succeed([change(4, { blockTime: Duration.hours(1) }), change(8)]))
+    expect([0, 2, 6, 8].map((head) => Duration.toSeconds(terms.after(head).blockTime))).toEqual([10, 3_600, 3_600, 10])
+  }))
