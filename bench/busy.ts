@@ -2,12 +2,18 @@
  * A chain as busy as Base, from its node to L1. The chain is a mock, and proofs are stand-ins.
  */
 import type { Act } from "./busy/Act.ts"
+import { costShock } from "./busy/costShock.ts"
+import { distantNode, downloads, largeWitnesses } from "./busy/validators.ts"
 import { BadInput, type Bar, type Bench, type BenchOptions, type Measurements } from "./Report.ts"
 
 const acts: Readonly<Record<string, Act>> = {
   // Settlement, in virtual time.
 
   // Validators and their terms.
+  distantNode,
+  largeWitnesses,
+  downloads,
+  costShock
 }
 
 const names = Object.keys(acts)
