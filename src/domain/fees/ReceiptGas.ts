@@ -67,6 +67,11 @@ const merged: ReceiptGas = {
 /** What a block adds without a merge and without a proof. */
 const unmergedBlock = 8_400n
 
+/** What lignum's own contracts take for an update, with any verifier. */
+export const leastUpdateGas = (merges: boolean): Pick<CallGas, "block" | "update"> => {
+  return { update: merged.update, block: merges ? merged.block : unmergedBlock }
+}
+
 /** The fields of the section `market` that an update's gas depends on. */
 export interface GasTerms extends Pick<MarketRules, "assignedBlocks"> {
   readonly gas?: { readonly update: number; readonly block: number } | undefined

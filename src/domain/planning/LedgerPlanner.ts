@@ -350,7 +350,7 @@ export class LedgerPlanner {
   /** Whether a redundant proof may begin now. A queue of them would hold up the blocks that are left to this node. */
   get hasTimeForTurn(): boolean {
     const { hasOwnBlocks, leaders } = this.#sharing
-    if (leaders === undefined && !hasOwnBlocks) return true
+    if (leaders === undefined && !hasOwnBlocks) return this.#planner.hasRoomForTurn
     return !leaders?.isBusy(this.#tip.number, this.#head.number) && this.#planner.running.length < this.#hosts.capacity
   }
 

@@ -56,6 +56,9 @@ export interface Plan<P extends Piece> {
   readonly stop: ReadonlyArray<{ readonly atom: Atom<P>; readonly why: Stopped }>
 }
 
+/** So many redundant proofs may always begin, so that a node with few workers finishes its turn in time. */
+const shortQueue = 4
+
 export class Planner<P extends Piece> {
   #open: OpenAtoms<P>
   readonly #settings: PlannerSettings
@@ -213,6 +216,14 @@ export class Planner<P extends Piece> {
   beginTurn(number: number, now: number): void {
     const atom = blockAtom(number)
     this.#turns.set(atomKey(atom), { atom, since: now, reason: { _tag: "Turn" } })
+  }
+
+  /**
+   * Jobs run in the order of their requests. So if all proofs of a large turn began at once, they would take all workers,
+   * and the blocks that this node has claimed would wait behind them.
+   */
+  get hasRoomForTurn(): boolean {
+    return this.#turns.size < Math.max(Math.ceil(this.#capacity / 2), shortQueue)
   }
 
   endTurn(number: number): void {

@@ -14,6 +14,8 @@ import type { Hold } from "../outbox/Activity.ts"
 
 const draw = (tip: BlockHash, prover: Address) => keccak256(concat([tip, prover]))
 
+export const isDrawnBefore = (tip: BlockHash, one: Address, other: Address): boolean => draw(tip, one) < draw(tip, other)
+
 /** How many head starts a prover waits if so many are drawn before it. */
 export const headStartsBehind = (before: number): number => Math.log2(1 + before)
 

@@ -60,6 +60,8 @@ export interface SettlingFacts {
   readonly heaviest: ReadonlyArray<Proof>
   /** The last block up to which the provers have nothing left to prove or to merge. Default: the end of the heaviest tree. */
   readonly completeTo?: number
+  /** The registered provers that get no head start: see `Presence.ts`. */
+  readonly absent?: ReadonlySet<Address> | undefined
   /** The price's multiplier in millionths, if this node wants it raised: see `wantsRaise` (FM-7). */
   readonly wantsRaiseOf?: bigint | undefined
 }
@@ -192,7 +194,7 @@ const anotherProversRun = ({ lead, timestamp, tip }: RollupFacts, me: Address): 
 
 /** The next step, by what L1, the proofs and the operator say. */
 export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, policy: SettlingPolicy): SettlingDecision => {
-  const { now, rollup, wantsRaiseOf } = facts
+  const { absent, now, rollup, wantsRaiseOf } = facts
   const { me, parameters, patience } = policy
   const { lead, open, provers, tip, turn } = rollup
   // A node that cannot prove does not revert what others may be able to prove.
@@ -240,10 +242,12 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
     return decided({ _tag: "Wait", because }, { hold, ready: undefined })
   }
 
-  // 5. In a race, the provers that are drawn before this one go first.
+  // 5. In a race, the provers that are drawn before this one go first, unless they are absent.
   const ready: Readiness = firstSeen(before.ready, tip.hash, now)
-  const starts = startsBehind(me, tip.hash, provers) + startsYielded(parameters, before.lostRaces, provers.size, now)
-  const until = Math.ceil(ready.at + startsInRun(lead, me, starts) * headStartOf(before, policy, atAnyPrice))
+  const racers = absent === undefined ? provers : new Set([...provers].filter((prover) => !absent.has(prover)))
+  const starts = startsBehind(me, tip.hash, racers) + startsYielded(parameters, before.lostRaces, racers.size, now)
+  const activeLead = lead !== undefined && absent?.has(lead.leader) ? undefined : lead
+  const until = Math.ceil(ready.at + startsInRun(activeLead, me, starts) * headStartOf(before, policy, atAnyPrice))
   const because = { _tag: "OthersGoFirst", first, last, until: until - now + (facts.timeOfDay ?? now) } as const
   const submit = { _tag: "Submit", plan, open, terms: terms.success } as const
   const decision = decided(urgent || until <= now ? submit : { _tag: "Wait", because }, { hold, ready })

@@ -15,14 +15,14 @@ import type { L1Config, NodeConfig, ProvingConfig } from "./NodeConfig.ts"
 import type { Costs } from "./NodeService.ts"
 
 /** The operator's settings for its roles. */
-export interface RoleDecisions extends Pick<NodeConfig, "rollup" | "work" | "settling" | "flagging"> {
+export interface RoleDecisions extends Pick<NodeConfig, "rollup" | "work" | "settling" | "flagging" | "gossip"> {
   readonly l1: Pick<typeof L1Config.Type, "pollInterval" | "confirmations">
   readonly proving: Pick<typeof ProvingConfig.Type, "bigFrom">
 }
 
 /** Converts the operator's settings into the options of the roles. */
 export const roleSettings = (
-  { flagging, l1, proving, rollup, settling, work }: RoleDecisions,
+  { flagging, gossip, l1, proving, rollup, settling, work }: RoleDecisions,
   costs: Costs,
   l1GasPrice: Effect.Effect<Option.Option<bigint>>
 ): Context.Context<SettlerOptions | FeeOptions> => {
@@ -47,6 +47,7 @@ export const roleSettings = (
       ...settling,
       scalesHeadStart: settling.headStart === undefined,
       parameters,
+      ...gossip && { hasGossip: true },
       races: settling.when === "race",
       confirmations: l1.confirmations
     }),

@@ -221,6 +221,10 @@ describe("ND-5: every atom has a reason", () => {
     const busy = planner({ me: { prover: prover(1), capacity: 4 } })
     for (let number = -8; number <= 0; number++) busy.beginTurn(number, 0)
     assert.strictEqual(started(busy.decide(0)).length, 2, "however many there are, half of the workers go on with the chain")
+
+    const large = planner({ me: { prover: prover(1), capacity: 12 } })
+    for (let number = -40; number <= 0 && large.hasRoomForTurn; number++) large.beginTurn(number, 0)
+    assert.lengthOf(large.running, 6, "no block waits behind a queue of them")
   })
 })
 

@@ -2,17 +2,23 @@
  * Gives `chooseUpdate` its estimates and L1's limits. L1 estimates only a finished update, whose proof can take
  * minutes. So the settler remembers the gas that L1 has named, and derives the gas of other updates from that.
  * Earnings need no proof, and are computed anew for each choice.
+ *
+ * Where the proof for L1 is work, each update is judged before it is built. Otherwise a node that waits for cheaper gas
+ * would make that proof again for each block that arrives. Derived gas errs low: too little costs one proof, which
+ * corrects it, and too much would hold an update back for good.
  */
-import { Effect } from "effect"
+import { Effect, Result } from "effect"
 import { L1, outOfGas, revertedWithoutReason, type Update } from "../../../chains/l1/L1.ts"
 import { earningsOf } from "../../../domain/contracts/UpdateRewards.ts"
 import { guessedGasOf } from "../../../domain/fees/CallGas.ts"
+import { leastUpdateGas } from "../../../domain/fees/ReceiptGas.ts"
 import { gasCap, maxCallBytes } from "../../../domain/outbox/TransactionSize.ts"
 import type { SettlingPolicy, Submit } from "../../../domain/settling/Settling.ts"
-import { blocksAllowed, chooseUpdate, cutPlan, type Estimate, gasFrom, halve, type SizeLimit } from "../../../domain/settling/UpdateChoice.ts"
+import { blocksAllowed, blocksIn, chooseUpdate, cutPlan, type Estimate, gasFrom, halve, type SizeLimit } from "../../../domain/settling/UpdateChoice.ts"
 import { startOf, type UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
+import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 import { ProverPool } from "../pool/ProverPool.ts"
 import { type Draft, valuation } from "./Assembly.ts"
@@ -29,13 +35,16 @@ const isProofInvalid = (error: string): boolean => error.startsWith("ST3_ProofIn
 /** The refusals that can mean that the gas ran out. A verifier without gas may also report an invalid proof. */
 const lacksOfGas: ReadonlyArray<string> = [outOfGas, revertedWithoutReason]
 
+/** With so many proofs from one tip, the settler sends one of them if it can. The price may not stay low for another. */
+const mostProofs = 2
+
 export const subjectOf = ({ end }: UpdatePlan): string => `the update to block ${end.number}`
 
 export class Estimates {
   readonly #policy: SettlingPolicy
   /** The measured updates from one tip, the newest first. */
   #measured: ReadonlyArray<Measured> = []
-  /** Whether the last choice was short of money. Only then is an update judged before it is built. */
+  /** Whether the last choice was short of money. Then even an update that is cheap to build is judged first. */
   #isShort = false
   #sizeLimit: SizeLimit | undefined
   /** Whether L1 has called even the smallest update invalid. Then a wrong proof was the cause, and not the size. */
@@ -45,21 +54,35 @@ export class Estimates {
     this.#policy = policy
   }
 
-  /** The update to build or to offer. It has a `price` if L1 has estimated it. */
+  /** The update to build or to offer. It has a `price` if L1 has estimated it, or if it is too costly to build in vain. */
   readonly choose = Effect.fnUntraced(function*(this: Estimates, step: Submit) {
+    const { me, maxHeaders } = this.#policy
+    const { mergersOf, mergeWork, updateWork } = yield* ProofSystem
     const mostBlocks = blocksAllowed(this.#sizeLimit, yield* uptime)
-    const plan = cutPlan(step.plan, mostBlocks, this.#policy.maxHeaders)
-    const basis = this.#recall(plan) ?? (this.#isShort ? this.#measured[0] : undefined)
-    if (basis === undefined) return { plan, price: undefined }
-    const [creditsOf, usualGas] = [yield* valuation(this.#policy, step), guessedGasOf(plan.pieces[0]!.system)]
+    const plan = cutPlan(step.plan, mostBlocks, maxHeaders)
+    if (!updateWork && !this.#isShort && this.#recall(plan) === undefined) return { plan, price: undefined }
+
+    const creditsOf = yield* valuation(this.#policy, step)
+    const mergersFor = ({ pieces }: UpdatePlan): Update["mergers"] => {
+      return mergeWork ? [...pieces.flatMap(mergersOf), ...pieces.slice(1).map(() => me)] : []
+    }
     const estimate = (part: UpdatePlan): Estimate => {
-      const { bytes, gas, mergers } = this.#recall(part) ?? { ...basis, bytes: 0, gas: gasFrom(basis, part, usualGas) }
-      return { bytes, gas, worth: earningsOf(creditsOf(part, mergers), this.#policy.me) }
+      const known = this.#recall(part) ?? { bytes: 0, gas: this.#derivedGas(part, plan, mergeWork), mergers: mergersFor(part) }
+      return { bytes: known.bytes, gas: known.gas, worth: earningsOf(creditsOf(part, known.mergers), me) }
     }
     const bidFor = yield* (yield* Outbox).bidding({ ...estimate(plan), kind: "update" })
-    const choice = chooseUpdate(step.plan, { ...this.#policy, mostBlocks, bidFor }, estimate)
-    this.#isShort = choice.isShort
-    return { plan: choice.plan, price: this.#recall(choice.plan) && choice }
+    const chooseFrom = (proven: UpdatePlan) => chooseUpdate(proven, { ...this.#policy, mostBlocks, bidFor }, estimate)
+    const best = chooseFrom(step.plan)
+    this.#isShort = best.isShort
+    if (this.#recall(best.plan) !== undefined) return { plan: best.plan, price: best }
+    // Only L1's estimate tells whether this update is as large as one that L1 has refused.
+    const isRefused = Result.isFailure(best.bid) && best.bid.failure._tag === "TransactionRefused"
+    if (!updateWork || isRefused) return { plan: best.plan, price: undefined }
+
+    const built = Result.isSuccess(best.bid) ? this.#builtWithin(best.plan) : []
+    const ready = built.length < mostProofs ? [] : built.map(chooseFrom)
+    const price = ready.find(({ bid, isShort }) => Result.isSuccess(bid) && !isShort) ?? best
+    return { plan: price.plan, price }
   })
 
   /** Has L1 estimate a draft. Returns false if the draft is too large for L1, and a smaller update must follow. */
@@ -96,6 +119,7 @@ export class Estimates {
       if (this.#wasInvalid) [this.#sizeLimit, this.#wasInvalid] = [undefined, false]
       return yield* Effect.as(alarms.observe("settler's proof", undefined), gas)
     }
+    this.#measured = this.#measured.filter((known) => known !== this.#recall(plan))
     const mayLackGas = lacksOfGas.includes(gas.error) || isProofInvalid(gas.error)
     if (mayLackGas && (yield* this.shrink(plan, gas.message))) return undefined
     if (isProofInvalid(gas.error)) {
@@ -105,6 +129,26 @@ export class Estimates {
     }
     return yield* gas
   })
+
+  /** The gas of a part of a plan that L1 has not estimated. */
+  #derivedGas(plan: UpdatePlan, whole: UpdatePlan, merges: boolean): bigint {
+    const basis = this.#recall(whole) ?? this.#measured[0]
+    const least = leastUpdateGas(merges)
+    if (basis === undefined) return least.update + least.block * BigInt(blocksIn(plan))
+    const usual = guessedGasOf(plan.pieces[0]!.system)
+    const gas = gasFrom(basis, plan, usual.isGuess ? { ...usual, block: least.block, ancestry: 0n } : usual)
+    // An earlier update may have paid for storage that is in use now.
+    return startOf(basis.plan) === startOf(plan) ? gas : gas - gas / 8n
+  }
+
+  /** The measured updates that are a part of a plan, the largest first. */
+  #builtWithin(whole: UpdatePlan): ReadonlyArray<UpdatePlan> {
+    const isPart = (plan: UpdatePlan): boolean => {
+      const isLive = whole.checkpoints.some(({ id }) => id === plan.continuedBy.id)
+      return isLive && startOf(plan) === startOf(whole) && blocksIn(plan) <= blocksIn(whole)
+    }
+    return this.#measured.map(({ plan }) => plan).filter(isPart).sort((one, other) => blocksIn(other) - blocksIn(one))
+  }
 
   #recall(plan: UpdatePlan): Measured | undefined {
     return this.#measured.find(({ plan: known }) => startOf(known) === startOf(plan) && known.end.hash === plan.end.hash)

@@ -11,6 +11,7 @@ import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParam
 import { epochOf, multiplierIn, quietSignal } from "../../../domain/fees/FeeSignal.ts"
 import { type Flagging, wantsRaise } from "../../../domain/fees/FlagPolicy.ts"
 import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
+import { Presence } from "../../../domain/settling/Presence.ts"
 import type { SettlingFacts } from "../../../domain/settling/Settling.ts"
 import type { Turn } from "../../../domain/settling/Turn.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
@@ -51,9 +52,12 @@ export class FactReader {
   flagging: Flagging | null | undefined
   readonly #parameters: ProtocolParameters
   readonly #askTurn: Effect.Effect<Turn, L1Unavailable>
+  readonly #hasGossip: boolean
+  readonly #presence = new Presence()
   #known: KnownTurn | undefined
 
-  constructor(parameters: ProtocolParameters, askTurn: Effect.Effect<Turn, L1Unavailable>) {
+  constructor(parameters: ProtocolParameters, askTurn: Effect.Effect<Turn, L1Unavailable>, hasGossip: boolean) {
+    this.#hasGossip = hasGossip
     this.#parameters = parameters
     this.#askTurn = askTurn
   }
@@ -61,7 +65,7 @@ export class FactReader {
   readonly read = Effect.fnUntraced(function*(
     this: FactReader,
     seen: Rollup,
-    { completeTo, heaviest }: PlannerView
+    { completeTo, heaviest, provers: members }: PlannerView
   ): Effect.fn.Return<SettlingFacts, L1Unavailable, L1 | ProofSystem> {
     const { behind, block: { timestamp }, checkpoints, provers, revertDueAt, switchedOff, tip, updatedAt } = seen
     if (this.#known === undefined || !stillHolds(this.#known, seen)) {
@@ -71,8 +75,12 @@ export class FactReader {
     const lead = leadIn(seen, this.#known.turn, yield* parametersInOffice(yield* L1, seen, this.#parameters))
     const chain = { timestamp, tip, lead, open: checkpoints, settled: behind, updatedAt, revertDueAt }
     const verifierOn = !switchedOff.includes(systemIdOf(yield* L1, (yield* ProofSystem).id))
+    const now = yield* uptime
+    const hinting = new Set(members.map(({ prover }) => prover))
+    const updates = seen.updates.map(({ event }) => event)
     return {
-      now: yield* uptime,
+      now,
+      absent: this.#presence.absent({ now, hinting, updates, registered: provers, tip: tip.number, hasGossip: this.#hasGossip }),
       timeOfDay: yield* Clock.currentTimeMillis,
       rollup: { ...chain, provers: new Set(provers), turn: this.#known.turn, verifierOn },
       heaviest,

@@ -25,6 +25,7 @@ import type { UpdatePolicy } from "../../../domain/settling/UpdatePlan.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
+import { HintSigner } from "../../gossip/HintSignature.ts"
 import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
 import type { RoleTransport } from "../../rpc/RoleTransport.ts"
 import { Store } from "../../store/Store.ts"
@@ -76,6 +77,8 @@ export interface SettlerOptions extends UpdatePolicy, OutboxOptions {
    * @default true
    */
   readonly holdsForRaise?: boolean
+  /** Whether any of the operator's hosts listens to other provers. Default: whether this one does. */
+  readonly hasGossip?: boolean
 }
 
 export const SettlerOptions = Context.Service<SettlerOptions>("lignum/SettlerOptions")
@@ -147,7 +150,8 @@ const settle = Effect.fnUntraced(function*(policy: SettlingPolicy, progress: Pro
   const [l1, rollup, fibers, { id }] = [yield* L1, yield* RollupView, yield* RoleFibers, yield* ProofSystem]
   const [alarms, tick, { holdsForRaise = true }] = [yield* Alarms, yield* SettlerTick, yield* SettlerOptions]
   const askTurn = rollup.onceABlock(Effect.tap(l1.turn, (turn) => show({ turn: turnStatus(turn) })))
-  const facts = new FactReader(policy.parameters, askTurn)
+  const { hasGossip = (yield* HintSigner) !== undefined } = yield* SettlerOptions
+  const facts = new FactReader(policy.parameters, askTurn, hasGossip)
   const { tip } = yield* rollup.present
   const [proof] = yield* (yield* Store).proofPage(tip.number, undefined, 1, id)
   const loop = new SettlerLoop(policy, facts, { provenAtStart: proof && tip.hash }, show)
