@@ -3,11 +3,18 @@
  */
 import type { Act } from "./busy/Act.ts"
 import { costShock } from "./busy/costShock.ts"
+import { days, nodes, overload } from "./busy/keepUp.ts"
+import { absent, spike } from "./busy/races.ts"
 import { distantNode, downloads, largeWitnesses } from "./busy/validators.ts"
 import { BadInput, type Bar, type Bench, type BenchOptions, type Measurements } from "./Report.ts"
 
 const acts: Readonly<Record<string, Act>> = {
   // Settlement, in virtual time.
+  days,
+  overload,
+  nodes,
+  spike,
+  absent,
 
   // Validators and their terms.
   distantNode,

@@ -402,6 +402,22 @@ groups:
           summary: "A validator's node lacks blocks that the validator or L1 already has."
           description: "Check the node's peers, and let it catch up. The validator goes on by itself."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumBatchesLate
+        expr: "lignum_condition{code=\"BatchesLate\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A validator's batches or witnesses are over two minutes behind its node's final block."
+          description: "Wait if the lag shrinks. Otherwise give the validator a nearer or faster node, and check its CPU and disk."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumValidatorBehind
+        expr: "lignum_condition{code=\"ValidatorBehind\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A validator tells `watch` or `post` that it has the alarm `BatchesLate`."
+          description: "Tell its operator. If a third of the validators are behind, checkpoints are, too."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceIdle
         expr: "lignum_condition{code=\"SourceIdle\"} == 1"
         labels:
@@ -505,6 +521,14 @@ groups:
         annotations:
           summary: "Too few validators sign, so `lignum post` registers no checkpoint."
           description: "Tell their operators: `ValidatorFailing` has the reason for each. L1 catches up by itself when they are back."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumBacklogGrowing
+        expr: "lignum_condition{code=\"BacklogGrowing\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "Updates leave more and more blocks behind, and the oldest checkpoint has waited for longer than `targetLag`."
+          description: "Ask the provers what `lignum status` says. Busy workers need help, and idle ones a higher price or larger updates."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTurnsNear
         expr: "lignum_condition{code=\"TurnsNear\"} == 1"

@@ -121,6 +121,10 @@ const nouns: Readonly<Record<string, Noun>> = {
     description: "Show a rollup's lag, deadlines, provers and money, without any key",
     load: async () => (await import("./watch.ts")).watch
   },
+  locate: {
+    description: "Say where a block of the chain is on its way to L1, and when it should settle",
+    load: async () => (await import("./locate.ts")).locate
+  },
   terms: {
     description: "Change what an existing chain pays provers, and its batches: show, change",
     verbs: {

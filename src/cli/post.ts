@@ -30,7 +30,7 @@ export const post = Command.make(
       const { hasSource, url, view } = yield* postRollup(config, { host, port }, options)
       yield* Effect.logInfo(`${hasSource ? "shows the rollup" : "answers the sequencer"} at ${url}`)
       yield* view.changes.pipe(
-        Stream.map((rollup) => `the newest checkpoint on L1 is of block ${headOf(rollup).number}`),
+        Stream.map((rollup) => `the newest checkpoint on L1 is of ${hasSource ? "batch" : "block"} ${headOf(rollup).number}`),
         Stream.changes,
         Stream.runForEach((line) => Effect.logInfo(line))
       )

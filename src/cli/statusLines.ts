@@ -6,6 +6,7 @@ import { explainPeers } from "../prover/api/explainPeers.ts"
 import type { NodeState } from "../prover/api/NodeState.ts"
 import { alarmLines, bold, dim, marked, section, yellow } from "../platform/monitor/Terminal.ts"
 import { chainLine, childMark, provingLine } from "../prover/api/TerminalParts.ts"
+import { heightText, wordsFor } from "../domain/BatchWords.ts"
 import { ether, shortAmount } from "../domain/Ether.ts"
 import { asFarAsKnown, lacksL1, lacksLedger, profitCaveats, verdictOf } from "../prover/api/Verdict.ts"
 import { type Profit, totalGas } from "../domain/outbox/Profit.ts"
@@ -28,22 +29,23 @@ const verdictLine = ({ chain, node }: NodeState, now: number): string => {
 
 const chainLines = ({ chain, forest }: NodeState, columns: number): ReadonlyArray<string> => {
   if (chain === null) return section("chain", unknown)
-  const { checkpoints, head, provenTo, tip, waiting } = chain
+  const { checkpoints, head, provenTo, settledHeight, tip, waiting } = chain
+  const progress = `block ${head.number}, proven to ${provenTo.number}, settled to ${tip.number}${heightText(settledHeight)}`
   const marks = { tip: tip.number, provenTo: provenTo.number, checkpoints: new Set(checkpoints.map(({ number }): number => number)) }
   return [
     chainLine(forest.blocks.map(({ number }) => number), marks, columns),
     ...section("", [
-      dim(`block ${head.number}, proven to ${provenTo.number}, settled to ${tip.number}; ${waiting} ${waiting === 1 ? "checkpoint waits" : "checkpoints wait"}`)
+      dim(`${wordsFor(settledHeight)(progress)}; ${waiting} ${waiting === 1 ? "checkpoint waits" : "checkpoints wait"}`)
     ])
   ]
 }
 
-const provingLines = ({ node, work }: NodeState, now: number): ReadonlyArray<string> => {
+const provingLines = ({ chain, node, work }: NodeState, now: number): ReadonlyArray<string> => {
   if (work === null) return section("proving", unknown)
   const { hosts, idle, quarantined, running } = work
   const { all, busy } = countWorkers(work)
   return section("proving", [
-    ...running.map((proof) => provingLine(proof, hosts.length > 1, now)),
+    ...running.map((proof) => provingLine({ ...proof, kind: wordsFor(chain?.settledHeight)(proof.kind) }, hosts.length > 1, now)),
     ...idle === null ? [] : [dim(`${all - busy} of ${all} workers idle: ${asFarAsKnown(node, idle)}`)],
     ...quarantined === 0 ? [] : [yellow(`${countOf(quarantined, "job")} failed: lignum jobs list --state quarantined`)]
   ])

@@ -43,8 +43,8 @@ const linesOf = (status: Status): ReadonlyArray<string> => watchLines(status, pr
 const textOf = (status: Status): string => linesOf(status).join("\n")
 
 const readOnce = Effect.fnUntraced(function*(options: WatchOptions): Effect.fn.Return<Status, CannotWatch, Alarms> {
-  const { refresh, status } = yield* makeWatcher(options)
-  yield* Effect.mapError(refresh, ({ reason }) => {
+  const { askValidators, refresh, status } = yield* makeWatcher(options)
+  yield* Effect.mapError(Effect.all([refresh, askValidators], { concurrency: 2 }), ({ reason }) => {
     return new CannotWatch({ message: `cannot read the rollup on L1: ${reason}. Check --l1 and --join.` })
   })
   return yield* status

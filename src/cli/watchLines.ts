@@ -20,7 +20,7 @@ const proverLines = (summary: Summary, columns: number): ReadonlyArray<string> =
     const name = columns < 120 ? prover.address.slice(0, 8) : prover.address
     return [name, ...proverCells(summary, prover), prover.isRegistered === false ? "unregistered" : ""]
   })
-  const [head = "", ...body] = table([["prover", ...proverColumns, ""], ...rows])
+  const [head = "", ...body] = table([["prover", ...proverColumns(summary), ""], ...rows])
   return [`Provers: ${proversText(summary)}.`, ...rows.length === 0 ? [] : [dim(head), ...body]]
 }
 

@@ -35,7 +35,7 @@ describe("lignum simulate", () => {
     expect(stdout).toMatch(/the fund needs at most .* 1\.4\d? ETH/)
     expect(stdout).toMatch(/the rollup is +live +live +late, at a loss/)
     expect(stdout).toMatch(
-      /10 gwei: change these\n  rollup.json +market.highestBaseFee +"150 gwei" .*\n  The rollup is then live\./
+      /10 gwei: change these\n  rollup.json +market.highestBaseFee +"150 gwei" .*\n.* checkpointInterval +64 .*\n  The rollup is then live\./
     )
   })
 

@@ -2,6 +2,7 @@
  * Conditions of a rollup's validators, and of the chain that they follow.
  */
 import { Schema } from "effect"
+import { spanText } from "../SpanText.ts"
 import { kind } from "./Kind.ts"
 
 const facts = { reason: Schema.String }
@@ -28,6 +29,22 @@ export const validatingConditions = {
     facts,
     message: ({ reason }) => `the chain's node is behind: ${reason}`,
     cure: () => "Check the node's peers, and let it catch up. The validator goes on by itself."
+  }),
+  BatchesLate: kind({
+    severity: "warning",
+    after: "2 minutes",
+    meaning: "A validator's batches or witnesses are over two minutes behind its node's final block.",
+    facts: { lag: Schema.Finite },
+    message: ({ lag }) => `this validator's batches or witnesses are ${spanText(lag)} behind the chain`,
+    cure: () => "Wait if the lag shrinks. Otherwise give the validator a nearer or faster node, and check its CPU and disk."
+  }),
+  ValidatorBehind: kind({
+    severity: "warning",
+    meaning: "A validator tells `watch` or `post` that it has the alarm `BatchesLate`.",
+    facts: { validator: Schema.String, lag: Schema.Finite },
+    about: "validator",
+    message: ({ lag, validator }) => `the validator at ${validator} is ${spanText(lag)} behind the chain`,
+    cure: () => "Tell its operator. If a third of the validators are behind, checkpoints are, too."
   }),
   SourceIdle: kind({
     severity: "warning",

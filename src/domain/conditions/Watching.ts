@@ -10,6 +10,15 @@ import { kind } from "./Kind.ts"
 const when = (left: number): string => left > 0 ? `in ${spanText(left)}` : "now"
 
 export const watchingConditions = {
+  BacklogGrowing: kind({
+    severity: "warning",
+    meaning: "Updates leave more and more blocks behind, and the oldest checkpoint has waited for longer than `targetLag`.",
+    facts: { blocks: Schema.Int, within: Schema.Finite, lag: Schema.Finite },
+    message: ({ blocks, lag, within }) => {
+      return `the backlog has grown by ${blocks} blocks in ${spanText(within)}, and the lag is ${spanText(lag)}`
+    },
+    cure: () => "Ask the provers what `lignum status` says. Busy workers need help, and idle ones a higher price or larger updates."
+  }),
   TurnsNear: kind({
     severity: "warning",
     meaning: "Blocks have waited for an update for half of `idleFallback`. The alarm stays on during the turns.",

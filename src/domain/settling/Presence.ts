@@ -33,8 +33,12 @@ export interface Signs {
 
 const racesOnL1 = (prover: Address, updates: ReadonlyArray<PastUpdate>, hasGossip: boolean): boolean => {
   const last = updates.findLastIndex(({ submitter }) => submitter === prover)
-  const isMiss = ({ from, submitter }: PastUpdate): boolean => isDrawnBefore(from.hash, prover, submitter)
-  return (last >= 0 || !hasGossip) && updates.values().drop(last + 1).filter(isMiss).take(mostMisses).toArray().length < mostMisses
+  if (last < 0 && hasGossip) return false
+  let misses = 0
+  for (const { from, submitter } of updates.slice(last + 1)) {
+    if (isDrawnBefore(from.hash, prover, submitter) && ++misses === mostMisses) return false
+  }
+  return true
 }
 
 export class Presence {

@@ -8,6 +8,7 @@ import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts
 import { redundantGas } from "../../domain/fees/CallGas.ts"
 import { usualMarket } from "../../domain/fees/Liveness.ts"
 import { gasOfLostRace, gasOfUpdate, shapeOf } from "../../domain/fees/ReceiptGas.ts"
+import type { Address } from "../../domain/Hash.ts"
 import { sharingOf } from "../../domain/planning/Sharing.ts"
 import { HintSigner, makeHintSigner } from "../../prover/gossip/HintSignature.ts"
 import { ProofGossip } from "../../prover/gossip/ProofGossip.ts"
@@ -129,7 +130,10 @@ const starterOf = Effect.fnUntraced(
   }
 )
 
-const run = Effect.fnUntraced(function*(market: Market, onProgress: (done: number) => void) {
+/** Lets a caller see or change what each node's proof system does. */
+type Programs = (account: Address) => NonNullable<OperatorOptions["programs"]>
+
+const run = Effect.fnUntraced(function*(market: Market, onProgress: (done: number) => void, programs?: Programs) {
   const chain = yield* ModelChain
   const clock = yield* Clock.clockWith(Effect.succeed)
   const now = () => clock.currentTimeMillisUnsafe() / 1_000
@@ -137,7 +141,8 @@ const run = Effect.fnUntraced(function*(market: Market, onProgress: (done: numbe
   for (const group of market.groups) {
     for (const { address, key } of group.accounts) {
       const name = `prover-${nodes.length + 1}`
-      const operator = yield* makeOperator({ name, account: address, ...settingsOf(market, group, now) })
+      const own = { name, account: address, ...programs && { programs: programs(address) } }
+      const operator = yield* makeOperator({ ...own, ...settingsOf(market, group, now) })
       nodes.push({ group, operator, start: yield* starterOf(operator, group, key) })
     }
   }
@@ -150,11 +155,15 @@ const run = Effect.fnUntraced(function*(market: Market, onProgress: (done: numbe
     onProgress(second / market.seconds)
   }
   yield* Effect.sleep(Duration.millis(1))
-  return yield* closeBooks(market, nodes, yield* chain.blocks, yield* (yield* ModelLedger).rollup)
+  const blocks = yield* chain.blocks
+  return { blocks, outcome: yield* closeBooks(market, nodes, blocks, yield* (yield* ModelLedger).rollup) }
 })
 
-export const nodeEngine: Engine = (given, onProgress = () => undefined) => {
+/** Also returns L1's blocks. */
+export const runNodes = (given: Market, onProgress: (done: number) => void = () => undefined, programs?: Programs) => {
   const market = { ...given, ...evenPace(Math.round(1_000 * given.blockTime) / 1_000) }
-  const program = Effect.provide(Effect.scoped(run(market, onProgress)), worldOf(market))
+  const program = Effect.provide(Effect.scoped(run(market, onProgress, programs)), worldOf(market))
   return Effect.flatten(Effect.promise(() => runVirtual(program, { seed: `${market.seed}` })))
 }
+
+export const nodeEngine: Engine = (market, onProgress) => Effect.map(runNodes(market, onProgress), ({ outcome }) => outcome)

@@ -49,6 +49,8 @@ export const ChainSection = Schema.Struct({
   provenTo: BlockRef,
   /** The last block proven on L1. */
   tip: BlockRef,
+  /** Only with a source, whose batches are the blocks here: the chain's last settled block, or `null` if unknown. */
+  settledHeight: Schema.optionalKey(Schema.NullOr(Schema.Int)),
   l1Block: Schema.Int,
   /** The oldest registered checkpoints beyond the tip. */
   checkpoints: Schema.Array(Schema.Struct({ number: BlockNumber, registeredAt: Time })),

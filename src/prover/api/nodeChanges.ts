@@ -1,9 +1,10 @@
 /**
  * Follows a node through the clients of its roles, wherever they run.
  */
-import { Cause, Effect, Equal, Queue, Schedule, Stream } from "effect"
+import { Cause, Context, Effect, Equal, Queue, Schedule, Stream } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { awaitGenesis, followBlocks } from "../../chains/ledger/Follower.ts"
+import type { HeightOf } from "../../chains/ledger/Heights.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { NodeService } from "../node/NodeService.ts"
@@ -21,6 +22,9 @@ import { sections, type Views } from "./sections.ts"
 
 /** The minimum time between two changes of a section, in milliseconds. Proofs report their progress more often. */
 const pause = 250
+
+/** Undefined unless the rollup has a source. */
+export const SourceHeights = Context.Reference<HeightOf | undefined>("lignum/SourceHeights", { defaultValue: () => undefined })
 
 const names = Object.keys(sections) as ReadonlyArray<keyof typeof sections>
 
@@ -54,6 +58,20 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
   yield* see("price", (yield* FeeController).changes())
   yield* see("settler", (yield* Settler).changes())
   yield* see("audit", (yield* RewardAuditor).changes())
+
+  const heightOf = yield* SourceHeights
+  if (heightOf !== undefined) {
+    const heights = watcher.changes().pipe(
+      Stream.changesWith((one, other) => one.tip.hash === other.tip.hash),
+      Stream.switchMap(({ tip }) => {
+        const attempts = Stream.fromEffectSchedule(heightOf(tip), Schedule.spaced("30 seconds"))
+        return Stream.concat(Stream.succeed(null), Stream.takeUntil(attempts, (height) => height !== null))
+      })
+    )
+    yield* follow(heights, (settledHeight) => {
+      views = { ...views, settledHeight }
+    })
+  }
 
   yield* fork(Effect.gen(function*() {
     const { tip } = yield* Effect.orDie(Effect.flatMap(Stream.runHead(watcher.changes()), Effect.fromOption))

@@ -2,6 +2,7 @@
  * Makes the sections of a node's state from the newest views of its roles.
  */
 import { activeAlarm } from "../../platform/monitor/Health.ts"
+import { alarmInBatches, wordsFor } from "../../domain/BatchWords.ts"
 import { explainDifference } from "../../domain/contracts/Audit.ts"
 import { explainFlagging } from "../../domain/fees/FlagPolicy.ts"
 import { explainIdle } from "../../domain/planning/Idle.ts"
@@ -28,6 +29,8 @@ export interface Views {
   readonly price?: PriceView
   readonly settler?: SettlerStatus
   readonly audit?: AuditReport
+  /** Absent without a source. */
+  readonly settledHeight?: number | null
 }
 
 /** The number of checkpoints in the state. */
@@ -40,22 +43,23 @@ const phaseOf = (turn: TurnStatus | null) => turn === null || turn.endsAt === nu
 
 /** Each section, as soon as all of its roles have answered. */
 export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: (views: Views) => NonNullable<NodeState[Name]> | undefined } = {
-  node: ({ node }) =>
+  node: ({ node, settledHeight }) =>
     node && {
       account: node.account,
       version: node.version,
       chainId: node.chainId,
       startedAt: node.startedAt,
       roles: node.roles,
-      alarms: node.alarms.map(activeAlarm)
+      alarms: node.alarms.map(activeAlarm).map((alarm) => settledHeight === undefined ? alarm : alarmInBatches(alarm))
     },
 
-  chain: ({ l1, planner }) =>
+  chain: ({ l1, planner, settledHeight }) =>
     l1 && planner && {
       head: planner.head,
       // The planner may hear of a new tip later.
       provenTo: planner.provenTo.number < l1.tip.number ? l1.tip : planner.provenTo,
       tip: l1.tip,
+      ...settledHeight !== undefined && { settledHeight },
       l1Block: l1.l1Block,
       checkpoints: l1.checkpoints.slice(0, shownCheckpoints).map(({ checkpoint, registeredAt }) => ({
         number: checkpoint.number,
@@ -64,7 +68,7 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
       waiting: l1.waiting
     },
 
-  work: ({ planner, pool }) => {
+  work: ({ planner, pool, settledHeight }) => {
     if (pool === undefined || planner === undefined) return undefined
     const { hosts, idle, quarantined, running, waiting } = pool
     return {
@@ -74,25 +78,27 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
       waiting,
       quarantined,
       // The planner knows why it requests no work, and the pool only that nothing was requested.
-      idle: idle === null ? null : explainIdle(planner.idle ?? idle, waiting)
+      idle: idle === null ? null : wordsFor(settledHeight)(explainIdle(planner.idle ?? idle, waiting))
     }
   },
 
-  settling: ({ settler }) => {
+  settling: ({ settledHeight, settler }) => {
     if (settler === undefined) return undefined
     const { activity, inFlight, redundancy, turn } = settler
+    // A failure may quote what a provider says of L1's blocks.
+    const words = ({ _tag }: { readonly _tag: string }) => wordsFor(_tag === "Failed" ? undefined : settledHeight)
     const phase = phaseOf(turn)
     const phaseEndsAt = milliseconds(turn?.endsAt ?? null)
     return {
-      activity: explainActivity(activity),
+      activity: words(activity)(explainActivity(activity)),
       waits: isWaiting(activity),
       until: "until" in activity ? activity.until : activity._tag === "AnotherProversTurn" ? phaseEndsAt : null,
       phase,
       ...turn === null ? { isPhaseUnknown: true } : {},
       phaseEndsAt,
       holder: phase === "turn" ? turn?.holder ?? null : null,
-      redundancy: redundancy && { activity: explainTurn(redundancy.activity), endsAt: milliseconds(redundancy.closesAt) },
-      sending: inFlight && { subject: inFlight.subject, transaction: inFlight.hash }
+      redundancy: redundancy && { activity: words(redundancy.activity)(explainTurn(redundancy.activity)), endsAt: milliseconds(redundancy.closesAt) },
+      sending: inFlight && { subject: wordsFor(settledHeight)(inFlight.subject), transaction: inFlight.hash }
     }
   },
 

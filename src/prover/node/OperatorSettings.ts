@@ -23,6 +23,8 @@ export const OperatorSettings = Schema.Struct({
   proving: Schema.Struct(Struct.omit(ProvingConfig.fields, machineProving)),
   /** `token` is the token for actions. */
   api: Schema.Struct({ ...Struct.omit(ApiConfig.fields, ["tokenFile"]), token: Bytes }),
+  /** Set if the ledger's blocks are batches of an existing chain. */
+  hasSource: Schema.optionalKey(Schema.Literal(true)),
   /** The operator's identity among peers. It does not depend on the host of the proof exchange. */
   peerKey: Bytes
 })

@@ -27,12 +27,15 @@ import { toAddress } from "../../domain/Hash.ts"
 import { type Address, provideSecret } from "../../platform/net/SecureSocket.ts"
 import type { Supervisor } from "../../platform/process/Supervisor.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { readJoinFile } from "../../chains/JoinFile.ts"
+import { heightsFrom, serversOf } from "../../chains/ledger/Heights.ts"
 import { logEvent } from "../../platform/telemetry/Log.ts"
 import { exportTraces } from "../../platform/telemetry/TraceExport.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import type { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { type ApiAddress, type ApiPort, openApiPort } from "../api/ApiPort.ts"
 import { serveApi } from "../api/ApiServer.ts"
+import { SourceHeights } from "../api/nodeChanges.ts"
 import { diskCheck } from "../checks/FileChecks.ts"
 import { watchNode } from "../checks/NodeChecks.ts"
 import { keepWatching } from "../checks/Watch.ts"
@@ -74,8 +77,10 @@ export interface NodePlan<E = never> extends NodeOptions<E> {
 /** The operator's settings in a configuration. Makes the API's token and the peer key at the first start. */
 export const operatorOf = Effect.fnUntraced(function*(config: NodeConfig, signer: Signer) {
   const token = yield* provideSecret(config.api.tokenFile ?? join(config.data, apiTokenFile))
+  const joined = yield* Effect.orElseSucceed(readJoinFile(config.join ?? config.l1.addressesFile), () => undefined)
   const operator: OperatorSettings = {
     ...config,
+    ...joined?.source && { hasSource: true },
     account: toAddress(signer.account.address),
     api: { ...config.api, token: Redacted.value(token) },
     peerKey: identityBytes(yield* loadIdentity(join(config.data, identityFile)))
@@ -138,7 +143,10 @@ const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment
   /** Serves the node's page, API and quotes. `changes` and `reprice` reach the roles wherever they run. */
   const serve = Effect.fnUntraced(function*(port: ApiPort, changes: Supervisor["changes"], reprice: Reprice) {
     const node = yield* NodeService.make({ account: proverOf(operator), chainId }, { changes }, reprice)
-    yield* Effect.provideService(serveApi(port, Redacted.make(api.token)), NodeService, node)
+    yield* serveApi(port, Redacted.make(api.token)).pipe(
+      Effect.provideService(NodeService, node),
+      Effect.provideService(SourceHeights, operator.hasSource && heightsFrom(serversOf({ ledger })))
+    )
     yield* Effect.forkScoped(watchIsolation(proverOf(operator)))
     yield* Effect.logInfo(`the node can be watched at ${port.url}`)
     if (quotePort !== undefined) {

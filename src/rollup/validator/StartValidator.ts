@@ -28,6 +28,7 @@ import { viewFile } from "../../chains/l1/view/ViewFile.ts"
 import { startWatch } from "../watch/Watch.ts"
 import { signalPort } from "./FinalSignal.ts"
 import { layerRecordFile } from "./SigningRecord.ts"
+import { followLag } from "./SourceLag.ts"
 import { Validator, type ValidatorParts } from "./Validator.ts"
 import { guardWitnesses } from "../sources/EvmClient.ts"
 
@@ -107,8 +108,9 @@ export const startValidator = Effect.fn("startValidator")(function*(options: Val
       return new ConfigurationUnusable({ path: options.join, reason })
     })
   )
-  const { terms } = Context.get(services, Validator)
-  const watch = yield* Effect.provideContext(startWatch({ program: "validator", join, terms, url: options.l1 }), services)
+  const { heightOf, lag, terms } = Context.get(services, Validator)
+  const own = { heightOf, sourceLag: yield* Effect.provideContext(followLag(lag), services) }
+  const watch = yield* Effect.provideContext(startWatch({ program: "validator", join, own, terms, url: options.l1 }), services)
   const warn = () =>
     Effect.logWarning(
       `L1 has not shown the rollup yet. Check that --l1 is chain ${join.chainId}, and has the registry ${join.registry}`

@@ -14,6 +14,7 @@ import type { JoinFile } from "../../chains/JoinFile.ts"
 import type { L1Event } from "../../chains/l1/Events.ts"
 import { L1 } from "../../chains/l1/L1.ts"
 import { EventListener, RollupView } from "../../chains/l1/RollupView.ts"
+import type { HeightOf } from "../../chains/ledger/Heights.ts"
 import { type Ledger, LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import type { Alarm } from "../../domain/Alarm.ts"
@@ -40,6 +41,7 @@ import { isOfCertificates, L1Follower } from "./L1Follower.ts"
 import { copyFromPeers } from "./PeerCopy.ts"
 import { type Refusal, Signer } from "./Signer.ts"
 import { SlashingProtection } from "./SlashingProtection.ts"
+import { type LagReading, measureLag } from "./SourceLag.ts"
 import { validatorRoutes } from "./ValidatorRoutes.ts"
 import { WitnessStore } from "./WitnessStore.ts"
 import { partRoute } from "./PartServer.ts"
@@ -75,6 +77,8 @@ export class Validator extends Context.Service<Validator, {
   readonly sign: (parent: string, number: number) => Effect.Effect<Signed, Refusal>
   /** All of the above over HTTP, and the batches for other validators. */
   readonly routes: Layer.Layer<never, never, HttpRouter.HttpRouter>
+  readonly heightOf: HeightOf
+  readonly lag: LagReading
 }>()("lignum/Validator") {
   /** It makes its own view, because it must hear that view's events from the first one on. */
   static layer(parts: ValidatorParts): Layer.Layer<Validator | RollupView, StoreFault | LedgerMismatch, Needs> {
@@ -156,5 +160,9 @@ const make = Effect.fnUntraced(function*(
   })
   const sign = (parent: string, number: number) => signer?.sign(parent, number) ?? withoutKey
   const routes = Layer.mergeAll(routesOf(ledger, witnesses?.open), validatorRoutes(store, { offer, sign }), partRoute(source))
-  return { ledger, terms, offer, sign, routes }
+  const heightOf: HeightOf = ({ hash, number }) =>
+    Effect.match(store.at(number), { onSuccess: ([own]) => own?.header.hash === hash ? own.height : null, onFailure: () => null })
+  const tip = Effect.map(present, (rollup) => rollup.tip.number)
+  const lag = measureLag({ source, store, tip, blockTimeAfter: (number) => terms.after(number).blockTime })
+  return { ledger, terms, offer, sign, routes, heightOf, lag }
 })

@@ -4,6 +4,7 @@
 import type { L1Event } from "../../chains/l1/Events.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { millis, mostProvers, type WatchedState } from "./WatchedState.ts"
+import type { Leftover } from "./Growth.ts"
 import type { ProverRecord, Summary } from "./Status.ts"
 
 export type Events = ReadonlyArray<L1Event>
@@ -54,6 +55,21 @@ export const proversIn = (events: Events, { proverCount, provers }: WatchedState
     }
   })
   return records.sort((one, other) => other.blocks - one.blocks || other.updates - one.updates).slice(0, mostProvers)
+}
+
+/** The updates after the window's first checkpoint. Without any, that checkpoint stands for one. */
+export const leftoversIn = (events: Events, standing: WatchedState): ReadonlyArray<Leftover> => {
+  const leftovers: Array<Leftover> = []
+  let head: number | undefined
+  for (const event of events) {
+    if (event._tag === "CheckpointRegistered") head = event.checkpoint.number
+    if (event._tag === "CheckpointsReverted") head = event.headNumber
+    if (event._tag !== "StateUpdated" || head === undefined) continue
+    leftovers.push({ at: timeOf(event), settled: event.to.number - event.from.number, left: head - event.to.number })
+  }
+  const [first] = only(events, "CheckpointRegistered")
+  if (leftovers.length > 0 || first === undefined) return leftovers
+  return [{ at: timeOf(first), settled: 0, left: Math.max(first.checkpoint.number - standing.tip, 0) }]
 }
 
 const backlogParts = 96

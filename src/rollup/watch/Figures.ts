@@ -2,6 +2,7 @@
  * Puts a summary into words, the same for the terminal and the page.
  */
 import { ether, gwei, shortAmount } from "../../domain/AmountText.ts"
+import { heightText, wordsFor } from "../../domain/BatchWords.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
 import type { ProverRecord, Runway, Summary } from "./Status.ts"
 
@@ -16,6 +17,8 @@ export interface Figure {
 
 const unknown = "unknown"
 
+export const inWordsOf = ({ settling }: Summary, text: string): string => wordsFor(settling.settledHeight)(text)
+
 const ago = ({ l1 }: Summary, at: number): string => `${spanText(l1.time - at)} ago`
 
 /** Completes "in" or "over". Undefined without a window. */
@@ -26,18 +29,18 @@ export const windowText = (summary: Summary): string | undefined => {
 }
 
 export const progressText = (summary: Summary): string => {
-  const { checkpointedBlock, lastCheckpointAt, lastUpdateAt, settledBlock } = summary.settling
+  const { checkpointedBlock, lastCheckpointAt, lastUpdateAt, settledBlock, settledHeight } = summary.settling
   const settled = settledBlock === 0
-    ? "Nothing is settled on L1 yet"
-    : `L1 has settled up to block ${settledBlock}${lastUpdateAt === null ? "" : ` (${ago(summary, lastUpdateAt)})`}`
-  return `${settled}. Checkpoints reach block ${checkpointedBlock}, and the last came ${ago(summary, lastCheckpointAt)}.`
+    ? `Nothing${typeof settledHeight === "number" ? ` after the chain's block ${settledHeight}` : ""} is settled on L1 yet`
+    : `L1 has settled up to block ${settledBlock}${heightText(settledHeight)}${lastUpdateAt === null ? "" : ` (${ago(summary, lastUpdateAt)})`}`
+  return inWordsOf(summary, `${settled}. Checkpoints reach block ${checkpointedBlock}, and the last came ${ago(summary, lastCheckpointAt)}.`)
 }
 
 const lagFigure = ({ settling: { checkpointedBlock, isLagExact, lag, settledBlock } }: Summary): Figure => {
   const blocks = checkpointedBlock - settledBlock
   if (blocks <= 0) return { name: "lag", value: "none", note: "all checkpoints are settled" }
   const note = `${blocks === 1 ? "1 block waits" : `${blocks} blocks wait`} for an update`
-  return { name: "lag", value: `${isLagExact ? "" : "at least "}${spanText(lag)}`, note }
+  return { name: "lag", value: `${isLagExact ? "" : "at least "}${spanText(lag)}`, note, alarm: "BacklogGrowing" }
 }
 
 const deadlineFigures = ({ l1: { time }, settling: { deadlines, holder, phase, reverts } }: Summary): Array<Figure> => {
@@ -58,7 +61,8 @@ const deadlineFigures = ({ l1: { time }, settling: { deadlines, holder, phase, r
   ]
 }
 
-export const settlingFigures = (summary: Summary): ReadonlyArray<Figure> => [lagFigure(summary), ...deadlineFigures(summary)]
+export const settlingFigures = (summary: Summary): ReadonlyArray<Figure> =>
+  [lagFigure(summary), ...deadlineFigures(summary)].map((figure) => ({ ...figure, note: inWordsOf(summary, figure.note) }))
 
 const runwayText = (summary: Summary, { balanceWei, days, perDayWei }: Runway): Pick<Figure, "note" | "value"> => {
   const [holds, window] = [`holds ${ether(balanceWei)}`, windowText(summary)]
@@ -97,10 +101,12 @@ export const proversText = (summary: Summary): string => {
   return `${summary.registeredProvers} registered; ${work}`
 }
 
-export const proverColumns = ["share", "blocks", "earned", "updates", "last update"] as const
+export const proverColumns = (summary: Summary): ReadonlyArray<string> => {
+  return ["share", inWordsOf(summary, "blocks"), "earned", "updates", "last update"]
+}
 
 export const proverCells = (summary: Summary, prover: ProverRecord): ReadonlyArray<string> =>
-  summary.window === null ? proverColumns.map(() => unknown) : [
+  summary.window === null ? proverColumns(summary).map(() => unknown) : [
     prover.share === null ? "none" : `${Math.round(100 * prover.share)} %`,
     `${prover.blocks}`,
     ether(prover.earnedWei),

@@ -8,17 +8,20 @@ import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { blockCost } from "../../domain/fees/FundDeposit.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
 import { counted, gravestFirst, isBlocking, type Verdict } from "../../platform/monitor/Health.ts"
+import { fallsBehind } from "./Growth.ts"
 import { millis } from "./WatchedState.ts"
-import type { Status, Summary } from "./Status.ts"
+import type { Deadlines, Status, Summary } from "./Status.ts"
 
 /** The days of an account at which its alarm begins and ends. With one limit, an estimate would cross it many times. */
 const lowDays = { begin: 3, end: 4 }
+
+const areTurnsNear = ({ idleSince, turnsAt }: Deadlines, time: number): boolean => time >= (idleSince + turnsAt) / 2
 
 function* progressConditions({ l1: { time }, settling, successor }: Summary, rollup: RollupConfig): Generator<Condition> {
   if (settling.phase === "off") yield { _tag: "VerifiersOff" }
   if (settling.deadlines !== null) {
     const { deadlineAt, idleSince, isAnnounced, revertAt, turnsAt } = settling.deadlines
-    if (time >= (idleSince + turnsAt) / 2) yield { _tag: "TurnsNear", idle: time - idleSince, left: turnsAt - time }
+    if (areTurnsNear(settling.deadlines, time)) yield { _tag: "TurnsNear", idle: time - idleSince, left: turnsAt - time }
     if (time >= (turnsAt + deadlineAt) / 2) {
       yield { _tag: "RevertNear", tip: settling.settledBlock, left: revertAt - time, isAnnounced }
     }
@@ -31,6 +34,14 @@ function* progressConditions({ l1: { time }, settling, successor }: Summary, rol
     const { dueAt, ...named } = successor
     yield { _tag: "SuccessorPending", ...named, left: dueAt - time }
   }
+}
+
+/** Once updates have stopped for long, `TurnsNear` says more. */
+function* backlogConditions({ l1: { time }, settling }: Summary, rollup: RollupConfig, isRaised: boolean): Generator<Condition> {
+  const { deadlines, growth, lag } = settling
+  if (growth === null || deadlines === null || areTurnsNear(deadlines, time)) return
+  if (!fallsBehind(growth, lag, rollup, isRaised)) return
+  yield { _tag: "BacklogGrowing", blocks: growth.blocks, within: time - growth.since, lag }
 }
 
 function* moneyConditions(summary: Summary, rollup: RollupConfig, leastDays: number): Generator<Condition> {
@@ -54,11 +65,15 @@ export const conditionsOf = (
   before: ReadonlyArray<ConditionCode> = []
 ): ReadonlyArray<Condition> => [
   ...progressConditions(summary, rollup),
+  ...backlogConditions(summary, rollup, before.includes("BacklogGrowing")),
   ...moneyConditions(summary, rollup, before.includes("PayerRunningOut") ? lowDays.end : lowDays.begin)
 ]
 
 const headlinesOf = ({ l1: { time }, settling: { deadlines } }: Summary): Readonly<Record<string, string>> => ({
   VerifiersOff: "settling is switched off",
+  BacklogGrowing: "settlement falls behind",
+  BatchesLate: "behind the chain",
+  ValidatorBehind: "a validator is behind the chain",
   SuccessorPending: "a successor is named",
   CheckpointsStalled: "no new checkpoints",
   FundRunningOut: "the fund is running out",

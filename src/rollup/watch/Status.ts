@@ -18,17 +18,29 @@ export interface Deadlines {
   readonly isAnnounced: boolean
 }
 
+/** By how many blocks the backlog has grown since it was lowest, and whether it is at its recent peak. */
+export interface Growth {
+  readonly blocks: number
+  readonly since: number
+  readonly isAtPeak: boolean
+}
+
 export interface Settling {
   /** `idle`: no block waits. `off`: all verifiers are switched off. */
   readonly phase: "idle" | "race" | "turn" | "off"
   readonly holder: Address | null
   readonly settledBlock: number
+  /** Only with a source, whose batches are the blocks here: the chain's last settled block, as a validator tells it. */
+  readonly settledHeight?: number | null
   readonly checkpointedBlock: number
   readonly lastCheckpointAt: number
   readonly lastUpdateAt: number | null
   /** The age of the oldest checkpoint that waits. A lower bound if the window does not reach back to it. */
   readonly lag: number
   readonly isLagExact: boolean
+  readonly growth: Growth | null
+  /** From an update's last checkpoint to the update: the median of the newest five. */
+  readonly usualDelay: number | null
   readonly deadlines: Deadlines | null
   readonly reverts: number
 }
@@ -86,6 +98,8 @@ export interface Status {
   /** Whether the newest attempt to read L1 has failed. */
   readonly isStale: boolean
   readonly rollup: Summary | null
+  /** Only of a validator: how far its batches and witnesses are behind the chain. */
+  readonly sourceLag?: number | null
 }
 
 export const statusJson = (status: Status): string => {

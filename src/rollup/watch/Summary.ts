@@ -9,7 +9,8 @@ import { hasFund } from "../../domain/contracts/MarketRules.ts"
 import { depositGas } from "../../domain/fees/FundDeposit.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { day } from "../../domain/SpanText.ts"
-import { backlogIn, type Events, lastTimeOf, only, proversIn, timeOf, total } from "./Activity.ts"
+import { backlogIn, type Events, lastTimeOf, leftoversIn, only, proversIn, timeOf, total } from "./Activity.ts"
+import { growthOf } from "./Growth.ts"
 import type { WatchedState } from "./WatchedState.ts"
 import type { Deadlines, Runway, Settling, Summary } from "./Status.ts"
 
@@ -27,6 +28,7 @@ export interface Reading {
   readonly eventsUntil: number
   readonly account: { readonly address: Address; readonly balance: bigint } | null
   readonly samples: ReadonlyArray<GasSample>
+  readonly settledHeight?: number | null | undefined
 }
 
 /** The live checkpoints among the events, newest first. Following the parents leaves out the reverted ones. */
@@ -53,7 +55,16 @@ const deadlinesOf = (standing: WatchedState, now: number): Deadlines | null => {
   }
 }
 
-const settlingOf = ({ events, l1, standing }: Reading, chain: ReadonlyArray<CheckpointRegistered>): Settling => {
+const usualDelayOf = (events: Events, chain: ReadonlyArray<CheckpointRegistered>): number | null => {
+  const delays = only(events, "StateUpdated").slice(-5).flatMap((update) => {
+    const last = chain.findLast(({ checkpoint }) => checkpoint.number >= update.to.number)
+    return last === undefined || timeOf(last) > timeOf(update) ? [] : [timeOf(update) - timeOf(last)]
+  })
+  return delays.sort((one, other) => one - other)[(delays.length - 1) >> 1] ?? null
+}
+
+const settlingOf = (reading: Reading, chain: ReadonlyArray<CheckpointRegistered>, config: RollupConfig): Settling => {
+  const { events, l1, settledHeight, standing } = reading
   const { hasVerifier, head, idleSince, reverts, tip, turn } = standing
   const deadlines = deadlinesOf(standing, l1.time)
   const oldest = chain.findLast(({ checkpoint }) => checkpoint.number > tip)
@@ -63,11 +74,14 @@ const settlingOf = ({ events, l1, standing }: Reading, chain: ReadonlyArray<Chec
     phase: !hasVerifier ? "off" : deadlines === null ? "idle" : inTurn || l1.time >= deadlines.turnsAt ? "turn" : "race",
     holder: inTurn ? turn.holder : null,
     settledBlock: tip,
+    ...settledHeight !== undefined && { settledHeight },
     checkpointedBlock: head.number,
     lastCheckpointAt: Math.max(head.registeredAt, lastTimeOf(only(events, "CheckpointRegistered")) ?? 0),
     lastUpdateAt: lastTimeOf(only(events, "StateUpdated")),
     lag: head.number > tip ? l1.time - waitsSince : 0,
     isLagExact: head.number <= tip || oldest !== chain.at(-1),
+    growth: growthOf(leftoversIn(events, standing), head.number - tip, config),
+    usualDelay: usualDelayOf(events, chain),
     deadlines,
     reverts
   }
@@ -122,7 +136,8 @@ const windowOf = ({ events: [oldest], eventsUntil: to }: Reading): Summary["wind
   return oldest === undefined || timeOf(oldest) >= to ? null : { from: timeOf(oldest), to }
 }
 
-export const summarize = (reading: Reading, { parameters, price }: RollupConfig): Summary => {
+export const summarize = (reading: Reading, config: RollupConfig): Summary => {
+  const { parameters, price } = config
   const { account, events, l1, standing } = reading
   const { fund, multiplier, reserve, successor } = standing
   const [window, chain] = [windowOf(reading), liveChain(reading)]
@@ -130,7 +145,7 @@ export const summarize = (reading: Reading, { parameters, price }: RollupConfig)
   return {
     l1,
     window,
-    settling: settlingOf(reading, chain),
+    settling: settlingOf(reading, chain, config),
     backlog: backlogIn(events, standing, window),
     registeredProvers: standing.proverCount,
     provers: proversIn(events, standing),

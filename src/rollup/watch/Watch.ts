@@ -52,7 +52,7 @@ export const startWatch = Effect.fnUntraced(function*(
   options: WatchOptions
 ): Effect.fn.Return<Watch, never, Alarms | Scope.Scope> {
   const view = Option.getOrUndefined(yield* Effect.serviceOption(RollupView))
-  const { refresh, status } = yield* makeWatcher(options)
+  const { askValidators, refresh, status } = yield* makeWatcher(options)
   const pause = pauseOf(options)
   const report = view === undefined ? { alarm: unavailable, reportAfter: 2 * pause } : {}
   yield* Effect.sandbox(refresh).pipe(
@@ -60,6 +60,7 @@ export const startWatch = Effect.fnUntraced(function*(
     Effect.repeat(Schedule.spaced(pause)),
     Effect.forkScoped
   )
+  yield* Effect.forkScoped(Effect.repeat(askValidators, Schedule.spaced("30 seconds")))
   const viewing = view && (yield* Effect.forkScoped(view.present))
   const hasReadL1 = ({ rollup }: Status): boolean => viewing ? viewing.pollUnsafe() !== undefined : rollup !== null
   return { status, routes: watchRoutes(options, status, Effect.map(status, (now) => healthOf(now, hasReadL1(now)))) }

@@ -38,6 +38,8 @@ export const watchFamilies: Families<Status> = {
   lignum_l1_block: ofRollup("Newest L1 block that the program has read.", ({ l1 }) => l1.block),
   lignum_rollup_read_time_seconds: gauge("When L1 was last read, since 1970.", ({ readAt }) => seconds(readAt)),
   lignum_rollup_settled_block: ofRollup("Last settled block.", ({ settling }) => settling.settledBlock),
+  lignum_rollup_settled_height: ofRollup("With a source, its last settled block.", ({ settling }) => settling.settledHeight ?? null),
+  lignum_validator_lag_seconds: gauge("How far a validator is behind its chain.", ({ sourceLag = null }) => seconds(sourceLag)),
   lignum_rollup_checkpointed_block: ofRollup("Newest checkpoint's block.", ({ settling }) => settling.checkpointedBlock),
   lignum_rollup_lag_seconds: ofRollup("Age of the oldest checkpoint that waits.", ({ settling }) => seconds(settling.lag)),
   lignum_rollup_until_turns_seconds: until("Time until turns begin, while blocks wait.", "turnsAt"),

@@ -16,7 +16,7 @@ import { watchFamilies } from "./WatchMetrics.ts"
 
 export const watchPage: Page = {
   folder: new URL(".", import.meta.url),
-  shared: ["rollup/watch/Status.ts", "rollup/watch/Figures.ts", "domain/SpanText.ts"]
+  shared: ["rollup/watch/Status.ts", "rollup/watch/Figures.ts", "domain/SpanText.ts", "domain/BatchWords.ts"]
 }
 
 const nameCures = {

@@ -10,7 +10,7 @@ import { feeSignalAbi } from "../../chains/l1/contracts/abi.ts"
 import { gettersOf, proverGetters, readAt, registryGetters, stateUpdateGetters, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
 import { resumeOf } from "../../chains/l1/contracts/Successors.ts"
 import type { Contracts } from "../../chains/l1/viem/Clients.ts"
-import { type Address, type CheckpointId, zeroAddress } from "../../domain/Hash.ts"
+import { type Address, type BlockHash, type CheckpointId, zeroAddress } from "../../domain/Hash.ts"
 
 /** Times are in milliseconds, and amounts in wei. */
 export interface WatchedState {
@@ -30,6 +30,7 @@ export interface WatchedState {
   readonly fund: bigint
   readonly head: { readonly number: number; readonly registeredAt: number }
   readonly tip: number
+  readonly tipHash: BlockHash
   /** Both are 0 if there is none. */
   readonly idleSince: number
   readonly revertDueAt: number
@@ -82,6 +83,7 @@ export const readWatchedState = async (client: PublicClient, contracts: Contract
     },
     head: { number: head.number, registeredAt: millis(head.registeredAt) },
     tip: tip.number,
+    tipHash: tip.hash,
     turn: { ...turn, endsAt: millis(turn.endsAt) },
     hasVerifier: times.idleSince !== 0n || verifiers.some((verifier) => verifier !== zeroAddress),
     provers

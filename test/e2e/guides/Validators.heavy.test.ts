@@ -35,6 +35,8 @@ it.live("docs/rollup/validators.md leads to a checkpoint of a chain's finalized 
       () => /the newest checkpoint on L1 is of \w+ [1-9]/.test(said()) && said().includes("WitnessMissing")
     )
     assert.isAbove(JSON.parse((yield* run(`${watch.trim()} --once --json`)).stdout).rollup.settling.checkpointedBlock, 0)
+    const located = JSON.parse((yield* run(`lignum locate 37 --l1 ${l1.url} --json`)).stdout)
+    assert.include(located, { stage: "checkpointed", batch: 1, settledHeight: 36 })
     // anvil's newest 64 blocks are not final.
     for (const [, height] of said().matchAll(/has the blocks \d+ to (\d+)/g)) assert.isAtMost(Number(height), 200 - 64)
   }).pipe(Effect.scoped))

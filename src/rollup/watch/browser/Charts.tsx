@@ -5,7 +5,7 @@ import type { VNode } from "preact"
 import { spanText } from "../../../domain/SpanText.ts"
 import { count } from "../../../platform/monitor/browser/Format.ts"
 import { Panel } from "../../../platform/monitor/browser/Parts.tsx"
-import { windowText } from "../Figures.ts"
+import { inWordsOf, windowText } from "../Figures.ts"
 import type { Summary } from "../Status.ts"
 
 /** The time from the start of the wait to a revert. It keeps its room while nothing waits, so that the page stays still. */
@@ -40,10 +40,10 @@ export const Backlog = (summary: Summary): VNode | null => {
   const { backlog, l1: { time }, window } = summary
   if (window === null) return null
   const most = Math.max(...backlog)
-  const text = `At most ${count(most, "block")} in ${windowText(summary)}`
+  const text = `At most ${inWordsOf(summary, count(most, "block"))} in ${windowText(summary)}`
   const bars = backlog.map((blocks, i) => `M${i} 1v${-blocks / (most || 1)}h.75V1z`)
   return (
-    <Panel title="Waiting blocks">
+    <Panel title={inWordsOf(summary, "Waiting blocks")}>
       <p class="note">{text}</p>
       <svg class="backlog" viewBox={`0 0 ${backlog.length} 1`} preserveAspectRatio="none" role="img" aria-label={text}>
         <path d={bars.join("")} />

@@ -49,7 +49,7 @@ export const Provers = (summary: Summary): VNode => (
     {summary.provers.length > 0 && (
       <table>
         <thead>
-          <tr>{["prover", ...proverColumns].map((name) => <th key={name} scope="col">{sentence(name)}</th>)}</tr>
+          <tr>{["prover", ...proverColumns(summary)].map((name) => <th key={name} scope="col">{sentence(name)}</th>)}</tr>
         </thead>
         <tbody>
           {summary.provers.map((prover) => (

@@ -2,9 +2,10 @@
  * The top of the page: how the node is, how far the rollup has come, and the alarms.
  */
 import { computed } from "@preact/signals"
+import { heightText } from "../../../../domain/BatchWords.ts"
 import type { Verdict } from "../../../../platform/monitor/Health.ts"
 import { lacksL1, lacksLedger, verdictOf } from "../../Verdict.ts"
-import { chain, goneSince, node, type State } from "./Connection.ts"
+import { chain, goneSince, node, type State, words } from "./Connection.ts"
 import { clockTime } from "../../../../platform/monitor/browser/Format.ts"
 import { AlarmList, Headline } from "../../../../platform/monitor/browser/Parts.tsx"
 
@@ -16,14 +17,14 @@ export const verdict = computed((): Verdict => {
 })
 
 /** How far the rollup has come. It claims only what the node can know. */
-const progressOf = (now: State["node"], { head, provenTo, tip }: NonNullable<State["chain"]>): string => {
+const progressOf = (now: State["node"], { head, provenTo, settledHeight, tip }: NonNullable<State["chain"]>): string => {
   const seen = head.number > tip.number || (head.number === tip.number && tip.number > 0)
   const newest = lacksLedger(now)
     ? `The node cannot read the ledger${seen ? `: the last block that it saw is ${head.number}` : ""}.`
     : seen
     ? `Block ${head.number} is the newest.`
     : "The node has seen no new block yet."
-  const settled = tip.number === 0 ? "Nothing is settled on L1 yet." : `L1 has settled up to block ${tip.number}.`
+  const settled = tip.number === 0 ? "Nothing is settled on L1 yet." : `L1 has settled up to block ${tip.number}${heightText(settledHeight)}.`
   return [
     newest,
     ...provenTo.number > tip.number ? [`Blocks up to ${provenTo.number} are proven.`] : [],
@@ -34,7 +35,7 @@ const progressOf = (now: State["node"], { head, provenTo, tip }: NonNullable<Sta
 export const Health = () => (
   <>
     <Headline {...verdict.value} />
-    {node.value && chain.value && <p class="summary">{progressOf(node.value, chain.value)}</p>}
+    {node.value && chain.value && <p class="summary">{words(progressOf(node.value, chain.value))}</p>}
     <AlarmList alarms={node.value?.alarms ?? []} blocking="Blocks the node" />
   </>
 )

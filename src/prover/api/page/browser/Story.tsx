@@ -2,7 +2,7 @@
  * The story of a block in words: who proved it, when, what it paid, and in which update.
  */
 import { ether } from "../../../../domain/AmountText.ts"
-import type { State } from "./Connection.ts"
+import { type State, words } from "./Connection.ts"
 import { blockRange, clockTime, whole } from "../../../../platform/monitor/browser/Format.ts"
 import { Hex } from "../../../../platform/monitor/browser/Hex.tsx"
 import { type Block, blockOf, type Scene, type Tree, treesOver, updateOf } from "./Scene.ts"
@@ -17,7 +17,7 @@ const stateOf = ({ provenTo, tip }: Chain, trees: ReadonlyArray<Tree>, block: nu
 export const describeBlock = (scene: Scene, chain: Chain, block: number): string => {
   const trees = treesOver(scene, block)
   const provers = trees[0]?.proofs[0]?.provers.map(nameOf).join(", ")
-  return `block ${block}: ${stateOf(chain, trees, block)}${provers === undefined ? "" : `, by ${provers}`}`
+  return words(`block ${block}: ${stateOf(chain, trees, block)}${provers === undefined ? "" : `, by ${provers}`}`)
 }
 
 /** Provers with the number of their blocks, in the order of their first one. */
@@ -35,7 +35,7 @@ const UpdateStory = ({ update: { at, l1Block, provers, submitter, transaction } 
     </dd>
     <dt>L1 paid</dt>
     <dd>
-      {provers.length === 0 ? "nothing, because the blocks had no fees" : <Provers provers={provers} />}
+      {provers.length === 0 ? words("nothing, because the blocks had no fees") : <Provers provers={provers} />}
     </dd>
   </>
 )
@@ -59,7 +59,7 @@ const Proofs = ({ trees: [lowest, ...wider] }: { readonly trees: ReadonlyArray<T
     <dt>Proven by</dt>
     <dd>
       {lowest!.proofs.map(({ id, provers }) => <Provers key={id} provers={provers} />)}
-      {wider.length > 0 && `merged into proofs of ${wider.map(({ from, to }) => to - from).join(", ")} blocks`}
+      {wider.length > 0 && `merged into proofs of ${wider.map(({ from, to }) => to - from).join(", ")} ${words("blocks")}`}
     </dd>
   </>
 )
@@ -70,7 +70,7 @@ export const Story = ({ block: number, chain, scene, tree }: StoryProps) => {
   if (number === undefined) {
     return (
       <section class="story" aria-label="Newest update">
-        <h2>{update === undefined ? "No recent update" : `Newest update: ${blockRange(update)}`}</h2>
+        <h2>{update === undefined ? "No recent update" : `Newest update: ${words(blockRange(update))}`}</h2>
         {update && (
           <dl>
             <UpdateStory update={update} />
@@ -83,8 +83,8 @@ export const Story = ({ block: number, chain, scene, tree }: StoryProps) => {
   const trees = tree === undefined ? treesOver(scene, number) : [tree]
   const isBlock = tree === undefined || tree.to === tree.from + 1
   return (
-    <section class="story" aria-label="Picked block">
-      <h2>{isBlock ? `Block ${number}` : `Proof of ${blockRange(tree)}`}: {stateOf(chain, trees, number)}</h2>
+    <section class="story" aria-label={words("Picked block")}>
+      <h2>{words(isBlock ? `Block ${number}` : `Proof of ${blockRange(tree)}`)}: {words(stateOf(chain, trees, number))}</h2>
       <dl>
         {isBlock && block !== undefined && <Facts block={block} />}
         {trees.length > 0 && <Proofs trees={trees} />}

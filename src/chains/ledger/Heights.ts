@@ -1,0 +1,48 @@
+/**
+ * Asks validators which of the chain's blocks a batch has. L1 confirms the batch's hash, but no header states a height.
+ * So heights are for people to read, and nothing may be paid or released by them.
+ */
+import { Effect, Schema } from "effect"
+import type { HttpClient } from "effect/http"
+import type { BlockRef } from "../../domain/Block.ts"
+import { Batch } from "../../domain/source/Batch.ts"
+import type { JoinFile } from "../JoinFile.ts"
+import { urlsOf } from "../l1/Providers.ts"
+import { askJson, layerHttp } from "./RemoteLedger.ts"
+
+type Asked<A> = Effect.Effect<A, { readonly reason: string }, HttpClient.HttpClient>
+
+/** The batch that L1 has settled. */
+export type Tip = Pick<BlockRef, "hash"> & { readonly number: number }
+
+/** The height of a batch's last block. `null` if no server tells it. */
+export type HeightOf = (batch: Tip) => Effect.Effect<number | null>
+
+const Page = Schema.Array(Batch)
+
+export const serversOf = ({ ledger, validators = [] }: Pick<JoinFile, "ledger" | "validators">): ReadonlyArray<string> => {
+  return [...new Set([...ledger === undefined ? [] : urlsOf(ledger.url), ...validators.map(({ url }) => url)])]
+}
+
+/** Some batches from a number on. A server that has started late begins with its oldest. */
+export const askBatches = (server: string, from: number): Asked<ReadonlyArray<Batch>> =>
+  Effect.timeoutOrElse(askJson(server, `batches?from=${from}`, Page), {
+    duration: "5 seconds",
+    orElse: () => Effect.fail({ reason: "it does not answer" })
+  })
+
+/** The first server that has a batch. Each gets a moment before the next one is asked, too. */
+export const findServer = (servers: ReadonlyArray<string>, tip: Tip): Asked<{ server: string; batch: Batch }> => {
+  const ask = Effect.fnUntraced(function*(server: string, index: number) {
+    yield* Effect.sleep(1_000 * index / servers.length)
+    const [batch] = yield* askBatches(server, tip.number)
+    return batch?.header.hash === tip.hash ? { server, batch } : yield* Effect.fail({ reason: `it lacks batch ${tip.number}` })
+  })
+  return servers.length === 0 ? Effect.fail({ reason: "join.json names none" }) : Effect.raceAll(servers.map(ask))
+}
+
+export const heightsFrom = (servers: ReadonlyArray<string>): HeightOf => (tip) =>
+  findServer(servers, tip).pipe(
+    Effect.match({ onSuccess: ({ batch }) => batch.height, onFailure: () => null }),
+    Effect.provide(layerHttp)
+  )

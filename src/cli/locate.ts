@@ -1,0 +1,95 @@
+/**
+ * `lignum locate`: tells where a block of the chain is on its way to L1, and when it should settle.
+ */
+import { Effect, Schema } from "effect"
+import { Argument, Command, Flag } from "effect/cli"
+import { readJoinFile } from "../chains/JoinFile.ts"
+import { lastingClient } from "../chains/l1/L1Client.ts"
+import { askBatches, findServer, serversOf } from "../chains/ledger/Heights.ts"
+import { layerKeptHttp } from "../chains/ledger/RemoteLedger.ts"
+import { l1Variable } from "../chains/UrlsVariable.ts"
+import { spanText } from "../domain/SpanText.ts"
+import { progressText } from "../rollup/watch/Figures.ts"
+import { conditionsOf } from "../rollup/watch/Findings.ts"
+import { locateBlock, type Whereabouts } from "../rollup/watch/Locate.ts"
+import { Reader } from "../rollup/watch/Reader.ts"
+import { summarize } from "../rollup/watch/Summary.ts"
+import { withSentences } from "./log.ts"
+import { json, print } from "./output.ts"
+import { l1Flag } from "./urlFlags.ts"
+
+class CannotLocate extends Schema.TaggedError<CannotLocate>()("CannotLocate", { message: Schema.String }) {}
+
+const refuse = (message: string): CannotLocate => new CannotLocate({ message })
+
+/** As a receipt or an explorer writes it. */
+const heightIn = (text: string): number => {
+  return /^(\d+|\d{1,3}([,_]\d{3})+|0x[\da-f]+)$/i.test(text.trim()) ? Number(text.replace(/[,_]/g, "")) : NaN
+}
+
+const placeText = ({ batch, batchedHeight, block, stage }: Whereabouts): string => {
+  const places = {
+    start: "is not after the rollup's start, whose state L1 took without a proof",
+    settled: `is settled on L1${batch === null ? "" : `, in batch ${batch}`}`,
+    checkpointed: `is in batch ${batch}, which has a checkpoint on L1, and waits for the provers`,
+    batched: `is in batch ${batch}, which waits for a checkpoint`,
+    unbatched: `is in no batch yet. Batches take only final blocks, and reach block ${batchedHeight}`
+  }
+  return `Block ${block} ${places[stage]}.`
+}
+
+const outlookText = ({ checkpointIn, settledIn }: Whereabouts): string => {
+  if (settledIn !== null && settledIn >= 0) return `It should settle in about ${spanText(settledIn)}.`
+  if (settledIn !== null) return `At the pace of the last updates, it would have settled ${spanText(-settledIn)} ago.`
+  const checkpoint = checkpointIn !== null && checkpointIn > 0 ? `Its checkpoint is due in about ${spanText(checkpointIn)}. ` : ""
+  return `${checkpoint}L1 shows too few recent updates to tell when it settles.`
+}
+
+const delaying: ReadonlyArray<string> = ["BacklogGrowing", "CheckpointsStalled", "TurnsNear", "VerifiersOff"]
+
+export const locate = Command.make(
+  "locate",
+  {
+    given: Argument.String("block").pipe(Argument.withDescription("The number of a block of the chain")),
+    path: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json (default join.json)"), Flag.withDefault("join.json")),
+    l1: l1Flag,
+    json
+  },
+  Effect.fn(
+    function*({ given, json, l1, path }) {
+      const block = heightIn(given)
+      if (!Number.isSafeInteger(block)) return yield* refuse("name the block by its number, such as 217. A transaction's receipt has it.")
+      const join = yield* readJoinFile(path)
+      if (join.source === undefined) return yield* refuse("this rollup has no `source`, so `lignum watch` shows its own blocks.")
+      const url = l1 ?? (yield* l1Variable) ?? join.l1.url
+      if (url === undefined) return yield* refuse(`${path} names no L1 provider: add --l1 URL, or set LIGNUM_L1_URL.`)
+
+      const { follower } = yield* lastingClient(url, join)
+      const reading = yield* Effect.mapError(new Reader(follower, join, join.payer).read, ({ reason }) => {
+        return refuse(`cannot read the rollup on L1: ${reason}. Check --l1 and --join.`)
+      })
+      const unanswered = ({ reason }: { readonly reason: string }): CannotLocate => {
+        return refuse(`no validator shows the batches: ${reason}. Check that the URLs in ${path} answer.`)
+      }
+      const tip = { number: reading.standing.tip, hash: reading.standing.tipHash }
+      const { batch: { height: settledHeight }, server } = yield* Effect.mapError(findServer(serversOf(join), tip), unanswered)
+      const summary = summarize({ ...reading, settledHeight }, join.rollup)
+      const found = yield* Effect.mapError(locateBlock(block, join, summary, (from) => askBatches(server, from)), unanswered)
+
+      const waits = found.stage !== "start" && found.stage !== "settled"
+      const alarms = conditionsOf(summary, join.rollup).map(({ _tag }) => _tag).filter((code) => waits && delaying.includes(code))
+      yield* print(json, { ...found, settledHeight, alarms }, [
+        placeText(found),
+        ...waits ? [outlookText(found)] : [],
+        ...alarms.length === 0 ? [] : [`It may take much longer: \`lignum watch\` shows ${alarms.join(" and ")}.`],
+        progressText(summary)
+      ])
+    },
+    Effect.provide(layerKeptHttp),
+    withSentences
+  )
+).pipe(
+  Command.withExamples([
+    { command: "lignum locate 217 --join join.json --l1 https://l1.example", description: "Follow a transaction's block to L1" }
+  ])
+)

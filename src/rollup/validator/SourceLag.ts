@@ -1,0 +1,47 @@
+/**
+ * Measures how far a validator is behind its chain, in the chain's time. A batch counts only with its witness.
+ */
+import { Duration, Effect, Schedule, type Scope } from "effect"
+import { inSeconds } from "../../domain/source/SourceChain.ts"
+import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import type { Source, SourceFault } from "../sources/Source.ts"
+import type { BatchStore, StoreFault } from "./BatchStore.ts"
+
+export interface LagParts {
+  readonly source: Source
+  readonly store: BatchStore
+  /** The last settled batch. */
+  readonly tip: Effect.Effect<number, StoreFault>
+  /** How long the batch after a number may stay open. */
+  readonly blockTimeAfter: (number: number) => Duration.Duration
+}
+
+/** In milliseconds. */
+export type LagReading = Effect.Effect<number, SourceFault | StoreFault>
+
+export const measureLag = ({ blockTimeAfter, source, store, tip }: LagParts): LagReading =>
+  Effect.gen(function*() {
+    const final = inSeconds(yield* Effect.flatMap(source.finalHeight, source.header ?? source.block))
+    const { newest, oldest } = store.standing
+    const [missing] = source.witness === undefined ? [] : yield* store.withoutFileAfter(Math.max(yield* tip, oldest))
+    const [unserved] = missing === undefined ? [] : yield* store.at(missing)
+    const allowance = unserved === undefined ? Duration.toMillis(blockTimeAfter(newest.header.number)) : 0
+    return Math.max(1_000 * Number(final.timestamp - (unserved ?? newest).header.timestamp) - allowance, 0)
+  })
+
+const mostLag = 120_000
+
+/** Keeps the alarm in step until the scope closes. Returns the newest lag, which is `null` while the node is down. */
+export const followLag = Effect.fnUntraced(function*(
+  reading: LagReading
+): Effect.fn.Return<() => number | null, never, Alarms | Scope.Scope> {
+  const alarms = yield* Alarms
+  let newest: number | null = null
+  const look = Effect.gen(function*() {
+    const lag = newest = yield* Effect.orElseSucceed(reading, () => null)
+    // A node that fails under the load now and then must not end the alarm.
+    if (lag !== null) yield* alarms.observe("the lag", lag > mostLag ? { _tag: "BatchesLate", lag } : undefined)
+  })
+  yield* Effect.forkScoped(Effect.repeat(look, Schedule.spaced("10 seconds")))
+  return () => newest
+})

@@ -1,0 +1,91 @@
+/**
+ * Finds where a block of the chain is on its way to L1, and estimates when it arrives. Times are in milliseconds.
+ */
+import { Duration, Effect } from "effect"
+import type { JoinFile } from "../../chains/JoinFile.ts"
+import type { Batch } from "../../domain/source/Batch.ts"
+import type { Summary } from "./Status.ts"
+
+export interface Whereabouts {
+  readonly block: number
+  /** `start`: L1 took it without a proof. `unbatched`: it is not final yet, or its batch is still open. */
+  readonly stage: "start" | "settled" | "checkpointed" | "batched" | "unbatched"
+  /** `null` without a batch, or if the validator has only later ones. */
+  readonly batch: number | null
+  /** The chain's last block in a batch. */
+  readonly batchedHeight: number
+  /** Estimates from now on, and negative if overdue. `null` if that step is done, or nothing tells its time. */
+  readonly checkpointIn: number | null
+  readonly settledIn: number | null
+}
+
+/** A validator's batches from a number on. */
+type Ask<E, R> = (from: number) => Effect.Effect<ReadonlyArray<Batch>, E, R>
+
+/**
+ * The first number whose batch passes a test, or does not exist yet. It searches outwards from a recent batch, so it
+ * prefers the present heights of a chain that has counted them anew.
+ */
+const firstWhere = Effect.fnUntraced(function*<E, R>(ask: Ask<E, R>, near: number, test: (batch: Batch) => boolean) {
+  let below = -1
+  let passing = Infinity
+  for (let probe = near, step = 64; passing - below > 1 && Number.isSafeInteger(2 * probe); step *= 2) {
+    const [batch] = yield* ask(probe)
+    if (batch === undefined || test(batch)) passing = probe
+    else below = probe
+    const middle = Math.floor((below + passing) / 2)
+    probe = passing === Infinity ? below + step : Math.max(passing - step, middle)
+  }
+  return below + 1
+})
+
+/** The mean time and the mean number of blocks of the newest batches. */
+const paceOf = (recent: ReadonlyArray<Batch>, { rollup }: JoinFile): { time: number; blocks: number } => {
+  // The start block may be much older than the first batch.
+  const [first, ...later] = recent.slice(Math.max(recent.findLastIndex(({ from }) => from !== undefined), 1))
+  const last = later.at(-1)
+  if (first === undefined || last === undefined) return { time: Duration.toMillis(rollup.blockTime), blocks: Infinity }
+  const time = 1_000 * Number(last.header.timestamp - first.header.timestamp) / later.length
+  return { time, blocks: Math.max((last.height - first.height) / later.length, 1) }
+}
+
+const roundUp = (value: number, step: number): number => Math.ceil(value / step) * step
+
+export const locateBlock = Effect.fnUntraced(function*<E, R>(
+  block: number,
+  join: JoinFile,
+  { l1, settling }: Summary,
+  ask: Ask<E, R>
+): Effect.fn.Return<Whereabouts, E, R> {
+  const { checkpointedBlock: head, growth, lastCheckpointAt, lastUpdateAt, settledBlock: tip, usualDelay } = settling
+  const newest = Math.max((yield* firstWhere(ask, head, () => false)) - 1, 0)
+  const recent = (yield* ask(Math.max(newest - 63, 0))).filter(({ header }) => header.number <= newest)
+  const batchedHeight = recent.at(-1)?.height ?? join.source!.start.height
+  const pace = paceOf(recent, join)
+  const number = block > batchedHeight
+    ? newest + Math.max(Math.ceil((block - batchedHeight) / pace.blocks), 1)
+    : yield* firstWhere(ask, newest, ({ height }) => height >= block)
+  const place = { block, batch: number === 0 || number > newest ? null : number, batchedHeight }
+  if (number <= tip) {
+    const stage = number === 0 && block <= join.source!.start.height ? "start" : "settled"
+    return { ...place, stage, checkpointIn: null, settledIn: null }
+  }
+
+  const checkpointIn = (batch: number): number => {
+    const checkpoint = roundUp(batch, join.rollup.checkpointInterval)
+    if (checkpoint > newest) return Math.round((checkpoint - newest) * pace.time)
+    return Math.round(Math.min(lastCheckpointAt - l1.time + (checkpoint - head) * pace.time, 0))
+  }
+  const end = tip + roundUp(number - tip, join.settling.blocksPerUpdate)
+  const onTime = usualDelay === null ? null : checkpointIn(end) + usualDelay
+  // While the backlog grows, the provers' pace decides, and not the chain's.
+  const perMillisecond = growth && 1 / pace.time - growth.blocks / (l1.time - growth.since)
+  const inQueue = perMillisecond && (lastUpdateAt ?? l1.time) - l1.time + (end - tip) / perMillisecond
+  const isUnknown = onTime === null || settling.phase === "off" || (perMillisecond !== null && perMillisecond <= 0)
+  return {
+    ...place,
+    stage: number > newest ? "unbatched" : number > head ? "batched" : "checkpointed",
+    checkpointIn: number > head ? checkpointIn(number) : null,
+    settledIn: isUnknown ? null : Math.round(Math.max(onTime, inQueue ?? -Infinity))
+  }
+})
