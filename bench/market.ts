@@ -14,7 +14,7 @@ import { withDefaults } from "../src/rollup/Defaults.ts"
 import { RollupTerms } from "../src/rollup/RollupTerms.ts"
 import { engines, replay, speed } from "./market/engines.ts"
 import { gas, oneProvider, smallPots, spike } from "./market/gas.ts"
-import { led, ledEngines, ledMarch, ledScarce } from "./market/led.ts"
+import { led, ledDead, ledEngines, ledMarch, ledScarce } from "./market/led.ts"
 import type { Part } from "./market/Part.ts"
 import { price } from "./market/price.ts"
 import { relay, sharing } from "./market/sharing.ts"
@@ -49,6 +49,7 @@ const parts: Readonly<Record<string, Part>> = {
   led,
   "led-march": ledMarch,
   "led-scarce": ledScarce,
+  "led-dead": ledDead,
   "led-engines": ledEngines,
   speed,
   engines,

@@ -239,7 +239,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The validators named a contract that replaces the state update. The node follows it by itself."
+          summary: "A contract is named that replaces the state update. The node follows it by itself."
           description: "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs, get the new proving keys and the new addresses file, and restart with both once it is active."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProofsNotTaken
@@ -385,6 +385,14 @@ groups:
         annotations:
           summary: "The prover fees of the last 24 hours exceed the rollup's `price.dailyLimit`. They are still paid."
           description: "Look at the load and the price with `lignum watch`. If both are as intended, raise `price.dailyLimit`."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumPaymentsLimited
+        expr: "lignum_condition{code=\"PaymentsLimited\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The poster has paid `l1.dailyPayments` in 24 hours. Checkpoints go on, and it pays the rest later."
+          description: "If the checkpoints are your chain's, raise `l1.dailyPayments`. If not, replace the validators."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceDown
         expr: "lignum_condition{code=\"SourceDown\"} == 1"
@@ -551,16 +559,16 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "The validators have switched off all verifiers. L1 settles nothing and reverts nothing."
-          description: "The validators must install a successor with a working verifier: see docs/rollup/decisions.md."
+          summary: "All verifiers are switched off. L1 settles nothing and reverts nothing."
+          description: "The governor or the validators must install a successor with a working verifier: see docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSuccessorPending
         expr: "lignum_condition{code=\"SuccessorPending\"} == 1"
         labels:
           severity: warning
         annotations:
-          summary: "The validators have named a contract that replaces the state update, and it is not installed yet."
-          description: "If that is planned, give the provers the new `join.json`. If not, the validators must withdraw it: see docs/rollup/decisions.md."
+          summary: "A contract is named that replaces the state update, and it is not installed yet."
+          description: "If that is planned, give the provers the new `join.json`. If not, withdraw it: see docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointsStalled
         expr: "lignum_condition{code=\"CheckpointsStalled\"} == 1"

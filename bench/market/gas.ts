@@ -17,12 +17,12 @@ type Rows = Effect.fn.Return<ReadonlyArray<Bar>>
 const longestLag = 7
 
 /** The blocks of the last seven hours need not be settled when the run ends. */
-const liveRows = (name: string, outcome: Outcome): ReadonlyArray<Bar> => {
+const liveRows = (name: string, outcome: Outcome, mostLag = longestLag): ReadonlyArray<Bar> => {
   const due = outcome.blocks - longestLag * hour / 12
   const canRevert = Number(outcome.revertPossibleAt !== null)
   return [
     { id: `${name}: settled`, value: Math.min(100 * outcome.settledBlocks / due, 100), unit: "%", atLeast: 100 },
-    { id: `${name}: longest lag`, value: outcome.longestWait / hour, unit: "h", atMost: longestLag },
+    { id: `${name}: longest lag`, value: outcome.longestWait / hour, unit: "h", atMost: mostLag },
     { id: `${name}: revert possible`, value: canRevert, unit: "(1 is yes)", atMost: 0 },
     { id: `${name}: worst week`, value: dollars(outcome.provers[0]!.worstWeek), unit: "$", atLeast: 0 }
   ]
@@ -98,9 +98,12 @@ const inMarch = (usual: Setting, fees: FeeSeries): Setting => ({
   baseFees: feesFrom(fees, startOf(spikeWeeks[0]))
 })
 
+/** Nodes wait while the base fee is above the fund's limit. That may take half of the time to a revert. */
+const longestLagInSpike = 12
+
 export const spike: Part = Effect.fnUntraced(function*(usual, fees) {
   const outcome = yield* run(trial(inMarch(usual, fees), { hours: 168 }))
-  return liveRows("100 gwei, two providers", outcome).map(withoutBar)
+  return liveRows("100 gwei, two providers", outcome, longestLagInSpike)
 })
 
 /** With one L1 provider, earnings offset no gas. So the daily budget limits all of it. */

@@ -1,7 +1,7 @@
 /**
  * Whether any way to play led runs pays better than the node's own (ST-12, OC-6). All nodes send through a relay.
  */
-import { Effect } from "effect"
+import { Duration, Effect } from "effect"
 import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
 import { deviations, provers, run, type Trial, trial, withRelay } from "../../src/laboratory/market/Experiments.ts"
 import { feesFrom, startOf } from "../../src/laboratory/market/FeeSeries.ts"
@@ -59,6 +59,25 @@ export const ledScarce: Part = (usual) => {
   const rows = rowsOf("one worker each", { ...usual, scenario }, { hours: 24, baseFee: 10 })
   return Effect.map(rows, (all) => all.map(withoutBar))
 }
+
+/** A known limit, so it has no bars: the runs of a dead registration are an open race. */
+export const ledDead: Part = Effect.fnUntraced(function*(usual) {
+  const profitsOf = (groups: NonNullable<Trial["provers"]>): Effect.Effect<ReadonlyArray<number>> =>
+    run(trial(withLedRuns(usual), { hours: 24, baseFee: 10, provers: groups })).pipe(
+      Effect.map((outcome) => outcome.provers.map(({ profitPerDay }) => Number(profitPerDay)))
+    )
+  const [fair = NaN] = yield* profitsOf([provers(usual, 3)])
+  const rows: Array<Bar> = []
+  for (const count of [1, 3]) {
+    const dead = provers(usual, count, { name: "dead", stopsAt: Duration.seconds(1) })
+    const [own = NaN, honest = NaN] = yield* profitsOf([provers(usual, 1, { player: "withholds" }), provers(usual, 2), dead])
+    rows.push(
+      { id: `led, ${count} dead, withholds: gain`, value: 100 * (own / fair - 1), unit: "%" },
+      { id: `led, ${count} dead, withholds: honest provers keep`, value: 100 * honest / fair, unit: "%" }
+    )
+  }
+  return rows
+})
 
 /** Each prover leads twice: before and after the honest ones have begun to shun the withholder. */
 export const ledEngines: Part = Effect.fnUntraced(function*(usual) {

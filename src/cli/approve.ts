@@ -2,15 +2,14 @@
  * `lignum validator approve`: shows what a proposal does, and signs it.
  */
 import { Console, Effect } from "effect"
-import { Argument, Command, Flag } from "effect/cli"
+import { Command, Flag } from "effect/cli"
 import { createInterface } from "node:readline"
-import { readConfigurationFile } from "../platform/config/ConfigurationFile.ts"
-import { type DecisionRefused, Proposal, refuse } from "../rollup/decisions/Proposal.ts"
+import { type DecisionRefused, isRoleChange, refuse } from "../rollup/decisions/Proposal.ts"
 import { approvalOf, reviewProposal } from "../rollup/decisions/Review.ts"
 import { type FileStep, openJoin } from "../rollup/decisions/RollupFiles.ts"
 import { readVerifierCode } from "../rollup/deploy/VerifierCode.ts"
 import { readValidatorKey } from "../rollup/ValidatorKeyFile.ts"
-import { join } from "./deciding.ts"
+import { builtKeys, join, proposalFile, readProposal } from "./deciding.ts"
 import { toStderr, withSentences } from "./log.ts"
 import { withL1Client } from "../chains/l1/L1Client.ts"
 import { requiredL1Flag } from "./urlFlags.ts"
@@ -32,18 +31,17 @@ const askForConsent = Effect.callback<void, DecisionRefused>((resume) => {
 export const approve = Command.make(
   "approve",
   {
-    file: Argument.String("file").pipe(Argument.withDescription("The file that `lignum propose` wrote")),
+    file: proposalFile,
     keyFile: Flag.String("key-file").pipe(Flag.withDescription("File with the validator's secret key")),
     join,
     l1: requiredL1Flag,
-    keys: Flag.String("keys").pipe(
-      Flag.withDescription("Refuse an upgrade to other keys than this folder's; repeatable"),
-      Flag.atLeast(0)
-    ),
+    keys: builtKeys,
     yes: Flag.Boolean("yes").pipe(Flag.withDescription("Sign without asking"), Flag.withDefault(false))
   },
   Effect.fn(function*({ file, join, keyFile, keys, l1, yes }): FileStep<void> {
-    const proposal = yield* readConfigurationFile(Proposal, file, "lignum propose")
+    const { decision, ...terms } = yield* readProposal(file)
+    if (isRoleChange(decision)) return yield* refuse("only a governor hands its role on, and no validator approves that")
+    const proposal = { ...terms, decision }
     const pair = yield* readValidatorKey(keyFile)
     const rollup = yield* openJoin(join, l1)
     const built = yield* Effect.forEach(keys, (folder) => readVerifierCode(folder))

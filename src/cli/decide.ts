@@ -19,7 +19,7 @@ export const decide = Command.make(
   "decide",
   {
     approvals: Argument.String("approval").pipe(
-      Argument.withDescription("Files from `lignum validator approve`"),
+      Argument.withDescription("Files from `lignum validator approve`, or the file that the governor executed"),
       Argument.atLeast(1)
     ),
     ...rollupFlags,

@@ -1,10 +1,12 @@
 /**
- * What `propose`, `validator approve` and `decide` share.
+ * What `propose`, `review`, `validator approve` and `decide` share.
  */
 import { Effect, Option } from "effect"
-import { Flag } from "effect/cli"
-import { refuse } from "../rollup/decisions/Proposal.ts"
+import { Argument, Flag } from "effect/cli"
+import { readConfigurationFile } from "../platform/config/ConfigurationFile.ts"
+import { type AnyProposal, Proposal, refuse } from "../rollup/decisions/Proposal.ts"
 import { type FileStep, openConfig, openJoin, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
+import { isSafeFile, readSafeFile } from "../rollup/decisions/SafeFile.ts"
 import { findRollupFile } from "./rollupFile.ts"
 import { l1Flag } from "./urlFlags.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
@@ -15,6 +17,18 @@ const config = Flag.String("config").pipe(
 export const join = Flag.String("join").pipe(Flag.withDescription("The rollup's join.json"))
 
 export const rollupFlags = { config: Flag.optional(config), join: Flag.optional(join), l1: l1Flag }
+
+export const proposalFile = Argument.String("file").pipe(Argument.withDescription("The file that `lignum propose` wrote"))
+
+export const builtKeys = Flag.String("keys").pipe(
+  Flag.withDescription("Refuse an upgrade to other keys than this folder's; repeatable"),
+  Flag.atLeast(0)
+)
+
+export const readProposal = Effect.fnUntraced(function*(file: string): FileStep<AnyProposal> {
+  if (yield* isSafeFile(file)) return yield* readSafeFile(file)
+  return yield* readConfigurationFile(Proposal, file, "lignum propose")
+})
 
 interface RollupFlags {
   readonly config: Option.Option<string>

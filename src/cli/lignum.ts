@@ -133,11 +133,15 @@ const nouns: Readonly<Record<string, Noun>> = {
     }
   },
   propose: {
-    description: "Propose a decision to the validators: hand-over, switch-off, upgrade, wind-down",
+    description: "Propose a decision: hand-over, switch-off, upgrade, wind-down, governor",
     load: async () => (await import("./propose.ts")).propose
   },
+  review: {
+    description: "Say what a proposal does, before the owners of a Safe sign it",
+    load: async () => (await import("./review.ts")).review
+  },
   decide: {
-    description: "Send the validators' approvals to L1, and install a successor that is due",
+    description: "Complete a decision: send its approvals, and install a successor that is due",
     load: async () => (await import("./decide.ts")).decide
   },
   quote: {

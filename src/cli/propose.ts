@@ -1,18 +1,20 @@
 /**
- * `lignum propose`: writes a decision into a file, for the validators to approve.
+ * `lignum propose`: writes a decision into a file, for the validators to approve or the governor to execute.
  */
 import { Duration, Effect, FileSystem, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { PositiveDuration } from "../domain/FiniteDuration.ts"
 import { Address, zeroAddress } from "../domain/Hash.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
-import { readConfigurationFile, writeJson } from "../platform/config/ConfigurationFile.ts"
-import { type Decision, Proposal, refuse } from "../rollup/decisions/Proposal.ts"
-import { draftHandOver, draftNaming, draftSwitchOff, draftUpgrade, draftWindDown } from "../rollup/decisions/Propose.ts"
+import { writeJson } from "../platform/config/ConfigurationFile.ts"
+import { executorOf } from "../rollup/decisions/GovernorReview.ts"
+import { type AnyDecision, refuse } from "../rollup/decisions/Proposal.ts"
+import { draftHandOver, draftNaming, draftRoleChange, draftSwitchOff, draftUpgrade, draftWindDown } from "../rollup/decisions/Propose.ts"
 import { reviewProposal } from "../rollup/decisions/Review.ts"
 import { type FileStep, openConfig, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
 import { proposalOf, readRegistry, type Registry } from "../rollup/decisions/Progress.ts"
-import { openRollup, rollupFlags } from "./deciding.ts"
+import { safeFileOf } from "../rollup/decisions/SafeFile.ts"
+import { openRollup, readProposal, rollupFlags } from "./deciding.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { toStderr, withSentences } from "./log.ts"
 import { rollupFile } from "./rollupFile.ts"
@@ -33,30 +35,43 @@ const blockFlag = (name: string, description: string): Flag.Flag<number | undefi
     Flag.withDefault(undefined)
   )
 
+const forValidators = (out: string): string =>
+  `Each runs ${shellCommand("lignum", "validator", "approve", out)} with --key-file, --join and --l1. ` +
+  "`lignum decide` takes what they print."
+
+const forOwners = (out: string): string =>
+  `Import ${out} into the Safe's Transaction Builder. Before signing, each owner runs ` +
+  `${shellCommand("lignum", "review", out)} with --join and --l1. ` +
+  `Once the Safe has executed it, run ${shellCommand("lignum", "decide", out)}.`
+
 const write = Effect.fnUntraced(function*<Files extends RollupFiles>(
   { out, validFor }: { readonly out: string; readonly validFor: Duration.Duration },
   open: Effect.Effect<Files, Error, FileSystem.FileSystem>,
-  draft: (files: Files, registry: Registry) => Effect.Effect<Decision, Error, FileSystem.FileSystem | L1Client>
+  draft: (files: Files, registry: Registry) => Effect.Effect<AnyDecision, Error, FileSystem.FileSystem | L1Client>
 ): FileStep<void> {
   if (yield* (yield* FileSystem.FileSystem).exists(out)) {
     yield* Effect.mapError(
-      readConfigurationFile(Proposal, out),
+      readProposal(out),
       () => refuse(`${out} exists, and is no proposal. Choose another --out`)
     )
   }
   const files = yield* open
   const proposing = Effect.gen(function*() {
     const decision = yield* draft(files, yield* readRegistry(files))
-    const proposal = proposalOf(yield* readRegistry(files), decision, Duration.toSeconds(validFor))
+    const registry = yield* readRegistry(files)
+    const proposal = proposalOf(registry, decision, Duration.toSeconds(validFor))
     for (const line of yield* reviewProposal(files, proposal)) toStderr(line)
-    return proposal
+    return { proposal, registry }
   })
-  yield* writeJson(out, yield* withL1Client(proposing, files))
-  const approve = shellCommand("lignum", "validator", "approve", out)
+  const { proposal, registry } = yield* withL1Client(proposing, files)
   toStderr("")
-  toStderr(
-    `Send ${out} to the validators. Each runs ${approve} with --key-file, --join and --l1. \`lignum decide\` takes what they print.`
-  )
+  if (registry.governor === zeroAddress) {
+    yield* writeJson(out, proposal)
+    return toStderr(`Send ${out} to the validators. ${forValidators(out)}`)
+  }
+  yield* writeJson(out, safeFileOf(proposal, executorOf(registry, proposal), 1_000 * registry.now))
+  toStderr(forOwners(out))
+  if (proposal.decision.kind === "switch-off") toStderr(`The validators can decide this, too. ${forValidators(out)}`)
 }, withSentences)
 
 const handOver = Command.make(
@@ -140,6 +155,32 @@ const windDown = Command.make(
   }])
 )
 
+const switchFlag = (name: string, description: string): Flag.Flag<boolean> =>
+  Flag.Boolean(name).pipe(Flag.withDescription(description), Flag.withDefault(false))
+
+const governor = Command.make(
+  "governor",
+  {
+    ...rollupFlags,
+    ...output,
+    to: typedFlag("to", Address).pipe(Flag.withDescription("Offer the role to this account"), Flag.withDefault(undefined)),
+    accept: switchFlag("accept", "Write the file with which that account takes the role"),
+    withdraw: switchFlag("withdraw", "Withdraw the offer")
+  },
+  Effect.fnUntraced(function*({ accept, to, withdraw, ...flags }): FileStep<void> {
+    if ([to !== undefined, accept, withdraw].filter(Boolean).length !== 1) {
+      return yield* refuse("pass exactly one of --to ADDRESS, --accept and --withdraw")
+    }
+    yield* write(flags, openRollup(flags), (_, registry) => draftRoleChange(registry, to ?? (accept ? "accept" : "withdraw")))
+  })
+).pipe(
+  Command.withDescription("Propose that the governor hands its role on"),
+  Command.withExamples([{
+    command: "lignum propose governor --to ADDRESS --config rollup.json --out proposal.json",
+    description: "The role moves only when that account accepts it"
+  }])
+)
+
 export const propose = Command.make("propose").pipe(
-  Command.withSubcommands([handOver, switchOff, upgrade, windDown])
+  Command.withSubcommands([handOver, switchOff, upgrade, windDown, governor])
 )

@@ -4,13 +4,13 @@
 import { stripVTControlCharacters } from "node:util"
 import sliceAnsi from "slice-ansi"
 import { alarmLines, bold, dim, marked } from "../platform/monitor/Terminal.ts"
-import { moneyFigures, progressText, proverCells, proverColumns, proversText, settlingFigures } from "../rollup/watch/Figures.ts"
+import { moneyFigures, progressText, proverCells, proverColumns, proversText, roleFigures, settlingFigures } from "../rollup/watch/Figures.ts"
 import type { Status, Summary } from "../rollup/watch/Status.ts"
 import { moment, table } from "./output.ts"
 import { withPlainTexts } from "../platform/errors/PlainText.ts"
 
 const figureLines = (summary: Summary): ReadonlyArray<string> =>
-  table([...settlingFigures(summary), ...moneyFigures(summary)].flatMap(({ address, name, note, value }) => [
+  table([...settlingFigures(summary), ...moneyFigures(summary), ...roleFigures(summary)].flatMap(({ address, name, note, value }) => [
     [dim(name), bold(value), note],
     ...address === undefined ? [] : [[dim(" "), bold(" "), address]]
   ]))

@@ -10,7 +10,7 @@ import {IProofVerifier} from "../interfaces/IProofVerifier.sol";
 /// @notice An example of an own proof system (ST-3). The rollup's state is a number, and a block increments it once for
 /// each unit of prover gas. The contract executes the blocks again, so it needs neither keys nor trust.
 /// @dev Executing a block again is no work, so no proof can show who did it: the submitter chooses the provers that are
-/// paid. Systems whose proofs are work must bind each proof to its prover (`docs/proof-systems.md`).
+/// paid. Systems whose proofs are work must bind each proof to its prover (`docs/rollup/proof-systems.md`).
 contract CounterVerifier is IProofVerifier {
     using ProvenHeader for Header;
 

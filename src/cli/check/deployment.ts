@@ -11,6 +11,7 @@ import { defaultParameters, ProtocolParameters } from "../../domain/contracts/Pr
 import { creationOf } from "../../rollup/deploy/CreationCheck.ts"
 import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { decidedIn, deploymentRules, type Expected, fundsOf, lacksOf, type Requirement, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { describeGovernance } from "../../chains/l1/contracts/Governance.ts"
 import { rulesIn, rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
 import { describedBy } from "../../chains/l1/contracts/Successors.ts"
 import { JoinFile, RollupConfig } from "../../chains/JoinFile.ts"
@@ -160,9 +161,14 @@ export const checkDeployment = Command.make(
     const requirements = [...requirementsOf(client, deployment, expected), creationOf(client, deployment, expected)]
     const remarks: Partial<Record<Requirement["name"], Check["remark"]>> = {
       code: Effect.orElseSucceed(lacksOf(client, deployment), () => undefined),
+      governor: Effect.orElseSucceed(Effect.tryPromise(() => describeGovernance(client, deployment)), () => "unknown"),
       verifiers: Effect.orElseSucceed(decidedIn(client, deployment, expected), () => undefined)
     }
     const checks = requirements.map((each) => ({ ...checkOf(each), remark: remarks[each.name] }))
+    // Only rollup.json says who should govern. A prover still learns who does.
+    if (expected.governor === undefined) {
+      checks.push({ subject: "the governor", needs: "the contracts", look: Effect.void, remark: remarks.governor })
+    }
     const funds = fundsOf(client, deployment)
     const money = asProver ? yield* asRemark(funds) : checkOf(funds)
     const market = isDevelopmentChain(deployment.chainId) ? [] : [marketCheck(client, deployment)]

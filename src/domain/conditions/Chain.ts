@@ -61,15 +61,15 @@ export const chainConditions = {
   }),
   SuccessorNamed: kind({
     severity: "warning",
-    meaning: "The validators named a contract that replaces the state update. The node follows it by itself.",
+    meaning: "A contract is named that replaces the state update. The node follows it by itself.",
     /** `dueAt` is an L1 time in seconds. */
     facts: { contract: Address, dueAt: Schema.BigIntFromString, takesProofs: Schema.Boolean },
     message: ({ contract, dueAt, takesProofs }) =>
-      `the validators replace the state update by ${contract}, from ${new Date(1_000 * Number(dueAt)).toISOString()} on; it ` +
+      `a decision replaces the state update by ${contract}, from ${new Date(1_000 * Number(dueAt)).toISOString()} on; it ` +
       (takesProofs ? "takes this node's proofs" : "does not take this node's proofs"),
     cure: ({ takesProofs }) =>
       takesProofs
-        ? "Ask the rollup's team what changes. The node follows the new contract by itself. Until then, the validators can withdraw it."
+        ? "Ask the rollup's team what changes. The node follows the new contract by itself. Until then, another decision can withdraw it."
         : "Ask the rollup's team for the proving keys and the version of lignum that the new contract needs, and install them before that time.",
     usualCure:
       "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs, get the new proving keys and the new addresses file, and restart with both once it is active."
@@ -78,8 +78,7 @@ export const chainConditions = {
     severity: "blocking",
     meaning: "The state update has no verifier for this node's proofs.",
     facts: { system: Schema.String },
-    message: ({ system }) =>
-      `the state update on L1 does not take this node's ${system} proofs: the validators switched the verifier off, or it has other keys`,
+    message: ({ system }) => `the state update on L1 does not take this node's ${system} proofs: the verifier is switched off, or it has other keys`,
     cure: () => "Ask the rollup's team which proving keys and which version of lignum to use. Until then, this node settles nothing."
   }),
   ProofRefused: kind({

@@ -13,5 +13,14 @@ export const postingConditions = {
     facts: { fees: Schema.BigIntFromString, limit: Schema.BigIntFromString },
     message: ({ fees, limit }) => `the prover fees of the last 24 hours are ${ether(fees)}, above the limit of ${ether(limit)}`,
     cure: () => "Look at the load and the price with `lignum watch`. If both are as intended, raise `price.dailyLimit`."
+  }),
+  PaymentsLimited: kind({
+    severity: "warning",
+    meaning: "The poster has paid `l1.dailyPayments` in 24 hours. Checkpoints go on, and it pays the rest later.",
+    /** In wei. */
+    facts: { purpose: Schema.String, limit: Schema.BigIntFromString, unpaid: Schema.BigIntFromString },
+    about: "purpose",
+    message: ({ limit, purpose, unpaid }) => `the limit of ${ether(limit)} for 24 hours is reached, so ${ether(unpaid)} of ${purpose} are not paid yet`,
+    cure: () => "If the checkpoints are your chain's, raise `l1.dailyPayments`. If not, replace the validators."
   })
 } as const

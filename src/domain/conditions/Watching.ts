@@ -40,19 +40,19 @@ export const watchingConditions = {
   }),
   VerifiersOff: kind({
     severity: "blocking",
-    meaning: "The validators have switched off all verifiers. L1 settles nothing and reverts nothing.",
+    meaning: "All verifiers are switched off. L1 settles nothing and reverts nothing.",
     facts: {},
     message: () => "all verifiers are switched off, so no block can be settled",
-    cure: () => "The validators must install a successor with a working verifier: see docs/rollup/decisions.md."
+    cure: () => "The governor or the validators must install a successor with a working verifier: see docs/rollup/decisions.md."
   }),
   SuccessorPending: kind({
     severity: "warning",
-    meaning: "The validators have named a contract that replaces the state update, and it is not installed yet.",
+    meaning: "A contract is named that replaces the state update, and it is not installed yet.",
     facts: { contract: Address, left: Schema.Finite, skipsProofsTo: Schema.optionalKey(Schema.Int) },
     message: ({ contract, left, skipsProofsTo }) =>
-      `the validators named ${contract} as the next state update: anyone can install it ${when(left)}` +
+      `a decision has named ${contract} as the next state update: anyone can install it ${when(left)}` +
       (skipsProofsTo === undefined ? "" : `. It skips the proofs up to block ${skipsProofsTo}`),
-    cure: () => "If that is planned, give the provers the new `join.json`. If not, the validators must withdraw it: see docs/rollup/decisions.md."
+    cure: () => "If that is planned, give the provers the new `join.json`. If not, withdraw it: see docs/rollup/decisions.md."
   }),
   CheckpointsStalled: kind({
     severity: "warning",

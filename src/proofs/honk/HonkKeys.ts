@@ -17,7 +17,7 @@ import { sha256 } from "../circom/CircuitCompiler.ts"
 import { KeyFileMissing, readKeyFile, writeKeyFile } from "../keys/CircuitManifest.ts"
 import type { BlockProgram } from "../circom/CircuitParameters.ts"
 import * as Barretenberg from "./Barretenberg.ts"
-import { encodeHonkManifest, type HonkManifest, manifestFile, mergePoints, readHonkManifest } from "./HonkManifest.ts"
+import { encodeHonkManifest, type HonkManifest, manifestFile, mergePoints, readHonkManifest, verifierSourceFile } from "./HonkManifest.ts"
 import { compileAppend, compileBlock, compileMerge, compileSettlement, noirSources } from "./NoirCompiler.ts"
 import { setupFiles, SetupUnusable } from "./Setup.ts"
 
@@ -101,7 +101,8 @@ export const buildHonkKeys = Effect.fn("buildHonkKeys")(function*(options: HonkK
     (program) => barretenberg.makeKey(program, verifiers.settle)
   )
   yield* onProgress("the L1 verifier")
-  const contract = yield* Effect.flatMap(barretenberg.contract(settle), (source) => compileGenerated(source, "HonkVerifier"))
+  const source = yield* barretenberg.contract(settle)
+  const contract = yield* compileGenerated(source, "HonkVerifier")
 
   const unfinished = `${directory}.${process.pid}`
   const write = async (): Promise<HonkManifest> => {
@@ -129,6 +130,7 @@ export const buildHonkKeys = Effect.fn("buildHonkKeys")(function*(options: HonkK
       verifier: await writeKeyFile(unfinished, "verifier.bin", hexToBytes(contract.bytecode)),
       verifyingKeysHash: keccak256(contract.deployed)
     }
+    await fs.writeFile(path.join(unfinished, verifierSourceFile), source)
     await fs.writeFile(path.join(unfinished, manifestFile), encodeHonkManifest(manifest))
     await fs.rename(unfinished, directory)
     return manifest

@@ -10,6 +10,9 @@ import { decodeText } from "../../platform/config/SmallFile.ts"
 
 export const manifestFile = "manifest.json"
 
+/** The generated verifier's source, for explorers. Older folders lack it, and provers do not need it. */
+export const verifierSourceFile = "HonkVerifier.sol"
+
 /** The points that a setup must have for merges. */
 export const mergePoints = 2 ** 21
 

@@ -8,7 +8,7 @@ import { Header, noInbox, rootsFitHashing, signalOne } from "../../domain/Block.
 import { defaulting } from "../../domain/Defaulting.ts"
 import { AmountWithUnit } from "../../domain/Ether.ts"
 import { FiniteDuration, PositiveDuration } from "../../domain/FiniteDuration.ts"
-import { Address, BlockHash, HexBytes, toHex32, TransactionsRoot } from "../../domain/Hash.ts"
+import { Address, BlockHash, HexBytes, toHex32, TransactionsRoot, zeroAddress } from "../../domain/Hash.ts"
 import { maxValidators, ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { defaultParameters, ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { RewardShares } from "../../domain/contracts/Rewards.ts"
@@ -223,6 +223,10 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
       "The most that gas may cost in 24 hours. Default: no limit",
       Schema.optionalKey(AmountWithUnit)
     ),
+    dailyPayments: field(
+      "The most that a poster pays in 24 hours for prover fees and into the fund. Default: no limit",
+      Schema.optionalKey(AmountWithUnit)
+    ),
     replaceAfter: field(
       "How long a transaction may stay pending before it is replaced at a higher fee. Default: a minute",
       Schema.optionalKey(PositiveDuration)
@@ -242,6 +246,10 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
         "validators with different keys"
       )
     )
+  ),
+  governor: field(
+    "The account, usually a Safe, that replaces validators and upgrades. Default: the validators decide",
+    Schema.optionalKey(Address.check(Schema.makeFilter((address) => address !== zeroAddress || "an address other than zero")))
   ),
   proofSystems: field(
     "Folders of the proving keys, one for each proof system that L1 accepts. Provers prefer the first one",

@@ -7,9 +7,13 @@ import { woundDown } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { describedBy, isWindDown } from "../../chains/l1/contracts/Successors.ts"
 import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
+import { quorumOf, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { readConfigurationFile } from "../../platform/config/ConfigurationFile.ts"
-import { Approval, refuse, timeOf } from "./Proposal.ts"
+import { readRollupFile } from "../config/RollupFile.ts"
+import { executorOf } from "./GovernorReview.ts"
+import { type AnyDecision, Approval, type DecisionOf, keysOf, refuse, timeOf } from "./Proposal.ts"
 import { type L1Step, nextJoinOf, recordHandOver, recordUpgrade, type RollupFiles } from "./RollupFiles.ts"
+import { isSafeFile, readSafeFile } from "./SafeFile.ts"
 import { installSuccessor, sendDecision, type Sender } from "./Sending.ts"
 import { readRegistry, readProgress, type Registry } from "./Progress.ts"
 import { type Ballot, type Ballots, certificateOf, tally } from "./Tally.ts"
@@ -75,19 +79,65 @@ const completeSuccession = Effect.fnUntraced(
   }
 )
 
-/** @param files the validators' approvals */
+interface Decided {
+  readonly decision: AnyDecision
+  /** None if the governor has decided. */
+  readonly approvers: ReadonlyArray<ValidatorKey>
+}
+
+const sendApprovals = Effect.fnUntraced(function*(sender: Sender, files: ReadonlyArray<string>): L1Step<Decided> {
+  const registry = yield* readRegistry(sender)
+  const ballots = yield* countApprovals(registry, files)
+  const [{ proposal, standing }] = ballots
+  if (standing.is === "open") yield* sendDecision(sender, proposal, certificateOf(ballots, registry.validators))
+  yield* Effect.logInfo(standing.is === "open" ? "L1 has accepted the decision" : "L1 has this decision already")
+  return { decision: proposal.decision, approvers: ballots.map(({ validator }) => validator) }
+})
+
+/** A governor sends its decisions itself. */
+const findExecuted = Effect.fnUntraced(function*(rollup: RollupFiles, file: string): L1Step<Decided> {
+  const proposal = yield* readSafeFile(file)
+  const registry = yield* readRegistry(rollup)
+  const standing = yield* readProgress(registry, proposal, "governor")
+  if (standing.is === "void") return yield* refuse(standing.reason)
+  if (standing.is === "decided") return { decision: proposal.decision, approvers: [] }
+  const executor = executorOf(registry, proposal)
+  return yield* refuse(`L1 does not show this decision. Run this again once ${executor} has executed ${file}`)
+})
+
+/** A quorum of approvals vouches for the new URLs. A governor signs none, so they come from the team's own file. */
+const completeHandOver = Effect.fnUntraced(function*(
+  rollup: RollupFiles,
+  { validators }: DecisionOf<"hand-over">,
+  approvers: Decided["approvers"]
+): L1Step<void> {
+  yield* Effect.logInfo(`the new set of ${validators.length} validators is active`)
+  if (approvers.length === 0 && rollup.config !== undefined) {
+    const { validators: configured } = yield* readRollupFile(rollup.config)
+    if (keysOf(configured).join() === keysOf(validators).join()) return yield* recordHandOver(rollup, configured, () => true)
+  }
+  yield* recordHandOver(rollup, validators, (listed) => {
+    return listed.filter((key) => approvers.includes(key)).length >= quorumOf(listed.length)
+  })
+})
+
+/** @param files the validators' approvals, or the one file that the governor has executed */
 export const decide = Effect.fn("decide")(
   function*(rollup: RollupFiles & Sender, files: ReadonlyArray<string>): L1Step<void> {
-    const registry = yield* readRegistry(rollup)
-    const ballots = yield* countApprovals(registry, files)
-    const [{ proposal, standing }] = ballots
-    if (standing.is === "open") yield* sendDecision(rollup, proposal, certificateOf(ballots, registry.validators))
-    yield* Effect.logInfo(standing.is === "open" ? "L1 has accepted the decision" : "L1 has this decision already")
-    const { decision } = proposal
+    const isGovernors = files.length === 1 && (yield* isSafeFile(files[0]!))
+    const { approvers, decision } = yield* isGovernors ? findExecuted(rollup, files[0]!) : sendApprovals(rollup, files)
     switch (decision.kind) {
       case "hand-over":
-        yield* Effect.logInfo(`the new set of ${decision.validators.length} validators is active`)
-        return yield* recordHandOver(rollup, decision, ballots.map(({ validator }) => validator))
+        return yield* completeHandOver(rollup, decision, approvers)
+      case "name-governor":
+      case "accept-governor": {
+        const { governor, pendingGovernor } = yield* readRegistry(rollup)
+        return yield* Effect.logInfo(
+          pendingGovernor === zeroAddress
+            ? `the governor is ${governor}, and no offer is open. \`governor\` in rollup.json must have that address`
+            : `${pendingGovernor} can now take the role: \`lignum propose governor --accept\` writes its file`
+        )
+      }
       case "switch-off": {
         const name = Object.entries(rollup.deployment.proofSystems).find(([, { id }]) => id === decision.system)?.[0]
         return yield* Effect.logInfo(`the verifier of proof system ${name ?? decision.system} is switched off`)

@@ -9,7 +9,7 @@ import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
 import { readAt, readOne, registryGetters, stateUpdateGetters, validatorsAt } from "../../chains/l1/contracts/Getters.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { successorDigest, type ValidatorSet } from "../../domain/QuorumCertificate.ts"
-import { type Decision, keysOf, latestTime, type Proposal, timeOf } from "./Proposal.ts"
+import { type AnyDecision, type AnyProposal, isRoleChange, keysOf, latestTime, timeOf } from "./Proposal.ts"
 
 /** The registry as of one L1 block. Times are L1's, in seconds. */
 export interface Registry {
@@ -18,6 +18,9 @@ export interface Registry {
   readonly blockNumber: bigint
   readonly now: number
   readonly validators: ValidatorSet
+  /** Each is the zero address if there is none (CP-5). */
+  readonly governor: Address
+  readonly pendingGovernor: Address
   readonly inOffice: Address
   /** The zero address if no successor is named. */
   readonly named: Address
@@ -32,11 +35,11 @@ export const readRegistry = (rollup: RollupContracts, at?: bigint): Effect.Effec
   readL1("reading the checkpoint registry", async (client) => {
     const { chainId, registry: address } = rollup.deployment
     const blockNumber = at ?? await client.getBlockNumber()
-    const { emptyNamingDigest, stateUpdate, successionDelay, successor } = registryGetters(rollup.deployment)
-    const [{ timestamp }, validators, { delay, digest, inOffice, next }] = await Promise.all([
+    const { emptyNamingDigest, governor, pendingGovernor, stateUpdate, successionDelay, successor } = registryGetters(rollup.deployment)
+    const [{ timestamp }, validators, { delay, digest, inOffice, next, ...roles }] = await Promise.all([
       client.getBlock({ blockNumber }),
       validatorsAt(client, blockNumber, rollup.deployment),
-      readAt(client, blockNumber, { inOffice: stateUpdate, next: successor, delay: successionDelay, digest: emptyNamingDigest })
+      readAt(client, blockNumber, { inOffice: stateUpdate, next: successor, delay: successionDelay, digest: emptyNamingDigest, governor, pendingGovernor })
     ])
     // The number of namings has no getter, and a provider may have dropped their events. The digest contains it.
     const domain = { chainId: BigInt(chainId), registry: address, epoch: validators.epoch }
@@ -44,15 +47,15 @@ export const readRegistry = (rollup: RollupContracts, at?: bigint): Effect.Effec
     if (namings === undefined)
       throw new Error(`${address} is not on chain ${chainId}, or is of another version of lignum`)
     const named = { named: next?.contract ?? zeroAddress, dueAt: Number(next?.dueAt ?? 0) }
-    return { chainId, address, blockNumber, now: Number(timestamp), validators, inOffice, delay, namings, ...named }
+    return { chainId, address, blockNumber, now: Number(timestamp), validators, inOffice, delay, namings, ...named, ...roles }
   })
 
 /** @param validFor in seconds */
-export const proposalOf = (
+export const proposalOf = <Decision extends AnyDecision>(
   { address, chainId, now, validators }: Registry,
   decision: Decision,
   validFor: number
-): Proposal => ({
+): Omit<AnyProposal, "decision"> & { readonly decision: Decision } => ({
   chainId,
   registry: address,
   epoch: Number(validators.epoch),
@@ -63,8 +66,8 @@ export const proposalOf = (
 /** A successor counts as decided once it is named. */
 export type Progress = { readonly is: "open" | "decided" } | { readonly is: "void"; readonly reason: string }
 
-const isDecided = ({ decision, epoch }: Proposal, registry: Registry, isSwitchedOff: boolean): boolean => {
-  const { inOffice, named, namings, validators } = registry
+const isDecided = ({ decision, epoch }: AnyProposal, registry: Registry, isSwitchedOff: boolean): boolean => {
+  const { governor, inOffice, named, namings, pendingGovernor, validators } = registry
   switch (decision.kind) {
     case "hand-over":
       return validators.epoch > epoch && concat(validators.publicKeys) === concat(keysOf(decision.validators))
@@ -72,12 +75,33 @@ const isDecided = ({ decision, epoch }: Proposal, registry: Registry, isSwitched
       return isSwitchedOff
     case "successor":
       return namings > decision.namings && [inOffice, named].includes(decision.contract)
+    case "name-governor":
+      return [governor, pendingGovernor].includes(decision.next)
+    case "accept-governor":
+      return governor === decision.next
   }
 }
 
-const whyStale = ({ decision, epoch, validUntil }: Proposal, registry: Registry): string | undefined => {
-  if (BigInt(epoch) !== registry.validators.epoch) return "other validators are active than those that it asks"
-  if (decision.kind === "successor" && decision.namings !== registry.namings) {
+export type Party = "validators" | "governor"
+
+const whyNotTheirs = (decision: AnyDecision, { governor = zeroAddress }: Registry, by: Party): string | undefined => {
+  if (governor === zeroAddress) {
+    return by === "governor" || isRoleChange(decision) ? "the rollup was deployed without a governor" : undefined
+  }
+  if (by === "governor" || decision.kind === "switch-off") return undefined
+  return `only the governor ${governor} decides this. Its owners read the proposal with \`lignum review\``
+}
+
+/** Only a certificate is bound to the epoch and to the number of namings. A governor's call outlasts both. */
+const whyStale = ({ decision, epoch, validUntil }: AnyProposal, registry: Registry, by: Party): string | undefined => {
+  if (decision.kind === "accept-governor") {
+    const isNamed = decision.next === registry.pendingGovernor && decision.next !== zeroAddress
+    return isNamed ? undefined : `the governor has not named ${decision.next}`
+  }
+  if (by === "validators" && BigInt(epoch) !== registry.validators.epoch) {
+    return "other validators are active than those that it asks"
+  }
+  if (by === "validators" && decision.kind === "successor" && decision.namings !== registry.namings) {
     return "the validators have made another decision on a successor"
   }
   if (decision.kind === "switch-off" && decision.stateUpdate !== registry.inOffice) {
@@ -86,23 +110,34 @@ const whyStale = ({ decision, epoch, validUntil }: Proposal, registry: Registry)
   return registry.now >= validUntil ? `it expired at ${timeOf(validUntil)}` : undefined
 }
 
-export const progressOf = (proposal: Proposal, registry: Registry, isSwitchedOff: boolean): Progress => {
+export const progressOf = (
+  proposal: AnyProposal,
+  registry: Registry,
+  isSwitchedOff: boolean,
+  by: Party = "validators"
+): Progress => {
   if (proposal.chainId !== registry.chainId || proposal.registry !== registry.address) {
     const reason = `the proposal is for another rollup, with the registry ${proposal.registry} on chain ${proposal.chainId}`
     return { is: "void", reason }
   }
+  const reason = whyNotTheirs(proposal.decision, registry, by)
+  if (reason !== undefined) return { is: "void", reason }
   if (isDecided(proposal, registry, isSwitchedOff)) return { is: "decided" }
-  const stale = whyStale(proposal, registry)
+  const stale = whyStale(proposal, registry, by)
   return stale === undefined
     ? { is: "open" }
     : { is: "void", reason: `the proposal is stale: ${stale}. Propose it again` }
 }
 
-export const readProgress = (registry: Registry, proposal: Proposal): Effect.Effect<Progress, L1StepFailed, L1Client> =>
+export const readProgress = (
+  registry: Registry,
+  proposal: AnyProposal,
+  by?: Party
+): Effect.Effect<Progress, L1StepFailed, L1Client> =>
   readL1("reading the verifier", async (client) => {
     const { decision } = proposal
     const { blockNumber, inOffice: address } = registry
     const isSwitchedOff = decision.kind === "switch-off" && decision.stateUpdate === address &&
       await readOne(client, blockNumber, stateUpdateGetters(address).verifierOf(decision.system)) === zeroAddress
-    return progressOf(proposal, registry, isSwitchedOff)
+    return progressOf(proposal, registry, isSwitchedOff, by)
   })

@@ -1,5 +1,5 @@
 /**
- * What validators decide on (CP-3, ST-10, ST-11), and the two files that carry a decision between machines.
+ * What a rollup decides on (CP-3, CP-5, ST-10, ST-11), and the two files that carry a decision between machines.
  */
 import { Schema } from "effect"
 import { concat, encodeFunctionData, type Hex } from "viem"
@@ -54,6 +54,20 @@ export const Proposal = Schema.Struct({
   decision: Decision
 })
 export type Proposal = typeof Proposal.Type
+
+/** The two steps in which the governor's role moves (CP-5). Naming the zero address withdraws the offer. */
+const RoleChange = Schema.Union([
+  Schema.Struct({ kind: Schema.Literal("name-governor"), next: Address }),
+  Schema.Struct({ kind: Schema.Literal("accept-governor"), next: Address })
+])
+export type RoleChange = typeof RoleChange.Type
+
+/** A proposal to the validators or to a governor. */
+export const AnyProposal = Schema.Struct({ ...Proposal.fields, decision: Schema.Union([Decision, RoleChange]) })
+export type AnyProposal = typeof AnyProposal.Type
+export type AnyDecision = AnyProposal["decision"]
+
+export const isRoleChange = (decision: AnyDecision): decision is RoleChange => "next" in decision
 
 export const Approval = Schema.Struct({ proposal: Proposal, validator: ValidatorKey, signature: HexBytes })
 export type Approval = typeof Approval.Type

@@ -7,7 +7,7 @@ import { writeJoinFile } from "../../chains/JoinFile.ts"
 import { payerOf, type RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
-import { verifierIn, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
+import { verifierIn, verifiersIn, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 import { l1Reader, readL1 } from "../../chains/l1/L1Client.ts"
 import { layerView } from "../../chains/l1/view/ViewLayer.ts"
@@ -17,16 +17,17 @@ import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { searched } from "../deploy/CreationCheck.ts"
 import { createSuccessor, planSuccessor } from "../deploy/Deploy.ts"
 import { checkMarket, checkReach, type Deployable, fixedAmong, joinFileOf, readDeployable, withVerifiersOf } from "../deploy/DeployRollup.ts"
+import { type CreatedContract, sourcesOf, writeExplorerFiles } from "../deploy/ExplorerFiles.ts"
 import { leadWarnings } from "../deploy/MarketSummary.ts"
 import { rehearse } from "../deploy/Rehearsal.ts"
 import { refuseOtherLedger } from "../deploy/SourceTerms.ts"
 import { withSuccessorRefunds } from "../refund/RollupRefunds.ts"
 import { readRollupFile } from "../config/RollupFile.ts"
-import { type Created, type Decision, type DecisionRefused, refuse } from "./Proposal.ts"
+import { type Created, type Decision, type DecisionRefused, refuse, type RoleChange } from "./Proposal.ts"
 import { beside, type L1Step, nextJoinOf, upgradedJoin, type WithConfig, withTeamAccount } from "./RollupFiles.ts"
-import { createOnce, type Sender } from "./Sending.ts"
+import { createOnce, type Reuse, type Sender } from "./Sending.ts"
 import type { Registry } from "./Progress.ts"
-import { readPayee, windDownCode } from "./WindDown.ts"
+import { readPayee, windDownCode, windDownSource } from "./WindDown.ts"
 
 export const draftHandOver = Effect.fnUntraced(function*({ config }: WithConfig): L1Step<Decision> {
   return { kind: "hand-over", validators: (yield* readRollupFile(config)).validators }
@@ -50,6 +51,18 @@ export const draftSwitchOff = Effect.fnUntraced(
   }
 )
 
+/** @param to the next governor, or what happens to the open offer */
+export const draftRoleChange = Effect.fnUntraced(function*(
+  { governor, pendingGovernor }: Registry,
+  to: Address | "accept" | "withdraw"
+): Effect.fn.Return<RoleChange, DecisionRefused> {
+  if (governor === zeroAddress) return yield* refuse("the rollup was deployed without a governor, and cannot get one")
+  if (to === zeroAddress) return yield* refuse("a rollup cannot drop its governor. Name another account")
+  if (to !== "accept" && to !== "withdraw") return { kind: "name-governor", next: to }
+  if (pendingGovernor === zeroAddress) return yield* refuse(`the governor has made no offer to ${to}. Begin with --to`)
+  return to === "accept" ? { kind: "accept-governor", next: pendingGovernor } : { kind: "name-governor", next: zeroAddress }
+})
+
 /** Names a contract that exists. The zero address withdraws the one that is named. */
 export const draftNaming = ({ blockNumber, namings }: Registry, contract: Address, fromBlock?: number): Decision => {
   const created = [{ contract, fromBlock: fromBlock ?? Math.max(Number(blockNumber) + 1 - searched, 0) }]
@@ -60,8 +73,9 @@ const create = (
   team: WithConfig & Sender,
   { inOffice }: Registry,
   name: string,
-  data: Hex
-): ReturnType<typeof createOnce> => createOnce(team, { journal: beside(team.config, "successors.json"), predecessor: inOffice }, name, data)
+  data: Hex,
+  isIntact?: Reuse["isIntact"]
+): ReturnType<typeof createOnce> => createOnce(team, { journal: beside(team.config, "successors.json"), predecessor: inOffice, isIntact }, name, data)
 
 export const draftWindDown = Effect.fnUntraced(
   function*(files: WithConfig, registry: Registry, to: Address): L1Step<Decision> {
@@ -71,6 +85,8 @@ export const draftWindDown = Effect.fnUntraced(
     const args = [vault, to, Object.keys(proofSystems).length] as const
     const data = encodeDeployData({ abi: windDownAbi, bytecode: yield* windDownCode, args })
     const { contract, fromBlock } = yield* create(team, registry, "WindDown", data)
+    const made = [{ name: "WindDown", address: contract, data }]
+    yield* writeExplorerFiles(beside(files.config, "explorer"), registry.chainId, made, Effect.all([windDownSource]))
     return draftNaming(registry, contract, fromBlock)
   }
 )
@@ -120,14 +136,21 @@ export const draftUpgrade = Effect.fnUntraced(
       `${creations.length} contracts cost some ${roughEther(wei)}, unless an earlier run has deployed them`
     )
     const created: Array<Created> = []
+    const made: Array<CreatedContract> = []
+    // Whoever has the validators' keys can switch off the verifiers of a named successor, which spoils it for good.
+    const hasAllVerifiers: Reuse["isIntact"] = async (client, successor) => {
+      return (await verifiersIn(client, successor)).length === options.verifiers.length
+    }
     const contract = yield* createSuccessor(
       options,
       (name, data) =>
-        Effect.map(create(team, registry, name, data), (each) => {
+        Effect.map(create(team, registry, name, data, name === "StateUpdate" ? hasAllVerifiers : undefined), (each) => {
           created.push(each)
+          made.push({ name, address: each.contract, data })
           return each.contract
         })
     )
+    yield* writeExplorerFiles(rollup.at("explorer"), registry.chainId, made, sourcesOf(options))
     const next = upgradedJoin(files, rollup, yield* withVerifiersOf(rollup, deployment, contract))
     yield* writeJoinFile(nextJoinOf(files), next)
     yield* Effect.logInfo(`provers will need ${nextJoinOf(files)}, and the keys in ${next.proving.keys.join(", ")}`)

@@ -5,18 +5,34 @@ import { Effect, Result } from "effect"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
+import { lostKeyWarning, spareKeys, spareKeysText } from "../../chains/l1/contracts/Governance.ts"
 import { verifierIn, verifiersIn } from "../../chains/l1/contracts/Successors.ts"
 import { type L1Client, l1Reader } from "../../chains/l1/L1Client.ts"
 import { zeroAddress } from "../../domain/Hash.ts"
 import { quorumOf, signDigest, type ValidatorKey, type ValidatorKeyPair, verifyPossession } from "../../domain/QuorumCertificate.ts"
-import { type Approval, type Decision, type DecisionOf, digestOf, keysOf, type Proposal, refuse, shortKey, timeOf } from "./Proposal.ts"
-import { readRegistry, readProgress } from "./Progress.ts"
+import { describeRoleChange, describeTransaction } from "./GovernorReview.ts"
+import {
+  type AnyDecision,
+  type AnyProposal,
+  type Approval,
+  type DecisionOf,
+  digestOf,
+  isRoleChange,
+  keysOf,
+  type Proposal,
+  refuse,
+  shortKey,
+  timeOf
+} from "./Proposal.ts"
+import { readRegistry, readProgress, type Registry } from "./Progress.ts"
 import { describeSuccessor, keysIn, type Lines, type Review, type ReviewFailed, spanOf } from "./SuccessorReview.ts"
 
 export interface Reviewer extends RollupContracts, Partial<Pick<Review, "built">> {
   readonly deployment: RollupContracts["deployment"] & Pick<JoinFile, "validators">
   /** The validator that is asked to sign. */
   readonly validator?: ValidatorKey
+  /** The nonce with which the governor's Safe will execute the proposal. Default: its next one. */
+  readonly nonce?: number | undefined
 }
 
 const describeHandOver = Effect.fnUntraced(function*(
@@ -41,13 +57,16 @@ const describeHandOver = Effect.fnUntraced(function*(
     return [`  ${verb} ${shortKey(key)}`, known, claim, key === validator && "(your key)"].filter(Boolean).join(" ")
   }
   const newcomers = after.filter((key) => !before.includes(key)).length
+  const isGoverned = registry.governor !== zeroAddress
+  const power = isGoverned ? "certify checkpoints, and can switch verifiers off" : "decide everything"
+  const stop = isGoverned ? "until the next hand-over" : "for ever"
   return [
-    `HAND-OVER: ${after.length} validators become active at once, and any ${quorumOf(after.length)} of them decide everything.`,
+    `HAND-OVER: ${after.length} validators become active at once, and any ${quorumOf(after.length)} of them ${power}.`,
     ...before.filter((key) => !after.includes(key)).map((key) => line("leaves", key)),
     ...validators.map(({ publicKey, url }) => line(before.includes(publicKey) ? "stays " : "joins ", publicKey, url)),
     ...newcomers >= quorumOf(after.length) ? ["WARNING: the keys that join are a quorum by themselves."] : [],
     ...after.length - newcomers < quorumOf(after.length)
-      ? ["WARNING: the keys that stay are no quorum. If the new ones cannot sign, the rollup stops for ever."]
+      ? [`WARNING: the keys that stay are no quorum. If the new ones cannot sign, the rollup stops ${stop}.`]
       : []
   ]
 })
@@ -70,7 +89,10 @@ const describeSwitchOff = async (review: Review, { stateUpdate, system }: Decisi
 }
 
 const describe = Effect.fnUntraced(
-  function*(review: Reviewer & Review, decision: Decision): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
+  function*(review: Reviewer & Review, decision: AnyDecision): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
+    if (isRoleChange(decision)) {
+      return yield* onL1Step("reading the next governor", () => describeRoleChange(review.client, review.registry, decision))
+    }
     if (decision.kind === "hand-over") return yield* describeHandOver(review, decision)
     if (decision.kind === "switch-off")
       return yield* onL1Step("reading the verifiers", () => describeSwitchOff(review, decision))
@@ -82,18 +104,30 @@ const describe = Effect.fnUntraced(
     return [
       ...yield* describeSuccessor({ ...review, ...decision }),
       ...named === zeroAddress ? [] : [`This cancels the earlier naming of ${named}.`],
-      `It can become active ${spanOf(delay)} after the decision. Until it does, the validators can withdraw it.`
+      `It can become active ${spanOf(delay)} after the decision. Until it does, another decision can withdraw it.`
     ]
   }
 )
 
+const describeApprovals = ({ governor, validators }: Registry, { decision, validUntil }: AnyProposal): Lines => {
+  const { length } = validators.publicKeys
+  const after = decision.kind === "hand-over" ? decision.validators.length : length
+  const losses = [`Afterwards, ${spareKeysText(after)}.`, ...spareKeys(after) > 0 ? [] : [`WARNING: ${lostKeyWarning}.`]]
+  return [
+    ...governor === zeroAddress ? losses : [],
+    `With the approvals of ${quorumOf(length)} of the ${length} validators, any account can send this ` +
+    `until ${timeOf(validUntil)}. An approval cannot be taken back.`
+  ]
+}
+
 /** Describes a proposal. Fails if L1 would refuse it, or the reviewer's signature. */
 export const reviewProposal = Effect.fnUntraced(
-  function*(reviewer: Reviewer, proposal: Proposal): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
-    const { built = [], validator } = reviewer
+  function*(reviewer: Reviewer, proposal: AnyProposal): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
+    const { built = [], nonce, validator } = reviewer
     const registry = yield* readRegistry(reviewer)
     const { publicKeys } = registry.validators
-    const standing = yield* readProgress(registry, proposal)
+    const by = validator === undefined && registry.governor !== zeroAddress ? "governor" : "validators"
+    const standing = yield* readProgress(registry, proposal, by)
     if (standing.is === "void") return yield* refuse(standing.reason)
     if (standing.is === "decided") return yield* refuse("L1 has this decision already, so there is nothing to approve")
     if (validator !== undefined && !publicKeys.includes(validator)) {
@@ -101,15 +135,17 @@ export const reviewProposal = Effect.fnUntraced(
         `your key ${shortKey(validator)} is not an active validator, and only those approve. Check --key-file`
       )
     }
-    const { decision, validUntil } = proposal
+    const { decision } = proposal
     if (built.length > 0 && (decision.kind !== "successor" || decision.contract === zeroAddress)) {
       return yield* refuse("this proposal is not an upgrade. Leave --keys out to see what it is")
     }
+    const client = yield* l1Reader
     return [
       `For the rollup with the registry ${registry.address} on chain ${registry.chainId}:`,
-      ...yield* describe({ ...reviewer, built, registry, client: yield* l1Reader }, decision),
-      `With the approvals of ${quorumOf(publicKeys.length)} of the ${publicKeys.length} validators, any account can send this ` +
-      `until ${timeOf(validUntil)}. An approval cannot be taken back.`
+      ...yield* describe({ ...reviewer, built, registry, client }, decision),
+      ...by === "governor"
+        ? yield* onL1Step("reading the governor", () => describeTransaction(client, registry, proposal, nonce))
+        : describeApprovals(registry, proposal)
     ]
   }
 )

@@ -8,7 +8,7 @@ import { defaultConfirmations, JoinFile, readJoinFile, writeJoinFile } from "../
 import { payerOf } from "../../chains/l1/account/Registration.ts"
 import { type Deployment, readDeployment, writeDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import type { L1Client } from "../../chains/l1/L1Client.ts"
-import { quorumOf, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
+import type { ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { readDeployedRollup } from "../config/DeployedRollup.ts"
 import { checkDeployed, type Deployable, joinFileOf, readDeployable } from "../deploy/DeployRollup.ts"
 import { readRollupFile } from "../config/RollupFile.ts"
@@ -67,11 +67,15 @@ export const withValidators = (join: JoinFile, validators: NonNullable<JoinFile[
   return new JoinFile({ ...join, validators, ...ledger })
 }
 
-/** L1 does not have the validators' URLs. So a file takes them only from a quorum of the validators that it lists. */
+/**
+ * L1 does not have the validators' URLs, so a file takes them only from a party that it trusts.
+ *
+ * @param isVouched gets the validators that the file lists
+ */
 export const recordHandOver = Effect.fnUntraced(function*(
   files: RollupFiles,
-  { validators }: DecisionOf<"hand-over">,
-  approvers: ReadonlyArray<ValidatorKey>
+  validators: DecisionOf<"hand-over">["validators"],
+  isVouched: (listed: ReadonlyArray<ValidatorKey>) => boolean
 ): FileStep<void> {
   const fs = yield* FileSystem.FileSystem
   const listed = validators.flatMap(({ publicKey, url }) => url === undefined ? [] : [{ publicKey, url }])
@@ -79,10 +83,7 @@ export const recordHandOver = Effect.fnUntraced(function*(
     const join = yield* readJoinFile(path)
     const before = keysOf(join.validators ?? [])
     if (before.length === 0 || before.join() === keysOf(validators).join()) continue
-    if (
-      listed.length < validators.length ||
-      before.filter((key) => approvers.includes(key)).length < quorumOf(before.length)
-    ) {
+    if (listed.length < validators.length || !isVouched(before)) {
       yield* Effect.logWarning(
         `${path} still lists earlier validators. The team writes it again with \`lignum deploy\``
       )
@@ -115,6 +116,7 @@ export const recordUpgrade = Effect.fnUntraced(function*(files: WithConfig & Sen
   const stated = yield* readDeployable(files.config, undefined, payerOf(files))
   const addresses = stated.at("addresses.json")
   const { deployment, rollup } = yield* checkDeployed(stated, yield* readDeployment(addresses), addresses, {
+    governor: undefined,
     validators: undefined
   })
   const join = upgradedJoin(files, rollup, deployment)

@@ -2,7 +2,7 @@
  * The transactions of a decision. A running `post` may use the same account, so no nonce is planned ahead.
  */
 import { Effect, FileSystem, Option, type PlatformError, Schema } from "effect"
-import { concat, encodeFunctionData, getContractAddress, type Hex, keccak256 } from "viem"
+import { concat, encodeFunctionData, getContractAddress, type Hex, keccak256, type PublicClient } from "viem"
 import type { Transaction } from "../../chains/l1/account/L1Account.ts"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import { type PaidContracts, payerOf } from "../../chains/l1/account/Registration.ts"
@@ -59,14 +59,20 @@ export const installSuccessor = (sender: Sender, contract: Address): Effect.Effe
 
 const Journal = Schema.Array(Schema.Struct({ ...Created.fields, creation: Bytes32 }))
 
+/** Which contracts of earlier runs are used again. */
+export interface Reuse {
+  readonly journal: string
+  /** A successor becomes active only once, so no contract is used again under another predecessor. */
+  readonly predecessor: Address
+  readonly isIntact?: ((client: PublicClient, contract: Address) => Promise<boolean>) | undefined
+}
+
 /**
  * Creates a contract, unless an earlier run has. The journal gets the address before the transaction is signed.
- *
- * @param predecessor a successor becomes active only once, so no contract is used again under another predecessor
  */
 export const createOnce = Effect.fnUntraced(function*(
   sender: Sender,
-  { journal, predecessor }: { readonly journal: string; readonly predecessor: Address },
+  { isIntact = async () => true, journal, predecessor }: Reuse,
   name: string,
   data: Hex
 ): Effect.fn.Return<
@@ -80,7 +86,9 @@ export const createOnce = Effect.fnUntraced(function*(
   const find = (blockNumber: bigint): Effect.Effect<Option.Option<Created>, L1StepFailed, L1Client> =>
     Effect.findFirst(
       entries.filter((entry) => entry.creation === creation),
-      ({ contract: address }) => readL1(step, async (client) => await client.getCode({ address, blockNumber }) !== undefined)
+      ({ contract: address }) => readL1(step, async (client) => {
+        return await client.getCode({ address, blockNumber }) !== undefined && await isIntact(client, address)
+      })
     )
   let found = Option.none<Created>()
   const isDone: Step["isDone"] = (block) =>

@@ -22,6 +22,7 @@ import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { compiledContracts } from "../deploy/ConfiguredRollup.ts"
 import { findCreations } from "../deploy/CreationCheck.ts"
 import type { VerifierCode } from "../deploy/VerifierCode.ts"
+import { describeInheritance, describeNewestOpen, disownsBlocks } from "./OpenBlocks.ts"
 import { type DecisionOf, type DecisionRefused, refuse } from "./Proposal.ts"
 import type { Registry } from "./Progress.ts"
 import { readPayee, readUnearned, windDownCode } from "./WindDown.ts"
@@ -139,9 +140,10 @@ const describeParameters = async (subject: Subject, systems: number): Promise<Li
 
 const describeStart = async (
   subject: Subject,
-  start: { parentId: Hex; number: bigint; stateRoot: Hex }
+  start: { parentId: Hex; number: bigint; stateRoot: Hex },
+  inheritance: string
 ): Promise<Lines> => {
-  if (BigInt(start.parentId) === 0n) return ["It continues from the proven tip, and skips no proof."]
+  if (BigInt(start.parentId) === 0n) return ["It continues from the proven tip, and skips no proof.", inheritance]
   const [client, address] = [subject.client, subject.registry.inOffice]
   const [, tip] = await client.readContract({ address, abi: stateUpdateAbi, functionName: "tip" })
   if (tip > start.number)
@@ -150,11 +152,12 @@ const describeStart = async (
   return [
     `WARNING: it SKIPS PROOFS. It leaves the proven tip, block ${tip}, and takes the checkpoint of block ${start.number} ` +
     `with the state root ${start.stateRoot} as true.`,
+    disownsBlocks,
     ...(await verifiersIn(client, address)).length > 0 ? [atRisk] : []
   ]
 }
 
-const describeUpgrade = async (subject: Subject, build: ContractBuild, data: Hex): Promise<Lines> => {
+const describeUpgrade = async (subject: Subject, build: ContractBuild, data: Hex, inheritance: string): Promise<Lines> => {
   const { bytecode } = build.contracts.StateUpdate
   const [, vault, , start, verifiers] = decodeDeployData({ abi: stateUpdateAbi, bytecode, data }).args
   // The constructor has checked that both registries belong to this vault.
@@ -165,7 +168,7 @@ const describeUpgrade = async (subject: Subject, build: ContractBuild, data: Hex
   return [
     `UPGRADE: ${subject.contract} replaces the state update ${subject.registry.inOffice}.`,
     "It was created from lignum's own code, of this version. The money stays in the vault.",
-    ...await describeStart(subject, start),
+    ...await describeStart(subject, start, inheritance),
     verifiers.length === 0 ? "WARNING: it has no verifier, so nothing can be proven." : "It takes only these proofs.",
     ...systems.flat(),
     ...await describeParameters(subject, verifiers.length)
@@ -186,6 +189,7 @@ const describeWindDown = Effect.fnUntraced(
       `  settlement fund ${ether(fund)}, protocol reserve ${ether(reserve)},`,
       `  fees of unproven blocks ${ether(fees)}, redundancy shares ${ether(shares)}`,
       "Provers keep their credits and bonds. Bridges can still open the blocks that are proven by then, and no others.",
+      yield* describeNewestOpen(subject),
       ...debts > 0n ? [`WARNING: the vault owes ${ether(debts)} to provers, which the wind-down does not pay.`] : []
     ]
   }
@@ -202,8 +206,10 @@ export const describeSuccessor = Effect.fnUntraced(function*(subject: Subject): 
   }
   const data = yield* onL1Step(step, () => creationOf(subject, contract))
   const build = yield* compiledContracts
-  if (data.startsWith(build.contracts.StateUpdate.bytecode))
-    return yield* onL1Step(step, () => describeUpgrade(subject, build, data))
+  if (data.startsWith(build.contracts.StateUpdate.bytecode)) {
+    const inheritance = yield* describeInheritance(subject, build)
+    return yield* onL1Step(step, () => describeUpgrade(subject, build, data, inheritance))
+  }
   if (subject.built.length > 0)
     return yield* refuse(`${contract} is not known to be lignum's state update, so --keys cannot be compared`)
   if ((yield* onL1Step(step, () => isWindDown(client, contract))) && data.startsWith(yield* windDownCode)) {

@@ -6,7 +6,7 @@ import { encodeFunctionData } from "viem"
 import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { rewardVaultAbi } from "../../chains/l1/contracts/abi.ts"
-import { compileContract, type ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBuild.ts"
+import { compileSource, type ContractsDoNotCompile, type ContractSource } from "../../chains/l1/contracts/ContractBuild.ts"
 import { windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { answerIn } from "../../chains/l1/Providers.ts"
 import { type L1Client, l1Reader, readL1 } from "../../chains/l1/L1Client.ts"
@@ -15,8 +15,13 @@ import { ether } from "../../domain/Ether.ts"
 import { type Address, type HexBytes, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { type Sender, sendUnlessDone } from "./Sending.ts"
 
-export const windDownCode: Effect.Effect<HexBytes, ContractsDoNotCompile> = Effect.runSync(
-  Effect.cached(compileContract("lignum/contracts/src/WindDown.sol"))
+export const windDownSource: Effect.Effect<ContractSource, ContractsDoNotCompile> = Effect.runSync(
+  Effect.cached(compileSource("lignum/contracts/src/WindDown.sol"))
+)
+
+export const windDownCode: Effect.Effect<HexBytes, ContractsDoNotCompile> = Effect.map(
+  windDownSource,
+  ({ bytecode }) => bytecode
 )
 
 /** The vault's money that no prover has earned, and the vault's debts to provers, in wei. */

@@ -36,6 +36,7 @@ export const readRollup = Effect.fn("readRollup")(function*(path: string, given?
     contracts: yield* compiledContracts,
     genesis: file.genesis,
     validators: { publicKeys: file.validators.map(({ publicKey }) => publicKey), possessions: file.validators.map(({ possession }) => possession) },
+    governor: file.governor,
     verifiers: [first!, ...others],
     developmentKeys: file.developmentKeys,
     parameters: file.parameters,

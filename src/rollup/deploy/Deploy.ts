@@ -102,8 +102,11 @@ const encodeUpdateRules = (parameters: ProtocolParameters, verifiers: ReadonlyAr
 export const rootOf = ({ hash, number, stateRoot }: Genesis): Checkpoint => genesisCheckpoint(new BlockRef({ number, hash }), stateRoot)
 
 /** What contracts with these options should be. */
-export const expectedOf = ({ contracts, parameters, validators }: Pick<DeployOptions, "contracts" | "parameters" | "validators">): Expected => ({
+export const expectedOf = (
+  { contracts, governor = zeroAddress, parameters, validators }: Pick<DeployOptions, "contracts" | "governor" | "parameters" | "validators">
+): Expected => ({
   contracts,
+  governor,
   validators: concat(validators.publicKeys),
   parameters
 })

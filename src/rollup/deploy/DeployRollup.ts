@@ -34,6 +34,7 @@ import { advanceOf, reserveOf, rollupConfigOf } from "../RollupTerms.ts"
 import { KnownStart } from "../sources/SourceSection.ts"
 import { refuseOtherLedger, sourceFieldsOf } from "./SourceTerms.ts"
 import { configuredDeployment, readRollup } from "./ConfiguredRollup.ts"
+import { sourcesOf, writeExplorerFiles } from "./ExplorerFiles.ts"
 import { showPreview } from "./Preview.ts"
 import { fillReserve, fillSettlementFund } from "../../chains/l1/account/Registration.ts"
 import { l1Reader, readL1, withL1Client } from "../../chains/l1/L1Client.ts"
@@ -67,13 +68,13 @@ export class DeploymentStuck extends Schema.TaggedError<DeploymentStuck>()("Depl
 export class DeploymentDiffers extends Schema.TaggedError<DeploymentDiffers>()("DeploymentDiffers", {
   path: Schema.String,
   reason: Schema.String,
-  /** The decision by which the validators can make this change. */
-  decision: Schema.optional(Schema.Literals(["hand-over", "upgrade"]))
+  /** The decision that can make this change. */
+  decision: Schema.optional(Schema.Literals(["hand-over", "upgrade", "governor"]))
 }) {
   override get message() {
     const cure = this.decision === undefined
       ? "Deployed contracts cannot be changed. Correct"
-      : `The validators decide on this change: \`lignum propose ${this.decision}\` begins it, and \`lignum decide\` ` +
+      : `This change needs a decision: \`lignum propose ${this.decision}\` begins it, and \`lignum decide\` ` +
         "completes it (docs/rollup/decisions.md). Otherwise correct"
     return `the contracts in ${this.path} are not those of this configuration: ${this.reason}. ` +
       `${cure} the configuration, or move this file away to deploy another rollup.`
@@ -153,6 +154,8 @@ export const fixedAmong = (differences: string): ReadonlyArray<string> =>
 
 const decisionFor = (name: Requirement["name"], reason: string): DeploymentDiffers["decision"] => {
   if (name === "validators") return "hand-over"
+  // A rollup can neither add the role nor drop it.
+  if (name === "governor") return reason.includes("none") ? undefined : "governor"
   return name === "verifiers" || (name === "parameters" && fixedAmong(reason).length === 0) ? "upgrade" : undefined
 }
 
@@ -269,6 +272,7 @@ const deployContracts = Effect.fnUntraced(function*(stated: Deployable, files: F
         : new DeploymentFailed({ step, reason: `${reason}. The contracts that exist stay, and the next run goes on from there` })
     )
   )
+  yield* writeExplorerFiles(rollup.at("explorer"), options.chainId, plan.creations, sourcesOf(options))
   yield* writeDeployment(addresses, plan.deployment)
   return { deployment: plan.deployment, rollup }
 })

@@ -25,6 +25,13 @@ export type Fact = readonly [name: string, value: string, note: string]
 const count = (value: number | bigint): string => value.toLocaleString("en")
 const inMinutes = (seconds: number): string => seconds < 6 ? `${seconds} s` : `${Number((seconds / 60).toFixed(1))} min`
 
+/** The figures are those of `npm run bench -- market --only led-dead --seed 211 --runs 1`. */
+const leadFacts = (leadTime: number): ReadonlyArray<Fact> => [
+  ["  lead time", inMinutes(leadTime), "for the leader of a run. No one can remove a dead leader"],
+  ["  1 of 4 dead", "40 %", "more for a prover that withholds proofs, in a simulation; honest ones keep 73 %"],
+  ["  3 of 6 dead", "92 %", "more for that prover; honest ones keep 48 %"]
+]
+
 /**
  * Facts about terms whose market rules are complete.
  *
@@ -53,7 +60,7 @@ export const summariseMarket = (
     [`  empty ${blocks}`, ether(blocksADay * rules.minPot), `more at most: the fund fills pots to ${ether(rules.minPot)}`],
     ["update", `${blocksPerUpdate} ${blocks}`, `and up to ${maxBlocks} after a delay`],
     ["  provers wait", inMinutes(patience), "at most for a full update"],
-    ...rules.leadTime ? [["  lead time", inMinutes(rules.leadTime), "for the leader of a run"] as const] : [],
+    ...rules.leadTime ? leadFacts(rules.leadTime) : [],
     ["  flags count", inMinutes(rules.signalIdle), "after the last update"]
   ]
 }

@@ -2,6 +2,8 @@
  * What a rollup's team learns before a deployment sends anything.
  */
 import { Context, Duration, Effect } from "effect"
+import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
+import type { L1Client } from "../../chains/l1/L1Client.ts"
 import type { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { ether, gwei, roughEther } from "../../domain/Ether.ts"
@@ -12,6 +14,7 @@ import type { Refund } from "../refund/Refunds.ts"
 import { advanceOf, reserveOf, type RollupTerms } from "../RollupTerms.ts"
 import type { SourceFinding } from "../sources/SourceCheck.ts"
 import type { Deployable } from "./DeployRollup.ts"
+import { reviewGovernance } from "./GovernanceReview.ts"
 import { type Fact, sharingWarnings, summariseMarket, summariseRefunds, withoutMarket } from "./MarketSummary.ts"
 import { marketWarnings } from "./MarketWarnings.ts"
 import type { CreationCost } from "./Rehearsal.ts"
@@ -91,13 +94,13 @@ export const showPreview = (
   findings: ReadonlyArray<SourceFinding>,
   cost?: CreationCost,
   refunds: ReadonlyArray<Refund> = []
-): Effect.Effect<void, DeploymentFailed> =>
-  Effect.flatMap(ShowPreview, (show) => {
+): Effect.Effect<void, DeploymentFailed | L1StepFailed, L1Client> =>
+  Effect.flatMap(Effect.zip(ShowPreview, reviewGovernance(rollup)), ([show, governance]) => {
     const { file, options, systems } = rollup
     const sizing = sizingOf(rollup)
     const batchTime = file.source && (sizing?.usual.batch.time ?? Duration.toMillis(file.blockTime))
     const costs = cost && [...factsOf(rollup, cost, batchTime), ...findings.flatMap(sourceFact), ...summariseRefunds(refunds, systems)]
-    const facts = [...sizing?.facts ?? [], ...costs ?? []]
+    const facts = [...sizing?.facts ?? [], ...costs ?? [], ...governance.facts]
     const baseFee = isDevelopmentChain(options.chainId) ? undefined : cost?.baseFee
     const warnings = [
       ...findings.flatMap(sourceWarning),
@@ -107,6 +110,7 @@ export const showPreview = (
       ...file.bootstrap.length === 0 ? [withoutFirstPeer] : [],
       ...baseFee === undefined ? [] : marketWarnings(file, baseFee),
       ...sharingWarnings(file),
+      ...governance.warnings,
       ...refunds.flatMap(({ warning }) => warning ?? [])
     ]
     const hasSourceWarning = findings.some((finding) => "cure" in finding)

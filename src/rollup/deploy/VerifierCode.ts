@@ -1,7 +1,7 @@
 /**
  * The verifiers of proof systems as they are deployed (ST-3).
  */
-import { Effect, Schema } from "effect"
+import { Effect, Option, Schema } from "effect"
 import { resolve } from "node:path"
 import { bytesToHex, encodeDeployData, type Hex } from "viem"
 import { type Address, type Bytes32, HexBytes } from "../../domain/Hash.ts"
@@ -10,11 +10,18 @@ import { adviceOnMerging } from "../../domain/contracts/MergingPay.ts"
 import { loadVerifyingKeys } from "../../proofs/keys/CircuitKeys.ts"
 import { KeyFileDamaged, type KeyFileError, type KeyManifest, readKeyFile } from "../../proofs/keys/CircuitManifest.ts"
 import { readCommandManifest, readKeyText } from "../../proofs/command/CommandManifest.ts"
-import { type HonkManifest, readHonkManifest } from "../../proofs/honk/HonkManifest.ts"
+import { type HonkManifest, readHonkManifest, verifierSourceFile } from "../../proofs/honk/HonkManifest.ts"
 import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { forgeable, type VerifyingKeys, verifyingKeysHash, verifyingKeyWords } from "../../proofs/keys/VerifierKeys.ts"
 import { groth16BatchVerifierAbi, ultraHonkVerifierAbi } from "../../chains/l1/contracts/abi.ts"
-import { compileContract, type ContractBuild, type ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBuild.ts"
+import {
+  compileContract,
+  compileGenerated,
+  compileSource,
+  type ContractBuild,
+  type ContractsDoNotCompile,
+  type ContractSource
+} from "../../chains/l1/contracts/ContractBuild.ts"
 
 /** One contract of a verifier. */
 export interface VerifierContract {
@@ -36,6 +43,8 @@ export interface VerifierCode {
   readonly advice: string | undefined
   /** The contracts in the order of their deployment. The last one is the verifier. */
   readonly contracts: ReadonlyArray<VerifierContract>
+  /** The source of the contract that is not lignum's, if the key folder has it. */
+  readonly source?: Effect.Effect<ContractSource, ContractsDoNotCompile> | undefined
 }
 
 /** The verifier of Groth16 proofs. */
@@ -96,7 +105,9 @@ export const readVerifierCode = Effect.fn("readVerifierCode")(function*(folder: 
       return groth16Verifier(yield* loadVerifyingKeys(folder))
     case "ultrahonk": {
       const manifest = yield* readHonkManifest(folder)
-      return ultraHonkVerifier(manifest, bytesToHex(yield* readKeyFile(folder, manifest.verifier)))
+      const text = yield* Effect.option(readKeyText(resolve(folder, verifierSourceFile)))
+      const source = Option.isSome(text) ? compileGenerated(text.value, "HonkVerifier") : undefined
+      return { ...ultraHonkVerifier(manifest, bytesToHex(yield* readKeyFile(folder, manifest.verifier))), source }
     }
     default: {
       const { developmentOnly, verifier, verifyingKeys } = yield* readCommandManifest(folder)
@@ -107,7 +118,8 @@ export const readVerifierCode = Effect.fn("readVerifierCode")(function*(folder: 
         developmentOnly,
         forgeable: undefined,
         advice: undefined,
-        contracts: [{ name: `the verifier of ${system}`, data: () => code }]
+        contracts: [{ name: `the verifier of ${system}`, data: () => code }],
+        source: verifier.endsWith(".sol") ? compileSource(resolve(folder, verifier)) : undefined
       }
     }
   }

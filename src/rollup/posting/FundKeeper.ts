@@ -17,6 +17,8 @@ import { rewardVaultAbi } from "../../chains/l1/contracts/abi.ts"
 import { headOf } from "../../chains/l1/view/Head.ts"
 import { TxManager } from "../../chains/l1/account/TxManager.ts"
 import { L1Account } from "../../chains/l1/account/L1Account.ts"
+import type { GasBudget } from "../../chains/l1/account/GasBudget.ts"
+import type { PaymentLimit } from "./PaymentLimit.ts"
 import { PostingGetters } from "./PostingGetters.ts"
 import type { PosterState } from "./PosterState.ts"
 
@@ -27,6 +29,8 @@ export interface FundOptions {
   readonly advance?: bigint | undefined
   /** Blocks between checkpoints. With it, deposits include the refund of ancestry proofs. */
   readonly checkpointInterval?: number | undefined
+  /** The most that deposits and prover fees may take in 24 hours. Default: no limit. */
+  readonly paymentBudget?: GasBudget | undefined
 }
 
 /** What the account must have for a checkpoint and its payment, in gas at the base fee. An offer allows for twice it. */
@@ -70,6 +74,7 @@ interface Fund {
 export class FundKeeper {
   readonly #options: FundOptions
   readonly #vault: Address
+  readonly #limit: PaymentLimit
   readonly #firstBlock: number
   /** Undefined until L1 has told its rules. */
   #fund: Fund | "none" | undefined
@@ -80,9 +85,10 @@ export class FundKeeper {
   /** The checkpoint that was warned of, while the fund lacks something. */
   #warned: string | undefined
 
-  constructor(options: FundOptions, vault: Address, start: PosterState) {
+  constructor(options: FundOptions, vault: Address, start: PosterState, limit: PaymentLimit) {
     this.#options = options
     this.#vault = vault
+    this.#limit = limit
     this.#firstBlock = lastPaidBlock(start)
   }
 
@@ -97,8 +103,11 @@ export class FundKeeper {
       const fund = this.#fund ??= yield* this.#open()
       const occasion = [checkpoint.id, state.head, state.seen.reorganisations].join()
       if (fund === "none" || this.#served === occasion) return false
-      const value = yield* this.#plan(fund, checkpoint, state)
+      const planned = yield* this.#plan(fund, checkpoint, state)
+      const value = yield* this.#limit.allowed("deposits", state.nonce, planned)
+      if (value < planned) this.#warned = checkpoint.id
       if (value === 0n) return false
+      yield* this.#limit.count(state.nonce, value)
       const data = encodeFunctionData({ abi: rewardVaultAbi, functionName: "fundSettlement" })
       const onSigned = (): void => void (fund.allowance = withSigned(fund.allowance, state.nonce, value))
       const call = { step, transaction: { to: this.#vault, value, data }, onSigned }

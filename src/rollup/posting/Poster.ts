@@ -29,7 +29,9 @@ import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { TxManager } from "../../chains/l1/account/TxManager.ts"
 import type { TxCandidate } from "../../chains/l1/account/Bidding.ts"
 import { PostingGetters } from "./PostingGetters.ts"
-import { givenOrOwnAlarms } from "../../platform/telemetry/Alarms.ts"
+import { L1Account } from "../../chains/l1/account/L1Account.ts"
+import { PaymentLimit } from "./PaymentLimit.ts"
+import { Alarms, givenOrOwnAlarms } from "../../platform/telemetry/Alarms.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { retryForever, retryStream } from "../../platform/telemetry/Retry.ts"
 import { checkpointGas, FundKeeper, type FundOptions } from "./FundKeeper.ts"
@@ -90,6 +92,7 @@ class Rounds {
   readonly #tracker: ProgressTracker
   readonly #judge: CertificateJudge
   readonly #fund: FundKeeper
+  readonly #limit: PaymentLimit
   #payments: Allowance | undefined
   /** The last block whose payment the cap has held back. */
   #cappedAt: number | undefined
@@ -101,13 +104,15 @@ class Rounds {
     read: Step<PosterState>,
     tracker: ProgressTracker,
     judge: CertificateJudge,
-    fund: FundKeeper
+    fund: FundKeeper,
+    limit: PaymentLimit
   ) {
     this.#options = options
     this.#read = read
     this.#tracker = tracker
     this.#judge = judge
     this.#fund = fund
+    this.#limit = limit
   }
 
   /** Pays for what L1 has registered, or else posts the next chain. Ends early if L1 changes meanwhile. */
@@ -150,10 +155,11 @@ class Rounds {
     })
   }
 
-  /** Waits for checkpoints, and for the end of the others' head start. Undefined if a deposit is to be tried again. */
+  /** Waits for checkpoints, and for the end of the others' head start. Undefined if a payment is to be tried again. */
   #nextChain({ epoch, head }: PosterState): Step<Chain | undefined> {
     return Effect.gen({ self: this }, function*() {
-      const chain = yield* Effect.raceFirst(this.#waiting(head), Effect.as(this.#fund.untilRetry(), undefined))
+      const untilRetry = Effect.raceFirst(this.#fund.untilRetry(), this.#limit.untilRetry())
+      const chain = yield* Effect.raceFirst(this.#waiting(head), Effect.as(untilRetry, undefined))
       const forPayer = this.#options.registersOnly ? headStart.forPayer : 0
       const blocks = forPayer + (this.#lostIn === epoch ? headStart.forWinner : 0)
       if (chain === undefined || blocks === 0) return chain
@@ -200,18 +206,22 @@ class Rounds {
     { number, totalProverFees: due }: Checkpoint,
     { nonce, paid }: PosterState
   ): Step<ReadonlyArray<TxCandidate>> {
-    if (due <= paid) return Effect.succeed([])
-    const step = `paying the prover fees up to block ${number}`
-    const allowance = withProgress(this.#payments ?? startAllowance(paid), due, paymentGrant)
-    const payments = withSigned(allowance, nonce, due - paid)
-    if (payments.signed > payments.granted) {
-      const isNew = this.#cappedAt !== number
-      this.#cappedAt = number
-      return Effect.as(isNew ? Effect.logWarning(`${step} waits: ${explainCap(payments)}`) : Effect.void, [])
-    }
-    const data = encodeFunctionData({ abi: rewardVaultAbi, functionName: "fund" })
-    const transaction = { to: this.#options.deployment.vault, value: due - paid, data }
-    return Effect.succeed([{ step, transaction, onSigned: () => void (this.#payments = payments) }])
+    return Effect.gen({ self: this }, function*() {
+      const value = yield* this.#limit.allowed("prover fees", nonce, due > paid ? due - paid : 0n)
+      if (value === 0n) return []
+      const step = `paying the prover fees up to block ${number}`
+      const allowance = withProgress(this.#payments ?? startAllowance(paid), due, paymentGrant)
+      const payments = withSigned(allowance, nonce, value)
+      if (payments.signed > payments.granted) {
+        if (this.#cappedAt !== number) yield* Effect.logWarning(`${step} waits: ${explainCap(payments)}`)
+        this.#cappedAt = number
+        return []
+      }
+      yield* this.#limit.count(nonce, value)
+      const data = encodeFunctionData({ abi: rewardVaultAbi, functionName: "fund" })
+      const transaction = { to: this.#options.deployment.vault, value, data }
+      return [{ step, transaction, onSigned: () => void (this.#payments = payments) }]
+    })
   }
 }
 
@@ -236,10 +246,12 @@ const make = Effect.fnUntraced(function*(
     const opening = Effect.tapError(Effect.all([read, getters.validators]), tracker.failed)
     const [start, validators] = yield* retryForever(opening, retrying)
     const judge = new CertificateJudge(deployment, getters, validators, validatorKeys)
-    const rounds = new Rounds(settings, read, tracker, judge, new FundKeeper(settings, deployment.vault, start))
+    const limit = new PaymentLimit(settings.paymentBudget, yield* L1Account, yield* Alarms)
+    const fund = new FundKeeper(settings, deployment.vault, start, limit)
+    const rounds = new Rounds(settings, read, tracker, judge, fund, limit)
     const round = Effect.tapError(rounds.round(), tracker.failed)
     yield* Stream.runDrain(retryStream(Stream.fromEffectRepeat(round), retrying))
-  })
+  }).pipe(Effect.provide(givenOrOwnAlarms))
   const stallAlarm = Effect.provide(tracker.watch(Duration.toMillis(blockTime) * checkpointInterval), givenOrOwnAlarms)
   yield* superviseLoops({ "checkpoint-poster": keepPosting, "poster's watchdog": stallAlarm })
   return { progress: tracker.progress, paid }

@@ -47,7 +47,7 @@ export const readHeadAndFees = async (
   })
   // A wind-down empties the vault, so the fees and the fund would seem due again.
   if (isWoundDown) {
-    throw new Error("the validators have wound the rollup down, so nothing is posted or paid. Stop this program")
+    throw new Error("a decision has wound the rollup down, so nothing is posted or paid. Stop this program")
   }
   // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block. The fees of blocks
   // that a recovery skipped (ST-11) count as both. No prover gets them, so they pay for later blocks.

@@ -94,6 +94,21 @@ export const moneyFigures = (summary: Summary): ReadonlyArray<Figure> => {
   ]
 }
 
+/** Who decides, and who should lead and does not. */
+export function* roleFigures({ absentLeaders, governance }: Summary): Generator<Figure> {
+  const { governor, pendingGovernor, quorum, validators } = governance
+  const signers = `${quorum} of ${validators} validators`
+  yield governor
+    ? { name: "governed by", value: "a governor", note: `${signers} certify checkpoints`, address: governor }
+    : { name: "governed by", value: "the validators", note: `${signers} decide everything` }
+  if (pendingGovernor) {
+    yield { name: "next governor", value: "named", note: "it can take the role at any time", address: pendingGovernor }
+  }
+  for (const address of absentLeaders) {
+    yield { name: "leader", value: "absent", note: "its runs are late; ask it to restart its node, or to leave", address }
+  }
+}
+
 export const proversText = (summary: Summary): string => {
   const window = windowText(summary)
   const active = summary.provers.filter(({ earnedWei, updates }) => earnedWei > 0n || updates > 0).length

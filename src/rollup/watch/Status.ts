@@ -76,6 +76,15 @@ export interface Summary {
   readonly backlog: ReadonlyArray<number>
   readonly registeredProvers: number
   readonly provers: ReadonlyArray<ProverRecord>
+  /** Under led runs: the registered provers that leave their runs to others (ST-12). */
+  readonly absentLeaders: ReadonlyArray<Address>
+  /** Without a governor, a quorum of the validators decides (CP-5). */
+  readonly governance: {
+    readonly governor: Address | null
+    readonly pendingGovernor: Address | null
+    readonly validators: number
+    readonly quorum: number
+  }
   /** For one unit of prover gas. `paidWei` is the mean of the newest checkpoint that added prover gas. */
   readonly price: { readonly paidWei: bigint | null; readonly floorWei: bigint; readonly multiplier: number }
   /** `null` if the rollup has none. */

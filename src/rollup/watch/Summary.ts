@@ -5,10 +5,12 @@ import { Struct } from "effect"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import type { CheckpointRegistered } from "../../chains/l1/Events.ts"
 import { signalOne } from "../../domain/Block.ts"
-import { hasFund } from "../../domain/contracts/MarketRules.ts"
+import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { depositGas } from "../../domain/fees/FundDeposit.ts"
-import type { Address } from "../../domain/Hash.ts"
+import { type Address, zeroAddress } from "../../domain/Hash.ts"
+import { quorumOf } from "../../domain/QuorumCertificate.ts"
 import { day } from "../../domain/SpanText.ts"
+import { absentLeadersIn } from "./AbsentLeaders.ts"
 import { backlogIn, type Events, lastTimeOf, leftoversIn, only, proversIn, timeOf, total } from "./Activity.ts"
 import { growthOf } from "./Growth.ts"
 import type { WatchedState } from "./WatchedState.ts"
@@ -136,6 +138,13 @@ const windowOf = ({ events: [oldest], eventsUntil: to }: Reading): Summary["wind
   return oldest === undefined || timeOf(oldest) >= to ? null : { from: timeOf(oldest), to }
 }
 
+const governanceOf = ({ governor, pendingGovernor, validatorCount }: WatchedState): Summary["governance"] => ({
+  governor: governor === zeroAddress ? null : governor,
+  pendingGovernor: pendingGovernor === zeroAddress ? null : pendingGovernor,
+  validators: validatorCount,
+  quorum: quorumOf(validatorCount)
+})
+
 export const summarize = (reading: Reading, config: RollupConfig): Summary => {
   const { parameters, price } = config
   const { account, events, l1, standing } = reading
@@ -149,6 +158,8 @@ export const summarize = (reading: Reading, config: RollupConfig): Summary => {
     backlog: backlogIn(events, standing, window),
     registeredProvers: standing.proverCount,
     provers: proversIn(events, standing),
+    absentLeaders: absentLeadersIn(events, standing, rulesOf(parameters)),
+    governance: governanceOf(standing),
     price: { paidWei: pricePaid(chain), floorWei: price.floor, multiplier: Number(multiplier) / Number(signalOne) },
     fund: hasFund(parameters) ? runway(fund, fundCostOf(events), window) : null,
     reserve: runway(reserve, drawnFrom("protocol", events), window),

@@ -53,6 +53,7 @@ export const watchFamilies: Families<Status> = {
     ({ window }) => window && seconds(window.to - window.from)
   ),
   lignum_registered_provers: ofRollup("Provers that are registered on L1.", (rollup) => rollup.registeredProvers),
+  lignum_rollup_absent_leaders: ofRollup("Provers that leave their runs to others.", (rollup) => rollup.absentLeaders.length),
   lignum_rollup_prover_share_ratio: byProver("A prover's part of the paid blocks in the window.", ({ share }) => share),
   lignum_rollup_prover_update_time_seconds: byProver(
     "A prover's last update in the window, since 1970.",

@@ -8,12 +8,13 @@ import { Record, Struct } from "effect"
 import type { PublicClient } from "viem"
 import { feeSignalAbi } from "../../chains/l1/contracts/abi.ts"
 import { gettersOf, proverGetters, readAt, registryGetters, stateUpdateGetters, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
+import type { Governance } from "../../chains/l1/contracts/Governance.ts"
 import { resumeOf } from "../../chains/l1/contracts/Successors.ts"
 import type { Contracts } from "../../chains/l1/viem/Clients.ts"
 import { type Address, type BlockHash, type CheckpointId, zeroAddress } from "../../domain/Hash.ts"
 
 /** Times are in milliseconds, and amounts in wei. */
-export interface WatchedState {
+export interface WatchedState extends Governance {
   readonly stateUpdate: Address
   readonly headId: CheckpointId
   readonly reverts: number
@@ -57,6 +58,7 @@ export const readWatchedState = async (client: PublicClient, contracts: Contract
   const { count, proverAt } = proverGetters(contracts)
   const { successionDelay, successor, ...lasting } = await readAt(client, block, {
     ...Struct.pick(registry, ["stateUpdate", "headId", "successor", "successionDelay"]),
+    ...Struct.pick(registry, ["governor", "pendingGovernor", "validatorCount"]),
     ...Struct.pick(vault, ["owed", "fund"]),
     reverts: registry.generation,
     proverCount: count,

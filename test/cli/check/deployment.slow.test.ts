@@ -38,7 +38,7 @@ describe("docs/rollup/deployment.md", () => {
 describe("lignum check deployment", () => {
   live("names each fault, with the rule that it breaks", ({ at, chain, configuration, configure, deploy, url }) =>
     Effect.gen(function*() {
-      configure({ reserve: "0 wei" })
+      configure({ reserve: "0 wei", bootstrap: [] })
       const rehearsed = yield* Effect.promise(() => lignumHere(["deploy", "--config", at("rollup.json"), "--dry-run"]))
       assert.include(rehearsed.stderr, "WARN provers cannot find each other")
       assert.match(rehearsed.stderr, /^. The rollup can be deployed[^]*\nlive up to [^]*`lignum simulate --config /m)

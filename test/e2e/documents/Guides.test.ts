@@ -47,6 +47,11 @@ const listed = {
     ]
   },
   "docs/rollup/decisions.md": {
+    "run by test/rollup/decisions/Governor.slow.test.ts": [
+      "lignum propose hand-over --config rollup.json --out proposal.json",
+      "lignum review proposal.json --join join.json --l1 https://l1.example",
+      "lignum decide proposal.json --config rollup.json"
+    ],
     "run by test/rollup/decisions/Decisions.slow.test.ts and bench chain, with other file names": [
       "lignum propose hand-over --config rollup.json --out proposal.json",
       "lignum validator approve proposal.json --key-file validator.key --join join.json --l1 https://l1.example > alice.approval.json",

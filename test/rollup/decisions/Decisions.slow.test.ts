@@ -1,81 +1,10 @@
 // @module-tag realtime
 import { assert } from "@effect/vitest"
-import { Effect, Schema } from "effect"
 import { copyFileSync, existsSync, writeFileSync } from "node:fs"
-import { JoinFile } from "../../../src/chains/JoinFile.ts"
-import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
-import { L1 } from "../../../src/chains/l1/L1.ts"
-import { RollupView } from "../../../src/chains/l1/RollupView.ts"
-import { compareVault } from "../../../src/chains/l1/view/VaultAudit.ts"
-import { Checkpoint, encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
-import { certifyDigest } from "../../../src/domain/QuorumCertificate.ts"
-import { contractsCheck } from "../../../src/prover/checks/L1Checks.ts"
-import { layerView } from "../../../src/chains/l1/view/ViewLayer.ts"
 import { readHeadAndFees } from "../../../src/rollup/posting/PostingGetters.ts"
 import { lignumHere } from "../../cli/lignum.ts"
-import { commandsIn, entries, pairs, word } from "../deciding.ts"
-import { account, live } from "../deploying.ts"
-
-const [prover, team] = [`0x${"11".repeat(20)}`, `0x${"22".repeat(20)}`]
-const fees = 10n ** 16n
-
-/** Blocks 1, 2, … with a checkpoint each. */
-const blocksOf = ({ chain, wallet }, join) => {
-  const registry = { address: join.registry, abi: checkpointRegistryAbi }
-  const vault = { address: join.vault, abi: rewardVaultAbi }
-  const read = (contract, functionName, ...args) => chain.readContract({ ...contract, functionName, args })
-  const send = async (call) => chain.waitForTransactionReceipt({ hash: await wallet.writeContract(call), pollingInterval: 20 })
-  const active = async () => ({ address: await read(registry, "stateUpdate"), abi: stateUpdateAbi })
-  const checkpoints = []
-  const register = async (number) => {
-    const totals = { totalProverFees: BigInt(number) * fees, totalProverGas: 0n }
-    const parent = await read(registry, "headId")
-    const checkpoint = new Checkpoint({ parent, number, blockHash: word(number), stateRoot: word(number), ...totals })
-    const digest = await read(registry, "checkpointDigest", checkpoint.id)
-    const { signature, signers } = certifyDigest(digest, new Map([[0, pairs[0].secretKey]]))
-    checkpoints[number] = encodeCheckpoint(checkpoint)
-    await send({ ...vault, functionName: "fund", value: fees })
-    await send({ ...registry, functionName: "register", args: [checkpoints[number], signers, signature] })
-  }
-  const settle = async (number, contract) => {
-    const to = contract ?? await active()
-    const [from] = await read(to, "tip")
-    const leaves = [{ blockHash: word(number), prover, proverFees: fees, proverGas: 0n }]
-    const update = { system: 1, submitter: prover, tooFew: 0, from, leaves, mergers: [], ancestry: [], proof: "0x" }
-    const args = [{ ...update, checkpoints: [checkpoints[number]] }]
-    return send({ ...to, functionName: "submit", args, gas: 2_000_000n }).then(({ status }) => status === "success")
-  }
-  return { active, read, register, settle, vault }
-}
-
-/** What a node reads that starts with a `join.json`: from events, and from a snapshot. */
-const freshNode = (url, json) => {
-  const deployment = Schema.decodeSync(JoinFile)(json)
-  return Effect.gen(function*() {
-    assert.isUndefined(yield* contractsCheck([url], deployment, deployment.rollup.parameters).look)
-    const [l1, view] = [yield* L1, yield* (yield* RollupView).present]
-    assert.deepStrictEqual(yield* compareVault(l1, view), [])
-    const snapshot = yield* l1.stateAt(view.block)
-    assert.deepStrictEqual([snapshot.tip, snapshot.switchedOff], [view.tip, view.switchedOff])
-    return { tip: view.tip.number, proves: yield* l1.takesProofs(1, deployment.proofSystems["stand-in"].verifyingKeys) }
-  }).pipe(Effect.provide(layerView({ deployment, url }, account)), Effect.runPromise)
-}
-
-/** A test with a deployed rollup. */
-const deployed = (name, fields, test) =>
-  live(name, (its) =>
-    Effect.promise(async () => {
-      const commands = commandsIn(its)
-      const usual = { validators: [entries[0]], proofSystems: commands.program(1), parameters: {}, ...fields }
-      const edit = (changes) => its.configure({ ...usual, ...changes })
-      edit({})
-      await commands.ok(commands.deploying)
-      const sent = () => Effect.runPromise(its.sent)
-      await test({ ...its, ...commands, ...blocksOf(its, commands.json("join.json")), edit, sent })
-    }))
-
-const start = { height: 5, hash: word(5), parentHash: word(4), stateRoot: word(9), gas: "0", timestamp: "1" }
-const withSource = { source: { kind: "evm", start }, genesis: undefined, ledger: undefined }
+import { entries } from "../deciding.ts"
+import { deployed, fees, freshNode, prover, team, withSource } from "./deployed.ts"
 
 deployed(
   "CP-3: three of four validators hand over",
@@ -89,7 +18,7 @@ deployed(
     edit({ validators: entries.slice(1) })
     assert.include(await refused(deploying), "lignum propose hand-over")
 
-    assert.match(await refused(approving(0)), /leaves …\w+ \S+9000 \(your key\)[^]*joins .*9004[^]*add --yes\n$/)
+    assert.match(await refused(approving(0)), /leaves …\w+ \S+9000 \(your key\)[^]*joins .*9004[^]*so 1 key may be lost[^]*add --yes\n$/)
     assert.include(await refused(approving(4)), "not an active validator")
     const [a, b, c] = [await approve(0), await approve(1), await approve(3)].map(({ file }) => file)
     const before = await sent()
@@ -100,8 +29,9 @@ deployed(
 
     const join = json("join.json")
     assert.deepStrictEqual(join.ledger.url, entries.slice(1).map(({ url }) => url))
-    await ok(deploying)
-    await ok(checking())
+    assert.match(await ok(deploying), /governor +none +3 of 4 validators must sign, so 1 key may be lost/)
+    assert.include(await ok(checking()), "the governor: none, so the validators decide")
+    assert.include(await refused(proposing("governor", "--to", team)), "cannot get one")
     assert.deepStrictEqual([json("join.json"), await sent()], [join, before + 1])
     for (const validators of [entries.slice(0, 4), entries.slice(2)]) {
       edit({ validators })
@@ -171,13 +101,13 @@ deployed("ST-11: a switch-off, a withdrawal, and a successor that resumes at a c
   const { approve, at, checking, deploying, json, ok, pass, proposing, refused } = its
   for (const number of [1, 2]) await its.register(number)
   assert.include(await refused(proposing("switch-off", "groth16")), "one of these: stand-in")
-  assert.match((await pass("switch-off", "stand-in")).shown, /proofs of stand-in[^]*the last verifier/)
+  assert.match((await pass("switch-off", "stand-in")).shown, /proofs of stand-in[^]*the last verifier[^]*no key may be lost.\nWARNING/)
   assert.isFalse(await its.settle(1))
-  await ok(deploying)
+  assert.include(await ok(deploying), "WARN one lost validator key stops the rollup for ever")
   assert.include(await ok(checking()), "stand-in is switched off")
 
   const withdrawn = await pass("upgrade", "--resume-at", "1")
-  assert.match(withdrawn.shown, /SKIPS PROOFS.*block 0.*block 1 [^]*may accept any proof/)
+  assert.match(withdrawn.shown, /SKIPS PROOFS.*block 0.*block 1 [^]*DISOWNS ALL EARLIER BLOCKS[^]*may accept any proof/)
   const { contract } = json("proposal.json").decision
   assert.include(await ok(checking()), `${contract} will skip the proofs up to block 1`)
   assert.match((await lignumHere(["watch", ...its.joined, "--once"])).stdout, /skips\s+the\s+proofs\s+up\s+to\s+block\s+1/)
@@ -198,8 +128,12 @@ deployed("ST-11: a switch-off, a withdrawal, and a successor that resumes at a c
   const { deciding } = await pass("upgrade", "--successor", contract)
   await its.passDays(7)
   await ok(deciding)
+  assert.include(await ok(proposing("wind-down", "--to", prover)), "BRIDGES CAN OPEN NO BLOCK")
   assert.isTrue(await its.settle(2))
   assert.deepStrictEqual(await freshNode(its.url, json("join.json")), { tip: 2, proves: true })
+
+  await its.chain.setCode({ address: contract, bytecode: `${await its.chain.getCode({ address: contract })}00` })
+  assert.include(await ok(proposing("upgrade")), `bridges go on believing ${contract}`)
 })
 
 const market = { highestBaseFee: "100 gwei", gas: { update: 400_000, block: 20_000 } }

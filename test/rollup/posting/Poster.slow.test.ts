@@ -1,6 +1,7 @@
 import { assert } from "@effect/vitest"
-import { Context, Duration, Effect, Layer, Option, Ref, Schema, Stream } from "effect"
+import { Clock, Context, Duration, Effect, Layer, Option, Ref, Schema, Stream } from "effect"
 import { HttpClient } from "effect/http"
+import { budgetInMemory } from "../../../src/chains/l1/account/GasBudget.ts"
 import { L1Account } from "../../../src/chains/l1/account/L1Account.ts"
 import { TxManager } from "../../../src/chains/l1/account/TxManager.ts"
 import { RollupView } from "../../../src/chains/l1/RollupView.ts"
@@ -52,7 +53,7 @@ const scripted = (chain, offers) =>
     return { status: 200, headers: {}, stream: Stream.make(Buffer.from(JSON.stringify(json))) }
   }))
 
-const start = Effect.fnUntraced(function*(offers, source = layerGatherer(settings)) {
+const start = Effect.fnUntraced(function*(offers, source = layerGatherer(settings), limits = {}) {
   const model = yield* openModelPayer()
   const getters = modelGetters(model.chain)
   const outside = model.services.pipe(
@@ -60,7 +61,7 @@ const start = Effect.fnUntraced(function*(offers, source = layerGatherer(setting
     Context.add(PostingGetters, getters),
     Context.add(HttpClient.HttpClient, scripted(model.chain, offers))
   )
-  const services = yield* Poster.layer(settings).pipe(
+  const services = yield* Poster.layer({ ...settings, ...limits }).pipe(
     Layer.provide([source, TxManager.layer({})]),
     Layer.provide(RollupView.layer),
     Layer.provideMerge(Alarms.layer),
@@ -157,3 +158,18 @@ for (
     yield* expectStall(words)
   })
 }
+
+test("fees above the daily limit are paid as earlier payments become a day old, without a further checkpoint", function*() {
+  const paymentBudget = budgetInMemory(10n)
+  const { account, alarms, chain } = yield* start(all(sound), undefined, { paymentBudget })
+  const at = (yield* Clock.currentTimeMillis) - Duration.toMillis("1430 minutes")
+  yield* paymentBudget.write([{ account: account.address, nonce: -1, worst: 6n, cost: 6n, at }])
+  const state = Effect.flatMap(account.blockNumber, modelGetters(chain).stateAt)
+  const unpaid = Effect.map(alarms, (on) => on.flatMap(({ cause }) => cause.unpaid ?? []))
+  yield* pass("9 minutes")
+  assert.include(yield* state, { head: sound.checkpoints[0].id, paid: 4n })
+  assert.deepStrictEqual(yield* unpaid, [5n])
+  yield* pass("7 minutes")
+  assert.include(yield* state, { paid: 9n })
+  assert.isEmpty(yield* unpaid)
+})

@@ -2,6 +2,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Logger, Stream } from "effect"
+import { readFileSync, writeFileSync } from "node:fs"
 import { keccak256, parseTransaction } from "viem"
 import { checkpointRegistryAbi, rewardVaultAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { certificateDomainOf } from "../../../src/chains/l1/contracts/Deployment.ts"
@@ -253,6 +254,21 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
     yield* rig.expect({ head: 300, paid: 300, deposits: 2 })
     const isHigh = ({ cause }) => cause._tag === "ProverFeesHigh" && cause.fees === 300n * fee
     yield* Stream.runHead(Stream.filter(Context.get(alarms, Alarms).changes, (all) => all.some(isHigh)))
+  })
+
+  test("whatever stolen keys certify, fees and deposits stay within l1.dailyPayments, also after a restart", function*(rig) {
+    const { at, deployment } = rig.rollup
+    const file = JSON.parse(readFileSync(at("rollup.json"), "utf8"))
+    writeFileSync(at("limited.json"), JSON.stringify({ ...file, l1: { ...file.l1, dailyPayments: "3 ETH" } }))
+    const held = Effect.promise(() => rig.chain.getBalance({ address: deployment.vault }))
+    const before = yield* held
+    for (const blocks of [[1, 900], [1_800]]) {
+      const poster = yield* rig.start({ ...yield* readDeployedRollup(at("limited.json")), waiting: rig.supply(blocks) })
+      yield* until("it has registered", async () => await rig.chain.mine({ blocks: 1 }).then(rig.head) === blocks.at(-1))
+      yield* Fiber.interrupt(poster)
+      assert.strictEqual((yield* held) - before, 3n * fee)
+    }
+    assert.isAbove(yield* Effect.promise(rig.deposits), 0)
   })
 
   test("none believes a head that only logs show, or that a sole provider has invented", function*({ certify, rollup }) {

@@ -3,6 +3,7 @@ import { Duration } from "effect"
 import { Alarm } from "../../../src/domain/Alarm.ts"
 import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
+import { zeroAddress } from "../../../src/domain/Hash.ts"
 import { activeAlarm } from "../../../src/platform/monitor/Health.ts"
 import { conditionsOf, verdictOf } from "../../../src/rollup/watch/Findings.ts"
 import { summarize } from "../../../src/rollup/watch/Summary.ts"
@@ -57,6 +58,9 @@ export const summaryOf = ({ after = 0, balance = 300n * eth, shown = events, ...
       hasVerifier: true,
       reverts: 0,
       successor: null,
+      governor: zeroAddress,
+      pendingGovernor: zeroAddress,
+      validatorCount: 4,
       proverCount: 1,
       provers: [alice],
       multiplier: 1_250_000n,

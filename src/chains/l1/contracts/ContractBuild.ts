@@ -31,6 +31,9 @@ export const contractNames = [
 ] as const
 export type ContractName = typeof contractNames[number]
 
+/** As explorers name it. A test compares it with the compiler, which takes a second to load. */
+export const compilerVersion = "v0.8.37+commit.f401782d"
+
 /** The compiler's settings. They equal those of `foundry.toml`, so that the tested code is the deployed code. */
 export const compilerSettings = {
   evmVersion: "osaka",
@@ -223,6 +226,46 @@ const compile = Effect.fnUntraced(function*(hash: string, sources: Sources) {
   return yield* Schema.decodeUnknownEffect(ContractBuild)({ hash, contracts }).pipe(Effect.mapError((error) => failed(error.message)))
 })
 
+/** A contract's creation code, and the compiler's standard JSON input that gives it. */
+export interface ContractSource {
+  readonly file: string
+  readonly name: string
+  readonly input: string
+  readonly bytecode: HexBytes
+}
+
+/** Returns the function that names a rollup's files without this machine's folders, because the input gets published. */
+const publicNames = (sources: Sources): (name: string) => string => {
+  const own = Object.keys(sources).filter((name) => path.isAbsolute(name))
+  const isImportedByPath = own.some((name) => Object.values(sources).some(({ content }) => content.includes(`"${name}"`)))
+  if (own.length === 0 || isImportedByPath) return (name) => name
+  let root = path.dirname(own[0]!)
+  while (own.some((name) => path.relative(root, name).startsWith("../"))) root = path.dirname(root)
+  return (name) => path.isAbsolute(name) ? `app/${path.relative(root, name)}` : name
+}
+
+/** Like {@link compileContract}, and also returns the compiler's input. */
+export const compileSource = Effect.fnUntraced(function*(given: string) {
+  const found = yield* attempt(() => collectSources([given]))
+  const publicName = publicNames(found)
+  const file = publicName(given)
+  const sources = Record.mapKeys(found, publicName)
+  const input = standardInput(sources, [file])
+  const withPaths = ({ output }: ContractsDoNotCompile): ContractsDoNotCompile =>
+    failed(Object.keys(found).reduce((text, name) => text.replaceAll(publicName(name), () => name), output))
+  const compiled = Effect.flatMap(startCompiler, (compiler) => compileOne(compiler, sources, file))
+  const { bytecode } = yield* cached(input, Contract, Effect.mapError(compiled, withPaths))
+  return { file, name: path.basename(file, ".sol"), input, bytecode } satisfies ContractSource
+}, Effect.scoped)
+
+/** The inputs from which {@link buildContracts} has made its result. */
+export const sourcesOfBuild = (build: ContractBuild): Effect.Effect<Array<ContractSource>, ContractsDoNotCompile> =>
+  Effect.map(attempt(() => collectSources(contractNames.map(sourceOf))), (sources) =>
+    contractNames.map((name) => {
+      const file = sourceOf(name)
+      return { file, name, input: standardInput(sources, [file]), bytecode: build.contracts[name].bytecode }
+    }))
+
 /**
  * Compiles a contract that belongs to a rollup. It has the name of its file, and may import files beside it, solady, and this package's contracts
  * as `lignum/contracts/src/…`.
@@ -231,19 +274,13 @@ const compile = Effect.fnUntraced(function*(hash: string, sources: Sources) {
  * @returns its creation code
  */
 export const compileContract = Effect.fn("compileContract")(function*(file: string) {
-  const sources = yield* attempt(() => collectSources([file]))
-  // The code has no metadata, so a copy of the sources in another folder gives the same code.
-  const local = (name: string) => path.isAbsolute(name) ? `./${path.relative(path.dirname(file), name)}` : name
-  const key = standardInput(Record.mapKeys(sources, local), [local(file)])
-  const compiled = Effect.flatMap(startCompiler, (compiler) => compileOne(compiler, sources, file))
-  const { bytecode } = yield* cached(key, Contract, compiled)
-  return bytecode
-}, Effect.scoped)
+  return (yield* compileSource(file)).bytecode
+})
 
 /**
  * Compiles a contract whose source another program generated.
  *
- * @returns its creation code, and its code on L1
+ * @returns its {@link ContractSource}, and its code on L1
  */
 export const compileGenerated = Effect.fn("compileGenerated")(function*(content: string, name: string) {
   const input = JSON.stringify({
@@ -263,7 +300,8 @@ export const compileGenerated = Effect.fn("compileGenerated")(function*(content:
     if (code === undefined) return yield* failed((output.errors ?? []).map(({ formattedMessage }) => formattedMessage).join("\n"))
     return { bytecode: `0x${code.bytecode.object}`, deployed: `0x${code.deployedBytecode.object}` } as const
   })
-  return yield* cached(input, Schema.Struct({ bytecode: HexBytes, deployed: HexBytes }), compiled)
+  const codes = yield* cached(input, Schema.Struct({ bytecode: HexBytes, deployed: HexBytes }), compiled)
+  return { ...codes, file: "generated", name, input }
 }, Effect.scoped)
 
 /**

@@ -13,6 +13,7 @@ import type { ContractBuild, ContractName } from "./ContractBuild.ts"
 import type { Deployment } from "./Deployment.ts"
 import { earlierRevisionOf, revisionLacks } from "./EarlierRevisions.ts"
 import { attempt, DeploymentFailed } from "./DeploymentFailed.ts"
+import { readGovernance } from "./Governance.ts"
 import { compareMarket, shortFund } from "./MarketCheck.ts"
 import { isWindDown, readLine, resumeOf, verifierIn } from "./Successors.ts"
 import { activeStateUpdate, predecessorsOf } from "./Getters.ts"
@@ -29,6 +30,8 @@ export interface Expected {
   readonly contracts: ContractBuild
   /** The keys of the validators in office, or of the first ones, one after the other. */
   readonly validators?: Hex | undefined
+  /** The zero address if the validators should decide. */
+  readonly governor?: Address | undefined
   readonly parameters?: ProtocolParameters | undefined
   /**
    * The state update that must have the parameters, and the verifiers that are not switched off. Without it, the file's
@@ -46,6 +49,7 @@ export const deploymentRules = {
   links: "The contracts know each other by the addresses in the file.",
   genesis: "The registry began with the hash and the state root of the rollup's first block.",
   validators: "`rollup.json` has the active validators or the first ones, in the same order.",
+  governor: "`rollup.json` has the active `governor`, or none if the validators decide.",
   verifiers: "The state update accepts the verifiers in the file unless they are switched off, and they have the provers' verifying keys.",
   parameters: "The contracts have the parameters in `join.json` and `rollup.json`.",
   funds: "The protocol reserve has at least one `fallbackBounty`, and the vault owes nothing to provers. " +
@@ -117,7 +121,7 @@ const immutable = `7f${"00".repeat(32)}`
  * Whether a contract's code came from this creation code. The compiler puts the contract's code at the end of the creation code. Only immutable
  * values differ.
  */
-const isCreatedBy = (creation: Hex, code: Hex): boolean => {
+export const isCreatedBy = (creation: Hex, code: Hex): boolean => {
   const compiled = creation.slice(2).slice(2 - code.length)
   if (compiled.length !== code.length - 2) return false
   for (let i = 0; i < compiled.length; i += 2) {
@@ -218,12 +222,18 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
     return epoch > 0n && slice(await codeOf(store), 257) === expected.validators ? undefined : otherValidators
   }
 
+  const governor = async () => {
+    const named = (address?: Address) => address === zeroAddress ? "none" : address
+    const found = await readGovernance(client, deployment)
+    return differences([["the governor", named(found.governor), named(expected.governor)]])
+  }
+
   const verifiers = async () => {
     for (const [system, { id, verifier, verifyingKeys }] of systems) {
       const { office = deployment.stateUpdate } = expected
       const accepted = await verifierIn(client, office, id)
       const isSwitchedOff = accepted === zeroAddress && verifier !== zeroAddress && expected.office !== undefined
-      if (accepted === zeroAddress && !isSwitchedOff) return `the state update has no verifier for ${system}, or the validators have switched it off`
+      if (accepted === zeroAddress && !isSwitchedOff) return `the state update has no verifier for ${system}, or it is switched off`
       if (accepted !== verifier && !isSwitchedOff) {
         const cure = office === deployment.stateUpdate ? "" : ". After an upgrade, `lignum deploy` writes the new join.json"
         return `the state update's verifier for ${system} is ${accepted} instead of ${verifier}${cure}`
@@ -265,6 +275,7 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
     requirement("links", "their links", links, "the contracts"),
     requirement("genesis", "the first block", genesis, "the contracts"),
     ...(expected.validators === undefined ? [] : [requirement("validators", "the validators", validators, "the contracts")]),
+    ...(expected.governor === undefined ? [] : [requirement("governor", "the governor", governor, "the contracts")]),
     requirement("verifiers", "the verifiers", verifiers, "the contracts"),
     ...(expected.parameters === undefined ? [] : [requirement("parameters", "the parameters", () => parameters(expected.parameters!), "the contracts")])
   ]
@@ -292,7 +303,7 @@ export const fundsOf = (client: PublicClient, deployment: Deployment): Requireme
   })
 })
 
-export const woundDown = "the validators have wound the rollup down, so L1 takes no proofs. " +
+export const woundDown = "a decision has wound the rollup down, so L1 takes no proofs. " +
   "Provers get their rewards with `lignum claim`, and their bonds with `lignum leave` and `lignum withdraw`"
 
 /** What the state update in office lacks, because it is of an earlier version or ends the rollup. Undefined if it lacks nothing. */

@@ -48,6 +48,10 @@ export const registryGetters = ({ registry }: Pick<Deployment, "registry">) => {
     generation: get("generation"),
     floor: get("floor", toBlockNumber),
     epoch: get("validatorSet", ([epoch]) => epoch),
+    validatorCount: get("validatorSet", ([, count]) => Number(count)),
+    /** The zero address for none (CP-5). */
+    governor: { ...get("governor", toAddress), ifMissing: zeroAddress },
+    pendingGovernor: { ...get("pendingGovernor", toAddress), ifMissing: zeroAddress },
     validatorKeys: get("validatorKeys"),
     stateUpdate: get("stateUpdate", toAddress),
     successor: get(
@@ -99,6 +103,8 @@ export const stateUpdateGetters = (stateUpdate: Address) => {
       "tip",
       ([hash, at]) => new BlockRef({ number: toBlockNumber(at), hash: BlockHash.make(hash as BlockHash) })
     ),
+    /** Whether a bridge can open a block (ST-9). */
+    isOpen: (hash: BlockHash) => get("boundary", ([proven]) => proven, hash),
     settledFees: get("claimed", ([fees]) => fees),
     turn: get("turn", ([isOn, , by, endsAt]) => ({ isOn, holder: by === zeroAddress ? null : toAddress(by), endsAt })),
     idleSince: get("idleSince"),

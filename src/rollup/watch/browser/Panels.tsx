@@ -21,7 +21,7 @@ const levelOf = (alarm: ShownAlarm | undefined): string => !alarm ? "" : isBlock
 export const FigurePanels = ({ alarms, figures }: FigurePanelsProps): VNode => (
   <div class="panels figures">
     {figures.map(({ address, alarm, name, note, value }) => (
-      <Panel key={name} title={sentence(name)}>
+      <Panel key={`${name} ${address}`} title={sentence(name)}>
         <p class={`figure ${levelOf(alarms.find(({ code }) => code === alarm))}`}>{sentence(value)}</p>
         {note.split("; ").map((part) => (
           <p key={part} class="note">

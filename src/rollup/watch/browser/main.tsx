@@ -7,7 +7,7 @@ import { clockTime } from "../../../platform/monitor/browser/Format.ts"
 import { chainId, Hex } from "../../../platform/monitor/browser/Hex.tsx"
 import { AlarmList, Headline, titleOf } from "../../../platform/monitor/browser/Parts.tsx"
 import type { Verdict } from "../../../platform/monitor/Health.ts"
-import { moneyFigures, progressText, settlingFigures } from "../Figures.ts"
+import { moneyFigures, progressText, roleFigures, settlingFigures } from "../Figures.ts"
 import { parseStatus, type Status } from "../Status.ts"
 import { Backlog, IdleClock } from "./Charts.tsx"
 import { FigurePanels, Provers } from "./Panels.tsx"
@@ -50,6 +50,7 @@ const Rollup = ({ alarms, isStale, readAt, rollup }: Status): VNode => {
         <FigurePanels figures={settlingFigures(rollup)} alarms={alarms} />
         <IdleClock {...rollup} />
         <FigurePanels figures={moneyFigures(rollup)} alarms={alarms} />
+        <FigurePanels figures={[...roleFigures(rollup)]} alarms={alarms} />
         <div class="panels wide">
           <Provers {...rollup} />
           <Backlog {...rollup} />

@@ -1,0 +1,70 @@
+/**
+ * Reads who makes a rollup's decisions (CP-5), and says it in words.
+ */
+import { Struct } from "effect"
+import { parseAbi, type PublicClient } from "viem"
+import { type Address, zeroAddress } from "../../../domain/Hash.ts"
+import { quorumOf } from "../../../domain/QuorumCertificate.ts"
+import type { Deployment } from "./Deployment.ts"
+import { readAt, registryGetters } from "./Getters.ts"
+
+const safeAbi = parseAbi([
+  "function getThreshold() view returns (uint256)",
+  "function getOwners() view returns (address[])",
+  "function nonce() view returns (uint256)"
+])
+
+/** Any contract can answer like a Safe. So this finds a mistyped address, and no fraud. */
+export type AccountKind =
+  | { readonly is: "key" | "contract" }
+  | { readonly is: "safe"; readonly threshold: number; readonly owners: number; readonly nonce: number }
+
+export const readAccountKind = async (client: PublicClient, address: Address): Promise<AccountKind> => {
+  const code = await client.getCode({ address })
+  // A key can delegate to a contract (EIP-7702), and still acts alone.
+  if (code === undefined || code.startsWith("0xef0100")) return { is: "key" }
+  const safe = { address, abi: safeAbi } as const
+  const contracts = [
+    { ...safe, functionName: "getThreshold" },
+    { ...safe, functionName: "getOwners" },
+    { ...safe, functionName: "nonce" }
+  ] as const
+  const [threshold, owners, nonce] = await client.multicall({ contracts, deployless: true, batchSize: 0 })
+  if (threshold.error || owners.error || nonce.error) return { is: "contract" }
+  return { is: "safe", threshold: Number(threshold.result), owners: owners.result.length, nonce: Number(nonce.result) }
+}
+
+export const accountText = (kind: AccountKind): string => {
+  if (kind.is === "safe") return `a Safe that needs ${kind.threshold} of ${kind.owners} owners`
+  return kind.is === "key" ? "a single key, or an address at which nothing is deployed" : "a contract that is no Safe"
+}
+
+/** How many of so many validators' keys may be lost before no quorum is left. */
+export const spareKeys = (validators: number): number => validators - quorumOf(validators)
+
+export const spareKeysText = (validators: number): string => {
+  const spare = spareKeys(validators)
+  const lost = spare === 0 ? "no key" : spare === 1 ? "1 key" : `${spare} keys`
+  return `${quorumOf(validators)} of ${validators} validators must sign, so ${lost} may be lost`
+}
+
+/** For a rollup without a governor. */
+export const lostKeyWarning: string = "one lost validator key stops the rollup for ever, and locks its fund and all " +
+  "unsettled withdrawals. Use at least four validators"
+
+export interface Governance {
+  /** The zero address for none. */
+  readonly governor: Address
+  readonly pendingGovernor: Address
+  readonly validatorCount: number
+}
+
+export const readGovernance = (client: PublicClient, contracts: Pick<Deployment, "registry">): Promise<Governance> =>
+  readAt(client, "latest", Struct.pick(registryGetters(contracts), ["governor", "pendingGovernor", "validatorCount"]))
+
+export const describeGovernance = async (client: PublicClient, contracts: Deployment): Promise<string> => {
+  const { governor, pendingGovernor, validatorCount } = await readGovernance(client, contracts)
+  if (governor === zeroAddress) return `none, so the validators decide. ${spareKeysText(validatorCount)}`
+  const offer = pendingGovernor === zeroAddress ? "" : `. It has offered its role to ${pendingGovernor}`
+  return `${governor}, ${accountText(await readAccountKind(client, governor))}${offer}`
+}

@@ -1,0 +1,52 @@
+/**
+ * The parts of a review that only a rollup with a governor has (CP-5): a change of the role, and what its owners sign.
+ */
+import { type PublicClient, size } from "viem"
+import { accountText, readAccountKind } from "../../chains/l1/contracts/Governance.ts"
+import { type Address, zeroAddress } from "../../domain/Hash.ts"
+import type { Registry } from "./Progress.ts"
+import { type AnyProposal, type RoleChange, timeOf } from "./Proposal.ts"
+import { governorCallOf, safeTxHashOf } from "./SafeFile.ts"
+import type { Lines } from "./SuccessorReview.ts"
+
+export const describeRoleChange = async (
+  client: PublicClient,
+  { governor, pendingGovernor }: Registry,
+  { kind, next }: RoleChange
+): Promise<Lines> => {
+  if (next === zeroAddress) return [`WITHDRAWAL: ${pendingGovernor} can no longer accept the governor's role.`]
+  if (kind === "accept-governor") return [`NEW GOVERNOR: ${next} takes the role at once, and ${governor} loses it.`]
+  return [
+    `NEW GOVERNOR: ${next} can take the role at any time, and ${governor} then loses it.`,
+    `It appears to be ${accountText(await readAccountKind(client, next))}. Confirm the address with its owners.`,
+    "WARNING: a governor can replace the validators at once, and install any contract after the delay.",
+    ...pendingGovernor === zeroAddress ? [] : [`This cancels the earlier offer to ${pendingGovernor}.`]
+  ]
+}
+
+/** The account that must send a decision. */
+export const executorOf = ({ governor }: Registry, { decision }: AnyProposal): Address => {
+  return decision.kind === "accept-governor" ? decision.next : governor
+}
+
+/** An owner signs in a wallet, which may have got another transaction than the file's. */
+export const describeTransaction = async (
+  client: PublicClient,
+  registry: Registry,
+  proposal: AnyProposal,
+  givenNonce?: number
+): Promise<Lines> => {
+  const executor = executorOf(registry, proposal)
+  const account = await readAccountKind(client, executor)
+  const until = proposal.decision.kind === "accept-governor" ? "" : ` until ${timeOf(proposal.validUntil)}`
+  const lines = [
+    `${executor}, ${accountText(account)}, can send this${until}.`,
+    `It is one call of ${proposal.registry}, with ${size(governorCallOf(proposal))} bytes of data and no ether.`
+  ]
+  if (account.is !== "safe") return lines
+  const nonce = givenNonce ?? account.nonce
+  return [
+    ...lines,
+    `With the Safe's nonce ${nonce}, sign only the safeTxHash ${safeTxHashOf(proposal, executor, nonce)}.`
+  ]
+}

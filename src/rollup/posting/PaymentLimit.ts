@@ -1,0 +1,66 @@
+/**
+ * Limits the ether that a poster pays into the vault in 24 hours: prover fees and deposits together.
+ *
+ * A poster pays what the validators certify, so a thief of their keys could empty its account with one checkpoint.
+ *
+ * The invariant: a payment is stored before it is signed, and the stored payments of any 24 hours fit the limit. L1
+ * executes one transaction for each nonce, so each nonce counts with its highest amount.
+ *
+ * The limit cuts payments, and holds no checkpoint back. Refusing a whole payment would be simpler, but a backlog above
+ * the limit would then never be paid, and a thief's checkpoint would block those of the next validators.
+ */
+import { Clock, Effect } from "effect"
+import { max, min } from "effect/BigInt"
+import { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
+import { countSigned, type GasBudget, spendingsBeside } from "../../chains/l1/account/GasBudget.ts"
+import type { L1Account } from "../../chains/l1/account/L1Account.ts"
+import { overBudget } from "../../domain/outbox/Budget.ts"
+import type { Alarms } from "../../platform/telemetry/Alarms.ts"
+
+type Purpose = "prover fees" | "deposits"
+
+const asOwnFailure = ({ reason }: L1StepFailed): L1StepFailed => {
+  return new L1StepFailed({ step: "counting a payment against `l1.dailyPayments`", reason })
+}
+
+export class PaymentLimit {
+  readonly #budget: GasBudget | undefined
+  readonly #account: L1Account["Service"]
+  readonly #alarms: Alarms["Service"]
+  #cutsFees = false
+
+  /** @param budget undefined for no limit */
+  constructor(budget: GasBudget | undefined, account: L1Account["Service"], alarms: Alarms["Service"]) {
+    this.#budget = budget
+    this.#account = account
+    this.#alarms = alarms
+  }
+
+  /** The part of an amount that may be paid with a nonce. An alarm is on while that is not all of it. */
+  allowed(purpose: Purpose, nonce: number, due: bigint): Effect.Effect<bigint, L1StepFailed> {
+    const budget = this.#budget
+    if (budget === undefined) return Effect.succeed(due)
+    return Effect.gen({ self: this }, function*() {
+      const limit = budget.daily
+      const earlier = yield* spendingsBeside(budget, { account: this.#account.address, nonce })
+      const spent = overBudget(limit, earlier, due, yield* Clock.currentTimeMillis)?.spent ?? 0n
+      const amount = min(due, max(limit - spent, 0n))
+      const condition = { _tag: "PaymentsLimited", purpose, limit, unpaid: due - amount } as const
+      yield* this.#alarms.observe(`the limit on ${purpose}`, amount < due ? condition : undefined)
+      if (purpose === "prover fees") this.#cutsFees = amount < due
+      return amount
+    }).pipe(Effect.mapError(asOwnFailure))
+  }
+
+  /** Stores an allowed payment. */
+  count(nonce: number, amount: bigint): Effect.Effect<void, L1StepFailed> {
+    if (this.#budget === undefined) return Effect.void
+    const counting = countSigned(this.#budget, { account: this.#account.address, nonce }, amount)
+    return Effect.mapError(this.#account.withLock(false)(counting), asOwnFailure)
+  }
+
+  /** Waits until fees that were cut are to be tried again, because no further checkpoint may come. */
+  untilRetry(): Effect.Effect<void> {
+    return this.#cutsFees ? Effect.sleep("5 minutes") : Effect.never
+  }
+}

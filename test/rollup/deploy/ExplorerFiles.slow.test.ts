@@ -1,0 +1,36 @@
+// @module-tag realtime
+import { assert } from "@effect/vitest"
+import { Effect } from "effect"
+import { readdirSync, readFileSync } from "node:fs"
+import { createRequire } from "node:module"
+import { resolve } from "node:path"
+import { solc } from "../../../src/chains/l1/contracts/Solc.ts"
+import { remembered } from "../../../src/domain/Remembered.ts"
+import { findCreations } from "../../../src/rollup/deploy/CreationCheck.ts"
+import { commandsIn } from "../deciding.ts"
+import { account, live } from "../deploying.ts"
+
+const compile = remembered((input) => JSON.parse(solc.compile(input)).contracts, (input) => input)
+
+live("each written compiler input, with its arguments, gives the transaction that created the contract", (its) =>
+  Effect.promise(async () => {
+    const { at, chain, configure } = its
+    const { deploying, json, ok, program, proposing } = commandsIn(its)
+    await ok(deploying)
+    configure({ proofSystems: [{ keys: resolve("examples/python/keys") }, ...program(1)] })
+    assert.include(await ok(proposing("upgrade")), "the verifier of stand-in gets no files for explorers")
+    await ok(proposing("wind-down", "--to", account.address))
+
+    const folders = readdirSync(at("explorer"))
+    const deployed = ["CheckpointRegistry", "FeeSignal", "Groth16BatchVerifier", "ProverRegistry", "RewardVault", "StateUpdate"]
+    assert.sameMembers(folders.map((name) => name.split("-")[0]), [...deployed, "CounterVerifier", "StateUpdate", "WindDown"])
+    const contracts = folders.map((folder) => ({ folder, ...json(`explorer/${folder}/contract.json`) }))
+    const sent = await findCreations(chain, 0, new Set(contracts.map(({ address }) => address)))
+    for (const { address, compilerVersion, constructorArguments, contractName, folder } of contracts) {
+      const input = readFileSync(at(`explorer/${folder}/input.json`), "utf8")
+      const [file, name] = contractName.split(":")
+      assert.strictEqual(`0x${compile(input)[file][name].evm.bytecode.object}${constructorArguments}`, sent.get(address), name)
+      assert.isEmpty(Object.keys(JSON.parse(input).sources).filter((source) => /^[./]/.test(source)))
+      assert.include(`v${createRequire(import.meta.url)("solc").version()}`, `${compilerVersion}.`)
+    }
+  }))
