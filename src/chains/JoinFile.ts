@@ -66,7 +66,7 @@ export const LedgerConfig = Schema.Struct({
     Schema.optionalKey(Mebibytes)
   ),
   spread: field(
-    "Download witness files from all servers in turn, and not only from the first (default: true)",
+    "Download witness files from all servers in turn (default: true)",
     Schema.optionalKey(Schema.Boolean)
   )
 })
