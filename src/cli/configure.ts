@@ -74,6 +74,7 @@ const rollupJson = Effect.fnUntraced(function*(given: Flags, answers: Answers, c
     l1: {
       ...!isFromVariable && { url: urlsOf(answers.l1) },
       chainId,
+      ...answers["daily-payments"] !== "" && { dailyPayments: answers["daily-payments"] },
       keyFile: from(given.keyFile),
       ...given.passwordFile !== undefined && { passwordFile: from(given.passwordFile) }
     },

@@ -43,7 +43,8 @@ const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): 
 
 const settledLine = ({ provers, settling }: Summary): string => {
   const earnings = provers.filter(({ earnedWei }) => earnedWei > 0n).map(({ address, earnedWei }) => `${withDevnetNames(address)} ${shortAmount(earnedWei)}`)
-  return `L1 has settled batch ${settling.settledBlock}. Earned: ${earnings.toSorted().join(", ")}`
+  const height = settling.settledHeight ? `, up to block ${settling.settledHeight}` : ""
+  return `L1 has settled batch ${settling.settledBlock}${height}. Earned: ${earnings.toSorted().join(", ")}`
 }
 
 const updatesIn = (status: Status | undefined): number => status?.rollup?.provers.reduce((sum, { updates }) => sum + updates, 0) ?? 0

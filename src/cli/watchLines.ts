@@ -8,6 +8,7 @@ import { moneyFigures, progressText, proverCells, proverColumns, proversText, ro
 import type { Status, Summary } from "../rollup/watch/Status.ts"
 import { moment, table } from "./output.ts"
 import { withPlainTexts } from "../platform/errors/PlainText.ts"
+import { devnetName } from "../domain/DevnetNames.ts"
 
 const figureLines = (summary: Summary): ReadonlyArray<string> =>
   table([...settlingFigures(summary), ...moneyFigures(summary), ...roleFigures(summary)].flatMap(({ address, name, note, value }) => [
@@ -15,9 +16,9 @@ const figureLines = (summary: Summary): ReadonlyArray<string> =>
     ...address === undefined ? [] : [[dim(" "), bold(" "), address]]
   ]))
 
-const proverLines = (summary: Summary, columns: number): ReadonlyArray<string> => {
+const proverLines = (summary: Summary, chainId: number, columns: number): ReadonlyArray<string> => {
   const rows = summary.provers.map((prover) => {
-    const name = columns < 120 ? prover.address.slice(0, 8) : prover.address
+    const name = columns < 120 ? devnetName(prover.address, chainId) ?? prover.address.slice(0, 8) : prover.address
     return [name, ...proverCells(summary, prover), prover.isRegistered === false ? "unregistered" : ""]
   })
   const [head = "", ...body] = table([["prover", ...proverColumns(summary), ""], ...rows])
@@ -29,7 +30,7 @@ const allLines = (status: Status, columns: number): ReadonlyArray<string> => {
   const top = [`${marked[verdict.level](verdict.text)}  ${dim(`rollup ${registry} on chain ${chainId}`)}`, ...alarmLines(alarms)]
   if (rollup === null || readAt === null) return top
   const progress = isStale ? `The rollup's state is unknown. The figures are from ${moment(readAt)} UTC.` : progressText(rollup)
-  return [...top, "", progress, "", ...figureLines(rollup), "", ...proverLines(rollup, columns)]
+  return [...top, "", progress, "", ...figureLines(rollup), "", ...proverLines(rollup, chainId, columns)]
 }
 
 /** Breaks a line between words, and goes on below its last column. */

@@ -53,11 +53,12 @@ it.live.skipIf(!hasScript)("in a terminal, it asks for what the flags leave out"
       "Longest wait": "\r",
       "Highest base fee": "\r",
       "Your own prover": "/dns4/prover.example/tcp/9000\r",
-      "Address of the Safe": "\r"
+      "Address of the Safe": "\r",
+      "The most that you pay": "2 ETH\r"
     }
     expect(yield* Effect.promise(() => inTerminal(`${command} --l1 ${l1}`, answers))).toBe(0)
     expect(JSON.parse(readFileSync(`${folder}/rollup.json`, "utf8"))).toMatchObject({
-      l1: { chainId: 31_337, keyFile: "l1.key" },
+      l1: { chainId: 31_337, dailyPayments: "2 ETH", keyFile: "l1.key" },
       source: { kind: "evm" },
       validators: ["a.json"],
       settleWithin: "1 hour",

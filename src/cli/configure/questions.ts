@@ -32,7 +32,8 @@ const questions = {
     usual: "100 gwei"
   },
   "first-peer": { text: "Your own prover, like /dns4/prover.example/tcp/9000", schema: Multiaddress, usual: "" },
-  "governor": { text: "Address of the Safe that governs the rollup", schema: Address, usual: "" }
+  "governor": { text: "Address of the Safe that governs the rollup", schema: Address, usual: "" },
+  "daily-payments": { text: `The most that you pay in a day, like "2 ETH"`, schema: AmountWithUnit, usual: "" }
 } as const satisfies Record<string, Question>
 
 type Name = keyof typeof questions

@@ -136,7 +136,7 @@ export const writeRun = Effect.fnUntraced(function*(config: RehearsalConfig, cho
   }
   yield* writePrivateFile(at("l1.key"), l1Account(0).privateKey)
   yield* writeJson(at("rollup.json"), {
-    ...Struct.omit(choices.rollup, ["ledger"]),
+    ...Struct.omit(choices.rollup, ["governor", "ledger"]),
     l1: { url: l1, chainId: l1ChainId, keyFile: "l1.key" },
     validators: validators.map(({ name }) => `${name}.json`),
     proofSystems: [{ keys }],
