@@ -17,15 +17,15 @@ fail() {
   exit 1
 }
 
+# Usage: install_tools FOLDER PACKAGE…
 install_tools() {
-  [[ -d $tools ]] && return
-  command -v micromamba > /dev/null ||
-    fail "it needs micromamba, to install protoc, libclang and Rust's sources from conda-forge."
-  micromamba create --yes --quiet --prefix "$tools" --channel conda-forge \
-    "rust-src=$(rustc --version | cut -d ' ' -f 2)" libprotobuf libclang >&2
+  [[ -d $1 ]] && return
+  command -v micromamba > /dev/null || fail "it needs micromamba, to install ${*:2} from conda-forge."
+  micromamba create --yes --quiet --channel conda-forge --prefix "$@" >&2
 }
 
 prover() {
+  install_tools "$tools" libprotobuf libclang
   # SP1 runs programs in a second binary. Its build script would start a nested build for that one,
   # unless this variable names a file. The command remembers the file's path.
   export SP1_CORE_RUNNER_OVERRIDE_BINARY="$out/bin/sp1-runner"
@@ -41,18 +41,25 @@ prover() {
 }
 
 # Stock rustc has no standard library for SP1's target, so cargo builds it from the sources.
+#
+# Validators check a program by building it, so no path and no local compiler may change its key.
+# cargo hashes the path of those sources into each symbol, unless they lie inside the compiler's folder.
 target=riscv64im-succinct-zkvm-elf
 elves="$out/guest/$target/guest"
 guest() {
-  local library="$tools/lib/rustlib/src/rust/library"
+  local rust="$out/rust-1.95.0"
+  install_tools "$rust" --no-deps {rust,rust-src,rust-std-x86_64-unknown-linux-gnu}=1.95.0
   local flags=(
     -Cpasses=lower-atomic -Clink-arg=--image-base=0x78000000 -Cpanic=abort
     '--cfg=getrandom_backend="custom"'
-    "--remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=cargo" "--remap-path-prefix=$library=rust"
+    "--remap-path-prefix=$out=build"
   )
-  RUSTC_BOOTSTRAP=1 __CARGO_TESTS_ONLY_SRC_ROOT="$library" \
+  # A registry's folder is named after its mirror.
+  "$rust/bin/cargo" fetch --locked
+  for crates in "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*; do flags+=("--remap-path-prefix=$crates=crates"); done
+  RUSTC_BOOTSTRAP=1 RUSTC="$rust/bin/rustc" \
     CARGO_ENCODED_RUSTFLAGS="$(IFS=$'\x1f' && echo "${flags[*]}")" \
-    cargo build --locked --profile guest --target-dir "$out/guest" --target "guest/$target.json" \
+    "$rust/bin/cargo" build --locked --profile guest --target-dir "$out/guest" --target "guest/$target.json" \
     -Zjson-target-spec -Zbuild-std=std,panic_abort -Zbuild-std-features=compiler-builtins-mem "$@"
 }
 
@@ -93,5 +100,4 @@ for part in "$@"; do
     fail "there is no part \"$part\". Name prover, programs, tests, circuit or cuda."
 done
 command -v cargo > /dev/null || fail "it needs Rust 1.95, and finds no cargo."
-install_tools
 for part in "$@"; do "$part"; done

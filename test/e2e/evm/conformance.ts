@@ -3,7 +3,9 @@
  * completion of witnesses, and SP1's program. It needs Go and Rust, and no SP1.
  */
 import { Effect, Schema } from "effect"
-import { globSync, readFileSync } from "node:fs"
+import { execFileSync } from "node:child_process"
+import { globSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { evmSource } from "../../../src/rollup/sources/Evm.ts"
 import { down } from "../../../src/rollup/sources/Source.ts"
@@ -11,10 +13,22 @@ import { buildGo } from "./builds.ts"
 import { startJudge } from "./Judge.ts"
 import { converseWith } from "./lines.ts"
 
+const filesIn = (cwd, pattern) => globSync(pattern, { cwd }).toSorted().map((file) => join(cwd, file))
+
+/** Ethereum releases its tests as archives. */
+const unpack = (archive) => {
+  const into = mkdtempSync(join(tmpdir(), "lignum-conformance-"))
+  process.on("exit", () => rmSync(into, { recursive: true }))
+  execFileSync("tar", ["-xf", archive, "-C", into])
+  return into
+}
+
+const testsIn = (top) => [top, ...filesIn(top, "*.tar.{gz,xz}").map(unpack)].flatMap((each) => filesIn(each, "**/*.json"))
+
 const [folder, ...others] = process.argv.slice(2)
-const files = folder === undefined ? [] : globSync("**/*.json", { cwd: folder }).toSorted()
+const files = folder === undefined ? [] : testsIn(folder)
 if (files.length === 0 || others.length > 0) {
-  console.error("usage: npm run -s conformance -- FOLDER\nThe folder must have blockchain tests of Ethereum, as JSON files.")
+  console.error("usage: npm run -s conformance -- FOLDER\nThe folder must have blockchain tests of Ethereum, as JSON files or archives.")
   process.exit(2)
 }
 
@@ -80,7 +94,7 @@ await Effect.runPromise(Effect.scoped(Effect.gen(function*() {
   yield* Effect.addFinalizer(() => Effect.sync(geth.end))
   for (const [i, file] of files.entries()) {
     if (i % 100 === 0) console.error(`file ${i + 1} of ${files.length}`)
-    for (const [name, test] of Object.entries(JSON.parse(readFileSync(join(folder, file), "utf8")))) {
+    for (const [name, test] of Object.entries(JSON.parse(readFileSync(file, "utf8")))) {
       if (test?.blocks !== undefined && isProvenFork(test.network)) yield* play(judge, geth, name, test)
     }
   }
