@@ -6,6 +6,10 @@ export const configuration = keccak256(toHex("the chain's configuration"))
 
 const frames = (...parts) => concat(["0x", ...parts.flatMap((part) => [toHex(numberToBytes(size(part), { size: 4 }).toReversed()), part])])
 
+/** As bincode writes a number and a hash. */
+const u64 = (number) => toHex(numberToBytes(number, { size: 8 }).toReversed())
+const withLength = (hash) => concat([u64(32), hash])
+
 /** The program reads only the first and the eleventh field of a header. */
 const headerAfter = (parentHash, gas) => toRlp([parentHash, ...Array(9).fill("0x"), toHex(gas, { size: 2 })])
 
@@ -19,7 +23,7 @@ export const opStackChain = (length) => {
     const [l2, l1] = [headerAfter(parent.transactionsRoot, gas), headerAfter(parent.inbox, 1_000)]
     const header = { ...childOf(parent, { gas, stateRoot: keccak256(toHex(i)), transactionsRoot: keccak256(l2) }), inbox: keccak256(l1) }
     const [before, after] = [parent, header].map(outputOf)
-    const outputs = concat([header.inbox, keccak256(before), keccak256(after), pad(toHex(i + 1)), configuration])
+    const outputs = concat([...[header.inbox, keccak256(before), keccak256(after)].map(withLength), u64(i + 1), withLength(configuration)])
     const witness = { parent, header, data: frames(outputs, before, after, frames(l2), frames(l1)) }
     parent = header
     return witness

@@ -18,11 +18,12 @@ pub fn range(block: &Block, vm: &mut dyn Vm) -> Result<Outcome> {
         return Err("the rules must be the range program's key and a hash, 64 bytes".into());
     };
     let mut witness = Frames(block.witness);
-    let outputs: [u8; 160] = witness.array()?;
+    let outputs: [u8; 168] = witness.array()?;
     vm.verify(&ProgramKey(*range_key).words()?, &outputs);
-    let (words, _) = outputs.as_chunks::<32>();
-    let (l1_head, root_before, root_after) = (words[0], words[1], words[2]);
-    ensure!(words[4] == *configuration, "the range proof is of another chain");
+    // The outputs are bincode: eight bytes of length precede each hash, and the number has eight.
+    let hash_at = |offset: usize| -> Hash { core::array::from_fn(|i| outputs[offset + i]) };
+    let [l1_head, root_before, root_after, chain] = [8, 48, 88, 136].map(hash_at);
+    ensure!(chain == *configuration, "the range proof is of another chain");
 
     let before = Output::open(witness.array()?, root_before)?;
     let after = Output::open(witness.array()?, root_after)?;
