@@ -72,6 +72,11 @@ export class Gathering {
     return this.#signatures.get(id)?.isValid(seat) ?? false
   }
 
+  /** Whether no further signature can come, so that a later check would save nothing. */
+  isSignedByAll({ id }: Checkpoint): boolean {
+    return this.#signatures.get(id)?.size === this.#validators.publicKeys.length
+  }
+
   /** The whole chain once a quorum has signed it, so that the poster pays once. Until then, nothing. */
   certified(): ReadonlyArray<CertifiedCheckpoint> {
     const sums = this.#goal.map(({ id }) => this.#signatures.get(id))

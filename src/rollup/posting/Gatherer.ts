@@ -226,7 +226,7 @@ class Gatherer {
       const { signature } = yield* ask(url!, `signature?parent=${parent}&number=${number}`, Signed)
       gathering.add(index, checkpoint, signature)
       // A suspect's signature would spoil the sum of the whole quorum in each round.
-      if (member.owesSignature) yield* expectValid(checkpoint)
+      if (member.owesSignature || gathering.isSignedByAll(checkpoint)) yield* expectValid(checkpoint)
       yield* SubscriptionRef.update(this.#progress, (count) => count + 1)
     }
     yield* Effect.sleep(checkAfter)
