@@ -140,6 +140,7 @@ export const nodes: Act = async ({ seed }) => {
   return named("whole nodes for two hours", [
     waitBar("longest wait", outcome),
     { id: "the same in the pure engine", value: play(market).longestWait / 60, unit: "min" },
-    { id: "updates", value: outcome.updates, unit: "", atLeast: 2 }
+    { id: "updates", value: outcome.updates, unit: "", atLeast: 2 },
+    { id: "redundant proofs", value: outcome.redundantProofs, unit: "" }
   ])
 }

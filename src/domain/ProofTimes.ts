@@ -10,6 +10,11 @@ import type { ProtocolParameters } from "./contracts/ProtocolParameters.ts"
 /** Milliseconds by the kind of job. `submission` is the proof for L1. */
 export type ProofTimes = Readonly<Partial<Record<"block" | "merge" | "submission", number>>>
 
+/** A key folder may state a rate in the place of a block's time, because it does not know the rollup's `blockGas`. */
+export const withBlockTime = (times: ProofTimes, gasPerSecond: number, blockGas: bigint): ProofTimes => {
+  return { ...times, block: Math.max(times.block ?? 0, Math.ceil(1_000 * Number(blockGas) / gasPerSecond)) }
+}
+
 /** How long a peer may take for a block or a merge before its claim can be overdue. */
 export const claimTime = ({ block = 0, merge = 0 }: ProofTimes = {}): number => Math.max(block, merge)
 

@@ -91,6 +91,8 @@ export class ProofSystem extends Context.Service<ProofSystem, {
   readonly memoryFor?: MemoryRule
   /** How long its proofs usually take, as far as that is known before the first one. */
   readonly usualTimes?: ProofTimes
+  /** The prover gas that one worker proves in a second, if the system states it. */
+  readonly gasPerSecond?: number | undefined
   /** How long a job may report no progress before it counts as hung. Default: `usualTimeLimit`. */
   readonly timeLimit?: Duration.Duration
   /** How long a verification may take before it counts as hung. Default: `usualVerifyLimit`. */

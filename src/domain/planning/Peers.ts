@@ -34,6 +34,11 @@ export interface Claim {
 interface Announced {
   readonly range: Range
   readonly since: number
+  /**
+   * Whether the work began before `since`, while the peer was not heard or not believed. Its end then says nothing of the
+   * peer's pace. Otherwise the peer would seem fast, all its next claims would seem late, and it would be suspended again.
+   */
+  readonly isMidway: boolean
   /** When its hints stopped naming the atom. It was either finished, so that the proof arrives soon, or given up. */
   withdrawnAt: number | undefined
 }
@@ -49,6 +54,8 @@ interface Peer {
   /** Whether it let an atom of its own wait although it said that it had time, and has delivered nothing since. */
   letsWait: boolean
   readonly claims: Map<AtomKey, Announced>
+  /** The atoms of its last hint, believed or not. */
+  named: ReadonlySet<AtomKey> | undefined
   /** Whether it has delivered a proof since its last suspension. */
   delivered: boolean
   /** About the longest time by which its recent proofs arrived after its hints had stopped naming them. */
@@ -147,6 +154,8 @@ export class Peers {
     const peer = this.#peer(hint.prover)
     if (hint.prover === this.#me.prover || expiresAt <= now || hint.issuedAt <= peer.issuedAt) return
     this.#update(peer, { ...hint, expiresAt })
+    const before = peer.named
+    peer.named = new Set(hint.atoms.map(atomKey))
     if (peer.suspendedUntil !== undefined) return
     const named = new Map(hint.atoms.slice(0, this.#believedCapacity(peer)).map((range) => [atomKey(range), range]))
     for (const [key, claim] of peer.claims) {
@@ -156,7 +165,7 @@ export class Peers {
     for (const [key, range] of named) {
       if (peer.claims.has(key) || !this.#atoms.isOpen(range)) continue
       const since = Math.min(hint.issuedAt, now)
-      peer.claims.set(key, { range, since, withdrawnAt: undefined })
+      peer.claims.set(key, { range, since, isMidway: before?.has(key) ?? hint.atoms.length > 1, withdrawnAt: undefined })
       const claimed = this.#claimed.get(key)
       if (claimed === undefined) this.#claimed.set(key, { peers: new Set([peer]), since, holder: peer })
       else {
@@ -176,7 +185,8 @@ export class Peers {
   delivered(prover: Address, range: Range, now: number, began?: number): void {
     const key = atomKey(range)
     const peer = this.#peers.get(prover)
-    const since = began ?? peer?.claims.get(key)?.since
+    const claim = peer?.claims.get(key)
+    const since = began ?? (claim?.isMidway ? undefined : claim?.since)
     if (since !== undefined) (peer?.pace ?? this.#pace).add(now - since, this.#atoms.proverGas(range))
     this.#changed = true
     if (prover === this.#me.prover) this.#delivered = true
@@ -294,6 +304,7 @@ export class Peers {
       idleSince: undefined,
       letsWait: false,
       claims: new Map(),
+      named: undefined,
       delivered: false,
       transit: 0,
       credit: 0,

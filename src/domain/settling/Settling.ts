@@ -10,6 +10,7 @@ import { type FirstSeen, firstSeen } from "../FirstSeen.ts"
 import type { Address, BlockHash } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
 import type { Lead } from "../contracts/Lead.ts"
+import { hasFund } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 import { leastHeadStart, type Readiness, scaledHeadStart, startsBehind, startsInRun } from "./RaceOrder.ts"
 import { nextHold, type RaiseHold } from "./RaiseHold.ts"
@@ -173,7 +174,7 @@ const settlableSince = (before: SettlingMemory, { heaviest, now, rollup }: Settl
 }
 
 /** The largest update that the policy allows. In a led run, the rest of the run is a full update. */
-const planFor = (facts: SettlingFacts, policy: UpdatePolicy, overdue: boolean): Result.Result<UpdatePlan, NoUpdate> => {
+const planFor = (facts: SettlingFacts, policy: SettlingPolicy, overdue: boolean): Result.Result<UpdatePlan, NoUpdate> => {
   const { completeTo, heaviest, rollup: { lead, open, settled, tip } } = facts
   const rest = (lead?.lastBlock ?? Infinity) - tip.number
   const { blocksPerUpdate, maxBlocks, maxHeaders } = policy
@@ -182,7 +183,12 @@ const planFor = (facts: SettlingFacts, policy: UpdatePolicy, overdue: boolean): 
   // checkpoints (ST-2).
   const isFirst = lead === undefined && settled?.number === tip.number && BigInt(settled.parent) === 0n
   const checkpoints = open.map(({ checkpoint }) => checkpoint)
-  return planUpdate(tip, checkpoints, heaviest, sizes, overdue, completeTo, isFirst ? 0 : tip.number)
+  // With one checkpoint for each update, a short update would make all later ones wait for a second checkpoint. So the
+  // next one is short, too, if a fund refunds it.
+  const start = settled?.number ?? tip.number
+  const isOnGrid = checkpoints.every(({ number }) => (number - start) % blocksPerUpdate === 0)
+  const realigns = lead === undefined && isOnGrid && hasFund(policy.parameters)
+  return planUpdate(tip, checkpoints, heaviest, sizes, overdue, completeTo, isFirst ? 0 : realigns ? start : tip.number)
 }
 
 /** The reason to wait while only another prover may settle the next blocks. */

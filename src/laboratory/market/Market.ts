@@ -16,6 +16,7 @@ import { expectedGas, gasOfUpdate, statedGas, worstGas, worstShape } from "../..
 import type { LivenessTerms } from "../../domain/fees/Liveness.ts"
 import { type Address, type Bytes32, toAddress, toHex32 } from "../../domain/Hash.ts"
 import type { ProofSystemId } from "../../domain/Proof.ts"
+import type { ProofTimes } from "../../domain/ProofTimes.ts"
 import { provingTime, type Workload } from "../../domain/source/Sizing.ts"
 import { batchPace } from "../../domain/source/Traffic.ts"
 import { reviewSizes, type SizingReview } from "../../rollup/config/SizingReview.ts"
@@ -29,7 +30,7 @@ import { drawsOf } from "./Draws.ts"
 import type { BaseFees } from "./FeeSeries.ts"
 import { type Player, type PlayerName, players } from "./Players.ts"
 import { nameOf, type ProverGroup, type Scenario, type Shock } from "./Scenario.ts"
-import { batchesOf, type SourceLoad, sourceLoadOf } from "./SourceLoad.ts"
+import { batchesOf, type SourceLoad, sourceLoadOf, statedTimesOf } from "./SourceLoad.ts"
 
 /** What the market needs to know of a proof system. */
 export interface SystemTraits {
@@ -91,6 +92,8 @@ export interface Market {
   readonly openedAt: (block: number) => number
   readonly settleWithin: number | undefined
   readonly sizing: SizingReview | undefined
+  /** What whole nodes know of their proofs' times beforehand. */
+  readonly statedTimes: ProofTimes
   readonly reserve: Wei
   /** What the settlement fund holds beyond the cost of the blocks that wait; 0 without a fund. */
   readonly advance: bigint
@@ -312,6 +315,7 @@ export const marketOf = (given: Setting): Market => {
     ...blocks,
     settleWithin: terms.settleWithin && Duration.toSeconds(terms.settleWithin),
     sizing: workload && reviewSizes(workload, sizesOf(terms), wishesOf(terms, true)),
+    statedTimes: statedTimesOf(source?.speed ?? {}, rollup.blockGas),
     reserve: reserveOf(terms),
     advance: advanceOf(terms),
     system,

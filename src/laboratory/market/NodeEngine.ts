@@ -82,6 +82,7 @@ const settingsOf = (
     proofs: {
       system: systemOf(market),
       capacity: workers,
+      usualTimes: market.statedTimes,
       maxLeaves: market.system.maxBlocks,
       blockTime: ({ header }) => lasting(market.provingTime(header.number, header.proverGasUsed)),
       ...(market.system.merges ? { mergeTime: lasting(market.mergeTime) } : {}),

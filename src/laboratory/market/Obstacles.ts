@@ -20,7 +20,9 @@ export const reachObstacle = ({ groups, maxHeaders, rollup, system }: Market): s
 }
 
 export const obstacleOf = (market: Market): string | undefined => {
-  if (market.sizing?.usual.wait === Infinity) return explainPace(market.sizing.usual)
+  const usual = market.sizing?.usual
+  // The forecast has a slot to spare. Within that, only the run decides.
+  if (usual !== undefined && usual.updateSpan < usual.updateTime - 1_000 * slot) return explainPace(usual)
   if (posterLoad(market) <= 1) return reachObstacle(market)
   return `checkpoints come faster than the ${checkpointsAtOnce} that a poster sends for one L1 block`
 }

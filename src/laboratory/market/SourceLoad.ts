@@ -3,6 +3,7 @@
  * more batches, and none is turned away.
  */
 import { Duration } from "effect"
+import { type ProofTimes, withBlockTime } from "../../domain/ProofTimes.ts"
 import type { ProofSpeed } from "../../domain/source/Sizing.ts"
 import { type BatchSize, predictBatches, type PredictedBatch, timesTraffic, type Traffic } from "../../domain/source/Traffic.ts"
 import type { Setting } from "./Market.ts"
@@ -53,6 +54,13 @@ export const sourceLoadOf = (
       ...proving.encodeTime && { encodeTime: Duration.toMillis(proving.encodeTime) }
     }
   }
+}
+
+/** The times that a node takes from a manifest with this speed. */
+export const statedTimesOf = (speed: Partial<ProofSpeed>, blockGas: bigint): ProofTimes => {
+  const { encodeTime: submission = 0, fixedTime: block = 0, gasPerSecond = Infinity, mergeTime: merge = 0 } = speed
+  const times = withBlockTime({ block, merge, submission }, gasPerSecond, blockGas)
+  return Object.fromEntries(Object.entries(times).filter(([, time]) => time > 0))
 }
 
 /** Returns the batch with a number, from 1 on. */

@@ -87,7 +87,7 @@ const make = Effect.fn("CommandProofs.make")(function*(options: CommandOptions) 
   const limits = { id, verifyingKeys, workers: options.workers, maxBlocks, maxHeaders, maxProofBytes, memory }
   const timeLimit = timeLimitFor(manifest.timeouts, options.workers)
   // The manifest limits each request to the verifier, and one verification may make many.
-  const timeLimits = { timeLimit, verifyLimit: Duration.infinity, usualTimes: proofTimesOf(manifest) }
+  const timeLimits = { timeLimit, verifyLimit: Duration.infinity, usualTimes: proofTimesOf(manifest), gasPerSecond: manifest.gasPerSecond }
   const complete = (system: ProofSystem["Service"]): ProofSystem["Service"] => ({
     ...system,
     ...timeLimits,

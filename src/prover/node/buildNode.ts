@@ -29,6 +29,7 @@ import type { Supervisor } from "../../platform/process/Supervisor.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { readJoinFile } from "../../chains/JoinFile.ts"
 import { heightsFrom, serversOf } from "../../chains/ledger/Heights.ts"
+import { withBlockTime } from "../../domain/ProofTimes.ts"
 import { logEvent } from "../../platform/telemetry/Log.ts"
 import { exportTraces } from "../../platform/telemetry/TraceExport.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
@@ -114,7 +115,12 @@ const openSystems = Effect.fnUntraced(function*<E, E2, R>(
     )
   }
   const own = yield* ownSystems(proofSystem, deployment, contracts)
-  return yield* inRollupsOrder([...own, ...configured], deployment)
+  const timed = (system: ProofSystem["Service"]): ProofSystem["Service"] => {
+    const { gasPerSecond, usualTimes = {} } = system
+    if (gasPerSecond === undefined) return system
+    return { ...system, usualTimes: withBlockTime(usualTimes, gasPerSecond, operator.rollup.blockGas) }
+  }
+  return yield* inRollupsOrder([...own, ...configured].map(timed), deployment)
 })
 
 /** Builds what every host has beside its proof systems, also one that only proves. */

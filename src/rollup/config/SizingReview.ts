@@ -75,7 +75,7 @@ const factsOf = ({ traffic }: Workload, sizes: Sizes, usual: Forecast, busy: For
   const rhythm = `${count(usual.updatesADay)} updates, and a checkpoint every ${sizes.checkpointInterval} batches`
   return [
     ["traffic", gasText(meanGas(traffic)), `in a block, every ${timeText(traffic.blockTime)}`],
-    ["batches a day", count(day / usual.batch.time), `each of ${limits}`],
+    ["batches a day", count(Math.ceil(day / usual.batch.time)), `each of ${limits}`],
     ["L1 gas a day", gasText(usual.gasADay), `for ${rhythm}`],
     ["a block waits", waitText(usual), `and ${waitText(busy)} at twice the traffic`],
     ["workers", count(usual.workers), `of all provers together, and ${count(busy.workers)} at twice the traffic`]

@@ -42,6 +42,7 @@ import type { Payer } from "../../chains/l1/account/Payer.ts"
 import { rereading } from "../../chains/l1/account/TxManager.ts"
 import { withAccountLock } from "../../chains/l1/account/AccountLock.ts"
 import { reviewSource } from "./SourceReview.ts"
+import { readTermsIfAny, termsBeside } from "../terms/TermsFile.ts"
 
 /** A deployment that has begun. With the configuration, it determines every transaction. */
 const Started = Schema.Struct({
@@ -250,7 +251,8 @@ const deployContracts = Effect.fnUntraced(function*(stated: Deployable, files: F
     )
     yield* checkValidatorsOfSource(rollup, deployment, addresses)
     if (!dryRun && deployment !== before) yield* writeDeployment(addresses, deployment)
-    yield* showPreview(rollup, yield* reviewSource(rollup.file, node, { isNew: false }))
+    const changes = yield* Effect.orElseSucceed(readTermsIfAny(termsBeside(files.join), deployment), () => [])
+    yield* showPreview(rollup, yield* reviewSource(rollup.file, node, { isNew: false }), undefined, [], changes)
     yield* Effect.logInfo(`the contracts in ${addresses} are deployed already`)
     return dryRun ? undefined : { deployment, rollup }
   }

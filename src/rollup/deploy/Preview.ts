@@ -8,6 +8,7 @@ import type { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFaile
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { ether, gwei, roughEther } from "../../domain/Ether.ts"
 import { toAddress } from "../../domain/Hash.ts"
+import type { TermChanges } from "../../domain/source/Terms.ts"
 import { reviewSizes, type SizingReview } from "../config/SizingReview.ts"
 import { explainAssumed, sizesOf, trafficOf, wishesOf, workloadOf } from "../config/Workload.ts"
 import type { Refund } from "../refund/Refunds.ts"
@@ -67,10 +68,10 @@ const warningsOf = ({ l1: { chainId, maxFeePerGas }, market }: Deployable["file"
 }
 
 /** Undefined unless the traffic of a source is known. */
-const sizingOf = ({ file, options, speed, systems }: Deployable): SizingReview | undefined => {
+const sizingOf = ({ file, options, speed, systems }: Deployable, changes: TermChanges): SizingReview | undefined => {
   if (file.source?.traffic === undefined) return undefined
   const workload = workloadOf(file, trafficOf(file.source.traffic), systems[0], speed)
-  const review = reviewSizes(workload, sizesOf(file), wishesOf(file, !isDevelopmentChain(options.chainId)))
+  const review = reviewSizes(workload, sizesOf({ ...file, ...changes.at(-1) }), wishesOf(file, !isDevelopmentChain(options.chainId)))
   const assumed = explainAssumed(speed)
   return assumed === undefined ? review : { ...review, facts: [...review.facts, ["  assumed", "", assumed]] }
 }
@@ -93,11 +94,12 @@ export const showPreview = (
   rollup: Deployable,
   findings: ReadonlyArray<SourceFinding>,
   cost?: CreationCost,
-  refunds: ReadonlyArray<Refund> = []
+  refunds: ReadonlyArray<Refund> = [],
+  changes: TermChanges = []
 ): Effect.Effect<void, DeploymentFailed | L1StepFailed, L1Client> =>
   Effect.flatMap(Effect.zip(ShowPreview, reviewGovernance(rollup)), ([show, governance]) => {
     const { file, options, systems } = rollup
-    const sizing = sizingOf(rollup)
+    const sizing = sizingOf(rollup, changes)
     const batchTime = file.source && (sizing?.usual.batch.time ?? Duration.toMillis(file.blockTime))
     const costs = cost && [...factsOf(rollup, cost, batchTime), ...findings.flatMap(sourceFact), ...summariseRefunds(refunds, systems)]
     const facts = [...sizing?.facts ?? [], ...costs ?? [], ...governance.facts]

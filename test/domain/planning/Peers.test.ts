@@ -281,3 +281,16 @@ describe("OC-3: a proof that its hint has overtaken", () => {
     assert.strictEqual(hears(alice, 11 * lifetime), isHeard)
   })
 })
+
+it("OC-3: a proof that was believed only near its end does not make its prover seem fast", () => {
+  const { claimants, delivers, insists, says, turn } = watch()
+  const long = 20 * usual
+  delivers(me, long, 99, 0)
+  says(alice, long, [1], 4)
+  insists(alice, long + 1, 2 * long, [1, 2, 3, 4])
+  delivers(alice, 2 * long, 1)
+  says(alice, 2 * long + 1, [2, 3, 4], 4)
+  for (const to of [2, 3, 4]) delivers(alice, 2 * long + 2, to)
+  insists(alice, 2 * long + 3, 3 * long, [5, 6, 7, 8])
+  assert.deepStrictEqual([claimants(8, 3 * long), turn(8, 3 * long)], [[alice], undefined])
+})

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Option } from "effect"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
+import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters as defaults, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { startsBehind } from "../../../src/domain/settling/RaceOrder.ts"
 import {
@@ -287,4 +288,12 @@ describe("ST-12: led runs", () => {
     ["after the lead they settle no more than the run", { rollup: led(other, 60n) }, "Submit to 2"],
     ["and even the first of them waits", { rollup: { lead: led(other, 60n).lead }, policy: { headStart: 9 } }, "OthersGoFirst"]
   ])("%s", (_, given, expected) => assert.strictEqual(word(decide(given).step), expected))
+})
+
+it("ST-2: after a short update, the next one ends at the checkpoint again", () => {
+  const parameters = { ...defaults, market: { ...noMarketRules, refundMaxBaseFee: 1n, refundUpdateGas: 1, updateBlocks: 4 } }
+  const open = [{ checkpoint: checkpoint(8), registeredAt: 0n }]
+  const settled = { ...checkpoint(4), parent: checkpoint(0).id }
+  const facts = { now: 0, rollup: rollup({ tip: ref(5), settled, open }), heaviest: proven(9).slice(5) }
+  assert.strictEqual(word(decideSettling(fresh, facts, { ...policy, parameters, blocksPerUpdate: 4 }).step), "Submit to 8")
 })

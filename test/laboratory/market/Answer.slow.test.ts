@@ -105,9 +105,11 @@ describe("the cost and the refund of an update", () => {
   })
 })
 
+const standIn = { encodeTime: "1 second" }
+
 describe("checkpoints", () => {
   const settling = { blocksPerUpdate: 64, maxBlocks: 64 }
-  const fast = settingOf(0.001, { duration: "10 minutes" }, { blockTime: "1 second", checkpointInterval: 1, settling })
+  const fast = settingOf(0.001, { duration: "10 minutes", proving: standIn }, { blockTime: "1 second", checkpointInterval: 1, settling })
 
   it("cost their payment, too", async () => {
     const { perBlock } = await outcomeOf(settingOf(1, { duration: "612 seconds" }))
@@ -126,7 +128,7 @@ describe("checkpoints", () => {
 })
 
 it.each(["bridge", "cometbft", "evm", "python"])("examples/%s is live", async (name) => {
-  const scenario = Schema.decodeSync(Scenario)({ duration: "45 minutes", l1: { baseFees: ["0.01 gwei"] } })
+  const scenario = Schema.decodeSync(Scenario)({ duration: "45 minutes", proving: standIn, l1: { baseFees: ["0.01 gwei"] } })
   const study = Effect.provide(readStudy(`examples/${name}/rollup.json`, scenario), NodeServices.layer)
   expect(await answerTo(await Effect.runPromise(study))).toMatchObject({ cases: [{ isLate: false }], warnings: [] })
 })

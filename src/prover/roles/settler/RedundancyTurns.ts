@@ -167,7 +167,10 @@ export class RedundancyTurns {
 
     // 3. Get the proofs, and offer them.
     yield* this.#show({ activity: { _tag: "Gathering", ...blocks }, closesAt })
-    const patience = Number(closesAt - timestamp) * 1_000 * provingShare
+    const left = Number(closesAt - timestamp) * 1_000 * provingShare
+    // The merges and the proof for L1 follow. Their stated times may be those of a much slower machine.
+    const { merge = 0, submission = 0 } = system.usualTimes ?? {}
+    const patience = Math.max(left - merge * (transition.leaves.length - 1) - submission, left / 2)
     const proofs = transition.leaves.map((_, i) => proofOf(transition, i, system.id, patience))
     const pieces = Redundant.piecesOf(blocks, transition, yield* Effect.all(proofs, { concurrency: "unbounded" }))
     if (Result.isFailure(pieces)) return pieces.failure
