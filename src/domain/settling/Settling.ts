@@ -97,6 +97,8 @@ export interface SettlingMemory {
   readonly revertible?: FirstSeen | undefined
   /** How long the last measured update took to assemble in milliseconds, and the tip that it continued. */
   readonly assembly?: { readonly of: string; readonly took: number }
+  /** When the last assembly failed, and the tip that it continued. Undefined after a success. */
+  readonly failedAssembly?: FirstSeen | undefined
   readonly hold?: RaiseHold | undefined
   readonly lostRaces?: LostRaces | undefined
 }
@@ -198,6 +200,14 @@ const anotherProversRun = ({ lead, timestamp, tip }: RollupFacts, me: Address): 
   return { _tag: "AnotherProversRun", first, last, leader: lead.leader, until: 1_000 * Number(lead.endsAt) }
 }
 
+/** A failed assembly counts for so many milliseconds. So a node tries its update again right before it reverts. */
+const failureCountsFor = 60_000
+
+/** Proofs alone do not make an update: no ancestry leads from them to a checkpoint that a thief has invented. */
+const failsToAssemble = ({ failedAssembly }: SettlingMemory, { now, rollup }: SettlingFacts): boolean => {
+  return failedAssembly?.of === rollup.tip.hash && now - failedAssembly.at < failureCountsFor
+}
+
 /** The next step, by what L1, the proofs and the operator say. */
 export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, policy: SettlingPolicy): SettlingDecision => {
   const { absent, now, rollup, wantsRaiseOf } = facts
@@ -222,14 +232,16 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   const led = anotherProversRun(rollup, me)
   if (led !== undefined) return decided({ _tag: "Wait", because: led })
   const planned = planFor(facts, policy, atAnyPrice)
+  const isStuck = Result.isFailure(planned) || failsToAssemble(before, facts)
+  const mayRevert = isStuck && revert !== undefined && policy.revertsUnproven
+  const revertible = mayRevert ? firstSeen(before.revertible, revert.step.oldest.id, now) : before.revertible
+  // A node that has just started may find that it can prove the blocks after all.
+  if (mayRevert && revert.isDue && now - revertible!.at > patience) return decided(revert.step, { revertible })
   if (Result.isFailure(planned)) {
     const because = planned.failure
-    if (revert === undefined || !policy.revertsUnproven) return decided({ _tag: "Wait", because })
-    // A node that has just started may find that it can prove the blocks after all.
-    const { isDue, step } = revert
-    const revertible = firstSeen(before.revertible, step.oldest.id, now)
-    const ahead = { _tag: "Wait", because: { _tag: "RevertAhead", checkpoint: step.oldest.number, because } } as const
-    return decided(isDue && now - revertible.at > patience ? step : ahead, { revertible })
+    if (!mayRevert) return decided({ _tag: "Wait", because })
+    const ahead = { _tag: "RevertAhead", checkpoint: revert.step.oldest.number, because } as const
+    return decided({ _tag: "Wait", because: ahead }, { revertible })
   }
   const plan = planned.success
 
@@ -256,7 +268,7 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   const until = Math.ceil(ready.at + startsInRun(activeLead, me, starts) * headStartOf(before, policy, atAnyPrice))
   const because = { _tag: "OthersGoFirst", first, last, until: until - now + (facts.timeOfDay ?? now) } as const
   const submit = { _tag: "Submit", plan, open, terms: terms.success } as const
-  const decision = decided(urgent || until <= now ? submit : { _tag: "Wait", because }, { hold, ready })
+  const decision = decided(urgent || until <= now ? submit : { _tag: "Wait", because }, { hold, ready, revertible })
   return !urgent && until > Math.ceil(ready.at) ? { ...decision, goesAt: until } : decision
 }
 

@@ -161,6 +161,14 @@ describe("patience", () => {
     assert.deepStrictEqual(announced, { _tag: "AnnounceRevert", oldest: checkpoint(2) })
   })
 
+  it("CP-4: a node with proofs reverts only if its update has failed for its patience, and again just now", () => {
+    const rollup = { timestamp: 2_000n, revertDueAt: 1_800n }
+    const failing = (memory, at, now) => decide({ now, rollup, memory: { ...memory, failedAssembly: { of: ref(0).hash, at } } })
+    const first = failing({}, 0, 10_000)
+    const later = [failing(first.memory, 0, 400_000), failing(first.memory, 390_000, 400_000)]
+    assert.deepStrictEqual([first, ...later].map(({ step }) => step._tag), ["Submit", "Submit", "Revert"])
+  })
+
   it("CP-4: carries out an announced revert when it is due, and no sooner", () => {
     const announced = (second: number): Case => ({ proven: 0, rollup: { timestamp: BigInt(second), revertDueAt: 1_800n } })
     assert.deepStrictEqual(history([1_000, 1_301, 1_800, 1_801], announced), ["RevertAhead", "RevertAhead", "RevertAhead", "Revert"])

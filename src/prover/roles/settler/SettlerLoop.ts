@@ -193,6 +193,8 @@ export class SettlerLoop {
     const since = yield* uptime
     const finish = (draft: Outcome, until: number): void => {
       this.#state = { _tag: "Assembled", step, since: until, draft }
+      const failedAssembly = draft._tag === "Success" ? undefined : { of: startOf(plan), at: until }
+      this.#memory = { ...this.#memory, failedAssembly }
       if (draft._tag === "Success") this.#memory = afterAssembly(this.#memory, { since, until, wasOvertaken: false })
     }
     const fiber = yield* Effect.exit(assemble(this.#policy.parameters, plan)).pipe(

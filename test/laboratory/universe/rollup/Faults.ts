@@ -1,6 +1,10 @@
 /** Makes a fault happen. The chain, the network and L1's providers read the plan themselves. */
 import { Effect, Ref, Result } from "effect"
 import { seededRandom } from "../../../../src/devnet/ledger/SeededRandom.ts"
+import { Checkpoint, checkpointDigest } from "../../../../src/domain/Checkpoint.ts"
+import { toHex32 } from "../../../../src/domain/Hash.ts"
+import { certifyDigest } from "../../../../src/domain/QuorumCertificate.ts"
+import { modelContracts } from "../../../../src/laboratory/ModelChain.ts"
 import { step } from "../../../../src/domain/contracts/Settlement.ts"
 import { consensusAccount } from "../../../../src/laboratory/ModelConsensus.ts"
 import { eventsIn } from "../ChainChecks.ts"
@@ -18,6 +22,17 @@ const handOver = (state, at) => {
   const validators = seats.after.map((name) => ({ key: keyOf(name).publicKey, possessionHolds: true }))
   const approved = { certificate: { signers: 0b111n }, signatureHolds: true, validUntil: at + 1n }
   return Result.getOrThrow(step(state, { _tag: "HandOver", sender: consensusAccount, at, validators, ...approved }))
+}
+
+/** The batch has no fees: `test/rollup/posting` has a thief that certifies some. */
+const inventBatch = (blocks, ahead) => (state, at) => {
+  const { epoch, headId: parent } = state.registry
+  const head = eventsIn(blocks, "CheckpointRegistered").findLast(({ checkpoint }) => checkpoint.id === parent).checkpoint
+  const checkpoint = new Checkpoint({ ...head, parent, number: head.number + ahead, blockHash: toHex32(666n) })
+  const digest = checkpointDigest({ chainId: 1n, registry: modelContracts.registry, epoch }, checkpoint.id)
+  const certificate = certifyDigest(digest, new Map(seats.before.map((name, seat) => [seat, keyOf(name).secretKey])))
+  const call = { _tag: "RegisterCheckpoint", sender: consensusAccount, at, checkpoint, certificate, signatureHolds: true }
+  return Result.getOrThrow(step(state, call))
 }
 
 export const playFault = Effect.fnUntraced(function*(world: World, parties: ReadonlyArray<Party>, signatures: Signatures, fault: Fault) {
@@ -46,6 +61,8 @@ export const playFault = Effect.fnUntraced(function*(world: World, parties: Read
       const random = seededRandom(plan.seed, "reorg", fault.at)
       return yield* l1.reorg(fault.depth, () => random.chance(fault.keptPercent, 100))
     }
+    case "Theft":
+      return yield* l1.amend(inventBatch(yield* l1.blocks, fault.ahead))
     case "HandOver":
       yield* l1.amend(handOver)
       yield* untilEnd

@@ -43,6 +43,8 @@ export const Fault = Schema.Union([
     OtherFile: { ...some, field: Schema.Literals(joinFields) },
     /** The team changes all terms from a batch on. These parties get its `terms.json` only at the end. */
     LateTerms: { ...some, fromBatch: between(1, 1_000) },
+    /** A thief of the first validators' keys registers an invented batch, so many numbers after L1's head. */
+    Theft: { ...lasting, ahead: between(1, 2_048) },
     /** L1 gives the fourth seat to the fifth validator. Only at the end do the others get the new `join.json`. */
     HandOver: lasting
   })

@@ -9,7 +9,7 @@ import { type Fault, folderFiles, joinFields, posterNames, proverNames, type Rol
 const faultyTime = 480
 
 /** How often each kind occurs, where a seed has it. */
-const weights: Readonly<Record<Fault["_tag"], number>> = {
+const weights: Readonly<Record<Exclude<Fault["_tag"], "Theft">, number>> = {
   Kill: 3,
   Provider: 4,
   Reorg: 3,

@@ -47,6 +47,11 @@ test("the chain drops registered blocks that no prover can prove, and goes on af
   assert.match(await play({ faults: [{ _tag: "Rollback", at: 20, lasts: 80, invalid: true }] }), /: revert by[^]*all is well/)
 })
 
+test("a thief certifies an invented batch, and all go on after a hand-over and a revert", async () => {
+  const log = await play({ faults: [{ _tag: "Theft", at: 150, lasts: 1, ahead: 2 }, { _tag: "HandOver", at: 200, lasts: 10 }] })
+  assert.match(log, /: revert by[^]*validator-5 signs[^]*all is well/)
+})
+
 test("the chain drops settled blocks, and the validators name the procedure", async () => {
   assert.include(await play({ faults: [{ _tag: "Rollback", at: 20, lasts: 180, invalid: false }] }), "a dropped batch has settled")
 })
