@@ -2,7 +2,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
-import { createPublicClient, createWalletClient, http, type LocalAccount, parseEventLogs, toFunctionSelector } from "viem"
+import { createPublicClient, createWalletClient, http, type LocalAccount, parseEventLogs, toFunctionSelector, zeroAddress } from "viem"
 import { mnemonicToAccount } from "viem/accounts"
 import { anvil, mainnet, sepolia } from "viem/chains"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
@@ -165,7 +165,8 @@ describe("deployment on a real chain", () => {
               `0x${possessions.map((each) => each.slice(2)).join("")}`,
               provers,
               account.address,
-              { ...here.options.parameters, designation: 1, market: noMarketRules }
+              { ...here.options.parameters, designation: 1, market: noMarketRules },
+              zeroAddress
             ]
           }),
         catch: String
