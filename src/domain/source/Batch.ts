@@ -11,7 +11,7 @@ import { Header, noInbox, signalOne } from "../Block.ts"
 import { addBlocks, noTotals } from "../Checkpoint.ts"
 import { nextHeader } from "../fees/NextHeader.ts"
 import type { PriceRule } from "../fees/ProverPrice.ts"
-import { BlockHash, StateRoot, toHex32, TransactionsRoot } from "../Hash.ts"
+import { BlockHash, InboxHash, StateRoot, toHex32, TransactionsRoot } from "../Hash.ts"
 import { Height, type SourceBlock } from "./SourceChain.ts"
 
 export const Batch = Schema.Struct({
@@ -38,10 +38,10 @@ export interface OpenBatch {
 }
 
 /** The hash of the last block commits to all transactions up to there. */
-const rootsOf = ({ hash, stateRoot }: SourceBlock): Pick<Header, "stateRoot" | "transactionsRoot" | "inbox"> => ({
+const rootsOf = ({ hash, inbox, stateRoot }: SourceBlock): Pick<Header, "stateRoot" | "transactionsRoot" | "inbox"> => ({
   stateRoot: StateRoot.make(stateRoot),
   transactionsRoot: TransactionsRoot.make(hash),
-  inbox: noInbox
+  inbox: InboxHash.make(inbox ?? noInbox)
 })
 
 export const genesisBatch = (start: SourceBlock, floor: ProverPrice): Batch => ({

@@ -16,6 +16,8 @@ export const SourceBlock = Schema.Struct({
   parentHash: Bytes32,
   /** The state after the block. */
   stateRoot: Bytes32,
+  /** What the chain has read of L1 up to this block. Only a source whose rules ask for it has one. */
+  inbox: Schema.optionalKey(Bytes32),
   gas: Uint64,
   /** Seconds since 1970. */
   timestamp: Uint64
@@ -52,11 +54,17 @@ export const SourceRules = Schema.Struct({
   transactionGas: Schema.optionalKey(Height).annotateKey({
     description: "For `cometbft`: the gas that each transaction counts beyond what the application reports. Default: 0"
   }),
+  inbox: Schema.optionalKey(Schema.Boolean).annotateKey({
+    description: "For `command`: each header gets the `inbox` that the command states. Default: false"
+  }),
   signalDelay: defaulting(FiniteDuration, usualSignalDelay).annotateKey({
     description: "The age of the provers' multiplier in a batch. Validators agree only on L1's final blocks"
   })
 })
 export type SourceRules = typeof SourceRules.Type
+
+/** The start is part of the genesis, so it fixes whether a rollup's headers have an inbox. */
+export const agreeOnInbox = ({ inbox = false }: Pick<SourceRules, "inbox">, start: SourceBlock): boolean => inbox === (start.inbox !== undefined)
 
 /** The source of a deployed rollup. L1 takes the state of the block `start` without a proof. */
 export const DeployedSource = Schema.Struct({ ...SourceRules.fields, start: SourceBlock })

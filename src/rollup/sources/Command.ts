@@ -2,9 +2,10 @@
  * Any other chain as the source, behind a program in any language. The program stays running, and
  * answers each line of JSON with one line (`docs/rollup/sources.md`).
  */
-import { Duration, Effect, FileSystem, Queue, RcRef, Schema, type Scope, Semaphore, Stream } from "effect"
+import { Duration, Effect, FileSystem, Queue, RcRef, Schema, type Scope, Semaphore, Stream, Struct } from "effect"
 import { join } from "node:path"
-import { Height, SourceBlock } from "../../domain/source/SourceChain.ts"
+import { Bytes32 } from "../../domain/Hash.ts"
+import { Height, SourceBlock, type SourceRules } from "../../domain/source/SourceChain.ts"
 import { decodeDocument, documentOf } from "../../platform/config/ConfigurationFile.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { scratchFolder, temporaryDisk } from "../../platform/files/ScratchFolder.ts"
@@ -56,9 +57,16 @@ const converse = Effect.fnUntraced(function*(
 const Final = Schema.Struct({ height: Height })
 const Written = Schema.Struct({ file: Schema.Boolean })
 
+/** An `inbox` that the rollup has not asked for is ignored like any unknown field, because it would change hashes. */
+const blockAt = (height: number, hasInbox: boolean): Schema.Codec<SourceBlock, unknown> => {
+  const fields = { ...Struct.omit(SourceBlock.fields, ["inbox"]), height: Schema.Literal(height) }
+  return hasInbox ? Schema.Struct({ ...fields, inbox: Bytes32 }) : Schema.Struct(fields)
+}
+
 /** @param command a line for the shell */
 export const commandSource = Effect.fnUntraced(function*(
-  command: string
+  command: string,
+  { inbox = false }: Pick<SourceRules, "inbox"> = {}
 ): Effect.fn.Return<Source, never, FileSystem.FileSystem | Scope.Scope> {
   const fs = yield* FileSystem.FileSystem
   const limits = new TimeLimits()
@@ -68,10 +76,7 @@ export const commandSource = Effect.fnUntraced(function*(
   const unreadable = ({ message }: Error): SourceFault => down(`the command's witness cannot be read: ${message}`)
   return {
     finalHeight: Effect.map(ask(Final, { request: "final" }), ({ height }) => height),
-    block: (height) => {
-      const wanted = Schema.Struct({ ...SourceBlock.fields, height: Schema.Literal(height) })
-      return ask(wanted, { request: "block", height })
-    },
+    block: (height) => ask(blockAt(height, inbox), { request: "block", height }),
     witness: (blocks) =>
       Stream.unwrap(Effect.gen(function*() {
         const output = join(yield* Effect.mapError(scratchFolder(temporaryDisk()), unreadable), "witness")

@@ -49,6 +49,10 @@ const checkStart = Effect.fnUntraced(function*(source: Source, final: SourceBloc
   if (final.height < start.height) return fault(`${stated}, but --source ends at block ${final.height}`, cure)
   const found = yield* Effect.catchIf(source.block(start.height), isGone, () => Effect.undefined)
   if (found === undefined) return unchecked(`the node no longer has block ${start.height}`)
+  if (found.hash === start.hash && found.inbox !== start.inbox) {
+    const problem = `the rollup starts with the inbox ${start.inbox ?? 0}, but --source gives ${found.inbox ?? 0}`
+    return fault(problem, "Use the same command and the same `source.inbox` as the deployment.")
+  }
   if (found.hash === start.hash && found.stateRoot === start.stateRoot) return ok(`block ${start.height}`)
   return fault(`${stated}, but --source has another block there`, cure)
 })

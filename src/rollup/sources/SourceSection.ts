@@ -4,7 +4,7 @@
 import { Clock, Duration, Effect, FileSystem, Schema } from "effect"
 import { resolve } from "node:path"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
-import { Height, SourceBlock, SourceRules } from "../../domain/source/SourceChain.ts"
+import { agreeOnInbox, Height, SourceBlock, SourceRules } from "../../domain/source/SourceChain.ts"
 import { field } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeDocument, type Document, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { openSource } from "./openSource.ts"
@@ -36,6 +36,7 @@ export const SourceSection = Schema.Struct({
   start: field("The block at that height. Default: as the chain's node tells it", Schema.optionalKey(SourceBlock))
 }).check(
   Schema.makeFilter(({ finality, kind }) => kind === "evm" || finality === undefined || "`finality` only for the kind evm"),
+  Schema.makeFilter(({ inbox, kind }) => kind === "command" || !inbox || "`inbox` only for the kind command"),
   Schema.makeFilter(({ kind, transactionGas }) => {
     return kind === "cometbft" || transactionGas === undefined || "`transactionGas` only for the kind cometbft"
   })
@@ -90,6 +91,11 @@ export const findStart = Effect.fnUntraced(function*(
 ): Reading<SourceBlock> {
   const known = section.start ?? (yield* knownStart(folder, node !== undefined))
   if (known === undefined && node !== undefined) return yield* askForStart(section, node)
+  if (known !== undefined && !agreeOnInbox(section, known)) {
+    const reason = `the rollup's start has ${section.inbox ? "no" : "an"} \`inbox\`, and that is final for all its ` +
+      `headers: set \`source.inbox\` to ${!section.inbox}`
+    return yield* new ConfigurationUnusable({ path, reason })
+  }
   if (known !== undefined && known.height === (section.height ?? known.height)) return known
   const reason = known === undefined
     ? "it has a `source`, and no join.json beside it says at which block the rollup starts. To deploy it, name a node " +

@@ -26,10 +26,11 @@ export const openSource = Effect.fnUntraced(function*(
   if (rules.kind === "command" || commandMark.test(node)) {
     const command = node.replace(commandMark, "")
     // The shell's error would repeat a URL, and a validator shows its source's errors to strangers.
-    if (!/^\s*(\w+:\/\/|$)/.test(command)) return yield* commandSource(command)
+    if (!/^\s*(\w+:\/\/|$)/.test(command)) return yield* commandSource(command, rules)
     const why = rules.kind === "command" ? `the source's kind is "command"` : `it starts with "command:"`
     return yield* refuse(`${why}, so name a program, such as "python3 source.py"`)
   }
+  if (rules.inbox) return yield* refuse(`only a program can state an \`inbox\`, so write "command:" before one`)
   if (!node.includes(":")) {
     return yield* refuse(`name an address like http://127.0.0.1:8545, or write "command:" before a program`)
   }

@@ -10,7 +10,7 @@ import { RollupMemory, RollupView } from "../../chains/l1/RollupView.ts"
 import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
 import { genesisCheckpoint } from "../../domain/Checkpoint.ts"
 import { genesisBatch } from "../../domain/source/Batch.ts"
-import type { Restart } from "../../domain/source/SourceChain.ts"
+import { agreeOnInbox, type Restart } from "../../domain/source/SourceChain.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { systemFault } from "../../platform/errors/SystemFault.ts"
 import { listenHttp } from "../../platform/net/HttpListener.ts"
@@ -69,6 +69,9 @@ const openParts = Effect.fnUntraced(function*(options: ValidatorOptions): Starti
   const { header } = genesisBatch(rules.start, join.rollup.price.floor)
   if (genesisCheckpoint(header.ref, header.stateRoot).id !== join.genesis) {
     return yield* unusable("`source.start` or the price's floor was changed. Get the file again from the rollup's team")
+  }
+  if (!agreeOnInbox(rules, rules.start)) {
+    return yield* unusable("`source.inbox` was changed. Get the file again from the rollup's team")
   }
   if (options.terms !== undefined) yield* readTermsFile(options.terms, join)
   const readTerms = yield* termsReader(options.terms ?? termsBeside(options.join), join)
