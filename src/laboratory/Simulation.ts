@@ -201,7 +201,7 @@ export const makeOperator = Effect.fnUntraced(function*(
       Effect.provideContext(Context.add(context, Scope.Scope, scope)),
       Effect.provideService(CertificateCheck, checkCertificate),
       // The machine that runs a simulation is not part of it.
-      Effect.provideService(ProvingHost, { name, sizes: ["small", "big"], cores: 2, memory: 1_000_000_000 })
+      Effect.provideService(ProvingHost, { name, sizes: ["small", "big"], cores: 2, memory: 1_000_000 })
     )
     running = { scope, supervisor }
   })

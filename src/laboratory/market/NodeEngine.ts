@@ -142,7 +142,12 @@ const run = Effect.fnUntraced(function*(market: Market, onProgress: (done: numbe
   for (const group of market.groups) {
     for (const { address, key } of group.accounts) {
       const name = `prover-${nodes.length + 1}`
-      const own = { name, account: address, ...programs && { programs: programs(address) } }
+      // The model's circuits would need terabytes for a chain's batch. A market's provers have what their proofs need.
+      const own: OperatorOptions = {
+        name,
+        account: address,
+        programs: (model) => ({ ...programs?.(address)(model) ?? model, memoryFor: () => 0 })
+      }
       const operator = yield* makeOperator({ ...own, ...settingsOf(market, group, now) })
       nodes.push({ group, operator, start: yield* starterOf(operator, group, key) })
     }
