@@ -21,6 +21,7 @@ import { digestWork, encodeMerges, unmerged } from "../../../src/proofs/WorkTree
 import { readVerifierCode } from "../../../src/rollup/deploy/VerifierCode.ts"
 import { until } from "../../support/until.ts"
 import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
+import recorded from "./recorded.json" with { type: "json" }
 import { connect, deployedBy, eip2935, example, gameType, headerAt, keyOf, readJson, refusesFalseGames, standInKeys, wait, withField, write } from "./tools.ts"
 
 const portalAbi = parseAbi([
@@ -128,6 +129,10 @@ live("only a settled batch gets a game, once, and that game is won", function*()
 
 live("a settled batch gives its block's output root, unless its L1 head or its block is unfit", function*() {
   const { l1, l2HeaderAt, proposer, refuses, settled } = yield* withGame
+  const real = recorded.at(-1)
+  const ofOpGeth = yield* settled(real.l2Headers.at(-1))
+  assert.deepStrictEqual(yield* l1.read(proposer, "outputOf", ...ofOpGeth), [real.outputRoot, BigInt(real.height)])
+
   const other = keccak256("0x")
   for (const [height, extraBytes] of [["0x01", 0], ["0x80", 55], ["0x0100000000", 56]]) {
     const l2Header = withField(withField(l2HeaderAt(height), 12, toHex(new Uint8Array(extraBytes))), 16, other)

@@ -6,6 +6,7 @@ import { pad, toHex } from "viem"
 import { expect, it } from "vitest"
 import { buildFolder, packageRoot } from "../../../src/platform/process/Folders.ts"
 import { digestWork, unmerged } from "../../../src/proofs/WorkTree.ts"
+import opStack from "../op-stack/recorded.json" with { type: "json" }
 import { counterChain, hashOf } from "./headers.ts"
 import { hasRust } from "../../support/rust.ts"
 
@@ -23,6 +24,7 @@ const vectors = () => {
   const work = (...tree) => pad(toHex(digestWork(...tree)))
   return {
     headers: headers.map((header) => ({ ...header, hash: hashOf(header) })),
+    opStack,
     leafWork: leaves.map((leaf) => work([leaf], unmerged)),
     mergeWork: work(leaves, { merges: [0, 1], mergers: [account(3)] })
   }

@@ -6,16 +6,24 @@ use statement::*;
 const RULES: &[u8] = b"rules";
 
 fn vectors() -> Value {
-    let text = std::env::var("LIGNUM_TEST_VECTORS").expect("run test/e2e/sp1/Statement.heavy.test.ts");
+    let text =
+        std::env::var("LIGNUM_TEST_VECTORS").expect("run test/e2e/sp1/Statement.heavy.test.ts");
     serde_json::from_str(&text).unwrap()
 }
 
+fn bytes(value: &Value) -> Vec<u8> {
+    hex::decode(&value.as_str().unwrap()[2..]).unwrap()
+}
+
 fn hash(value: &Value) -> Hash {
-    hex::decode(&value.as_str().unwrap()[2..]).unwrap().try_into().unwrap()
+    bytes(value).try_into().unwrap()
 }
 
 fn header(number: usize) -> Header {
-    let json = &vectors()["headers"][number];
+    parse_header(&vectors()["headers"][number])
+}
+
+fn parse_header(json: &Value) -> Header {
     let amount = |name: &str| json[name].as_str().unwrap().parse::<u128>().unwrap();
     Header {
         parent_hash: hash(&json["parentHash"]),
@@ -141,30 +149,79 @@ fn a_short_or_longer_input_is_refused() {
     assert!(Input::decode(&[input, frames([[0]])].concat()).is_err());
 }
 
+/// Batches that validators have cut from a real OP Stack chain, each with its parent.
+fn op_stack_batches() -> Vec<(Value, Value)> {
+    let batches = vectors()["opStack"].as_array().unwrap().clone();
+    assert!(batches.len() > 2);
+    batches.windows(2).map(|pair| (pair[0].clone(), pair[1].clone())).collect()
+}
+
+const OP_CONFIGURATION: Hash = [7; 32];
+
+/// OP Succinct's range program does not run here. It commits these five values with bincode, and
+/// its type for hashes serializes as a slice of bytes does.
+fn op_stack_witness(parent: &Value, batch: &Value) -> [Vec<u8>; 5] {
+    let committed = (
+        bytes(&batch["header"]["inbox"]),
+        bytes(&parent["outputRoot"]),
+        bytes(&batch["outputRoot"]),
+        batch["height"].as_u64().unwrap(),
+        OP_CONFIGURATION.as_slice(),
+    );
+    let headers = |name: &str| frames(batch[name].as_array().unwrap().iter().map(bytes));
+    [
+        bincode::serialize(&committed).unwrap(),
+        bytes(&parent["output"]),
+        bytes(&batch["output"]),
+        headers("l2Headers"),
+        headers("l1Headers"),
+    ]
+}
+
+fn op_stack_leaf(parent: &Value, batch: &Value, witness: &[Vec<u8>]) -> Result<Needs> {
+    let rules = &[program().key.0, OP_CONFIGURATION].concat();
+    let mode = Mode::Leaf {
+        rules,
+        parent: parse_header(&parent["header"]),
+        header: parse_header(&batch["header"]),
+        witness: &frames(witness),
+    };
+    let program = Program { rules: sha256(rules), ..program() };
+    let mut needs = Needs::default();
+    run(&Input { program, account: [1; 20], mode }.encode(), op_stack::range, &mut needs)?;
+    Ok(needs)
+}
+
+#[test]
+fn an_op_stack_leaf_reaches_the_headers_that_validators_made() {
+    for (parent, batch) in op_stack_batches() {
+        let witness = op_stack_witness(&parent, &batch);
+        let needs = op_stack_leaf(&parent, &batch, &witness).unwrap();
+        assert_eq!(needs.0, [(program().key.words().unwrap(), witness[0].clone())]);
+    }
+}
+
 #[test]
 fn an_op_stack_leaf_ties_the_range_proof_to_both_chains() {
-    // A header with a parent, nine empty fields, and 21,000 gas.
-    let child = |parent: Hash| [&[0xed, 0xa0][..], &parent, &[0x80; 9], &[0x82, 0x52, 8]].concat();
-    let output = |state: Hash, block: Hash| [[0; 32], state, [9; 32], block].concat();
-    let parent = header(1);
-    let (first, l1) = (child(parent.transactions_root), child(parent.inbox));
-    let second = child(keccak256(&first));
-    let before = output(parent.state_root, parent.transactions_root);
-    let after = output([5; 32], keccak256(&second));
-    let roots = [keccak256(&l1), keccak256(&before), keccak256(&after), [0; 32], [7; 32]].concat();
-    let parts = [roots.clone(), before, after, frames([&first, &second]), frames([&l1])];
-    let rules = &[program().key.0, [7; 32]].concat();
-    let mut needs = Needs::default();
-    let mut outcome = |parts: &[Vec<u8>]| {
-        op_stack::range(&Block { rules, parent: &parent, witness: &frames(parts) }, &mut needs)
-    };
-    let (transactions_root, inbox) = (keccak256(&second), keccak256(&l1));
-    let expected = Outcome { state_root: [5; 32], transactions_root, inbox, gas: 42_000 };
-    assert_eq!(outcome(&parts), Ok(expected));
-    for part in 0..parts.len() {
-        let mut changed = parts.clone();
-        *changed[part].last_mut().unwrap() ^= 1;
-        assert!(outcome(&changed).is_err(), "part {part}");
+    let batches = op_stack_batches();
+    let (parent, batch) = batches.iter().find(|(_, it)| it["l1Headers"][0].is_string()).unwrap();
+    // A part of the witness, a byte from its end, and what the leaf says if that byte is false.
+    let changes = [
+        (0, 129, "L1 head"),
+        (0, 89, "preimage"),
+        (0, 49, "preimage"),
+        (0, 1, "another chain"),
+        (1, 33, "preimage"),
+        (2, 33, "preimage"),
+        (3, 1, "L2 headers"),
+        (4, 1, "L1 head"),
+    ];
+    for (part, from_end, reason) in changes {
+        let mut witness = op_stack_witness(parent, batch);
+        let at = witness[part].len() - from_end;
+        witness[part][at] ^= 1;
+        assert!(op_stack_leaf(parent, batch, &witness).err().unwrap().contains(reason), "{reason}");
     }
-    assert_eq!(needs.0[0], (program().key.words().unwrap(), roots));
+    let of_another_range = op_stack_leaf(parent, batch, &op_stack_witness(batch, batch));
+    assert!(of_another_range.err().unwrap().contains("starts at another block"));
 }
