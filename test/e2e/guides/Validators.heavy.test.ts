@@ -25,7 +25,7 @@ it.live("docs/rollup/validators.md leads to a checkpoint of a chain's finalized 
 
     const { commands: [create, configure, deploy, validate, post, watch, fund], run, said, start } = yield* guideShell(guide, folder)
     yield* Effect.forEach(ofEach(create), run)
-    const [, account] = /account is (0x\w{40})/.exec((yield* run(`${configure.trim()} --settle-within "3 minutes"`)).stdout)
+    const [, account] = /account is (0x\w{40})/.exec((yield* run(`${configure.trim()} --settle-within "5 minutes"`)).stdout)
     yield* run(`account=${account}\n${fund.trim()} --noproxy '*'`)
     assert.notInclude((yield* run(deploy)).stderr, "provers cannot find each other")
     yield* Effect.forEach([...ofEach(validate).slice(0, 3), post], start)
