@@ -472,7 +472,7 @@ groups:
           severity: warning
         annotations:
           summary: "A validator's node is geth 1.16.4 to 1.17.1, which may refuse all blocks after a request for a witness."
-          description: "Update it to geth 1.17.2 or newer. Until then, a validator that has no witnesses yet asks for them only with `--unsafe-witnesses`."
+          description: "Update it to geth 1.17.2 or newer. Until then, a new validator asks for witnesses only with `--unsafe-witnesses`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessMissing
         expr: "lignum_condition{code=\"WitnessMissing\"} == 1"

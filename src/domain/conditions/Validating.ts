@@ -94,7 +94,7 @@ export const validatingConditions = {
     facts: { client: Schema.String },
     message: ({ client }) => `a request for a witness can halt the chain's node, ${client}`,
     cure: () =>
-      "Update it to geth 1.17.2 or newer. Until then, a validator that has no witnesses yet asks for them only with " +
+      "Update it to geth 1.17.2 or newer. Until then, a new validator asks for witnesses only with " +
       "`--unsafe-witnesses`."
   }),
   WitnessMissing: kind({

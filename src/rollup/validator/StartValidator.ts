@@ -27,6 +27,7 @@ import { readValidatorKey } from "../ValidatorKeyFile.ts"
 import { viewFile } from "../../chains/l1/view/ViewFile.ts"
 import { startWatch } from "../watch/Watch.ts"
 import { signalPort } from "./FinalSignal.ts"
+import { isOlderThanGuard } from "./GuardMark.ts"
 import { layerRecordFile } from "./SigningRecord.ts"
 import { followLag } from "./SourceLag.ts"
 import { Validator, type ValidatorParts } from "./Validator.ts"
@@ -90,8 +91,9 @@ const openParts = Effect.fnUntraced(function*(options: ValidatorOptions): Starti
   const batches = yield* openDatabase(layerLedgerFile(resolve(data, "batches.db")))
   const signing = key && { key, confirmation, record: yield* openDatabase(layerRecordFile(resolve(data, "signed.db"))) }
   const witnesses = witnessFolder(resolve(data, "witnesses"))
-  // An upgrade must not stop the witnesses of a rollup that settles. Its validators only get the alarm.
-  const insists = options.unsafeWitnesses || (yield* Effect.orElseSucceed(witnesses.list, () => [])).length > 0
+  const hasWitnesses = (yield* Effect.orElseSucceed(witnesses.list, () => [])).length > 0
+  const isExempt = source.evm !== undefined && (yield* isOlderThanGuard(data, hasWitnesses))
+  const insists = options.unsafeWitnesses || isExempt
   return { join, source: guardWitnesses(source, { insists }), batches, signing, restartAt, readTerms, witnesses }
 })
 
