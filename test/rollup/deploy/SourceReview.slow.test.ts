@@ -3,11 +3,12 @@ import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { writeStandIn } from "../../../bench/rig/StandIn.ts"
 import { lignumHere } from "../../cli/lignum.ts"
+import { hasScript, inTerminal } from "../../cli/terminal.ts"
 import { live } from "../deploying.ts"
 
 live(
-  "`deploy` warns of L1 as the source, and of a node that contradicts the start",
-  ({ at, chain, configuration, configure, url }) =>
+  "`deploy` warns of L1 as the source, and of a node that contradicts the start, and asks in a terminal",
+  ({ at, chain, configuration, configure, sent, url }) =>
     Effect.promise(async () => {
       writeStandIn(at("keys"))
       await chain.mine({ blocks: 3 })
@@ -28,5 +29,8 @@ live(
         assert.include(deployment.stderr, text)
         assert.include(check.stdout, text)
       }
+      if (!hasScript) return
+      assert.strictEqual(await inTerminal(`deploy ${words.join(" ")}`, { "in spite of": "n" }), 2)
+      assert.strictEqual(await Effect.runPromise(sent), 0)
     })
 )
