@@ -63,6 +63,10 @@ const withoutPrefix = (text: string): string => text.trim().replace(/^0x/i, "")
 
 const address = (value: unknown): Rewritten => {
   const digits = typeof value === "string" ? withoutPrefix(value) : ""
+  // Safe copies an address with its chain (EIP-3770). On another chain, the account may not exist.
+  if (/^[\w-]+:0x[0-9a-f]{40}$/i.test(digits)) {
+    return Result.fail("an L1 address without a chain's name before it: check that the chain is L1, and begin at 0x")
+  }
   if (!/^[0-9a-f]{40}$/i.test(digits)) {
     const cause = /^[0-9a-f]{64}$/i.test(digits) ? ": this has 64, like a private key, which does not belong here" : ""
     return Result.fail(`an L1 address of 0x and 40 hexadecimal digits${cause}`)

@@ -120,11 +120,21 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   return rollup
 })
 
+/** A team that edits `governor` must not believe that the upgrade brings that about. */
+const checkGovernor = ({ governor }: Registry, { file, path }: Deployable): Effect.Effect<void, DecisionRefused> => {
+  if ((file.governor ?? zeroAddress) === governor) return Effect.void
+  const cure = governor === zeroAddress
+    ? `The rollup was deployed without one, so remove \`governor\` from ${path}`
+    : `Set \`governor\` in ${path} to ${governor}. \`lignum propose governor\` hands the role on`
+  return Effect.fail(refuse(`no upgrade changes the governor. ${cure}`))
+}
+
 /** Deploys verifiers and a state update as `rollup.json` describes them now, and writes `join.next.json`. */
 export const draftUpgrade = Effect.fnUntraced(
   function*(files: WithConfig, registry: Registry, resumeAt?: number): L1Step<Decision> {
     const team = yield* withTeamAccount(files)
     const stated = yield* readDeployable(files.config, undefined, payerOf(team))
+    yield* checkGovernor(registry, stated)
     const deployment = yield* readDeployment(stated.at("addresses.json"))
     const rollup = yield* withSuccessorRefunds(yield* checkUpgrade(files, stated))
     const start = resumeAt === undefined ? {} : { resumeAt: yield* checkpointFrom(team, resumeAt) }

@@ -4,7 +4,7 @@
  * Safe executes the file's `transactions`, and ignores its `proposal`, which lignum describes. So a file is read only
  * if its transactions are exactly those that follow from its proposal.
  */
-import { Effect, type FileSystem, Predicate, Schema } from "effect"
+import { Effect, FileSystem, Predicate, Schema } from "effect"
 import { isDeepStrictEqual } from "node:util"
 import { encodeFunctionData, hashTypedData, type Hex, keccak256, parseAbiParameters, stringToHex } from "viem"
 import { checkpointRegistryAbi as abi } from "../../chains/l1/contracts/abi.ts"
@@ -60,8 +60,16 @@ const decodeFile = Schema.decodeUnknownEffect(Schema.fromJsonString(
   Schema.Struct({ chainId: Schema.Unknown, transactions: Schema.Unknown, proposal: AnyProposal })
 ))
 
+/** Does not look into a pipe, which would then be empty for its reader. */
 export const isSafeFile = (path: string): Effect.Effect<boolean, never, FileSystem.FileSystem> =>
-  Effect.match(readJson(path), { onSuccess: Predicate.hasProperty("transactions"), onFailure: () => false })
+  FileSystem.FileSystem.use((fs) => fs.stat(path)).pipe(
+    Effect.filterOrFail(({ type }) => type === "File"),
+    Effect.andThen(readJson(path)),
+    Effect.match({ onSuccess: Predicate.hasProperty("transactions"), onFailure: () => false })
+  )
+
+const changed = "is not as `lignum propose` writes it, so its transactions may do anything. Do not sign it. " +
+  "Ask the proposer for the original file, not for an export from Safe"
 
 export const readSafeFile = (path: string): Effect.Effect<AnyProposal, DecisionRefused, FileSystem.FileSystem> =>
   readSmallFile(path).pipe(
@@ -69,7 +77,7 @@ export const readSafeFile = (path: string): Effect.Effect<AnyProposal, DecisionR
     Effect.filterOrFail(({ proposal, ...executed }) => isDeepStrictEqual(executed, executedPart(proposal))),
     Effect.mapBoth({
       onSuccess: ({ proposal }) => proposal,
-      onFailure: () => refuse(`${path} is not as \`lignum propose\` writes it, so its transactions may do anything. Do not sign it`)
+      onFailure: () => refuse(`${path} ${changed}`)
     })
   )
 

@@ -1,7 +1,8 @@
 // @module-tag realtime
 import { assert, expect } from "@effect/vitest"
 import { rmSync, writeFileSync } from "node:fs"
-import { zeroAddress } from "viem"
+import { createPublicClient, custom, zeroAddress } from "viem"
+import { readAccountKind } from "../../../src/chains/l1/contracts/Governance.ts"
 import { certifyDigest } from "../../../src/domain/QuorumCertificate.ts"
 import { entries, pairs, word } from "../deciding.ts"
 import { deployed, freshNode, prover, team, withSource } from "./deployed.ts"
@@ -110,6 +111,9 @@ governed("CP-5: the role moves to another Safe, and each command shows who gover
 
   assert.include(await ok(checking().slice(0, -2)), `the governor: ${next}, a Safe`)
   assert.include(await refused(checking()), `the governor is ${next} instead of ${safe}`)
+  assert.match(await refused(proposing("upgrade")), new RegExp(`no upgrade changes the governor.*${next}`))
+  edit({ governor: `eth:${next}` })
+  assert.include(await refused(deploying), "without a chain's name")
   edit({ governor: undefined })
   assert.include(await refused(deploying), "instead of none. Deployed contracts cannot be changed")
   edit({ governor: zeroAddress })
@@ -117,4 +121,15 @@ governed("CP-5: the role moves to another Safe, and each command shows who gover
   rmSync(its.at("addresses.json"))
   edit({ governor: team })
   assert.match(await ok([...deploying, "--dry-run"]), /WARN .*nothing is deployed. Check the address/)
+})
+
+deployed("CP-5: no upgrade adds a governor, and a failing provider does not hide a Safe", {}, async (its) => {
+  const safe = await createSafe(its)
+  its.edit({ governor: safe })
+  assert.include(await its.refused(its.proposing("upgrade")), "deployed without one")
+
+  const request = (asked) => asked.method === "eth_call" ? Promise.reject(new Error("busy")) : its.chain.request(asked)
+  const failing = createPublicClient({ transport: custom({ request }, { retryCount: 0 }) })
+  await expect(readAccountKind(failing, safe)).rejects.toThrow("busy")
+  assert.deepStrictEqual(await readAccountKind(its.chain, its.vault.address), { is: "contract" })
 })

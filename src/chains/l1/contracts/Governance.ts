@@ -30,6 +30,8 @@ export const readAccountKind = async (client: PublicClient, address: Address): P
     { ...safe, functionName: "nonce" }
   ] as const
   const [threshold, owners, nonce] = await client.multicall({ contracts, deployless: true, batchSize: 0 })
+  // viem gives each call the same error if the request has failed, which says nothing about the contract.
+  if (threshold.error && threshold.error === owners.error) throw threshold.error
   if (threshold.error || owners.error || nonce.error) return { is: "contract" }
   return { is: "safe", threshold: Number(threshold.result), owners: owners.result.length, nonce: Number(nonce.result) }
 }
