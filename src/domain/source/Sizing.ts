@@ -24,6 +24,8 @@ export interface ProofSpeed {
   /** The time of the proof for L1. */
   readonly encodeTime: number
   readonly maxBlockGas: number
+  /** A node ends the proof of a batch after this time. */
+  readonly timeLimit?: number
 }
 
 /** The rate is that of Ethereum's blocks on eight RTX 5090. The other figures are guesses. */
@@ -87,6 +89,11 @@ export const provingTime = ({ fixedTime, gasPerSecond }: ProofSpeed, gas: number
   return fixedTime + 1_000 * gas / gasPerSecond
 }
 
+/** Leaves half of the time limit to slow workers, because one batch that no node finishes stops the rollup. */
+export const largestBatch = ({ gasPerSecond, maxBlockGas, timeLimit = Infinity }: ProofSpeed): number => {
+  return Math.min(maxBlockGas, Math.ceil(gasPerSecond * timeLimit / 2_000))
+}
+
 const forecastAt = ({ gas, longestLead, speed, system }: Workload, sizes: Sizes, batch: BatchPace): Forecast => {
   const { checkpointInterval } = sizes
   const { blocksPerUpdate, maxBlocks } = sizeWithin(sizes.settling, system.maxBlocks, checkpointInterval)
@@ -145,7 +152,7 @@ const batchSizes = (workload: Workload, wait: number, stated: Partial<Sizes>): R
   const gasIn = (blockTime: number): number => 1.1 * meanGas(traffic) * Math.ceil(blockTime / traffic.blockTime)
   const sizeOf = (blockTime: number): BatchSize => {
     const wanted = roundedUp(Math.max(room * gasIn(blockTime), leastBlockGas))
-    return { blockTime, blockGas: stated.blockGas ?? Math.min(wanted, speed.maxBlockGas) }
+    return { blockTime, blockGas: stated.blockGas ?? Math.min(wanted, largestBatch(speed)) }
   }
   if (stated.blockTime !== undefined) return [sizeOf(stated.blockTime)]
   const shortest = 1_000 * Math.max(Math.round(traffic.blockTime / 1_000), 1)

@@ -1,7 +1,7 @@
 /**
  * Says what a rollup's sizes lead to on its chain, what is wrong with them, and which ones are better. Pure.
  */
-import { deriveSizes, type Forecast, forecast, room, shortestWait, type Sizes, type Workload } from "../../domain/source/Sizing.ts"
+import { deriveSizes, type Forecast, forecast, largestBatch, provingTime, room, shortestWait, type Sizes, type Workload } from "../../domain/source/Sizing.ts"
 import { meanGas } from "../../domain/source/Traffic.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
 import type { Fact } from "../deploy/MarketSummary.ts"
@@ -48,9 +48,9 @@ export const explainNoSizes = (workload: Workload, wait: number, stated: Partial
   }
   const shortest = shortestWait(workload)
   if (shortest <= day) return `${failure}. Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or use faster proofs`
-  return `${failure}, or within a day. An update has at most ${system.maxBlocks} batches of ${gasText(speed.maxBlockGas)}, ` +
+  return `${failure}, or within a day. An update has at most ${system.maxBlocks} batches of ${gasText(largestBatch(speed))}, ` +
     `and its proof for L1 takes ${spanText(speed.encodeTime)}. The proof system must be faster, or allow a higher ` +
-    "`maxBlocks` or `maxBlockGas` in its manifest"
+    "`maxBlocks`, `maxBlockGas` or `timeouts.prove` in its manifest"
 }
 
 export const explainPace = ({ updateSpan, updateTime }: Forecast): string => {
@@ -58,7 +58,12 @@ export const explainPace = ({ updateSpan, updateTime }: Forecast): string => {
 }
 
 function* problemsOf(workload: Workload, sizes: Sizes, usual: Forecast, busy: Forecast, wait = Infinity): Generator<string> {
-  const { maxBlockGas } = workload.speed
+  const { maxBlockGas, timeLimit = Infinity } = workload.speed
+  const longest = provingTime(workload.speed, Math.max(sizes.blockGas, usual.batch.mostGas))
+  if (longest > timeLimit) {
+    yield `the largest batch takes ${spanText(longest)} to prove, and nodes give up after the manifest's ` +
+      `\`timeouts.prove\` of ${spanText(timeLimit)}`
+  }
   if (usual.wait === Infinity) yield `settlement falls behind for ever, however many provers join: ${explainPace(usual)}`
   else if (busy.wait === Infinity) yield `settlement falls behind at twice the traffic: ${explainPace(busy)}`
   else if (usual.wait > wait) yield `a block waits up to ${spanText(usual.wait)}, which is longer than \`settleWithin\``

@@ -19,8 +19,9 @@ export const readSpeed = (folder: string): Effect.Effect<Partial<ProofSpeed>> =>
     onSuccess: (manifest) => {
       const { gasPerSecond, maxBlockGas } = manifest
       const { block, merge, submission } = proofTimesOf(manifest)
+      const timeLimit = Duration.toMillis(manifest.timeouts.prove)
       return {
-        ...gasPerSecond !== undefined ? { gasPerSecond } : block !== undefined && { fixedTime: block },
+        ...gasPerSecond !== undefined ? { gasPerSecond, timeLimit } : block !== undefined && { fixedTime: block },
         ...merge !== undefined && { mergeTime: merge },
         ...submission !== undefined && { encodeTime: submission },
         ...maxBlockGas !== undefined && { maxBlockGas }

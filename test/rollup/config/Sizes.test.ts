@@ -84,6 +84,13 @@ describe("`settleWithin`", () => {
     expect(await sizesFor({})).toEqual({ blockGas: 1_000, blockTime: 7_000, checkpointInterval: 2, settling })
   })
 
+  it("makes no batch that outlasts `timeouts.prove`, and warns of a stated one", async () => {
+    writeKeys({ gasPerSecond: 100_000 })
+    const slow = { source: sourceWith(2e6), settleWithin: "1 day" }
+    expect((await sizesFor(slow)).blockGas).toBe(180e6)
+    expect((await reviewOf({ ...slow, blockGas: 1e9 })).problems[0]).toMatch(/2 h 46 min.*`timeouts.prove` of 1 h/)
+  })
+
   it("names the shortest wait that is possible", async () => {
     const [, minutes] = /"(\d+) minutes" or more/.exec(await refusal(readTerms(fileWith({ settleWithin: "1 minute" }))))
     expect((await reviewOf({ settleWithin: `${minutes} minutes` })).warnings).toEqual([])
