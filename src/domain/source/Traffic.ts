@@ -53,11 +53,14 @@ export interface BatchPace {
   readonly mostGas: number
 }
 
+/** A `blockTime` of months would otherwise take minutes to sample. */
+const enoughBlocks = 200_000
+
 export const batchPace = (traffic: Traffic, size: BatchSize): BatchPace => {
   const span = Math.max(20 * size.blockTime, Math.max(traffic.gas.length, 1_000) * traffic.blockTime)
   const batches = predictBatches(traffic, size)
   const sum = { count: 0, gas: 0, mostGas: 0, time: 0 }
-  while (sum.time < span) {
+  while (sum.time < Math.min(span, enoughBlocks * traffic.blockTime)) {
     const { gas, to } = batches.next().value
     sum.count++
     sum.gas += gas

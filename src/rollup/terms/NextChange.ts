@@ -58,6 +58,9 @@ export const nextChange = (survey: Survey, request: Request): Result.Result<Term
     if (changes.length >= mostChanges) return Result.fail(`${path} has ${mostChanges} changes, which is the limit`)
     const before = termsAt(rollup, changes, fromBatch)
     const { blockGas = before.blockGas, blockTime = before.blockTime, floor = before.floor } = request
+    if (request.blockTime !== undefined && Duration.toDays(blockTime) > 1) {
+      return Result.fail("a quiet chain would get no batch for over a day. Name a shorter --block-time")
+    }
     const ceiling = request.ceiling ?? before.ceiling ?? "none"
     if (ceiling !== "none" && ceiling < floor) {
       const prices = `the ceiling of ${shortAmount(ceiling)} is below the floor of ${shortAmount(floor)}`

@@ -32,6 +32,7 @@ it.each([
   ["already have batch 50", { floor: 7n, fromBatch: 50 }, {}],
   ["--replace needs", { floor: 7n, replace: true }, {}],
   ["both say when", { floor: 7n, fromBatch: 60, notice: Duration.zero }, {}],
+  ["shorter --block-time", { blockTime: Duration.days(3_650) }, {}],
   ["below the floor", { floor: 3_000n }, {}],
   ["already have these terms", { floor: 1_000n }, {}],
   ["no validator tells", { floor: 7n }, { newest: undefined }],
