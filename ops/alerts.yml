@@ -575,7 +575,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "L1 has registered no checkpoint for five planned intervals, and for at least half of `targetLag`."
+          summary: "A checkpoint is late by four planned intervals or an hour, and L1 has had none for half of `targetLag`."
           description: "Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumFundRunningOut

@@ -9,6 +9,8 @@ import { askBatches, findServer, serversOf } from "../chains/ledger/Heights.ts"
 import { layerKeptHttp } from "../chains/ledger/RemoteLedger.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
 import { spanText } from "../domain/SpanText.ts"
+import { KnownTerms } from "../rollup/terms/KnownTerms.ts"
+import { termsBeside, termsReader } from "../rollup/terms/TermsFile.ts"
 import { progressText } from "../rollup/watch/Figures.ts"
 import { conditionsOf } from "../rollup/watch/Findings.ts"
 import { locateBlock, type Whereabouts } from "../rollup/watch/Locate.ts"
@@ -73,11 +75,13 @@ export const locate = Command.make(
       }
       const tip = { number: reading.standing.tip, hash: reading.standing.tipHash }
       const { batch: { height: settledHeight }, server } = yield* Effect.mapError(findServer(serversOf(join), tip), unanswered)
-      const summary = summarize({ ...reading, settledHeight }, join.rollup)
+      const terms = yield* Effect.scoped(KnownTerms.follow(join.rollup, yield* termsReader(termsBeside(path), join)))
+      const config = terms.after(reading.standing.head.number)
+      const summary = summarize({ ...reading, settledHeight }, config)
       const found = yield* Effect.mapError(locateBlock(block, join, summary, (from) => askBatches(server, from)), unanswered)
 
       const waits = found.stage !== "start" && found.stage !== "settled"
-      const alarms = conditionsOf(summary, join.rollup).map(({ _tag }) => _tag).filter((code) => waits && delaying.includes(code))
+      const alarms = conditionsOf(summary, config).map(({ _tag }) => _tag).filter((code) => waits && delaying.includes(code))
       yield* print(json, { ...found, settledHeight, alarms }, [
         placeText(found),
         ...waits ? [outlookText(found)] : [],

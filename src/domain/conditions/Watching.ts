@@ -56,7 +56,7 @@ export const watchingConditions = {
   }),
   CheckpointsStalled: kind({
     severity: "warning",
-    meaning: "L1 has registered no checkpoint for five planned intervals, and for at least half of `targetLag`.",
+    meaning: "A checkpoint is late by four planned intervals or an hour, and L1 has had none for half of `targetLag`.",
     facts: { age: Schema.Finite },
     message: ({ age }) => `L1 has registered no checkpoint for ${spanText(age)}`,
     cure: () => "Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer."

@@ -31,15 +31,16 @@ export const measureLag = ({ blockTimeAfter, source, store, tip }: LagParts): La
 
 const mostLag = 120_000
 
-/** Keeps the alarm in step until the scope closes. Returns the newest lag, which is `null` while the node is down. */
+/** Keeps the alarm in step until the scope closes. Returns the newest lag, or `null` if it is unknown. */
 export const followLag = Effect.fnUntraced(function*(
   reading: LagReading
 ): Effect.fn.Return<() => number | null, never, Alarms | Scope.Scope> {
   const alarms = yield* Alarms
   let newest: number | null = null
   const look = Effect.gen(function*() {
-    const lag = newest = yield* Effect.orElseSucceed(reading, () => null)
-    // A node that fails under the load now and then must not end the alarm.
+    const lag = yield* Effect.orElseSucceed(reading, () => null)
+    // A node that fails under the load now and then must not end the alarm, here or in `watch`.
+    if (lag !== null || (newest ?? 0) <= mostLag) newest = lag
     if (lag !== null) yield* alarms.observe("the lag", lag > mostLag ? { _tag: "BatchesLate", lag } : undefined)
   })
   yield* Effect.forkScoped(Effect.repeat(look, Schedule.spaced("10 seconds")))

@@ -15,6 +15,9 @@ import type { Deadlines, Status, Summary } from "./Status.ts"
 /** The days of an account at which its alarm begins and ends. With one limit, an estimate would cross it many times. */
 const lowDays = { begin: 3, end: 4 }
 
+/** How late a checkpoint may be. Five long intervals would hide a dead poster for days. */
+const mostDelay = Duration.toMillis("1 hour")
+
 const areTurnsNear = ({ idleSince, turnsAt }: Deadlines, time: number): boolean => time >= (idleSince + turnsAt) / 2
 
 function* progressConditions({ l1: { time }, settling, successor }: Summary, rollup: RollupConfig): Generator<Condition> {
@@ -28,7 +31,8 @@ function* progressConditions({ l1: { time }, settling, successor }: Summary, rol
   }
   const age = time - settling.lastCheckpointAt
   const interval = Duration.toMillis(rollup.blockTime) * rollup.checkpointInterval
-  const patience = Math.max(5 * interval, millis(rollup.parameters.targetLag) / 2, 30_000)
+  const lateAfter = Math.min(5 * interval, interval + mostDelay)
+  const patience = Math.max(lateAfter, millis(rollup.parameters.targetLag) / 2, 30_000)
   if (age > patience) yield { _tag: "CheckpointsStalled", age }
   if (successor !== null) {
     const { dueAt, ...named } = successor

@@ -1,10 +1,12 @@
 import { Duration, Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { once } from "node:events"
 import { createServer } from "node:http"
 import { describe, expect, it, onTestFinished } from "vitest"
 import { watchLines } from "../../../src/cli/watchLines.ts"
 import { inBatches } from "../../../src/domain/BatchWords.ts"
-import { measureLag } from "../../../src/rollup/validator/SourceLag.ts"
+import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
+import { followLag, measureLag } from "../../../src/rollup/validator/SourceLag.ts"
 import { conditionsOf } from "../../../src/rollup/watch/Findings.ts"
 import { findLaggards } from "../../../src/rollup/watch/Laggards.ts"
 import { locateBlock } from "../../../src/rollup/watch/Locate.ts"
@@ -113,3 +115,16 @@ it("only a validator that says so is behind", async () => {
   const found = await Effect.runPromise(findLaggards(["late", "well", "older"].map((name) => `http://${validator}/${name}`)))
   expect(found).toEqual([{ _tag: "ValidatorBehind", validator, lag: 5 }])
 })
+
+it.for([[500_000, 500_000], [0, null]])("when its node fails, a validator with a lag of %d tells %s", ([lag, told]) =>
+  Effect.gen(function*() {
+    const readings = [Effect.succeed(lag)]
+    const newest = yield* followLag(Effect.suspend(() => readings.pop() ?? Effect.fail("down")))
+    yield* TestClock.adjust("30 seconds")
+    expect(newest()).toBe(told)
+  }).pipe(
+    Effect.provideService(Alarms, { observe: () => Effect.void }),
+    Effect.scoped,
+    Effect.provide(TestClock.layer()),
+    Effect.runPromise
+  ))

@@ -95,3 +95,9 @@ it.for([
 it("a passing fault does not cost the window", () => {
   expect(() => advance(full, 10_050, (from) => from < 10_020 && new L1Unavailable({ operation: "eth_getLogs", reason: "busy" }))).toThrow("busy")
 })
+
+it.for([[10.5, false], [11.5, true]])("a checkpoint is due after 10 hours, and missing after %d", ([hours, isOn]) => {
+  const summary = summaryOf({ after: hours * hour, head: { number: 8, registeredAt: start } })
+  const found = conditionsOf(summary, { ...config, checkpointInterval: 3_000 })
+  expect(found.some(({ _tag }) => _tag === "CheckpointsStalled")).toBe(isOn)
+})
