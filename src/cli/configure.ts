@@ -3,6 +3,7 @@
  */
 import { Effect, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
+import { existsSync } from "node:fs"
 import { dirname, relative, resolve } from "node:path"
 import { urlsOf } from "../chains/l1/Providers.ts"
 import { httpProvider } from "../chains/l1/providers/HttpProvider.ts"
@@ -13,12 +14,13 @@ import { shellCommand } from "../domain/ShellCommand.ts"
 import { decodeConfiguration, documentOf } from "../platform/config/ConfigurationFile.ts"
 import { readKeyFolder } from "../proofs/KeyFolder.ts"
 import { answerWithin } from "../prover/checks/Check.ts"
-import { decodeDraft } from "../rollup/config/RollupFile.ts"
+import { decodeDraft, readValidatorFile } from "../rollup/config/RollupFile.ts"
 import { reviewSource } from "../rollup/deploy/SourceReview.ts"
+import { openSource } from "../rollup/sources/openSource.ts"
 import { recogniseSource } from "../rollup/sources/recogniseSource.ts"
 import { SourceSection } from "../rollup/sources/SourceSection.ts"
 import { reportSource } from "./check/source.ts"
-import { type Answers, askTeam, questionFlags } from "./configure/questions.ts"
+import { type Answers, askTeam, type Probes, questionFlags } from "./configure/questions.ts"
 import { type PreparedKey, prepareKey } from "./init/accountKey.ts"
 import { expectNew, writeFiles } from "./init/newFiles.ts"
 import { InitStopped, type Step } from "./init/questions.ts"
@@ -66,6 +68,18 @@ const chooseSource = Effect.fnUntraced(function*(node: string, finality: string 
   return yield* new InitStopped({ reason })
 })
 
+const expectAnswer = Effect.fnUntraced(function*(node: string) {
+  const rules = yield* decodeConfiguration(SourceSection, "--source")(yield* recogniseSource(node))
+  yield* (yield* openSource(rules, node)).finalHeight
+}, Effect.scoped)
+
+/** The usual cure for a missing key folder is for provers, who get it from the team. */
+const expectKeys = Effect.fnUntraced(function*(folder: string): Step<void> {
+  const reason = `there is no folder ${folder}. Name your proof system's key folder, or rehearsal/stand-in to practise`
+  if (!existsSync(folder)) return yield* new InitStopped({ reason })
+  yield* Effect.mapError(readKeyFolder(folder), ({ message }) => new InitStopped({ reason: message.replace(/\.$/, "") }))
+})
+
 const rollupJson = Effect.fnUntraced(function*(given: Flags, answers: Answers, chainId: number): Step<{ source: object }> {
   const from = (path: string): string => relative(dirname(resolve(given.config)), resolve(path)) || "."
   const isFromVariable = given.l1 === undefined && (yield* l1Variable) !== undefined
@@ -103,8 +117,15 @@ export const configure = Command.make(
   Effect.fn(function*(given): Step<void> {
     const { config } = given
     yield* expectNew(given)
-    const answers = yield* askTeam({ ...given, l1: given.l1 ?? (yield* l1Variable), source: given.source ?? (yield* sourceVariable) })
-    yield* readKeyFolder(answers.keys)
+    yield* Effect.forEach(given.validators, (entry) => readValidatorFile(entry, process.cwd()))
+    const urls = { l1: given.l1 ?? (yield* l1Variable), source: given.source ?? (yield* sourceVariable) }
+    const probes: Probes = {
+      source: (node) => Effect.andThen(expectAnswer(node), chooseSource(node, given.finality)),
+      l1: findChainId,
+      keys: expectKeys
+    }
+    const answers = yield* askTeam({ ...given, ...urls }, probes)
+    yield* expectKeys(answers.keys)
     const chainId = yield* findChainId(answers.l1)
     const json = yield* rollupJson(given, answers, chainId)
 

@@ -31,6 +31,8 @@ it.live("a wrong or missing answer gets its reason, and leaves no file", () =>
       [`--price 1gwei --l1 ${l1} --source ${l1}`, /the source is L1 itself/],
       [`--price 1gwei --l1 ${l1},${chain} --source ${chain}`, /chains 31337 and 7/],
       [`${sound} --first-peer prover.example:9000`, /--first-peer.*multiaddress/],
+      [`${sound} --first-peer /ip4/0.0.0.0/tcp/9000`, /--first-peer.*other provers can dial/],
+      [`${folder}/b.json`, /b.json: the file does not exist/],
       [`${sound} --settle-within 10s`, /Set `settleWithin` to "\d+ minutes"/],
       [`${sound} --finality soon`, /--finality/],
       [`${sound} ${folder}/a.json`, /validators with different keys/]
@@ -43,17 +45,18 @@ it.live("a wrong or missing answer gets its reason, and leaves no file", () =>
     expect((yield* run(`${command} ${sound}`)).stderr).toContain("it exists already")
   }))
 
-it.live.skipIf(!hasScript)("in a terminal, it asks for what the flags leave out", () =>
+it.live.skipIf(!hasScript)("in a terminal, it asks for what the flags leave out, and again after a mistake", () =>
   Effect.gen(function*() {
     const { chain, command, folder, l1 } = yield* team
     const answers = {
-      "URL of a node": `${chain}\r`,
+      "URL of a node": `${chain.replace("http://", "")}\r`,
+      "Expected an address": `${"\x7f".repeat(chain.length)}${chain}\r`,
       "Gas of its verifier": "300000\r",
       "What you pay": "0.002 gwei\r",
       "Longest wait": "\r",
       "Highest base fee": "\r",
       "Your own prover": "/dns4/prover.example/tcp/9000\r",
-      "Address of the Safe": "\r",
+      "Address of the Safe": "none\r",
       "The most that you pay": "2 ETH\r"
     }
     expect(yield* Effect.promise(() => inTerminal(`${command} --l1 ${l1}`, answers))).toBe(0)

@@ -7,7 +7,7 @@ import { UrlsText } from "../../chains/JoinFile.ts"
 import { Multiaddress } from "../../chains/Multiaddress.ts"
 import { AmountWithUnit } from "../../domain/Ether.ts"
 import { Address } from "../../domain/Hash.ts"
-import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
+import { type ConfigurationUnusable, decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
 import { MarketSection } from "../../rollup/config/MarketTerms.ts"
 import { RollupFile } from "../../rollup/config/RollupFile.ts"
 import { ask, InitStopped, type Step } from "../init/questions.ts"
@@ -18,6 +18,13 @@ interface Question {
   /** Without one, the team must answer. An empty one leaves the field out. */
   readonly usual?: string
 }
+
+const canBeDialled = (address: string): boolean => !/^\/ip[46]\/(0\.0\.0\.0|::)\/|\/tcp\/0(\/|$)/.test(address)
+
+const FirstPeer = Schema.String.check(Schema.makeFilter((text: string) =>
+  (Schema.is(Multiaddress)(text) && canBeDialled(text)) ||
+  "a multiaddress that other provers can dial, like /dns4/prover.example/tcp/9000"
+))
 
 const questions = {
   "source": { text: "URL of a node of your chain, or command:PROGRAM", schema: Schema.NonEmptyString },
@@ -31,7 +38,7 @@ const questions = {
     schema: MarketSection.fields.highestBaseFee,
     usual: "100 gwei"
   },
-  "first-peer": { text: "Your own prover, like /dns4/prover.example/tcp/9000", schema: Multiaddress, usual: "" },
+  "first-peer": { text: "Your own prover, like /dns4/prover.example/tcp/9000", schema: FirstPeer, usual: "" },
   "governor": { text: "Address of the Safe that governs the rollup", schema: Address, usual: "" },
   "daily-payments": { text: `The most that you pay in a day, like "2 ETH"`, schema: AmountWithUnit, usual: "" }
 } as const satisfies Record<string, Question>
@@ -39,25 +46,38 @@ const questions = {
 type Name = keyof typeof questions
 export type Answers = Readonly<Record<Name, string>>
 
+/** Tries an answer while its question is open, so that a typing mistake does not cost all later answers. */
+type Probe = (text: string) => Effect.Effect<unknown, Error, Prompt.Environment>
+export type Probes = Readonly<Partial<Record<Name, Probe>>>
+
 const withDefault = ({ text, usual }: Question): string => usual === undefined ? text : `${text} (default: ${usual || "none"})`
 
 export const questionFlags = Record.map(questions, (question, name) => {
   return Flag.String(name).pipe(Flag.withDescription(withDefault(question)), Flag.withDefault(undefined))
 })
 
-const answer = Effect.fnUntraced(function*(name: Name, given: string | undefined): Step<string | undefined> {
+const answer = Effect.fnUntraced(function*(name: Name, given: string | undefined, probe?: Probe): Step<string | undefined> {
   const question: Question = questions[name]
-  const check = (text: string) => Effect.as(decodeConfiguration(question.schema, `--${name}`)(text), text)
-  if (given !== undefined) return yield* check(given)
-  const validate = (typed: string): Effect.Effect<string, string> => {
-    if (typed.trim() === "" && question.usual !== undefined) return Effect.succeed(question.usual)
-    return Effect.mapError(check(typed.trim()), ({ reason }) => reason)
+  const check = (text: string): Effect.Effect<string, ConfigurationUnusable> => {
+    if (question.usual === "" && /^(none)?$/i.test(text)) return Effect.succeed("")
+    return Effect.as(decodeConfiguration(question.schema, `--${name}`)(text), text)
   }
+  if (given !== undefined) return yield* check(given)
+  const context = yield* Effect.context<Prompt.Environment>()
+  const validate = (typed: string): Effect.Effect<string, string> =>
+    check(typed.trim() || (question.usual ?? "")).pipe(
+      Effect.tap((text) => probe?.(text) ?? Effect.void),
+      Effect.mapError((error) => "reason" in error ? String(error.reason) : error.message),
+      Effect.provideContext(context)
+    )
   return (yield* ask(Prompt.String({ message: withDefault(question), validate }))) ?? question.usual
 })
 
-export const askTeam = Effect.fnUntraced(function*(given: Readonly<Record<Name, string | undefined>>): Step<Answers> {
-  const answers = yield* Effect.all(Record.map(questions, (_, name) => answer(name, given[name])))
+export const askTeam = Effect.fnUntraced(function*(
+  given: Readonly<Record<Name, string | undefined>>,
+  probes: Probes
+): Step<Answers> {
+  const answers = yield* Effect.all(Record.map(questions, (_, name) => answer(name, given[name], probes[name])))
   const missing = Record.keys(questions).filter((name) => answers[name] === undefined)
   if (missing.length === 0) return answers as Answers
   const flags = missing.map((name) => `--${name} (${questions[name].text})`).join(", and ")

@@ -338,14 +338,16 @@ const withL1Url = Effect.fnUntraced(function*(document: Document) {
   return url === undefined ? document : { ...document, json: complete(document.json, { l1: { url: urlsOf(url) } }) }
 })
 
+export const readValidatorFile = (name: string, folder: string) => {
+  const writer = `lignum validator create --key-file validator.key > ${name}`
+  return readConfigurationFile(Validator, resolve(folder, expandPath(name, folder)), writer)
+}
+
 const withValidators = Effect.fnUntraced(function*(stated: Document) {
   const document = yield* withL1Url(stated)
   const { folder, json } = document
   if (!isObject(json) || json["validators"] === undefined) return document
-  const readValidator = (entry: unknown) =>
-    typeof entry === "string"
-      ? readConfigurationFile(Validator, resolve(folder, expandPath(entry, folder)), `lignum validator create --key-file validator.key > ${entry}`)
-      : Effect.succeed(entry)
+  const readValidator = (entry: unknown) => typeof entry === "string" ? readValidatorFile(entry, folder) : Effect.succeed(entry)
   return { ...document, json: { ...json, validators: yield* Effect.forEach([json["validators"]].flat(), readValidator) } }
 })
 
