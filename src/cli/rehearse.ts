@@ -7,6 +7,7 @@ import { readChoices, type RehearsalConfig, urlOf } from "../devnet/rehearsal/Fi
 import { type Rehearsal, startRehearsal } from "../devnet/rehearsal/Rehearsal.ts"
 import { withDevnetNames } from "../domain/DevnetNames.ts"
 import { shortAmount } from "../domain/Ether.ts"
+import { shellCommand } from "../domain/ShellCommand.ts"
 import { decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
 import { reviewSource } from "../rollup/deploy/SourceReview.ts"
 import { SourceSection } from "../rollup/sources/SourceSection.ts"
@@ -34,7 +35,7 @@ const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): 
       ...[watch, post, ...validators, ...provers].map((server) => [server.name, urlOf(server)]),
       ["to read", `${rehearsal.folder}, which has each program's files and log`],
       ["to edit", `${join(folder, "rollup.json")} and prover.json, for the next run`],
-      ["to try", `kill $(cat ${join(rehearsal.folder, "prover-1.pid")})`]
+      ["to try", `kill $(${shellCommand("cat", join(rehearsal.folder, "prover-1.pid")).slice(1, -1)})`]
     ]),
     "",
     "waiting for the chain's next final blocks; Ctrl-C stops everything"
@@ -88,9 +89,13 @@ const run = Effect.fnUntraced(function*(given: RehearsalFlags, stopped: Effect.E
   if (rehearsal === undefined) return
   welcomeLines(given, rehearsal).forEach(toStderr)
   const look = makeLook(rehearsal)
+  // Only `watch` counts the updates, so a script would wait for ever without it.
+  const needed = untilUpdates === Infinity ? undefined : rehearsal.watch.name
   yield* Effect.raceAllFirst([
     Effect.repeat(Effect.delay(look, "1 second"), { until: (status) => updatesIn(status) >= untilUpdates }),
-    Stream.runForEach(rehearsal.ends, (ended) => ended.error === undefined ? Effect.logWarning(ended.message) : ended),
+    Stream.runForEach(rehearsal.ends, (ended) => {
+      return ended.error === undefined && ended.program !== needed ? Effect.logWarning(ended.message) : ended
+    }),
     stopped
   ])
   const status = yield* look

@@ -5,14 +5,15 @@
  * deployed, so each run has a new L1, and a new folder `run-N` with complete copies. No run changes or deletes a file
  * of the team, and the copies always name the local L1, so the team can also rehearse its real `rollup.json`.
  */
-import { Effect, FileSystem, Struct } from "effect"
-import { existsSync } from "node:fs"
+import { Effect, FileSystem, Result, Schema, Struct } from "effect"
+import { existsSync, statSync } from "node:fs"
 import { join, resolve } from "node:path"
 import { provePossession } from "../../domain/QuorumCertificate.ts"
-import { complete } from "../../platform/config/ConfigurationFields.ts"
+import { complete, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, readDocument, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { describeFaults, faultsOf, isMissing, isUnknown } from "../../platform/config/Faults.ts"
 import { writePrivateFile } from "../../platform/config/PrivateFile.ts"
-import { isObject, rewriteJson } from "../../platform/config/TypedJson.ts"
+import { type Fault, isObject, rewriteJson } from "../../platform/config/TypedJson.ts"
 import { freePorts } from "../../platform/net/FreePorts.ts"
 import { packageRoot } from "../../platform/process/Folders.ts"
 import { NodeConfig } from "../../prover/node/NodeConfig.ts"
@@ -58,21 +59,44 @@ const quickRollup: Json = {
 /** Small updates do not pay for the tip that anvil suggests, so a node would wait for cheaper gas. */
 const quickProver: Json = { settling: { profitableOnly: false } }
 
+/** The fields that a run replaces or leaves out. They name real accounts or servers, or a port for only one prover. */
+const ignored = {
+  rollup: ["bootstrap", "governor", "l1", "ledger", "proofSystems", "validators"],
+  prover: ["api", "cluster", "gossip", "l1", "ledger", "quotePort", "rpc", "telemetry"]
+} as const
+
+/** A run completes the file, so no field counts as missing, and rules for a whole section wait until then. */
+const wrongFields = (schema: Schema.Codec<unknown, unknown>, json: Json): ReadonlyArray<Fault> => {
+  const decoded = Schema.decodeUnknownResult(schema, { onExcessProperty: "error", errors: "all" })(json)
+  return Result.isSuccess(decoded) ? [] : faultsOf(decoded.failure.issue).filter(({ message, path }) => {
+    return message === isUnknown || (message !== isMissing && path.length > 0 && !isObject(valueAt(json, path.join("."))))
+  })
+}
+
+/** The commands would find a mistake, too, but would name the run's copy, which the next run does not read. */
 const readEdited = Effect.fnUntraced(function*(
   path: string,
-  schema: typeof NodeConfig | typeof RollupFile
+  schema: typeof NodeConfig | typeof RollupFile,
+  unused: ReadonlyArray<string>
 ): WithFiles<Json | undefined> {
   if (!existsSync(path)) return undefined
   const document = yield* readDocument(path)
-  const { json } = rewriteJson(schema.ast, document.json, document.folder)
-  return isObject(json) ? json : yield* new ConfigurationUnusable({ path, reason: "expected a JSON object: correct or delete it" })
+  const { faults, json } = rewriteJson(schema.ast, document.json, document.folder)
+  const unusable = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path, reason })
+  if (!isObject(json)) return yield* unusable("expected a JSON object: correct or delete it")
+  const wrong = [...faults, ...wrongFields(schema, json)].filter((fault) => !unused.includes(String(fault.path[0])))
+  if (wrong.length > 0) return yield* unusable(describeFaults(schema.ast, wrong, document.lines))
+  return Struct.omit(json, unused)
 })
 
 export const readChoices = Effect.fnUntraced(function*({ folder, source }: RehearsalConfig): WithFiles<Choices> {
-  const rollup = (yield* readEdited(join(folder, "rollup.json"), RollupFile)) ?? quickRollup
+  if (existsSync(folder) && !statSync(folder).isDirectory()) {
+    return yield* new ConfigurationUnusable({ path: folder, reason: "it is a file: name a folder with --data" })
+  }
+  const rollup = (yield* readEdited(join(folder, "rollup.json"), RollupFile, ignored.rollup)) ?? quickRollup
   return {
     rollup: { source: rollup["source"] ?? (yield* recogniseSource(source)), ...rollup },
-    prover: (yield* readEdited(join(folder, "prover.json"), NodeConfig)) ?? quickProver
+    prover: (yield* readEdited(join(folder, "prover.json"), NodeConfig, ignored.prover)) ?? quickProver
   }
 })
 
@@ -136,7 +160,7 @@ export const writeRun = Effect.fnUntraced(function*(config: RehearsalConfig, cho
   }
   yield* writePrivateFile(at("l1.key"), l1Account(0).privateKey)
   yield* writeJson(at("rollup.json"), {
-    ...Struct.omit(choices.rollup, ["governor", "ledger"]),
+    ...choices.rollup,
     l1: { url: l1, chainId: l1ChainId, keyFile: "l1.key" },
     validators: validators.map(({ name }) => `${name}.json`),
     proofSystems: [{ keys }],
@@ -151,9 +175,8 @@ export const writeRun = Effect.fnUntraced(function*(config: RehearsalConfig, cho
       api: { port },
       gossip: { listen: [bootstrap[i]], startedWithin: "2 minutes" }
     }
-    const local = Struct.omit(choices.prover, ["api", "cluster", "gossip", "l1", "ledger"])
     yield* writePrivateFile(at(`${name}.key`), operatorAccount(i).privateKey)
-    yield* writeJson(at(`${name}.json`), complete(own, local))
+    yield* writeJson(at(`${name}.json`), complete(own, choices.prover))
   }
   return { folder, provers, validators, post: server("post"), watch: server("watch") }
 })

@@ -12,12 +12,14 @@ import { environment, main } from "../OperatorProcess.ts"
 export class ProgramEnded extends Schema.TaggedError<ProgramEnded>()("ProgramEnded", {
   program: Schema.String,
   log: Schema.String,
+  exitCode: Schema.NullOr(Schema.Int),
   /** Undefined if it printed no error, as after a signal. */
   error: Schema.UndefinedOr(Schema.String)
 }) {
   override get message(): string {
     if (this.error !== undefined) return `${this.program} has failed: ${this.error}`
-    return `${this.program} has stopped. Its command is the first line of ${this.log}`
+    const how = this.exitCode ? ` with exit code ${this.exitCode}` : ""
+    return `${this.program} has stopped${how}. Its command is the first line of ${this.log}`
   }
 }
 
@@ -33,10 +35,10 @@ const logging = `echo $$ > "$0.pid"; exec "$@" >> "$0.log" 2>&1`
 /** @param source goes into a variable, because a URL may have a password */
 export const programsIn = (folder: string, source: string): Programs => {
   const logOf = (name: string): string => join(folder, `${name}.log`)
-  const endOf = (name: string): ProgramEnded => {
+  const endOf = (name: string, exitCode: number | null): ProgramEnded => {
     rmSync(join(folder, `${name}.pid`), { force: true })
     const error = /^lignum: ([^]*)/m.exec(readFileSync(logOf(name), "utf8"))?.[1]?.trim()
-    return new ProgramEnded({ program: name, log: logOf(name), error })
+    return new ProgramEnded({ program: name, log: logOf(name), exitCode, error })
   }
   const start: Programs["start"] = Effect.fnUntraced(function*(name, words) {
     appendFileSync(logOf(name), `${shellCommand("lignum", ...words).slice(1, -1)}\n`)
@@ -44,11 +46,12 @@ export const programsIn = (folder: string, source: string): Programs => {
     const env = { ...environment(), LIGNUM_SOURCE_URL: source }
     const child = yield* runWatched(["sh", "-c", logging, join(folder, name), process.execPath, main, ...words], { env })
     const exit = Effect.callback<void>((resume) => void child.once("exit", () => resume(Effect.void)))
-    return Effect.map(Fiber.join(yield* Effect.forkScoped(exit, { startImmediately: true })), () => endOf(name))
+    const exiting = yield* Effect.forkScoped(exit, { startImmediately: true })
+    return Effect.map(Fiber.join(exiting), () => endOf(name, child.exitCode))
   })
   const run: Programs["run"] = Effect.fnUntraced(function*(name, words) {
     const ended = yield* Effect.scoped(Effect.flatten(start(name, words)))
-    return ended.error === undefined ? readFileSync(ended.log, "utf8") : yield* ended
+    return ended.exitCode === 0 ? readFileSync(ended.log, "utf8") : yield* ended
   })
   return { run, start }
 }

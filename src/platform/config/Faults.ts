@@ -11,8 +11,8 @@ import { annotationOf } from "./TypedValues.ts"
 
 const maxShown = 20
 
-const isMissing = "this field is missing"
-const isUnknown = "there is no such field"
+export const isMissing = "this field is missing"
+export const isUnknown = "there is no such field"
 
 /** What kind of value a schema reads. */
 const kindOf = (schema: SchemaAST.AST): string => {

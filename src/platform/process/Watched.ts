@@ -6,7 +6,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process"
 
 /**
  * A shell script that stops the child when the pipe from this process closes, which also happens when this process is killed. The script
- * exits when the child does.
+ * exits when the child does, and with its code.
  */
 const watchdog = (signal: string) =>
   [
@@ -14,8 +14,9 @@ const watchdog = (signal: string) =>
     `"$@" 3<&- & child=$!`,
     `trap 'kill -${signal} $child' TERM INT`,
     `{ read -r _ <&3; kill -${signal} $child; } 2>/dev/null & reader=$!`,
-    `wait $child`,
-    `kill $reader 2>/dev/null`
+    `wait $child; code=$?`,
+    `kill $reader 2>/dev/null`,
+    `exit $code`
   ].join("\n")
 
 /** How a program is run. */

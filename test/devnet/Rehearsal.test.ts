@@ -1,0 +1,48 @@
+// @module-tag realtime
+import { NodeServices } from "@effect/platform-node"
+import { expect, it } from "@effect/vitest"
+import { Effect, Fiber } from "effect"
+import { existsSync, readFileSync, writeFileSync } from "node:fs"
+import { readChoices } from "../../src/devnet/rehearsal/Files.ts"
+import { programsIn } from "../../src/devnet/rehearsal/Programs.ts"
+import { temporaryFolder } from "../e2e/examples/guideShell.ts"
+import { until } from "../support/until.ts"
+
+const choicesOf = Effect.fnUntraced(function*(files, data = "") {
+  const folder = yield* temporaryFolder
+  for (const [name, json] of Object.entries(files)) writeFileSync(`${folder}/${name}.json`, JSON.stringify(json, null, 2))
+  return yield* readChoices({ folder: folder + data, source: "command:true" })
+}, Effect.provide(NodeServices.layer))
+
+it.live("a mistake is named in the team's own file", () =>
+  Effect.gen(function*() {
+    for (const [files, reason, data] of [
+      [{ rollup: { blocktme: "1s" } }, /rollup.json: blocktme: .*`blockTime`\? \(line 2\)$/],
+      [{ rollup: { checkpointInterval: 0 } }, /rollup.json: checkpointInterval: Expected/],
+      [{ prover: { setling: {} } }, /prover.json: setling: there is no such field/],
+      [{ prover: { settling: { patience: "soon" } } }, /prover.json: settling.patience: .*\(line 3\)$/],
+      [{ rollup: {} }, /name a folder with --data/, "/rollup.json"]
+    ]) expect((yield* Effect.flip(choicesOf(files, data))).message).toMatch(reason)
+  }))
+
+it.live("real files lose their accounts, servers and ports", () =>
+  Effect.gen(function*() {
+    const rollup = { source: { kind: "evm" }, settleWithin: "1 hour" }
+    const prover = { settling: { maxBlocks: 8 } }
+    const real = {
+      rollup: { ...rollup, "l1.chainId": 1, validators: ["alice.json"] },
+      prover: { ...prover, quotePort: 7_000, "rpc.port": 7_001, telemetry: { otlp: "https://traces.example" } }
+    }
+    expect(yield* choicesOf(real)).toEqual({ prover, rollup })
+  }))
+
+it.live("a command that is killed has not succeeded", () =>
+  Effect.gen(function*() {
+    const folder = yield* temporaryFolder
+    const silent = "command:cat > /dev/null"
+    const running = yield* Effect.forkScoped(programsIn(folder, silent).run("check", ["devnet", "--source", silent]))
+    const pid = () => existsSync(`${folder}/check.pid`) ? Number(readFileSync(`${folder}/check.pid`, "utf8")) : 0
+    yield* until("the command runs", () => pid() > 0)
+    process.kill(pid(), "SIGKILL")
+    expect((yield* Effect.flip(Fiber.join(running))).message).toContain("has stopped with exit code 137")
+  }))
