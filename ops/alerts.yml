@@ -40,7 +40,7 @@ groups:
           severity: warning
         annotations:
           summary: "Other provers settle blocks, and the node has no peer. So it repeats their work, and L1 pays for each block once."
-          description: "Name a running prover in `gossip.bootstrap`. The rollup's team knows its address."
+          description: "Unless all other provers have stopped, name one in `gossip.bootstrap`. The rollup's team knows its address."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDiskLow
         expr: "lignum_condition{code=\"DiskLow\"} == 1"

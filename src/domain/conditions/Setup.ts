@@ -146,7 +146,7 @@ export const setupConditions = {
     meaning: "Other provers settle blocks, and the node has no peer. So it repeats their work, and L1 pays for each block once.",
     facts: { other: Address },
     message: ({ other }) => `the node has no peer, although ${other} has settled blocks lately, so it may repeat that prover's work`,
-    cure: () => "Name a running prover in `gossip.bootstrap`. The rollup's team knows its address."
+    cure: () => "Unless all other provers have stopped, name one in `gossip.bootstrap`. The rollup's team knows its address."
   }),
   DiskLow: kind({
     severity: "warning",

@@ -5,6 +5,7 @@ import { Effect } from "effect"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { exactAmount } from "../../domain/Ether.ts"
 import { shellCommand } from "../../domain/ShellCommand.ts"
+import { Unchecked } from "../../platform/errors/Unchecked.ts"
 import { ConfigFlags } from "../node/ConfigFlags.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
 import type { Check } from "./Check.ts"
@@ -19,6 +20,6 @@ export const costCheck = ({ flagging }: Pick<NodeConfig, "flagging">, chainId: n
   if (cost > 0n) return { ...check, remark: Effect.succeed(`${exactAmount(cost)} for each prover gas`) }
   const problem = "it is not set, so the node never asks for a higher price"
   return isDevelopmentChain(chainId)
-    ? { ...check, remark: Effect.map(ConfigFlags, (flags) => `${problem}. ${costCure(flags)}`) }
+    ? { ...check, remark: Effect.flatMap(ConfigFlags, (flags) => new Unchecked({ reason: `${problem}. ${costCure(flags)}` })) }
     : { ...check, caution: Effect.map(ConfigFlags, (flags) => ({ problem, cure: costCure(flags) })) }
 }

@@ -10,5 +10,5 @@ it.each([
   { chainId: 31_337, flagging: undefined, severity: undefined }
 ])("`doctor` warns of an unknown cost only where ether has a value: %o", async ({ chainId, flagging, severity }) => {
   const [found] = await Effect.runPromise(examineAll([costCheck({ flagging }, chainId)]))
-  expect([found.result, found.severity]).toEqual(["ok", severity])
+  expect([found.result, found.severity]).toEqual([chainId === 1 ? "ok" : "unchecked", severity])
 })
