@@ -32,7 +32,8 @@ const check = (command: string, ...args: ReadonlyArray<string>) => async (name: 
 
 const forge = async (name: string): Promise<Outcome> => {
   // A change of gas needs new snapshots. The runs are a quarter of those of `npm run contracts`.
-  const env = { FORGE_SNAPSHOT_CHECK: "true", FOUNDRY_FUZZ_RUNS: "64", FOUNDRY_INVARIANT_RUNS: "16" }
+  // forge must not write the snapshots, because a test beside it reads them.
+  const env = { FORGE_SNAPSHOT_CHECK: "true", FORGE_SNAPSHOT_EMIT: "false", FOUNDRY_FUZZ_RUNS: "64", FOUNDRY_INVARIANT_RUNS: "16" }
   const { output, succeeded } = await run(binary("forge"), ["test"], "pipe", env)
   const passed = Number(/(\d+) tests passed/.exec(output)?.[1] ?? 0)
   return succeeded && passed > 0 ? { name, passed, failures: [] } : { ...broken(name), passed }

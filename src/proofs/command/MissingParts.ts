@@ -44,7 +44,8 @@ export const askWithParts = Effect.fnUntraced(function*(
     let wanted = answer.missing.filter((hash) => !fetched.has(hash))
     if (wanted.length === 0) return yield* Effect.fail(new Error("it answered `missing`, and named no part that it lacks"))
     while (wanted.length > 0) {
-      yield* onProgress({ fraction: 0, stage: "waiting for missing parts of the witness" })
+      // The count shows progress, because a block may lack thousands of parts.
+      yield* onProgress({ fraction: 0, stage: `waiting for missing parts of the witness, has ${fetched.size}` })
       const parts = yield* fetchParts(witness.header, wanted)
       yield* writing(file, () => appendFile(file, `${[...parts.values()].join("\n")}\n`))
       for (const hash of parts.keys()) fetched.add(hash)

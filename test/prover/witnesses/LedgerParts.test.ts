@@ -18,18 +18,20 @@ const honest = { witnessParts: (_, asked) => Effect.succeed(asked.slice(0, 60).m
 const wrong = { name: "wrong", witnessParts: () => Effect.succeed(["0xbad0"]) }
 
 /** `command` gets the parts so far, or undefined if it may not ask for any. */
-const prove = Effect.fnUntraced(function*(data, command) {
+const prove = Effect.fnUntraced(function*(data, command, onProgress = () => Effect.void) {
   const ask = (witness) => Effect.sync(() => command(witness.parts && readFileSync(witness.parts, "utf8").split("\n").slice(0, -1)))
-  return yield* askWithParts({ header, data }, join(yield* scratchFolder(tmpdir()), "parts"), ask, () => Effect.void)
+  return yield* askWithParts({ header, data }, join(yield* scratchFolder(tmpdir()), "parts"), ask, onProgress)
 }, Effect.provideService(WitnessParts, partsFrom(failover([wrong, honest]))))
 
 it.live("a command gets all that it misses, round after round, and nothing with another hash", () =>
   Effect.gen(function*() {
     const given = []
+    const stages = new Set()
     const answer = yield* prove({ source: "evm" }, (known) => {
       given.push(known)
       return known.length < 250 ? { missing: hashes.slice(known.length, known.length + 200) } : { done: true }
-    })
+    }, ({ stage }) => Effect.sync(() => stages.add(stage)))
+    assert.strictEqual(stages.size, 5, "each answer counts as progress, so that the node reports no stall")
     assert.deepStrictEqual(answer, { done: true })
     assert.deepStrictEqual(given, [[], parts.slice(0, 200), parts])
   }))

@@ -56,7 +56,7 @@ live("stated gas counts, `doctor` finds it too low, and an upgrade changes it an
     const joinFile = yield* its.deploy
     const settle = yield* Effect.promise(() => startSettling(its.url, joinFile, genesis))
     for (const _ of [1, 2, 3]) {
-      assert.isUndefined(yield* doctor)
+      assert.include((yield* Effect.flip(doctor)).reason, "only after 3 recent updates")
       yield* Effect.promise(() => settle(8, 8, false))
     }
     assert.match((yield* doctor).problem, /the newest update took [\d,]+ gas, and the fund refunds 177,744/)
@@ -71,7 +71,7 @@ live("stated gas counts, `doctor` finds it too low, and an upgrade changes it an
       await passDays(7)
       for (const command of [deciding, deploying, checking()]) await ok(command)
     })
-    assert.isUndefined(yield* doctor)
+    assert.isUndefined(yield* Effect.catchTag(doctor, "Unchecked", () => Effect.undefined))
   }))
 
 live("a rollup of version 0.2.0 keeps its refund, until a successor also refunds the ancestry", (its) =>

@@ -177,9 +177,14 @@ fn has_only_storage(account: &Value) -> bool {
         Some(text) => text.trim_start_matches("0x").bytes().all(|digit| digit == b'0'),
         None => value.is_null() || *value == 0,
     };
-    let has_code = !matches!(account["code"].as_str(), None | Some("" | "0x"));
-    let has_storage = account["storage"].as_object().is_some_and(|it| !it.values().all(is_zero));
-    has_storage && !has_code && is_zero(&account["nonce"])
+    // geth reads a field's name in any case.
+    let field = |name: &str| {
+        let mut fields = account.as_object().into_iter().flatten();
+        fields.find(|(key, _)| key.eq_ignore_ascii_case(name)).map_or(&Value::Null, |(_, it)| it)
+    };
+    let has_code = !matches!(field("code").as_str(), None | Some("" | "0x"));
+    let has_storage = field("storage").as_object().is_some_and(|it| !it.values().all(is_zero));
+    has_storage && !has_code && is_zero(field("nonce"))
 }
 
 fn is_schedule(schedule: &Value) -> bool {
