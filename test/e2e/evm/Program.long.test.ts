@@ -90,7 +90,7 @@ test("the genesis check refuses unknown rules, and an account with only storage"
     assert.include(yield* refusalOf({ config: { ...config, [name]: 1 } }), `\`config.${name}\` is unknown`)
   }
   const withAccount = (fields) => ({ config, alloc: { "0x01": { storage: { [pad("0x01")]: pad("0x01") }, ...fields } } })
-  for (const fields of [{}, { nonce: "0x00", code: "0x" }, { nonce: 0 }]) {
+  for (const fields of [{}, { nonce: "0x00", code: "0x" }, { nonce: 0 }, { storage: undefined, Storage: { "0x01": "0x01" } }]) {
     assert.include(yield* refusalOf(withAccount(fields)), "EIP-7610")
   }
   for (const fields of [{ nonce: "0x1" }, { code: "0x00" }, { storage: { "0x01": "0x00" } }]) {

@@ -1,6 +1,6 @@
 /** The page of a node that proves, races and is paid on a devnet of three operators. */
 import { readFileSync } from "node:fs"
-import { join } from "node:path"
+import { basename, join } from "node:path"
 import type { Page } from "playwright-core"
 import { assert, expect } from "vitest"
 import { shortAmount } from "../../../../src/domain/Ether.ts"
@@ -10,6 +10,7 @@ import { lignumHere } from "../../../cli/lignum.ts"
 import { startChromium } from "../../../support/Chromium.ts"
 import { complaintsOf, violationsOn } from "./Complaints.ts"
 import { panel } from "./panel.ts"
+import { withDevnetNames } from "../../../../src/domain/DevnetNames.ts"
 
 const patience = 300_000
 
@@ -49,10 +50,10 @@ const checkPanels = async (page: Page, folder: string) => {
       const [text, state] = await Promise.all([panel(page, name).innerText(), stateOf(folder)])
       return expected(state).filter((part) => !text.replace(/\s+/g, " ").includes(part))
     }).toEqual([])
-  await shows("Settling", ({ settling }) => [settling!.activity])
+  await shows("Settling", ({ settling }) => [withDevnetNames(settling!.activity)])
   await shows("Price", ({ price }) => [`${shortAmount(BigInt(price!.price))} per prover gas`])
-  await shows("Proving", ({ work }) => [`${work!.hosts[0]!.busy} of ${work!.hosts[0]!.slots} worker`, work!.idle ?? work!.running[0]!.stage])
-  await shows("Provers", ({ peers }) => ["2 peers", "this node", `${peers!.given} given`])
+  await shows("Proving", ({ work }) => [`${work!.hosts[0]!.busy} of ${work!.hosts[0]!.slots} worker`, withDevnetNames(work!.idle ?? work!.running[0]!.stage)])
+  await shows("Provers", ({ peers }) => ["2 peers", "prover-1", "prover-2", "prover-3", `${peers!.given} given`])
   await shows("Roles", ({ node }) => node.roles.map(({ name }) => name))
 
   const onL1 = async () => {
@@ -77,7 +78,7 @@ export const checkLivePage = async (folders: ReadonlyArray<string>) => {
     page.setDefaultTimeout(patience)
     const complaints = complaintsOf(page)
     await page.goto(address)
-    assert.match(await storyOf(page, update.to), new RegExp(`in L1 block ${update.l1Block}, by\\s+this node`))
+    assert.match(await storyOf(page, update.to), new RegExp(`in L1 block ${update.l1Block}, by\\s+${basename(folder)}`))
     await checkPanels(page, folder)
 
     await fetch(`${address}/api/v1/roles/settler/restart`, { method: "POST", headers: { authorization: `Bearer ${read(folder, apiTokenFile)}` } })
