@@ -47,6 +47,8 @@ export class Estimates {
   /** Whether the last choice was short of money. Then even an update that is cheap to build is judged first. */
   #isShort = false
   #sizeLimit: SizeLimit | undefined
+  /** Whether L1 has called the last update invalid. Only a smaller one shows why, so it is built even if it does not pay. */
+  #seeksFault = false
   /** Whether L1 has called even the smallest update invalid. Then a wrong proof was the cause, and not the size. */
   #wasInvalid = false
 
@@ -77,7 +79,7 @@ export class Estimates {
     if (this.#recall(best.plan) !== undefined) return { plan: best.plan, price: best }
     // Only L1's estimate tells whether this update is as large as one that L1 has refused.
     const isRefused = Result.isFailure(best.bid) && best.bid.failure._tag === "TransactionRefused"
-    if (!updateWork || isRefused) return { plan: best.plan, price: undefined }
+    if (!updateWork || isRefused || this.#seeksFault) return { plan: best.plan, price: undefined }
 
     const built = Result.isSuccess(best.bid) ? this.#builtWithin(best.plan) : []
     const ready = built.length < mostProofs ? [] : built.map(chooseFrom)
@@ -116,10 +118,12 @@ export class Estimates {
     const [alarms, { system }] = [yield* Alarms, parts.proof]
     const gas = yield* Effect.catchTag((yield* L1).dryRun({ kind: "update", update }), "CallRefused", Effect.succeed)
     if (typeof gas === "bigint") {
+      this.#seeksFault = false
       if (this.#wasInvalid) [this.#sizeLimit, this.#wasInvalid] = [undefined, false]
       return yield* Effect.as(alarms.observe("settler's proof", undefined), gas)
     }
     this.#measured = this.#measured.filter((known) => known !== this.#recall(plan))
+    this.#seeksFault = isProofInvalid(gas.error)
     const mayLackGas = lacksOfGas.includes(gas.error) || isProofInvalid(gas.error)
     if (mayLackGas && (yield* this.shrink(plan, gas.message))) return undefined
     if (isProofInvalid(gas.error)) {
