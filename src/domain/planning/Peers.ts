@@ -165,7 +165,9 @@ export class Peers {
     for (const [key, range] of named) {
       if (peer.claims.has(key) || !this.#atoms.isOpen(range)) continue
       const since = Math.min(hint.issuedAt, now)
-      peer.claims.set(key, { range, since, isMidway: before?.has(key) ?? hint.atoms.length > 1, withdrawnAt: undefined })
+      // Only several workers end enough such proofs at once to distort a pace.
+      const isMidway = peer.capacity > 1 && (before?.has(key) ?? hint.atoms.length > 1)
+      peer.claims.set(key, { range, since, isMidway, withdrawnAt: undefined })
       const claimed = this.#claimed.get(key)
       if (claimed === undefined) this.#claimed.set(key, { peers: new Set([peer]), since, holder: peer })
       else {
