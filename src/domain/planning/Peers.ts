@@ -35,10 +35,10 @@ interface Announced {
   readonly range: Range
   readonly since: number
   /**
-   * Whether the work began before `since`, while the peer was not heard or not believed. Its end then says nothing of the
+   * Set if the work began before `since`, while the peer was not heard or not believed. Its end then says nothing of the
    * peer's pace. Otherwise the peer would seem fast, all its next claims would seem late, and it would be suspended again.
    */
-  readonly isMidway: boolean
+  readonly midway: "unheard" | "unbelieved" | undefined
   /** When its hints stopped naming the atom. It was either finished, so that the proof arrives soon, or given up. */
   withdrawnAt: number | undefined
 }
@@ -165,9 +165,9 @@ export class Peers {
     for (const [key, range] of named) {
       if (peer.claims.has(key) || !this.#atoms.isOpen(range)) continue
       const since = Math.min(hint.issuedAt, now)
-      // Only several workers end enough such proofs at once to distort a pace.
-      const isMidway = peer.capacity > 1 && (before?.has(key) ?? hint.atoms.length > 1)
-      peer.claims.set(key, { range, since, isMidway, withdrawnAt: undefined })
+      const isUnheard = before === undefined && hint.atoms.length > 1
+      const midway = isUnheard ? "unheard" : before?.has(key) ? "unbelieved" : undefined
+      peer.claims.set(key, { range, since, midway, withdrawnAt: undefined })
       const claimed = this.#claimed.get(key)
       if (claimed === undefined) this.#claimed.set(key, { peers: new Set([peer]), since, holder: peer })
       else {
@@ -188,7 +188,9 @@ export class Peers {
     const key = atomKey(range)
     const peer = this.#peers.get(prover)
     const claim = peer?.claims.get(key)
-    const since = began ?? (claim?.isMidway ? undefined : claim?.since)
+    // A newcomer that names many atoms has not shown that it worked on this one before it was believed.
+    const isMidway = claim?.midway === "unheard" || (claim?.midway === "unbelieved" && peer!.delivered)
+    const since = began ?? (isMidway ? undefined : claim?.since)
     if (since !== undefined) (peer?.pace ?? this.#pace).add(now - since, this.#atoms.proverGas(range))
     this.#changed = true
     if (prover === this.#me.prover) this.#delivered = true
