@@ -24,6 +24,8 @@ const aboutEvent = (event: L1Event): ReadonlyArray<Sentence> => {
   switch (event._tag) {
     case "CheckpointRegistered": {
       const signers = event.certificate.signers.toString(2).replaceAll("0", "").length
+      // The deployment registers the first block without a certificate.
+      if (signers === 0) return []
       return [routine(`checkpoint ${event.checkpoint.number} is on L1, certified by ${signers} validators`)]
     }
     case "CheckpointsReverted":
