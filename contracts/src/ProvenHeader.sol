@@ -39,7 +39,7 @@ library ProvenHeader {
     error ST9_NotProven(bytes32 blockHash);
 
     /// @notice Reverts unless an update recorded the block with this header as proven and checkpointed. Asks the state
-    /// update in office, so the bridge trusts whoever can name a successor (ST-10).
+    /// update in office, so the bridge trusts the governor or the validators, who can replace it (ST-10).
     /// @param header The block's header.
     /// @param registry The rollup's checkpoint registry.
     function requireProven(Header memory header, ICheckpointRegistry registry) internal view {

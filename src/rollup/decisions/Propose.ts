@@ -147,7 +147,7 @@ export const draftUpgrade = Effect.fnUntraced(
     )
     const created: Array<Created> = []
     const made: Array<CreatedContract> = []
-    // Whoever has the validators' keys can switch off the verifiers of a named successor, which spoils it for good.
+    // A thief of the validators' keys can switch off the verifiers of a named successor, which spoils it for good.
     const hasAllVerifiers: Reuse["isIntact"] = async (client, successor) => {
       return (await verifiersIn(client, successor)).length === options.verifiers.length
     }
