@@ -36,8 +36,9 @@ const isPacked = (path: string): boolean =>
 /** Counts as `wc -w` does: with code blocks, and with the bars of tables. */
 const wordsIn = (some: ReadonlyArray<string>): number => some.map(textOf).join("\n").trim().split(/\s+/).length
 
-it("the manual has at most 68,000 words", () => {
-  expect(wordsIn(manual)).toBeLessThanOrEqual(68_000)
+it("the manual has at most 54,000 words in docs, and 62,000 with the READMEs and other pages", () => {
+  expect(wordsIn(manual.filter((page) => page.startsWith("docs/")))).toBeLessThanOrEqual(54_000)
+  expect(wordsIn(manual)).toBeLessThanOrEqual(62_000)
 })
 
 it("every relative link leads to a file, and to a heading if it names one", () => {
