@@ -4,6 +4,7 @@
 import { Duration, Effect, Equal, Option, Record, Schema } from "effect"
 import { FiniteDuration } from "../domain/FiniteDuration.ts"
 import { Command, Flag } from "effect/cli"
+import { flushCompileCache } from "node:module"
 import { defaultDevnet, devnetProofSystems, maxBlocksPerUpdate, maxHosts, maxOperators } from "../devnet/DevnetConfig.ts"
 import { scenarioNames, scenarioSummaries } from "../devnet/scenarios/summaries.ts"
 import { maxValidators } from "../domain/QuorumCertificate.ts"
@@ -158,6 +159,9 @@ const paymentFlags = (given: DevnetFlags): Readonly<Record<string, boolean>> => 
   "prover-command": Option.isSome(given.proverCommand)
 })
 
+/** Node saves compiled code only at its exit, so each process that this one starts would compile the same code again. */
+const loadForAll = <A>(load: () => Promise<A>): Effect.Effect<A> => Effect.tap(Effect.promise(load), Effect.sync(flushCompileCache))
+
 const rehearseChain = Effect.fnUntraced(function*(source: string, given: DevnetFlags) {
   const folder = Option.getOrElse(given.data, () => "rehearsal")
   const [unfit] = Record.keys(Record.filter(paymentFlags(given), Boolean))
@@ -168,7 +172,7 @@ const rehearseChain = Effect.fnUntraced(function*(source: string, given: DevnetF
   const { json, l1Port, operators: provers = 2, validators } = given
   const keys = given.keys === defaultDevnet.keys ? undefined : given.keys
   const untilUpdates = Option.getOrUndefined(given.untilUpdates)
-  const { rehearse } = yield* Effect.promise(() => import("./rehearse.ts"))
+  const { rehearse } = yield* loadForAll(() => import("./rehearse.ts"))
   yield* rehearse({ folder, json, keys, l1Port, provers, source, untilUpdates, validators })
 })
 
@@ -181,7 +185,7 @@ export const devnet = Command.make(
     if (Option.isSome(given.source)) return yield* rehearseChain(given.source.value, given)
     if (!given.json) toStderr("starting a rollup, its L1 and its provers on this machine")
     // Imported here, so that an invalid flag is refused before the devnet's code is loaded.
-    const { runDevnet } = yield* Effect.promise(() => import("./runDevnet.ts"))
+    const { runDevnet } = yield* loadForAll(() => import("./runDevnet.ts"))
     return yield* runDevnet(given)
   })
 ).pipe(

@@ -1,7 +1,7 @@
 /**
  * `lignum node`: runs a prover node, or one host of an operator, until it is stopped.
  */
-import { Duration, Effect, Option, Record } from "effect"
+import { Duration, Effect, Option, Record, type Scope } from "effect"
 import { Command, Flag } from "effect/cli"
 import { HostUnfit } from "../prover/cluster/HostSettings.ts"
 import { useLittleMemory } from "../platform/process/Memory.ts"
@@ -38,11 +38,11 @@ const withHostFlags = Effect.fnUntraced(function*(fields: Configuration["fields"
   return { ...fields, ...Record.map(texts, Option.some) }
 })
 
+/** Code is imported late, so that an invalid flag is refused at once, and a single node loads nothing of a cluster. */
+const load = <A>(code: () => Promise<A>): Effect.Effect<A, never, Scope.Scope> => Effect.tap(Effect.promise(code), useLittleMemory)
+
 /** Starts the node or host, which runs until the scope closes. */
 const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configuration & Omit<Joining, "join" | "data">) {
-  // Imported here, so that an invalid flag is refused before the node's code is loaded.
-  const modules = () => Promise.all([import("../prover/cluster/OperatorHost.ts"), import("../prover/Node.ts")])
-  const load = Effect.tap(Effect.promise(modules), useLittleMemory)
   const { database, fields: { data = Option.none(), ...others } } = splitJoin(fields)
   const host = { ...flags, join: database }
   const isConfigured = Option.isSome(fileOf({ config, fields })) || namesNode({ config, fields })
@@ -52,12 +52,12 @@ const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configur
     }
     const settings = yield* settingsOf({ ...host, data })
     yield* boundStop(settings.drainWithin)
-    const [{ joinOperator }] = yield* load
+    const { joinOperator } = yield* load(() => import("../prover/cluster/OperatorHost.ts"))
     return yield* joinOperator(settings)
   }
   const own = { config, fields: yield* withHostFlags(fields, asFields(flags)) }
   const told = yield* readConfiguration(own)
-  const [, { startNode }] = yield* load
+  const { startNode } = yield* load(() => import("../prover/Node.ts"))
   if (told.cluster !== undefined) yield* boundStop(told.cluster.drainWithin)
   return yield* nameConfiguration(own)(startNode(told))
 })

@@ -11,7 +11,6 @@ import { layerSqlite } from "../platform/sql/Sqlite.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
 import type { ApiPort } from "./api/ApiPort.ts"
 import { expectFreePorts } from "./checks/NetworkChecks.ts"
-import { startFirstHost } from "./cluster/OperatorHost.ts"
 import { buildNode, type Control, type NodeOptions, openApi, operatorOf } from "./node/buildNode.ts"
 import { expectStoreOf } from "./node/EmbeddedStore.ts"
 import type { NodeConfig } from "./node/NodeConfig.ts"
@@ -75,5 +74,6 @@ const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, optio
 /** Starts a node, which runs until the scope closes. Returns what {@link buildNode} returns. */
 export const startNode = Effect.fnUntraced(function*<E = never>(config: NodeConfig, options: NodeOptions<E> = {}) {
   if (config.cluster === undefined) return yield* startSingleNode(config, options)
+  const { startFirstHost } = yield* Effect.promise(() => import("./cluster/OperatorHost.ts"))
   return yield* startFirstHost(config, config.cluster, awaitDeployment(config.l1), options)
 })

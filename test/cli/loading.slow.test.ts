@@ -36,6 +36,12 @@ it("init and status load neither libp2p nor a prover", () => {
   }
 })
 
+it("a single node loads nothing of a cluster", () => {
+  const { loaded } = recordModules(join(packageRoot, "src", "prover", "Node.ts"), [])
+  expect(loaded(libp2p)).not.toEqual([])
+  expect(loaded(/effect\/dist\/cluster\//)).toEqual([])
+})
+
 it("shell completion knows the flags of all commands", async () => {
   const { stdout } = await lignumHere(["--completions", "bash"])
   for (const flag of ["--dry-run", "--highest-base-fee", "--as-prover"]) expect(stdout).toContain(flag)

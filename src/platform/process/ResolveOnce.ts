@@ -1,0 +1,40 @@
+/**
+ * Makes Node resolve each import once for the whole process.
+ *
+ * Node remembers a result only for the module that asked. So it looks `effect` up again for each of hundreds of modules,
+ * and parses the package's long list of exports each time. That is half of the time that a prover needs to load.
+ */
+import module, { type ResolveFnOutput, type ResolveHookContext, type ResolveHookSync } from "node:module"
+
+/**
+ * Imports with the same key lead to the same file. A relative import depends only on where it points, and a package's
+ * name on the importer's folder. An importer with a query gets no key, because other loaders mark their wrappers so.
+ */
+const keyOf = (specifier: string, context: ResolveHookContext): string | undefined => {
+  const { conditions, importAttributes, parentURL } = context
+  if (!conditions.includes("import") || importAttributes.type !== undefined) return undefined
+  if (parentURL === undefined || !parentURL.startsWith("file:") || parentURL.includes("?")) return undefined
+  if (/^\.\.?\//.test(specifier)) return new URL(specifier, parentURL).href
+  return `${parentURL.slice(0, parentURL.lastIndexOf("/"))} ${specifier}`
+}
+
+const makeResolveHook = (): ResolveHookSync => {
+  const known = new Map<string, ResolveFnOutput>()
+  return (specifier, context, resolve) => {
+    const key = keyOf(specifier, context)
+    if (key === undefined) return resolve(specifier, context)
+    const resolved = known.get(key) ?? { ...resolve(specifier, context), shortCircuit: true }
+    known.set(key, resolved)
+    return resolved
+  }
+}
+
+/** Node's hooks have changed from release to release. Before the one that lignum brings, Node resolves by itself. */
+const hasCurrentHooks = (version: string): boolean => {
+  const [major = 0, minor = 0] = version.split(".").map(Number)
+  return major >= 26 || (major === 24 && minor >= 21)
+}
+
+export const resolveImportsOnce = (): void => {
+  if (hasCurrentHooks(process.versions.node)) module.registerHooks({ resolve: makeResolveHook() })
+}
