@@ -5,7 +5,7 @@
 import { Effect } from "effect"
 import { compileContract, runMain } from "lignum/rollup"
 import { join } from "node:path"
-import { createWalletClient, getContractAddress, type Hex, http, keccak256, parseAbi, parseEther, publicActions, slice, toHex } from "viem"
+import { createWalletClient, getContractAddress, type Hex, http, keccak256, parseAbi, parseEther, publicActions, slice, toHex, withRetry } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { localhost } from "viem/chains"
 
@@ -17,7 +17,7 @@ if (url === undefined || !Number.isInteger(count) || count < 1) {
 
 /** The public key of the account that `geth --dev` funds. */
 const account = privateKeyToAccount("0xb71c71a67e1177ad4e901695e1b4b9ee17ae16c6668d313eac2f96dbcda3f291")
-const geth = createWalletClient({ account, chain: localhost, transport: http(url), pollingInterval: 20 })
+const geth = createWalletClient({ account, chain: localhost, transport: http(url) })
   .extend(publicActions)
 const abi = parseAbi(["function enter(address player) payable"])
 const terms = { gas: 1_000_000n, maxFeePerGas: 2_000_000_000n, maxPriorityFeePerGas: 1n }
@@ -27,7 +27,8 @@ const makeBlocks = async (bytecode: Hex): Promise<bigint> => {
   const raffle = getContractAddress({ from: account.address, nonce: BigInt(nonce) })
   let hash = await geth.deployContract({ ...terms, abi, bytecode, nonce: nonce++ })
   for (let made = 1;; made++, nonce += 2) {
-    const { blockNumber } = await geth.waitForTransactionReceipt({ hash, checkReplacement: false })
+    // If geth lacks the receipt for a moment, `waitForTransactionReceipt` asks again at the next block, and none comes.
+    const { blockNumber } = await withRetry(() => geth.getTransactionReceipt({ hash }), { delay: 20, retryCount: 6_000 })
     if (made === count) return blockNumber
     const [player, value] = [slice(keccak256(toHex(nonce)), 12), parseEther("1")]
     // geth makes a block as soon as it can. So the later transaction goes first, and waits.
