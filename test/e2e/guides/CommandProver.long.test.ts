@@ -80,7 +80,8 @@ const followGuide = Effect.gen(function*() {
   for (const name of sent) cpSync(join(team, name), join(folder, name), { recursive: true })
   yield* enter(folder)
   const guide = textOf("docs/prover/join.md").replaceAll("https://l1.example", url)
-  const [[check, init], register, [node], watch, ...rest] = blocksIn(guide).map(({ text }) => commandsOf(text))
+  const scripts = blocksIn(guide).filter(({ language }) => language === "sh")
+  const [[check, init], register, [node], watch, ...rest] = scripts.map(({ text }) => commandsOf(text))
 
   yield* run(check)
   assert.include((yield* attempt(init)).stderr, "starts the program `python3 ../prove.py`")
