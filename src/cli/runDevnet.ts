@@ -10,18 +10,16 @@ import { withMarket } from "../devnet/DevnetMarket.ts"
 import { forVisitor, showLines, showLive } from "../devnet/demo/Demo.ts"
 import { mayReadKeys } from "../devnet/demo/Keys.ts"
 import type { Told } from "../devnet/demo/LiveView.ts"
-import { updateLine } from "../devnet/demo/Narration.ts"
+import { reportLines } from "../devnet/demo/ReportLines.ts"
 import { welcomeLines, writeAccounts } from "../devnet/demo/Welcome.ts"
 import { KillStops } from "../devnet/OperatorProcess.ts"
 import { DevnetReport, isSound, makeReport } from "../devnet/Report.ts"
 import { playScenario } from "../devnet/scenarios/Scenario.ts"
-import { ether } from "../domain/Ether.ts"
 import { DevnetLedgerConfig, ledgerWithBlocksOf, priceRuleFor } from "../devnet/ledger/DevnetLedgerConfig.ts"
 import type { DevnetFlags } from "./devnet.ts"
 import { type LogLine, plainLine, toStderr, withLog } from "./log.ts"
 import { endAtSecondSignal, stoppable } from "./signals.ts"
 import type { Operator } from "../devnet/Operator.ts"
-import { devnetName } from "../domain/DevnetNames.ts"
 import { mineEvery } from "../devnet/Chain.ts"
 
 /** An invariant is broken. The report names it. */
@@ -68,21 +66,9 @@ class ReportLate extends Schema.TaggedError<ReportLate>()("ReportLate", { within
 const isRunning = ({ hosts }: Operator): Effect.Effect<boolean> =>
   Effect.map(Effect.forEach(hosts, ({ isStopped }) => Stream.runHead(isStopped)), (all) => all.some(Option.contains(false)))
 
-const printReport = Effect.fnUntraced(function*(report: DevnetReport, json: boolean) {
+const printReport = Effect.fnUntraced(function*(report: DevnetReport, provers: number, json: boolean) {
   if (json) yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(Schema.toCodecJson(DevnetReport)))(report))
-  else {
-    for (const update of report.updates) yield* Console.log(updateLine(update))
-    yield* Console.log(`${report.checkpoints} checkpoints, ${report.blocksProven} blocks proven, ${report.proofsVerified} proofs verified by L1`)
-    for (const { blocksProven, credited, leaves, name, updates } of report.operators) {
-      yield* Console.log(`${name} proved ${blocksProven} blocks, was paid for ${leaves}, brought ${updates} updates, and was credited ${ether(credited)}`)
-    }
-    for (const { account, credited, operator } of report.credits) {
-      if (operator === null) yield* Console.log(`${devnetName(account) ?? account} was credited ${ether(credited)}`)
-    }
-    for (const { evidence, step } of report.scenario?.seen ?? []) {
-      yield* Console.log(`seen: ${step} (${Object.entries(evidence).map(([name, value]) => `${name} ${value}`).join(", ")})`)
-    }
-  }
+  else yield* Console.log(reportLines(report, provers).join("\n"))
   const broken = Object.entries(report.invariants).flatMap(([name, holds]) => (holds ? [] : [name]))
   if (!isSound(report)) return yield* new InvariantBroken({ names: broken })
   const { scenario } = report
@@ -178,7 +164,7 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
     Effect.scoped(run(stopped)).pipe(
       withLog(given.json ? "Warn" : "Info", write),
       Effect.provideService(KillStops, hasKeys),
-      Effect.flatMap((report) => report === undefined ? Effect.void : printReport(report, given.json))
+      Effect.flatMap((report) => report === undefined ? Effect.void : printReport(report, config.operators.length, given.json))
     )
   )
 })

@@ -98,7 +98,7 @@ describe("the devnet", () => {
     const expected = [
       /L1 is listening at http:\/\/127\.0\.0\.1:\d+/,
       /the node answers quotes at http:\/\/127\.0\.0\.1:\d+/,
-      /block 1: \d transfers, prover fees/,
+      /block 1: \d transfers?, prover fees/,
       /checkpoint 2 is on L1, certified by [34] validators/
     ]
     for (const line of expected) await loggedBy(run, line)

@@ -34,7 +34,7 @@ it.live.skipIf(!hasScript)("a visitor stops a prover, sees another take over, an
     yield* sees(/prover-2 +(proves|waits)/)
     type("q")
     expect(yield* Effect.promise(() => ended), shown()).toBe(0)
-    expect(shown()).toMatch(/prover-2 proved \d+ blocks/)
+    expect(shown()).toMatch(/prover-2 proved \d+ blocks?,/)
 
     // The contracts keep the visitor's longer turns.
     const resumed = yield* Effect.promise(() => lignum([...words, "--until-updates", "1", "--json"]).ended)

@@ -1,0 +1,32 @@
+/**
+ * A devnet's last report, as text.
+ */
+import { devnetName } from "../../domain/DevnetNames.ts"
+import { ether } from "../../domain/Ether.ts"
+import { count } from "../../platform/monitor/browser/Format.ts"
+import type { DevnetReport, SeenStep } from "../Report.ts"
+import { updateLine } from "./Narration.ts"
+
+const totalsLine = ({ blocksProven, checkpoints, operators, proofsVerified }: DevnetReport, provers: number): string => {
+  // A stopped prover cannot tell what it has proven.
+  const whose = operators.length < provers ? " by the provers that still run" : ""
+  return `${count(checkpoints, "checkpoint")}, ${count(blocksProven, "block")} proven${whose}, ` +
+    `${count(proofsVerified, "proof")} verified by L1`
+}
+
+const operatorLine = ({ blocksProven, credited, leaves, name, updates }: DevnetReport["operators"][number]): string =>
+  `${name} proved ${count(blocksProven, "block")}, was paid for ${leaves}, brought ${count(updates, "update")}, ` +
+  `and was credited ${ether(credited)}`
+
+const stepLine = ({ evidence, step }: SeenStep): string => `seen: ${step} (${Object.entries(evidence).map(([name, value]) => `${name} ${value}`).join(", ")})`
+
+/** @param provers how many the devnet has, with the stopped ones */
+export const reportLines = (report: DevnetReport, provers: number): ReadonlyArray<string> => [
+  ...report.updates.map(updateLine),
+  totalsLine(report, provers),
+  ...report.operators.map(operatorLine),
+  ...report.credits
+    .filter(({ operator }) => operator === null)
+    .map(({ account, credited }) => `${devnetName(account) ?? account} was credited ${ether(credited)}`),
+  ...(report.scenario?.seen ?? []).map(stepLine)
+]
