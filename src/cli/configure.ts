@@ -14,6 +14,7 @@ import { shellCommand } from "../domain/ShellCommand.ts"
 import { decodeConfiguration, documentOf } from "../platform/config/ConfigurationFile.ts"
 import { readKeyFolder } from "../proofs/KeyFolder.ts"
 import { answerWithin } from "../prover/checks/Check.ts"
+import { likelyMistakes } from "../rollup/config/Mistakes.ts"
 import { decodeDraft, readValidatorFile } from "../rollup/config/RollupFile.ts"
 import { reviewSource } from "../rollup/deploy/SourceReview.ts"
 import { openSource } from "../rollup/sources/openSource.ts"
@@ -21,9 +22,11 @@ import { recogniseSource } from "../rollup/sources/recogniseSource.ts"
 import { SourceSection } from "../rollup/sources/SourceSection.ts"
 import { reportSource } from "./check/source.ts"
 import { type Answers, askTeam, type Probes, questionFlags } from "./configure/questions.ts"
+import { mayGoOn } from "./goOn.ts"
 import { type PreparedKey, prepareKey } from "./init/accountKey.ts"
 import { expectNew, writeFiles } from "./init/newFiles.ts"
 import { InitStopped, type Step } from "./init/questions.ts"
+import { toStderr } from "./log.ts"
 import { printLines } from "./output.ts"
 import { sourceVariable } from "./urlFlags.ts"
 
@@ -134,7 +137,13 @@ export const configure = Command.make(
     // A node's other faults do not change the file, and `deploy` warns of them.
     const isWrongChain = findings.some(({ result, subject }) => result === "fault" && /^(final block|chain id)$/.test(subject))
     if (isWrongChain) yield* reportSource(findings, false)
-    yield* decodeDraft({ ...documentOf("these answers", json), folder: dirname(resolve(config)) }, answers.source)
+    const folder = dirname(resolve(config))
+    const draft = yield* decodeDraft({ ...documentOf("these answers", json), folder }, answers.source)
+    const warnings = yield* likelyMistakes(draft, (name) => resolve(folder, name))
+    for (const warning of warnings) toStderr(`WARN ${warning}`)
+    if (warnings.length > 0 && !(yield* mayGoOn(`Write ${config} in spite of the warnings?`))) {
+      return yield* new InitStopped({ reason: "you declined" })
+    }
 
     const key = yield* prepareKey(given, isDevelopmentChain(chainId))
     yield* writeFiles(config, "rollup", json, key)

@@ -23,12 +23,16 @@ import { summarise } from "./init/summary.ts"
 import { printLines } from "./output.ts"
 import { Multiaddress } from "../chains/Multiaddress.ts"
 import { expectNew, writeFiles } from "./init/newFiles.ts"
+import { urlList } from "./urlFlags.ts"
 
 const optional = <A>(flag: Flag.Flag<A>, description: string): Flag.Flag<A | undefined> => {
   return flag.pipe(Flag.withDescription(description), Flag.optional, Flag.map(Option.getOrUndefined))
 }
 
-const urls = (name: string): Flag.Flag<string> => Flag.withSchema(Flag.String(name), UrlsText)
+const urls = (name: string, description: string): Flag.Flag<string | undefined> => {
+  return Flag.String(name).pipe(Flag.withSchema(UrlsText), Flag.withDescription(description), urlList)
+}
+
 const amount = (name: string): Flag.Flag<bigint> => Flag.withSchema(Flag.String(name), AmountWithUnit)
 
 const flags = {
@@ -37,8 +41,8 @@ const flags = {
     Flag.withDescription("File to write (default prover.json)"),
     Flag.withDefault(usualFile)
   ),
-  l1: optional(urls("l1"), "JSON-RPC address of L1 (default: LIGNUM_L1_URL, a test chain's, or ask)"),
-  ledgerUrl: optional(urls("ledger-url"), "Server with the rollup's blocks (default: that of join.json, or ask)"),
+  l1: urls("l1", "JSON-RPC address of L1 (default: LIGNUM_L1_URL, a test chain's, or ask)"),
+  ledgerUrl: urls("ledger-url", "Server with the rollup's blocks (default: that of join.json, or ask)"),
   keyFile: Flag.String("key-file").pipe(
     Flag.withDescription("L1 key of the node, made if it does not exist (default l1.key)"),
     Flag.withDefault("l1.key")

@@ -45,6 +45,14 @@ it.live("a wrong or missing answer gets its reason, and leaves no file", () =>
     expect((yield* run(`${command} ${sound}`)).stderr).toContain("it exists already")
   }))
 
+it.live("it takes a repeated --l1, and warns of likely mistakes", () =>
+  Effect.gen(function*() {
+    const { chain, command, l1 } = yield* team
+    const words = `${command.replace("l1.key", "a.key")} --price 0gwei --l1 ${l1} --l1 ${l1} --source ${chain}`
+    const warnings = /WARN .*covers no proof.*\nWARN .*more than once.*\nWARN .*a validator's key/
+    expect(yield* run(words)).toMatchObject({ code: 0, stderr: expect.stringMatching(warnings) })
+  }))
+
 it.live.skipIf(!hasScript)("in a terminal, it asks for what the flags leave out, and again after a mistake", () =>
   Effect.gen(function*() {
     const { chain, command, folder, l1 } = yield* team

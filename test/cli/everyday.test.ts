@@ -40,6 +40,8 @@ describe("lignum", () => {
       expect((await lignumHere(["init", "--join", "join.json", "--l1", `${urls[0]},http://`])).code).toBe(2)
       await lignumHere(["init", "--join", "join.json", "--l1", urls.join(", ")])
       expect(JSON.parse(readFileSync("prover.json", "utf8")).l1.url).toEqual(urls)
+      await lignumHere(["init", "--join", "join.json", "--config", "other.json", "--l1", urls[0], "--l1", urls[1]])
+      expect(JSON.parse(readFileSync("other.json", "utf8")).l1.url).toEqual(urls)
     }))
 
   it("does not ask the node at the usual port in the place of a stopped one with another port", () =>

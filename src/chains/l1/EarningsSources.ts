@@ -7,7 +7,7 @@ import type { Address } from "../../domain/Hash.ts"
 import type { BlockRange } from "../../domain/outbox/Confirmation.ts"
 import { rewardVaultAbi } from "./contracts/abi.ts"
 import { L1Unavailable, type EarningsSource } from "./L1.ts"
-import { type ProviderUrls, urlsOf } from "./Providers.ts"
+import { hostsOf, type ProviderUrls, urlsOf } from "./Providers.ts"
 import { ProviderOf } from "./providers/HttpProvider.ts"
 import { Upstream } from "./providers/Upstream.ts"
 import { type Reply, RpcBlock } from "./providers/Replies.ts"
@@ -68,9 +68,6 @@ const sourceOf = (upstream: Upstream, { account, vault }: EarningsOptions): Earn
       )
   }
 }
-
-/** The hosts of a list of providers. Two addresses of one host are one provider. */
-const hostsOf = (urls: ProviderUrls): ReadonlySet<string> => new Set(urlsOf(urls).map((url) => new URL(url).host))
 
 /** Whether a list has the two providers that must confirm earnings. */
 export const confirmsEarnings = (urls: ProviderUrls): boolean => hostsOf(urls).size > 1

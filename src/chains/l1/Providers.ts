@@ -17,6 +17,9 @@ export const urlsOf = (urls: ProviderUrls): ReadonlyArray<string> => {
   return [urls].flat().flatMap((text) => text.split(/\s*,\s*(?=https?:\/\/)/i))
 }
 
+/** The hosts of a list of providers. Two addresses of one host are one provider. */
+export const hostsOf = (urls: ProviderUrls): ReadonlySet<string> => new Set(urlsOf(urls).map((url) => new URL(url).host))
+
 /** The host of the first provider. The rest of a URL may contain a key. */
 export const firstHost = (urls: ProviderUrls): string => new URL(urlsOf(urls)[0]!).host
 

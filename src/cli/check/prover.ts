@@ -17,6 +17,7 @@ import { proverChecks } from "./ProverChecks.ts"
 import { decodeText } from "../../platform/config/SmallFile.ts"
 import { UrlsText } from "../../chains/JoinFile.ts"
 import { l1Variable, ledgerVariable } from "../../chains/UrlsVariable.ts"
+import { urlList } from "../urlFlags.ts"
 
 /** The check has no blocks to prove. */
 export class WitnessesMissing extends Schema.TaggedError<WitnessesMissing>()("WitnessesMissing", { reason: Schema.String }) {
@@ -89,7 +90,8 @@ export const checkProver = Command.make(
     l1: Flag.String("l1").pipe(
       Flag.withSchema(UrlsText),
       Flag.withDescription("JSON-RPC URL of a chain that has the contracts which the verifier calls"),
-      Flag.optional
+      urlList,
+      Flag.map(Option.fromUndefinedOr)
     ),
     unbound: Flag.Boolean("unbound").pipe(
       Flag.withDescription("Proofs only execute blocks again, and name no prover"),

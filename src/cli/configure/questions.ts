@@ -11,6 +11,7 @@ import { type ConfigurationUnusable, decodeConfiguration } from "../../platform/
 import { MarketSection } from "../../rollup/config/MarketTerms.ts"
 import { RollupFile } from "../../rollup/config/RollupFile.ts"
 import { ask, InitStopped, type Step } from "../init/questions.ts"
+import { urlList } from "../urlFlags.ts"
 
 interface Question {
   readonly text: string
@@ -53,7 +54,8 @@ export type Probes = Readonly<Partial<Record<Name, Probe>>>
 const withDefault = ({ text, usual }: Question): string => usual === undefined ? text : `${text} (default: ${usual || "none"})`
 
 export const questionFlags = Record.map(questions, (question, name) => {
-  return Flag.String(name).pipe(Flag.withDescription(withDefault(question)), Flag.withDefault(undefined))
+  const flag = Flag.withDescription(Flag.String(name), withDefault(question))
+  return question.schema === UrlsText ? urlList(flag) : Flag.withDefault(flag, undefined)
 })
 
 const answer = Effect.fnUntraced(function*(name: Name, given: string | undefined, probe?: Probe): Step<string | undefined> {

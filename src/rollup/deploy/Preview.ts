@@ -1,7 +1,7 @@
 /**
  * What a rollup's team learns before a deployment sends anything.
  */
-import { Context, Duration, Effect } from "effect"
+import { Context, Duration, Effect, type FileSystem } from "effect"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { L1Client } from "../../chains/l1/L1Client.ts"
 import type { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
@@ -9,6 +9,7 @@ import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { ether, gwei, roughEther } from "../../domain/Ether.ts"
 import { toAddress } from "../../domain/Hash.ts"
 import type { TermChanges } from "../../domain/source/Terms.ts"
+import { likelyMistakes } from "../config/Mistakes.ts"
 import { reviewSizes, type SizingReview } from "../config/SizingReview.ts"
 import { explainAssumed, sizesOf, trafficOf, wishesOf, workloadOf } from "../config/Workload.ts"
 import type { Refund } from "../refund/Refunds.ts"
@@ -96,8 +97,10 @@ export const showPreview = (
   cost?: CreationCost,
   refunds: ReadonlyArray<Refund> = [],
   changes: TermChanges = []
-): Effect.Effect<void, DeploymentFailed | L1StepFailed, L1Client> =>
-  Effect.flatMap(Effect.zip(ShowPreview, reviewGovernance(rollup)), ([show, governance]) => {
+): Effect.Effect<void, DeploymentFailed | L1StepFailed, FileSystem.FileSystem | L1Client> =>
+  Effect.gen(function*() {
+    const show = yield* ShowPreview
+    const governance = yield* reviewGovernance(rollup)
     const { file, options, systems } = rollup
     const sizing = sizingOf(rollup, changes)
     const batchTime = file.source && (sizing?.usual.batch.time ?? Duration.toMillis(file.blockTime))
@@ -108,6 +111,7 @@ export const showPreview = (
       ...findings.flatMap(sourceWarning),
       ...options.verifiers.some(({ system }) => system === "ultrahonk") ? [barretenbergFault] : [],
       ...sizing?.warnings ?? [],
+      ...cost === undefined ? [] : yield* likelyMistakes(file, rollup.at),
       ...warningsOf(file),
       ...file.bootstrap.length === 0 ? [withoutFirstPeer] : [],
       ...baseFee === undefined ? [] : marketWarnings(file, baseFee),
@@ -117,5 +121,5 @@ export const showPreview = (
     ]
     const hasSourceWarning = findings.some((finding) => "cure" in finding)
     const keys = file.proofSystems.map(({ keys }) => rollup.at(keys))
-    return show({ isDeployed: cost === undefined, hasSourceWarning, baseFee, batchTime, keys, terms: file, warnings, facts })
+    return yield* show({ isDeployed: cost === undefined, hasSourceWarning, baseFee, batchTime, keys, terms: file, warnings, facts })
   })

@@ -1,0 +1,46 @@
+/**
+ * Warns of values in a `rollup.json` that work, and that a team hardly means. `configure` and `deploy` both show them.
+ */
+import { Effect, FileSystem } from "effect"
+import { hostsOf, urlsOf } from "../../chains/l1/Providers.ts"
+import { shortAmount } from "../../domain/Ether.ts"
+import { readValidatorKey } from "../ValidatorKeyFile.ts"
+import type { RollupFile } from "./RollupFile.ts"
+
+/** What a proof can cost, from 100 gwei to half an ether. A price alone says nothing: each rollup has its own gas. */
+const plausibleFees = { least: 10n ** 11n, most: 5n * 10n ** 17n } as const
+
+function* priceWarnings({ blockGas, price: { floor }, source }: RollupFile): Generator<string> {
+  const fees = floor * BigInt(blockGas)
+  const block = source === undefined ? "block" : "batch"
+  const pays = `at the \`price.floor\` of ${shortAmount(floor)} for each unit of gas, a full ${block} pays`
+  if (fees < plausibleFees.least) yield `${pays} ${shortAmount(fees)}, which covers no proof: raise the price`
+  if (fees > plausibleFees.most) yield `${pays} ${shortAmount(fees)} from the rollup's account: check the price's unit`
+}
+
+function* providerWarnings({ l1: { url } }: RollupFile): Generator<string> {
+  for (const host of hostsOf(url)) {
+    if (urlsOf(url).filter((each) => hostsOf(each).has(host)).length === 1) continue
+    yield `\`l1.url\` names ${host} more than once. A provider cannot check or replace itself: name an independent one`
+  }
+}
+
+/** Both kinds of key are 32 bytes in hex, so only the public key tells them apart. */
+const isValidatorKey = Effect.fnUntraced(function*(path: string, { validators }: RollupFile) {
+  // A pipe gives its key only once.
+  if ((yield* (yield* FileSystem.FileSystem).stat(path)).type !== "File") return false
+  const { publicKey } = yield* readValidatorKey(path)
+  return validators.some((validator) => validator.publicKey === publicKey)
+}, Effect.orElseSucceed(() => false))
+
+const sharedKey = "`l1.keyFile` is a validator's key, so that validator could spend the rollup's ether, and whoever " +
+  "posts could sign in its name: give the paying account a key of its own"
+
+/** @param at returns the path of a file beside the configuration */
+export const likelyMistakes = Effect.fnUntraced(function*(
+  file: RollupFile,
+  at: (name: string) => string
+): Effect.fn.Return<ReadonlyArray<string>, never, FileSystem.FileSystem> {
+  const isShared = file.l1.keyFile !== undefined && (yield* isValidatorKey(at(file.l1.keyFile), file))
+  return [...priceWarnings(file), ...providerWarnings(file), ...isShared ? [sharedKey] : []]
+})
