@@ -127,8 +127,13 @@ describe("what follows from the highest base fee", () => {
 
   it("the summary has a day's cost at the present and at the highest base fee", async () => {
     // A block takes 18,147 + 997,000 / 64 gas of refund, and 245,400 / 4 of its checkpoint.
-    expect(summariseMarket(await termsOf({}), "ultrahonk", gwei).flat().join(" "))
+    expect(summariseMarket(await termsOf({}), "ultrahonk", { baseFee: gwei, priorityFee: 0n }).flat().join(" "))
       .toMatch(/0\.68454 ETH for .* 7,200 blocks, at 1 gwei .* 68\.454 ETH at 100 gwei.* 0\.396 ETH/)
+  })
+
+  it("a day's cost has the tips of its 1,800 checkpoints", async () => {
+    const [cost] = summariseMarket(await termsOf({}), "ultrahonk", { baseFee: 0n, priorityFee: gwei })
+    expect(cost[1]).toBe("0.44172 ETH")
   })
 })
 

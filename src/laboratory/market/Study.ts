@@ -9,6 +9,7 @@ import { expandPath } from "../../platform/config/TypedPath.ts"
 import { readReach, readSystem } from "../../proofs/KeyFolder.ts"
 import { batchPace, timesTraffic } from "../../domain/source/Traffic.ts"
 import { withSizes } from "../../rollup/config/RollupFile.ts"
+import { trafficWarnings } from "../../rollup/config/TrafficReview.ts"
 import { explainAssumed, readSpeed, sizesOf, trafficOf } from "../../rollup/config/Workload.ts"
 import { StatedTraffic } from "../../rollup/sources/SourceSection.ts"
 import { defaultsBeside } from "../../rollup/Defaults.ts"
@@ -147,7 +148,8 @@ export const readStudy = Effect.fnUntraced(function*(config: string, given: Scen
   const unmeasured = node !== undefined && traffic === undefined
     ? ["--source does not show the chain's traffic: `lignum check source` says why."]
     : []
-  const warnings = [...unmeasured, ...fees.warnings, ...times.warnings, ...gasWarnings(common)]
+  const outdated = (yield* trafficWarnings(config, node)).map((warning) => `${warning}.`)
+  const warnings = [...unmeasured, ...outdated, ...fees.warnings, ...times.warnings, ...gasWarnings(common)]
   const noKeys = keys === undefined ? "No proving keys are named" : `The proving keys in ${keys} cannot be read`
   const study: Study = {
     cases: fees.cases.map(({ baseFees, name }) => ({ name, setting: { ...common, baseFees } })),

@@ -2,7 +2,7 @@
  * Says what a rollup's sizes lead to on its chain, what is wrong with them, and which ones are better. Pure.
  */
 import { deriveSizes, type Forecast, forecast, largestBatch, provingTime, room, shortestWait, type Sizes, type Workload } from "../../domain/source/Sizing.ts"
-import { meanGas } from "../../domain/source/Traffic.ts"
+import { meanGas, type Traffic } from "../../domain/source/Traffic.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
 import type { Fact } from "../deploy/MarketSummary.ts"
 
@@ -30,6 +30,10 @@ const count = (value: number): string => Math.round(value).toLocaleString("en")
 const rough = (value: number): string => value.toLocaleString("en", { maximumSignificantDigits: 3 })
 const gasText = (gas: number): string => gas < 1e6 ? `${count(gas)} gas` : `${rough(gas / 1e6)} million gas`
 const timeText = (time: number): string => time < 120_000 ? `${rough(time / 1_000)} s` : spanText(time)
+
+export const trafficText = (traffic: Traffic): string => {
+  return `${gasText(meanGas(traffic))} every ${timeText(traffic.blockTime)}`
+}
 
 /** As `rollup.json` has them. */
 export const sizesJson = ({ blockGas, blockTime, checkpointInterval, settling }: Sizes) => {

@@ -93,7 +93,7 @@ export const readDeployable = Effect.fnUntraced(function*(path: string, node?: s
     confirmations,
     ...opened ?? (yield* openRollupAccount(rollup.file, rollup.at))
   } satisfies DeployOptions
-  return { ...rollup, options, path }
+  return { ...rollup, node, options, path }
 })
 export type Deployable = Effect.Success<ReturnType<typeof readDeployable>>
 

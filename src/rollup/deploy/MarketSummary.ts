@@ -11,6 +11,7 @@ import { day } from "../../domain/outbox/Budget.ts"
 import type { ProofSystemId } from "../../domain/Proof.ts"
 import type { Refund } from "../refund/Refunds.ts"
 import { rollupConfigOf, type RollupTerms } from "../RollupTerms.ts"
+import type { CreationCost } from "./Rehearsal.ts"
 
 export const withoutMarket = {
   problem: "NO `market` SECTION, so this rollup has no settlement fund. Provers pay L1's gas from the blocks' fees, " +
@@ -40,7 +41,7 @@ const leadFacts = (leadTime: number): ReadonlyArray<Fact> => [
 export const summariseMarket = (
   terms: RollupTerms,
   system: ProofSystemId,
-  baseFee: bigint,
+  { baseFee, priorityFee }: Pick<CreationCost, "baseFee" | "priorityFee">,
   batchTime?: number
 ): ReadonlyArray<Fact> => {
   const blocks = batchTime === undefined ? "blocks" : "batches"
@@ -50,12 +51,15 @@ export const summariseMarket = (
   const { settlementGas } = rollupConfigOf(terms, system)
   const blocksADay = BigInt(Math.ceil(day / (batchTime ?? blockTime)))
   const gasADay = (fee: bigint): string => {
-    const { checkpoint, refund } = settlementCost(rules, settlementGas, fee)
+    // The fund refunds at the base fee, but the poster also pays a tip.
+    const { refund } = settlementCost(rules, settlementGas, fee)
+    const { checkpoint } = settlementCost(rules, settlementGas, fee + priorityFee)
     return ether(blocksADay * (checkpoint + refund))
   }
   const [highest, patience] = [rules.refundMaxBaseFee, patienceFor(blocksPerUpdate, blockTime) / 1_000]
+  const price = `${gwei(baseFee)} and a tip of ${gwei(priorityFee)}`
   return [
-    ["cost a day", gasADay(baseFee), `for refunds and checkpoints of ${count(blocksADay)} ${blocks}, at ${gwei(baseFee)}`],
+    ["cost a day", gasADay(baseFee), `for refunds and checkpoints of ${count(blocksADay)} ${blocks}, at ${price}`],
     ["  in a spike", gasADay(highest), `at ${gwei(highest)}, the highest base fee that the fund refunds`],
     [`  empty ${blocks}`, ether(blocksADay * rules.minPot), `more at most: the fund fills pots to ${ether(rules.minPot)}`],
     ["update", `${blocksPerUpdate} ${blocks}`, `and up to ${maxBlocks} after a delay`],

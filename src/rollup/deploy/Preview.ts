@@ -11,6 +11,7 @@ import { toAddress } from "../../domain/Hash.ts"
 import type { TermChanges } from "../../domain/source/Terms.ts"
 import { likelyMistakes } from "../config/Mistakes.ts"
 import { reviewSizes, type SizingReview } from "../config/SizingReview.ts"
+import { trafficWarnings } from "../config/TrafficReview.ts"
 import { explainAssumed, sizesOf, trafficOf, wishesOf, workloadOf } from "../config/Workload.ts"
 import type { Refund } from "../refund/Refunds.ts"
 import { advanceOf, reserveOf, type RollupTerms } from "../RollupTerms.ts"
@@ -86,7 +87,7 @@ function* factsOf({ file, options }: Deployable, cost: CreationCost, batchTime: 
   yield ["  gas", roughEther(wei), `for ${size}; at most ${roughEther(gas * maxFeePerGas)} if the price rises`]
   yield ["  reserve", ether(reserve), "into the protocol reserve"]
   if (advance > 0n) yield ["  advance", ether(advance), "into the settlement fund; it cannot be taken back"]
-  if (file.market !== undefined) yield* summariseMarket(file, options.verifiers[0].system, baseFee, batchTime)
+  if (file.market !== undefined) yield* summariseMarket(file, options.verifiers[0].system, cost, batchTime)
   if (first !== undefined) yield ["starts at", `block ${first.height}`, first.hash]
 }
 
@@ -110,6 +111,7 @@ export const showPreview = (
     const warnings = [
       ...findings.flatMap(sourceWarning),
       ...options.verifiers.some(({ system }) => system === "ultrahonk") ? [barretenbergFault] : [],
+      ...yield* trafficWarnings(rollup.path, rollup.node),
       ...sizing?.warnings ?? [],
       ...cost === undefined ? [] : yield* likelyMistakes(file, rollup.at),
       ...warningsOf(file),

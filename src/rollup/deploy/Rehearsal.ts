@@ -23,6 +23,7 @@ export interface CreationCost {
   /** At L1's present price of gas. */
   readonly wei: bigint
   readonly baseFee: bigint
+  readonly priorityFee: bigint
   /** The creator's limit, or else twice the first offer, so that a transaction can be replaced, up to the usual limit. */
   readonly maxFeePerGas: bigint
 }
@@ -110,5 +111,5 @@ export const rehearse = Effect.fn("rehearse")(function*(
   }
   const doubled = 2n * bid.success.fees.maxFeePerGas
   const maxFeePerGas = by.maxFeePerGas === undefined && doubled < limits.maxFeePerGas ? doubled : limits.maxFeePerGas
-  return { contracts: missing.length, gas, wei, baseFee, maxFeePerGas }
+  return { contracts: missing.length, gas, wei, baseFee, priorityFee, maxFeePerGas }
 })

@@ -24,9 +24,9 @@ beforeEach(() => writeKeys({}))
 const sourceWith = (gas, blockTime = "2 seconds") => ({ kind: "evm", traffic: { blockTime, gas } })
 const fileWith = (changes) => write("rollup.json", { ...rollupJson, source: sourceWith(45e6), ...changes })
 const sizesFor = async (changes, node?) => sizesOf((await run(readTerms(fileWith(changes), node))).terms)
-const studyOf = (changes, scenario = {}) => {
+const studyOf = (changes, scenario = {}, node?) => {
   const usual = { duration: "20 minutes", l1: { baseFees: ["1 gwei"] } }
-  return run(readStudy(fileWith(changes), Schema.decodeSync(Scenario)({ ...usual, ...scenario })))
+  return run(readStudy(fileWith(changes), Schema.decodeSync(Scenario)({ ...usual, ...scenario }), node))
 }
 const reviewOf = async (changes) => marketOf((await studyOf(changes)).cases[0].setting).sizing
 const answerOf = async (...given) => (await run(runStudy(await studyOf(...given), pureEngine, () => {}))).answer
@@ -115,6 +115,11 @@ describe("the simulator", () => {
     expect(only.blocks * only.meanUse).toBeCloseTo(20 * 22.5)
     expect([only.isLate, only.changed.isLate]).toEqual([true, false])
     expect(sizing.warnings[0]).toMatch(/falls behind for ever.*"blockGas":1000000000/)
+  })
+
+  it.each([[45e6, 0], [1e6, 1], [500e6, 1]])("compares a stated traffic of %d gas with the node's", async (gas, count) => {
+    const { warnings } = await studyOf({ ...byHand, source: sourceWith(gas) }, {}, url)
+    expect(warnings).toEqual(Array(count).fill(expect.stringMatching(/states .* --source shows 4\S+ million gas every 2 s/)))
   })
 
   it("says what a sequencer turns away", async () => {

@@ -11,12 +11,14 @@ live(
   ({ at, chain, configuration, configure, sent, url }) =>
     Effect.promise(async () => {
       writeStandIn(at("keys"))
-      await chain.mine({ blocks: 3 })
+      await chain.mine({ blocks: 3, interval: 2 })
       const hash = `0x${"01".repeat(32)}`
+      const traffic = { blockTime: "2 seconds", gas: 1_000 }
       configure({
+        price: { floor: "0 wei" },
         genesis: undefined,
         ledger: undefined,
-        source: { kind: "evm", finality: "latest", start: { height: 1, hash, parentHash: hash, stateRoot: hash, gas: "0", timestamp: "1" } },
+        source: { kind: "evm", finality: "latest", traffic, start: { height: 1, hash, parentHash: hash, stateRoot: hash, gas: "0", timestamp: "1" } },
         validators: [{ ...configuration.validators[0], url: "http://127.0.0.1:4600" }],
         proofSystems: [{ keys: "keys" }]
       })
@@ -29,6 +31,7 @@ live(
         assert.include(deployment.stderr, text)
         assert.include(check.stdout, text)
       }
+      assert.match(deployment.stderr, /WARN `source.traffic` states 1,000 gas[^]*WARN .*covers no proof/)
       if (!hasScript) return
       assert.strictEqual(await inTerminal(`deploy ${words.join(" ")}`, { "in spite of": "n" }), 2)
       assert.strictEqual(await Effect.runPromise(sent), 0)
