@@ -2,7 +2,7 @@
 import { NodeServices } from "@effect/platform-node"
 import { expect, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
-import { existsSync, readFileSync, writeFileSync } from "node:fs"
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { readChoices } from "../../src/devnet/rehearsal/Files.ts"
 import { programsIn } from "../../src/devnet/rehearsal/Programs.ts"
 import { temporaryFolder } from "../e2e/examples/guideShell.ts"
@@ -23,6 +23,22 @@ it.live("a mistake is named in the team's own file", () =>
       [{ prover: { settling: { patience: "soon" } } }, /prover.json: settling.patience: .*\(line 3\)$/],
       [{ rollup: {} }, /name a folder with --data/, "/rollup.json"]
     ]) expect((yield* Effect.flip(choicesOf(files, data))).message).toMatch(reason)
+  }))
+
+it.live.each([
+  ["deploy", "rollup", "rollup", { source: { kind: "evm" }, market: {} }],
+  ["register", "prover-2", "prover", { l1: {} }]
+])("so is a field that only `%s` misses", ([command, copy, edited, json]) =>
+  Effect.gen(function*() {
+    const folder = yield* temporaryFolder
+    const config = `${folder}/run-1/${copy}.json`
+    mkdirSync(`${folder}/run-1`)
+    writeFileSync(config, JSON.stringify(json, null, 2))
+    const programs = programsIn(`${folder}/run-1`, "command:true")
+    const { message } = yield* Effect.flip(programs.run(command, [command, "--config", config]))
+    expect(message).toContain(`cannot use ${folder}/${edited}.json:`)
+    expect(message).toContain("missing")
+    expect(message).not.toMatch(/run-1|\(line/)
   }))
 
 it.live("real files lose their accounts, servers and ports", () =>

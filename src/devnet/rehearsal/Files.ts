@@ -7,7 +7,7 @@
  */
 import { Effect, FileSystem, Result, Schema, Struct } from "effect"
 import { existsSync, statSync } from "node:fs"
-import { join, resolve } from "node:path"
+import { dirname, join, resolve } from "node:path"
 import { provePossession } from "../../domain/QuorumCertificate.ts"
 import { complete, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, readDocument, writeJson } from "../../platform/config/ConfigurationFile.ts"
@@ -73,7 +73,14 @@ const wrongFields = (schema: Schema.Codec<unknown, unknown>, json: Json): Readon
   })
 }
 
-/** The commands would find a mistake, too, but would name the run's copy, which the next run does not read. */
+/** Makes a command's error name the team's file. The next run does not read this run's copy, whose lines differ. */
+export const inEditedFile = (error: string, runFolder: string): string => {
+  const [, folder, name, reason] = /^cannot use (.*?)\/(rollup|prover)(?:-\d+)?\.json:([^]*)/.exec(error) ?? []
+  if (folder === undefined || resolve(folder) !== resolve(runFolder)) return error
+  return `cannot use ${join(dirname(runFolder), `${name}.json`)}:${reason!.replaceAll(/ \(line \d+\)/g, "")}`
+}
+
+/** The commands would find a mistake, too, but later, and without its line. */
 const readEdited = Effect.fnUntraced(function*(
   path: string,
   schema: typeof NodeConfig | typeof RollupFile,

@@ -7,6 +7,7 @@ import { join } from "node:path"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import { runWatched } from "../../platform/process/Watched.ts"
 import { environment, main } from "../OperatorProcess.ts"
+import { inEditedFile } from "./Files.ts"
 
 /** A command of the rehearsal has failed or ended. Its log says why. */
 export class ProgramEnded extends Schema.TaggedError<ProgramEnded>()("ProgramEnded", {
@@ -38,7 +39,7 @@ export const programsIn = (folder: string, source: string): Programs => {
   const endOf = (name: string, exitCode: number | null): ProgramEnded => {
     rmSync(join(folder, `${name}.pid`), { force: true })
     const error = /^lignum: ([^]*)/m.exec(readFileSync(logOf(name), "utf8"))?.[1]?.trim()
-    return new ProgramEnded({ program: name, log: logOf(name), exitCode, error })
+    return new ProgramEnded({ program: name, log: logOf(name), exitCode, error: error && inEditedFile(error, folder) })
   }
   const start: Programs["start"] = Effect.fnUntraced(function*(name, words) {
     appendFileSync(logOf(name), `${shellCommand("lignum", ...words).slice(1, -1)}\n`)
