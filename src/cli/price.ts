@@ -7,10 +7,11 @@ import { parseEther } from "viem"
 import { BlockNumber } from "../domain/Amount.ts"
 import { AmountWithUnit, shortAmount } from "../domain/Ether.ts"
 import { zeroAddress } from "../domain/Hash.ts"
-import { outlookOf } from "../domain/planning/Outlook.ts"
+import { outlookOf, paceOf } from "../domain/planning/Outlook.ts"
 import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../chains/ledger/RemoteLedger.ts"
+import { hasSource } from "../prover/node/hasSource.ts"
 import { inRollupsOrder, provingSystems } from "../prover/node/ProofPorts.ts"
 import { fetchOnce, witnessFilesFrom } from "../prover/witnesses/LedgerFiles.ts"
 import { ProofSystem } from "../proofs/ProofSystem.ts"
@@ -102,6 +103,7 @@ export const price = Command.make(
     const costPerHour = yield* weiOf(cost, etherPrice)
     const node = yield* readConfiguration(given)
     const { proving, rollup } = node
+    const hasBatches = yield* hasSource(node)
     const contracts = yield* contractsIn(node)
     const system = Context.get(yield* inRollupsOrder(yield* provingSystems(proving), contracts.deployment), ProofSystem)
     const tip = yield* withL1Client(provenTip(contracts), contracts)
@@ -116,7 +118,7 @@ export const price = Command.make(
       const facts = {
         headers,
         blockGas: rollup.blockGas,
-        blockTime: Duration.toMillis(rollup.blockTime),
+        blockTime: (hasBatches ? paceOf(headers) : undefined) ?? Duration.toMillis(rollup.blockTime),
         proofTime,
         costPerHour,
         pay: {

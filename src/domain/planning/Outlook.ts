@@ -12,7 +12,7 @@ export interface OutlookOptions {
   readonly headers: ReadonlyArray<Pick<Header, "number" | "proverGasUsed" | "proverPrice">>
   /** Prover gas of a full block. */
   readonly blockGas: ProverGas
-  /** The planned time between blocks, and the measured time for a proof, in milliseconds. */
+  /** The time between blocks, and the measured time for a proof, in milliseconds. */
   readonly blockTime: number
   readonly proofTime: number
   /** What the machine costs an hour, in wei. */
@@ -35,6 +35,15 @@ export interface Outlook {
   readonly earnedPerProof: bigint
   /** What all proofs of an hour earn, if no other prover is faster. */
   readonly earnedPerHour: bigint
+}
+
+/**
+ * The mean milliseconds between headers, if they show it. A source's batches do not keep the planned time: they end
+ * early when they are full, and the team can change their terms.
+ */
+export const paceOf = (headers: ReadonlyArray<Pick<Header, "timestamp">>): number | undefined => {
+  const seconds = Number(headers.at(-1)!.timestamp - headers[0]!.timestamp)
+  return seconds > 0 ? 1_000 * seconds / (headers.length - 1) : undefined
 }
 
 /** Compares what proving costs with what it earns at the price of the newest block. */

@@ -3,6 +3,7 @@
  */
 import { Duration, Effect, Option, Schema } from "effect"
 import { dirname, resolve } from "node:path"
+import { readJoinFile } from "../../chains/JoinFile.ts"
 import { builtInSystems } from "../../domain/BuiltInSystems.ts"
 import { ConfigurationUnusable, decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { expandPath } from "../../platform/config/TypedPath.ts"
@@ -14,6 +15,7 @@ import { explainAssumed, readSpeed, sizesOf, trafficOf } from "../../rollup/conf
 import { StatedTraffic } from "../../rollup/sources/SourceSection.ts"
 import { defaultsBeside } from "../../rollup/Defaults.ts"
 import { statedGasWarning } from "../../rollup/refund/StatedGas.ts"
+import { readTermsIfAny, termsBeside } from "../../rollup/terms/TermsFile.ts"
 import { type Draft, draftOf, states } from "./Draft.ts"
 import { type FeesRead, type FileRead, loadFees, loadTimes } from "./Inputs.ts"
 import { gasSourceOf, type Setting, type SystemTraits } from "./Market.ts"
@@ -94,6 +96,16 @@ const gasWarnings = (setting: Pick<Setting, "scenario" | "system" | "terms">): R
   return warning === undefined ? [] : [`${warning}.`]
 }
 
+/** A run derives the contracts' rules from its terms. A deployed rollup keeps the first ones, so no run is exact. */
+const changeWarnings = Effect.fnUntraced(function*(config: string) {
+  const join = yield* readJoinFile(resolve(dirname(config), "join.json"))
+  const change = (yield* readTermsIfAny(termsBeside(config), join)).at(-1)
+  return change === undefined ? [] : [
+    `terms.json changes the terms from batch ${change.fromBatch} on, and the run takes only those of ${config}. ` +
+    "For an estimate, simulate a copy of that file with the values of `lignum terms show`"
+  ]
+}, Effect.orElseSucceed(() => []))
+
 const WithTraffic = Schema.Struct({ source: Schema.Struct({ traffic: StatedTraffic }) })
 
 type Demanded = Pick<Setting, "scenario" | "source" | "terms">
@@ -148,7 +160,7 @@ export const readStudy = Effect.fnUntraced(function*(config: string, given: Scen
   const unmeasured = node !== undefined && traffic === undefined
     ? ["--source does not show the chain's traffic: `lignum check source` says why."]
     : []
-  const outdated = (yield* trafficWarnings(config, node)).map((warning) => `${warning}.`)
+  const outdated = [...yield* trafficWarnings(config, node), ...yield* changeWarnings(config)].map((text) => `${text}.`)
   const warnings = [...unmeasured, ...outdated, ...fees.warnings, ...times.warnings, ...gasWarnings(common)]
   const noKeys = keys === undefined ? "No proving keys are named" : `The proving keys in ${keys} cannot be read`
   const study: Study = {

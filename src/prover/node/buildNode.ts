@@ -27,7 +27,6 @@ import { toAddress } from "../../domain/Hash.ts"
 import { type Address, provideSecret } from "../../platform/net/SecureSocket.ts"
 import type { Supervisor } from "../../platform/process/Supervisor.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
-import { readJoinFile } from "../../chains/JoinFile.ts"
 import { heightsFrom, serversOf } from "../../chains/ledger/Heights.ts"
 import { withBlockTime } from "../../domain/ProofTimes.ts"
 import { logEvent } from "../../platform/telemetry/Log.ts"
@@ -47,6 +46,7 @@ import { announceIn } from "../rpc/Announcement.ts"
 import { serveOverHttp } from "../rpc/HttpRpc.ts"
 import { fetchPatiently, witnessFilesFrom } from "../witnesses/LedgerFiles.ts"
 import { openTables } from "./EmbeddedStore.ts"
+import { hasSource } from "./hasSource.ts"
 import type { NodeConfig } from "./NodeConfig.ts"
 import { apiFile, apiTokenFile, identityFile, RpcFile, rpcFile } from "./NodeFiles.ts"
 import { costsOf, NodeService, type Reprice } from "./NodeService.ts"
@@ -78,10 +78,9 @@ export interface NodePlan<E = never> extends NodeOptions<E> {
 /** The operator's settings in a configuration. Makes the API's token and the peer key at the first start. */
 export const operatorOf = Effect.fnUntraced(function*(config: NodeConfig, signer: Signer) {
   const token = yield* provideSecret(config.api.tokenFile ?? join(config.data, apiTokenFile))
-  const joined = yield* Effect.orElseSucceed(readJoinFile(config.join ?? config.l1.addressesFile), () => undefined)
   const operator: OperatorSettings = {
     ...config,
-    ...joined?.source && { hasSource: true },
+    ...(yield* hasSource(config)) && { hasSource: true },
     account: toAddress(signer.account.address),
     api: { ...config.api, token: Redacted.value(token) },
     peerKey: identityBytes(yield* loadIdentity(join(config.data, identityFile)))

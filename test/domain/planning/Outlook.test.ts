@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../../src/domain/Amount.ts"
-import { outlookOf } from "../../../src/domain/planning/Outlook.ts"
+import { outlookOf, paceOf } from "../../../src/domain/planning/Outlook.ts"
 import { passesOver } from "../../../src/domain/planning/ReservationPrice.ts"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 
@@ -19,6 +19,11 @@ describe("OC-3: the outlook of an operator", () => {
     const policy = { ...pay, reservationPrice: ProverPrice.make(outlook.reservationPrice) }
     assert.isUndefined(passesOver(block(13_333_334n), undefined, policy), "it pays for the proof")
     assert.isDefined(passesOver(block(13_333_332n), undefined, policy))
+  })
+
+  it("takes the pace of batches from their headers, if time has passed between them", () => {
+    const paces = [[10n, 12n, 20n], [10n, 10n], [10n]].map((times) => paceOf(times.map((timestamp) => ({ timestamp }))))
+    assert.deepStrictEqual(paces, [5_000, undefined, undefined])
   })
 
   it("reckons with full blocks while there is no traffic", () => {

@@ -12,6 +12,7 @@ import { readStudy, readTerms } from "../../../src/laboratory/market/Study.ts"
 import { sizesOf } from "../../../src/rollup/config/Workload.ts"
 import { measureTraffic } from "../../../src/rollup/sources/measureTraffic.ts"
 import { pruned } from "../../../src/rollup/sources/Source.ts"
+import { leastJoin } from "../../prover/node/configurations.ts"
 import { refusal, run, useFolder } from "../../support/files.ts"
 
 const { write } = useFolder()
@@ -120,6 +121,14 @@ describe("the simulator", () => {
   it.each([[45e6, 0], [1e6, 1], [500e6, 1]])("compares a stated traffic of %d gas with the node's", async (gas, count) => {
     const { warnings } = await studyOf({ ...byHand, source: sourceWith(gas) }, {}, url)
     expect(warnings).toEqual(Array(count).fill(expect.stringMatching(/states .* --source shows 4\S+ million gas every 2 s/)))
+  })
+
+  it("warns that it leaves a change of terms out", async () => {
+    write("join.json", leastJoin)
+    expect((await studyOf(byHand)).warnings).toEqual([])
+    const changes = [{ fromBatch: 9, floor: "0.01 gwei", blockGas: 120e6, blockTime: "1 minute" }]
+    write("terms.json", { registry: leastJoin.registry, genesis: leastJoin.genesis, changes })
+    expect((await studyOf(byHand)).warnings).toEqual([expect.stringContaining("changes the terms from batch 9 on")])
   })
 
   it("says what a sequencer turns away", async () => {
