@@ -7,7 +7,7 @@ import { setTimeout } from "node:timers/promises"
 import { fileURLToPath } from "node:url"
 import { vi } from "vitest"
 import { exitCode, runCommandLine } from "../../src/cli/commandLine.ts"
-import { childrenOf } from "../support/children.ts"
+import { childrenOf } from "../support/processes.ts"
 
 const root = fileURLToPath(new URL("../..", import.meta.url))
 

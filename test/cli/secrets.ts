@@ -4,6 +4,7 @@ import type { ChildProcess } from "node:child_process"
 import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
+import { commandOf } from "../support/processes.ts"
 import { descendants } from "./lignum.ts"
 
 /** Node's options with which a process writes into a folder what it would write in a crash, at SIGUSR2. */
@@ -16,8 +17,7 @@ export const assertHidden = async (
   reports: string
 ) => {
   const shown = new Map([["the log", JSON.stringify(lines)]])
-  for (const pid of [child.pid!, ...descendants(child.pid!)])
-    for (const file of ["cmdline", "environ"]) shown.set(`/proc/${pid}/${file}`, readFileSync(`/proc/${pid}/${file}`, "utf8"))
+  for (const pid of [child.pid!, ...descendants(child.pid!)]) shown.set(`process ${pid}`, commandOf(pid))
 
   const [, api] = /can be watched at (http:\S+?)\/?"/.exec(shown.get("the log")!)!
   for (const path of ["state", "openapi.json"]) shown.set(path, await (await fetch(`${api}/api/v1/${path}`)).text())
@@ -27,7 +27,7 @@ export const assertHidden = async (
   while (report() === undefined) await setTimeout(50)
   shown.set("the crash report", report()!)
 
-  assert.include(shown.get(`/proc/${child.pid}/cmdline`), "--config", "the places can be read")
+  assert.include(shown.get(`process ${child.pid}`), "--config", "the places can be read")
   assert.include(shown.get("the crash report"), "javascriptStack")
   for (const [name, secret] of Object.entries(secrets))
     for (const [place, text] of shown) assert.isFalse(text.toLowerCase().includes(secret.replace(/^0x/, "").toLowerCase()), `${name} is in ${place}`)

@@ -1,13 +1,13 @@
 // @module-tag realtime
 /** The settings of a container, made with Linux's namespaces. */
 import { assert, describe, it } from "@effect/vitest"
-import { Result } from "effect"
 import { execFileSync, spawn, spawnSync } from "node:child_process"
 import { once } from "node:events"
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs"
+import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { childrenOf } from "../../support/processes.ts"
 
 /** Node's arguments for a script that may import the sources. */
 const script = (code: string) => [process.execPath, "--no-warnings", "--input-type=module", "--eval", code]
@@ -44,9 +44,7 @@ describe.runIf(mayUnshare(asFirst))("process 1 (needs the right to make namespac
     child.stdin.end("text")
     const [said] = await once(child.stdout, "data")
     assert.deepStrictEqual(JSON.parse(said), { zombies: 0, input: "text", args: ["one $argument"] })
-    const isChild = (pid: string) => readFileSync(`/proc/${pid}/status`, "utf8").includes(`\nPPid:\t${child.pid}\n`)
-    const first = readdirSync("/proc").find((name) => Result.getOrUndefined(Result.try(() => isChild(name))))
-    process.kill(Number(first), signal)
+    process.kill(childrenOf(child.pid)[0].pid, signal)
     assert.deepStrictEqual(await once(child, "exit"), [7, null])
   })
 })

@@ -6,7 +6,7 @@ import { once } from "node:events"
 import { isAbsolute } from "node:path"
 import { fileURLToPath } from "node:url"
 import { findProgram, runProgram } from "../../../src/platform/process/RunProgram.ts"
-import { isRunning } from "../../support/isRunning.ts"
+import { isRunning } from "../../support/processes.ts"
 
 const shell = (script: string, ...args: ReadonlyArray<string>) => ["sh", "-c", script, "sh", ...args] as const
 

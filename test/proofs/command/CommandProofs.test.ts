@@ -12,7 +12,7 @@ import { readVerifierCode } from "../../../src/rollup/deploy/VerifierCode.ts"
 import * as CommandProofs from "../../../src/proofs/command/CommandProofs.ts"
 import { readKeyFolder } from "../../../src/proofs/KeyFolder.ts"
 import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
-import { isRunning } from "../../support/isRunning.ts"
+import { isRunning } from "../../support/processes.ts"
 import { alice, bob, headers, quiet, withBytes } from "../fixture.ts"
 
 const keys = fs.mkdtempSync(path.join(os.tmpdir(), "lignum-test-command-"))

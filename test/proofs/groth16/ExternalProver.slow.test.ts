@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url"
 import { PaymentWitness } from "../../../src/devnet/payments/PaymentWitness.ts"
 import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
 import { withTimeLimit } from "../../../src/prover/jobs/TimeLimit.ts"
-import { isRunning } from "../../support/isRunning.ts"
+import { isRunning } from "../../support/processes.ts"
 import { alice, groth16, headers, payments, quiet } from "../fixture.ts"
 
 const home = fs.mkdtempSync(path.join(os.tmpdir(), "lignum-test-prover-"))

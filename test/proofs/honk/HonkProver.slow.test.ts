@@ -4,7 +4,7 @@ import { Effect, Fiber, Result } from "effect"
 import { blockInput } from "../../../src/proofs/circom/CircuitInputs.ts"
 import { devnetParameters } from "../../../src/proofs/circom/CircuitParameters.ts"
 import { makeBlockProver } from "../../../src/proofs/honk/HonkProver.ts"
-import { childrenOf } from "../../support/children.ts"
+import { childrenOf } from "../../support/processes.ts"
 import { alice, bob, witnesses } from "../fixture.ts"
 
 const parameters = devnetParameters.block
