@@ -3,7 +3,9 @@
  */
 import { Effect, Logger, type LogLevel, Option, References, Schema } from "effect"
 import { GlobalFlag } from "effect/cli"
+import { logInBatches } from "../domain/BatchWords.ts"
 import { escapeControls, plainText } from "../platform/errors/PlainText.ts"
+import { LogBatches } from "../platform/telemetry/Log.ts"
 
 /** A log message as a JSON line. */
 export const LogLine = Schema.Struct({
@@ -56,7 +58,13 @@ export const toStderr = (line: string) => {
 }
 
 /** Runs a program and writes its log as text to standard error. */
-export const withPlainLog = withLog("Info", (line) => toStderr(plainLine(line)))
+export const withPlainLog = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => {
+  let hasBatches = false
+  return effect.pipe(
+    Effect.provideService(LogBatches, () => void (hasBatches = true)),
+    withLog("Info", (line) => toStderr(hasBatches ? logInBatches(plainLine(line), line.code) : plainLine(line)))
+  )
+}
 
 /** The same without times, for a command that ends soon. */
 export const withSentences = withLog("Info", ({ level, message }) => {

@@ -5,6 +5,7 @@ import { Context, Duration, Effect, Option, Schema, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import { parseEther } from "viem"
 import { BlockNumber } from "../domain/Amount.ts"
+import { inBatches } from "../domain/BatchWords.ts"
 import { AmountWithUnit, shortAmount } from "../domain/Ether.ts"
 import { zeroAddress } from "../domain/Hash.ts"
 import { outlookOf, paceOf } from "../domain/planning/Outlook.ts"
@@ -131,7 +132,7 @@ export const price = Command.make(
       const outlook = outlookOf(facts)
       const { breakEvenPrice, costPerProof, earnedPerHour, earnedPerProof, price, proofsPerHour, proverGas, reservationPrice } = outlook
       if (saveTo !== undefined) yield* saveCost(saveTo, reservationPrice)
-      yield* print(json, { ...outlook, costPerHour }, [
+      const lines = [
         ...table([
           ["proofs", `${proofsPerHour} an hour, one in ${(proofTime / 1_000).toFixed(1)} s`],
           ["cost", `${shortAmount(costPerProof)} for a proof, ${shortAmount(costPerHour)} an hour`],
@@ -151,7 +152,8 @@ export const price = Command.make(
           : `${saveTo} has your price as flagging.provingCost: after a restart, the node flags on L1 when blocks pay less.`,
         `If the node should also skip blocks that pay less, add this to the configuration:`,
         `  "work": { "reservationPrice": "${reservationPrice}" }`
-      ])
+      ]
+      yield* print(json, { ...outlook, costPerHour }, hasBatches ? lines.map(inBatches) : lines)
     }).pipe(Effect.provide(RemoteLedger.layer(node.ledger.url)), Effect.provideContext(yield* witnessFilesFrom({ ledger: node.ledger }, fetchOnce)))
   }, Effect.scoped)
 ).pipe(

@@ -9,6 +9,7 @@ import type { Credited } from "../chains/l1/Events.ts"
 import { readGasCosts } from "../chains/l1/account/GasCosts.ts"
 import { readCredits } from "../chains/l1/account/History.ts"
 import { commandClient, L1Client } from "../chains/l1/L1Client.ts"
+import { hasSource } from "../prover/node/hasSource.ts"
 import { json, moment, print, table } from "./output.ts"
 import { watched, watchedProver } from "./proverAccount.ts"
 import { csvLines } from "./rewardsCsv.ts"
@@ -18,11 +19,11 @@ const timeOf = ({ at }: Credited): string => moment(1_000 * Number(at.timestamp)
 const sum = (credits: ReadonlyArray<Credited>): bigint => credits.reduce((total, { amount }) => total + amount, 0n)
 
 /** One line for each day or update, with the amount of each kind that occurs. */
-const rows = (credits: ReadonlyArray<Credited>, by: "day" | "update"): ReadonlyArray<ReadonlyArray<string>> => {
+const rows = (credits: ReadonlyArray<Credited>, by: "day" | "update", unit: string): ReadonlyArray<ReadonlyArray<string>> => {
   const kinds = creditKinds.filter((kind) => credits.some((credit) => credit.kind === kind))
   const groups = Map.groupBy(credits, (credit) => by === "day" ? timeOf(credit).slice(0, 10) : credit.at.transaction)
   return [
-    [by === "day" ? "day" : "time", "blocks", ...kinds, "total", by === "day" ? "updates" : "transaction"],
+    [by === "day" ? "day" : "time", unit, ...kinds, "total", by === "day" ? "updates" : "transaction"],
     ...[...groups.values()].map((group) => {
       const blocks = group.map(({ block }) => block)
       const [first, last] = [Math.min(...blocks), Math.max(...blocks)]
@@ -52,7 +53,7 @@ export const rewards = Command.make(
     json
   },
   Effect.fn(function*({ by, csv, days, json, ...given }) {
-    const { contracts, payer, prover } = yield* watched(given)
+    const { contracts, node, payer, prover } = yield* watched(given)
     const onL1 = Effect.provideService(L1Client, yield* commandClient(contracts))
     const credits = yield* onL1(readCredits(contracts, prover, days * 24 * 60 * 60))
     const flat = credits.map(({ amount, at, block, kind }) => ({
@@ -69,13 +70,14 @@ export const rewards = Command.make(
       if (unknown > 0) yield* Effect.logWarning(`the L1 provider gave no receipt of ${unknown} transactions, so their gas costs are empty`)
       return yield* print(false, {}, csvLines(flat, costs))
     }
+    const unit = (yield* hasSource(node)) ? "batches" : "blocks"
     const period = days === 1 ? "the last day" : `the last ${days} days`
     yield* print(
       json,
       { prover, total: sum(credits), credits: flat },
       credits.length === 0
         ? [`prover ${prover} was credited nothing in ${period}`]
-        : [...table(rows(credits, by)), "", `prover ${prover} was credited ${ether(sum(credits))} in ${period}`]
+        : [...table(rows(credits, by, unit)), "", `prover ${prover} was credited ${ether(sum(credits))} in ${period}`]
     )
   })
 ).pipe(

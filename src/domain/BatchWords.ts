@@ -43,3 +43,15 @@ export const alarmInBatches = <Alarm extends Record<"code" | "cure" | "message",
   if (!alarmsOfBatches.includes(alarm.code)) return alarm
   return { ...alarm, message: inBatches(alarm.message), cure: inBatches(alarm.cure) }
 }
+
+/** The same for the events in a node's log. */
+const eventsOfBatches: ReadonlyArray<string> = ["BlocksSettled", "CheckpointRegistered", "ProofMade", "RaceLost"]
+
+/** How a node names its work, as in "the update to block 7". */
+const workOnBlocks = /\b(prove|proving|(ancestry|file|merge|proof|update|witness) (of|to|up to)) blocks? \d+( up to block)?/g
+
+/** Any other line may also quote L1, so only the names of the node's work change in it. */
+export const logInBatches = (line: string, code = ""): string => {
+  const isOfLedger = eventsOfBatches.includes(code) || alarmsOfBatches.includes(code)
+  return isOfLedger ? inBatches(line) : line.replace(workOnBlocks, inBatches)
+}

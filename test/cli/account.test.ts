@@ -65,6 +65,11 @@ describe("a prover's account", () => {
       assert.strictEqual(found.total, `${credit}`)
       assert.sameMembers(found.credits.map(({ kind }) => kind), ["leaf", "submission"])
       assert.match((yield* run("rewards")).stdout, /^day +blocks +leaf +submission +total +updates\n\S+ +1 +0\.\d+ .* 1\n/)
+      const hash = toHex32(1n)
+      const start = { height: 1, hash, parentHash: hash, stateRoot: hash, gas: "0", timestamp: "1" }
+      const joined = JSON.parse(readFileSync(at("join.json"), "utf8"))
+      writeFileSync(at("join.json"), JSON.stringify({ ...joined, source: { kind: "evm", start } }))
+      assert.match((yield* run("rewards")).stdout, /^day +batches /)
       const [head, ...lines] = (yield* run("rewards", "--csv")).stdout.trimEnd().split("\n")
       assert.strictEqual(head, "time,l1Block,transaction,block,kind,amount,unit,amountEth,gasCostWei,gasCostEth")
       for (const [wei, ...added] of lines.map((line) => line.split(",").slice(5)))

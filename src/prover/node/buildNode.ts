@@ -29,7 +29,7 @@ import type { Supervisor } from "../../platform/process/Supervisor.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { heightsFrom, serversOf } from "../../chains/ledger/Heights.ts"
 import { withBlockTime } from "../../domain/ProofTimes.ts"
-import { logEvent } from "../../platform/telemetry/Log.ts"
+import { LogBatches, logEvent } from "../../platform/telemetry/Log.ts"
 import { exportTraces } from "../../platform/telemetry/TraceExport.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import type { ProofSystem } from "../../proofs/ProofSystem.ts"
@@ -185,6 +185,7 @@ export const buildNode = Effect.fnUntraced(function*<E, E2, R2, E3, R3>(
   place: (control: Control | undefined, deployment: Deployment) => Effect.Effect<Address | undefined, E3, R3>
 ) {
   const { data, operator, signer } = plan
+  if (operator.hasSource) yield* Effect.sync(yield* LogBatches)
   const deploying = Fiber.join(yield* Effect.forkScoped(deployment))
   const connected = yield* Effect.cached(Effect.flatMap(deploying, (known) => lastingClient(operator.l1.url, known)))
   const onL1 = Effect.provideServiceEffect(L1Client, connected)
