@@ -1,8 +1,11 @@
 // @module-tag realtime
 /** What operators type without reading the manual. */
 import { describe, expect, it, onTestFinished, vi } from "vitest"
+import { Effect } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
+import { LogBatches } from "../../src/platform/telemetry/Log.ts"
+import { runNode } from "../../src/prover/runNode.ts"
 import { least, leastJoin } from "../prover/node/configurations.ts"
 import { lastLine, lignumHere } from "./lignum.ts"
 import { inFolder } from "./nodeProcess.ts"
@@ -77,6 +80,17 @@ describe("lignum node", () => {
       expect(await said("--workers", "2", "--keys", join(folder, "none"))).toMatch(/none\/manifest\.json/)
       expect(await said("--workers", "2", "--proving-workers", "3")).toMatch(/two flags set `proving\.workers`/)
       expect(await said("--join", "postgres://127.0.0.1:9/lignum")).toMatch(/omit --config/)
+    }))
+
+  it("tells its log that the rollup has a source", () =>
+    inFolder(async (folder, config) => {
+      const hash = leastJoin.genesis
+      const start = { height: 1, hash, parentHash: hash, stateRoot: hash, gas: "0", timestamp: "1" }
+      writeFileSync(join(folder, "addresses.json"), JSON.stringify({ ...leastJoin, source: { kind: "evm", start } }))
+      const told = vi.fn()
+      // The node stops, because its keys are not this rollup's.
+      await Effect.runPromise(runNode(config).pipe(Effect.provideService(LogBatches, told), Effect.flip))
+      expect(told).toHaveBeenCalledOnce()
     }))
 
   it("logs from the level that --log-level names", () =>
