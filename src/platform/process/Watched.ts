@@ -6,14 +6,15 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process"
 
 /**
  * A shell script that stops the child when the pipe from this process closes, which also happens when this process is killed. The script
- * exits when the child does, and with its code.
+ * exits when the child does, and with its code. A frozen child acts on the signal only once it is continued.
  */
 const watchdog = (signal: string) =>
   [
     `exec 3<&0`,
     `"$@" 3<&- & child=$!`,
-    `trap 'kill -${signal} $child' TERM INT`,
-    `{ read -r _ <&3; kill -${signal} $child; } 2>/dev/null & reader=$!`,
+    `stop() { kill -${signal} $child; kill -CONT $child; } 2>/dev/null`,
+    `trap stop TERM INT`,
+    `{ read -r _ <&3; stop; } 2>/dev/null & reader=$!`,
     `wait $child; code=$?`,
     `kill $reader 2>/dev/null`,
     `exit $code`
