@@ -1,4 +1,5 @@
 /** A STAND-IN for Docker Compose: turns the services of `ops/compose` into containers. */
+import { Record } from "effect"
 import { load } from "js-yaml"
 import { execFileSync } from "node:child_process"
 import { cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs"
@@ -27,7 +28,7 @@ export const prepare = (program, folder, { files, join: joinFile, keys, proxy, u
   const [uid, gid] = expand(user).split(":").map(Number)
   return {
     args: command.map(expand),
-    env: { ...environment, ...proxy },
+    env: { ...Record.map(environment ?? {}, (value) => expand(String(value))), ...proxy },
     mounts: [`${own}:${volumes[0].split(":")[1]}:rw`, `${tmp}:${tmpfs[0].split(":")[0]}:rw`],
     user: uid,
     groups: [gid],
