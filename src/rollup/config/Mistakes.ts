@@ -33,8 +33,8 @@ const isValidatorKey = Effect.fnUntraced(function*(path: string, { validators }:
   return validators.some((validator) => validator.publicKey === publicKey)
 }, Effect.orElseSucceed(() => false))
 
-const sharedKey = "`l1.keyFile` is a validator's key, so that validator could spend the rollup's ether, and whoever " +
-  "posts could sign in its name: give the paying account a key of its own"
+const sharedKey = "`l1.keyFile` is a validator's key, so that validator could spend the rollup's ether, and the " +
+  "poster could sign in its name: give the paying account a key of its own"
 
 /** @param at returns the path of a file beside the configuration */
 export const likelyMistakes = Effect.fnUntraced(function*(
