@@ -90,7 +90,7 @@ const text = (typed: string, folder: string): Rewritten => {
   const expanded = expandPath(typed, folder)
   if (/[^\t\P{Cc}]/u.test(expanded)) return Result.fail("one line without control characters, such as \\n or \\r")
   return needsShell(expanded, folder)
-    ? Result.fail("a whole path: only ~ and $HOME are expanded")
+    ? Result.fail("the value itself, because only ~ and $HOME are expanded")
     : Result.succeed(expanded)
 }
 
