@@ -4,9 +4,11 @@
  * so that the pages stay small.
  */
 
-/** Leaves commands, fields, and the blocks of L1 and of the chain as they are. */
+const codeOrBlock = /`[^`]*`|(?<!L1 |L1's |EVM |chain's |finalized |[/.-])\b([Bb])lock(s?)\b(?![/.:-]\w)/g
+
+/** Leaves commands, fields, paths, hosts, and the blocks of L1 and of the chain as they are. */
 export const inBatches = (text: string): string =>
-  text.replace(/`[^`]*`|(?<!L1 |L1's |chain's |finalized )\b([Bb])lock(s?)\b/g, (whole, first?: string, plural?: string) => {
+  text.replace(codeOrBlock, (whole, first?: string, plural?: string) => {
     return first === undefined ? whole : `${first}atch${plural ? "es" : ""}`
   })
 
