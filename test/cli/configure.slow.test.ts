@@ -79,6 +79,18 @@ it.live.skipIf(!hasScript)("in a terminal, it asks for what the flags leave out,
     })
   }))
 
+it.live.skipIf(!hasScript)("in a terminal, it writes nothing after a warning unless the team agrees", () =>
+  Effect.gen(function*() {
+    const { chain, command, folder, l1 } = yield* team
+    const words = `${command} --l1 ${l1} --source ${chain} --price 0gwei --verifier-gas 280000 --settle-within 1h ` +
+      "--highest-base-fee 100gwei --first-peer none --governor none --daily-payments none"
+    const answer = (key) => Effect.promise(() => inTerminal(words, { "in spite of the warnings": key }))
+    expect(yield* answer("n")).toBe(2)
+    expect(readdirSync(folder).toSorted()).toEqual(["a.json", "a.key", "keys"])
+    expect(yield* answer("y")).toBe(0)
+    expect(readdirSync(folder)).toContain("rollup.json")
+  }))
+
 it.live("a rehearsal refuses a chain without witnesses and a flag of the demo, and leaves no file", () =>
   Effect.gen(function*() {
     const { chain, folder } = yield* team

@@ -15,7 +15,7 @@ function* priceWarnings({ blockGas, price: { floor }, source }: RollupFile): Gen
   const block = source === undefined ? "block" : "batch"
   const pays = `at the \`price.floor\` of ${shortAmount(floor)} for each unit of gas, a full ${block} pays`
   if (fees < plausibleFees.least) yield `${pays} ${shortAmount(fees)}, which covers no proof: raise the price`
-  if (fees > plausibleFees.most) yield `${pays} ${shortAmount(fees)} from the rollup's account: check the price's unit`
+  if (fees > plausibleFees.most) yield `${pays} ${shortAmount(fees)} from the rollup's account: state a lower price`
 }
 
 function* providerWarnings({ l1: { url } }: RollupFile): Generator<string> {
