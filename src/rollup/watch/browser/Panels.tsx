@@ -2,7 +2,8 @@
  * The rollup's figures, and the table of its provers.
  */
 import type { VNode } from "preact"
-import { Crown, speciesOf } from "../../../platform/monitor/browser/Crown.tsx"
+import { Crown } from "../../../platform/monitor/browser/Crown.tsx"
+import { speciesOf } from "../../../platform/monitor/browser/Species.ts"
 import { sentence } from "../../../platform/monitor/browser/Format.ts"
 import { Hex } from "../../../platform/monitor/browser/Hex.tsx"
 import { Panel } from "../../../platform/monitor/browser/Parts.tsx"

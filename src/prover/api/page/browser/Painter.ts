@@ -2,7 +2,7 @@
  * Paints the proof forest on a canvas. It paints only while something moves: each value moves to where it belongs, and then the painter rests.
  */
 import { type Block, blockOf, branchesOf, type Tree } from "./Scene.ts"
-import { colours, crowns, speciesOf } from "../../../../platform/monitor/browser/Crown.tsx"
+import { colours, crowns, speciesOf } from "../../../../platform/monitor/browser/Species.ts"
 import { type Picked, stem, type View, Viewport } from "./Viewport.ts"
 
 const names = ["ink", "soft", "line", "ground", "paper", "light", "wood"] as const

@@ -10,7 +10,8 @@ import { Health, verdict } from "./Health.tsx"
 import { chainId, Hex } from "../../../../platform/monitor/browser/Hex.tsx"
 import { EarningsPanel, PeersPanel, PricePanel, RolesPanel, SettlingPanel, WorkPanel } from "./Panels.tsx"
 import { ProfitPanels } from "./Profit.tsx"
-import { Crown, speciesOf } from "../../../../platform/monitor/browser/Crown.tsx"
+import { Crown } from "../../../../platform/monitor/browser/Crown.tsx"
+import { speciesOf } from "../../../../platform/monitor/browser/Species.ts"
 
 const hasBlocks = computed(() => (scene.value?.blocks.length ?? 0) > 0)
 
