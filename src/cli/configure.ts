@@ -12,23 +12,24 @@ import { l1Variable } from "../chains/UrlsVariable.ts"
 import { isDevelopmentChain } from "../domain/DevelopmentChain.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { decodeConfiguration, documentOf } from "../platform/config/ConfigurationFile.ts"
-import { readKeyFolder } from "../proofs/KeyFolder.ts"
+import { readKeyFolder, readSystem } from "../proofs/KeyFolder.ts"
 import { answerWithin } from "../prover/checks/Check.ts"
 import { likelyMistakes } from "../rollup/config/Mistakes.ts"
 import { decodeDraft, readValidatorFile } from "../rollup/config/RollupFile.ts"
-import { reviewSource } from "../rollup/deploy/SourceReview.ts"
+import { reviewSource, sourceWarning } from "../rollup/deploy/SourceReview.ts"
 import { openSource } from "../rollup/sources/openSource.ts"
 import { recogniseSource } from "../rollup/sources/recogniseSource.ts"
 import { SourceSection } from "../rollup/sources/SourceSection.ts"
 import { reportSource } from "./check/source.ts"
 import { type Answers, askTeam, type Probes, questionFlags } from "./configure/questions.ts"
-import { mayGoOn } from "./goOn.ts"
+import { confirm } from "./goOn.ts"
 import { type PreparedKey, prepareKey } from "./init/accountKey.ts"
 import { expectNew, writeFiles } from "./init/newFiles.ts"
 import { InitStopped, type Step } from "./init/questions.ts"
 import { toStderr } from "./log.ts"
 import { printLines } from "./output.ts"
 import { sourceVariable } from "./urlFlags.ts"
+import { applyMarket } from "../rollup/config/MarketChecks.ts"
 
 const text = <A>(name: string, description: string, usual: A): Flag.Flag<string | A> =>
   Flag.String(name).pipe(Flag.withDescription(description), Flag.withDefault(usual))
@@ -76,6 +77,18 @@ const expectAnswer = Effect.fnUntraced(function*(node: string) {
   yield* (yield* openSource(rules, node)).finalHeight
 }, Effect.scoped)
 
+/** A shell splits an amount without quotes, so its unit arrives among the validators. */
+const expectValidator = Effect.fnUntraced(function*(file: string): Step<void> {
+  if (/^(g?wei|eth(er)?|(second|minute|hour|day)s?)$/i.test(file) && !existsSync(file)) {
+    const reason = `"${file}" is a unit, and no validator's file. Put quotes around a number and its unit, as in "2 ${file}"`
+    return yield* new InitStopped({ reason })
+  }
+  const reason = `${file} looks like a secret key. Name the file that \`lignum validator create\` has printed`
+  yield* Effect.mapError(readValidatorFile(file, process.cwd()), (error) => {
+    return file.endsWith(".key") ? new InitStopped({ reason }) : error
+  })
+})
+
 /** The usual cure for a missing key folder is for provers, who get it from the team. */
 const expectKeys = Effect.fnUntraced(function*(folder: string): Step<void> {
   const reason = `there is no folder ${folder}. Name your proof system's key folder, or rehearsal/stand-in to practise`
@@ -120,7 +133,7 @@ export const configure = Command.make(
   Effect.fn(function*(given): Step<void> {
     const { config } = given
     yield* expectNew(given)
-    yield* Effect.forEach(given.validators, (entry) => readValidatorFile(entry, process.cwd()))
+    yield* Effect.forEach(given.validators, expectValidator)
     const urls = { l1: given.l1 ?? (yield* l1Variable), source: given.source ?? (yield* sourceVariable) }
     const probes: Probes = {
       source: (node) => Effect.andThen(expectAnswer(node), chooseSource(node, given.finality)),
@@ -134,14 +147,15 @@ export const configure = Command.make(
 
     const source = yield* decodeConfiguration(SourceSection, "--finality")(json.source)
     const findings = yield* reviewSource({ source, l1: { chainId, url: answers.l1 } }, answers.source, { isNew: true })
-    // A node's other faults do not change the file, and `deploy` warns of them.
+    // A node's other faults do not change the file, so they are only warnings.
     const isWrongChain = findings.some(({ result, subject }) => result === "fault" && /^(final block|chain id)$/.test(subject))
     if (isWrongChain) yield* reportSource(findings, false)
     const folder = dirname(resolve(config))
     const draft = yield* decodeDraft({ ...documentOf("these answers", json), folder }, answers.source)
-    const warnings = yield* likelyMistakes(draft, (name) => resolve(folder, name))
+    yield* applyMarket("these answers", draft, yield* readSystem(answers.keys))
+    const warnings = [...findings.flatMap(sourceWarning), ...yield* likelyMistakes(draft, (name) => resolve(folder, name))]
     for (const warning of warnings) toStderr(`WARN ${warning}`)
-    if (warnings.length > 0 && !(yield* mayGoOn(`Write ${config} in spite of the warnings?`))) {
+    if (warnings.length > 0 && !(yield* confirm(`Write ${config} in spite of the warnings?`))) {
       return yield* new InitStopped({ reason: "you declined" })
     }
 

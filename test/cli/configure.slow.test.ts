@@ -33,6 +33,9 @@ it.live("a wrong or missing answer gets its reason, and leaves no file", () =>
       [`${sound} --first-peer prover.example:9000`, /--first-peer.*multiaddress/],
       [`${sound} --first-peer /ip4/0.0.0.0/tcp/9000`, /--first-peer.*other provers can dial/],
       [`${folder}/b.json`, /b.json: the file does not exist/],
+      [`${folder}/a.key`, /a.key looks like a secret key/],
+      ["--price 0.001 gwei", /"gwei" is a unit/],
+      [`--price 10ETH --l1 ${l1} --source ${chain}`, /too large for the contracts/],
       [`${sound} --settle-within 10s`, /Set `settleWithin` to "\d+ minutes"/],
       [`${sound} --finality soon`, /--finality/],
       [`${sound} ${folder}/a.json`, /validators with different keys/]
@@ -49,7 +52,7 @@ it.live("it takes a repeated --l1, and warns of likely mistakes", () =>
   Effect.gen(function*() {
     const { chain, command, l1 } = yield* team
     const words = `${command.replace("l1.key", "a.key")} --price 0gwei --l1 ${l1} --l1 ${l1} --source ${chain}`
-    const warnings = /WARN .*covers no proof.*\nWARN .*more than once.*\nWARN .*a validator's key/
+    const warnings = /WARN the source's witnesses[^]*WARN .*covers no proof.*\nWARN .*more than once.*\nWARN .*a validator's key/
     expect(yield* run(words)).toMatchObject({ code: 0, stderr: expect.stringMatching(warnings) })
   }))
 
@@ -65,7 +68,9 @@ it.live.skipIf(!hasScript)("in a terminal, it asks for what the flags leave out,
       "Highest base fee": "\r",
       "Your own prover": "/dns4/prover.example/tcp/9000\r",
       "Address of the Safe": "none\r",
-      "The most that you pay": "2 ETH\r"
+      "The most that you pay": "2 ETH\r",
+      // anvil has no witnesses.
+      "in spite of the warnings": "y"
     }
     expect(yield* Effect.promise(() => inTerminal(`${command} --l1 ${l1}`, answers))).toBe(0)
     expect(JSON.parse(readFileSync(`${folder}/rollup.json`, "utf8"))).toMatchObject({

@@ -12,7 +12,7 @@ import { InitStopped, type Step } from "./questions.ts"
 
 export const expectNew = Effect.fnUntraced(function*({ config, keyFile }: Record<"config" | "keyFile", string>): Step<void> {
   if (yield* (yield* FileSystem.FileSystem).exists(config)) {
-    const reason = "it exists already: delete it, or write another file with --config"
+    const reason = "it exists already: edit it, or write another file with --config"
     return yield* new ConfigurationUnusable({ path: config, reason })
   }
   if (resolve(config) === resolve(keyFile)) {

@@ -21,6 +21,7 @@ import { reviewGovernance } from "./GovernanceReview.ts"
 import { type Fact, sharingWarnings, summariseMarket, summariseRefunds, withoutMarket } from "./MarketSummary.ts"
 import { marketWarnings } from "./MarketWarnings.ts"
 import type { CreationCost } from "./Rehearsal.ts"
+import { sourceWarning } from "./SourceReview.ts"
 
 export interface Preview {
   readonly isDeployed: boolean
@@ -53,9 +54,6 @@ const barretenbergFault = "UltraHonk uses Barretenberg 5.0.0, whose verifier has
 
 const withoutFirstPeer = "provers cannot find each other, so each would prove every block. Name a prover of your own " +
   "in `bootstrap`, such as \"/dns4/prover.example/tcp/9000\". You can also do so later, and deploy again"
-
-const sourceWarning = (finding: SourceFinding): ReadonlyArray<string> =>
-  "cure" in finding ? [`the source's ${finding.subject}: ${finding.text}. ${finding.cure}`] : []
 
 const sourceFact = ({ result, subject, text }: SourceFinding): ReadonlyArray<Fact> =>
   result === "ok" && ["chain id", "client", "pace"].includes(subject) ? [[`source's ${subject}`, "", text]] : []

@@ -104,8 +104,8 @@ export const rehearse = Effect.fn("rehearse")(function*(
   if (Result.isFailure(bid)) {
     const hold = bid.failure
     const reason = hold._tag !== "AccountEmpty" ? explainNoBid(hold, address) : (
-      `${address} has ${ether(balance)}, and needs ${roughEther(hold.needed)}, because the gas price may rise meanwhile. ` +
-      `At the present price, it pays ${roughEther(wei + payments)}`
+      `${address} has ${ether(balance)}, and needs ${roughEther(hold.needed)}, with room for a rising gas price. ` +
+      `At the present price, it pays ${roughEther(wei + payments)}. Send it ether, and run the command again`
     )
     return yield* new DeploymentFailed({ step, reason })
   }

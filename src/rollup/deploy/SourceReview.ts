@@ -37,3 +37,6 @@ export const reviewSource = Effect.fnUntraced(function*(
     l1: l1 && { chainId: l1.chainId, hasBlock: hasBlock(l1.chainId, l1.url) }
   })
 }, Effect.scoped)
+
+export const sourceWarning = (finding: SourceFinding): ReadonlyArray<string> =>
+  "cure" in finding ? [`the source's ${finding.subject}: ${finding.text}. ${finding.cure}`] : []

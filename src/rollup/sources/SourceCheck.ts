@@ -68,7 +68,7 @@ const measurePace = Effect.fnUntraced(function*(source: Source, final: SourceBlo
 const checkChainId = Effect.fnUntraced(function*(call: Call, final: SourceBlock, { l1 }: Expectation): Checking {
   const id = Number(yield* call(Schema.String, "eth_chainId", []))
   const isL1 = id === l1?.chainId && (yield* l1.hasBlock(final.hash))
-  return isL1 ? fault(`the source is L1 itself, chain ${id}`, otherNode) : ok(String(id))
+  return isL1 ? fault(`the source is L1 itself, chain ${id}`, `${otherNode} If it is one, correct L1's URL.`) : ok(String(id))
 })
 
 const checkClient = (client: string | undefined): Verdict => {
