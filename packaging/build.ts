@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import { execFileSync } from "node:child_process"
-import { readFileSync, rmSync, writeFileSync } from "node:fs"
+import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { buildContracts, committedBuild } from "../src/chains/l1/contracts/ContractBuild.ts"
 import { bundlePage } from "../src/platform/monitor/PageBuild.ts"
@@ -14,14 +14,18 @@ import { findCommit } from "../src/platform/process/Commit.ts"
 import { packageRoot } from "../src/platform/process/Folders.ts"
 import { setupFiles, trustedSetup } from "../src/proofs/honk/Setup.ts"
 import { compressPoints } from "./compressPoints.ts"
+import { sortUnions } from "./sortUnions.ts"
 
 const dist = join(packageRoot, "dist")
 rmSync(dist, { recursive: true, force: true })
-// Declarations are for what the package exports. With one thread, their bytes cannot depend on timing.
+// Declarations are for what the package exports. One thread keeps timing out of their bytes.
 for (const project of ["tsconfig.json", "declarations.json"]) {
   execFileSync(join(packageRoot, "node_modules", ".bin", "tsc"), ["--singleThreaded", "--project", join(packageRoot, "packaging", project)], {
     stdio: "inherit"
   })
+}
+for (const name of globSync("**/*.d.ts", { cwd: dist })) {
+  writeFileSync(join(dist, name), sortUnions(readFileSync(join(dist, name), "utf8")))
 }
 
 writeFileSync(join(dist, "platform", "process", "commit.txt"), `${findCommit() ?? "unknown"}\n`)

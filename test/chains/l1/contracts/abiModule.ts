@@ -35,16 +35,8 @@ export { creditKinds, reserves } from "../../../domain/contracts/Rewards.ts"
 
 ${Object.entries(contracts).map(constantOf).join("\n\n")}
 
-type SettlementAbi = typeof stateUpdateAbi | typeof groth16BatchVerifierAbi | typeof ultraHonkVerifierAbi | typeof rewardVaultAbi
-
-/** If the compiler inferred this union, its order would differ between two builds of the package. */
-type SettlementError = Extract<SettlementAbi[number], { type: "error" }>
-
 /** All errors that a call to \`StateUpdate\` can return: its own, its verifiers' and its vault's. */
-export const settlementErrorsAbi: Array<SettlementError> = [
-  ...stateUpdateAbi,
-  ...groth16BatchVerifierAbi,
-  ...ultraHonkVerifierAbi,
-  ...rewardVaultAbi
-].filter((item) => item.type === "error")
+export const settlementErrorsAbi = [...stateUpdateAbi, ...groth16BatchVerifierAbi, ...ultraHonkVerifierAbi, ...rewardVaultAbi].filter(
+  (item) => item.type === "error"
+)
 `
