@@ -1,29 +1,28 @@
 /**
- * Stores what a revision's sequencer, validator, `post`, `deploy` and `propose` write, in `formats/NUMBER`. It needs
- * git and sqlite3:
+ * Stores what a revision's programs write for a rollup, in `formats/NUMBER`. Without names, it stores all folders.
+ * It needs git and sqlite3. These commands made the stored ones:
  *
- *     npx node test/e2e/promises/makeRollups.ts 3 1622caf2
+ *     npx node test/e2e/promises/makeRollups.ts 3 1622caf2 sequencer validator
+ *     npx node test/e2e/promises/makeRollups.ts 3 9ba6adc8 terms governed rehearsal
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Schema } from "effect"
 import { execFile } from "node:child_process"
-import { writeFileSync } from "node:fs"
+import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { promisify } from "node:util"
-import { toHex } from "viem"
-import { mnemonicToAccount } from "viem/accounts"
+import { createWalletClient, http, toHex } from "viem"
 import { Header } from "../../../src/domain/Block.ts"
 import { provePossession } from "../../../src/domain/QuorumCertificate.ts"
 import { runMain } from "../../../src/platform/process/RunMain.ts"
 import { genesis, validators } from "../../rollup/counter.ts"
+import { createSafe, execute } from "../../rollup/decisions/safe.ts"
 import { until } from "../../support/until.ts"
 import { checkoutOf } from "./checkout.ts"
-import { counting, openStage, saveRollup } from "./storedRollup.ts"
+import { counting, openStage, rehearsing, saveFolder, saveRollup, team } from "./storedRollup.ts"
 
-const [format, revision] = process.argv.slice(2)
-if (revision === undefined) throw new Error("usage: makeRollups.ts NUMBER REVISION")
-
-const team = mnemonicToAccount("test test test test test test test test test test test junk")
+const [format, revision, ...names] = process.argv.slice(2)
+if (revision === undefined) throw new Error("usage: makeRollups.ts NUMBER REVISION [NAME...]")
 
 const prepare = Effect.fnUntraced(function*(checkout) {
   const stage = yield* openStage()
@@ -64,39 +63,104 @@ const saveSequencer = Effect.fnUntraced(function*(checkout) {
   yield* saveRollup(format, "sequencer", stage)
 })
 
+const withSource = { source: { kind: "command" }, validators: ["validator.json"], blockGas: 22_000, blockTime: "12 seconds" }
+
+/** Deploys a rollup with one validator, which runs beside `post` while `work` does. */
+const validating = Effect.fnUntraced(function*(stage, fields, work) {
+  const { at, chain, configure, l1, ledger, library, lignum, port, setHeight, source } = stage
+  writeFileSync(at("validator.json"), yield* lignum("validator create --key-file validator.key --url", ledger))
+  configure({ ...withSource, ...fields })
+  setHeight(100)
+  yield* lignum("deploy --config rollup.json --source", source)
+  const listen = { host: "127.0.0.1", port }
+  yield* library.startValidator({ join: at("join.json"), source, l1, data: at("data"), keyFile: at("validator.key"), listen })
+  const { view } = yield* library.postRollup(at("rollup.json"), { ...listen, port: 0 })
+  setHeight(104)
+  yield* checkpointed(view, 2)
+  yield* work(view)
+  // The programs store their view of L1 once it is final.
+  yield* Effect.promise(() => chain.mine({ blocks: 70 }))
+  yield* Effect.sleep("20 seconds")
+}, Effect.scoped)
+
+const witnessed = ({ ledger }, batch) => until(`batch ${batch} has a witness`, async () => (await fetch(`${ledger}/witness-file?block=${batch}`)).ok)
+
 /** Five batches have witnesses, and two of them checkpoints. An upgrade is proposed and approved. */
 const saveValidator = Effect.fnUntraced(function*(checkout) {
   const stage = yield* prepare(checkout)
-  const { at, chain, configure, l1, ledger, library, lignum, port, setHeight, source } = stage
-  const fields = { source: { kind: "command" }, validators: ["validator.json"], blockGas: 22_000, blockTime: "12 seconds" }
-  writeFileSync(at("validator.json"), yield* lignum("validator create --key-file validator.key --url", ledger))
-  configure(fields)
-  setHeight(100)
-  yield* lignum("deploy --config rollup.json --source", source)
-  yield* Effect.scoped(Effect.gen(function*() {
-    const listen = { host: "127.0.0.1", port }
-    yield* library.startValidator({ join: at("join.json"), source, l1, data: at("data"), keyFile: at("validator.key"), listen })
-    const { view } = yield* library.postRollup(at("rollup.json"), { ...listen, port: 0 })
-    setHeight(104)
-    yield* checkpointed(view, 2)
-    setHeight(110)
-    yield* checkpointed(view, 4)
-    yield* until("batch 5 has a witness", async () => (await fetch(`${ledger}/witness-file?block=5`)).ok)
-    // The programs store their view of L1 once it is final.
-    yield* Effect.promise(() => chain.mine({ blocks: 70 }))
-    yield* Effect.sleep("20 seconds")
-  }))
-  configure({ ...fields, parameters: { idleFallback: "4 hours" } })
+  const { at, configure, l1, lignum, setHeight } = stage
+  yield* validating(
+    stage,
+    {},
+    Effect.fnUntraced(function*(view) {
+      setHeight(110)
+      yield* checkpointed(view, 4)
+      yield* witnessed(stage, 5)
+    })
+  )
+  configure({ ...withSource, parameters: { idleFallback: "4 hours" } })
   yield* lignum("propose upgrade --config rollup.json --out proposal.json")
   const approve = "validator approve proposal.json --key-file validator.key --join join.json --yes --l1"
   writeFileSync(at("approval.json"), yield* lignum(approve, l1))
   yield* saveRollup(format, "validator", stage)
 })
 
+/** Five batches have compressed witnesses. From batch 3 on, they have four blocks in place of two, and another price. */
+const saveTerms = Effect.fnUntraced(function*(checkout) {
+  const stage = yield* prepare(checkout)
+  const { ledger, lignum, setHeight } = stage
+  yield* validating(
+    stage,
+    {},
+    Effect.fnUntraced(function*(view) {
+      yield* lignum("terms change --config rollup.json --from-batch 3 --block-time 24s --block-gas 50000 --floor", "200 gwei")
+      const shown = lignum("terms show --config rollup.json --json")
+      yield* until(`${ledger} has the terms`, shown, { holds: (text) => JSON.parse(text).agreeing === 1 })
+      setHeight(116)
+      yield* checkpointed(view, 4)
+      yield* witnessed(stage, 5)
+    })
+  )
+  yield* saveRollup(format, "terms", stage)
+})
+
+/** A Safe has switched the verifier off. Two files wait for its owners: a resumption at batch 2, and a hand-over. */
+const saveGoverned = Effect.fnUntraced(function*(checkout) {
+  const stage = yield* prepare(checkout)
+  const { at, chain, configure, l1, ledger, lignum } = stage
+  const sender = { chain, wallet: createWalletClient({ account: team, transport: http(l1) }) }
+  const governor = yield* Effect.promise(() => createSafe(sender))
+  yield* validating(stage, { governor }, () => witnessed(stage, 2))
+  yield* lignum("propose switch-off comet-stand-in --config rollup.json --out switch-off.json")
+  yield* Effect.promise(() => execute(sender, at("switch-off.json")))
+  yield* lignum("decide switch-off.json --config rollup.json")
+  yield* lignum("propose upgrade --resume-at 2 --config rollup.json --out resume.json")
+  writeFileSync(at("next.json"), yield* lignum("validator create --key-file next.key --url", ledger))
+  configure({ ...withSource, governor, validators: ["next.json"] })
+  yield* lignum("propose hand-over --config rollup.json --out hand-over.json")
+  yield* saveRollup(format, "governed", stage)
+})
+
+/** One run has settled an update. The team has then changed the checkpoints' interval from 2 to 3. */
+const saveRehearsal = Effect.fnUntraced(function*(checkout) {
+  const stage = yield* prepare(checkout)
+  const edited = stage.at("rehearsal/rollup.json")
+  yield* rehearsing(stage, (words) => stage.lignum(...words))
+  writeFileSync(edited, readFileSync(edited, "utf8").replace(`"checkpointInterval": 2`, `"checkpointInterval": 3`))
+  saveFolder(format, "rehearsal", { ...stage, folder: stage.at("rehearsal") })
+})
+
+const folders = {
+  sequencer: saveSequencer,
+  validator: saveValidator,
+  terms: saveTerms,
+  governed: saveGoverned,
+  rehearsal: saveRehearsal
+}
+
 runMain(
   Effect.gen(function*() {
     const checkout = yield* checkoutOf(revision)
-    yield* Effect.scoped(saveSequencer(checkout))
-    yield* Effect.scoped(saveValidator(checkout))
+    for (const name of names.length > 0 ? names : Object.keys(folders)) yield* Effect.scoped(folders[name](checkout))
   }).pipe(Effect.provide(NodeServices.layer))
 )

@@ -4,10 +4,11 @@
  */
 import { Effect, Schema, Stream } from "effect"
 import { execFileSync } from "node:child_process"
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs"
+import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { brotliCompressSync, brotliDecompressSync, gunzipSync } from "node:zlib"
 import { createTestClient, hexToBytes, http, publicActions } from "viem"
+import { mnemonicToAccount } from "viem/accounts"
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
@@ -18,6 +19,10 @@ import { writeSqlite } from "./stored.ts"
 /** The stored files have these URLs in place of those with a free port. */
 const storedL1 = "http://127.0.0.1:8545"
 const storedLedger = "http://127.0.0.1:4600"
+/** And this in place of their own folder's path. */
+const storedFolder = "/stored"
+
+export const team = mnemonicToAccount("test test test test test test test test test test test junk")
 
 const placeOf = (format, name) => join(import.meta.dirname, "formats", String(format), name)
 
@@ -55,39 +60,64 @@ export const openStage = Effect.fnUntraced(function*(l1State) {
     ledger: `http://127.0.0.1:${port}`,
     chain: createTestClient({ mode: "anvil", transport: http(l1) }).extend(publicActions),
     source: `"${process.execPath}" "${join(packageRoot, "test/rollup/validator/chain.mjs")}" "${join(outside, "chain.json")}"`,
-    setHeight: (final) => writeFileSync(join(outside, "chain.json"), JSON.stringify({ final })),
+    // The source's command must not read half a file.
+    setHeight: (final) => {
+      writeFileSync(join(outside, "next.json"), JSON.stringify({ final }))
+      renameSync(join(outside, "next.json"), join(outside, "chain.json"))
+    },
     addKeys: (checkout) => cpSync(join(checkout, "examples/cometbft/keys"), join(folder, "keys"), { recursive: true })
   }
 })
 
-export const saveRollup = Effect.fnUntraced(function*(format, name, { at, chain, folder, l1, ledger }) {
+/** Rehearses in the folder `rehearsal` until an update settles, while the chain grows. `run` takes the command's words. */
+export const rehearsing = ({ at, setHeight, source }, run) => {
+  let height = 100
+  setHeight(height)
+  const growing = Effect.forever(Effect.delay(Effect.sync(() => setHeight(++height)), "500 millis"))
+  const few = ["--validators", "1", "--operators", "1", "--until-updates", "1", "--json"]
+  return Effect.raceFirst(run(["devnet", "--source", `command:${source}`, "--data", at("rehearsal"), ...few]), growing)
+}
+
+/** Leaves out what no program reads: logs, which are full of paths, and the sources for explorers. */
+export const saveFolder = (format, name, { folder, l1, ledger }) => {
   const place = placeOf(format, name)
+  const portable = (text) => text.replaceAll(l1, storedL1).replaceAll(ledger, storedLedger).replaceAll(folder, storedFolder)
   rmSync(place, { recursive: true, force: true })
-  for (const file of filesIn(folder).filter((each) => !/-(wal|shm)$|^keys\//.test(each))) {
+  for (const file of filesIn(folder).filter((each) => !/-(wal|shm)$|^keys\/|\.log$|\bexplorer\//.test(each))) {
+    const from = join(folder, file)
     const target = join(place, file)
-    if (file.endsWith(".db")) write(`${target}.sql`, execFileSync("sqlite3", [at(file), ".dump"]))
-    else if (file.endsWith(".key")) write(`${target}.txt`, readFileSync(at(file)))
-    else if (!file.endsWith(".json")) write(target, readFileSync(at(file)))
-    else write(target, readFileSync(at(file), "utf8").replaceAll(l1, storedL1).replaceAll(ledger, storedLedger))
+    if (file.endsWith(".db")) write(`${target}.sql`, execFileSync("sqlite3", [from, ".dump"]))
+    else if (file.endsWith(".key")) write(`${target}.txt`, readFileSync(from))
+    else if (!file.endsWith(".json")) write(target, readFileSync(from))
+    else write(target, portable(readFileSync(from, "utf8")))
   }
-  const state = yield* Effect.promise(() => chain.dumpState())
-  write(`${place}-l1.json.br`, brotliCompressSync(gunzipSync(hexToBytes(state))))
+}
+
+export const saveRollup = Effect.fnUntraced(function*(format, name, stage) {
+  saveFolder(format, name, stage)
+  const state = yield* Effect.promise(() => stage.chain.dumpState())
+  write(`${placeOf(format, name)}-l1.json.br`, brotliCompressSync(gunzipSync(hexToBytes(state))))
 })
+
+export const restoreFolder = (format, name, { folder, l1, ledger }) => {
+  const place = placeOf(format, name)
+  const local = (text) => text.replaceAll(storedL1, l1).replaceAll(storedLedger, ledger).replaceAll(storedFolder, folder)
+  for (const file of filesIn(place)) {
+    const stored = readFileSync(join(place, file))
+    const target = join(folder, file)
+    mkdirSync(dirname(target), { recursive: true })
+    if (file.endsWith(".db.sql")) writeSqlite(target.replace(/\.sql$/, ""), String(stored))
+    else if (file.endsWith(".key.txt")) write(target.replace(/\.txt$/, ""), stored, { mode: 0o600 })
+    else write(target, file.endsWith(".json") ? local(String(stored)) : stored)
+  }
+}
 
 /** L1 goes on at the present time, or `then`, when the stored approvals had not expired. */
 export const restoreRollup = Effect.fnUntraced(function*(format, name, time: "now" | "then" = "now") {
-  const place = placeOf(format, name)
-  const stage = yield* openStage(brotliDecompressSync(readFileSync(`${place}-l1.json.br`)))
-  const { at, chain, l1, ledger } = stage
+  const stage = yield* openStage(brotliDecompressSync(readFileSync(`${placeOf(format, name)}-l1.json.br`)))
+  const { chain } = stage
   stage.addKeys(packageRoot)
-  for (const file of filesIn(place)) {
-    const stored = readFileSync(join(place, file))
-    mkdirSync(dirname(at(file)), { recursive: true })
-    if (file.endsWith(".db.sql")) writeSqlite(at(file.replace(/\.sql$/, "")), String(stored))
-    else if (file.endsWith(".key.txt")) write(at(file.replace(/\.txt$/, "")), stored, { mode: 0o600 })
-    else if (!file.endsWith(".json")) write(at(file), stored)
-    else write(at(file), String(stored).replaceAll(storedL1, l1).replaceAll(storedLedger, ledger))
-  }
+  restoreFolder(format, name, stage)
   const last = yield* Effect.promise(() => chain.getBlock())
   const seconds = Math.max(Number(last.timestamp) + 1, time === "now" ? Math.ceil(Date.now() / 1_000) : 0)
   yield* Effect.promise(() => chain.request({ method: "evm_setTime", params: [seconds] }))
