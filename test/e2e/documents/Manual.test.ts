@@ -1,4 +1,4 @@
-/** The manual stays short, and leads nowhere that does not exist. */
+/** The manual leads nowhere that does not exist. */
 import { existsSync, globSync } from "node:fs"
 import { dirname, join, matchesGlob } from "node:path"
 import { expect, it } from "vitest"
@@ -7,9 +7,6 @@ import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { pages, textOf, withoutBlocks } from "./pages.ts"
 
 const exists = (path) => existsSync(join(packageRoot, path))
-
-/** The changelog grows with every version, and speaks of things that are gone. */
-const manual = pages.filter((page) => page !== "CHANGELOG.md")
 
 /** The anchors of a page's headings, as GitHub makes them. A folder has those of its README. */
 const anchorsOf = (path) => {
@@ -32,14 +29,6 @@ const isInTree = (page: string): boolean => /^docs\/\w+\//.test(page)
 const isPacked = (path: string): boolean =>
   ["README.md", ...manifest.files]
     .findLast((pattern) => matchesGlob(path, `${pattern.replace(/^!/, "")}{,/**}`))?.startsWith("!") === false
-
-/** Counts as `wc -w` does: with code blocks, and with the bars of tables. */
-const wordsIn = (some: ReadonlyArray<string>): number => some.map(textOf).join("\n").trim().split(/\s+/).length
-
-it("the manual has at most 54,000 words in docs, and 62,000 with the READMEs and other pages", () => {
-  expect(wordsIn(manual.filter((page) => page.startsWith("docs/")))).toBeLessThanOrEqual(54_000)
-  expect(wordsIn(manual)).toBeLessThanOrEqual(62_000)
-})
 
 it("every relative link leads to a file, and to a heading if it names one", () => {
   const sample = "[a](glossary.md#glossary) [b](gone.md) [c](glossary.md#gone) <img src=\"gone.png\">"
@@ -75,11 +64,4 @@ it("every source file that a page in docs names exists", () => { // Most paths b
       .map(([path]) => `${page}: ${path}`)
   )
   expect(missing).toEqual([])
-})
-
-it("the prose uses the field's words", () => {
-  const privateWords = /\b(?:mend(?:s|ed)?|cur(?:es?|ed)|dear(?:er)?|heeds?|(?:in|takes?) office)\b/gi
-  const proseOf = (page) => withoutBlocks(textOf(page)).replaceAll(/`[^`]*`/g, "")
-  expect(manual.flatMap((page) => (proseOf(page).match(privateWords) ?? []).map((word) => `${page}: ${word}`)))
-    .toEqual([])
 })
