@@ -92,8 +92,7 @@ export class Gathering {
   }
 
   #isAgreed(checkpoint: Checkpoint): boolean {
-    const agrees = (seat: number): boolean => this.isOffered(seat, checkpoint) || this.#hasSigned(seat, checkpoint)
-    return [...this.#offers.keys()].filter(agrees).length >= this.#quorum
+    return [...this.#offers.keys()].filter((seat) => this.isOffered(seat, checkpoint)).length >= this.#quorum
   }
 
   #furthestChain(): ReadonlyArray<Checkpoint> {

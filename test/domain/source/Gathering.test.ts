@@ -80,3 +80,13 @@ it("checks a quorum's signatures as one, and still finds a wrong one that comes 
   assert.strictEqual(gathering.certified()[0].certificate.signers, 0b0111n)
   assert.isFalse(gathering.isValid(3, offer[0]))
 })
+
+it("gives up a certificate whose signers have replaced the batch", () => {
+  const [dropped] = offerOf(2)
+  const gathering = gathered([dropped], [dropped], [dropped])
+  const digest = checkpointDigest(domain, dropped.id)
+  for (const seat of [0, 1, 2]) gathering.add(seat, dropped, signDigest(pairs[seat].secretKey, digest))
+  assert.lengthOf(gathering.certified(), 1)
+  for (const seat of [0, 1, 2]) gathering.hear(seat, offerOf(4, 1).slice(1))
+  assert.deepStrictEqual([gathering.certified(), goalOf(gathering)], [[], [4]])
+})
