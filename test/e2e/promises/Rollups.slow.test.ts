@@ -4,11 +4,14 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Logger } from "effect"
 import { readFileSync } from "node:fs"
+import { createWalletClient, http } from "viem"
 import { L1PollInterval } from "../../../src/chains/l1/view/Follower.ts"
 import { deployRollup, postRollup, startSequencer, startValidator } from "../../../src/rollup/index.ts"
-import { lignumHere } from "../../cli/lignum.ts"
+import { lastLine, lignumHere } from "../../cli/lignum.ts"
+import { execute } from "../../rollup/decisions/safe.ts"
 import { until } from "../../support/until.ts"
-import { counting, restoreRollup } from "./storedRollup.ts"
+import { hashesOf } from "./stored.ts"
+import { counting, openStage, rehearsing, restoreFolder, restoreRollup, team } from "./storedRollup.ts"
 
 const stored = (name, restore, test) =>
   it.live(name, () =>
@@ -25,6 +28,23 @@ const checkpointsUpTo = (view, last) =>
     within: "90 seconds"
   })
 
+const succeeding = (...words) => Effect.tap(Effect.promise(() => lignumHere(words)), (ended) => Effect.sync(() => expect(ended).toMatchObject({ code: 0 })))
+
+const passAWeek = (chain) => Effect.promise(() => chain.increaseTime({ seconds: 7 * 86_400 + 60 }).then(() => chain.mine({ blocks: 1 })))
+
+const validating = ({ at, l1, port, source }, key = "validator.key", data = "data") =>
+  startValidator({ join: at("join.json"), source, l1, data: at(data), keyFile: at(key), listen: { host: "127.0.0.1", port } })
+
+const posting = ({ at }) => postRollup(at("rollup.json"), { host: "127.0.0.1", port: 0 })
+
+/** The Safe's owners sign the hash that `review` shows. */
+const govern = Effect.fnUntraced(function*({ at, chain, l1 }, file) {
+  const { stderr, stdout } = yield* succeeding("review", at(file), "--join", at("join.json"), "--l1", l1)
+  const wallet = createWalletClient({ account: team, transport: http(l1) })
+  expect(stdout + stderr).toContain(`safeTxHash ${yield* Effect.promise(() => execute({ chain, wallet }, at(file)))}`)
+  yield* succeeding("decide", at(file), "--config", at("rollup.json"))
+})
+
 describe("format 3", () => {
   stored("a sequencer keeps its blocks, files and waiting input, and posts the next checkpoint", restoreRollup(3, "sequencer"), function*({ at, chain }) {
     const before = yield* Effect.promise(() => chain.getBlockNumber({ cacheTime: 0 }))
@@ -38,15 +58,14 @@ describe("format 3", () => {
   })
 
   stored("a validator serves its batches and witnesses without its node, and then signs on", restoreRollup(3, "validator"), function*(stage) {
-    const { at, l1, ledger, port, setHeight, source } = stage
-    const listen = { host: "127.0.0.1", port }
-    yield* startValidator({ join: at("join.json"), source, l1, data: at("data"), keyFile: at("validator.key"), listen })
+    const { ledger, setHeight } = stage
+    yield* validating(stage)
     for (const batch of [1, 2, 3, 4, 5]) {
       expect(yield* textAt(`${ledger}/witness-file?block=${batch}`)).toBe(`blocks ${99 + 2 * batch} to ${100 + 2 * batch}`)
     }
 
     setHeight(112)
-    const { view } = yield* postRollup(at("rollup.json"), { ...listen, port: 0 })
+    const { view } = yield* posting(stage)
     expect(yield* checkpointsUpTo(view, 6)).toEqual([2, 4, 6])
   })
 
@@ -57,8 +76,49 @@ describe("format 3", () => {
     expect(yield* decide).toMatchObject({ code: 0 })
     expect(read("join.json").rollup).not.toEqual(next.rollup)
 
-    yield* Effect.promise(() => chain.increaseTime({ seconds: 7 * 86_400 + 60 }).then(() => chain.mine({ blocks: 1 })))
+    yield* passAWeek(chain)
     expect(yield* decide).toMatchObject({ code: 0 })
     expect(read("join.json").rollup).toEqual(next.rollup)
+  })
+
+  stored("a validator keeps its changed terms and compressed witnesses", restoreRollup(3, "terms"), function*(stage) {
+    const { ledger, setHeight } = stage
+    yield* validating(stage)
+    expect(yield* textAt(`${ledger}/witness-file?block=2`)).toBe("blocks 103 to 104")
+    expect(yield* textAt(`${ledger}/witness-file?block=5`)).toBe("blocks 113 to 116")
+
+    setHeight(120)
+    expect(yield* checkpointsUpTo((yield* posting(stage)).view, 6)).toEqual([2, 4, 6])
+    expect(JSON.parse(
+      yield* until("batch 6 has a witness", textAt(`${ledger}/witness?block=6`), {
+        holds: (text) => text.includes("proverPrice")
+      })
+    )).toMatchObject({ header: { proverPrice: "200000000000" }, data: { from: 117, to: 120 } })
+  })
+
+  stored("a Safe's pending hand-over lets a new validator sign on", restoreRollup(3, "governed", "then"), function*(stage) {
+    yield* govern(stage, "hand-over.json")
+    stage.setHeight(108)
+    yield* validating(stage, "next.key", "next")
+    expect(yield* checkpointsUpTo((yield* posting(stage)).view, 4)).toEqual([2, 4])
+  })
+
+  stored("a Safe's pending resumption is named and installed", restoreRollup(3, "governed", "then"), function*(stage) {
+    const { at, chain, l1 } = stage
+    yield* govern(stage, "resume.json")
+    yield* passAWeek(chain)
+    yield* succeeding("decide", at("resume.json"), "--config", at("rollup.json"))
+    const watched = yield* Effect.promise(() => lignumHere(["watch", "--join", at("join.json"), "--l1", l1, "--once", "--json"]))
+    expect(lastLine(watched).rollup.settling).toMatchObject({ settledBlock: 2 })
+  })
+
+  stored("a rehearsal settles by the team's edited files, and leaves its first run alone", openStage(), function*(stage) {
+    const { at } = stage
+    restoreFolder(3, "rehearsal", { ...stage, folder: at("rehearsal") })
+    const before = hashesOf(at("rehearsal"))
+    const ended = yield* rehearsing(stage, (words) => succeeding(...words))
+    expect(lastLine(ended).rollup.settling.settledBlock).toBeGreaterThan(0)
+    expect(JSON.parse(readFileSync(at("rehearsal/run-2/rollup.json"), "utf8"))).toMatchObject({ checkpointInterval: 3 })
+    expect(hashesOf(at("rehearsal"))).toMatchObject(before)
   })
 })
