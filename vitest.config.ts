@@ -29,7 +29,7 @@ export default defineConfig({
     // A file gets a tag by a line like `// @module-tag postgres`, and a single test by its option `tags`.
     tags: [
       ...needs.map(({ missing, tag }) => ({ name: tag, skip: missing !== undefined })),
-      { name: "realtime", description: "waits for processes or sockets, so it gets a second try" }
+      { name: "realtime", description: "waits for processes or sockets, so a time-out earns it a second try" }
     ],
     // The processes and threads that tests start share Node's compiled code.
     env: { NODE_COMPILE_CACHE: join(buildFolder, "node") },

@@ -29,24 +29,21 @@ const patience = 60_000
 /** Tests that a node answers each mistake with a short message. */
 export const itAnswers = (mistakes: Readonly<Record<string, Mistake>>) => {
   for (const [name, { config = {}, hides, make, passes = false, possible = true, says, settings }] of Object.entries(mistakes)) {
-    it.runIf(possible)(name, { timeout: 2 * patience }, () =>
+    it.runIf(possible)(name, { timeout: patience }, () =>
       inFolder(async (folder, file) => {
         const changes = typeof config === "function" ? config() as object : config
         writeFileSync(file, JSON.stringify(complete(changes, JSON.parse(readFileSync(file, "utf8")))))
         const end = await make?.(folder)
-        const begun = performance.now()
         /** The alarm that says it, if the node goes on, or else its last words. */
         const answerIn = (text: string) =>
           passes
             ? text.split("\n").find((line) => / (ERROR|WARN) \w+: /.test(line) && says.every((word) => word.test(line)))
             : text.slice(text.indexOf("lignum: "))
         const { code, stderr } = await lignumHere(["node", "--config", file], { settings, until: (text) => passes && answerIn(text) !== undefined })
-        const took = performance.now() - begun
         end?.()
         const answer = answerIn(stderr)
         assert(answer !== undefined, stderr)
         assert.strictEqual(code, passes ? 0 : 2, stderr)
-        assert.isBelow(took, patience)
         assert.isBelow(answer.length, 600, answer)
         assert.notMatch(answer, /\n\s+at /, "no stack")
         if (hides !== undefined) assert.notInclude(stderr, hides)

@@ -7,7 +7,7 @@ import { join } from "node:path"
 import { toHex } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { mainnet, sepolia } from "viem/chains"
-import { vi } from "vitest"
+import { expect, vi } from "vitest"
 import { freePorts } from "../../src/platform/net/FreePorts.ts"
 import { ask } from "../prover/api/http.ts"
 import { examples, key, password, textOf } from "../chains/l1/keystores.ts"
@@ -153,7 +153,8 @@ describe("lignum node", () => {
       const get = (path: string) => ask(`http://127.0.0.1:${port}${path}`)
       const started = running(config, "--attached")
 
-      await vi.waitFor(async () => assert.match((await get("/readyz")).text, /^the node is starting$[^]*^the remote signer gives no signature/m), patiently)
+      await expect.poll(async () => (await get("/readyz")).text, patiently)
+        .toMatch(/^the node is starting$[^]*^the remote signer gives no signature/m)
       assert.deepStrictEqual([(await get("/livez")).status, (await get("/readyz")).status], [200, 503])
       assert.strictEqual(JSON.parse((await get("/api/v1/state")).text)._tag, "NotReady")
       assert.strictEqual((await ask(`http://127.0.0.1:${port}/livez`, { method: "HEAD" })).status, 200)
@@ -165,7 +166,7 @@ describe("lignum node", () => {
 
       await serveSigner({}, signerPort)
       const { child, ended } = await started
-      await vi.waitFor(async () => assert.strictEqual((await get("/api/v1/state")).status, 200), patiently)
+      await expect.poll(async () => (await get("/api/v1/state")).status, patiently).toBe(200)
       child.kill("SIGTERM")
       assert.deepStrictEqual(await ended, [0, null])
     }))

@@ -1,6 +1,6 @@
 /** Writes each test file's outcome for `run.ts`. Vitest's JSON report lacks the setup's time, and errors outside tests. */
 import { writeFileSync } from "node:fs"
-import type { Reporter, TestModule } from "vitest/node"
+import type { Reporter, SerializedError, TestModule } from "vitest/node"
 
 export interface Outcome {
   readonly name: string
@@ -10,8 +10,16 @@ export interface Outcome {
   readonly skipped?: number
   /** With imports and hooks. */
   readonly seconds?: number
-  readonly isRealTime?: boolean
+  /** It runs in real time, and all its failures are time-outs, which a busy machine can cause. */
+  readonly earnsSecondTry?: boolean
 }
+
+/** What vitest says of a test, of a hook, and of `expect.poll`. */
+const vitestTimeOut = /^(?:Test|Hook) timed out in \d+ms|^Matcher did not succeed in time|^expect\.poll\(\).* in time/
+
+/** `until.ts`, Effect, viem, Playwright and Node all give their time-outs such a name. */
+const isTimeOut = ({ cause, message, name }: SerializedError): boolean =>
+  name?.endsWith("TimeoutError") || vitestTimeOut.test(message) || (cause instanceof Object && isTimeOut(cause))
 
 const explain = (what: string, error?: { readonly message: string; readonly stack?: string }): string => {
   const lines = (error?.stack ?? error?.message ?? "").split("\n").slice(0, 6)
@@ -22,6 +30,8 @@ const outcomeOf = (file: TestModule): Outcome => {
   const name = file.relativeModuleId
   const tests = (state?: "passed" | "failed" | "skipped") => [...file.children.allTests(state)]
   const hookErrors = [file, ...file.children.allSuites()].flatMap((suite) => suite.errors())
+  const errors = [...hookErrors, ...tests("failed").flatMap((test) => test.result().errors ?? [])]
+  const isRealTime = tests().some(({ tags }) => tags.includes("realtime"))
   const { collectDuration, duration } = file.diagnostic()
   return {
     name,
@@ -32,7 +42,7 @@ const outcomeOf = (file: TestModule): Outcome => {
     ],
     skipped: tests("skipped").length,
     seconds: (collectDuration + duration) / 1_000,
-    isRealTime: tests().some(({ tags }) => tags.includes("realtime"))
+    earnsSecondTry: isRealTime && errors.length > 0 && errors.every(isTimeOut)
   }
 }
 

@@ -92,8 +92,8 @@ const statics = await runChecks(wanted.filter((step) => step in checks && step !
 const tests = await Promise.all([runChecks(wanted.filter((step) => step === "contracts")), projects.length > 0 ? runProjects() : []])
 const first = [...statics, ...tests.flat()]
 
-// A busy machine can break a test in real time. Its second try has the machine, and a new process, for itself.
-const retried = first.filter((file) => file.isRealTime && hasFailed(file))
+// A second try has the machine, and a new process, for itself.
+const retried = first.filter(({ earnsSecondTry }) => earnsSecondTry)
 const second = retried.length === 0 ? [] : await timed("second tries", () => vitest(["--maxWorkers=1", ...retried.map(({ name }) => name)]))
 const outcomes = [...first.filter((file) => !retried.includes(file)), ...second]
 

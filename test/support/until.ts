@@ -40,7 +40,7 @@ export const until = Effect.fnUntraced(function*<A, R = never>(
   const limit = Duration.fromInputUnsafe(within)
   const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(limit)
   let last: Exit.Exit<A, unknown> | undefined
-  const giveUp = () => Effect.die(new Error(`waited ${Duration.format(limit)} until ${what}, but ${describe(last)}`))
+  const giveUp = () => Effect.die(new Cause.TimeoutError(`waited ${Duration.format(limit)} until ${what}, but ${describe(last)}`))
   const poll = Effect.gen(function*() {
     while (true) {
       last = yield* Effect.exit(ask)

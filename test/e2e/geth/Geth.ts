@@ -1,5 +1,5 @@
 /** Real geth as L1: the Go module that the EVM example pins, in development mode, on loopback and without peers. */
-import { Effect, Schedule } from "effect"
+import { Cause, Effect, Schedule } from "effect"
 import { execFile, spawn } from "node:child_process"
 import { once } from "node:events"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
@@ -65,7 +65,7 @@ export const startGeth = Effect.fnUntraced(function*(rules: ReadonlyArray<string
     child.stderr.on("data", (text) => log = (log + text).slice(-4_000))
     yield* Effect.tryPromise(() => client.getChainId()).pipe(
       Effect.retry({ while: () => isRunning(child), ...patiently }),
-      Effect.catch(() => Effect.die(new Error(`geth did not start: ${log}`)))
+      Effect.catch(() => Effect.die(new (isRunning(child) ? Cause.TimeoutError : Error)(`geth did not start: ${log}`)))
     )
   })
 

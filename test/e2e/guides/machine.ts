@@ -1,6 +1,6 @@
 /** A throwaway copy of this machine with a running systemd, for commands that need root: `machine.sh`. */
 import { assert } from "@effect/vitest"
-import { Effect, Schedule } from "effect"
+import { Cause, Effect, Schedule } from "effect"
 import { spawn, spawnSync } from "node:child_process"
 import { once } from "node:events"
 import { join } from "node:path"
@@ -37,7 +37,10 @@ const attach = (program, args) =>
         prints: (pattern) =>
           look.pipe(
             Effect.repeat({ schedule: Schedule.spaced("200 millis"), until: ({ found, isOver }) => isOver || pattern.test(found) }),
-            Effect.timeoutOption("5 minutes"),
+            Effect.timeoutOrElse({
+              duration: "5 minutes",
+              orElse: () => Effect.die(new Cause.TimeoutError(`it did not print ${pattern}:\n${said}`))
+            }),
             Effect.map(() => pattern.exec(said) ?? assert.fail(`it did not print ${pattern}:\n${said}`))
           ),
         /** Waits until it has succeeded, and returns what it printed. */

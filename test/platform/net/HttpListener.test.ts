@@ -6,6 +6,7 @@ import { HttpRouter, HttpServerResponse } from "effect/http"
 import { once } from "node:events"
 import { createConnection } from "node:net"
 import { listenHttp } from "../../../src/platform/net/HttpListener.ts"
+import { until } from "../../support/until.ts"
 
 describe("listenHttp", () => {
   it.live("drops a client that sends many requests without waiting for an answer", () =>
@@ -18,7 +19,9 @@ describe("listenHttp", () => {
       const { hostname, port } = new URL(yield* listenHttp(HttpRouter.add("GET", "/", stream), { host: "127.0.0.1", port: 0 }, { connections: 10 }))
       const client = createConnection({ host: hostname, port: Number(port) }).resume()
       client.write("GET / HTTP/1.1\r\nHost: server\r\n\r\n".repeat(100))
-      yield* Effect.promise(() => once(client, "close")).pipe(Effect.timeoutOption("2 seconds"))
+      const closed = once(client, "close")
+      yield* until("the first answer has begun", () => streams > 0)
+      yield* Effect.promise(() => closed).pipe(Effect.timeoutOption("2 seconds"))
       assert.strictEqual(streams, 1)
     }).pipe(Effect.scoped))
 

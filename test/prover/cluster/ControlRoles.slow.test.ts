@@ -133,7 +133,7 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("cont
           Effect.flatMap((protocol) => Effect.provideService(Runners.makeRpcClient, RpcClient.Protocol, protocol)),
           Effect.flatMap((client) => client.Ping()),
           Effect.scoped,
-          Effect.timeoutOption("5 seconds"),
+          Effect.timeoutOption(key === secret ? "5 minutes" : "5 seconds"),
           Effect.exit
         )
       const answered = yield* ping(secret)
