@@ -10,6 +10,7 @@ import { changedTerms } from "../deploy/SourceTerms.ts"
 import type { Reached } from "../ledger/ChainStream.ts"
 import { damaged, type LedgerDamaged, LedgerMismatch } from "../ledger/LedgerTables.ts"
 import { StoredWitness } from "../ledger/WitnessFolder.ts"
+import { noTrace, SigningTrace } from "./SigningTrace.ts"
 
 export type StoreFault = SqlError.SqlError | LedgerDamaged
 type Stored<A> = Effect.Effect<A, StoreFault>
@@ -40,6 +41,7 @@ const checkpoints = column(CertifiedCheckpoint)
 const files = column(StoredWitness)
 const terms = column(Schema.Record(Schema.String, Schema.String))
 const termChanges = column(TermChanges)
+const traces = column(SigningTrace)
 
 const tables = [
   "TABLE IF NOT EXISTS term_changes (id INTEGER PRIMARY KEY, json TEXT NOT NULL)",
@@ -48,6 +50,7 @@ const tables = [
   "TABLE IF NOT EXISTS checkpoint (id TEXT PRIMARY KEY, number INTEGER, hash TEXT, json TEXT, live INTEGER)",
   "TABLE IF NOT EXISTS replaced (hash TEXT PRIMARY KEY, json TEXT NOT NULL)",
   "TABLE IF NOT EXISTS last_signed (signatory TEXT PRIMARY KEY, number INTEGER)",
+  "TABLE IF NOT EXISTS signing_trace (signatory TEXT PRIMARY KEY, json TEXT NOT NULL)",
   "INDEX IF NOT EXISTS checkpoint_number ON checkpoint (number)"
 ]
 
@@ -194,14 +197,24 @@ export class BatchStore {
     return Effect.map(rows, (all) => all.map(({ number }) => number))
   }
 
-  /** A second trace of a key's last signature, which shows it if the signing record alone is lost or restored. */
+  traceOf(signatory: string): Stored<SigningTrace> {
+    const rows: Rows = this.#sql`SELECT json FROM signing_trace WHERE signatory = ${signatory}`
+    return Effect.map(traces.read(rows), ([trace = noTrace]) => trace)
+  }
+
+  putTrace(signatory: string, trace: SigningTrace): Stored<unknown> {
+    return this.#sql`INSERT OR REPLACE INTO signing_trace VALUES (${signatory}, ${traces.encode(trace)})`
+  }
+
+  /** The number of a key's last signature. */
   lastSigned(signatory: string): Stored<number | undefined> {
     const rows = this.#sql<{ number: number | null }>`SELECT number FROM last_signed WHERE signatory = ${signatory}`
     return Effect.map(rows, ([row]) => row?.number ?? undefined)
   }
 
-  noteSigned(signatory: string, number: number | undefined): Stored<unknown> {
-    return this.#sql`INSERT OR REPLACE INTO last_signed VALUES (${signatory}, ${number ?? null})`
+  noteSigned(signatory: string, number: number | undefined, trace: SigningTrace): Stored<unknown> {
+    const last = this.#sql`INSERT OR REPLACE INTO last_signed VALUES (${signatory}, ${number ?? null})`
+    return this.#sql.withTransaction(Effect.andThen(last, this.putTrace(signatory, trace)))
   }
 
   liveFrom(number: number): Stored<ReadonlyArray<CertifiedCheckpoint>> {

@@ -19,6 +19,7 @@ import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { headOf } from "../../chains/l1/view/Head.ts"
 import { addColumn, type BatchStore, type Certified, type StoreFault } from "./BatchStore.ts"
 import { blockOf, createSignedTable, nameOf, type Signatory, SignedAnother } from "./SigningRecord.ts"
+import { type Gap, judgeRecord, type SigningTrace } from "./SigningTrace.ts"
 
 type Step<A, R = never> = Effect.fn.Return<A, StoreFault, R>
 
@@ -32,12 +33,6 @@ export interface ProtectionParts {
 interface Parts extends ProtectionParts {
   readonly alarms: Alarms["Service"]
   readonly verify: typeof verifyCertificate
-}
-
-/** Why the record is incomplete, and the code with which the operator accepts that. */
-interface Gap {
-  readonly reason: string
-  readonly code: string
 }
 
 /** Verifying takes tens of milliseconds, and a newcomer's seat may be in thousands of earlier certificates. */
@@ -72,20 +67,15 @@ export class SlashingProtection {
     yield* createSignedTable(sql)
     yield* addColumn(sql, "signed", "generation", "INTEGER")
     yield* sql`CREATE TABLE IF NOT EXISTS audited (signatory TEXT PRIMARY KEY, reason TEXT, code TEXT)`
-    if (confirmation !== undefined) {
-      const closed = yield* sql`
-        UPDATE audited SET code = NULL WHERE signatory = ${name} AND code = ${confirmation} RETURNING signatory`
-      yield* closed.length > 0
-        ? Effect.logInfo("accepts the signing record as it is. You can remove --confirm-record")
-        : Effect.logWarning("--confirm-record has no effect, because no alarm has that code. Remove the flag")
-    }
-    const [gap] = yield* sql<Gap>`SELECT reason, code FROM audited WHERE signatory = ${name} AND code NOTNULL`
-    if (gap !== undefined) yield* self.#raise(gap)
+    yield* sql`CREATE TABLE IF NOT EXISTS counted (signatory TEXT PRIMARY KEY, signatures INTEGER NOT NULL)`
+    if (confirmation !== undefined) yield* self.#confirm(confirmation)
     const last = yield* store.lastSigned(name)
-    if (last !== undefined && !(yield* self.#has(last))) {
-      yield* self.#openGap(`batches.db says that this key has signed batch ${last}`)
-      yield* store.noteSigned(name, undefined)
-    }
+    const lacking = last === undefined || (yield* self.#has(last)) ? undefined : last
+    const record = yield* self.#readRecord()
+    const finding = judgeRecord({ trace: yield* store.traceOf(name), record, lacking })
+    if (finding._tag === "KnownGap") yield* self.#keepGap(finding.gap)
+    else if (finding._tag === "NewGap") yield* self.#openGap(finding.reason, { isTraced: true })
+    else yield* store.putTrace(name, record)
     return self
   })
 
@@ -139,11 +129,15 @@ export class SlashingProtection {
     generation: number,
     finalGeneration: number
   ): Effect.fn.Return<void, SignedAnother | StoreFault> {
+    const { sql, store } = this.#parts
     const { number } = checkpoint
-    yield* this.#write(checkpoint, generation, finalGeneration)
-    const { block } = (yield* this.#rowOf(number))[0]!
-    if (block !== blockOf(checkpoint)) return yield* new SignedAnother({ number, block })
-    yield* this.#parts.store.noteSigned(this.#name, number)
+    const signatures = yield* sql.withTransaction(Effect.gen({ self: this }, function*() {
+      yield* this.#write(checkpoint, generation, finalGeneration)
+      const { block } = (yield* this.#rowOf(number))[0]!
+      if (block !== blockOf(checkpoint)) return yield* new SignedAnother({ number, block })
+      return yield* this.#countTo((yield* this.#readRecord()).signatures + 1)
+    }))
+    yield* store.noteSigned(this.#name, number, { signatures, ...this.#gap && { gap: this.#gap } })
   })
 
   /** The numbers after a checkpoint for which this key is bound to another batch than the stored one. */
@@ -184,16 +178,51 @@ export class SlashingProtection {
       WHERE block = excluded.block OR generation < ${finalGeneration}`
   }
 
-  readonly #openGap = Effect.fnUntraced(function*(this: SlashingProtection, reason: string): Step<void> {
-    if (this.#gap !== undefined) return
+  readonly #readRecord = Effect.fnUntraced(function*(this: SlashingProtection): Step<SigningTrace> {
     const { sql } = this.#parts
-    const code = keccak256(stringToHex(`${yield* Random.next} ${yield* Clock.currentTimeMillis}`)).slice(2, 14)
-    yield* sql`INSERT OR REPLACE INTO audited ${sql.insert({ signatory: this.#name, reason, code })}`
-    yield* this.#raise({ reason, code })
+    const own = sql`signatory = ${this.#name}`
+    const [counted] = yield* sql<{ signatures: number }>`SELECT signatures FROM counted WHERE ${own}`
+    const [gap] = yield* sql<Gap>`SELECT reason, code FROM audited WHERE ${own} AND code NOTNULL`
+    return { signatures: counted?.signatures ?? 0, ...gap && { gap } }
   })
 
-  #raise(gap: Gap): Effect.Effect<void> {
-    this.#gap = gap
-    return this.#parts.alarms.observe("the signing record", { _tag: "SigningRecordIncomplete", ...gap })
+  #countTo(signatures: number): Effect.Effect<number, StoreFault> {
+    return Effect.as(this.#parts.sql`INSERT OR REPLACE INTO counted VALUES (${this.#name}, ${signatures})`, signatures)
   }
+
+  /** A code closes the gap only in a file that has that code. So an old code in a backup deletes no newer evidence. */
+  readonly #confirm = Effect.fnUntraced(function*(this: SlashingProtection, code: string): Step<void> {
+    const { sql, store } = this.#parts
+    const record = yield* this.#readRecord()
+    const trace = yield* store.traceOf(this.#name)
+    if (record.gap?.code !== code && trace.gap?.code !== code) {
+      return yield* Effect.logWarning("--confirm-record has no effect, because no alarm has that code. Remove the flag")
+    }
+    yield* sql`INSERT OR REPLACE INTO audited (signatory) VALUES (${this.#name})`
+    if (trace.gap?.code === code) {
+      const signatures = yield* this.#countTo(Math.max(record.signatures, trace.signatures))
+      yield* store.noteSigned(this.#name, undefined, { signatures })
+    }
+    yield* Effect.logInfo("accepts the signing record as it is. You can remove --confirm-record")
+  })
+
+  readonly #openGap = Effect.fnUntraced(function*(
+    this: SlashingProtection,
+    reason: string,
+    kind?: Pick<Gap, "isTraced">
+  ): Step<void> {
+    if (this.#gap !== undefined) return
+    const code = keccak256(stringToHex(`${yield* Random.next} ${yield* Clock.currentTimeMillis}`)).slice(2, 14)
+    yield* this.#keepGap({ reason, code, ...kind })
+  })
+
+  /** Stores a gap in both files, because either of them may be replaced next. */
+  readonly #keepGap = Effect.fnUntraced(function*(this: SlashingProtection, gap: Gap): Step<void> {
+    const { alarms, sql, store } = this.#parts
+    const { code, reason } = gap
+    yield* store.putTrace(this.#name, { ...yield* store.traceOf(this.#name), gap })
+    yield* sql`INSERT OR REPLACE INTO audited ${sql.insert({ signatory: this.#name, reason, code })}`
+    this.#gap = gap
+    yield* alarms.observe("the signing record", { _tag: "SigningRecordIncomplete", reason, code })
+  })
 }

@@ -1,7 +1,7 @@
 /** A validator whose signing record is lost, restored, or of an earlier release. */
 import { assert } from "@effect/vitest"
 import { Effect, Option } from "effect"
-import { refusal, test, wait } from "./committee.ts"
+import { database, refusal, test, wait } from "./committee.ts"
 import { batchesUpTo, root } from "./model.ts"
 
 /** Returns the alarm's code. */
@@ -49,6 +49,73 @@ test("notices that the record alone is lost, although L1 has no signature", func
   yield* validator.start()
   yield* validator.start({ confirmation: yield* assertStopped(world, validator) })
   assert.isEmpty(yield* validator.codes())
+})
+
+function* backUp({ record }) {
+  const copy = yield* database
+  for (const { name, sql } of yield* record`SELECT name, sql FROM sqlite_master WHERE type = 'table'`) {
+    yield* copy.unsafe(sql)
+    for (const row of yield* record`SELECT * FROM ${record(name)}`) yield* copy`INSERT INTO ${copy(name)} ${copy.insert(row)}`
+  }
+  return copy
+}
+
+test("a backup that replaces a lost record does not end the alarm, and the complete record does", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* validator.sign(root.id, 2)
+  const backup = yield* backUp(validator)
+  yield* validator.sign(root.id, 4)
+  const complete = validator.record
+  const codes = new Set()
+  for (const record of [undefined, backup]) {
+    validator.record = record
+    yield* validator.start()
+    codes.add(yield* assertStopped(world, validator))
+  }
+  assert.strictEqual(codes.size, 1)
+  validator.record = complete
+  yield* validator.start()
+  assert.deepStrictEqual([yield* validator.codes(), yield* validator.offered()], [[], [2, 4, 6]])
+})
+
+test("notices a backup that has the last signed number, and lacks a higher one", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* validator.sign(root.id, 2)
+  const backup = yield* backUp(validator)
+  yield* validator.start()
+  for (const number of [4, 2]) yield* validator.sign(root.id, number)
+  validator.record = backup
+  yield* validator.start()
+  yield* validator.start({ confirmation: yield* assertStopped(world, validator) })
+  yield* world.post(4)
+  yield* world.settle(batchesUpTo(4), 4)
+  assert.isEmpty(yield* validator.codes())
+})
+
+test("keeps the alarm of a lost folder when a backup replaces the record, and when the batches go", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* world.post(2)
+  const backup = yield* backUp(validator)
+  yield* validator.sign(world.live[1].id, 4)
+  validator.record = validator.batches = undefined
+  for (const files of [{}, { record: backup }, { batches: undefined }]) {
+    yield* Object.assign(validator, files).start()
+    yield* assertStopped(world, validator)
+  }
+})
+
+test("a code in the unit file does not confirm a backup from the time of its alarm", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* validator.sign(root.id, 2)
+  validator.record = undefined
+  yield* validator.start()
+  const confirmation = yield* assertStopped(world, validator)
+  const backup = yield* backUp(validator)
+  yield* validator.start({ confirmation })
+  yield* validator.sign(root.id, 4)
+  validator.record = backup
+  yield* validator.start({ confirmation })
+  assert.notStrictEqual(yield* assertStopped(world, validator), confirmation)
 })
 
 test("asks for a confirmation of a new record if its provider has no old certificates", function*(world, validator, other) {
