@@ -408,7 +408,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node lacks blocks that the validator or L1 already has."
-          description: "Check the node's peers, and let it catch up. The validator goes on by itself."
+          description: "Check the node's peers, and let it catch up. The validator goes on by itself. If L1 has a checkpoint of blocks that no node has, follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumBatchesLate
         expr: "lignum_condition{code=\"BatchesLate\"} == 1"
@@ -448,7 +448,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node contradicts a checkpoint on L1, or a stored batch. The validator signs nothing."
-          description: "Compare the node's blocks, join.json and terms.json with those of another validator. If only this node differs, bring it back to the chain, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert. If L1 has settled a dropped batch, follow \"Restart the ledger\" in docs/rollup/recovery.md."
+          description: "Compare the node's blocks, join.json and terms.json with those of another validator. If only this node differs, bring it back to the chain, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert. If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. If L1 has settled a batch that the validators cannot continue, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. They agree on HEIGHT, a final block of the chain."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceRestarted
         expr: "lignum_condition{code=\"SourceRestarted\"} == 1"
@@ -456,7 +456,31 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's chain has restarted from a new genesis, so no block continues the last batch."
-          description: "Agree with the team on `--restart-at`: follow \"Restart the ledger\" in docs/rollup/recovery.md."
+          description: "Tell the team, and follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. They agree on HEIGHT, a final block of the chain."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumRestartIgnored
+        expr: "lignum_condition{code=\"RestartIgnored\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A validator's `--restart-at` names another batch than the first that L1 lacks, or L1 contradicts it."
+          description: "Check BATCH:HEIGHT with the team, or remove the flag if checkpoints go on. To restart now, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. They agree on HEIGHT, a final block of the chain."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumCheckpointDiffers
+        expr: "lignum_condition{code=\"CheckpointDiffers\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A checkpoint on L1 has other values than the validator's batch, as after a theft of keys. The validator can continue L1's newest checkpoint, and goes on signing."
+          description: "Tell the team, and approve no upgrade that resumes at this batch. If other validators say the same, follow \"Recover from stolen keys\" in docs/rollup/decisions.md, or \"Recover from a false tip\" if L1 has settled another blockHash. If only this validator differs, delete its batches.db, and keep signed.db."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumTotalsTooLow
+        expr: "lignum_condition{code=\"TotalsTooLow\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "L1 counts more prover fees or gas up to its tip than the ledger has, so it refuses every update. The validator signs nothing."
+          description: "If only this validator says so, delete its batches.db, and keep signed.db. Otherwise a successor has resumed at false totals: follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. They agree on HEIGHT, a final block of the chain. The totals then go on from L1's."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSigningRecordIncomplete
         expr: "lignum_condition{code=\"SigningRecordIncomplete\"} == 1"
@@ -464,7 +488,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's `signed.db` is lost, or older than its last signature. It serves the ledger, and signs nothing."
-          description: "Check that `--data` names the right folder, and that the key runs nowhere else. If the file is gone, check that the node has the same blocks as other validators, and start again with `--confirm-record CODE`."
+          description: "Check that `--data` names the right folder, and that the key runs nowhere else. If the file is gone, check that the node has the same blocks as other validators, and start again with `--confirm-record CODE`. If the file was never lost, the key may be stolen: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumClientUnsafe
         expr: "lignum_condition{code=\"ClientUnsafe\"} == 1"

@@ -9,9 +9,35 @@ const facts = { reason: Schema.String }
 
 const unreadable = "If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md."
 
+/** The first batch that L1 lacks, at which a ledger would restart. */
+const next = Schema.optionalKey(Schema.Int)
+
+const withNext = (message: string, batch: number | undefined): string => batch === undefined ? message : `${message}; the first batch that L1 lacks is ${batch}`
+
+const restartCure = (batch: number | string = "BATCH", height: number | string = "HEIGHT"): string =>
+  `follow "Restart the ledger" in docs/rollup/recovery.md, where all validators get \`--restart-at ${batch}:${height}\`.` +
+  (height === "HEIGHT" ? " They agree on HEIGHT, a final block of the chain." : "")
+
+const forkCure = (batch?: number): string =>
+  "Compare the node's blocks, join.json and terms.json with those of another validator. " +
+  "If only this node differs, bring it back to the chain, and keep the validator's data. " +
+  "If the chain has rolled back, the validator follows by itself, at the latest after L1's revert. " +
+  "If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. " +
+  `If L1 has settled a batch that the validators cannot continue, ${restartCure(batch)}`
+
+const newGenesisCure = (batch?: number, height?: number): string => `Tell the team, and ${restartCure(batch, height)}`
+
+const ignoredCure = (batch?: number): string =>
+  `Check BATCH:HEIGHT with the team, or remove the flag if checkpoints go on. To restart now, ${restartCure(batch)}`
+
+const totalsCure = (batch?: number): string =>
+  "If only this validator says so, delete its batches.db, and keep signed.db. " +
+  `Otherwise a successor has resumed at false totals: ${restartCure(batch)} The totals then go on from L1's.`
+
 const recordCure = (code: string): string =>
   "Check that `--data` names the right folder, and that the key runs nowhere else. If the file is gone, check that " +
-  `the node has the same blocks as other validators, and start again with \`--confirm-record ${code}\`.`
+  `the node has the same blocks as other validators, and start again with \`--confirm-record ${code}\`. ` +
+  "If the file was never lost, the key may be stolen: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
 
 export const validatingConditions = {
   SourceDown: kind({
@@ -28,7 +54,9 @@ export const validatingConditions = {
     meaning: "A validator's node lacks blocks that the validator or L1 already has.",
     facts,
     message: ({ reason }) => `the chain's node is behind: ${reason}`,
-    cure: () => "Check the node's peers, and let it catch up. The validator goes on by itself."
+    cure: () =>
+      "Check the node's peers, and let it catch up. The validator goes on by itself. If L1 has a checkpoint of " +
+      "blocks that no node has, follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
   }),
   BatchesLate: kind({
     severity: "warning",
@@ -65,20 +93,48 @@ export const validatingConditions = {
   SourceForked: kind({
     severity: "blocking",
     meaning: "A validator's node contradicts a checkpoint on L1, or a stored batch. The validator signs nothing.",
-    facts,
-    message: ({ reason }) => `the chain's node is forked: ${reason}`,
-    cure: () =>
-      "Compare the node's blocks, join.json and terms.json with those of another validator. " +
-      "If only this node differs, bring it back to the chain, and keep the validator's data. " +
-      "If the chain has rolled back, the validator follows by itself, at the latest after L1's revert. " +
-      "If L1 has settled a dropped batch, follow \"Restart the ledger\" in docs/rollup/recovery.md."
+    facts: { ...facts, next },
+    message: ({ next, reason }) => withNext(`the chain's node is forked: ${reason}`, next),
+    cure: ({ next }) => forkCure(next),
+    usualCure: forkCure()
   }),
   SourceRestarted: kind({
     severity: "blocking",
     meaning: "A validator's chain has restarted from a new genesis, so no block continues the last batch.",
-    facts,
-    message: ({ reason }) => `the chain has restarted from a new genesis: ${reason}`,
-    cure: () => "Agree with the team on `--restart-at`: follow \"Restart the ledger\" in docs/rollup/recovery.md."
+    facts: { ...facts, next, height: Schema.optionalKey(Schema.Int) },
+    message: ({ next, reason }) => withNext(`the chain has restarted from a new genesis: ${reason}`, next),
+    cure: ({ height, next }) => newGenesisCure(next, height),
+    usualCure: newGenesisCure()
+  }),
+  RestartIgnored: kind({
+    severity: "warning",
+    meaning: "A validator's `--restart-at` names another batch than the first that L1 lacks, or L1 contradicts it.",
+    facts: { ...facts, batch: Schema.Int, next: Schema.Int },
+    message: ({ batch, next, reason }) =>
+      `--restart-at has no effect${batch > next ? " yet" : ""}: ` +
+      `it names batch ${batch}, but the first batch that L1 lacks is ${next}, and ${reason}`,
+    cure: ({ next }) => ignoredCure(next),
+    usualCure: ignoredCure()
+  }),
+  CheckpointDiffers: kind({
+    severity: "warning",
+    meaning: "A checkpoint on L1 has other values than the validator's batch, as after a theft of keys. " +
+      "The validator can continue L1's newest checkpoint, and goes on signing.",
+    facts: { ...facts, batch: Schema.Int },
+    message: ({ batch, reason }) => `L1's batch ${batch} differs from this validator's: ${reason}`,
+    cure: () =>
+      "Tell the team, and approve no upgrade that resumes at this batch. If other validators say the same, follow " +
+      "\"Recover from stolen keys\" in docs/rollup/decisions.md, or \"Recover from a false tip\" if L1 has settled " +
+      "another blockHash. If only this validator differs, delete its batches.db, and keep signed.db."
+  }),
+  TotalsTooLow: kind({
+    severity: "blocking",
+    meaning: "L1 counts more prover fees or gas up to its tip than the ledger has, so it refuses every update. " +
+      "The validator signs nothing.",
+    facts: { ...facts, next: Schema.Int },
+    message: ({ next, reason }) => withNext(`no further batch can settle: at the settled batch, ${reason}`, next),
+    cure: ({ next }) => totalsCure(next),
+    usualCure: totalsCure()
   }),
   SigningRecordIncomplete: kind({
     severity: "blocking",

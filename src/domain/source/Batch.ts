@@ -8,9 +8,9 @@
 import { Duration, Schema } from "effect"
 import { BlockNumber, cappedGas, cappedWei, ChainTotal, ProverGas, type ProverPrice, Wei } from "../Amount.ts"
 import { Header, noInbox, signalOne } from "../Block.ts"
-import { addBlocks, noTotals } from "../Checkpoint.ts"
-import { nextHeader } from "../fees/NextHeader.ts"
-import type { PriceRule } from "../fees/ProverPrice.ts"
+import { addBlocks, noTotals, type ProverTotals } from "../Checkpoint.ts"
+import { type NextHeader, nextHeader } from "../fees/NextHeader.ts"
+import { type PriceRule, snapshotPrice } from "../fees/ProverPrice.ts"
 import { BlockHash, InboxHash, StateRoot, toHex32, TransactionsRoot } from "../Hash.ts"
 import { Height, type SourceBlock } from "./SourceChain.ts"
 
@@ -29,6 +29,13 @@ export interface BatchRules {
   readonly price: PriceRule
   readonly blockGas: bigint
   readonly blockTime: Duration.Duration
+}
+
+/** What a restart takes from the batch before it. A checkpoint on L1 has all of this. */
+export interface Anchor {
+  readonly number: number
+  readonly hash: BlockHash
+  readonly totals: ProverTotals
 }
 
 /** The blocks that a batch has so far. */
@@ -81,16 +88,33 @@ export const offerBlock = (
   return { last: block, gas, isComplete: isDue || gas >= rules.blockGas }
 }
 
-/** @param multiplier the provers' multiplier for the time of the last block: `FinalSignal.ts` */
-export const closeBatch = ({ price }: BatchRules, parent: Batch, { gas, last }: OpenBatch, multiplier: bigint): Batch => {
-  // Which blocks are overdue depends on L1's newest block, so the backlog does not count.
-  const signals = { overdue: () => ProverGas.make(0n), multiplier: () => multiplier }
-  const next = nextHeader({ price, checkpointInterval: 1 }, parent.header, signals, last.timestamp)
+const batchOf = (next: NextHeader, before: ProverTotals, { gas, last }: OpenBatch): Batch => {
   const header = new Header({
     ...next,
     ...rootsOf(last),
     proverGasUsed: cappedGas(gas),
     proverFees: cappedWei(gas * next.proverPrice)
   })
-  return { header, height: last.height, totals: addBlocks(parent.totals, [header]) }
+  return { header, height: last.height, totals: addBlocks(before, [header]) }
+}
+
+/** @param multiplier the provers' multiplier for the time of the last block: `FinalSignal.ts` */
+export const closeBatch = ({ price }: BatchRules, parent: Batch, open: OpenBatch, multiplier: bigint): Batch => {
+  // Which blocks are overdue depends on L1's newest block, so the backlog does not count.
+  const signals = { overdue: () => ProverGas.make(0n), multiplier: () => multiplier }
+  const next = nextHeader({ price, checkpointInterval: 1 }, parent.header, signals, open.last.timestamp)
+  return batchOf(next, parent.totals, open)
+}
+
+/** The batch of a restart, which has one block. The price starts again at the floor, because no header may tell it. */
+export const restartBatch = ({ price }: BatchRules, anchor: Anchor, block: SourceBlock, multiplier: bigint): Batch => {
+  const next: NextHeader = {
+    number: BlockNumber.make(anchor.number + 1),
+    parentHash: anchor.hash,
+    proverPrice: snapshotPrice(price, 0n, multiplier),
+    signalMultiplier: multiplier,
+    timestamp: block.timestamp,
+    hashing: "keccak256"
+  }
+  return { ...batchOf(next, anchor.totals, { last: block, gas: block.gas }), from: block.height }
 }

@@ -9,7 +9,9 @@ import type { Call } from "./JsonRpc.ts"
 /** The node does not give the next final block. `code` is the alarm that says so. */
 export class SourceFault extends Schema.TaggedError<SourceFault>()("SourceFault", {
   code: Schema.Literals(["SourceDown", "SourceBehind", "SourcePruned", "SourceForked", "SourceRestarted"]),
-  reason: Schema.String
+  reason: Schema.String,
+  /** The first block of a chain that has restarted. */
+  height: Schema.optionalKey(Schema.Int)
 }) {
   override get message(): string {
     return this.reason
@@ -21,7 +23,7 @@ export const behind = (reason: string): SourceFault => new SourceFault({ code: "
 export const pruned = (reason: string): SourceFault => new SourceFault({ code: "SourcePruned", reason })
 export const forked = (reason: string): SourceFault => new SourceFault({ code: "SourceForked", reason })
 export const restarted = (first: number): SourceFault => {
-  return new SourceFault({ code: "SourceRestarted", reason: `its block ${first} has no parent` })
+  return new SourceFault({ code: "SourceRestarted", reason: `its block ${first} has no parent`, height: first })
 }
 
 /** Whether the node will never give the block. */

@@ -1,41 +1,37 @@
 /**
- * Keeps a validator's batches in step with its node of the chain.
- *
- * Final blocks should never change, but nodes have faults, and chains roll back. So L1 outranks the
- * node, and the node outranks the database. When the node has other blocks than a stored batch, the
- * validator offers nothing, and then:
- *
- * | the batch is       | it gives way                                                                   |
- * | ------------------ | ------------------------------------------------------------------------------ |
- * | not on L1          | after 30 seconds. If a late certificate brings it to L1, the store restores it |
- * | under a checkpoint | after L1 has reverted that checkpoint, and has finalized the revert            |
- * | settled            | never. The operators name a {@link Restart}                                    |
+ * Keeps a validator's batches in step with its node of the chain. It reads the facts, and does the step that
+ * `domain/source/Making.ts` chooses.
  */
-import { Duration, Effect, Result } from "effect"
+import { Duration, Effect } from "effect"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
 import type { Rollup } from "../../chains/l1/RollupView.ts"
+import { headOf } from "../../chains/l1/view/Head.ts"
 import type { Condition, ConditionCode } from "../../domain/Condition.ts"
-import { type Batch, type BatchRules, closeBatch, offerBlock, type OpenBatch } from "../../domain/source/Batch.ts"
+import { type Batch, type BatchRules, closeBatch, restartBatch } from "../../domain/source/Batch.ts"
+import * as Making from "../../domain/source/Making.ts"
 import type { Pace } from "../../domain/source/Offer.ts"
-import { inSeconds, type Restart, type SourceBlock } from "../../domain/source/SourceChain.ts"
+import { totalsAtRestart } from "../../domain/source/Restart.ts"
+import { inSeconds, type Restart } from "../../domain/source/SourceChain.ts"
+import { differences, restartedAt } from "../../domain/source/Standing.ts"
 import { firstDifference, rulesAt } from "../../domain/source/Terms.ts"
 import { describeError } from "../../platform/errors/InnermostReason.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
-import { headOf } from "../../chains/l1/view/Head.ts"
 import { behind, forked, isGone, type Source, type SourceFault } from "../sources/Source.ts"
 import type { KnownTerms } from "../terms/KnownTerms.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import { BlockReader } from "./BlockReader.ts"
 import type { FinalSignal } from "./FinalSignal.ts"
 import type { L1Follower } from "./L1Follower.ts"
+import { LedgerReader, type ReaderParts } from "./LedgerReader.ts"
 import { compareWithNode, firstDropped } from "./NodeCheck.ts"
 import { keptBatches } from "./PeerCopy.ts"
 
 type Fault = SourceFault | StoreFault | L1Unavailable
-type Step<A = void, E = Fault> = Effect.fn.Return<A, E>
+type Doing<A = void, E = Fault> = Effect.fn.Return<A, E>
+type StepOf<Tag> = Extract<Making.Step, { readonly _tag: Tag }>
 
-export interface MakerParts {
+export interface MakerParts extends ReaderParts {
   /** As the rollup was deployed. */
   readonly rules: BatchRules & Pace
   readonly terms: Pick<KnownTerms, "changes">
@@ -48,17 +44,9 @@ export interface MakerParts {
   readonly copyFromPeers: (rollup: Rollup) => Effect.Effect<void, StoreFault>
 }
 
-/** In milliseconds. */
-const times = {
-  /** Between two comparisons with the node. A rollback need not bring a new block that would show it. */
-  comparison: 2_000,
-  /** How long a node must insist on other blocks. */
-  dispute: 30_000,
-  /** How long L1 gets to confirm a batch, and the node to agree with L1. */
-  patience: 300_000
-}
-
 export const makingBatches = "make the next batch"
+
+const pauseAfterFault = Duration.seconds(2)
 
 /** Each condition has a source of its own, because each ends with another success. */
 const see = (condition: Condition): Effect.Effect<void> => {
@@ -70,48 +58,39 @@ const isOver = (...codes: ReadonlyArray<ConditionCode>): Effect.Effect<void> =>
   Effect.forEach(codes, (code) => observeIfWatched(`batches: ${code}`, undefined), { discard: true })
 
 export class BatchMaker {
-  /** Whether the node had the newest batch when it last answered. */
-  isInStep = false
-  /** The reverts that it has dealt with. Until it has, a signature could bring an unprovable batch back. */
-  generation = 0
-  /** The first stored batch whose blocks the node has replaced. */
-  #dropped: number | undefined
   readonly #parts: MakerParts
-  readonly #reader: BlockReader
-  /** The batch that the next one continues. While stored batches are computed again, it is not the newest. */
-  #parent: Batch
-  #open: OpenBatch | undefined
-  /** The last stored batch to compute again. */
-  #checkUpTo = 0
-  #finalHeight = 0
-  #highestRead = 0
-  #comparedAt = -Infinity
-  #disputedSince: number | undefined
-  #contradictedSince: number | undefined
-  #lastConfirmed = { number: -1, at: 0 }
+  readonly #blocks: BlockReader
+  readonly #ledger: LedgerReader
+  #state: Making.Making
 
   constructor(parts: MakerParts) {
     this.#parts = parts
-    this.#reader = new BlockReader(parts.source)
-    this.#parent = parts.store.standing.newest
+    this.#blocks = new BlockReader(parts.source)
+    this.#ledger = new LedgerReader(parts)
+    this.#state = Making.startMaking(parts.store.standing.newest)
   }
 
-  readonly run = Effect.fnUntraced(function*(this: BatchMaker): Step<never, StoreFault> {
-    const { follower, rules } = this.#parts
-    const pause = Math.min(Duration.toMillis(rules.blockTime) / 2, 1_000)
-    yield* this.#begin(yield* follower.present)
+  readonly run = Effect.fnUntraced(function*(this: BatchMaker): Doing<never, StoreFault> {
+    yield* this.#begin(yield* this.#parts.follower.present)
     while (true) {
-      const step = yield* Effect.result(this.#step(yield* follower.present))
-      if (Result.isFailure(step)) yield* Effect.andThen(this.#recover(step.failure), Effect.sleep("2 seconds"))
-      else if (step.success === "waiting") yield* Effect.sleep(Math.max(pause, 250))
+      const facts = yield* this.#facts()
+      const { state, step } = Making.nextStep(this.#state, facts)
+      this.#state = state
+      yield* Effect.catch(this.#take(step, facts), (fault) => this.#recover(fault))
     }
   })
 
+  /** Whether the node had the newest batch when it last answered, and L1 has reverted nothing since. */
+  isInStepWith({ generation }: Rollup): boolean {
+    return this.#state.agreement._tag === "InStep" && this.#state.generation === generation
+  }
+
   /** Fails unless the node has a batch's blocks at this moment. The newest batch stands for one that it cannot know. */
-  readonly confirm = Effect.fnUntraced(function*(this: BatchMaker, batch: Batch): Step<void, SourceFault> {
+  readonly confirm = Effect.fnUntraced(function*(this: BatchMaker, batch: Batch): Doing<void, SourceFault> {
     const { source, store } = this.#parts
     const final = yield* source.finalHeight
-    const own = batch.header.number < this.#restartedAt ? "no longer" : yield* compareWithNode(source, final, batch)
+    const isBeforeRestart = batch.header.number < restartedAt(store.standing)
+    const own = isBeforeRestart ? "no longer" : yield* compareWithNode(source, final, batch)
     const verdict = own === "no longer" ? yield* compareWithNode(source, final, store.standing.newest) : own
     if (verdict === "other") return yield* forked(`its node has another block ${batch.height}`)
     if (verdict !== "same") return yield* behind(`its node lacks block ${batch.height}`)
@@ -119,261 +98,253 @@ export class BatchMaker {
 
   /** Provers get nothing to prove of a dropped batch. It may be valid, and no revert takes a settled batch back. */
   refuseDropped(number: number): Effect.Effect<void, SourceFault> {
-    const isDropped = number >= (this.#dropped ?? Infinity)
-    return isDropped ? Effect.fail(forked(`the chain's node has dropped batch ${this.#dropped}`)) : Effect.void
+    const dropped = Making.droppedIn(this.#state) ?? Infinity
+    return number >= dropped ? Effect.fail(forked(`the chain's node has dropped batch ${dropped}`)) : Effect.void
   }
 
-  /** Batches before this number are of the chain before its restart, so the node is not asked about them. */
-  get #restartedAt(): number {
-    const { restart, store: { standing: { contradicted = Infinity, newest } } } = this.#parts
-    return restart !== undefined && restart.batch <= Math.min(newest.header.number + 1, contradicted) ? restart.batch : 0
-  }
-
-  readonly #begin = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step<void, StoreFault> {
+  readonly #begin = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Doing<void, StoreFault> {
     const { copyFromPeers, restart, store } = this.#parts
+    const next = Making.nextOnL1({ head: headOf(rollup).number, tip: rollup.tip.number })
     // It would take hours to compute a long history that no prover asks for.
-    if (rollup.behind.number > store.standing.newest.header.number + keptBatches) yield* copyFromPeers(rollup)
-    this.#goOnFrom(store.standing.newest)
-    if (restart === undefined) return
-    const next = Math.max(headOf(rollup).number, rollup.tip.number) + 1
-    if (restart.batch > next) {
-      yield* Effect.logWarning(
-        `--restart-at names batch ${restart.batch}, but the first batch that L1 lacks is ${next}. ` +
-          "The ledger keeps the batches in between, even if the chain has dropped them. Check BATCH:HEIGHT"
-      )
-    }
-    const [stored] = yield* store.at(restart.batch)
-    if (stored === undefined || stored.from === restart.height) return
-    const fixed = yield* this.#lastFixed(rollup)
-    if (fixed.header.number < restart.batch) return this.#goOnFrom(fixed)
-    yield* Effect.logWarning(`--restart-at has no effect: L1 has another batch ${restart.batch}. Name a later one`)
+    const isFarBehind = rollup.behind.number > store.standing.newest.header.number + keptBatches
+    // Those who made a restart know its totals even if L1 no longer shows how they came about.
+    const hasMissedRestart = restart !== undefined && restart.batch < next && restartedAt(store.standing) < restart.batch
+    if (hasMissedRestart || (isFarBehind && restart?.batch !== next)) yield* copyFromPeers(rollup)
+    this.#goOnFromNewest()
   })
 
-  #goOnFrom(parent: Batch, checkUpTo = this.#checkUpTo): void {
-    this.#parent = parent
-    this.#open = undefined
-    this.#checkUpTo = checkUpTo
+  readonly #facts = Effect.fnUntraced(function*(this: BatchMaker): Doing<Making.Facts, StoreFault> {
+    const { follower, rules, store, terms } = this.#parts
+    const rollup = yield* follower.present
+    return {
+      ...yield* this.#ledger.facts(rollup),
+      now: yield* uptime,
+      pace: rules,
+      hasNewTerms: terms.changes.length > store.changes.length,
+      generation: rollup.generation,
+      isRevertFinal: follower.finalGeneration >= rollup.generation,
+      endsWithRevert: rollup.reverts.at(-1)?.event.head === headOf(rollup).id
+    }
+  })
+
+  #take(step: Making.Step, facts: Making.Facts): Effect.Effect<void, Fault> {
+    switch (step._tag) {
+      case "ChangeTerms":
+        return this.#changeTerms(facts)
+      case "DropRestart":
+        return this.#dropRestart(step)
+      case "Restart":
+        return this.#restart(step)
+      case "Contradicted":
+        return Effect.fail(forked(step.reason))
+      case "Stranded": {
+        const seen = see({ _tag: "TotalsTooLow", reason: step.shortfall, next: Making.nextOnL1(facts) })
+        return Effect.andThen(seen, Effect.sleep(pauseAfterFault))
+      }
+      case "Forget":
+        return Effect.sync(() => {
+          this.#blocks.forget()
+          this.#parts.signal.forget()
+        })
+      case "Close":
+        return this.#close(step)
+      case "Look":
+        return this.#look(step)
+      case "Read":
+        return this.#read(step)
+      case "Behind":
+        return Effect.fail(behind(step.reason))
+      case "Wait":
+        return this.#wait(facts)
+    }
   }
 
-  /** The newest batch that the node cannot replace. After a revert, the settled batch may be beyond L1's head. */
-  readonly #lastFixed = Effect.fnUntraced(function*(this: BatchMaker, { tip }: Rollup): Step<Batch, StoreFault> {
-    const { store } = this.#parts
-    const beforeRestart = this.#restartedAt - 1
-    const candidates = yield* store.at(tip.number, beforeRestart)
-    const fixed = candidates.findLast(({ header }) => header.hash === tip.hash || header.number === beforeRestart)
-    const { confirmed } = store.standing
-    return fixed !== undefined && fixed.header.number > confirmed.header.number ? fixed : confirmed
-  })
+  #goOnFromNewest(): void {
+    this.#state = Making.goOnFrom(this.#state, this.#parts.store.standing.newest)
+  }
 
-  /** Reads one block. */
-  readonly #step = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step<"read" | "waiting"> {
-    const { restart, signal, store, terms } = this.#parts
-    if (terms.changes.length > store.changes.length) yield* this.#changeTerms(rollup)
-    const { contradicted = Infinity } = store.standing
-    if (this.#parent.header.number >= contradicted) return yield* forked(`L1 has a checkpoint of another batch ${contradicted}`)
-    yield* this.#compareWithTip(rollup)
-    yield* this.#doubtIfReverted(rollup)
-    yield* this.#doubtIfUnconfirmed(rollup)
-
-    const parent = this.#parent
-    const from = restart?.batch === parent.header.number + 1 ? restart.height : undefined
-    const block = yield* from === undefined ? this.#nextBlock() : this.#firstBlock(from)
-    yield* isOver("SourceDown")
-    if (block === undefined) return yield* Effect.as(this.#wait(rollup), "waiting" as const)
-    if (block.height > this.#highestRead) yield* isOver("SourceIdle")
-    this.#highestRead = Math.max(this.#highestRead, block.height)
-
-    const rules = rulesAt(this.#parts.rules, store.changes, parent.header.number + 1)
-    const open = offerBlock(rules, parent.header, this.#open, block)
-    if (open.isComplete || from !== undefined) {
-      const batch = closeBatch(rules, parent, open, yield* signal.multiplier(parent.header, open.last.timestamp))
-      yield* this.#keep(from === undefined ? batch : { ...batch, from })
-    } else this.#open = open
-    return "read"
-  })
+  #rulesAfter(parent: number): BatchRules {
+    return rulesAt(this.#parts.rules, this.#parts.store.changes, parent + 1)
+  }
 
   /**
    * A late change replaces the batches that L1 has not fixed. If it replaced none, each validator would start
    * the new terms at another batch. This way, all that have the list agree on what follows L1's newest checkpoint.
    */
-  readonly #changeTerms = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step<void, StoreFault> {
+  readonly #changeTerms = Effect.fnUntraced(function*(this: BatchMaker, { fixed }: Making.Facts): Doing {
     const { rules, store, terms: { changes } } = this.#parts
     const added = changes.slice(store.changes.length).map(({ fromBatch }) => fromBatch)
     const first = firstDifference(rules, store.changes, changes) ?? Infinity
     const newest = store.standing.newest.header.number
-    const kept = Math.min(newest, Math.max(first - 1, (yield* this.#lastFixed(rollup)).header.number))
+    const kept = Math.min(newest, Math.max(first - 1, fixed.header.number, restartedAt(store.standing) - 1))
     yield* store.changeTerms(changes, kept)
-    if (first <= this.#parent.header.number + 1) this.#goOnFrom(store.standing.newest)
+    if (first <= Making.parentNumber(this.#state.work) + 1) this.#goOnFromNewest()
     yield* Effect.logInfo(`has new terms from batch ${added.join(", ")} on`)
     if (kept < newest) {
       yield* Effect.logWarning(`the new terms came late, and replace the batches ${kept + 1} to ${newest}`)
     }
   })
 
-  readonly #firstBlock = Effect.fnUntraced(function*(this: BatchMaker, height: number): Step<SourceBlock> {
-    const { source } = this.#parts
+  readonly #dropRestart = Effect.fnUntraced(function*(this: BatchMaker, { batch }: StepOf<"DropRestart">): Doing {
+    yield* this.#parts.store.dropAfter(batch - 1)
+    this.#goOnFromNewest()
+    yield* Effect.logWarning(
+      `drops the restart at batch ${batch}: L1 has not confirmed it, and it no longer fits --restart-at or L1`
+    )
+  })
+
+  readonly #restart = Effect.fnUntraced(function*(this: BatchMaker, { anchor, height, isNew }: StepOf<"Restart">): Doing {
+    const { follower, signal, source } = this.#parts
     const final = yield* source.finalHeight
     if (final < height) return yield* behind(`its final block is ${final}, and --restart-at names block ${height}`)
-    return inSeconds(yield* source.block(height))
+    const block = inSeconds(yield* source.block(height))
+    yield* isOver("SourceDown")
+    const multiplier = yield* signal.multiplierAt(block.timestamp)
+    const rules = this.#rulesAfter(anchor.number)
+    if (!isNew) return yield* this.#keep(restartBatch(rules, anchor, block, multiplier))
+    const rollup = yield* follower.present
+    const claimed = rollup.tip.number <= anchor.number ? yield* this.#ledger.claimed(rollup) : undefined
+    const totals = totalsAtRestart(anchor.totals, claimed)
+    yield* this.#put(restartBatch(rules, { ...anchor, totals }, block, multiplier), true)
+    yield* Effect.logInfo(
+      `the ledger restarts after L1's batch ${anchor.number}, from totals of ${totals.fees} wei and ${totals.gas} gas`
+    )
   })
 
-  readonly #nextBlock = Effect.fnUntraced(function*(this: BatchMaker): Step<SourceBlock | undefined> {
+  readonly #look = Effect.fnUntraced(function*(this: BatchMaker, { compare }: StepOf<"Look">): Doing {
     const { source, store } = this.#parts
-    const parent = this.#parent
-    const last = this.#open?.last ?? { hash: parent.header.transactionsRoot, height: parent.height }
-    const isDue = (yield* uptime) >= this.#comparedAt + times.comparison
-    if (isDue || last.height >= this.#finalHeight) this.#finalHeight = yield* source.finalHeight
-    if (isDue) {
-      const verdict = yield* compareWithNode(source, this.#finalHeight, parent)
-      if (verdict === "other") return yield* forked(`it has other blocks than batch ${parent.header.number}`)
-      if (verdict === "same" && parent.header.hash === store.standing.newest.header.hash) this.#agree()
-      this.#comparedAt = yield* uptime
-    }
-    return last.height < this.#finalHeight ? yield* this.#reader.after(last, this.#finalHeight) : undefined
+    const final = yield* source.finalHeight
+    const verdict = compare && (yield* compareWithNode(source, final, compare))
+    if (verdict === "other") return yield* forked(`it has other blocks than batch ${compare?.header.number}`)
+    const agrees = verdict === "same" && Making.isAtNewest(this.#state, store.standing)
+    this.#state = Making.afterLook(this.#state, final, verdict && { at: yield* uptime, agrees })
   })
 
-  #agree(): void {
-    this.isInStep = true
-    this.#dropped = undefined
-    this.#disputedSince = undefined
-  }
-
-  /** A node that told a wrong state for a while leaves no trace in later blocks. Only the missing quorum shows it. */
-  readonly #doubtIfUnconfirmed = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step {
-    const { rules, store: { standing: { confirmed, newest } } } = this.#parts
-    const { number } = confirmed.header
-    const now = yield* uptime
-    const isSame = number === this.#lastConfirmed.number
-    if (isSame && now < this.#lastConfirmed.at + times.patience) return
-    this.#lastConfirmed = { number, at: now }
-    const isDue = number + rules.checkpointInterval <= newest.header.number
-    if (!isSame || !isDue || this.#parent.header.hash !== newest.header.hash) return
-    yield* this.#computeAgain(rollup)
+  readonly #read = Effect.fnUntraced(function*(this: BatchMaker, { after }: StepOf<"Read">): Doing {
+    const { node, work } = this.#state
+    const block = yield* this.#blocks.after(after, node.finalHeight)
+    yield* block.height > node.highestRead ? isOver("SourceDown", "SourceIdle") : isOver("SourceDown")
+    this.#state = Making.afterBlock(this.#state, this.#rulesAfter(Making.parentNumber(work)), block)
   })
 
-  /** After a revert, no checkpoint may be left to show that L1 has settled another batch than the stored one. */
-  readonly #compareWithTip = Effect.fnUntraced(function*(this: BatchMaker, { tip }: Rollup): Step {
+  readonly #close = Effect.fnUntraced(function*(this: BatchMaker, { open, parent }: StepOf<"Close">): Doing {
+    const multiplier = yield* this.#parts.signal.multiplier(parent.header, open.last.timestamp)
+    yield* this.#keep(closeBatch(this.#rulesAfter(parent.header.number), parent, open, multiplier))
+  })
+
+  readonly #wait = Effect.fnUntraced(function*(this: BatchMaker, { head, standing }: Making.Facts): Doing {
+    yield* isOver("SourceDown")
+    if (Making.isAtNewest(this.#state, standing)) yield* this.#endAlarms(head)
+    yield* see({ _tag: "SourceIdle", height: this.#state.node.finalHeight })
+    yield* Effect.sleep(Math.min(Math.max(Duration.toMillis(this.#parts.rules.blockTime) / 2, 250), 1_000))
+  })
+
+  /** Stores a batch, unless the store has it already, or has another one that must stay. */
+  readonly #keep = Effect.fnUntraced(function*(this: BatchMaker, batch: Batch): Doing {
     const { store } = this.#parts
-    if (tip.number <= store.standing.confirmed.header.number || tip.number > this.#parent.header.number) return
-    const [own] = yield* store.at(tip.number)
-    if (own?.header.hash === tip.hash) return
-    const isRestored = yield* store.restore(tip.hash)
-    if (isRestored || this.#restartedAt <= tip.number) return yield* forked(`L1 has settled another batch ${tip.number}`)
-  })
-
-  /** If a quorum's nodes had the same fault, only the missing proof shows it. */
-  readonly #doubtIfReverted = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step {
-    if (rollup.generation !== this.generation && rollup.reverts.at(-1)?.event.head === headOf(rollup).id) {
-      this.isInStep = false
-      this.#comparedAt = -Infinity
-      yield* this.#computeAgain(rollup)
-    }
-    this.generation = rollup.generation
-  })
-
-  /** Checks the batches that the next checkpoint or update may cover. A taken number moves that checkpoint on. */
-  readonly #computeAgain = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step {
-    const { rules, signal } = this.#parts
-    const fixed = yield* this.#lastFixed(rollup)
-    this.#reader.forget()
-    signal.forget()
-    const last = fixed.header.number + 2 * Math.max(rules.checkpointInterval, rules.maxBlocks)
-    this.#goOnFrom(fixed, this.#dropped === undefined ? last : Infinity)
-  })
-
-  #wait(rollup: Rollup): Effect.Effect<void, SourceFault> {
-    const { header, height } = this.#parts.store.standing.newest
-    const has = `its final block is ${this.#finalHeight}`
-    if (this.#finalHeight < height) return Effect.fail(behind(`${has}, and this validator has had block ${height}`))
-    if (header.number < headOf(rollup).number) return Effect.fail(behind(`${has}, and L1 has a checkpoint of later blocks`))
-    const ended = this.#parent.header.hash === header.hash ? this.#endAlarms(rollup) : Effect.void
-    return Effect.andThen(ended, see({ _tag: "SourceIdle", height: this.#finalHeight }))
-  }
-
-  readonly #keep = Effect.fnUntraced(function*(this: BatchMaker, batch: Batch): Step {
-    const { follower, store } = this.#parts
     const { hash, number } = batch.header
     const [stored] = yield* store.at(number)
-    if (stored?.header.hash === hash) return this.#goOnFrom(number < this.#checkUpTo ? batch : store.standing.newest)
-    const rollup = yield* follower.present
-    if (stored !== undefined) yield* this.#dispute(rollup, number)
-    yield* store.put([batch])
-    // A chain that has rolled back may need days to reach its former height.
-    if (stored !== undefined) this.#highestRead = 0
-    yield* Effect.logInfo(`batch ${number} has the blocks ${batch.from ?? this.#parent.height + 1} to ${batch.height}`)
-    this.#goOnFrom(batch)
-    this.#agree()
-    yield* this.#endAlarms(rollup)
-  })
-
-  /** Fails unless the stored batch may be replaced. */
-  readonly #dispute = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup, number: number): Step {
-    const { follower, store } = this.#parts
-    const now = yield* uptime
-    const reason = `its blocks give another batch ${number} than this validator has stored`
-    this.#disputedSince ??= now
-    if (number <= (yield* this.#lastFixed(rollup)).header.number) return yield* forked(reason)
-    if (store.standing.contradicted === undefined && headOf(rollup).number < number) {
-      if (follower.finalGeneration < rollup.generation) return yield* forked(`${reason}, and L1's revert is not final yet`)
-      if (now < this.#disputedSince + times.dispute) return yield* forked(reason)
+    if (stored === undefined) return yield* this.#put(batch, false)
+    if (stored.header.hash === hash) {
+      this.#state = Making.afterSameBatch(this.#state, batch, store.standing)
+      return
     }
+    const { refusal, state } = Making.dispute(this.#state, yield* this.#facts(), number)
+    this.#state = state
+    if (refusal !== undefined) return yield* forked(refusal)
     yield* Effect.logWarning(`the node's blocks replace the batches from ${number} on, which L1 has not confirmed`)
+    yield* this.#put(batch, true)
   })
 
-  #endAlarms(rollup: Rollup): Effect.Effect<void> {
+  readonly #put = Effect.fnUntraced(function*(this: BatchMaker, batch: Batch, replaces: boolean): Doing {
+    const { follower, store } = this.#parts
+    const { work } = this.#state
+    const rollup = yield* follower.present
+    const first = batch.from ?? (work._tag === "Restarting" ? work.height : work.parent.height + 1)
+    yield* store.put([batch])
+    yield* Effect.logInfo(`batch ${batch.header.number} has the blocks ${first} to ${batch.height}`)
+    this.#state = Making.afterNewBatch(this.#state, batch, replaces)
+    yield* this.#endAlarms(headOf(rollup).number)
+  })
+
+  #endAlarms(head: number): Effect.Effect<void> {
     // A node that is always a minute late makes batches, too.
-    const caughtUp = this.#parent.header.number < headOf(rollup).number ? Effect.void : isOver("SourceBehind")
-    return Effect.andThen(isOver("StepFailing", "SourceForked", "SourcePruned", "SourceRestarted"), caughtUp)
+    const caughtUp = Making.parentNumber(this.#state.work) < head ? Effect.void : isOver("SourceBehind")
+    const ended = isOver("StepFailing", "SourceForked", "SourcePruned", "SourceRestarted", "TotalsTooLow")
+    return Effect.andThen(ended, caughtUp)
   }
 
-  readonly #recover = Effect.fnUntraced(function*(this: BatchMaker, fault: Fault): Step<void, StoreFault> {
+  readonly #recover = Effect.fnUntraced(function*(this: BatchMaker, fault: Fault): Doing<void, StoreFault> {
     const { copyFromPeers, follower, store } = this.#parts
     const code = fault._tag === "SourceFault" ? fault.code : undefined
-    if (code === "SourceForked" || code === "SourceBehind" || code === "SourceRestarted") this.isInStep = false
+    const disagrees = code === "SourceForked" || code === "SourceBehind" || code === "SourceRestarted"
+    this.#state = disagrees ? Making.outOfStep(this.#state) : Making.afterFault(this.#state)
     if (code !== "SourceDown") yield* isOver("SourceDown")
-    this.#comparedAt = -Infinity
-    this.#reader.forget()
+    this.#blocks.forget()
     const rollup = yield* follower.present
-    if (yield* store.restoreRegistered()) this.#goOnFrom(store.standing.newest)
+    if (yield* store.restoreRegistered()) this.#goOnFromNewest()
+    if (Making.contradictsTip(yield* this.#facts()) && (yield* store.restore(rollup.tip.hash))) this.#goOnFromNewest()
 
-    if (fault._tag !== "SourceFault") yield* see({ _tag: "StepFailing", step: makingBatches, failure: describeError(fault) })
-    else if (fault.code === "SourceForked") yield* this.#findFork(rollup, fault.reason)
-    else yield* see({ _tag: fault.code, reason: fault.reason })
+    if (fault._tag !== "SourceFault") {
+      yield* see({ _tag: "StepFailing", step: makingBatches, failure: describeError(fault) })
+    } else if (fault.code === "SourceForked") yield* this.#findFork(rollup, fault.reason)
+    else yield* this.#report(fault)
 
     if (fault._tag === "SourceFault" ? isGone(fault) : fault._tag === "L1Unavailable" && fault.historyMissing) {
       yield* copyFromPeers(rollup)
-      this.#goOnFrom(store.standing.newest)
+      this.#goOnFromNewest()
     }
+    yield* Effect.sleep(pauseAfterFault)
+  })
+
+  readonly #report = Effect.fnUntraced(function*(
+    this: BatchMaker,
+    { code, height, reason }: SourceFault
+  ): Doing<void, StoreFault> {
+    const facts = yield* this.#facts()
+    const restart = code === "SourceRestarted" && { next: Making.nextOnL1(facts), ...height !== undefined && { height } }
+    yield* see({ _tag: code, reason, ...restart })
+    if (code === "SourceBehind" && (yield* this.#copyIfLost(facts))) this.#goOnFromNewest()
   })
 
   /** Says where the node has left the stored batches, and goes back to compute them again from there. */
-  readonly #findFork = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup, sign: string): Step<void, StoreFault> {
+  readonly #findFork = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup, sign: string): Doing<void, StoreFault> {
     const { signal, source, store } = this.#parts
-    const search = firstDropped(source, store, Math.max(rollup.tip.number, this.#restartedAt))
-    this.#dropped = yield* Effect.catchTag(search, "SourceFault", () => Effect.succeed(this.#dropped))
-    const first = Math.min(this.#dropped ?? Infinity, store.standing.contradicted ?? Infinity)
-    const where = first <= rollup.tip.number ? "has settled" : "has a checkpoint of"
-    const isOnL1 = first <= Math.max(rollup.tip.number, headOf(rollup).number)
-    const reason = isOnL1 ? `it contradicts batch ${first}, which L1 ${where}` : sign
-    yield* see({ _tag: "SourceForked", reason })
+    const search = firstDropped(source, store, Math.max(rollup.tip.number, restartedAt(store.standing)))
+    const dropped = yield* Effect.catchTag(search, "SourceFault", () => Effect.succeed(Making.droppedIn(this.#state)))
+    this.#state = Making.afterFork(this.#state, dropped)
+    const facts = yield* this.#facts()
+    const first = Making.firstInDispute(this.#state, facts)
+    const next = Making.nextOnL1(facts)
+    const reason = first < next ? yield* this.#explainContradiction(first, facts) : sign
+    yield* see({ _tag: "SourceForked", reason, ...first <= facts.tip && { next } })
 
-    yield* this.#copyIfLost(rollup)
+    yield* this.#copyIfLost(facts)
     signal.forget()
-    const fixed = yield* this.#lastFixed(rollup)
     // The batch before a dropped one may have ended because a dropped block did not fit in.
-    const [sound] = this.#dropped === undefined || isOnL1 ? [] : yield* store.at(this.#dropped - 2)
-    this.#goOnFrom(sound !== undefined && sound.header.number > fixed.header.number ? sound : fixed, Infinity)
+    const [sound] = dropped === undefined || first < next ? [] : yield* store.at(dropped - 2)
+    this.#state = Making.computeFrom(this.#state, yield* this.#facts(), sound)
   })
 
-  /** After a rollback or a restart, L1 may have batches that no node's blocks give any more. */
-  readonly #copyIfLost = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup): Step<void, StoreFault> {
-    const { copyFromPeers, restart, store } = this.#parts
-    const now = yield* uptime
-    const lacksHead = store.standing.confirmed.header.number < headOf(rollup).number
-    this.#contradictedSince = lacksHead ? this.#contradictedSince ?? now : undefined
-    const isBeforeRestart = store.standing.confirmed.header.number < (restart?.batch ?? 0)
-    if (!isBeforeRestart && now < (this.#contradictedSince ?? now) + times.patience) return
-    this.#contradictedSince = undefined
-    yield* copyFromPeers(rollup)
+  readonly #explainContradiction = Effect.fnUntraced(function*(
+    this: BatchMaker,
+    number: number,
+    { tip }: Making.Facts
+  ): Doing<string, StoreFault> {
+    const { store } = this.#parts
+    const checkpoint = yield* store.liveAt(number)
+    const [own] = yield* store.at(number)
+    const fields = checkpoint && own ? differences(checkpoint, own).map(({ field }) => field) : []
+    const which = fields.length === 0 ? "" : ` with another ${fields.join(", ")}`
+    return `it contradicts batch ${number}, which L1 ${number <= tip ? "has settled" : "has a checkpoint of"}${which}`
+  })
+
+  /** Returns whether the store has other batches now. */
+  readonly #copyIfLost = Effect.fnUntraced(function*(this: BatchMaker, facts: Making.Facts): Doing<boolean, StoreFault> {
+    const { copyFromPeers, follower, store } = this.#parts
+    const { isDue, state } = Making.searchPeers(this.#state, facts)
+    this.#state = state
+    if (isDue) yield* copyFromPeers(yield* follower.present)
+    return store.standing.newest.header.hash !== facts.standing.newest.header.hash
   })
 }

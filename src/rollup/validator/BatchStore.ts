@@ -1,10 +1,15 @@
 /**
  * A validator's database: its batches, the checkpoints that L1 has registered, and how the two compare.
+ *
+ * The batches are one chain, but a restart may follow batches that this validator never had. Those before such a gap
+ * stay, in case the restart is withdrawn, and are not served.
  */
 import { Effect, Schema, Semaphore, SubscriptionRef } from "effect"
 import { SqlClient, type SqlError } from "effect/sql"
+import type { BlockRef } from "../../domain/Block.ts"
 import { CertifiedCheckpoint, type Checkpoint } from "../../domain/Checkpoint.ts"
 import { Batch } from "../../domain/source/Batch.ts"
+import type { Standing } from "../../domain/source/Standing.ts"
 import { TermChanges } from "../../domain/source/Terms.ts"
 import { changedTerms } from "../deploy/SourceTerms.ts"
 import type { Reached } from "../ledger/ChainStream.ts"
@@ -16,15 +21,6 @@ export type StoreFault = SqlError.SqlError | LedgerDamaged
 type Stored<A> = Effect.Effect<A, StoreFault>
 export type Certified = Pick<CertifiedCheckpoint, "certificate" | "checkpoint">
 type Rows = Effect.Effect<ReadonlyArray<{ readonly json: string }>, SqlError.SqlError>
-
-export interface Standing {
-  readonly oldest: number
-  readonly newest: Batch
-  /** The newest batch that L1 has a live checkpoint of. */
-  readonly confirmed: Batch
-  /** The first number for which a live checkpoint has another batch. */
-  readonly contradicted: number | undefined
-}
 
 const column = <A, I>(schema: Schema.Codec<A, I>) => {
   const codec = Schema.fromJsonString(schema)
@@ -43,6 +39,8 @@ const terms = column(Schema.Record(Schema.String, Schema.String))
 const termChanges = column(TermChanges)
 const traces = column(SigningTrace)
 
+const isRestart = "json_extract(json, '$.from') NOTNULL"
+
 const tables = [
   "TABLE IF NOT EXISTS term_changes (id INTEGER PRIMARY KEY, json TEXT NOT NULL)",
   "TABLE IF NOT EXISTS terms (json TEXT NOT NULL)",
@@ -51,7 +49,8 @@ const tables = [
   "TABLE IF NOT EXISTS replaced (hash TEXT PRIMARY KEY, json TEXT NOT NULL)",
   "TABLE IF NOT EXISTS last_signed (signatory TEXT PRIMARY KEY, number INTEGER)",
   "TABLE IF NOT EXISTS signing_trace (signatory TEXT PRIMARY KEY, json TEXT NOT NULL)",
-  "INDEX IF NOT EXISTS checkpoint_number ON checkpoint (number)"
+  "INDEX IF NOT EXISTS checkpoint_number ON checkpoint (number)",
+  `INDEX IF NOT EXISTS batch_restart ON batch (number) WHERE ${isRestart}`
 ]
 
 /** Extends a table of an earlier release. */
@@ -75,11 +74,13 @@ export class BatchStore {
   /** The changes of terms that the batches were computed with. */
   changes: TermChanges = []
   readonly #sql: SqlClient.SqlClient
+  readonly #genesis: Batch
   readonly #writer = Semaphore.makeUnsafe(1)
 
   private constructor(sql: SqlClient.SqlClient, genesis: Batch) {
     this.#sql = sql
-    this.standing = { oldest: 0, newest: genesis, confirmed: genesis, contradicted: undefined }
+    this.#genesis = genesis
+    this.standing = { oldest: 0, newest: genesis, confirmed: genesis, contradicted: undefined, restarted: undefined }
   }
 
   /** @param given all that the headers depended on at first. A database of other terms is refused. */
@@ -110,37 +111,70 @@ export class BatchStore {
   }
 
   batchesFrom(number: number): Stored<ReadonlyArray<Batch>> {
-    return batches.read(this.#sql`SELECT json FROM batch WHERE number >= ${number} ORDER BY number LIMIT ${pageSize}`)
+    const first = Math.max(number, this.standing.oldest)
+    return batches.read(this.#sql`SELECT json FROM batch WHERE number >= ${first} ORDER BY number LIMIT ${pageSize}`)
   }
 
-  /** Stores consecutive batches in the place of all from their first number on. Batches before a gap go, too. */
-  put(chain: readonly [Batch, ...ReadonlyArray<Batch>]): Stored<void> {
+  /** Whether the ledger has a batch, or restarts right after it. */
+  continues({ hash, number }: BlockRef): Stored<boolean> {
+    const isFound = ({ header }: Batch) => (header.number === number ? header.hash : header.parentHash) === hash
+    return Effect.map(this.at(number, number + 1), (found) => found.some(isFound))
+  }
+
+  /** Stores consecutive batches in the place of all from their first number on. */
+  readonly put = Effect.fnUntraced(function*(
+    this: BatchStore,
+    chain: readonly [Batch, ...ReadonlyArray<Batch>]
+  ): Effect.fn.Return<void, StoreFault> {
     const sql = this.#sql
     const first = chain[0].header.number
-    const write = Effect.gen({ self: this }, function*() {
-      const [parent] = yield* this.at(first - 1)
-      yield* sql`INSERT OR IGNORE INTO replaced SELECT hash, json FROM batch WHERE number >= ${first}`
-      yield* sql`DELETE FROM batch WHERE number >= ${parent?.header.hash === chain[0].header.parentHash ? first : 0}`
-      for (const batch of chain) {
-        const { hash, number } = batch.header
-        yield* sql`INSERT INTO batch ${sql.insert({ number, hash, json: batches.encode(batch) })}`
-      }
-    })
-    return Effect.andThen(this.#change(write), advance(this.made, Math.max(first - 1, 0), first + chain.length - 1))
+    const kept = yield* this.#keptBefore(chain[0])
+    const insert = (batch: Batch): Stored<unknown> => {
+      const { hash, number } = batch.header
+      return sql`INSERT INTO batch ${sql.insert({ number, hash, json: batches.encode(batch) })}`
+    }
+    const dropOlder = kept === undefined ? sql`DELETE FROM batch` : Effect.void
+    yield* this.#change(Effect.all([this.#setAside(kept ?? first - 1), dropOlder, Effect.forEach(chain, insert)]))
+    yield* advance(this.made, Math.max(kept ?? first - 1, 0), first + chain.length - 1)
+  })
+
+  /** The last stored batch that stays when a new one comes. Only a restart may follow a gap. */
+  readonly #keptBefore = Effect.fnUntraced(function*(
+    this: BatchStore,
+    { from, header: { number, parentHash } }: Batch
+  ): Effect.fn.Return<number | undefined, StoreFault> {
+    const { confirmed, contradicted = Infinity } = this.standing
+    const [parent] = yield* this.at(number - 1)
+    const isLinked = parent?.header.hash === parentHash
+    if (from === undefined) return isLinked ? number - 1 : undefined
+    return isLinked && contradicted >= number ? number - 1 : Math.min(confirmed.header.number, number - 2)
+  })
+
+  #setAside(kept: number): Stored<unknown> {
+    const sql = this.#sql
+    const copy = sql`INSERT OR IGNORE INTO replaced SELECT hash, json FROM batch WHERE number > ${kept}`
+    return Effect.andThen(copy, sql`DELETE FROM batch WHERE number > ${kept}`)
   }
+
+  /** @param also a write for the same transaction */
+  readonly dropAfter = Effect.fnUntraced(function*(
+    this: BatchStore,
+    kept: number,
+    also: Stored<unknown> = Effect.void
+  ): Effect.fn.Return<void, StoreFault> {
+    // A validator that began with a copy may have no earlier batch.
+    const [older] = yield* this.#sql`SELECT 1 FROM batch WHERE number <= ${kept} LIMIT 1`
+    const row = { number: 0, hash: this.#genesis.header.hash, json: batches.encode(this.#genesis) }
+    const refill = older === undefined ? this.#sql`INSERT INTO batch ${this.#sql.insert(row)}` : Effect.void
+    yield* this.#change(Effect.all([also, this.#setAside(kept), refill]))
+    const { number } = this.standing.newest.header
+    yield* advance(this.made, number, number)
+  })
 
   /** Stores a longer list of changes, and drops the batches after `kept` in the same transaction. */
   changeTerms(changes: TermChanges, kept: number): Stored<void> {
-    const sql = this.#sql
-    const write = Effect.all([
-      sql`INSERT OR REPLACE INTO term_changes VALUES (0, ${termChanges.encode(changes)})`,
-      sql`INSERT OR IGNORE INTO replaced SELECT hash, json FROM batch WHERE number > ${kept}`,
-      sql`DELETE FROM batch WHERE number > ${kept}`
-    ])
-    return Effect.flatMap(this.#change(write), () => {
-      this.changes = changes
-      return advance(this.made, kept, kept)
-    })
+    const write = this.#sql`INSERT OR REPLACE INTO term_changes VALUES (0, ${termChanges.encode(changes)})`
+    return Effect.map(this.dropAfter(kept, write), () => void (this.changes = changes))
   }
 
   /** Takes back replaced batches of which L1 has got a checkpoint after all. Returns whether there were any. */
@@ -159,7 +193,8 @@ export class BatchStore {
     while (batch !== undefined) {
       const { number, parentHash } = batch.header
       const [parent] = yield* this.at(number - 1)
-      if (parent?.header.hash === parentHash) return yield* Effect.as(this.put([batch, ...chain.toReversed()]), true)
+      const canBegin = parent?.header.hash === parentHash || batch.from !== undefined
+      if (canBegin) return yield* Effect.as(this.put([batch, ...chain.toReversed()]), true)
       chain.push(batch)
       batch = (yield* batches.read(sql`SELECT json FROM replaced WHERE hash = ${parentHash}`))[0]
     }
@@ -217,6 +252,11 @@ export class BatchStore {
     return this.#sql.withTransaction(Effect.andThen(last, this.putTrace(signatory, trace)))
   }
 
+  liveAt(number: number): Stored<Checkpoint | undefined> {
+    const rows: Rows = this.#sql`SELECT json FROM checkpoint WHERE live AND number = ${number}`
+    return Effect.map(checkpoints.read(rows), ([live]) => live?.checkpoint)
+  }
+
   liveFrom(number: number): Stored<ReadonlyArray<CertifiedCheckpoint>> {
     const sql = this.#sql
     return checkpoints.read(sql`SELECT json FROM checkpoint WHERE live AND number >= ${number} ORDER BY number LIMIT ${pageSize}`)
@@ -270,6 +310,11 @@ export class BatchStore {
     const [confirmed = oldest] = yield* batches.read(sql`SELECT b.json FROM ${both} AND b.hash = c.hash ORDER BY c.number DESC LIMIT 1`)
     const [other] = yield* sql<{ number: number }>`
       SELECT c.number FROM ${both} AND c.number > ${confirmed.header.number} ORDER BY c.number LIMIT 1`
-    return { oldest: oldest.header.number, newest, confirmed, contradicted: other?.number }
+    const restarts = sql`batch b WHERE ${sql.literal(isRestart)}`
+    const [restarted] = yield* batches.read(sql`SELECT json FROM ${restarts} ORDER BY number DESC LIMIT 1`)
+    const [afterGap = oldest.header] = yield* sql<{ number: number }>`
+      SELECT number FROM ${restarts} AND NOT EXISTS (SELECT 1 FROM batch WHERE number = b.number - 1)
+      ORDER BY number DESC LIMIT 1`
+    return { oldest: afterGap.number, newest, confirmed, contradicted: other?.number, restarted }
   })
 }

@@ -14,8 +14,8 @@ import { readEvents } from "../../chains/l1/EventReader.ts"
 import { L1Unavailable } from "../../chains/l1/L1.ts"
 import { ask } from "../../chains/l1/viem/Clients.ts"
 import { latestBlock } from "../../chains/l1/viem/Reading.ts"
-import type { Header } from "../../domain/Block.ts"
-import { epochOf, multiplierIn, quietSignal, type SignalRule } from "../../domain/fees/FeeSignal.ts"
+import { type Header, signalOne } from "../../domain/Block.ts"
+import { decayedMultiplier, epochOf, multiplierIn, quietSignal, type SignalRule } from "../../domain/fees/FeeSignal.ts"
 
 type Read<A> = Effect.Effect<A, L1Unavailable>
 
@@ -86,13 +86,25 @@ export class FinalSignal {
   }
 
   /** The multiplier of the batch after `parent`. Asks L1 at most once for an epoch, and fails until that is final. */
-  readonly multiplier = Effect.fnUntraced(function*(
-    this: FinalSignal,
-    parent: Pick<Header, "signalMultiplier" | "timestamp">,
-    timestamp: bigint
-  ): Effect.fn.Return<bigint, L1Unavailable> {
+  multiplier(parent: Pick<Header, "signalMultiplier" | "timestamp">, timestamp: bigint): Read<bigint> {
     const base = { epoch: epochOf(this.#rule, parent.timestamp - this.#delay), multiplier: parent.signalMultiplier }
+    return this.#multiplierIn(epochOf(this.#rule, timestamp - this.#delay), base)
+  }
+
+  /** The same without a parent. It reads the raises of so many epochs that all earlier ones have decayed. */
+  multiplierAt(timestamp: bigint): Read<bigint> {
+    const { signalDecay, signalMax } = this.#rule
     const epoch = epochOf(this.#rule, timestamp - this.#delay)
+    let since = epoch - 1n
+    for (let left = BigInt(signalMax); left > signalOne; left = decayedMultiplier(left, 1n, signalDecay)) since--
+    return this.#multiplierIn(epoch, { epoch: since, multiplier: signalOne })
+  }
+
+  readonly #multiplierIn = Effect.fnUntraced(function*(
+    this: FinalSignal,
+    epoch: bigint,
+    base: Signal
+  ): Effect.fn.Return<bigint, L1Unavailable> {
     if (epoch <= base.epoch) return base.multiplier
     const { raises } = this.#history = yield* this.#readUpTo(base, epoch)
     return this.#after(base, raises.filter((raise) => raise.epoch < epoch), epoch)

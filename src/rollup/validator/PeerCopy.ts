@@ -11,7 +11,6 @@ import type { Rollup } from "../../chains/l1/RollupView.ts"
 import { askJson } from "../../chains/ledger/RemoteLedger.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { Batch } from "../../domain/source/Batch.ts"
-import type { Restart } from "../../domain/source/SourceChain.ts"
 import type { Source } from "../sources/Source.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import { headOf } from "../../chains/l1/view/Head.ts"
@@ -24,7 +23,6 @@ export interface CopyParts {
   readonly peers: ReadonlyArray<string>
   readonly source: Source
   readonly store: BatchStore
-  readonly restart: Restart | undefined
 }
 
 /** Provers still ask for so many proven batches: for redundant proofs, and after L1's reorganisations. */
@@ -49,6 +47,10 @@ const download = Effect.fnUntraced(function*(
   return all
 })
 
+/** A restart may raise the totals, so those before it cannot be checked. No prover needs these batches. */
+const sinceRestart = (batches: ReadonlyArray<Batch>): ReadonlyArray<Batch> =>
+  batches.slice(Math.max(batches.findLastIndex(({ from }) => from !== undefined), 0))
+
 const leadsTo = (batches: ReadonlyArray<Batch>, { blockHash, totals }: Checkpoint): batches is Chain => {
   let due = { hash: blockHash, ...totals, below: Infinity }
   for (const { from, header, height, totals: { fees, gas } } of batches.toReversed()) {
@@ -68,16 +70,16 @@ const canGoOnFrom = Effect.fnUntraced(function*(source: Source, batch: Batch): E
 
 const copyFrom = Effect.fnUntraced(function*(
   peer: string,
-  { restart, source }: CopyParts,
+  { source }: CopyParts,
   first: number,
   head: Checkpoint
 ): Effect.fn.Return<Chain, Refusal, HttpClient.HttpClient> {
   // The last batch comes first, because it shows cheaply whether the node can go on from there.
   const last = yield* download(peer, head.number, head.number)
   if (!leadsTo(last, head)) return yield* Effect.fail({ reason: "it has another batch than L1" })
-  const isUsable = restart?.batch === head.number + 1 || (yield* canGoOnFrom(source, last[0]))
+  const isUsable = yield* canGoOnFrom(source, last[0])
   if (!isUsable) return yield* Effect.fail({ reason: `the node has another block ${last[0].height}` })
-  const chain = [...yield* download(peer, first, head.number - 1), ...last]
+  const chain = sinceRestart([...yield* download(peer, first, head.number - 1), ...last])
   return leadsTo(chain, head) ? chain : yield* Effect.fail({ reason: "its batches do not lead to L1's checkpoint" })
 }, Effect.timeoutOrElse({ duration: "2 minutes", orElse: () => Effect.fail({ reason: "it is too slow" }) }))
 

@@ -142,8 +142,7 @@ export class Signer {
     const round = this.#round
     const newest = store.standing.newest.header.number
     const nothing: Offer = { publicKey, head: headOf(rollup).id, newest, checkpoints: [] }
-    const isInStep = maker.isInStep && maker.generation === rollup.generation
-    if (!isInStep || !protection.isComplete) return { rollup, round, offer: nothing }
+    if (!maker.isInStepWith(rollup) || !protection.isComplete) return { rollup, round, offer: nothing }
 
     const inputs = [store.standing, round.blocked, follower.finalGeneration]
     if (!round.offered?.inputs.every((input, i) => input === inputs[i])) {
@@ -163,8 +162,8 @@ export class Signer {
     const { pace, store } = this.#parts
     const head = headOf(rollup)
     // L1 does not check that a checkpoint's block descends from its parent's.
-    const [own] = yield* store.at(head.number)
-    if (own?.header.hash !== head.blockHash) return []
+    const last = rollup.tip.number > head.number ? [rollup.tip, head.block] : [head.block]
+    if (!(yield* Effect.forEach(last, (block) => store.continues(block))).includes(true)) return []
     const revert = rollup.reverts.at(-1)?.event
     const first = yield* revert?.head === head.id ? this.#renew(rollup, revert.tip, blocked) : this.#detour(head, blocked)
     if (first === undefined) return []

@@ -16,7 +16,6 @@ import { L1 } from "../../chains/l1/L1.ts"
 import { EventListener, RollupView } from "../../chains/l1/RollupView.ts"
 import type { HeightOf } from "../../chains/ledger/Heights.ts"
 import { type Ledger, LedgerSource } from "../../chains/ledger/LedgerSource.ts"
-import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import type { Alarm } from "../../domain/Alarm.ts"
 import { watchingConditions } from "../../domain/conditions/Watching.ts"
 import type { ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
@@ -36,6 +35,7 @@ import { agreedTerms, askTerms } from "../terms/ValidatorTerms.ts"
 import { batchLedger } from "./BatchLedger.ts"
 import { BatchMaker, makingBatches } from "./BatchMaker.ts"
 import { BatchStore, type StoreFault } from "./BatchStore.ts"
+import { checkpointServers } from "./CheckpointServers.ts"
 import { FinalSignal, type SignalPort } from "./FinalSignal.ts"
 import { isOfCertificates, L1Follower } from "./L1Follower.ts"
 import { copyFromPeers } from "./PeerCopy.ts"
@@ -85,7 +85,7 @@ export class Validator extends Context.Service<Validator, {
     return Layer.suspend(() => {
       const heard = new Set<L1Event>()
       const listener = Layer.succeed(EventListener, (event) => void (isOfCertificates(event) && heard.add(event)))
-      const ledgers = Layer.effect(LedgerSource, RemoteLedger.make(parts.join.validators!.map(({ url }) => url).join()))
+      const ledgers = Layer.effect(LedgerSource, checkpointServers(parts.join))
       const view = Layer.provide(Layer.fresh(RollupView.layer), [listener, ledgers])
       return Layer.provideMerge(Layer.effect(Validator, make(parts, heard)), view)
     })
@@ -129,9 +129,10 @@ const make = Effect.fnUntraced(function*(
     source,
     store,
     follower,
+    l1,
     restart,
     signal: new FinalSignal(signal, join.rollup.parameters, signalDelay),
-    copyFromPeers: (rollup) => withHttp(copyFromPeers({ peers, restart, source, store }, rollup))
+    copyFromPeers: (rollup) => withHttp(copyFromPeers({ peers, source, store }, rollup))
   })
   const signer = signing && protection &&
     new Signer({ key: signing.key, pace, store, protection, maker, follower, l1, peers })

@@ -1,16 +1,20 @@
 /** Real validators in virtual time, between models of their nodes and of L1. A test plays poster and prover. */
 import { it } from "@effect/vitest"
-import { Context, Duration, Effect, Exit, Layer, Logger, Option, Result, Scope, Stream } from "effect"
+import { Context, Duration, Effect, Exit, Layer, Logger, Option, Result, Schema, Scope, Stream } from "effect"
 import { HttpClient, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { SqlClient } from "effect/sql"
 import { sha256 } from "viem/utils"
-import { L1 } from "../../../src/chains/l1/L1.ts"
+import { L1, L1Unavailable } from "../../../src/chains/l1/L1.ts"
 import { CertificateCheck, RollupMemory } from "../../../src/chains/l1/RollupView.ts"
-import { QuorumCertificate } from "../../../src/domain/Checkpoint.ts"
+import { askJson } from "../../../src/chains/ledger/RemoteLedger.ts"
+import { Checkpoint, checkpointDigest, QuorumCertificate } from "../../../src/domain/Checkpoint.ts"
 import { defaultParameters, scaleTime } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { step } from "../../../src/domain/contracts/Settlement.ts"
-import { aggregateSignatures, quorumOf, verifyCertificate } from "../../../src/domain/QuorumCertificate.ts"
+import { installSuccessor } from "../../../src/domain/contracts/Succession.ts"
+import { toAddress } from "../../../src/domain/Hash.ts"
+import { aggregateSignatures, certifyDigest, quorumOf, verifyCertificate } from "../../../src/domain/QuorumCertificate.ts"
 import { remembered } from "../../../src/domain/Remembered.ts"
+import { Batch } from "../../../src/domain/source/Batch.ts"
 import { validatorKeys } from "../../../src/laboratory/Certificates.ts"
 import * as ModelChain from "../../../src/laboratory/ModelChain.ts"
 import { consensusAccount as sender, modelValidators } from "../../../src/laboratory/ModelConsensus.ts"
@@ -20,7 +24,7 @@ import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { down, pruned } from "../../../src/rollup/sources/Source.ts"
 import { Validator } from "../../../src/rollup/validator/Validator.ts"
-import { blockAt, root, rules } from "./model.ts"
+import { blockAt, checkpointOf, root, rules } from "./model.ts"
 
 /** A revert is possible after about two minutes. */
 const parameters = { ...scaleTime(defaultParameters, 720), signalEpoch: 3_600 }
@@ -60,17 +64,20 @@ class Member {
   constructor(committee, key) {
     this.committee = committee
     this.key = key
+    this.url = `http://validator:${committee.servers.push(this)}`
     /** It has the chain's fields, unless a test gives it others. */
     this.node = Object.create(committee.chain)
   }
 
   /** Starts the validator, or starts it again. */
-  *start({ confirmation, logsFrom = 0, restartAt } = {}) {
+  *start({ confirmation, logsFrom = 0, restartAt, widestRange = Infinity } = {}) {
     const { client, join, signal } = this.committee
     yield* this.stop()
     const signing = this.key && { key: this.key, record: this.record ??= yield* database, confirmation }
     const files = { batches: this.batches ??= yield* database, witnesses: folderOf(this.files) }
-    const pruning = Effect.map(L1, (l1) => ({ ...l1, events: (from, to) => l1.events(Math.max(from, logsFrom), to) }))
+    const tooWide = Effect.fail(new L1Unavailable({ operation: "eth_getLogs", reason: "block range is too wide" }))
+    const events = (l1) => (from, to) => to - from >= widestRange ? tooWide : l1.events(Math.max(from, logsFrom), to)
+    const pruning = Effect.map(L1, (l1) => ({ ...l1, events: events(l1) }))
     const provider = Layer.provide(Layer.effect(L1, pruning), ModelL1.layer(sender))
     const memory = Layer.succeed(RollupMemory, this.memory)
     const outside = Layer.mergeAll(provider, memory, Alarms.layer, Layer.succeed(HttpClient.HttpClient, client))
@@ -104,6 +111,12 @@ class Member {
     return Option.getOrThrow(yield* Stream.runHead(this.ledger.blocks(number)))
   }
 
+  /** Its batches by their numbers, as `settle` takes them. */
+  *stored() {
+    const page = yield* Effect.provideService(askJson(this.url, "batches?from=0", Schema.Array(Batch)), HttpClient.HttpClient, this.committee.client)
+    return Object.assign([], Object.fromEntries(page.map((batch) => [batch.header.number, batch])))
+  }
+
   *file(number) {
     return Buffer.concat(yield* Stream.runCollect(this.ledger.witnessFile(number))).toString()
   }
@@ -114,6 +127,8 @@ class Committee {
   /** L1's live checkpoints, and the last settled one. */
   live = [root]
   tip = root
+  /** The members and the mirrors. */
+  servers = []
   /** The highest block that L1 may finalize. */
   finalizesUpTo = Infinity
 
@@ -126,7 +141,7 @@ class Committee {
       rollup: { ...rules, parameters },
       settling: { maxBlocks },
       source: { kind: "command", start: blockAt(0), signalDelay: Duration.zero },
-      validators: this.members.map(({ key: { publicKey } }, i) => ({ publicKey, url: `http://validator:${i + 1}` }))
+      validators: this.members.map(({ key: { publicKey }, url }) => ({ publicKey, url }))
     }
     this.signal = {
       deployedAt: 1,
@@ -136,7 +151,7 @@ class Committee {
     }
     this.client = HttpClient.make((request, { pathname, port, search }) => {
       const asked = HttpServerRequest.fromClientRequest(request).modify({ url: pathname + search })
-      return Effect.scoped(this.members[port - 1].app ?? Effect.succeed(HttpServerResponse.empty({ status: 502 }))).pipe(
+      return Effect.scoped(this.servers[port - 1].app ?? Effect.succeed(HttpServerResponse.empty({ status: 502 }))).pipe(
         Effect.provideService(HttpServerRequest.HttpServerRequest, asked),
         Effect.map((answer) => HttpServerResponse.toClientResponse(answer, { request }))
       )
@@ -174,6 +189,39 @@ class Committee {
 
   *post(number, signers) {
     return yield* this.register(yield* this.certify(number, signers))
+  }
+
+  /** Registers a batch with all keys, past the validators' programs. `changes` falsifies the checkpoint. */
+  *steal(batch, changes) {
+    const checkpoint = new Checkpoint({ ...checkpointOf(this.live.at(-1), batch), ...changes })
+    const digest = checkpointDigest({ chainId: this.l1.chainId, registry: this.join.registry, epoch: 0n }, checkpoint.id)
+    const certificate = certifyDigest(digest, new Map(this.members.map(({ key }, seat) => [seat, key.secretKey])))
+    yield* this.register({ checkpoint, certificate })
+    // A real team replaces the keys. Here they stay, so each operator confirms the signature that its record lacks.
+    for (const member of this.members.filter(({ app }) => app !== undefined)) {
+      const gap = (yield* member.alarms()).find(({ cause }) => cause._tag === "SigningRecordIncomplete")
+      if (gap !== undefined) yield* member.start({ confirmation: gap.cause.code })
+    }
+    return checkpoint
+  }
+
+  /** Installs a successor that resumes at a checkpoint, without the week's wait. `test/rollup/decisions` has real ones. */
+  *resume(resumeAt = this.live.at(-1)) {
+    const successor = toAddress(resumeAt.id.slice(0, 42))
+    yield* this.l1.amend((state, dueAt) => {
+      const office = { ...state.office, named: { stateUpdate: successor, systems: state.systems, resumeAt, dueAt } }
+      const installed = Result.getOrThrow(installSuccessor({ ...state, office }, dueAt))
+      return { state: { ...state, ...installed.state }, effects: [{ _tag: "SuccessorNamed", successor, dueAt }, ...installed.effects] }
+    })
+    this.tip = resumeAt
+    yield* wait(15)
+  }
+
+  /** Registers the first checkpoint that a quorum offers, and settles up to it with the first signer's batches. */
+  *settleNext(signers = this.members.slice(0, quorumOf(this.members.length))) {
+    const checkpoint = yield* this.post((yield* signers[0].offered())[0], signers)
+    yield* this.settle(yield* signers[0].stored(), checkpoint.number)
+    return checkpoint
   }
 
   /** Settles the batches after the tip, which are among `batches`, up to a number. */

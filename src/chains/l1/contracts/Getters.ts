@@ -106,6 +106,7 @@ export const stateUpdateGetters = (stateUpdate: Address) => {
     /** Whether a bridge can open a block (ST-9). */
     isOpen: (hash: BlockHash) => get("boundary", ([proven]) => proven, hash),
     settledFees: get("claimed", ([fees]) => fees),
+    settledGas: get("claimed", ([, gas]) => gas),
     turn: get("turn", ([isOn, , by, endsAt]) => ({ isOn, holder: by === zeroAddress ? null : toAddress(by), endsAt })),
     idleSince: get("idleSince"),
     revertDueAt: get("revertDueAt"),

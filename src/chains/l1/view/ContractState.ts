@@ -41,6 +41,8 @@ export interface ContractState {
   readonly vault: VaultBalances
   /** The prover fees of all blocks up to the tip (RW-8). */
   readonly settledFees: bigint
-  /** The part of them that the vault could not pay yet (RW-9). */
+  /** Their prover gas. */
+  readonly settledGas: bigint
+  /** The part of the fees that the vault could not pay yet (RW-9). */
   readonly debts: bigint
 }

@@ -1,0 +1,306 @@
+/**
+ * What a validator does next with its batches: a state and facts go in, and out comes one step. Pure: no clock, no I/O.
+ * `rollup/validator/BatchMaker.ts` reads the facts, does the step, and applies one of the transitions at the end.
+ *
+ * Final blocks should never change, but nodes have faults, and chains roll back. So L1 outranks the node, and the node
+ * outranks the database. When the node has other blocks than a stored batch, the validator offers nothing, and then:
+ *
+ * | the batch is       | it gives way                                                                   |
+ * | ------------------ | ------------------------------------------------------------------------------ |
+ * | not on L1          | after 30 seconds. If a late certificate brings it to L1, the store restores it |
+ * | under a checkpoint | after L1 has reverted that checkpoint, and has finalized the revert            |
+ * | settled            | never. The operators name a restart (`Restart.ts`)                             |
+ */
+import { type Anchor, type Batch, type BatchRules, offerBlock, type OpenBatch } from "./Batch.ts"
+import type { Pace } from "./Offer.ts"
+import type { RestartPlan } from "./Restart.ts"
+import type { SourceBlock } from "./SourceChain.ts"
+import { restartedAt, type Standing } from "./Standing.ts"
+
+/** In milliseconds. */
+const times = {
+  /** Between two comparisons with the node. A rollback need not bring a new block that would show it. */
+  comparison: 2_000,
+  /** How long a node must insist on other blocks. */
+  dispute: 30_000,
+  /** How long L1 gets to confirm a batch, and the node to agree with L1. */
+  patience: 300_000,
+  /** Between two requests to other validators, when no revert can bring L1 back to this validator's batches. */
+  search: 20_000
+}
+
+/** Whether the node has the stored batches. The validator signs only while it is in step. */
+export type Agreement =
+  | { readonly _tag: "Unchecked" }
+  | { readonly _tag: "InStep" }
+  | {
+    readonly _tag: "Disputed"
+    /** The first stored batch whose blocks the node has replaced. */
+    readonly dropped: number | undefined
+    /** Since when the node's blocks give another batch than the stored one. */
+    readonly since: number | undefined
+  }
+
+/** The batch in work. While stored batches are computed again, its parent is not the newest one. */
+export type Work =
+  | { readonly _tag: "Filling"; readonly parent: Batch; readonly open: OpenBatch | undefined }
+  | { readonly _tag: "Complete"; readonly parent: Batch; readonly open: OpenBatch }
+  | { readonly _tag: "Restarting"; readonly anchor: Anchor; readonly height: number }
+
+/** Times are milliseconds of uptime. */
+export interface Making {
+  readonly agreement: Agreement
+  readonly work: Work
+  /** The last stored batch to compute again. */
+  readonly checkUpTo: number
+  /** The reverts that it has dealt with. Until it has, a signature could bring an unprovable batch back. */
+  readonly generation: number
+  readonly node: NodeNotes
+  /** The newest confirmed batch, and when it was first seen or last doubted. */
+  readonly confirmed: { readonly number: number; readonly at: number }
+  /** Since when the store lacks L1's head, or when other validators were last asked for it. */
+  readonly lostSince: number | undefined
+}
+
+interface NodeNotes {
+  readonly finalHeight: number
+  /** Whether the last step asked for the final height. */
+  readonly isFresh: boolean
+  readonly highestRead: number
+  readonly comparedAt: number
+}
+
+/** What the store and L1 say. */
+export interface LedgerFacts {
+  readonly standing: Standing
+  /** The numbers of L1's newest checkpoint and of its settled batch. After a revert, the second may be higher. */
+  readonly head: number
+  readonly tip: number
+  /** The newest batch that the node cannot replace. */
+  readonly fixed: Batch
+  /** Whether the store has another batch with the tip's number. */
+  readonly hasOtherTip: boolean
+  /** How the totals of the settled batch are below L1's claims, if they are. */
+  readonly shortfall: string | undefined
+  readonly restart: RestartPlan
+}
+
+export interface Facts extends LedgerFacts {
+  readonly now: number
+  readonly pace: Pace
+  readonly hasNewTerms: boolean
+  /** The number of L1's reverts, whether the last one is final, and whether no checkpoint has followed it. */
+  readonly generation: number
+  readonly isRevertFinal: boolean
+  readonly endsWithRevert: boolean
+}
+
+export type Step =
+  | { readonly _tag: "ChangeTerms" }
+  | { readonly _tag: "DropRestart"; readonly batch: number }
+  /** Makes the restart's batch: for the first time, or to check the stored one. */
+  | { readonly _tag: "Restart"; readonly anchor: Anchor; readonly height: number; readonly isNew: boolean }
+  /** L1 has another batch than the store. */
+  | { readonly _tag: "Contradicted"; readonly reason: string }
+  /** L1 can settle no further batch of this ledger. */
+  | { readonly _tag: "Stranded"; readonly shortfall: string }
+  /** Forgets what the node and L1 have told, because the state has gone back to compute stored batches again. */
+  | { readonly _tag: "Forget" }
+  | { readonly _tag: "Close"; readonly parent: Batch; readonly open: OpenBatch }
+  /** Asks the node for its final height, and compares a batch with its blocks. */
+  | { readonly _tag: "Look"; readonly compare: Batch | undefined }
+  | { readonly _tag: "Read"; readonly after: Pick<SourceBlock, "hash" | "height"> }
+  | { readonly _tag: "Behind"; readonly reason: string }
+  /** The batch in work has all final blocks. */
+  | { readonly _tag: "Wait" }
+
+export interface Decision {
+  readonly state: Making
+  readonly step: Step
+}
+
+const unchecked: Agreement = { _tag: "Unchecked" }
+
+export const startMaking = (newest: Batch): Making => ({
+  agreement: unchecked,
+  work: { _tag: "Filling", parent: newest, open: undefined },
+  checkUpTo: 0,
+  generation: 0,
+  node: { finalHeight: 0, isFresh: false, highestRead: 0, comparedAt: -Infinity },
+  confirmed: { number: -1, at: 0 },
+  lostSince: undefined
+})
+
+export const parentNumber = (work: Work): number => work._tag === "Restarting" ? work.anchor.number : work.parent.header.number
+
+export const droppedIn = ({ agreement }: Making): number | undefined => agreement._tag === "Disputed" ? agreement.dropped : undefined
+
+export const isAtNewest = ({ work }: Making, { newest }: Standing): boolean => work._tag !== "Restarting" && work.parent.header.hash === newest.header.hash
+
+/** The first number that L1 has neither checkpointed nor settled. A restart belongs there. */
+export const nextOnL1 = ({ head, tip }: Pick<LedgerFacts, "head" | "tip">): number => Math.max(head, tip) + 1
+
+/** The first batch that the node may replace. */
+const firstOpenWork = ({ fixed, restart }: LedgerFacts): Work =>
+  restart._tag === "Made"
+    ? { _tag: "Restarting", anchor: restart.anchor, height: restart.height }
+    : { _tag: "Filling", parent: fixed, open: undefined }
+
+/** After a revert, no checkpoint may be left to show that L1 has settled another batch than the stored one. */
+export const contradictsTip = ({ hasOtherTip, standing, tip }: LedgerFacts): boolean =>
+  hasOtherTip && tip > standing.confirmed.header.number && tip >= restartedAt(standing)
+
+const withNode = (state: Making, notes: Partial<NodeNotes>): Making => ({ ...state, node: { ...state.node, ...notes } })
+
+export const goOnFrom = (state: Making, parent: Batch): Making => ({
+  ...state,
+  work: { _tag: "Filling", parent, open: undefined }
+})
+
+/** Stops the signing until the node has been compared again. A dispute goes on. */
+export const outOfStep = (state: Making): Making => ({
+  ...withNode(state, { comparedAt: -Infinity }),
+  agreement: state.agreement._tag === "InStep" ? unchecked : state.agreement
+})
+
+/** Checks the batches that the next checkpoint or update may cover. A taken number moves that checkpoint on. */
+const computeAgain = (state: Making, facts: Facts): Decision => {
+  const work = firstOpenWork(facts)
+  const last = parentNumber(work) + 2 * Math.max(facts.pace.checkpointInterval, facts.pace.maxBlocks)
+  return { state: { ...state, work, checkUpTo: droppedIn(state) === undefined ? last : Infinity }, step: { _tag: "Forget" } }
+}
+
+/** What L1, the terms and the operator demand before any further block. */
+const obstacle = ({ work }: Making, facts: Facts): Step | undefined => {
+  const { hasNewTerms, restart, shortfall, standing, tip } = facts
+  const { contradicted = Infinity } = standing
+  if (hasNewTerms) return { _tag: "ChangeTerms" }
+  if (restart._tag === "Withdrawn") return { _tag: "DropRestart", batch: restart.batch }
+  if (restart._tag === "Due") return { _tag: "Restart", anchor: restart.anchor, height: restart.height, isNew: true }
+  if (parentNumber(work) >= contradicted) {
+    return { _tag: "Contradicted", reason: `L1 has a checkpoint of another batch ${contradicted}` }
+  }
+  if (contradictsTip(facts) && tip <= parentNumber(work)) {
+    return { _tag: "Contradicted", reason: `L1 has settled another batch ${tip}` }
+  }
+  return shortfall === undefined || restartedAt(standing) > tip ? undefined : { _tag: "Stranded", shortfall }
+}
+
+const atChainsEnd = ({ finalHeight }: NodeNotes, { head, standing: { newest } }: Facts): Step => {
+  const has = `its final block is ${finalHeight}`
+  if (finalHeight < newest.height) {
+    return { _tag: "Behind", reason: `${has}, and this validator has had block ${newest.height}` }
+  }
+  if (newest.header.number < head) return { _tag: "Behind", reason: `${has}, and L1 has a checkpoint of later blocks` }
+  return { _tag: "Wait" }
+}
+
+const workOn = ({ node, work }: Making, facts: Facts): Step => {
+  if (work._tag === "Restarting") return { _tag: "Restart", anchor: work.anchor, height: work.height, isNew: false }
+  if (work._tag === "Complete") return { _tag: "Close", parent: work.parent, open: work.open }
+  const { open, parent } = work
+  if (facts.now >= node.comparedAt + times.comparison) return { _tag: "Look", compare: parent }
+  const after = open?.last ?? { hash: parent.header.transactionsRoot, height: parent.height }
+  if (after.height < node.finalHeight) return { _tag: "Read", after }
+  return node.isFresh ? atChainsEnd(node, facts) : { _tag: "Look", compare: undefined }
+}
+
+export const nextStep = (before: Making, facts: Facts): Decision => {
+  const { generation, now, pace, standing } = facts
+  const step = obstacle(before, facts)
+  if (step !== undefined) return { state: step._tag === "ChangeTerms" ? before : outOfStep(before), step }
+
+  // If a quorum's nodes had the same fault, only the missing proof shows it.
+  const current = { ...before, generation }
+  if (generation !== before.generation && facts.endsWithRevert) return computeAgain(outOfStep(current), facts)
+
+  // A node that told a wrong state for a while leaves no trace in later blocks. Only the missing quorum shows it.
+  const { number } = standing.confirmed.header
+  const hasMoved = number !== before.confirmed.number
+  const hasWaited = !hasMoved && now >= before.confirmed.at + times.patience
+  const state = hasMoved || hasWaited ? { ...current, confirmed: { number, at: now } } : current
+  const isOverdue = hasWaited && number + pace.checkpointInterval <= standing.newest.header.number
+  if (isOverdue && isAtNewest(state, standing)) return computeAgain(state, facts)
+
+  return { state: withNode(state, { isFresh: false }), step: workOn(state, facts) }
+}
+
+/** @param comparison set if a batch was compared: when, and whether the node has the newest batch */
+export const afterLook = (
+  state: Making,
+  finalHeight: number,
+  comparison?: { readonly at: number; readonly agrees: boolean }
+): Making => ({
+  ...withNode(state, { finalHeight, isFresh: true, comparedAt: comparison?.at ?? state.node.comparedAt }),
+  agreement: comparison?.agrees ? { _tag: "InStep" } : state.agreement
+})
+
+/** @param rules those of the batch in work */
+export const afterBlock = (state: Making, rules: BatchRules, block: SourceBlock): Making => {
+  const { node, work } = state
+  if (work._tag !== "Filling") return state
+  const { isComplete, ...open } = offerBlock(rules, work.parent.header, work.open, block)
+  return {
+    ...withNode(state, { highestRead: Math.max(node.highestRead, block.height) }),
+    work: { _tag: isComplete ? "Complete" : "Filling", parent: work.parent, open }
+  }
+}
+
+/** The node's blocks give the stored batch again. */
+export const afterSameBatch = (state: Making, batch: Batch, { newest }: Standing): Making =>
+  goOnFrom(state, batch.header.number < state.checkUpTo ? batch : newest)
+
+export const afterNewBatch = (state: Making, batch: Batch, hasReplaced: boolean): Making => ({
+  // A chain that has rolled back may need days to reach its former height.
+  ...goOnFrom(hasReplaced ? withNode(state, { highestRead: 0 }) : state, batch),
+  agreement: { _tag: "InStep" }
+})
+
+const disputed = (state: Making, news: { readonly dropped?: number | undefined; readonly since?: number }): Making => {
+  const known = state.agreement._tag === "Disputed" ? state.agreement : { dropped: undefined, since: undefined }
+  return { ...state, agreement: { ...known, ...news, _tag: "Disputed" } }
+}
+
+/** The node's blocks give another batch than the stored one. Without a refusal, the stored one gives way. */
+export const dispute = (
+  before: Making,
+  facts: Facts,
+  number: number
+): { readonly state: Making; readonly refusal: string | undefined } => {
+  const since = (before.agreement._tag === "Disputed" ? before.agreement.since : undefined) ?? facts.now
+  const state = disputed(before, { since })
+  const reason = `its blocks give another batch ${number} than this validator has stored`
+  if (number <= facts.fixed.header.number) return { state, refusal: reason }
+  if (facts.standing.contradicted !== undefined || number <= facts.head) return { state, refusal: undefined }
+  if (!facts.isRevertFinal) return { state, refusal: `${reason}, and L1's revert is not final yet` }
+  return { state, refusal: facts.now < since + times.dispute ? reason : undefined }
+}
+
+export const afterFault = (state: Making): Making => withNode(state, { comparedAt: -Infinity })
+
+export const afterFork = (state: Making, dropped: number | undefined): Making => disputed(state, { dropped })
+
+/** The first batch on which the node, the store and L1 do not all agree, or `Infinity`. */
+export const firstInDispute = (state: Making, facts: LedgerFacts): number =>
+  Math.min(
+    droppedIn(state) ?? Infinity,
+    facts.standing.contradicted ?? Infinity,
+    contradictsTip(facts) ? facts.tip : Infinity
+  )
+
+/** @param sound a stored batch that the dispute does not touch */
+export const computeFrom = (state: Making, facts: LedgerFacts, sound: Batch | undefined): Making => {
+  const work = firstOpenWork(facts)
+  const isLater = sound !== undefined && sound.header.number > parentNumber(work)
+  return { ...isLater ? goOnFrom(state, sound) : { ...state, work }, checkUpTo: Infinity }
+}
+
+/** After a rollback or a restart, L1 may have batches that no node's blocks give. Says when to ask other validators. */
+export const searchPeers = (state: Making, facts: Facts): { readonly state: Making; readonly isDue: boolean } => {
+  const { head, now, standing: { confirmed, newest }, tip } = facts
+  if (confirmed.header.number >= head) return { state: { ...state, lostSince: undefined }, isDue: false }
+  const isBeyondRevert = Math.min(firstInDispute(state, facts), newest.header.number + 1) <= tip
+  const since = state.lostSince ?? now
+  const isDue = now >= since + (isBeyondRevert || facts.restart._tag === "Made" ? times.search : times.patience)
+  return { state: { ...state, lostSince: isDue ? undefined : since }, isDue }
+}

@@ -1,0 +1,52 @@
+/**
+ * Compares each field of L1's checkpoints with the validator's own batches.
+ *
+ * L1 checks only a checkpoint's certificate. One with the right hash can still have a false state root or false totals,
+ * which shows stolen keys. The validator goes on signing, because true checkpoints can follow such a one, and settle.
+ */
+import { Effect } from "effect"
+import type { Rollup } from "../../chains/l1/RollupView.ts"
+import type { Checkpoint } from "../../domain/Checkpoint.ts"
+import { differences, explainDifferences, restartedAt } from "../../domain/source/Standing.ts"
+import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
+import type { BatchStore, StoreFault } from "./BatchStore.ts"
+
+type Finding = { readonly batch: number; readonly reason: string }
+
+export class CheckpointCheck {
+  readonly #store: BatchStore
+  /** The checkpoints that have agreed. While provers are away, L1 can have thousands that wait. */
+  readonly #agreed = new WeakSet<Checkpoint>()
+
+  constructor(store: BatchStore) {
+    this.#store = store
+  }
+
+  compare(rollup: Rollup): Effect.Effect<void, StoreFault> {
+    return Effect.flatMap(this.#firstDifference(rollup), (found) => {
+      return observeIfWatched("L1's checkpoints", found && { _tag: "CheckpointDiffers", ...found })
+    })
+  }
+
+  /** Beyond the confirmed batch, another hash stops the validator with `SourceForked`. A restart disowns all before it. */
+  readonly #firstDifference = Effect.fnUntraced(function*(
+    this: CheckpointCheck,
+    { behind, beyond, tip }: Rollup
+  ): Effect.fn.Return<Finding | undefined, StoreFault> {
+    const { standing } = this.#store
+    const isCompared = (number: number) => restartedAt(standing) <= number && number <= standing.confirmed.header.number
+    const [settled] = isCompared(tip.number) ? yield* this.#store.at(tip.number) : []
+    if (settled !== undefined && settled.header.hash !== tip.hash) {
+      const reason = explainDifferences([{ field: "blockHash", onL1: tip.hash, own: settled.header.hash }])
+      return { batch: tip.number, reason: `${reason}, and L1 has settled that batch` }
+    }
+    for (const checkpoint of [behind, ...beyond.map((live) => live.checkpoint)]) {
+      if (this.#agreed.has(checkpoint) || !isCompared(checkpoint.number)) continue
+      const [own] = yield* this.#store.at(checkpoint.number)
+      const found = own === undefined ? [] : differences(checkpoint, own)
+      if (found.length > 0) return { batch: checkpoint.number, reason: explainDifferences(found) }
+      this.#agreed.add(checkpoint)
+    }
+    return undefined
+  })
+}

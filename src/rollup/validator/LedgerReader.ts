@@ -1,0 +1,126 @@
+/**
+ * Compares a validator's stored batches with L1, and reports what differs although the validator can go on.
+ * The facts are kept until the store or L1 changes, because they are needed for each block of the chain.
+ */
+import { Effect } from "effect"
+import type { L1, L1Unavailable } from "../../chains/l1/L1.ts"
+import type { Rollup } from "../../chains/l1/RollupView.ts"
+import { headOf } from "../../chains/l1/view/Head.ts"
+import type { ProverTotals } from "../../domain/Checkpoint.ts"
+import type { Anchor, Batch } from "../../domain/source/Batch.ts"
+import { type LedgerFacts, nextOnL1 } from "../../domain/source/Making.ts"
+import { planRestart, type RestartPlan, whyIgnored } from "../../domain/source/Restart.ts"
+import type { Restart } from "../../domain/source/SourceChain.ts"
+import { explainDifferences, restartedAt, shortfalls } from "../../domain/source/Standing.ts"
+import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
+import type { BatchStore, StoreFault } from "./BatchStore.ts"
+import { CheckpointCheck } from "./CheckpointCheck.ts"
+
+type Step<A> = Effect.fn.Return<A, StoreFault>
+
+export interface ReaderParts {
+  readonly store: BatchStore
+  readonly l1: Pick<L1["Service"], "stateAt">
+  readonly restart: Restart | undefined
+}
+
+interface Kept<A> {
+  readonly inputs: ReadonlyArray<unknown>
+  readonly value: A
+}
+
+const isKept = <A>(kept: Kept<A> | undefined, inputs: ReadonlyArray<unknown>): kept is Kept<A> =>
+  kept !== undefined && kept.inputs.every((input, i) => input === inputs[i])
+
+export class LedgerReader {
+  readonly #parts: ReaderParts
+  readonly #check: CheckpointCheck
+  #facts: Kept<LedgerFacts> | undefined
+  #shortfall: Kept<string | undefined> | undefined
+
+  constructor(parts: ReaderParts) {
+    this.#parts = parts
+    this.#check = new CheckpointCheck(parts.store)
+  }
+
+  readonly facts = Effect.fnUntraced(function*(this: LedgerReader, rollup: Rollup): Step<LedgerFacts> {
+    const { store } = this.#parts
+    const { standing } = store
+    const inputs = [standing, headOf(rollup).id, rollup.tip.hash, rollup.predecessors]
+    if (isKept(this.#facts, inputs)) return this.#facts.value
+    const numbers = { head: headOf(rollup).number, tip: rollup.tip.number }
+    const [own] = yield* store.at(numbers.tip)
+    const settled = own?.header.hash === rollup.tip.hash ? own : undefined
+    const isLater = settled !== undefined && numbers.tip > standing.confirmed.header.number
+    const fixed = isLater ? settled : standing.confirmed
+    const value: LedgerFacts = {
+      ...numbers,
+      standing,
+      fixed,
+      hasOtherTip: own !== settled,
+      shortfall: settled && (yield* this.#shortfallOf(settled, rollup)),
+      restart: yield* this.#planRestart(rollup, fixed.header.number, nextOnL1(numbers))
+    }
+    yield* this.#check.compare(rollup)
+    this.#facts = { inputs, value }
+    return value
+  })
+
+  /** The prover fees and gas that L1 counts as claimed up to its tip (RW-8). */
+  claimed({ block }: Rollup): Effect.Effect<ProverTotals | undefined, L1Unavailable> {
+    const state = this.#parts.l1.stateAt?.(block) ?? Effect.undefined
+    return Effect.map(state, (found) => found && { fees: found.settledFees, gas: found.settledGas })
+  }
+
+  /** Only a successor that resumes at a checkpoint raises the claims above the proven batches. So L1 is seldom asked. */
+  readonly #shortfallOf = Effect.fnUntraced(function*(
+    this: LedgerReader,
+    settled: Batch,
+    rollup: Rollup
+  ): Step<string | undefined> {
+    const inputs = [rollup.predecessors, restartedAt(this.#parts.store.standing)]
+    if (rollup.predecessors === 0) return undefined
+    if (isKept(this.#shortfall, inputs)) return this.#shortfall.value
+    // A provider's failure must not stop the batches. The next change of the facts asks again.
+    const claimed = yield* Effect.orElseSucceed(this.claimed(rollup), () => undefined)
+    if (claimed === undefined) return undefined
+    const value = explainDifferences(shortfalls(claimed, settled)) || undefined
+    this.#shortfall = { inputs, value }
+    return value
+  })
+
+  readonly #planRestart = Effect.fnUntraced(function*(
+    this: LedgerReader,
+    rollup: Rollup,
+    fixed: number,
+    next: number
+  ): Step<RestartPlan> {
+    const { restart: flag, store } = this.#parts
+    const around = flag === undefined ? [] : yield* store.at(flag.batch - 1, flag.batch)
+    const facts = {
+      flag,
+      fixed,
+      next,
+      standing: store.standing,
+      stored: around.find(({ header }) => header.number === flag?.batch),
+      storedParent: around.find(({ header }) => header.number !== flag?.batch),
+      parentOnL1: flag && (yield* this.#onL1(rollup, flag.batch - 1))
+    }
+    const plan = planRestart(facts)
+    const reason = whyIgnored(facts, plan)
+    const seen = flag && reason !== undefined ? { batch: flag.batch, reason, next } : undefined
+    yield* observeIfWatched("the restart", seen && { _tag: "RestartIgnored", ...seen })
+    return plan
+  })
+
+  /** After a revert, no checkpoint may have the settled batch. Its totals are then those that L1 counts as claimed. */
+  readonly #onL1 = Effect.fnUntraced(function*(
+    this: LedgerReader,
+    { behind, tip }: Rollup,
+    number: number
+  ): Step<Anchor | undefined> {
+    const checkpoint = yield* this.#parts.store.liveAt(number)
+    if (checkpoint !== undefined) return { number, hash: checkpoint.blockHash, totals: checkpoint.totals }
+    return number === tip.number ? { number, hash: tip.hash, totals: behind.totals } : undefined
+  })
+}
