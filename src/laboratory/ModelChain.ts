@@ -32,6 +32,8 @@ export interface ModelChainOptions {
   readonly parameters: ProtocolParameters
   readonly genesis: Checkpoint
   readonly validators: ValidatorSet
+  /** Without one, the validators decide (CP-5). */
+  readonly governor?: Address | undefined
   readonly chainId: bigint
   /** Blocks stand at multiples of it: whole seconds. */
   readonly slot: Duration.Duration
@@ -193,6 +195,7 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
       parameters,
       genesis,
       validators: validators.publicKeys.length,
+      governor: options.governor,
       systems: new Map(options.proofSystems.map((system) => [modelProofSystems[system].id, { bindsMergers: true }])),
       stateUpdate: modelContracts.stateUpdate,
       registryAt: deployedAt,

@@ -8,6 +8,7 @@ export type Invariant =
   | "money"
   | "once"
   | "one signature"
+  | "consent"
   | "limits"
   | "progress"
   | "agreement"

@@ -11,6 +11,7 @@ import { Journal, type Violation } from "./Journal.ts"
 import { monitor } from "./Monitor.ts"
 import { Node, type Run } from "./Node.ts"
 import type { Plan } from "./Plan.ts"
+import { promisesResolved } from "./Promises.ts"
 import { expectRecovery, expectRestart } from "./Recovery.ts"
 import type { RollupPlan } from "./rollup/Plan.ts"
 import { playRollup } from "./rollup/Rollup.ts"
@@ -66,7 +67,7 @@ export const runPlan = async (plan: Plan | RollupPlan): Promise<Outcome> => {
     Effect.withTracerEnabled(false)
   )
   const step = guardSteps(() => journal.now)
-  const exit = await runVirtual(program, { seed: plan.seed, start, step }).catch(Exit.die)
+  const exit = await runVirtual(program, { seed: plan.seed, start, step, outside: promisesResolved }).catch(Exit.die)
   if (Exit.isFailure(exit)) journal.violate("defect", oneLine(exit.cause))
   const { first: violation, lines: log, now: seconds } = journal
   return { violation, seconds, log, hash: createHash("sha256").update(log.join("\n")).digest("hex") }

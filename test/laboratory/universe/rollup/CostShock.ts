@@ -46,7 +46,7 @@ const play = Effect.fnUntraced(function*(seed: string, journal: Journal) {
   const settled = (last) => Effect.timeout(Effect.repeat(Effect.delay(tip, "12 seconds"), { until: (number) => number >= last }), "90 minutes")
   const survey = askTerms(join.validators.map(({ url }) => url)).pipe(
     Effect.map((answers) => ({ join, changes: [], validators: answers, newest: answers[0].newest })),
-    Effect.provideService(HttpClient.HttpClient, world.network.client)
+    Effect.provideService(HttpClient.HttpClient, world.network.clientOf("reader"))
   )
   yield* settled(checkpointInterval)
   cost *= 10n

@@ -1,10 +1,6 @@
 /** Makes a fault happen. The chain, the network and L1's providers read the plan themselves. */
 import { Effect, Ref, Result } from "effect"
 import { seededRandom } from "../../../../src/devnet/ledger/SeededRandom.ts"
-import { Checkpoint, checkpointDigest } from "../../../../src/domain/Checkpoint.ts"
-import { toHex32 } from "../../../../src/domain/Hash.ts"
-import { certifyDigest } from "../../../../src/domain/QuorumCertificate.ts"
-import { modelContracts } from "../../../../src/laboratory/ModelChain.ts"
 import { step } from "../../../../src/domain/contracts/Settlement.ts"
 import { consensusAccount } from "../../../../src/laboratory/ModelConsensus.ts"
 import { eventsIn } from "../ChainChecks.ts"
@@ -13,31 +9,24 @@ import { endOf } from "../Plan.ts"
 import { usualGasPrice } from "../World.ts"
 import type { Party } from "./Party.ts"
 import type { Fault } from "./Plan.ts"
+import { PosterParty } from "./PosterParty.ts"
 import type { Signatures } from "./Signatures.ts"
+import { steal } from "./Thief.ts"
 import { copyFiles, ValidatorParty } from "./ValidatorParty.ts"
-import { keyOf, otherTerms, seats, type World } from "./World.ts"
+import { otherTerms, seats, type World } from "./World.ts"
 
-/** The approvals are taken as given: `test/rollup/decisions` has real ones. */
-const handOver = (state, at) => {
+/** The decision is taken as given, so that it comes at the planned second. `Team.ts` makes real ones. */
+const handOver = ({ keyOf }: World) => (state, at) => {
   const validators = seats.after.map((name) => ({ key: keyOf(name).publicKey, possessionHolds: true }))
   const approved = { certificate: { signers: 0b111n }, signatureHolds: true, validUntil: at + 1n }
-  return Result.getOrThrow(step(state, { _tag: "HandOver", sender: consensusAccount, at, validators, ...approved }))
-}
-
-/** The batch has no fees: `test/rollup/posting` has a thief that certifies some. */
-const inventBatch = (blocks, ahead) => (state, at) => {
-  const { epoch, headId: parent } = state.registry
-  const head = eventsIn(blocks, "CheckpointRegistered").findLast(({ checkpoint }) => checkpoint.id === parent).checkpoint
-  const checkpoint = new Checkpoint({ ...head, parent, number: head.number + ahead, blockHash: toHex32(666n) })
-  const digest = checkpointDigest({ chainId: 1n, registry: modelContracts.registry, epoch }, checkpoint.id)
-  const certificate = certifyDigest(digest, new Map(seats.before.map((name, seat) => [seat, keyOf(name).secretKey])))
-  const call = { _tag: "RegisterCheckpoint", sender: consensusAccount, at, checkpoint, certificate, signatureHolds: true }
-  return Result.getOrThrow(step(state, call))
+  const sender = state.registry.governor ?? consensusAccount
+  return Result.getOrThrow(step(state, { _tag: "HandOver", sender, at, validators, ...approved }))
 }
 
 export const playFault = Effect.fnUntraced(function*(world: World, parties: ReadonlyArray<Party>, signatures: Signatures, fault: Fault) {
   const { journal, l1, plan } = world
   const hit = parties.filter(({ name }) => fault.parties?.includes(name))
+  const validators = parties.filter((party) => party instanceof ValidatorParty)
   const untilEnd = sleepUntil(world, endOf(fault))
   const atBothEnds = (adjust) => Effect.all([adjust, untilEnd, adjust])
   const restart = (some) => Effect.forEach(some, (party) => party.restart(), { concurrency: "unbounded" })
@@ -62,11 +51,14 @@ export const playFault = Effect.fnUntraced(function*(world: World, parties: Read
       return yield* l1.reorg(fault.depth, () => random.chance(fault.keptPercent, 100))
     }
     case "Theft":
-      return yield* l1.amend(inventBatch(yield* l1.blocks, fault.ahead))
+      return yield* steal(world, validators, fault)
+    case "PaymentLimit":
+      world.team.dailyPayments = BigInt(fault.milliEther) * 10n ** 15n
+      return yield* restart(parties.filter((party) => party instanceof PosterParty))
     case "HandOver":
-      yield* l1.amend(handOver)
+      yield* l1.amend(handOver(world))
       yield* untilEnd
-      return yield* restart(parties.filter((party) => party instanceof ValidatorParty))
+      return yield* restart(validators)
     case "Folder": {
       const replace = Effect.fnUntraced(function*(party: ValidatorParty) {
         const files = yield* copyFiles(fault.files, fault.restored ? party.folder : {})

@@ -8,6 +8,9 @@ export class Network {
   /** Hears each signature that leaves a validator, with the validator's name. */
   onSigned = (_host: string, _signed: unknown): Effect.Effect<void> => Effect.void
 
+  /** For some hosts, what hears each offer that they get, with the validator's name. */
+  readonly onOffer = new Map<string, (validator: string, offer: unknown) => void>()
+
   constructor(isCut: (host: string) => boolean) {
     this.#isCut = isCut
   }
@@ -27,7 +30,7 @@ export class Network {
     yield* Effect.addFinalizer(() => Effect.andThen(Effect.sync(() => this.#servers.delete(host)), Deferred.succeed(closed, undefined)))
   })
 
-  readonly client = HttpClient.make((request, { host, pathname, search }) =>
+  readonly clientOf = (caller: string) => HttpClient.make((request, { host, pathname, search }) =>
     Effect.gen({ self: this }, function*() {
       const fail = (code) => new HttpClientError.HttpClientError({ reason: new HttpClientError.TransportError({ request, cause: new Error(code) }) })
       const passLine = Effect.suspend(() => this.#isCut(host) ? Effect.never : Effect.void)
@@ -37,7 +40,9 @@ export class Network {
       const answered = yield* server.answer(HttpServerRequest.fromClientRequest(request).modify({ url: pathname + search }))
       if (Exit.isFailure(answered)) return yield* Exit.hasInterrupts(answered) ? fail("ECONNRESET") : Effect.orDie(answered)
       const { body, status } = answered.value
-      if (pathname === "/signature" && status === 200) yield* this.onSigned(host, JSON.parse(Buffer.from(body.body).toString()))
+      const json = () => JSON.parse(Buffer.from(body.body).toString())
+      if (pathname === "/signature" && status === 200) yield* this.onSigned(host, json())
+      if (pathname === "/offer" && status === 200) this.onOffer.get(caller)?.(host, json())
       const response = body._tag !== "Stream" ? answered.value : HttpServerResponse.stream(
         body.stream.pipe(Stream.tap(() => passLine), Stream.interruptWhen(Deferred.await(server.closed))),
         { status }

@@ -14,6 +14,8 @@ export abstract class Party {
   alarms: ReadonlyArray<Alarm> = []
   /** The second at which its process started. Infinite while none runs. */
   runsSince = Infinity
+  /** Why its last start has failed, if it has. */
+  refusal: string | undefined
   #process: Fiber.Fiber<never> | undefined
   readonly #turn = Semaphore.makeUnsafe(1)
 
@@ -45,13 +47,15 @@ export abstract class Party {
       const alarms = Context.get(yield* Layer.build(Layer.fresh(Alarms.layer)), Alarms)
       yield* Effect.provideService(Effect.gen(() => this.launch()), Alarms, alarms)
       this.runsSince = journal.now
+      this.refusal = undefined
       yield* Stream.runForEach(alarms.changes, (active) => Effect.sync(() => this.alarms = active))
     }).pipe(
       Effect.ensuring(Effect.sync(() => Object.assign(this, { alarms: [], runsSince: Infinity }))),
       Effect.scoped,
+      Effect.tapError(({ message }) => Effect.sync(() => this.refusal = message)),
       Effect.catch(({ message }) => Effect.andThen(Effect.logError(`cannot start: ${message}`), Effect.sleep("30 seconds"))),
       Effect.catchDefect((defect) => Effect.andThen(Effect.sync(() => journal.violate("defect", `${this.name}: ${defect.stack}`)), Effect.never)),
-      Effect.provideService(HttpClient.HttpClient, network.client),
+      Effect.provideService(HttpClient.HttpClient, network.clientOf(this.name)),
       Effect.provideService(CertificateCheck, checkCertificate),
       Effect.annotateLogs({ node: this.name })
     )

@@ -40,7 +40,8 @@ export const openL1 = Effect.fnUntraced(function*(world: World, party: PartyName
   const refused = Effect.mapError(({ reason }) => new CallRefused({ error: reason }))
   const noBlock = () => Effect.fail(new L1Unavailable({ operation: "eth_getBlockByNumber", reason: "block not found" }))
   const finalized = Effect.map(Effect.map(chain.blocks, world.finalIn), ({ number, timestamp }) => ({ number, timestamp }))
-  const noteFork = ({ hash }) => Effect.map(world.l1.head, (head) => world.signedOn.has(hash) || world.signedOn.set(hash, head.hash))
+  const limit = world.team.dailyPayments
+  const noteSigned = ({ hash }) => Effect.map(world.l1.head, (head) => world.signed.has(hash) || world.signed.set(hash, { by: party, limit, on: head.hash }))
   return {
     l1: Layer.provide(Layer.fresh(watchedL1), Layer.succeed(L1, port)),
     account: {
@@ -50,7 +51,7 @@ export const openL1 = Effect.fnUntraced(function*(world: World, party: PartyName
         const nonce = quantity(at === "pending" ? any : all, "eth_getTransactionCount", account.nonceAt(at), tagOf(at))
         return step("reading the account's nonce", Effect.map(nonce, Number))
       },
-      sign: (...args) => Effect.tap(account.sign(...args), noteFork),
+      sign: (...args) => Effect.tap(account.sign(...args), noteSigned),
       balanceAt: (at) => step("reading the account's balance", quantity(all, "eth_getBalance", model.balance, tagOf(at))),
       estimateGas: (transaction) => step("estimating gas", estimate(any, refused(account.estimateGas(transaction))))
     },

@@ -19,6 +19,9 @@ export const sourceFaults = ["down", "slow", "frozen", "pruned", "forked", "wron
 export const folderFiles = ["signed.db", "batches.db", "witnesses", "l1-view.json"] as const
 export const joinFields = ["checkpointInterval", "blockGas", "blockTime", "validators"] as const
 
+/** What is false in a thief's checkpoint. `Thief.ts` has each of them. */
+export const forgeries = ["blockHash", "stateRoot", "highFees", "lowFees", "highGas", "lowGas", "fork", "dearFork"] as const
+
 const some = { ...lasting, parties: Schema.Array(PartyName) }
 const someValidators = { ...lasting, parties: Schema.Array(Schema.Literals(validatorNames)) }
 
@@ -43,8 +46,13 @@ export const Fault = Schema.Union([
     OtherFile: { ...some, field: Schema.Literals(joinFields) },
     /** The team changes all terms from a batch on. These parties get its `terms.json` only at the end. */
     LateTerms: { ...some, fromBatch: between(1, 1_000) },
-    /** A thief of the first validators' keys registers an invented batch, so many numbers after L1's head. */
-    Theft: { ...lasting, ahead: between(1, 2_048) },
+    /**
+     * A thief of the first validators' keys registers a checkpoint. An invented batch, which is the default, lies so
+     * many numbers after L1's head. So does a fork, which the thief also settles. All others have a true batch.
+     */
+    Theft: { ...lasting, ahead: between(1, 2_048), forges: Schema.optionalKey(Schema.Literals(forgeries)) },
+    /** The team sets `l1.dailyPayments`, in thousandths of an ether. The fees of a batch are about half of one. */
+    PaymentLimit: { at: lasting.at, milliEther: between(0, 1_000_000) },
     /** L1 gives the fourth seat to the fifth validator. Only at the end do the others get the new `join.json`. */
     HandOver: lasting
   })
@@ -63,6 +71,8 @@ export const RollupPlan = Schema.Struct({
   market: Schema.Boolean,
   /** Whether the provers raise the price, so that headers depend on L1 (FM-3). */
   flags: Schema.Boolean,
+  /** Whether a governor decides. Otherwise the validators do (CP-5). */
+  governor: Schema.optionalKey(Schema.Boolean),
   faults: Schema.Array(Fault)
 })
 export type RollupPlan = typeof RollupPlan.Type

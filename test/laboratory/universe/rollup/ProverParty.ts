@@ -43,7 +43,7 @@ export class ProverParty extends Party {
       programs: (model) => ({ ...model, proveBlock: (witness, ...rest) => Effect.tap(model.proveBlock(witness, ...rest), () => execute(witness)) })
     }).pipe(
       Effect.provideServiceEffect(LedgerSource, RemoteLedger.make(validators.map(({ url }) => url).join())),
-      Effect.provideService(HttpClient.HttpClient, world.network.client),
+      Effect.provideService(HttpClient.HttpClient, world.network.clientOf(name)),
       Effect.provideService(ModelChain, viewOf(world.l1)),
       // An operator takes only the rollup's pace and price from it.
       Effect.provideService(ModelLedger, { options: rollup }),

@@ -3,13 +3,13 @@ import { Array, Struct } from "effect"
 import { type SeededRandom, seededRandom } from "../../../../src/devnet/ledger/SeededRandom.ts"
 import { endOf, providerFaults } from "../Plan.ts"
 import { pick, someOf } from "../RandomPlan.ts"
-import { type Fault, folderFiles, joinFields, posterNames, proverNames, type RollupPlan, sourceFaults, validatorNames } from "./Plan.ts"
+import { type Fault, folderFiles, forgeries, joinFields, posterNames, proverNames, type RollupPlan, sourceFaults, validatorNames } from "./Plan.ts"
 
 /** Faults begin within so many seconds. */
 const faultyTime = 480
 
 /** How often each kind occurs, where a seed has it. */
-const weights: Readonly<Record<Exclude<Fault["_tag"], "Theft">, number>> = {
+const weights: Readonly<Record<Fault["_tag"], number>> = {
   Kill: 3,
   Provider: 4,
   Reorg: 3,
@@ -21,8 +21,14 @@ const weights: Readonly<Record<Exclude<Fault["_tag"], "Theft">, number>> = {
   Rollback: 2,
   Folder: 2,
   OtherFile: 2,
-  HandOver: 1
+  HandOver: 1,
+  Theft: 2,
+  LateTerms: 2,
+  PaymentLimit: 1
 }
+
+/** A plan has at most one fault of each of these kinds. */
+const single: ReadonlyArray<Fault["_tag"]> = ["HandOver", "LateTerms", "PaymentLimit"]
 
 const seated = validatorNames.slice(0, 4)
 
@@ -56,6 +62,15 @@ const randomFault = (random: SeededRandom, _tag: Fault["_tag"], providers: numbe
       return { _tag, ...time, parties: among(seated), files: pick(random, [folderFiles, among(folderFiles)]), restored: random.chance(1, 2) }
     case "OtherFile":
       return { _tag, ...time, parties: among(pick(random, [seated, seated, posterNames])), field: pick(random, joinFields) }
+    case "Theft":
+      return { _tag, at, lasts: 180, ahead: pick(random, [1, 2, 5]), forges: pick(random, forgeries) }
+    case "LateTerms": {
+      // Most changes begin near the batch that the chain is at.
+      const fromBatch = Math.max(1, Math.floor(at / 40) + pick(random, [-2, 0, 1, 3]))
+      return { _tag, ...time, fromBatch, parties: pick(random, [parties, [...validatorNames, ...posterNames]]) }
+    }
+    case "PaymentLimit":
+      return { _tag, at, milliEther: pick(random, [0, 1, 3, 100]) }
   }
 }
 
@@ -74,7 +89,7 @@ export const rollupPlanOf = (seed: number): RollupPlan => {
   const kinds = Struct.keys(weights).filter(() => random.chance(1, 2)).flatMap((kind) => Array.replicate(kind, weights[kind]))
   const count = pick(random, [2, 4, 8, 16])
   const faults = kinds.length === 0 ? [] : Array.makeBy(count, () => randomFault(random, pick(random, kinds), providers))
-  const handOver = faults.find(({ _tag }) => _tag === "HandOver")
+  const isRepeat = (fault) => single.includes(fault._tag) && fault !== faults.find(({ _tag }) => _tag === fault._tag)
   return {
     side: "rollup",
     seed: String(seed),
@@ -83,8 +98,9 @@ export const rollupPlanOf = (seed: number): RollupPlan => {
     sharedAccount: random.chance(1, 2),
     market: random.chance(1, 2),
     flags: random.chance(1, 4),
+    governor: random.chance(1, 2),
     faults: faults
-      .filter((fault) => fault._tag === "HandOver" ? fault === handOver : !isUnopposedLie(fault, faults, providers))
+      .filter((fault) => !isRepeat(fault) && !isUnopposedLie(fault, faults, providers))
       .sort((one, other) => one.at - other.at)
   }
 }

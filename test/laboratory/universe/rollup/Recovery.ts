@@ -1,10 +1,12 @@
-/** What must hold after a plan's last fault. */
+/** What must hold after a plan's last fault, and after all that the team has done about it. */
 import { Effect } from "effect"
+import { sumOf } from "../../../../src/domain/Amount.ts"
 import { eventsIn } from "../ChainChecks.ts"
 import { sleepUntil } from "../Faults.ts"
 import { endOf } from "../Plan.ts"
 import { feesPaidIn } from "./Signatures.ts"
-import { finalityTime, proofDeadline, type World } from "./World.ts"
+import type { Parties, Team } from "./Team.ts"
+import { finalityTime, headIn, proofDeadline, type World } from "./World.ts"
 
 /** The seconds within which all is well again. */
 const recoveryTime = 900
@@ -12,57 +14,57 @@ const recoveryTime = 900
 /** What each revert may add: the deadline, its announcement, and L1's finality. Two reverts count at most. */
 const revertTime = proofDeadline + 120 + finalityTime
 
-/** The last rollback of `docs/rollup/recovery.md`: the validators stop, and say what to do. */
-const openAfterLostChain = Effect.fnUntraced(function*({ validators }) {
-  const open = []
-  for (const { alarms, name, service } of validators) {
-    const offer = yield* Effect.orElseSucceed(service.offer, () => undefined)
-    if (offer?.checkpoints.length > 0) open.push(`${name} still offers checkpoints`)
-    const namesProcedure = alarms.some(({ cure, message }) => message.includes("has settled") && cure.includes("recovery.md"))
-    if (!namesProcedure) open.push(`${name} names no procedure: ${alarms.map(({ message }) => message)}`)
-  }
-  return open
-})
+/** What each of the team's procedures may add. Four count at most. */
+const procedureTime = 420
+
+/** The fees of the blocks that a successor has skipped, which nobody gets. */
+const skippedFees = (blocks): bigint =>
+  sumOf(eventsIn(blocks, "Resumed").map(({ at }) => blocks[at.block].state.claimed.fees - blocks[at.block - 1].state.claimed.fees))
 
 const openAfterSettling = Effect.fnUntraced(function*(blocks, { posters, validators }) {
-  const { headId } = blocks.at(-1).state.registry
-  const head = eventsIn(blocks, "CheckpointRegistered").findLast(({ checkpoint }) => checkpoint.id === headId).checkpoint
+  const head = headIn(blocks)
   const paid = feesPaidIn(blocks)
-  const open = paid === head.totalProverFees ? [] : [`the posters have paid ${paid} wei for fees of ${head.totalProverFees}`]
+  const due = head.totalProverFees - skippedFees(blocks)
+  const open = paid === due ? [] : [`the posters have paid ${paid} wei for fees of ${due}`]
   for (const { alarms, name, runsSince } of [...validators, ...posters]) {
     if (runsSince === Infinity) open.push(`${name} does not run`)
     open.push(...alarms.map(({ message }) => `${name} says: ${message}`))
   }
-  for (const { name, service } of validators) {
-    const witness = yield* Effect.orElseSucceed(service.ledger.witness(head.number), () => undefined)
-    if (witness?.header.hash !== head.blockHash) open.push(`${name} does not serve L1's batch ${head.number}`)
+  for (const validator of validators) {
+    const header = yield* validator.headerOf(head.number)
+    if (header?.hash !== head.blockHash) open.push(`${validator.name} does not serve L1's batch ${head.number}`)
   }
   return open
 })
 
-export const expectRecovery = Effect.fnUntraced(function*(world: World, { posters, provers, validators: all }) {
+export const expectRecovery = Effect.fnUntraced(function*(world: World, parties: Parties, team: Team) {
   const { journal, l1, plan, source } = world
+  const { posters, provers } = parties
   const end = Math.max(240, ...plan.faults.map(endOf))
   // The chain carries out a rollback with its next block.
   yield* sleepUntil(world, end + 15)
-  const goal = source.blocks.length
-  const validators = all.filter(({ isWanted }) => isWanted)
+  const faultsEnded = source.blocks.length
+  const validators = parties.validators.filter(({ isWanted }) => isWanted)
+  yield* Effect.forkScoped(team.run().pipe(Effect.catchDefect((defect) => Effect.sync(() => journal.violate("defect", defect.stack)))))
 
   const look = Effect.fnUntraced(function*(blocks) {
     const { tip } = blocks.at(-1).state
     const header = provers.map(({ proven }) => proven.get(tip.hash)).find(Boolean)
-    const height = tip.number === 0 ? 0 : source.blocks.findIndex(({ hash }) => hash === header.transactionsRoot)
-    if (height < 0) return { invariant: "reaction", end: "a dropped batch has settled", open: yield* openAfterLostChain({ validators }) }
-    if (height < goal) return { invariant: "progress", open: [`L1 has settled block ${height}, and the faults ended at block ${goal}`] }
-    return { invariant: "agreement", end: "all is well", open: yield* openAfterSettling(blocks, { posters, validators }) }
+    const height = header === undefined ? -1 : source.heightOf(header)
+    const goal = Math.max(faultsEnded, team.doneAt)
+    if (height >= goal) return { invariant: "agreement", open: yield* openAfterSettling(blocks, { posters, validators }) }
+    const settled = height < 0 ? `no true batch after batch ${tip.number}` : `block ${height}`
+    const wanted = goal === Infinity ? "the team's procedure does not end" : `faults and procedures ended at block ${goal}`
+    return { invariant: "progress", open: [`L1 has settled ${settled}, and ${wanted}`] }
   })
 
   while (true) {
     const blocks = yield* l1.blocks
     const found = yield* look(blocks)
-    if (found.open.length === 0) return journal.write("END", found.end)
+    if (found.open.length === 0) return journal.write("END", "all is well")
     const reverts = Math.min(eventsIn(blocks, "CheckpointsReverted").length, 2)
-    if (journal.now > end + recoveryTime + reverts * revertTime) return journal.violate(found.invariant, found.open.join("; "))
+    const deadline = end + recoveryTime + reverts * revertTime + Math.min(team.begun, 4) * procedureTime
+    if (journal.now > deadline) return journal.violate(found.invariant, found.open.join("; "))
     yield* Effect.sleep("5 seconds")
   }
 })

@@ -1,5 +1,6 @@
 /** Plays a plan of the rollup's side, and checks the invariants that must hold at every moment. */
 import { Effect, Stream } from "effect"
+import { sumOf } from "../../../../src/domain/Amount.ts"
 import { doneTwice, lostMoney } from "../ChainChecks.ts"
 import type { Invariant, Journal } from "../Journal.ts"
 import { endOf } from "../Plan.ts"
@@ -10,8 +11,21 @@ import { PosterParty } from "./PosterParty.ts"
 import { ProverParty } from "./ProverParty.ts"
 import { expectRecovery } from "./Recovery.ts"
 import { Signatures } from "./Signatures.ts"
+import { Team } from "./Team.ts"
 import { copyFiles, ValidatorParty } from "./ValidatorParty.ts"
 import { openWorld, seats, type World } from "./World.ts"
+
+/** A run is shorter than a day. Each poster counts its own payments, from the moment that it has a limit. */
+const beyondLimit = ({ signed }: World, blocks): string | undefined => {
+  const payments = blocks.flatMap(({ transactions }) => transactions)
+    .filter(({ error, hash, transaction }) => !error && transaction.call.amount > 0n && signed.get(hash)?.limit !== undefined)
+    .map(({ hash, transaction }) => ({ ...signed.get(hash), amount: transaction.call.amount }))
+  for (const [poster, own] of Map.groupBy(payments, ({ by }) => by)) {
+    const paid = sumOf(own.map(({ amount }) => amount))
+    if (paid > own.at(-1).limit) return `${poster} has paid ${paid} wei, and its limit is ${own.at(-1).limit}`
+  }
+  return undefined
+}
 
 /** Returns the checks that follow each L1 block. */
 const monitor = (world: World, posters: ReadonlyArray<PosterParty>, signatures: Signatures) => {
@@ -32,6 +46,7 @@ const monitor = (world: World, posters: ReadonlyArray<PosterParty>, signatures: 
     if (headId !== head.id) head = { id: headId, since: journal.now }
     report("money", lostMoney(blocks))
     report("once", doneTwice(blocks) ?? signatures.overpaid(blocks))
+    report("limits", beyondLimit(world, blocks))
     for (const poster of posters) {
       const unnamed = unnamedCause(world, poster, head.since)
       // When a fault ends, its alarms end, and the next checkpoint still takes some L1 blocks.
@@ -63,5 +78,6 @@ export const playRollup = Effect.fnUntraced(function*(plan: RollupPlan, journal:
     ...validators.map(({ operate }) => operate),
     Stream.runForEach(world.l1.changes, () => check)
   ], { concurrency: "unbounded" })
-  yield* Effect.raceAllFirst([life, journal.violation, expectRecovery(world, { posters, provers, validators })])
+  const team = new Team(world, { posters, provers, validators }, signatures)
+  yield* Effect.raceAllFirst([life, journal.violation, expectRecovery(world, { posters, provers, validators }, team)])
 }, Effect.scoped)

@@ -1,16 +1,21 @@
-/** Every signature that has left a validator, and the two invariants that follow from them. */
+/** Every signature that has left a validator, and the invariants that follow from them. */
 import { Effect } from "effect"
 import { sumOf } from "../../../../src/domain/Amount.ts"
 import { generationOf } from "../../../../src/domain/contracts/Registry.ts"
 import type { Mined, ModelBlock } from "../../../../src/laboratory/ModelChain.ts"
 import { eventsIn } from "../ChainChecks.ts"
-import { seats, type World } from "./World.ts"
+import { validatorsIn } from "./ContractViews.ts"
+import { forkFees } from "./Thief.ts"
+import type { World } from "./World.ts"
 
 interface Signature {
   readonly validator: string
+  readonly key: string
   readonly number: number
   readonly blockHash: string
+  readonly stateRoot: string
   readonly fees: bigint
+  readonly gas: bigint
   readonly second: number
   /** The reverts that L1 had finalized. */
   readonly finalReverts: number
@@ -23,9 +28,9 @@ export const feesPaidIn = (blocks: ReadonlyArray<ModelBlock>, counts = (_payment
   return sumOf(payments.filter(counts).map(({ transaction }) => transaction.call.amount))
 }
 
-const isOnL1 = (blocks: ReadonlyArray<ModelBlock>, { blockHash, validator }: Signature): boolean =>
+const isOnL1 = (blocks: ReadonlyArray<ModelBlock>, { blockHash, key }: Signature): boolean =>
   eventsIn(blocks, "CheckpointRegistered").some(({ at, certificate, checkpoint }) => {
-    const seat = (blocks[at.block].state.registry.epoch === 0n ? seats.before : seats.after).indexOf(validator)
+    const seat = validatorsIn(blocks.slice(0, at.block + 1)).publicKeys.indexOf(key)
     return checkpoint.blockHash === blockHash && seat >= 0 && (certificate.signers >> BigInt(seat) & 1n) === 1n
   })
 
@@ -37,11 +42,13 @@ export class Signatures {
     this.#world = world
   }
 
-  readonly hear = (validator: string, { checkpoint: { blockHash, number, totalProverFees } }): Effect.Effect<void> =>
+  readonly hear = (validator: string, { checkpoint }): Effect.Effect<void> =>
     Effect.map(this.#world.l1.blocks, (blocks) => {
-      const { finalIn, journal } = this.#world
+      const { finalIn, journal, keyOf } = this.#world
+      const { blockHash, number, stateRoot, totalProverFees, totalProverGas } = checkpoint
+      const key = keyOf(validator).publicKey
       const finalReverts = generationOf(finalIn(blocks).state.registry)
-      const binding = this.#all.filter((each) => each.validator === validator && each.number === number && each.finalReverts >= finalReverts)
+      const binding = this.#all.filter((each) => each.key === key && each.number === number && each.finalReverts >= finalReverts)
       if (binding.some((each) => each.blockHash === blockHash && !each.isLost)) return
       journal.write(validator, `signs batch ${number}: ${blockHash.slice(0, 10)}`)
       for (const other of binding.filter((each) => each.blockHash !== blockHash)) {
@@ -50,8 +57,16 @@ export class Signatures {
         if (other.isLost && !isOnL1(blocks, other)) journal.write("LIMIT", `${what}, of which it has no trace`)
         else journal.violate("one signature", what)
       }
-      this.#all.push({ validator, number, blockHash, fees: BigInt(totalProverFees), second: journal.now, finalReverts, isLost: false })
+      const batch = { number, blockHash, stateRoot, fees: BigInt(totalProverFees), gas: BigInt(totalProverGas) }
+      this.#all.push({ validator, key, ...batch, second: journal.now, finalReverts, isLost: false })
     })
+
+  /** Whether any validator has signed a checkpoint's batch with these values. */
+  hasSigned({ blockHash, stateRoot, totalProverFees, totalProverGas }): boolean {
+    return this.#all.some((each) =>
+      each.blockHash === blockHash && each.stateRoot === stateRoot && each.fees === totalProverFees && each.gas === totalProverGas
+    )
+  }
 
   /** Notes that a validator's record now ends at a second. */
   lose(validator: string, second: number): void {
@@ -63,7 +78,8 @@ export class Signatures {
    * it signed on a fork which L1 has dropped. Such a surplus must pay for later batches, which `Recovery.ts` checks.
    */
   overpaid(blocks: ReadonlyArray<ModelBlock>): string | undefined {
-    const paid = feesPaidIn(blocks, (payment) => blocks.some(({ hash }) => hash === this.#world.signedOn.get(payment.hash)))
+    const paid = feesPaidIn(blocks, (payment) => blocks.some(({ hash }) => hash === this.#world.signed.get(payment.hash).on))
+    if (paid >= forkFees && this.#world.team.acceptedDebt === undefined) return "the posters have paid a thief's fees without the team's word"
     const batches = Map.groupBy(this.#all.filter(({ fees }) => fees >= paid), ({ blockHash }) => blockHash)
     const isOwed = paid === 0n || batches.values().some((all) => new Set(all.map(({ validator }) => validator)).size >= 3)
     return isOwed ? undefined : `the posters have paid ${paid} wei, which is more than any certified checkpoint's fees`

@@ -90,6 +90,11 @@ export class SourceChain {
     }
   }
 
+  /** The height of a batch's last block, or -1 if the chain does not have that block. */
+  heightOf({ transactionsRoot }): number {
+    return this.blocks.findIndex(({ hash }) => hash === transactionsRoot)
+  }
+
   /** Why the program refuses a batch. Like a real one, it proves valid blocks of any fork. */
   refusalOf({ file, header, parent }: BlockWitness): string | undefined {
     const blocks: Array<SourceBlock> = []

@@ -1,6 +1,7 @@
 /** Incidents that operators of other chains have reported, and a few seeds. Each run checks all invariants. */
 import { afterAll, assert, test } from "@effect/vitest"
 import { Schema } from "effect"
+import { readPlan } from "../PlanFile.ts"
 import { Runner } from "../Runner.ts"
 import { posterNames, RollupPlan } from "./Plan.ts"
 import { rollupPlanOf } from "./RandomPlan.ts"
@@ -16,6 +17,11 @@ const play = async (plan) => {
   assert.isUndefined(violation, violation?.detail)
   return log.join("\n")
 }
+
+const stored = (name) => readPlan(new URL(`plans/${name}.json`, import.meta.url))
+
+/** What the team had to do. */
+const proceduresIn = (log) => Array.from(log.matchAll(/ TEAM +(.*)/g), ([, name]) => name)
 
 test("reorganisations drop or move the payments, and the fees are still exact", async () => {
   const faults = [[100, 7, 0], [220, 18, 50]].map(([at, depth, keptPercent]) => ({ _tag: "Reorg", at, depth, keptPercent }))
@@ -52,8 +58,13 @@ test("a thief certifies an invented batch, and all go on after a hand-over and a
   assert.match(log, /: revert by[^]*validator-5 signs[^]*all is well/)
 })
 
-test("the chain drops settled blocks, and the validators name the procedure", async () => {
-  assert.include(await play({ faults: [{ _tag: "Rollback", at: 20, lasts: 180, invalid: false }] }), "a dropped batch has settled")
+test("the chain drops settled blocks, and the team restarts the ledger", async () => {
+  const log = await play({ faults: [{ _tag: "Rollback", at: 20, lasts: 180, invalid: false }], governor: true })
+  assert.deepStrictEqual(proceduresIn(log), ["restart the ledger"])
+})
+
+test("batches of a wrong join.json settle, and the ledger restarts although no validator has their headers", async () => {
+  assert.deepStrictEqual(proceduresIn(await play(stored("wrong-first-file"))), ["use another batches.db", "restart the ledger"])
 })
 
 test("two validators disagree with two others, and all still sign the batches before that", async () => {

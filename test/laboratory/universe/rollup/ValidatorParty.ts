@@ -4,13 +4,13 @@ import { SqlClient } from "effect/sql"
 import { RollupMemory } from "../../../../src/chains/l1/RollupView.ts"
 import { LedgerUnavailable } from "../../../../src/chains/ledger/LedgerSource.ts"
 import { zeroAddress } from "../../../../src/domain/Hash.ts"
+import type { Restart } from "../../../../src/domain/source/SourceChain.ts"
 import { layerSqlite } from "../../../../src/platform/sql/Sqlite.ts"
 import { Validator } from "../../../../src/rollup/validator/Validator.ts"
 import { Party } from "./Party.ts"
 import { openL1 } from "./PartyL1.ts"
 import { folderFiles } from "./Plan.ts"
 import { sha256 } from "./SourceChain.ts"
-import { keyOf } from "./World.ts"
 
 /** A new database, with the tables and rows of another one. */
 const copyDatabase = Effect.fnUntraced(function*(from?: SqlClient.SqlClient) {
@@ -57,29 +57,43 @@ export class ValidatorParty extends Party {
   service: Validator["Service"] | undefined
   /** `--confirm-record`, which stays in the unit file. */
   confirmation: string | undefined
+  /** `--restart-at`. */
+  restartAt: Restart | undefined
 
   override get isWanted(): boolean {
     return super.isWanted && (this.name === "validator-5" || this.world.seated().includes(this.name))
   }
 
   protected *launch() {
-    const { confirmation, folder, name, world } = this
+    const { confirmation, folder, name, restartAt, world } = this
     const { l1, signal } = yield* openL1(world, name, zeroAddress)
     const layer = Validator.layer({
       join: world.joinOf(name),
       source: world.source.nodeOf(name),
       signal,
+      restartAt,
       readTerms: world.termsOf(name),
       batches: folder["batches.db"],
       witnesses: witnessesIn(folder.witnesses),
-      signing: { key: keyOf(name), record: folder["signed.db"], confirmation }
+      signing: { key: world.keyOf(name), record: folder["signed.db"], confirmation }
     })
     const services = yield* Effect.provideService(Layer.build(Layer.provide(layer, l1)), RollupMemory, memoryIn(folder["l1-view.json"]))
     this.service = Context.get(services, Validator)
     yield* world.network.listen(name, this.service.routes)
   }
 
-  /** The one command that an operator gives: a minute after the alarm about a lost record, it confirms the loss. */
+  /** Asks its service, as anyone can. Undefined if there is no answer. */
+  #ask(question) {
+    return Effect.suspend(() => this.runsSince === Infinity ? Effect.undefined : Effect.orElseSucceed(question(this.service), () => undefined))
+  }
+
+  readonly offer = this.#ask(({ offer }) => offer)
+
+  headerOf(number: number) {
+    return this.#ask(({ ledger }) => Effect.map(ledger.witness(number), ({ header }) => header))
+  }
+
+  /** A minute after the alarm about a lost record, its operator confirms the loss, even while faults go on. */
   readonly operate = Effect.gen({ self: this }, function*() {
     const code = this.alarms.find(({ cause }) => cause._tag === "SigningRecordIncomplete")?.cause.code
     yield* Effect.sleep("1 minute")

@@ -5,15 +5,17 @@ import { rulesOf } from "../../../../src/domain/contracts/MarketRules.ts"
 import { ProtocolParameters } from "../../../../src/domain/contracts/ProtocolParameters.ts"
 import { advanceFor } from "../../../../src/domain/fees/MarketSizing.ts"
 import { PriceRule, usualRule } from "../../../../src/domain/fees/ProverPrice.ts"
-import { toAddress } from "../../../../src/domain/Hash.ts"
 import { genesisBatch } from "../../../../src/domain/source/Batch.ts"
 import { validatorKeys } from "../../../../src/laboratory/Certificates.ts"
 import { layerNetwork, MemoryNetwork } from "../../../../src/laboratory/MemoryGossip.ts"
 import { layer as layerChain, ModelChain, modelContracts } from "../../../../src/laboratory/ModelChain.ts"
 import { consensusAccount, modelValidators } from "../../../../src/laboratory/ModelConsensus.ts"
+import { simulatedAccount } from "../../../../src/laboratory/Simulation.ts"
+import { eventsIn } from "../ChainChecks.ts"
 import type { Journal } from "../Journal.ts"
 import { endOf, isActive } from "../Plan.ts"
 import { accountOf, parametersOf, usualGasPrice } from "../World.ts"
+import { vault } from "./ContractViews.ts"
 import { Network } from "./Network.ts"
 import { faultsAt, type PartyName, proverNames, type RollupPlan, validatorNames } from "./Plan.ts"
 import { SourceChain } from "./SourceChain.ts"
@@ -22,6 +24,9 @@ import { SourceChain } from "./SourceChain.ts"
 export const finalityTime = 240
 
 export const proofDeadline = 480
+
+/** It stands for seven days. */
+export const successionDelay = 120
 
 /** L1 runs for so many seconds before the chain, so that the deployment is older than what pruned providers keep. */
 const ageOfL1 = 1_801
@@ -33,11 +38,13 @@ const blockGas = 32_000n
 
 export const otherTerms = { floor: 50n * 10n ** 9n, ceiling: 60n * 10n ** 9n, blockGas: 24_000, blockTime: Duration.seconds(40) }
 
-export const keyOf = (name: PartyName) => validatorKeys("universe", validatorNames.length)[validatorNames.indexOf(name)]
-
 export const seats = { before: validatorNames.slice(0, 4), after: validatorNames.toSpliced(3, 1) }
 
-const entriesOf = (names) => names.map((name) => ({ publicKey: keyOf(name).publicKey, url: `http://${name}` }))
+/** The registry's newest live checkpoint. */
+export const headIn = (blocks) => {
+  const { headId } = blocks.at(-1).state.registry
+  return eventsIn(blocks, "CheckpointRegistered").findLast(({ checkpoint }) => checkpoint.id === headId).checkpoint
+}
 
 const withRollup = (change) => (join) => ({ ...join, rollup: { ...join.rollup, ...change(join.rollup) } })
 
@@ -51,14 +58,14 @@ const mistakes = {
 
 const joinFileOf = ({ checkpointInterval, market }: RollupPlan, start, given?: ProtocolParameters) => {
   const usual = parametersOf({ blocksPerUpdate: checkpointInterval, ...market && { market: { assignedBlocks: false } } })
-  const parameters = given ?? new ProtocolParameters({ ...usual, proofDeadline })
+  const parameters = given ?? new ProtocolParameters({ ...usual, proofDeadline, successionDelay })
   const pace = { blockTime: BigInt(blockTime), targetLag: BigInt(parameters.targetLag) }
   const price = new PriceRule({ ...usualRule(20n * 10n ** 9n, blockGas, pace, false), demand: false })
   const { header } = genesisBatch(start, price.floor)
   const root = genesisCheckpoint(header.ref, header.stateRoot)
   const join = {
     ...modelContracts,
-    vault: toAddress(`0x${"7a".repeat(20)}`),
+    vault,
     chainId: 1,
     genesis: root.id,
     rollup: { parameters, price, blockGas, blockTime: Duration.seconds(blockTime), checkpointInterval },
@@ -80,6 +87,7 @@ export const openWorld = Effect.fnUntraced(function*(plan: RollupPlan, journal: 
       parameters,
       genesis: root,
       validators: modelValidators("universe", 4),
+      governor: plan.governor ? simulatedAccount(77) : undefined,
       gasPrice: usualGasPrice,
       leastTip: 1n,
       first: [
@@ -97,7 +105,14 @@ export const openWorld = Effect.fnUntraced(function*(plan: RollupPlan, journal: 
   /** The validators as the team has last told them. */
   const seated = () => faultsAt(plan, "HandOver").some((fault) => endOf(fault) <= journal.now) ? seats.after : seats.before
   const changes = []
+  /** What the team has set in `rollup.json`, and the epoch of L1 from which the validators have keys that no thief has. */
+  const team = { dailyPayments: undefined, acceptedDebt: undefined, safeFrom: undefined }
+  const keyOf = (name: PartyName, isNew = team.safeFrom !== undefined) =>
+    validatorKeys(isNew ? "after the theft" : "universe", validatorNames.length)[validatorNames.indexOf(name)]
+  const entriesOf = (names) => names.map((name) => ({ publicKey: keyOf(name).publicKey, url: `http://${name}` }))
   return {
+    team,
+    keyOf,
     /** The team's `terms.json`, and the one that a party has now. */
     changes,
     termsOf: (party: PartyName) => Effect.sync(() => active("LateTerms", party).length > 0 ? changes.slice(0, -1) : [...changes]),
@@ -106,8 +121,8 @@ export const openWorld = Effect.fnUntraced(function*(plan: RollupPlan, journal: 
     source,
     active,
     seated,
-    /** For each transaction of a poster, the hash of L1's newest block when it was first signed. */
-    signedOn: new Map<string, string>(),
+    /** For each transaction of a poster, who signed it first, under which limit, and the hash of L1's newest block then. */
+    signed: new Map<string, { readonly by: string; readonly limit: bigint | undefined; readonly on: string }>(),
     l1: Context.get(models, ModelChain),
     gossip: Context.get(models, MemoryNetwork),
     network: new Network((host) => active("Unreachable", host).length > 0),

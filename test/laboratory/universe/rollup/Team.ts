@@ -1,0 +1,151 @@
+/**
+ * The rollup's team and the validators' operators. They read the alarms, and do what those and the manual say: see
+ * `docs/rollup/recovery.md` and `decisions.md`. They begin when the plan's faults are over.
+ */
+import { Effect } from "effect"
+import { eventsIn } from "../ChainChecks.ts"
+import { Decisions } from "./Decisions.ts"
+import { validatorsIn } from "./ContractViews.ts"
+import type { PosterParty } from "./PosterParty.ts"
+import type { ProverParty } from "./ProverParty.ts"
+import type { Signatures } from "./Signatures.ts"
+import { copyFiles, type ValidatorParty } from "./ValidatorParty.ts"
+import { headIn, successionDelay, type World } from "./World.ts"
+
+export interface Parties {
+  readonly validators: ReadonlyArray<ValidatorParty>
+  readonly posters: ReadonlyArray<PosterParty>
+  readonly provers: ReadonlyArray<ProverParty>
+}
+
+const restart = (parties, meanwhile = (_party) => Effect.void) =>
+  Effect.forEach(parties, (party) => party.restart(meanwhile(party)), { concurrency: "unbounded" })
+
+const deleting = (files?: ReadonlyArray<string>) => (validator: ValidatorParty) =>
+  Effect.map(copyFiles(files), (empty) => Object.assign(validator.folder, empty))
+
+const names = (procedure: string) => ({ cure }) => cure.includes(`"${procedure}"`)
+
+const causeAt = (parties, code: string) => parties.flatMap(({ alarms }) => alarms).find(({ cause }) => cause._tag === code)?.cause
+
+export class Team {
+  /** The procedures that it has begun. */
+  begun = 0
+  /** The chain's height when it finished the last one. Infinite during one. */
+  doneAt = 0
+  readonly #world: World
+  readonly #parties: Parties
+  readonly #signatures: Signatures
+  readonly #decisions: Decisions
+
+  constructor(world: World, parties: Parties, signatures: Signatures) {
+    this.#world = world
+    this.#parties = parties
+    this.#signatures = signatures
+    this.#decisions = new Decisions(world)
+  }
+
+  /** Each procedure says whether it is due, and returns its steps if so. It must be due at two looks in a row. */
+  readonly run = Effect.fnUntraced(function*(this: Team) {
+    const { journal, l1, source } = this.#world
+    const procedures = {
+      "use another batches.db": () => this.#useAnotherFile(),
+      "recover from stolen keys": (blocks) => this.#replaceKeys(blocks),
+      "restart the ledger": (blocks) => this.#restartLedger(blocks),
+      "accept the debt": () => this.#acceptDebt(),
+      "raise the limit on payments": () => this.#raiseLimit()
+    }
+    let before = []
+    while (true) {
+      const blocks = yield* l1.blocks
+      const all = yield* Effect.forEach(Object.entries(procedures), ([name, look]) => {
+        return Effect.map(look(blocks), (steps) => ({ name, steps }))
+      })
+      const due = all.filter(({ steps }) => steps !== undefined)
+      const { name, steps } = due.find((each) => before.includes(each.name)) ?? {}
+      before = steps === undefined ? due.map((each) => each.name) : []
+      if (steps !== undefined) {
+        journal.write("TEAM", name)
+        Object.assign(this, { begun: this.begun + 1, doneAt: Infinity })
+        yield* Effect.catch(steps, ({ message }) => Effect.sync(() => journal.violate("reaction", `cannot ${name}: ${message}`)))
+        this.doneAt = source.blocks.length
+      }
+      yield* Effect.sleep("30 seconds")
+    }
+  })
+
+  get #validators(): ReadonlyArray<ValidatorParty> {
+    return this.#parties.validators.filter(({ isWanted }) => isWanted)
+  }
+
+  #useAnotherFile() {
+    const refused = this.#validators.filter(({ refusal }) => refusal?.includes("made with another configuration"))
+    return Effect.succeed(refused.length > 0 ? restart(refused, deleting(["batches.db", "witnesses"])) : undefined)
+  }
+
+  /** The thief has had their machines, so the validators begin with new keys and empty folders. */
+  #replaceKeys(blocks) {
+    const { epoch } = validatorsIn(blocks)
+    const isForged = ({ at, checkpoint }) =>
+      checkpoint.number > 0 && !this.#signatures.hasSigned(checkpoint) &&
+      blocks[at.block].state.registry.epoch >= (this.#world.team.safeFrom ?? 0n)
+    const isNamed = this.#validators.some(({ alarms }) => alarms.some(names("Recover from stolen keys")))
+    if (!isNamed || !eventsIn(blocks, "CheckpointRegistered").some(isForged)) return Effect.undefined
+    return Effect.succeed(Effect.gen({ self: this }, function*() {
+      const world = this.#world
+      yield* this.#decisions.handOver(world.seated().map((name) => ({ pair: world.keyOf(name, true), url: `http://${name}` })))
+      world.team.safeFrom = epoch + 1n
+      yield* restart(this.#validators, deleting())
+    }))
+  }
+
+  /** If a validator has the settled batch, and its node agrees, then the others must go on without a restart. */
+  readonly #restartLedger = Effect.fnUntraced(function*(this: Team, blocks) {
+    const { tip } = blocks.at(-1).state
+    const isStuck = ({ cause, message }) => cause._tag !== "SourceForked" || message.includes("has settled")
+    const stuck = this.#validators.filter(({ alarms }) => {
+      return alarms.some((alarm) => alarm.severity === "blocking" && names("Restart the ledger")(alarm) && isStuck(alarm))
+    })
+    if (stuck.length < 2) return undefined
+    for (const validator of this.#validators) {
+      const header = yield* validator.headerOf(tip.number)
+      if (header?.hash === tip.hash && this.#world.source.heightOf(header) >= 0) return undefined
+    }
+    return this.#restartSteps()
+  })
+
+  readonly #restartSteps = Effect.fnUntraced(function*(this: Team) {
+    const { l1, source } = this.#world
+    const { posters, provers } = this.#parties
+    const setFlag = (restartAt) => restart(this.#validators, (each) => Effect.sync(() => each.restartAt = restartAt))
+    const untilL1 = (until) => Effect.repeat(Effect.delay(l1.blocks, "5 seconds"), { until })
+    yield* this.#decisions.switchOff()
+
+    const before = yield* l1.blocks
+    const batch = Math.max(headIn(before).number, before.at(-1).state.tip.number) + 1
+    yield* setFlag({ batch, height: source.blocks.length - 1 })
+    const after = yield* untilL1((blocks) => headIn(blocks).number >= batch)
+
+    const registered = eventsIn(after.slice(before.length), "CheckpointRegistered")
+    const { checkpoint } = registered.find((each) => each.checkpoint.number >= batch)
+    const install = yield* this.#decisions.resumeAt(checkpoint)
+    yield* Effect.sleep(1_000 * (successionDelay + 15))
+    yield* install
+    yield* restart([...provers, ...this.#world.plan.market ? posters : []])
+    yield* setFlag(undefined)
+  })
+
+  #acceptDebt() {
+    const { posters } = this.#parties
+    const debt = causeAt(posters, "DebtNotAccepted")?.debt
+    const accepting = Effect.sync(() => this.#world.team.acceptedDebt = debt)
+    return Effect.succeed(debt === undefined ? undefined : Effect.andThen(accepting, restart(posters)))
+  }
+
+  #raiseLimit() {
+    const { posters } = this.#parties
+    const cause = causeAt(posters, "PaymentsLimited")
+    const raising = Effect.sync(() => this.#world.team.dailyPayments = 100n * (cause.limit + cause.unpaid))
+    return Effect.succeed(cause && Effect.andThen(raising, restart(posters)))
+  }
+}
