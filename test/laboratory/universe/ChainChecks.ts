@@ -53,8 +53,9 @@ const actionOf = ({ transaction: { call, sender } }: Mined, { timestamp }: Model
 
 /** Finds a payment or a transaction that happened twice. */
 export const doneTwice = (blocks: ReadonlyArray<ModelBlock>): string | undefined => {
-  const payments = eventsIn(blocks, "Credited")
-    .filter(({ kind }) => kind === "leaf" || kind === "redundancy")
+  // The vault pays a debt in instalments, and credits each one as a leaf share (RW-9).
+  const payments = blocks.flatMap(({ events }) => events.filter((_, at) => events[at - 1]?._tag !== "DebtPaid"))
+    .filter(({ _tag, kind }) => _tag === "Credited" && (kind === "leaf" || kind === "redundancy"))
     .map(({ block, kind }) => `the ${kind} share of block ${block} was paid`)
   const actions = blocks.flatMap((block) => {
     return block.transactions.flatMap((mined) => mined.error === undefined ? actionOf(mined, block) ?? [] : [])
