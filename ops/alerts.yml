@@ -394,6 +394,14 @@ groups:
           summary: "The poster has paid `l1.dailyPayments` in 24 hours. Checkpoints go on, and it pays the rest later."
           description: "If the checkpoints are your chain's, raise `l1.dailyPayments`. If not, replace the validators."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumDebtNotAccepted
+        expr: "lignum_condition{code=\"DebtNotAccepted\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "Blocks from before a recovery have unpaid prover fees, which a thief may have invented. The vault pays its oldest debts first, so the poster pays no prover fees. Checkpoints go on."
+          description: "Finish the recovery first, because the fees of the blocks that it skips are not owed. To pay the rest, set `l1.acceptedDebt` in rollup.json to that amount, and restart the poster. Otherwise, deploy a new rollup."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceDown
         expr: "lignum_condition{code=\"SourceDown\"} == 1"
         labels:

@@ -8,6 +8,7 @@ import { L1StepFailed } from "../../src/chains/l1/account/AccountSteps.ts"
 import type { L1Account, Transaction } from "../../src/chains/l1/account/L1Account.ts"
 import { checkpointRegistryAbi, rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
 import type { L1 } from "../../src/chains/l1/L1.ts"
+import { sumOf } from "../../src/domain/Amount.ts"
 import { Checkpoint, QuorumCertificate } from "../../src/domain/Checkpoint.ts"
 import { hasFund, rulesOf } from "../../src/domain/contracts/MarketRules.ts"
 import { observe } from "../../src/domain/contracts/Settlement.ts"
@@ -22,6 +23,7 @@ const called = ["register", "fund", "fundSettlement"]
 const abi = [...checkpointRegistryAbi, ...rewardVaultAbi].filter((item) => "name" in item && called.includes(item.name))
 
 const callOf = ({ data, value }: Transaction): ModelCall => {
+  if (data === "0x") return { kind: "nothing" }
   const { args, functionName } = decodeFunctionData({ abi, data })
   if (functionName !== "register") return { kind: functionName, amount: value } as ModelCall
   const [{ number, parentId, ...rest }, signers, signature] = args
@@ -68,13 +70,20 @@ export const modelAccount = (chain: Chain, l1: L1["Service"]): L1Account["Servic
 const validatorsIn = (blocks: ReadonlyArray<ModelBlock>) =>
   blocks.flatMap(({ events }) => events).findLast((event) => event._tag === "ValidatorSetChanged")!.validators
 
+const disownedIn = (blocks: ReadonlyArray<ModelBlock>): bigint => {
+  const resumed = blocks.flatMap(({ events }) => events).findLast((event) => event._tag === "Resumed")
+  const debts = resumed === undefined ? [] : [...blocks.at(-1)!.state.vault.debts.of]
+  return sumOf(debts.filter(([number]) => number <= resumed!.to.number).map(([, { amount }]) => amount))
+}
+
 export const modelGetters = (chain: Chain): PostingGetters["Service"] => ({
   isCrossChecked: false,
   stateAt: (number) =>
     Effect.zipWith(blockAt(chain, number), chain.blocks, ({ state, timestamp }, blocks) => {
       const { claimed, owed, settlementFund: fund, unallocated } = observe(state, timestamp, [])
       const { epoch } = validatorsIn(blocks.slice(0, number + 1))
-      return { head: state.registry.headId, epoch, fund, paid: unallocated + claimed.fees - owed }
+      const disowned = owed === 0n ? 0n : disownedIn(blocks.slice(0, number + 1))
+      return { head: state.registry.headId, epoch, fund, disowned, paid: unallocated + claimed.fees - owed }
     }),
   validators: Effect.map(chain.blocks, validatorsIn),
   numberOf: (id) => Effect.map(chain.head, ({ state }) => state.registry.records.get(id)?.number ?? 0),

@@ -2,7 +2,7 @@
  * Conditions of the program that posts a rollup's checkpoints and pays for its blocks.
  */
 import { Schema } from "effect"
-import { ether } from "../Ether.ts"
+import { ether, exactEther } from "../Ether.ts"
 import { kind } from "./Kind.ts"
 
 export const postingConditions = {
@@ -22,5 +22,18 @@ export const postingConditions = {
     about: "purpose",
     message: ({ limit, purpose, unpaid }) => `the limit of ${ether(limit)} for 24 hours is reached, so ${ether(unpaid)} of ${purpose} are not paid yet`,
     cure: () => "If the checkpoints are your chain's, raise `l1.dailyPayments`. If not, replace the validators."
+  }),
+  DebtNotAccepted: kind({
+    severity: "warning",
+    meaning: "Blocks from before a recovery have unpaid prover fees, which a thief may have invented. " +
+      "The vault pays its oldest debts first, so the poster pays no prover fees. Checkpoints go on.",
+    /** In wei. */
+    facts: { debt: Schema.BigIntFromString },
+    message: ({ debt }) =>
+      `blocks from before a recovery have ${exactEther(debt)} of unpaid prover fees, which may be false. ` +
+      "Any payment would count towards them, so no prover fees are paid",
+    cure: () =>
+      "Finish the recovery first, because the fees of the blocks that it skips are not owed. To pay the rest, " +
+      "set `l1.acceptedDebt` in rollup.json to that amount, and restart the poster. Otherwise, deploy a new rollup."
   })
 } as const

@@ -105,6 +105,10 @@ const withinBalance = ({ balance }: Funds, bid: Bid, value: bigint): Result.Resu
   return needed <= balance ? Result.succeed(bid) : Result.fail({ _tag: "AccountEmpty", balance, needed })
 }
 
+/** Refuses a bid whose worst cost does not fit into the budget, or into the balance beside `value`. */
+export const ifAffordable = (limits: SenderLimits, funds: Funds, bid: Bid, value: bigint): Result.Result<Bid, NoBid> =>
+  Result.flatMap(withinBudget(limits, funds, bid), () => withinBalance(funds, bid, value))
+
 /**
  * The bid for a transaction. At its worst price, it fits into the budget and the balance.
  *
@@ -118,8 +122,7 @@ export const bidFor = (
 ): Result.Result<Bid, NoBid> =>
   feesFor(limits, funds.market, bound, pending).pipe(
     Result.map((fees): Bid => ({ gas: gasLimit(gas, funds.market.blockGasLimit), fees })),
-    Result.flatMap((bid) => withinBudget(limits, funds, bid)),
-    Result.flatMap((bid) => withinBalance(funds, bid, value))
+    Result.flatMap((bid) => ifAffordable(limits, funds, bid, value))
   )
 
 /**

@@ -4,10 +4,13 @@
  * A signature binds a validator for ever. If the poster asked each one to sign its newest batch,
  * two validators on a short fork would leave no quorum for that number. So validators first say what
  * they would sign, and are asked only for checkpoints that a quorum has offered.
+ *
+ * A signature counts as agreement until its validator withdraws it (`Consent.ts`).
  */
 import { type CertificateDomain, CertifiedCheckpoint, type Checkpoint, checkpointDigest } from "../Checkpoint.ts"
 import type { CheckpointId, HexBytes } from "../Hash.ts"
 import { quorumOf, type ValidatorKey, type ValidatorSet } from "../QuorumCertificate.ts"
+import { type Answer, contradicts } from "./Consent.ts"
 import { SignatureSum } from "./SignatureSum.ts"
 
 export class Gathering {
@@ -18,6 +21,8 @@ export class Gathering {
   /** Each seat's checkpoints, by their numbers. */
   readonly #offers = new Map<number, ReadonlyMap<number, Checkpoint>>()
   readonly #signatures = new Map<CheckpointId, SignatureSum>()
+  /** Each checkpoint that has a signature, with the seats that have contradicted it since they last offered it. */
+  readonly #objections = new Map<CheckpointId, { readonly checkpoint: Checkpoint; readonly seats: Set<number> }>()
   /** The chain that is being signed. It stays while it can succeed, or a fast source would outrun the signatures. */
   #goal: ReadonlyArray<Checkpoint> = []
 
@@ -36,9 +41,26 @@ export class Gathering {
   /** Notes what a validator would sign. One that fails offers nothing. Returns whether there is a new chain to sign. */
   hear(seat: number, checkpoints: ReadonlyArray<Checkpoint>): boolean {
     this.#offers.set(seat, new Map(checkpoints.map((each) => [each.number, each])))
-    if (this.#goal.length > 0 && this.#goal.every((each) => this.#isAgreed(each))) return false
+    if (this.#goal.length > 0 && this.#goal.every((each) => this.isAgreed(each))) return false
     this.#goal = this.#furthestChain()
     return this.#goal.length > 0
+  }
+
+  /** Notes what a validator's answer says against the signed checkpoints, whichever head of L1 it sees. */
+  hearObjections(seat: number, answer: Answer): void {
+    for (const { checkpoint, seats } of this.#objections.values()) {
+      if (contradicts(answer, checkpoint)) seats.add(seat)
+      else if (answer.checkpoints.some(({ id }) => id === checkpoint.id)) seats.delete(seat)
+    }
+  }
+
+  /** Whether a quorum has signed or offers a checkpoint, without those that have contradicted it since. */
+  isAgreed(checkpoint: Checkpoint): boolean {
+    const objectors = this.#objections.get(checkpoint.id)?.seats
+    const agrees = (seat: number): boolean => {
+      return !objectors?.has(seat) && (this.isOffered(seat, checkpoint) || this.#hasSigned(seat, checkpoint))
+    }
+    return [...this.#offers.keys()].filter(agrees).length >= this.#quorum
   }
 
   /** The first number for which a validator has another batch than so many others that it can be in no quorum. */
@@ -61,7 +83,9 @@ export class Gathering {
   }
 
   /** Keeps a signature, which is checked later, together with others. */
-  add(seat: number, { id }: Checkpoint, signature: HexBytes): void {
+  add(seat: number, checkpoint: Checkpoint, signature: HexBytes): void {
+    const { id } = checkpoint
+    if (!this.#objections.has(id)) this.#objections.set(id, { checkpoint, seats: new Set() })
     const sum = this.#signatures.get(id) ?? new SignatureSum(this.#validators, checkpointDigest(this.#domain, id))
     sum.add(seat, signature)
     this.#signatures.set(id, sum)
@@ -83,7 +107,7 @@ export class Gathering {
     const hasQuorum = (sum: SignatureSum | undefined): sum is SignatureSum => (sum?.size ?? 0) >= this.#quorum
     if (!sums.every(hasQuorum)) return []
     for (const sum of sums) sum.check()
-    if (!sums.every(hasQuorum)) return []
+    if (!sums.every(hasQuorum) || !this.#goal.every((each) => this.isAgreed(each))) return []
     return this.#goal.map((checkpoint, i) => new CertifiedCheckpoint({ checkpoint, certificate: sums[i]!.certificate }))
   }
 
@@ -91,16 +115,12 @@ export class Gathering {
     return this.#signatures.get(id)?.has(seat) ?? false
   }
 
-  #isAgreed(checkpoint: Checkpoint): boolean {
-    return [...this.#offers.keys()].filter((seat) => this.isOffered(seat, checkpoint)).length >= this.#quorum
-  }
-
   #furthestChain(): ReadonlyArray<Checkpoint> {
     const offered = [...this.#offers.values()].flatMap((offer) => [...offer.values()])
     const chains = new Map<CheckpointId, ReadonlyArray<Checkpoint>>([[this.head, []]])
     for (const each of offered.toSorted((one, other) => one.number - other.number)) {
       const before = chains.get(each.parent)
-      if (before !== undefined && !chains.has(each.id) && this.#isAgreed(each)) chains.set(each.id, [...before, each])
+      if (before !== undefined && !chains.has(each.id) && this.isAgreed(each)) chains.set(each.id, [...before, each])
     }
     return [...chains.values()].at(-1)!
   }

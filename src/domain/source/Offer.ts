@@ -9,6 +9,7 @@
  * 16 is that of 18, 20 and 22. To catch up to 20, a poster registers 16 and 20.
  */
 import { Schema } from "effect"
+import { ChainTotal } from "../Amount.ts"
 import { Checkpoint, nextCheckpoint } from "../Checkpoint.ts"
 import { CheckpointId, HexBytes } from "../Hash.ts"
 import { ValidatorKey } from "../QuorumCertificate.ts"
@@ -29,6 +30,10 @@ export const Offer = Schema.Struct({
   newest: Schema.optionalKey(Schema.Int),
   /** The numbers after the head for which it has signed a batch that its chain has dropped (`Detour.ts`). */
   taken: Schema.optionalKey(Schema.Array(Schema.Int).check(Schema.isMaxLength(mostTaken))),
+  /** The numbers after the head for which it has signed a batch that it no longer has, or that its node contradicts. */
+  withdrawn: Schema.optionalKey(Schema.Array(Schema.Int).check(Schema.isMaxLength(mostTaken))),
+  /** If its ledger has restarted: the total of prover fees before the newest restart, in wei. */
+  inheritedFees: Schema.optionalKey(ChainTotal),
   /** The changes of terms that it runs with, if there are any. */
   terms: Schema.optionalKey(TermChanges),
   /** Why the validator signs no further batches. */

@@ -52,6 +52,7 @@ export const readDeployedRollup = Effect.fn("readDeployedRollup")(function*(path
     /** The prover fees of 24 hours above which the poster raises an alarm. */
     dailyLimit: file.price.dailyLimit,
     paymentBudget: dailyPayments === undefined ? undefined : yield* budgetInFile(dailyPayments, inData("l1-payments.json")),
+    acceptedDebt: file.l1.acceptedDebt,
     feesFile: inData("prover-fees.json"),
     maxFeePerGas: file.l1.maxFeePerGas ?? raisedFeeLimit(joinFile),
     /** What the settlement fund holds beyond the cost of the blocks that wait; 0 without a fund. */

@@ -227,6 +227,10 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
       "The most that a poster pays in 24 hours for prover fees and into the fund. Default: no limit",
       Schema.optionalKey(AmountWithUnit)
     ),
+    acceptedDebt: field(
+      "The most unpaid fees of blocks from before a recovery that a poster pays. Default: 0",
+      Schema.optionalKey(AmountWithUnit)
+    ),
     replaceAfter: field(
       "How long a transaction may stay pending before it is replaced at a higher fee. Default: a minute",
       Schema.optionalKey(PositiveDuration)

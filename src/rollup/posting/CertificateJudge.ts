@@ -28,7 +28,7 @@ export class CertificateJudge {
   #validators: ValidatorSet
   /** Whether the configuration or the supplier confirms that set. */
   #isKnown: boolean
-  /** The chain that was verified last. */
+  /** The chain that was verified last, or the head that was confirmed since. */
   #believed: ReadonlyArray<CheckpointId> = []
 
   constructor(
@@ -63,17 +63,32 @@ export class CertificateJudge {
     })
   }
 
+  /** Notes that the supplier of checkpoints has the same one. */
+  believe({ id }: Checkpoint): void {
+    this.#believed = [id]
+  }
+
+  /** Notes that the supplier has withdrawn a checkpoint. */
+  forget(): void {
+    this.#believed = []
+  }
+
   /**
-   * The registry's head, unless it is in doubt. Its fees come from a log, and the id in the registry's state commits
-   * to them. A sole provider could invent both, and a hand-over, so its word also needs a certificate of known keys.
+   * The registry's head, if the supplier has given or confirmed it. Its fees come from a log, and the id in the
+   * registry's state commits to them.
    */
-  confirmedHead({ head, seen }: PosterState): Checkpoint | undefined {
-    const [checkpoint, live] = [headOf(seen), seen.beyond.at(-1)]
-    if (checkpoint.id !== head) return undefined
-    if (this.#believed.includes(head) || this.#getters.isCrossChecked) return checkpoint
-    if (live === undefined || !this.#isKnown || !this.#isCertified(live)) return undefined
-    this.#believed = [head]
-    return checkpoint
+  believedHead({ head, seen }: PosterState): Checkpoint | undefined {
+    return headOf(seen).id === head && this.#believed.includes(head) ? headOf(seen) : undefined
+  }
+
+  /**
+   * For a supplier that confirms nothing: whether the validators in office have certified the registry's head. A sole
+   * provider could invent a head and a hand-over, so their keys must be known.
+   */
+  hasCertificate({ epoch, head, seen }: PosterState): boolean {
+    const live = seen.beyond.at(-1)
+    const isKnown = this.#validators.epoch === epoch && (this.#isKnown || this.#getters.isCrossChecked)
+    return isKnown && live?.checkpoint.id === head && this.#isCertified(live)
   }
 
   #followHandOver(certified: CertifiedCheckpoint): Effect.Effect<void, L1StepFailed> {

@@ -3,7 +3,7 @@
  * give none. Each validator has a loop of its own, so a slow one holds up no other.
  */
 import { Array, Duration, Effect, Latch, Layer, Result, type Schema, Stream, SubscriptionRef } from "effect"
-import type { HttpClient } from "effect/http"
+import { HttpClient } from "effect/http"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { certificateDomainOf } from "../../chains/l1/contracts/Deployment.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
@@ -11,6 +11,7 @@ import { askJson } from "../../chains/ledger/RemoteLedger.ts"
 import type { CertifiedCheckpoint, Checkpoint } from "../../domain/Checkpoint.ts"
 import type { CheckpointId } from "../../domain/Hash.ts"
 import { quorumOf, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
+import { type Answer, inheritedFeesOf, withdrawnNumbers } from "../../domain/source/Consent.ts"
 import { Gathering } from "../../domain/source/Gathering.ts"
 import { Offer, Signed } from "../../domain/source/Offer.ts"
 import { type LastAnswer, quorumWait, type Wait } from "../../domain/source/QuorumWait.ts"
@@ -20,6 +21,7 @@ import { superviseLoops } from "../../platform/process/Loops.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { headOf, roundOf } from "../../chains/l1/view/Head.ts"
 import type { KnownTerms } from "../terms/KnownTerms.ts"
+import { compareWithValidator } from "./BatchCheck.ts"
 import { CheckpointSource } from "./CheckpointSource.ts"
 
 /** Why a validator gives no signature, and for how many milliseconds that is normal. */
@@ -40,6 +42,8 @@ interface Member {
   readonly publicKey: ValidatorKey
   readonly url: string | undefined
   answer?: Omit<LastAnswer, "name"> & { readonly head: CheckpointId }
+  /** Its last answer, which no silence replaces. */
+  said?: Answer
   /** Whether it had another batch, or signed wrongly. Then only a valid signature shows that it works. */
   owesSignature?: boolean
 }
@@ -76,13 +80,17 @@ export interface GathererSettings extends Pick<JoinFile["rollup"], "blockTime" |
 interface GathererParts extends GathererSettings {
   readonly view: RollupView["Service"]
   readonly alarms: Alarms["Service"]
+  readonly client: HttpClient.HttpClient
 }
 
 class Gatherer {
   readonly #parts: GathererParts
   #members: ReadonlyArray<Member> = []
   #round: { readonly name: string; readonly gathering: Gathering } | undefined
-  /** Counts signatures. */
+  /** The gathering of the chain that the poster has got last. L1's head moves on while a part of that is pending. */
+  #given: Gathering | undefined
+  #inheritedFees = 0n
+  /** Counts answers and signatures. */
   readonly #progress = Effect.runSync(SubscriptionRef.make(0))
   /** Ends the pause of all members when there is something to sign. */
   readonly #wake = Latch.makeUnsafe()
@@ -93,14 +101,36 @@ class Gatherer {
 
   /** Waits for verified certificates that continue a head. */
   readonly after = (head: CheckpointId): Effect.Effect<ReadonlyArray<CertifiedCheckpoint>> =>
-    SubscriptionRef.changes(this.#progress).pipe(
-      Stream.mapEffect(() => Effect.map(this.#gathering(), (round) => round.head === head ? round.certified() : [])),
-      Stream.filter((chain) => chain.length > 0),
-      Stream.runHead,
-      Effect.flatMap(Effect.fromOption),
-      // The changes of a ref have no end.
-      Effect.orDie
-    )
+    this.#until(Effect.map(this.#gathering(), (gathering) => {
+      const chain = gathering.head === head ? gathering.certified() : []
+      if (chain.length === 0) return undefined
+      this.#given = gathering
+      return chain
+    }))
+
+  readonly withdrawn = (chain: ReadonlyArray<Checkpoint>): Effect.Effect<void> =>
+    Effect.asVoid(this.#until(Effect.sync(() => chain.find((each) => this.#given?.isAgreed(each) === false))))
+
+  readonly withdrawnElsewhere = (isKnown: (number: number) => boolean): Effect.Effect<number> =>
+    this.#until(Effect.sync(() => withdrawnNumbers(this.#answers).find((number) => !isKnown(number))))
+
+  readonly confirmed = (checkpoint: Checkpoint): Effect.Effect<void> =>
+    Effect.gen({ self: this }, function*() {
+      // A validator that has the batch has also told of a restart before it.
+      const hasTold = ({ said }: Member): boolean => (said?.newest ?? 0) >= checkpoint.number
+      while (true) {
+        const asked = yield* this.#until(Effect.sync(() => {
+          const told = this.#members.filter(hasTold)
+          return told.length >= quorumOf(this.#members.length) ? told : undefined
+        }))
+        const compare = ({ url }: Member) => compareWithValidator(url!, checkpoint)
+        const findings = yield* Effect.forEach(asked, compare, { concurrency: "unbounded" })
+        if (findings.filter((differences) => differences?.length === 0).length >= quorumOf(this.#members.length)) return
+        yield* Effect.sleep("15 seconds")
+      }
+    }).pipe(Effect.provideService(HttpClient.HttpClient, this.#parts.client))
+
+  readonly inheritedFees: Effect.Effect<bigint> = Effect.sync(() => this.#inheritedFees)
 
   readonly wait: Effect.Effect<Wait> = Effect.gen({ self: this }, function*() {
     const head = headOf(yield* this.#parts.view.present)
@@ -121,6 +151,34 @@ class Gatherer {
       Stream.switchMap((members) => Stream.fromEffect(this.#attendAll(members))),
       Stream.runDrain
     )
+  }
+
+  get #answers(): ReadonlyArray<Answer | undefined> {
+    return this.#members.map(({ said }) => said)
+  }
+
+  /** Looks now, and again after each answer, until it finds something. */
+  #until<A>(look: Effect.Effect<A | undefined>): Effect.Effect<A> {
+    return SubscriptionRef.changes(this.#progress).pipe(
+      Stream.mapEffect(() => look),
+      Stream.filter((found): found is A => found !== undefined),
+      Stream.runHead,
+      Effect.flatMap(Effect.fromOption),
+      // The changes of a ref have no end.
+      Effect.orDie
+    )
+  }
+
+  get #announce(): Effect.Effect<void> {
+    return SubscriptionRef.update(this.#progress, (count) => count + 1)
+  }
+
+  #hearObjections(member: Member, answer: Answer, gathering: Gathering): void {
+    member.said = answer
+    this.#inheritedFees = inheritedFeesOf(this.#answers) ?? this.#inheritedFees
+    for (const each of new Set([gathering, this.#given])) {
+      if (each?.isSeatOf(member.index, member.publicKey)) each.hearObjections(member.index, answer)
+    }
   }
 
   readonly #readMembers = Effect.fnUntraced(function*(this: Gatherer): Effect.fn.Return<Array<Member>> {
@@ -167,6 +225,7 @@ class Gatherer {
       const offer = Result.getOrUndefined(offered)
       member.answer = { ...offer?.head === gathering.head && offer, head: gathering.head, fault: fault?.reason }
       if (Result.isFailure(outcome)) gathering.hear(member.index, [])
+      yield* this.#announce
       if (fault !== undefined || !member.owesSignature) yield* this.#report(member, fault)
       yield* Result.isFailure(outcome) ? Effect.sleep(pause) : Effect.timeoutOption(this.#wake.await, pause)
     }).pipe(
@@ -180,12 +239,14 @@ class Gatherer {
   readonly #askToSign = Effect.fnUntraced(function*(
     this: Gatherer,
     member: Member,
-    { checkpoints: offered, head, newest = 0, publicKey, terms: own = [], trouble }: Offer,
+    offer: Offer,
     gathering: Gathering
   ): Effect.fn.Return<Fault | undefined, Fault, HttpClient.HttpClient> {
+    const { checkpoints: offered, head, newest = 0, publicKey, terms: own = [], trouble } = offer
     const { index } = member
     const { terms } = this.#parts
     if (publicKey !== member.publicKey) return yield* Effect.fail(wrong("it runs with another key than L1 has for it"))
+    this.#hearObjections(member, offer, gathering)
     const mismatch = terms && mismatchOf(terms.first, terms.changes, own)
     yield* this.#reportTerms(member, mismatch)
     // A signature under the old terms would keep the validator from ever signing that number under the new ones.
@@ -196,6 +257,7 @@ class Gatherer {
     if (head !== gathering.head)
       return ownFault ?? late("it sees another newest checkpoint on L1, so its L1 provider or the poster's is behind")
     if (gathering.hear(index, checkpoints)) yield* this.#wake.release
+    yield* this.#announce
     const dissent = gathering.dissent(index)
     member.owesSignature ||= dissent !== undefined
     const fault = dissent === undefined ? ownFault : wrong(`it has another batch ${dissent} than other validators`)
@@ -227,7 +289,7 @@ class Gatherer {
       gathering.add(index, checkpoint, signature)
       // A suspect's signature would spoil the sum of the whole quorum in each round.
       if (member.owesSignature || gathering.isSignedByAll(checkpoint)) yield* expectValid(checkpoint)
-      yield* SubscriptionRef.update(this.#progress, (count) => count + 1)
+      yield* this.#announce
     }
     yield* Effect.sleep(checkAfter)
     yield* Effect.forEach(checkpoints, expectValid)
@@ -252,7 +314,8 @@ export const layerGatherer = (
   Layer.effect(
     CheckpointSource,
     Effect.gen(function*() {
-      const gatherer = new Gatherer({ ...settings, view: yield* RollupView, alarms: yield* Alarms })
+      const client = yield* HttpClient.HttpClient
+      const gatherer = new Gatherer({ ...settings, client, view: yield* RollupView, alarms: yield* Alarms })
       yield* superviseLoops({ "signature-gatherer": gatherer.run() })
       return gatherer
     })

@@ -1,9 +1,9 @@
 /**
  * The checkpoints that wait in a ledger.
  */
-import { Effect, Layer, Pull, type Scope, Stream } from "effect"
+import { Effect, Layer, Option, Pull, type Scope, Stream } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
-import type { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
+import type { CertifiedCheckpoint, Checkpoint } from "../../domain/Checkpoint.ts"
 import { checkpointsAtOnce } from "../../domain/CheckpointPace.ts"
 import type { CheckpointId } from "../../domain/Hash.ts"
 import { type Ledger, LedgerSource, type LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
@@ -28,6 +28,21 @@ const chainAfter = Effect.fnUntraced(function*(
   return chain
 })
 
+/** Waits until the ledger has a checkpoint after a number that meets a condition. A failure only delays that. */
+const untilLedgerHas = (
+  ledger: Ledger,
+  after: number,
+  holds: (checkpoint: Checkpoint) => boolean
+): Effect.Effect<void> =>
+  ledger.checkpoints(BlockNumber.make(after)).pipe(
+    Stream.filter(({ checkpoint }) => holds(checkpoint)),
+    Stream.runHead,
+    Effect.orElseSucceed(Option.none),
+    Effect.tap((found) => Option.isSome(found) ? Effect.void : Effect.sleep("5 seconds")),
+    Effect.repeat({ until: Option.isSome }),
+    Effect.asVoid
+  )
+
 const make = Effect.fnUntraced(function*(
   interval: number | undefined
 ): Effect.fn.Return<CheckpointSource["Service"], never, LedgerSource | PostingGetters> {
@@ -35,6 +50,7 @@ const make = Effect.fnUntraced(function*(
   const getters = yield* PostingGetters
   const text = `a certified checkpoint from the ledger${ledger.name === undefined ? "" : ` at ${ledger.name}`}`
   let wait = { text, isIdle: true }
+  let headNumber = 0
 
   /** A sequencer whose validators do not sign still makes blocks. */
   const watchBlocks = (due: number): Effect.Effect<void> =>
@@ -49,12 +65,21 @@ const make = Effect.fnUntraced(function*(
 
   const after = Effect.fnUntraced(function*(head: CheckpointId) {
     wait = { text, isIdle: true }
-    const number = yield* getters.numberOf(head)
+    const number = headNumber = yield* getters.numberOf(head)
     if (interval !== undefined) yield* Effect.forkScoped(watchBlocks(number + 2 * interval))
     return yield* chainAfter(ledger, number)
   }, Effect.scoped)
 
-  return { after, wait: Effect.sync(() => wait) }
+  const withdrawn = (chain: ReadonlyArray<Checkpoint>): Effect.Effect<void> =>
+    untilLedgerHas(ledger, headNumber, ({ id, number }) => {
+      return number > headNumber && number <= chain.at(-1)!.number && !chain.some((own) => own.id === id)
+    })
+
+  const confirmed = ({ id, number }: Checkpoint): Effect.Effect<void> => {
+    return untilLedgerHas(ledger, number - 1, (own) => own.id === id)
+  }
+
+  return { after, confirmed, withdrawn, wait: Effect.sync(() => wait) }
 })
 
 /** @param interval the blocks between two checkpoints */

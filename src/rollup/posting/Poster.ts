@@ -12,16 +12,16 @@
  * A reorganisation takes back a payment together with its nonce. One case remains: L1 gives an earlier nonce to a
  * larger payment than before, and also executes a later payment that was signed for the old fork. The surplus then pays
  * for the next blocks, because every amount is the difference between two totals.
+ *
+ * A certificate stays valid for ever, but the chain may drop its batch. So the poster sends and pays only while its
+ * source stands by a checkpoint, and cancels what is pending as soon as the source withdraws one.
  */
 import { Array, Context, Duration, Effect, Layer, Queue, type Scope, Stream } from "effect"
-import { encodeFunctionData } from "viem"
-import { type Allowance, startAllowance, withProgress, withSigned } from "../../domain/Allowance.ts"
-import type { CertifiedCheckpoint, Checkpoint } from "../../domain/Checkpoint.ts"
+import type { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
 import { checkpointsAtOnce } from "../../domain/CheckpointPace.ts"
-import { ether } from "../../domain/Ether.ts"
 import type { CheckpointId } from "../../domain/Hash.ts"
 import { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
-import { rewardVaultAbi } from "../../chains/l1/contracts/abi.ts"
+import { headOf } from "../../chains/l1/view/Head.ts"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 import type { LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
@@ -30,6 +30,7 @@ import { TxManager } from "../../chains/l1/account/TxManager.ts"
 import type { TxCandidate } from "../../chains/l1/account/Bidding.ts"
 import { PostingGetters } from "./PostingGetters.ts"
 import { L1Account } from "../../chains/l1/account/L1Account.ts"
+import { type FeeOptions, FeePayer } from "./FeePayer.ts"
 import { PaymentLimit } from "./PaymentLimit.ts"
 import { Alarms, givenOrOwnAlarms } from "../../platform/telemetry/Alarms.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
@@ -41,11 +42,11 @@ import { type Progress, ProgressTracker } from "./ProgressTracker.ts"
 import { CheckpointSource } from "./CheckpointSource.ts"
 import { readPosterState, type StateServices, type PosterState, untilOutdated, viewWhere } from "./PosterState.ts"
 
-export interface PosterSettings extends FundOptions {
+export interface PosterSettings extends FeeOptions, FundOptions {
   readonly deployment: Pick<Deployment, "chainId" | "genesis" | "registry" | "vault">
   /** The planned time between two blocks. */
   readonly blockTime?: Duration.Input | undefined
-  /** The configured validators. With one L1 provider, only their certificate makes a foreign checkpoint payable at once. */
+  /** The configured validators. With one L1 provider, a source that confirms nothing needs their keys. */
   readonly validatorKeys?: ReadonlyArray<string> | undefined
   /** Whether another account pays the prover fees and the settlement fund. */
   readonly registersOnly?: boolean | undefined
@@ -78,24 +79,17 @@ const affordablePart = ([first, ...later]: Chain, { balance, baseFee, paid }: Po
   return [first, ...Array.takeWhile(later, isCovered)]
 }
 
-/** A payment may be lost once, so a poster may sign twice the fees that became due while it ran. */
-const paymentGrant = { perUnit: 2n }
-
-const explainCap = ({ granted, signed }: Allowance): string =>
-  `the vault does not show earlier payments: this one would make ${ether(signed)} ` +
-  `for fees of ${ether(granted / paymentGrant.perUnit)}. Look up the account in a block explorer. ` +
-  "If it has paid, replace the L1 provider. If it has not, later checkpoints or a restart make up for it"
-
 class Rounds {
   readonly #options: PosterSettings
   readonly #read: Step<PosterState>
   readonly #tracker: ProgressTracker
   readonly #judge: CertificateJudge
   readonly #fund: FundKeeper
-  readonly #limit: PaymentLimit
-  #payments: Allowance | undefined
-  /** The last block whose payment the cap has held back. */
-  #cappedAt: number | undefined
+  readonly #fees: FeePayer
+  /** The block whose checkpoint the source has withdrawn, until nothing is pending any more. */
+  #toCancel: number | undefined
+  /** The withdrawals that were dealt with. Validators sign a number once between two reverts or hand-overs. */
+  readonly #cancelled = new Set<string>()
   /** The validators' epoch, if the last burst lost a race. A loss to a hand-over shows no rival. */
   #lostIn: bigint | undefined
 
@@ -105,42 +99,93 @@ class Rounds {
     tracker: ProgressTracker,
     judge: CertificateJudge,
     fund: FundKeeper,
-    limit: PaymentLimit
+    fees: FeePayer
   ) {
     this.#options = options
     this.#read = read
     this.#tracker = tracker
     this.#judge = judge
     this.#fund = fund
-    this.#limit = limit
+    this.#fees = fees
+  }
+
+  /** Cancels what the source has withdrawn, or else takes the next step until the source withdraws something. */
+  round(): Step<void> {
+    return Effect.gen({ self: this }, function*() {
+      if (this.#toCancel !== undefined) {
+        this.#judge.forget()
+        yield* (yield* TxManager).cancel(`cancelling the withdrawn checkpoint of block ${this.#toCancel}`)
+        this.#toCancel = undefined
+      }
+      const state = yield* this.#read
+      yield* Effect.raceFirst(this.#withdrawnElsewhere(state), this.#advance(state))
+    })
+  }
+
+  #withdrawnElsewhere({ epoch, seen }: PosterState): Step<void> {
+    return Effect.gen({ self: this }, function*() {
+      const { withdrawnElsewhere = () => Effect.never } = yield* CheckpointSource
+      const nameOf = (number: number): string => [epoch, seen.generation, number].join()
+      const isKnown = (number: number): boolean => number <= headOf(seen).number || this.#cancelled.has(nameOf(number))
+      this.#toCancel = yield* withdrawnElsewhere(isKnown)
+      this.#cancelled.add(nameOf(this.#toCancel))
+    })
+  }
+
+  #withdrawn(chain: Chain): Step<void> {
+    return Effect.gen({ self: this }, function*() {
+      const { withdrawn = () => Effect.never } = yield* CheckpointSource
+      yield* withdrawn(chain.map(({ checkpoint }) => checkpoint))
+      this.#toCancel = Array.lastNonEmpty(chain).checkpoint.number
+    })
   }
 
   /** Pays for what L1 has registered, or else posts the next chain. Ends early if L1 changes meanwhile. */
-  round(): Step<void> {
+  #advance(state: PosterState): Step<void> {
     return Effect.gen({ self: this }, function*() {
-      const state = yield* this.#read
       if (yield* this.#payForHead(state)) return
-      const chain = yield* Effect.raceFirst(this.#nextChain(state), Effect.as(untilOutdated(state), undefined))
+      const untilNews = Effect.raceFirst(untilOutdated(state), this.#untilHeadIsConfirmed(state))
+      const chain = yield* Effect.raceFirst(this.#nextChain(state), Effect.as(untilNews, undefined))
       if (chain === undefined) return
       // L1 refuses a checkpoint that another poster has just registered, which is no failure.
       yield* Effect.catch(
-        this.#post(chain, state),
+        Effect.raceFirst(this.#withdrawn(chain), this.#post(chain, state)),
         (error) => Effect.flatMap(this.#read, ({ head }) => head === state.head ? Effect.fail(error) : Effect.void)
       )
     })
   }
 
-  /** Any account may register a checkpoint without paying. Returns whether something was missing. */
+  #paysFor({ head }: PosterState): boolean {
+    return !this.#options.registersOnly && head !== this.#options.deployment.genesis
+  }
+
+  /** Stolen keys can certify any fees, so a head that another program has registered needs the source's word. */
+  #untilHeadIsConfirmed(state: PosterState): Step<void> {
+    return Effect.gen({ self: this }, function*() {
+      const head = headOf(state.seen)
+      if (!this.#paysFor(state) || head.id !== state.head || this.#judge.believedHead(state)) return yield* Effect.never
+      const { confirmed } = yield* CheckpointSource
+      yield* confirmed?.(head) ?? (this.#judge.hasCertificate(state) ? Effect.void : Effect.never)
+      this.#judge.believe(head)
+    })
+  }
+
+  /**
+   * Any account may register a checkpoint without paying. Returns whether it has sent something. A failure holds up
+   * no checkpoint, because the next payment includes this one.
+   */
   #payForHead(state: PosterState): Step<boolean> {
     return Effect.gen({ self: this }, function*() {
-      if (this.#options.registersOnly || state.head === this.#options.deployment.genesis) return false
-      const head = this.#judge.confirmedHead(state)
+      const head = this.#paysFor(state) ? this.#judge.believedHead(state) : undefined
       if (head === undefined) return false
-      const payment = yield* this.#paymentUpTo(head, state)
+      const payment = yield* this.#fees.paymentUpTo(head, state)
       if (payment.length === 0) return yield* this.#fund.deposit(head, state, 0n)
       yield* (yield* TxManager).offer(state.nonce, payment)
       return true
-    })
+    }).pipe(
+      Effect.tapError(this.#tracker.failed),
+      Effect.catch(({ message }) => Effect.as(this.#fees.postpone(state.head, message), false))
+    )
   }
 
   #waiting(head: CheckpointId): Step<Chain> {
@@ -158,7 +203,7 @@ class Rounds {
   /** Waits for checkpoints, and for the end of the others' head start. Undefined if a payment is to be tried again. */
   #nextChain({ epoch, head }: PosterState): Step<Chain | undefined> {
     return Effect.gen({ self: this }, function*() {
-      const untilRetry = Effect.raceFirst(this.#fund.untilRetry(), this.#limit.untilRetry())
+      const untilRetry = Effect.raceFirst(this.#fund.untilRetry(), this.#fees.untilRetry())
       const chain = yield* Effect.raceFirst(this.#waiting(head), Effect.as(untilRetry, undefined))
       const forPayer = this.#options.registersOnly ? headStart.forPayer : 0
       const blocks = forPayer + (this.#lostIn === epoch ? headStart.forWinner : 0)
@@ -178,11 +223,12 @@ class Rounds {
         const state = yield* this.#read
         if (state.head !== head || state.epoch !== epoch) return
         if (this.#options.registersOnly) return yield* this.#send([], valid, state)
-        const chain = affordablePart(valid, state)
+        const isHeld = yield* this.#fees.isHeld(state)
+        const chain = isHeld ? valid : affordablePart(valid, state)
         const { checkpoint: last } = Array.lastNonEmpty(chain)
-        const feesEach = (last.totalProverFees - state.paid) / BigInt(chain.length)
+        const feesEach = isHeld ? 0n : (last.totalProverFees - state.paid) / BigInt(chain.length)
         if (yield* this.#fund.deposit(last, state, feesEach)) continue
-        return yield* this.#send(yield* this.#paymentUpTo(last, state), chain, state)
+        return yield* this.#send(yield* this.#fees.paymentUpTo(last, state), chain, state)
       }
     })
   }
@@ -195,32 +241,6 @@ class Rounds {
       if (outcome !== "lost") return
       this.#lostIn = epoch
       yield* this.#tracker.failed({ message: `L1 has reverted or replaced a transaction from nonce ${nonce} on` })
-    })
-  }
-
-  /**
-   * The payment of the prover fees that are missing up to a checkpoint, if any are. Lost races and reorganisations use
-   * up the cap, too, and only further checkpoints raise it. So the cap holds back the payment, and no registration.
-   */
-  #paymentUpTo(
-    { number, totalProverFees: due }: Checkpoint,
-    { nonce, paid }: PosterState
-  ): Step<ReadonlyArray<TxCandidate>> {
-    return Effect.gen({ self: this }, function*() {
-      const value = yield* this.#limit.allowed("prover fees", nonce, due > paid ? due - paid : 0n)
-      if (value === 0n) return []
-      const step = `paying the prover fees up to block ${number}`
-      const allowance = withProgress(this.#payments ?? startAllowance(paid), due, paymentGrant)
-      const payments = withSigned(allowance, nonce, value)
-      if (payments.signed > payments.granted) {
-        if (this.#cappedAt !== number) yield* Effect.logWarning(`${step} waits: ${explainCap(payments)}`)
-        this.#cappedAt = number
-        return []
-      }
-      yield* this.#limit.count(nonce, value)
-      const data = encodeFunctionData({ abi: rewardVaultAbi, functionName: "fund" })
-      const transaction = { to: this.#options.deployment.vault, value, data }
-      return [{ step, transaction, onSigned: () => void (this.#payments = payments) }]
     })
   }
 }
@@ -248,7 +268,8 @@ const make = Effect.fnUntraced(function*(
     const judge = new CertificateJudge(deployment, getters, validators, validatorKeys)
     const limit = new PaymentLimit(settings.paymentBudget, yield* L1Account, yield* Alarms)
     const fund = new FundKeeper(settings, deployment.vault, start, limit)
-    const rounds = new Rounds(settings, read, tracker, judge, fund, limit)
+    const fees = new FeePayer(settings, deployment.vault, limit, yield* CheckpointSource, yield* Alarms)
+    const rounds = new Rounds(settings, read, tracker, judge, fund, fees)
     const round = Effect.tapError(rounds.round(), tracker.failed)
     yield* Stream.runDrain(retryStream(Stream.fromEffectRepeat(round), retrying))
   }).pipe(Effect.provide(givenOrOwnAlarms))

@@ -22,6 +22,7 @@ import { L1Client } from "../../chains/l1/L1Client.ts"
 import { hasFund, type MarketRules } from "../../domain/contracts/MarketRules.ts"
 import type { CheckpointId } from "../../domain/Hash.ts"
 import type { ValidatorSet } from "../../domain/QuorumCertificate.ts"
+import { DisownedDebts } from "./DisownedDebts.ts"
 
 export interface HeadAndFees {
   readonly head: CheckpointId
@@ -31,12 +32,15 @@ export interface HeadAndFees {
   readonly paid: bigint
   /** What the settlement fund holds. */
   readonly fund: bigint
+  /** What the vault owes for blocks that a recovery has disowned (ST-11). Default: 0. */
+  readonly disowned?: bigint
 }
 
 export const readHeadAndFees = async (
   client: PublicClient,
   deployment: Deployment,
-  block: number
+  block: number,
+  debts: DisownedDebts = new DisownedDebts(client, deployment)
 ): Promise<HeadAndFees> => {
   const active = await activeStateUpdate(client, deployment, block)
   const { epoch, fund, headId, isWoundDown, owed, settledFees, unallocated } = await readAt(client, block, {
@@ -51,7 +55,8 @@ export const readHeadAndFees = async (
   }
   // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block. The fees of blocks
   // that a recovery skipped (ST-11) count as both. No prover gets them, so they pay for later blocks.
-  return { head: headId, epoch, fund, paid: unallocated + settledFees - owed }
+  const paid = unallocated + settledFees - owed
+  return { head: headId, epoch, fund, paid, disowned: await debts.at({ active, block, owed, paid }) }
 }
 
 export const readFundRules = async (client: PublicClient, deployment: Deployment): Promise<MarketRules | undefined> => {
@@ -82,9 +87,10 @@ const make = ({ reader, urls }: L1Client["Service"], deployment: Deployment): Po
   const step = "reading the registry's head"
   const { record } = registryGetters(deployment)
   const validators = async (): Promise<ValidatorSet> => validatorsAt(reader, await reader.getBlockNumber(), deployment)
+  const debts = new DisownedDebts(reader, deployment)
   return {
     isCrossChecked: urls.length > 1,
-    stateAt: (block) => onL1Step(step, () => readHeadAndFees(reader, deployment, block)),
+    stateAt: (block) => onL1Step(step, () => readHeadAndFees(reader, deployment, block, debts)),
     validators: onL1Step("reading the validators", validators),
     numberOf: (id) => onL1Step(step, async () => (await readOne(reader, "latest", record(id))).number),
     fundRules: onL1Step("reading the settlement fund's rules", () => readFundRules(reader, deployment))

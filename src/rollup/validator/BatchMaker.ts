@@ -216,6 +216,10 @@ export class BatchMaker {
     const final = yield* source.finalHeight
     const verdict = compare && (yield* compareWithNode(source, final, compare))
     if (verdict === "other") return yield* forked(`it has other blocks than batch ${compare?.header.number}`)
+    // After a rollback, the chain is shorter for a while. Its node then only seems to be behind.
+    const unconfirmed = Math.max(store.standing.confirmed.header.number + 1, restartedAt(store.standing))
+    const dropped = verdict === "not yet" ? yield* firstDropped(source, store, unconfirmed) : undefined
+    if (dropped !== undefined) return yield* forked(`it has other blocks than batch ${dropped}`)
     const agrees = verdict === "same" && Making.isAtNewest(this.#state, store.standing)
     this.#state = Making.afterLook(this.#state, final, verdict && { at: yield* uptime, agrees })
   })

@@ -70,7 +70,7 @@ export class Signer {
   }
 
   offer(): Effect.Effect<Offer, Refusal> {
-    return this.#onceL1IsRead(Effect.map(this.#present, ({ offer }) => offer))
+    return this.#onceL1IsRead(Effect.flatMap(this.#present, (present) => this.#withWithdrawals(present)))
   }
 
   /** A caller who hangs up does not cancel the work, or each of its requests would start the work again. */
@@ -93,6 +93,20 @@ export class Signer {
       round.blocked = blockedNumbers(rollup.validators.at(-1)!.publicKeys, offer.head, [...alike, offer])
     }).pipe(Effect.ignore, Effect.delay("5 seconds"), Effect.forever)
   }
+
+  /** A poster may hold a certificate of a dropped batch, so it hears of that also while nothing is offered. */
+  readonly #withWithdrawals = Effect.fnUntraced(function*(this: Signer, { offer, rollup }: Present): Step<Offer> {
+    const { follower: { finalGeneration }, maker, protection, store } = this.#parts
+    const head = headOf(rollup)
+    const signed = yield* protection.signedAfter(head, finalGeneration)
+    if (signed.length === 0) return offer
+    const taken = yield* protection.takenAfter(head, finalGeneration)
+    const withdrawn = yield* Effect.filter(signed, (number) => {
+      const isGone = taken.includes(number) || number > store.standing.newest.header.number
+      return isGone ? Effect.succeed(true) : Effect.isFailure(maker.refuseDropped(number))
+    })
+    return withdrawn.length === 0 ? offer : { ...offer, withdrawn }
+  })
 
   /** A validator with other terms has other batches, so a number that is free for it helps no quorum. */
   #sharesTerms({ terms = [] }: Offer): boolean {

@@ -156,6 +156,15 @@ export class SlashingProtection {
     return stored.filter((each) => blockOf(each) !== signed.get(each.number)).map(({ number }) => number)
   })
 
+  /** The numbers after a checkpoint for which this key is bound to a batch. */
+  signedAfter(head: Checkpoint, finalGeneration: number): Effect.Effect<ReadonlyArray<number>, StoreFault> {
+    const rows = this.#parts.sql<{ number: number }>`
+      SELECT number FROM signed
+      WHERE signatory = ${this.#name} AND number > ${head.number} AND generation >= ${finalGeneration}
+      ORDER BY number LIMIT ${mostTaken}`
+    return Effect.map(rows, (all) => all.map(({ number }) => number))
+  }
+
   #setsWithBit({ certificate: { signers } }: Certified): ReadonlyArray<ValidatorSet> {
     const seatIn = ({ publicKeys }: ValidatorSet): bigint => BigInt(publicKeys.indexOf(this.#parts.signatory.publicKey))
     return [...this.#sets.values()].filter((set) => (signers >> seatIn(set) & 1n) === 1n)

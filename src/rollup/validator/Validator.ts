@@ -157,7 +157,11 @@ const make = Effect.fnUntraced(function*(
     const trouble = Option.getOrUndefined(yield* Stream.runHead(alarms.changes))?.findLast(isTrouble)?.message
     // Read first, so that old checkpoints never come with new terms.
     const stated = store.changes.length > 0 && { terms: store.changes }
-    return { ...yield* signer?.offer() ?? withoutKey, ...stated, ...trouble !== undefined && { trouble } }
+    const own = yield* signer?.offer() ?? withoutKey
+    // Read last, so that the checkpoints of a restart never come without it.
+    const { restarted } = store.standing
+    const inherited = restarted && { inheritedFees: restarted.totals.fees - restarted.header.proverFees }
+    return { ...own, ...stated, ...inherited, ...trouble !== undefined && { trouble } }
   })
   const sign = (parent: string, number: number) => signer?.sign(parent, number) ?? withoutKey
   const routes = Layer.mergeAll(routesOf(ledger, witnesses?.open), validatorRoutes(store, { offer, sign }), partRoute(source))

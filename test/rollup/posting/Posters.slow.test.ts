@@ -271,13 +271,14 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
     assert.isAbove(yield* Effect.promise(rig.deposits), 0)
   })
 
-  test("none believes a head that only logs show, or that a sole provider has invented", function*({ certify, rollup }) {
+  test("none believes a head that only logs show, that former validators have certified, or that a sole provider has invented", function*({ certify, rollup }) {
     const start = rollup.deployment.genesis
     const judge = new CertificateJudge(rollup.deployment, { isCrossChecked: false }, (yield* readValidators(rollup)).validators, rollup.validatorKeys)
-    const confirmed = (logged, head = logged.checkpoint.id) => judge.confirmedHead({ head, seen: { beyond: [logged] } })?.number
-    assert.isUndefined(confirmed(certify(start, 1), start))
-    assert.isUndefined(confirmed(certify(start, 1, strangers)))
-    assert.strictEqual(confirmed(certify(start, 1)), 1)
+    const confirmed = (logged, head = logged.checkpoint.id, epoch = 0n) => judge.hasCertificate({ epoch, head, seen: { beyond: [logged] } })
+    assert.isFalse(confirmed(certify(start, 1), start))
+    assert.isFalse(confirmed(certify(start, 1, strangers)))
+    assert.isFalse(confirmed(certify(start, 1), undefined, 1n))
+    assert.isTrue(confirmed(certify(start, 1)))
 
     const invented = certify(start, 1, strangers)
     const misled = new CertificateJudge(
@@ -286,6 +287,6 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
       { epoch: 0n, publicKeys: strangers.map(({ publicKey }) => publicKey) },
       rollup.validatorKeys
     )
-    assert.isUndefined(misled.confirmedHead({ head: invented.checkpoint.id, seen: { beyond: [invented] } }))
+    assert.isFalse(misled.hasCertificate({ epoch: 0n, head: invented.checkpoint.id, seen: { beyond: [invented] } }))
   })
 })

@@ -1,12 +1,14 @@
 /**
- * The offers of one transaction, for the `TxManager`. `domain/outbox/Bid.ts` decides the terms, as it does for a node.
+ * The offers of one transaction, for the `TxManager`. `domain/outbox/NextBid.ts` decides their terms.
  */
 import { Clock, Effect, Result } from "effect"
 import { ether, gwei } from "../../../domain/Ether.ts"
-import { type Bid, bidFor, marketWithin, type NoBid, savesLastRaises, type SenderLimits, worstCostOf } from "../../../domain/outbox/Bid.ts"
+import { type Bid, marketWithin, type NoBid, type SenderLimits, worstCostOf } from "../../../domain/outbox/Bid.ts"
 import { type Fees, type GasMarket, usualMaxFeePerGas, usualMaxPriorityFeePerGas } from "../../../domain/outbox/GasPolicy.ts"
+import { type LastOffer, type NextBid, nextBid, type Outbid, type Purpose } from "../../../domain/outbox/NextBid.ts"
 import { emptyGas } from "../../../domain/outbox/TransactionSize.ts"
 import type { SignedTransaction } from "../L1.ts"
+import { aboutMempool } from "../providers/ErrorWords.ts"
 import type { L1Account, Transaction } from "./L1Account.ts"
 import { L1StepFailed, named } from "./AccountSteps.ts"
 import { countPaid, countSigned, type GasBudget, type Slot, spendingsBeside } from "./GasBudget.ts"
@@ -32,7 +34,9 @@ export interface TxCandidate {
   /** Its gas, if L1 cannot estimate that before the transactions ahead of it are in. */
   readonly estimate?: Effect.Effect<bigint, L1StepFailed>
   /** Runs after each signature. A signed transaction may reach L1 even if sending it fails. */
-  readonly onSigned?: () => void
+  readonly onSigned?: (fees: Fees) => void
+  /** Default: it is final. */
+  readonly purpose?: Purpose
 }
 
 export const limitsOf = (by: FeeLimits): SenderLimits => ({
@@ -62,11 +66,13 @@ export const explainNoBid = (hold: NoBid, account: string): string => {
   }
 }
 
-interface Offer {
+const explainOutbid = ({ fees }: Outbid): string =>
+  `L1 keeps an earlier transaction with its nonce, and ${gwei(fees.maxFeePerGas)} per gas with a tip of ` +
+  `${gwei(fees.maxPriorityFeePerGas)} do not replace it. Wait until that is included, or raise maxFeePerGas and ` +
+  "maxPriorityFeePerGas"
+
+interface Offer extends LastOffer {
   readonly signed: SignedTransaction
-  readonly fees: Fees
-  /** False if L1 keeps another transaction with the nonce, because these fees are too low to replace it. */
-  readonly isTaken: boolean
 }
 
 type Step<A> = Effect.fn.Return<A, L1StepFailed>
@@ -82,6 +88,7 @@ export class Bidding {
   readonly #offers: Array<Offer> = []
   /** Why the transaction was late when it was last overdue. */
   #delay: string | undefined
+  #turnedAway: string | undefined
 
   constructor(account: L1Account["Service"], limits: FeeLimits, candidate: TxCandidate, nonce: number) {
     this.step = candidate.step
@@ -100,16 +107,26 @@ export class Bidding {
     return this.#offers.some(({ isTaken }) => isTaken)
   }
 
+  /** The words of a full or lagging mempool, if that has refused the newest offer. */
+  get turnedAway(): string | undefined {
+    return this.#turnedAway
+  }
+
   describe(): string {
     const hash = this.#offers.findLast(({ isTaken }) => isTaken)?.signed.hash
+    const slot = `with nonce ${this.nonce} of ${this.#account.address} (${this.step})`
+    if (hash === undefined && this.#turnedAway !== undefined) {
+      return `L1's mempool to take the transaction ${slot}: ${this.#turnedAway}`
+    }
     const which = hash === undefined ? "an earlier transaction" : `the transaction ${hash}`
-    const delay = this.#delay === undefined ? "" : `: ${this.#delay}`
-    return `L1 to include ${which} with nonce ${this.nonce} of ${this.#account.address} (${this.step})${delay}`
+    return `L1 to include ${which} ${slot}${this.#delay === undefined ? "" : `: ${this.#delay}`}`
   }
 
   /** Makes the first offer or a higher one. Returns whether L1 has taken the newest offer. */
   readonly offer = Effect.fnUntraced(function*(this: Bidding, isOverdue: boolean): Step<boolean> {
     const defers = this.#limits.shared === true && !this.isOffered
+    const wasTurnedAway = this.#turnedAway !== undefined
+    this.#turnedAway = undefined
     if (defers && (yield* this.#isUsed("pending"))) {
       const notice = `${this.step} waits for the account's pending transaction with nonce ${this.nonce}`
       return yield* Effect.as(
@@ -122,6 +139,11 @@ export class Bidding {
       const bid = yield* this.#nextBid()
       if (bid === undefined) break
       const offer = yield* this.#send(bid)
+      if (typeof offer === "string") {
+        if (!wasTurnedAway) yield* Effect.logInfo(`${this.step} waits for room in L1's mempool: ${offer}`)
+        this.#turnedAway = offer
+        return false
+      }
       if (offer.isTaken || !defers) this.#offers.push(offer)
     } while (takesOver && !this.isTaken && !(yield* this.#isUsed("latest")))
     return this.#offers.at(-1)?.isTaken === true
@@ -146,56 +168,57 @@ export class Bidding {
   readonly #nextBid = Effect.fnUntraced(function*(this: Bidding): Step<Bid | undefined> {
     const last = this.#offers.at(-1)
     const market = yield* named(this.step, this.#account.gasMarket)
-    const bid = yield* this.#bidAt(market, last?.fees)
+    const bid = yield* this.#bidAt(market, last)
     const hold = Result.isFailure(bid) ? bid.failure : undefined
     this.#delay = this.#explainDelay(market, last, hold)
     if (Result.isSuccess(bid)) return bid.success
     if (last === undefined) return yield* new L1StepFailed({ step: this.step, reason: this.#delay! })
     yield* Effect.logWarning(`${this.step} waits: ${this.#delay}`)
-    // L1 may have lost it.
-    return yield* Effect.as(Effect.ignore(this.#account.send(last.signed)), undefined)
+    // L1 may have lost it, or the transaction that was in its way.
+    const isTaken = yield* Effect.isSuccess(this.#account.send(last.signed))
+    if (isTaken) this.#offers.splice(-1, 1, { ...last, isTaken })
+    return undefined
   })
 
   readonly #bidAt = Effect.fnUntraced(function*(
     this: Bidding,
     market: GasMarket,
-    last: Fees | undefined
-  ): Step<Result.Result<Bid, NoBid>> {
-    const { estimate, step, transaction } = this.#candidate
+    last: Offer | undefined
+  ): Step<NextBid> {
+    const { estimate, purpose = { _tag: "Final" }, step, transaction } = this.#candidate
     const { value = 0n } = transaction
-    const limits = limitsOf(this.#limits)
-    const saved = last !== undefined && this.isTaken ? savesLastRaises(limits, market, last) : undefined
-    if (saved !== undefined) return Result.fail(saved)
     const balance = yield* named(step, this.#account.balanceAt("latest"))
     // L1 does not estimate a transfer of more than the account has.
     const gas = balance < value ? emptyGas : yield* estimate ?? named(step, this.#account.estimateGas(transaction))
     const spendings = yield* spendingsBeside(this.#limits.budget, this.#slot)
-    return bidFor(limits, { now: yield* Clock.currentTimeMillis, market, balance, spendings }, { gas, value }, last)
+    const funds = { now: yield* Clock.currentTimeMillis, market, balance, spendings }
+    return nextBid(limitsOf(this.#limits), funds, { gas, value }, purpose, last)
   })
 
-  /** A replacement must outbid the last offer. If that covers L1's price, then the price is not why it waits. */
-  #explainDelay(market: GasMarket, last: Offer | undefined, hold: NoBid | undefined): string | undefined {
+  /** If L1 has taken an offer that covers its price, then the price is not why it waits. */
+  #explainDelay(market: GasMarket, last: Offer | undefined, hold: NoBid | Outbid | undefined): string | undefined {
     const { baseFee, priorityFee } = marketWithin(limitsOf(this.#limits), market)
     const price = baseFee + priorityFee
-    if (last === undefined || last.fees.maxFeePerGas < price || last.fees.maxPriorityFeePerGas < priorityFee) {
-      return hold && explainNoBid(hold, this.#account.address)
+    if (last?.isTaken && last.fees.maxFeePerGas >= price && last.fees.maxPriorityFeePerGas >= priorityFee) {
+      return `it offers at least L1's price of ${gwei(price)} per gas, and is in no block. ` +
+        "Check that the L1 provider passes transactions on, or add another one"
     }
-    const which = last.isTaken ? "it" : "the pending transaction with its nonce"
-    return `${which} offers at least L1's price of ${gwei(price)} per gas, and is in no block. ` +
-      "Check that the L1 provider passes transactions on, or add another one"
+    return hold?._tag === "Outbid" ? explainOutbid(hold) : hold && explainNoBid(hold, this.#account.address)
   }
 
-  readonly #send = Effect.fnUntraced(function*(this: Bidding, bid: Bid): Step<Offer> {
+  /** Returns the mempool's words if it has no room for the transaction at present. */
+  readonly #send = Effect.fnUntraced(function*(this: Bidding, bid: Bid): Step<Offer | string> {
     const { onSigned, step, transaction } = this.#candidate
     const signed = yield* named(step, this.#account.sign({ ...transaction, nonce: this.nonce }, bid))
-    onSigned?.()
+    onSigned?.(bid.fees)
     if (this.#limits.budget !== undefined) yield* countSigned(this.#limits.budget, this.#slot, worstCostOf(bid))
     const sent = yield* Effect.result(this.#account.send(signed))
     if (Result.isSuccess(sent)) return { signed, fees: bid.fees, isTaken: true }
     const { _tag, reason } = sent.failure
     // A provider's pending count may leave out a transaction that its mempool has.
-    const isUsed = /replacement transaction underpriced/i.test(reason) || (yield* this.#isUsed("pending"))
-    if (!isUsed) return yield* new L1StepFailed({ step, reason })
+    const isOutbid = /replacement.*underpriced/i.test(reason)
+    if (!isOutbid && _tag === "TransactionRefused" && aboutMempool.test(reason)) return reason
+    if (!isOutbid && !(yield* this.#isUsed("pending"))) return yield* new L1StepFailed({ step, reason })
     return { signed, fees: bid.fees, isTaken: _tag !== "TransactionRefused" }
   })
 }

@@ -12,6 +12,8 @@
 import { Array, Context, Duration, Effect, Layer } from "effect"
 import { isDevelopmentChain } from "../../../domain/DevelopmentChain.ts"
 import { ether } from "../../../domain/Ether.ts"
+import type { Fees } from "../../../domain/outbox/GasPolicy.ts"
+import { emptyGas } from "../../../domain/outbox/TransactionSize.ts"
 import { pauseAfter, retry } from "../../../platform/telemetry/Retry.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { L1StepFailed, named } from "./AccountSteps.ts"
@@ -70,6 +72,11 @@ export class TxManager extends Context.Service<TxManager, {
    * Fails if L1 would refuse the first one, or if the limits do not allow it.
    */
   readonly offer: (nonce: number, candidates: ReadonlyArray<TxCandidate>) => Effect.Effect<Outcome, L1StepFailed>
+  /**
+   * Replaces the account's pending transactions by empty ones, at once and whoever has sent them. That includes all
+   * that `offer` has signed, because a provider may keep them. Ends when L1 has used their nonces, either way.
+   */
+  readonly cancel: (step: string) => Effect.Effect<void, L1StepFailed>
   /** Says what it waits for, in words that follow "waits for". Undefined while it sends nothing. */
   readonly waitsFor: Effect.Effect<string | undefined>
   /** In milliseconds. */
@@ -96,6 +103,12 @@ const polling = { first: 50, longest: 4_000 }
 /** A development chain that makes no block for so many milliseconds mines only on demand. */
 const onDemandAfter = 15_000
 
+/** The least milliseconds for which a full or lagging mempool is asked again. It may lag by two slots. */
+const leastPatience = 30_000
+
+/** More than a poster leaves pending. A faulty provider may name any count. */
+const mostCancelled = 16
+
 type Sent = Missing & { readonly outcome: Outcome }
 
 class Manager {
@@ -105,6 +118,8 @@ class Manager {
   #describe: (() => string) | undefined
   /** When a nonce's transaction is overdue. It outlasts a failure, or a flaky provider would put that off for ever. */
   #due = { nonce: -1, at: 0 }
+  /** The newest fees that `offer` has signed with each nonce that L1 may not have used yet. */
+  readonly #signed = new Map<number, Fees>()
 
   constructor(account: L1Account["Service"], limits: TxLimits, replaceAfter: number) {
     this.#account = account
@@ -116,9 +131,29 @@ class Manager {
 
   readonly offer = (nonce: number, candidates: ReadonlyArray<TxCandidate>): Effect.Effect<Outcome, L1StepFailed> =>
     Effect.suspend(() => {
-      this.#describe = () => `the lock of the account ${this.#account.address}, which another program may hold`
-      return this.#account.withLock(false)(this.#offer(nonce, candidates))
+      for (const used of this.#signed.keys()) if (used < nonce) this.#signed.delete(used)
+      const revocable = candidates.map((each, index): TxCandidate => ({
+        ...each,
+        purpose: { _tag: "Revocable" },
+        onSigned: (fees) => {
+          this.#signed.set(nonce + index, fees)
+          each.onSigned?.(fees)
+        }
+      }))
+      return this.#withLock(this.#offer(nonce, revocable))
     })
+
+  readonly cancel = (step: string): Effect.Effect<void, L1StepFailed> =>
+    this.#withLock(Effect.gen({ self: this }, function*() {
+      let next = yield* this.#count(step, "latest")
+      const afterOwn = Math.max(-1, ...this.#signed.keys()) + 1
+      const end = Math.min(Math.max(yield* this.#count(step, "pending"), afterOwn), next + mostCancelled)
+      if (next < end) yield* Effect.logWarning(`${step}: empty transactions take the nonces ${next} to ${end - 1}`)
+      for (; next < end; next = yield* this.#count(step, "latest")) {
+        const nonces = Array.range(next, Math.min(end, next + mostCancelled) - 1)
+        yield* this.#offer(next, nonces.map((nonce) => this.#cancellation(step, nonce)), true)
+      }
+    }))
 
   readonly send = <E, R>(goal: Goal<E, R>): Effect.Effect<Reached, E | L1StepFailed, R> =>
     Effect.gen({ self: this }, function*() {
@@ -130,6 +165,27 @@ class Manager {
         if (isConfirmed) return { block: BigInt(block), paid: [...offered.values()].at(-1)?.value ?? 0n }
       }
     })
+
+  #cancellation(step: string, nonce: number): TxCandidate {
+    return {
+      step,
+      transaction: { to: this.#account.address, data: "0x" },
+      estimate: Effect.succeed(emptyGas),
+      purpose: { _tag: "Cancellation", outbids: this.#signed.get(nonce) }
+    }
+  }
+
+  #withLock<A>(work: Effect.Effect<A, L1StepFailed>): Effect.Effect<A, L1StepFailed> {
+    const describe = (): string => `the lock of the account ${this.#account.address}, which another program may hold`
+    return Effect.sync(() => this.#describe = describe).pipe(
+      Effect.andThen(this.#account.withLock(false)(work)),
+      Effect.ensuring(Effect.sync(() => this.#describe = undefined))
+    )
+  }
+
+  #count(step: string, block: "latest" | "pending"): Effect.Effect<number, L1StepFailed> {
+    return retry(named(step, this.#account.nonceAt(block)), rereading)
+  }
 
   /** The blocks that must follow a transaction's block. */
   get #depth(): number {
@@ -212,12 +268,13 @@ class Manager {
     })
   }
 
-  #offer(nonce: number, candidates: ReadonlyArray<TxCandidate>): Effect.Effect<Outcome, L1StepFailed> {
+  /** @param cancels whether each of them must replace what is pending at once */
+  #offer(nonce: number, candidates: ReadonlyArray<TxCandidate>, cancels = false): Effect.Effect<Outcome, L1StepFailed> {
     return Effect.gen({ self: this }, function*() {
       const burst = candidates.map((each, index) => new Bidding(this.#account, this.#limits, each, nonce + index))
       if (!Array.isArrayNonEmpty(burst)) return "unsent"
       this.#describe = () => burst[0].describe()
-      const next = yield* this.#offerUntilUsed(burst)
+      const next = yield* this.#offerUntilUsed(burst, cancels)
       this.#due = { nonce: -1, at: 0 }
       const decided = burst.filter((each) => each.isOffered && each.nonce < next)
       if (decided.length === 0) return burst[0].isOffered ? "pending" : "unsent"
@@ -226,32 +283,47 @@ class Manager {
   }
 
   /** Offers until L1 has used the first nonce, or taken back an earlier one. Returns the account's next nonce. */
-  #offerUntilUsed(burst: Array.NonEmptyReadonlyArray<Bidding>): Effect.Effect<number, L1StepFailed> {
+  #offerUntilUsed(burst: Array.NonEmptyReadonlyArray<Bidding>, cancels: boolean): Effect.Effect<number, L1StepFailed> {
     return Effect.gen({ self: this }, function*() {
       const [first, ...later] = burst
-      const count = (block: "latest" | "pending") => retry(named(first.step, this.#account.nonceAt(block)), rereading)
+      const count = (block: "latest" | "pending") => this.#count(first.step, block)
       // The first transaction that L1 does not take leads the caller's next offer, and fails there.
       const offerAll = Effect.fnUntraced(function*(isOverdue: boolean) {
-        if (!(yield* first.offer(isOverdue))) return
-        for (const each of later) if (!(yield* Effect.orElseSucceed(each.offer(isOverdue), () => false))) return
+        if (!(yield* first.offer(isOverdue)) && !cancels) return
+        for (const each of later) {
+          if (!(yield* Effect.orElseSucceed(each.offer(isOverdue), () => false)) && !cancels) return
+        }
       })
       // An earlier process may have sent it.
       const isFree = (yield* count("latest")) === first.nonce &&
-        (this.#limits.shared === true || (yield* count("pending")) <= first.nonce)
-      if (isFree) yield* offerAll(false)
+        (cancels || this.#limits.shared === true || (yield* count("pending")) <= first.nonce)
+      let isOverdue = cancels
+      if (isFree) yield* offerAll(isOverdue)
       if (first.isTaken || this.#due.nonce !== first.nonce) {
         this.#due = { nonce: first.nonce, at: (yield* uptime) + this.replaceAfter }
       }
+      let refusedSince: number | undefined
       for (let pause = polling.first;; pause = Math.min(1.5 * pause, polling.longest)) {
         yield* Effect.sleep(pause)
         const next = yield* count("latest")
         const now = yield* uptime
+        const refusal = first.isTaken ? undefined : first.turnedAway
+        refusedSince = refusal === undefined ? undefined : refusedSince ?? now
         if (next !== first.nonce) {
           const isPartlyIn = burst[next - first.nonce]?.isOffered === true
           if (!isPartlyIn || now >= this.#due.at || (yield* count("pending")) <= next) return next
+        } else if (refusedSince !== undefined) {
+          const patience = Math.max(this.replaceAfter, leastPatience)
+          if (now >= refusedSince + patience) {
+            const reason = `L1's mempool has refused it for ${Duration.format(Duration.millis(patience))}: ${refusal}`
+            return yield* new L1StepFailed({ step: first.step, reason })
+          }
+          yield* offerAll(isOverdue)
+          this.#due.at = now + this.replaceAfter
         } else if (now >= this.#due.at) {
           this.#due.at = now + this.replaceAfter
-          yield* offerAll(true)
+          isOverdue = true
+          yield* offerAll(isOverdue)
         }
       }
     })

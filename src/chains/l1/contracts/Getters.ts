@@ -73,6 +73,7 @@ export const vaultGetters = ({ vault }: Pick<Deployment, "vault">) => {
   return {
     unallocated: get("unallocated"),
     owed: get("owed"),
+    debtOf: (block: number) => get("debtOf", ([, amount]) => amount, BigInt(block)),
     redundancyReserve: get("redundancyReserve"),
     protocolReserve: get("protocolReserve"),
     fund: { ...get("settlementFund"), ifMissing: 0n },

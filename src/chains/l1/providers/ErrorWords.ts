@@ -107,6 +107,24 @@ const unacceptable = anyOf(
   "(transaction|tx).*(invalid|rejected)"
 )
 
+/**
+ * How clients refuse a sound transaction because their mempool is full, or lags behind the chain. The sender has
+ * compared nonce, balance and base fee with L1's state before, so a complaint about those shows a lag, too.
+ */
+export const aboutMempool = anyOf(
+  "pool.*(full|overflow|limit|capacity)",
+  "(in-flight|account|pending|sender|slot).*(limit|exceed|capacity)",
+  "too many .*(transactions|txs)",
+  "already reserved",
+  "(?<!replacement )transaction underpriced",
+  "too.?low.?to.?compete",
+  "nonce.*(too.?(high|low|far|distant)|gap)",
+  "(gapped|old).?nonce",
+  "future transaction",
+  "insufficient.?funds",
+  "less than (the )?block base.?fee"
+)
+
 /** How a client or a gateway says that a part of it does not work, such as the one that checks a nonce. */
 const broken = anyOf(
   "disabled",

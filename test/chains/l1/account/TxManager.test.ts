@@ -1,8 +1,9 @@
 import { assert } from "@effect/vitest"
-import { Duration, Effect, Fiber, Layer, Ref } from "effect"
+import { Duration, Effect, Fiber, Layer, Logger, Ref } from "effect"
 import { toFunctionSelector } from "viem"
 import { L1Account } from "../../../../src/chains/l1/account/L1Account.ts"
 import { TxManager } from "../../../../src/chains/l1/account/TxManager.ts"
+import { TransactionRefused } from "../../../../src/chains/l1/L1.ts"
 import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
 import { openModelPayer } from "../../../support/modelPayer.ts"
 import { modelGetters } from "../../../support/modelPosting.ts"
@@ -92,3 +93,73 @@ test("a transaction that the provider keeps is not blamed on the price of gas, u
   yield* Effect.all([Ref.set(chain.gasPrice, usual), Ref.set(line.loses, false), Fiber.join(paying)])
   assert.deepStrictEqual([yield* paid, yield* manager.waitsFor], [7n, undefined])
 })
+
+const gwei = 10n ** 9n
+
+/** An earlier process has left an empty transaction, and the base fee is now 8.8 gwei with a usual tip of 0.05. */
+const openBehind = Effect.fnUntraced(function*(cap, tip, limits = {}) {
+  const model = yield* open(limits, { gasPrice: 885n * gwei / 100n, baseFeeOf: (price) => price - gwei / 20n })
+  const fees = { maxFeePerGas: cap * gwei, maxPriorityFeePerGas: tip * gwei }
+  yield* model.account.send(yield* model.account.sign({ nonce: 0, data: "0x" }, { gas: 21_000n, fees }))
+  return model
+})
+
+for (const [tip, funds] of [[1n, 10n ** 18n], [4n, 10n ** 18n], [1n, 72_000n * 30n * gwei]]) {
+  test(`an unknown transaction with a tip of ${tip} gwei is replaced within the limits and ${funds} wei`, function*() {
+    const { chain, line, paid, pay } = yield* openBehind(5n, tip)
+    yield* Ref.set(line.funds, funds)
+    yield* Effect.timeout(pay(), "90 seconds")
+    const [{ transaction }] = (yield* chain.blocks).flatMap(({ transactions }) => transactions)
+    assert.strictEqual(yield* paid, 7n)
+    assert.isTrue(transaction.maxFeePerGas <= 100n * gwei && transaction.maxPriorityFeePerGas < 2n * tip * gwei)
+    assert.isTrue(transaction.maxPriorityFeePerGas <= 5n * gwei && transaction.gas * transaction.maxFeePerGas <= funds)
+  })
+}
+
+test("an unknown transaction that the limits cannot replace is not said to offer L1's price", function*() {
+  const { chain, manager, paid, pay } = yield* openBehind(5n, 5n)
+  const log = []
+  const logger = Logger.layer([Logger.make(({ message }) => log.push(message))])
+  const paying = yield* Effect.forkChild(Effect.provide(pay(), logger))
+  yield* pass("5 minutes")
+  assert.match(yield* manager.waitsFor, /an earlier transaction.* 100 gwei per gas with a tip of 5 gwei do not replace it/)
+  assert.notMatch(log.join(), /offers at least|provider/)
+  yield* chain.forget
+  yield* Effect.timeout(Fiber.join(paying), "90 seconds")
+  assert.strictEqual(yield* paid, 7n)
+})
+
+/** The account's provider refuses every transaction for a while. */
+const openRefusing = Effect.fnUntraced(function*(reason, seconds) {
+  const model = yield* open()
+  const { send } = model.account
+  model.account.send = () => Effect.fail(new TransactionRefused({ reason }))
+  yield* Effect.forkScoped(Effect.andThen(pass(seconds), Effect.sync(() => model.account.send = send)))
+  return model
+})
+
+for (
+  const reason of [
+    "in-flight transaction limit reached for delegated accounts",
+    "gapped-nonce tx from delegated accounts",
+    "txpool is full",
+    "transaction underpriced",
+    "FeeTooLowToCompete",
+    "nonce too high"
+  ]
+) {
+  test(`a refusal by a full or lagging mempool is not final: ${reason}`, function*() {
+    const { paid, pay } = yield* openRefusing(reason, 24)
+    yield* Effect.timeout(pay(), "45 seconds")
+    assert.strictEqual(yield* paid, 7n)
+  })
+}
+
+for (const [reason, seconds] of [["txpool is full", 60], ["invalid sender", 0]]) {
+  test(`a lasting refusal ends a step after ${seconds} seconds: ${reason}`, function*() {
+    const { pay } = yield* openRefusing(reason, 600)
+    const [time, { message }] = yield* Effect.timed(Effect.flip(pay()))
+    assert.include(message, reason)
+    assert.closeTo(Duration.toSeconds(time), seconds, 5)
+  })
+}

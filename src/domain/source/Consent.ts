@@ -1,0 +1,48 @@
+/**
+ * What the validators' answers say about the batches that they have signed. Pure.
+ *
+ * L1 takes a certificate for ever, but a validator follows its chain when that drops a batch. Only an answer that
+ * contradicts a batch withdraws the signature. Silence does not, or each restart of a validator would cancel a sound
+ * registration.
+ */
+import { Order } from "effect"
+import type { Checkpoint } from "../Checkpoint.ts"
+import { quorumOf } from "../QuorumCertificate.ts"
+import type { Offer } from "./Offer.ts"
+
+export type Answer = Pick<Offer, "checkpoints" | "inheritedFees" | "newest" | "taken" | "withdrawn">
+
+/** The last answer of each seat. Undefined for one that has not answered yet. */
+type Answers = ReadonlyArray<Answer | undefined>
+
+/** Validators of version 0.4.0 tell only `taken`. */
+const withdrawnBy = ({ taken = [], withdrawn = [] }: Answer): ReadonlySet<number> => new Set([...taken, ...withdrawn])
+
+/** The parent may differ, because a validator offers the same batch after another head. */
+const isOtherBatch = (one: Checkpoint, other: Checkpoint): boolean =>
+  one.number === other.number &&
+  (one.blockHash !== other.blockHash || one.totalProverFees !== other.totalProverFees ||
+    one.totalProverGas !== other.totalProverGas)
+
+/** Whether a validator that had a checkpoint's batch now has another one, or none. */
+export const contradicts = (answer: Answer, checkpoint: Checkpoint): boolean =>
+  withdrawnBy(answer).has(checkpoint.number) ||
+  (answer.newest ?? Infinity) < checkpoint.number ||
+  answer.checkpoints.some((offered) => isOtherBatch(offered, checkpoint))
+
+/** So many validators leave no quorum. Fewer could all be faulty. */
+const blockingAmong = (answers: Answers): number => answers.length - quorumOf(answers.length) + 1
+
+/** The numbers for which no certificate has a quorum any more, whoever has signed it. */
+export const withdrawnNumbers = (answers: Answers): ReadonlyArray<number> => {
+  const all = answers.flatMap((answer) => answer === undefined ? [] : [...withdrawnBy(answer)])
+  const byNumber = Map.groupBy(all, (number) => number)
+  return [...byNumber].filter(([, seats]) => seats.length >= blockingAmong(answers)).map(([number]) => number)
+}
+
+/** The total of fees before the ledger's restart, or 0 without one. Undefined until a quorum has answered. */
+export const inheritedFeesOf = (answers: Answers): bigint | undefined => {
+  const stated = answers.flatMap((answer) => answer === undefined ? [] : [answer.inheritedFees ?? 0n])
+  if (stated.length < quorumOf(answers.length)) return undefined
+  return stated.toSorted(Order.BigInt).at(-blockingAmong(answers))
+}

@@ -1,0 +1,21 @@
+/**
+ * Compares a checkpoint with a validator's own batch. L1 checks only the certificate, so stolen keys can put anything
+ * into each field.
+ */
+import { Effect, Schema } from "effect"
+import type { HttpClient } from "effect/http"
+import { askJson } from "../../chains/ledger/RemoteLedger.ts"
+import type { Checkpoint } from "../../domain/Checkpoint.ts"
+import { Batch } from "../../domain/source/Batch.ts"
+import { type Difference, differences } from "../../domain/source/Standing.ts"
+
+/** Returns the differences, or undefined if the validator does not answer with a batch of that number. */
+export const compareWithValidator = (
+  url: string,
+  checkpoint: Checkpoint
+): Effect.Effect<ReadonlyArray<Difference> | undefined, never, HttpClient.HttpClient> =>
+  askJson(url, `batches?from=${checkpoint.number}`, Schema.Array(Batch)).pipe(
+    Effect.timeout("10 seconds"),
+    Effect.map(([batch]) => batch?.header.number === checkpoint.number ? differences(checkpoint, batch) : undefined),
+    Effect.orElseSucceed(() => undefined)
+  )
