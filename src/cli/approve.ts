@@ -1,10 +1,10 @@
 /**
  * `lignum validator approve`: shows what a proposal does, and signs it.
  */
-import { Console, Effect } from "effect"
+import { Console, Effect, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { createInterface } from "node:readline"
-import { type DecisionRefused, isRoleChange, refuse } from "../rollup/decisions/Proposal.ts"
+import { Approval, type DecisionRefused, isRoleChange, refuse } from "../rollup/decisions/Proposal.ts"
 import { approvalOf, reviewProposal } from "../rollup/decisions/Review.ts"
 import { type FileStep, openJoin } from "../rollup/decisions/RollupFiles.ts"
 import { readVerifierCode } from "../rollup/deploy/VerifierCode.ts"
@@ -48,7 +48,7 @@ export const approve = Command.make(
     const review = reviewProposal({ ...rollup, built, validator: pair.publicKey }, proposal)
     for (const line of yield* withL1Client(review, rollup)) toStderr(line)
     if (!yes) yield* askForConsent
-    yield* Console.log(JSON.stringify(approvalOf(proposal, pair)))
+    yield* Console.log(JSON.stringify(Schema.encodeSync(Approval)(approvalOf(proposal, pair))))
   }, withSentences)
 ).pipe(
   Command.withDescription("Show what a proposed decision does, and print this validator's approval"),

@@ -8,8 +8,8 @@ import { Address, zeroAddress } from "../domain/Hash.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { writeJson } from "../platform/config/ConfigurationFile.ts"
 import { executorOf } from "../rollup/decisions/GovernorReview.ts"
-import { type AnyDecision, refuse } from "../rollup/decisions/Proposal.ts"
-import { draftHandOver, draftNaming, draftRoleChange, draftSwitchOff, draftUpgrade, draftWindDown } from "../rollup/decisions/Propose.ts"
+import { type AnyDecision, encodeProposal, refuse } from "../rollup/decisions/Proposal.ts"
+import { draftHandOver, draftRoleChange, draftSuccessor, draftSwitchOff, draftUpgrade, draftWindDown } from "../rollup/decisions/Propose.ts"
 import { reviewProposal } from "../rollup/decisions/Review.ts"
 import { type FileStep, openConfig, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
 import { proposalOf, readRegistry, type Registry } from "../rollup/decisions/Progress.ts"
@@ -66,7 +66,7 @@ const write = Effect.fnUntraced(function*<Files extends RollupFiles>(
   const { proposal, registry } = yield* withL1Client(proposing, files)
   toStderr("")
   if (registry.governor === zeroAddress) {
-    yield* writeJson(out, proposal)
+    yield* writeJson(out, encodeProposal(proposal))
     return toStderr(`Send ${out} to the validators. ${forValidators(out)}`)
   }
   yield* writeJson(out, safeFileOf(proposal, executorOf(registry, proposal), 1_000 * registry.now))
@@ -125,7 +125,7 @@ const upgrade = Command.make(
     if (fromBlock !== undefined && successor === undefined) return yield* refuse("--from-block needs --successor")
     const named = withdraw ? zeroAddress : successor
     yield* write(flags, openRollup(flags), (files, registry) => {
-      if (named !== undefined) return Effect.succeed(draftNaming(registry, named, fromBlock))
+      if (named !== undefined) return draftSuccessor(files, registry, named, fromBlock)
       if (files.config === undefined)
         return Effect.fail(refuse("a successor is deployed from rollup.json. Pass it with --config"))
       return draftUpgrade({ ...files, config: files.config }, registry, resumeAt)

@@ -44,5 +44,5 @@ export const shortfalls = (claimed: ProverTotals, { totals }: Batch): ReadonlyAr
   return both.filter(({ onL1, own }) => onL1 > own)
 }
 
-export const explainDifferences = (all: ReadonlyArray<Difference>): string =>
-  all.map(({ field, onL1, own }) => `${field} is ${onL1} on L1 and ${own} here`).join(", and ")
+export const explainDifferences = (all: ReadonlyArray<Difference>, where: string = "here"): string =>
+  all.map(({ field, onL1, own }) => `${field} is ${onL1} on L1 and ${own} ${where}`).join(", and ")

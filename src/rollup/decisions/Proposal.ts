@@ -4,6 +4,7 @@
 import { Schema } from "effect"
 import { concat, encodeFunctionData, type Hex } from "viem"
 import { checkpointRegistryAbi as abi } from "../../chains/l1/contracts/abi.ts"
+import { Header } from "../../domain/Block.ts"
 import type { QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { Address, type Bytes32, HexBytes } from "../../domain/Hash.ts"
 import { handOverDigest, successorDigest, switchOffDigest, ValidatorKey } from "../../domain/QuorumCertificate.ts"
@@ -37,7 +38,9 @@ export const Decision = Schema.Union([
     /** How often the validators decided on a successor before. */
     namings: Count,
     /** Where to look for the transactions that created the contracts. A wrong block only makes their code unknown. */
-    created: Schema.Array(Created)
+    created: Schema.Array(Created),
+    /** Of the block at which it resumes (ST-11). No signature covers it, so a review checks it by its hash. */
+    header: Schema.optionalKey(Header)
   })
 ])
 export type Decision = typeof Decision.Type
@@ -66,6 +69,9 @@ export type RoleChange = typeof RoleChange.Type
 export const AnyProposal = Schema.Struct({ ...Proposal.fields, decision: Schema.Union([Decision, RoleChange]) })
 export type AnyProposal = typeof AnyProposal.Type
 export type AnyDecision = AnyProposal["decision"]
+
+/** A proposal as its file has it. */
+export const encodeProposal: (proposal: AnyProposal) => typeof AnyProposal.Encoded = Schema.encodeSync(AnyProposal)
 
 export const isRoleChange = (decision: AnyDecision): decision is RoleChange => "next" in decision
 

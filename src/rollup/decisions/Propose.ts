@@ -23,10 +23,12 @@ import { rehearse } from "../deploy/Rehearsal.ts"
 import { refuseOtherLedger } from "../deploy/SourceTerms.ts"
 import { withSuccessorRefunds } from "../refund/RollupRefunds.ts"
 import { readRollupFile } from "../config/RollupFile.ts"
-import { type Created, type Decision, type DecisionRefused, refuse, type RoleChange } from "./Proposal.ts"
-import { beside, type L1Step, nextJoinOf, upgradedJoin, type WithConfig, withTeamAccount } from "./RollupFiles.ts"
+import { type Created, type Decision, type DecisionOf, type DecisionRefused, refuse, type RoleChange } from "./Proposal.ts"
+import { beside, type L1Step, nextJoinOf, type RollupFiles, upgradedJoin, type WithConfig, withTeamAccount } from "./RollupFiles.ts"
+import { findHeader } from "./ResumePoint.ts"
 import { createOnce, type Reuse, type Sender } from "./Sending.ts"
 import type { Registry } from "./Progress.ts"
+import { resumePointOf } from "./SuccessorReview.ts"
 import { readPayee, windDownCode, windDownSource } from "./WindDown.ts"
 
 export const draftHandOver = Effect.fnUntraced(function*({ config }: WithConfig): L1Step<Decision> {
@@ -64,10 +66,24 @@ export const draftRoleChange = Effect.fnUntraced(function*(
 })
 
 /** Names a contract that exists. The zero address withdraws the one that is named. */
-export const draftNaming = ({ blockNumber, namings }: Registry, contract: Address, fromBlock?: number): Decision => {
+export const draftNaming = (
+  { blockNumber, namings }: Registry,
+  contract: Address,
+  fromBlock?: number
+): DecisionOf<"successor"> => {
   const created = [{ contract, fromBlock: fromBlock ?? Math.max(Number(blockNumber) + 1 - searched, 0) }]
   return { kind: "successor", contract, namings, created: contract === zeroAddress ? [] : created }
 }
+
+/** Names a contract that exists, with the header of the block at which it resumes. */
+export const draftSuccessor = Effect.fnUntraced(
+  function*(files: RollupFiles, registry: Registry, contract: Address, fromBlock?: number): L1Step<Decision> {
+    const naming = draftNaming(registry, contract, fromBlock)
+    const resumeAt = yield* resumePointOf({ ...naming, client: yield* l1Reader })
+    const header = resumeAt && (yield* findHeader(files.deployment, resumeAt))
+    return { ...naming, ...header && { header } }
+  }
+)
 
 const create = (
   team: WithConfig & Sender,
@@ -138,6 +154,7 @@ export const draftUpgrade = Effect.fnUntraced(
     const deployment = yield* readDeployment(stated.at("addresses.json"))
     const rollup = yield* withSuccessorRefunds(yield* checkUpgrade(files, stated))
     const start = resumeAt === undefined ? {} : { resumeAt: yield* checkpointFrom(team, resumeAt) }
+    const header = start.resumeAt && (yield* findHeader(files.deployment, start.resumeAt))
     const options = { ...rollup.options, deployment, ...start }
     // A rehearsal takes a creation whose nonce is used for done, and `post` uses nonces meanwhile.
     const creations = (yield* planSuccessor(options)).map((each) => ({ ...each, nonce: Number.POSITIVE_INFINITY }))
@@ -164,6 +181,6 @@ export const draftUpgrade = Effect.fnUntraced(
     const next = upgradedJoin(files, rollup, yield* withVerifiersOf(rollup, deployment, contract))
     yield* writeJoinFile(nextJoinOf(files), next)
     yield* Effect.logInfo(`provers will need ${nextJoinOf(files)}, and the keys in ${next.proving.keys.join(", ")}`)
-    return { kind: "successor", contract, namings: registry.namings, created }
+    return { kind: "successor", contract, namings: registry.namings, created, ...header && { header } }
   }
 )

@@ -2,7 +2,6 @@
  * Says in plain words what a proposal does, from its signed fields, L1 and the reader's own `join.json`.
  */
 import { Effect, Result } from "effect"
-import type { JoinFile } from "../../chains/JoinFile.ts"
 import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { lostKeyWarning, spareKeys, spareKeysText } from "../../chains/l1/contracts/Governance.ts"
@@ -28,7 +27,7 @@ import { readRegistry, readProgress, type Registry } from "./Progress.ts"
 import { describeSuccessor, keysIn, type Lines, type Review, type ReviewFailed, spanOf } from "./SuccessorReview.ts"
 
 export interface Reviewer extends RollupContracts, Partial<Pick<Review, "built">> {
-  readonly deployment: RollupContracts["deployment"] & Pick<JoinFile, "validators">
+  readonly deployment: Review["deployment"]
   /** The validator that is asked to sign. */
   readonly validator?: ValidatorKey
   /** The nonce with which the governor's Safe will execute the proposal. Default: its next one. */
@@ -67,7 +66,9 @@ const describeHandOver = Effect.fnUntraced(function*(
     ...newcomers >= quorumOf(after.length) ? ["WARNING: the keys that join are a quorum by themselves."] : [],
     ...after.length - newcomers < quorumOf(after.length)
       ? [`WARNING: the keys that stay are no quorum. If the new ones cannot sign, the rollup stops ${stop}.`]
-      : []
+      : [],
+    "The checkpoints that L1 has already stay valid.",
+    ...registry.named === zeroAddress ? [] : [`The named successor ${registry.named} stays named.`]
   ]
 })
 
@@ -78,6 +79,7 @@ const describeSwitchOff = async (review: Review, { stateUpdate, system }: Decisi
   const { delay, named } = review.registry
   return [
     `SWITCH-OFF: from now on, L1 refuses the proofs of ${name ?? `system ${system}`}. Only an upgrade can undo that.`,
+    `It is proof system ${system} of ${stateUpdate}.`,
     `Its verifier is ${verifier}, with the verifying keys ${await keysIn(review, verifier)}.`,
     others > 0
       ? `Verifiers that stay on: ${others}.`
@@ -96,10 +98,14 @@ const describe = Effect.fnUntraced(
     if (decision.kind === "hand-over") return yield* describeHandOver(review, decision)
     if (decision.kind === "switch-off")
       return yield* onL1Step("reading the verifiers", () => describeSwitchOff(review, decision))
-    const { delay, inOffice, named } = review.registry
+    const { delay, governor, inOffice, named } = review.registry
     if (decision.contract === zeroAddress) {
       if (named === zeroAddress) return yield* refuse("no successor is named, so there is none to withdraw")
-      return [`WITHDRAWAL: the named successor ${named} does not become active, and ${inOffice} stays.`]
+      const later = "The call names no contract. If the governor names another successor first, it withdraws that one."
+      return [
+        `WITHDRAWAL: the named successor ${named} does not become active, and ${inOffice} stays.`,
+        ...governor === zeroAddress ? [] : [later]
+      ]
     }
     return [
       ...yield* describeSuccessor({ ...review, ...decision }),

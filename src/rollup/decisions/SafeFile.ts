@@ -12,7 +12,7 @@ import { QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { readJson } from "../../platform/config/ConfigurationFile.ts"
 import { decodeText, readSmallFile } from "../../platform/config/SmallFile.ts"
-import { AnyProposal, callOf, type DecisionRefused, refuse } from "./Proposal.ts"
+import { AnyProposal, callOf, type DecisionRefused, encodeProposal, refuse } from "./Proposal.ts"
 
 const noCertificate = new QuorumCertificate({ signers: 0n, signature: "0x" })
 
@@ -50,7 +50,7 @@ const checksumText = (json: unknown): string => {
  */
 export const safeFileOf = (proposal: AnyProposal, safe: Address, createdAt: number): object => {
   const meta = { name: null, description: "Run `lignum review` on this file first.", createdFromSafeAddress: safe }
-  const file = { version: "1.0", createdAt, meta, ...executedPart(proposal), proposal }
+  const file = { version: "1.0", createdAt, meta, ...executedPart(proposal), proposal: encodeProposal(proposal) }
   const checksum = keccak256(stringToHex(checksumText(file)))
   return { ...file, meta: { ...meta, name: `lignum: ${proposal.decision.kind}`, checksum } }
 }

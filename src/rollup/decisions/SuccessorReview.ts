@@ -2,18 +2,19 @@
  * Says what a successor does, from the transaction that created it. The code on L1 is not enough: other creation code
  * can leave the same code with a hidden verifier or a proven block in its storage.
  */
-import { Duration, Effect } from "effect"
+import { Duration, Effect, Schema } from "effect"
 import { decodeDeployData, type Hex, keccak256, type PublicClient } from "viem"
 import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
-import { groth16BatchVerifierAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
+import { checkpointRegistryAbi, groth16BatchVerifierAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import type { ContractBuild, ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBuild.ts"
 import { successorParameters } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
 import { isWindDown, verifierIn, verifiersIn, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { revertOf } from "../../chains/l1/Calls.ts"
 import type { L1Client } from "../../chains/l1/L1Client.ts"
-import { readOne, registryGetters } from "../../chains/l1/contracts/Getters.ts"
+import { readOne, registryGetters, stateUpdateGetters, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
+import { Checkpoint } from "../../domain/Checkpoint.ts"
 import { hasFund, refundFigures } from "../../domain/contracts/MarketRules.ts"
 import { designations } from "../../domain/contracts/ProtocolParameters.ts"
 import { ether, exactEther } from "../../domain/Ether.ts"
@@ -25,12 +26,14 @@ import type { VerifierCode } from "../deploy/VerifierCode.ts"
 import { describeInheritance, describeNewestOpen, disownsBlocks } from "./OpenBlocks.ts"
 import { type DecisionOf, type DecisionRefused, refuse } from "./Proposal.ts"
 import type { Registry } from "./Progress.ts"
+import { describeHeader, describeTotals, describeValidators, findHeader, type Servers } from "./ResumePoint.ts"
 import { readPayee, readUnearned, windDownCode } from "./WindDown.ts"
 
 export type Lines = ReadonlyArray<string>
 export type ReviewFailed = DecisionRefused | L1StepFailed | ContractsDoNotCompile
 
 export interface Review extends RollupContracts {
+  readonly deployment: RollupContracts["deployment"] & Servers
   readonly client: PublicClient
   readonly registry: Registry
   /** Verifiers that the reviewer has built, and that the successor must have. */
@@ -48,7 +51,7 @@ const unlessReverted = <A>(answer: Promise<A>): Promise<A | undefined> =>
   answer.catch((error: unknown) => revertOf(error) === undefined ? Promise.reject(error) : undefined)
 
 /** The data of the transaction that created a contract. Empty if it is not found. */
-const creationOf = async (subject: Subject, address: Address): Promise<Hex> => {
+const creationOf = async (subject: Pick<Subject, "client" | "created">, address: Address): Promise<Hex> => {
   const hint = subject.created.find(({ contract }) => contract === address) ?? subject.created[0]
   return (hint && (await findCreations(subject.client, hint.fromBlock, new Set([address]))).get(address)) ?? "0x"
 }
@@ -138,48 +141,99 @@ const describeParameters = async (subject: Subject, systems: number): Promise<Li
   return changes.length === 0 ? ["No parameter changes."] : changes
 }
 
-const describeStart = async (
-  subject: Subject,
-  start: { parentId: Hex; number: bigint; stateRoot: Hex },
-  inheritance: string
-): Promise<Lines> => {
-  if (BigInt(start.parentId) === 0n) return ["It continues from the proven tip, and skips no proof.", inheritance]
-  const [client, address] = [subject.client, subject.registry.inOffice]
-  const [, tip] = await client.readContract({ address, abi: stateUpdateAbi, functionName: "tip" })
-  if (tip > start.number)
-    throw new Error(`it resumes at block ${start.number}, and the proven tip is at block ${tip} already`)
-  const atRisk = "A verifier is still on. If an update passes that block, or a revert drops it, the successor cannot become active."
-  return [
-    `WARNING: it SKIPS PROOFS. It leaves the proven tip, block ${tip}, and takes the checkpoint of block ${start.number} ` +
-    `with the state root ${start.stateRoot} as true.`,
-    disownsBlocks,
-    ...(await verifiersIn(client, address)).length > 0 ? [atRisk] : []
-  ]
+const decodeUpgrade = ({ contracts: { StateUpdate: { bytecode } } }: ContractBuild, data: Hex) => {
+  const [, vault, , start, verifiers] = decodeDeployData({ abi: stateUpdateAbi, bytecode, data }).args
+  const resumeAt = BigInt(start.parentId) === 0n ? undefined : Schema.decodeSync(Checkpoint)({
+    ...start,
+    parent: start.parentId,
+    number: Number(start.number),
+    totalProverFees: String(start.totalProverFees),
+    totalProverGas: String(start.totalProverGas)
+  })
+  return { vault, resumeAt, verifiers }
 }
 
-const describeUpgrade = async (subject: Subject, build: ContractBuild, data: Hex, inheritance: string): Promise<Lines> => {
-  const { bytecode } = build.contracts.StateUpdate
-  const [, vault, , start, verifiers] = decodeDeployData({ abi: stateUpdateAbi, bytecode, data }).args
+/** The checkpoint at which a successor resumes, if it is lignum's state update and skips proofs. */
+export const resumePointOf = Effect.fnUntraced(function*(
+  subject: Pick<Subject, "client" | "contract" | "created">
+): Effect.fn.Return<Checkpoint | undefined, ReviewFailed> {
+  const build = yield* compiledContracts
+  return yield* onL1Step(step, async () => {
+    const data = await creationOf(subject, subject.contract)
+    return data.startsWith(build.contracts.StateUpdate.bytecode) ? decodeUpgrade(build, data).resumeAt : undefined
+  })
+})
+
+const describeDebts = async ({ client, deployment }: Subject, resumes: boolean): Promise<Lines> => {
+  const owed = await readOne(client, "latest", vaultGetters(deployment).owed)
+  if (owed === 0n) return []
+  const debt = `WARNING: the vault OWES ${exactEther(owed)} of prover fees for settled blocks. Going on means owing ` +
+    "them, because it pays that debt before any later fees."
+  const word = "A thief may have invented them. So `post` pays no prover fees until `l1.acceptedDebt` covers the debt."
+  return resumes ? [debt, word] : [debt]
+}
+
+const describeResume = Effect.fnUntraced(function*(
+  subject: Subject,
+  start: Checkpoint
+): Effect.fn.Return<Lines, ReviewFailed> {
+  const { client, deployment, registry } = subject
+  const address = registry.inOffice
+  const [tip, [fees, gas], isLive, verifiers] = yield* onL1Step(step, () =>
+    Promise.all([
+      readOne(client, "latest", stateUpdateGetters(address).tip),
+      client.readContract({ address, abi: stateUpdateAbi, functionName: "claimed" }),
+      client.readContract({ ...registry, abi: checkpointRegistryAbi, functionName: "isLive", args: [start.id] }),
+      verifiersIn(client, address)
+    ]))
+  if (tip.number > start.number || !isLive) {
+    const why = isLive ? `the proven tip is at block ${tip.number} already` : "L1 has reverted that checkpoint"
+    return yield* refuse(`the successor resumes at block ${start.number}, and ${why}. Propose a later --resume-at`)
+  }
+  const atRisk = "A verifier is still on. If an update passes that block, or a revert drops it, the successor cannot become active."
+  return [
+    `WARNING: it SKIPS PROOFS. It leaves the proven tip, block ${tip.number}, and takes the checkpoint of ` +
+    `block ${start.number} as true:`,
+    ...describeHeader(start, yield* findHeader(deployment, start, subject.header)),
+    ...describeTotals(start, { fees, gas }),
+    ...yield* describeValidators(deployment, start),
+    disownsBlocks,
+    ...verifiers.length > 0 ? [atRisk] : []
+  ]
+})
+
+const describeUpgrade = Effect.fnUntraced(function*(
+  subject: Subject,
+  build: ContractBuild,
+  data: Hex
+): Effect.fn.Return<Lines, ReviewFailed> {
+  const { resumeAt, vault, verifiers } = yield* onL1Step(step, async () => decodeUpgrade(build, data))
   // The constructor has checked that both registries belong to this vault.
-  if (vault !== subject.deployment.vault) throw new Error(`it was deployed for another vault, ${vault}`)
-  const systems = await Promise.all(
-    verifiers.map((verifier, i) => describeVerifier(subject, build, toAddress(verifier), i + 1))
-  )
+  if (vault !== subject.deployment.vault) return yield* refuse(`the successor was deployed for another vault, ${vault}`)
+  const systems = yield* onL1Step(step, () => {
+    return Promise.all(verifiers.map((verifier, i) => describeVerifier(subject, build, toAddress(verifier), i + 1)))
+  })
   return [
     `UPGRADE: ${subject.contract} replaces the state update ${subject.registry.inOffice}.`,
     "It was created from lignum's own code, of this version. The money stays in the vault.",
-    ...await describeStart(subject, start, inheritance),
+    ...resumeAt === undefined
+      ? ["It continues from the proven tip, and skips no proof.", yield* describeInheritance(subject, build)]
+      : yield* describeResume(subject, resumeAt),
+    ...yield* onL1Step(step, () => describeDebts(subject, resumeAt !== undefined)),
     verifiers.length === 0 ? "WARNING: it has no verifier, so nothing can be proven." : "It takes only these proofs.",
     ...systems.flat(),
-    ...await describeParameters(subject, verifiers.length)
+    ...yield* onL1Step(step, () => describeParameters(subject, verifiers.length))
   ]
-}
+})
 
 const describeWindDown = Effect.fnUntraced(
   function*(subject: Subject, bytecode: Hex, data: Hex): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
-    const [vault, to] = decodeDeployData({ abi: windDownAbi, bytecode, data }).args
+    const [vault, to, systems] = decodeDeployData({ abi: windDownAbi, bytecode, data }).args
     if (vault !== subject.deployment.vault)
       return yield* refuse(`the successor was deployed for another vault, ${vault}`)
+    const known = Object.keys(subject.deployment.proofSystems).length
+    const unnoticed = `WARNING: it announces the end of ${systems} proof systems, and the rollup has ${known}. ` +
+      "Provers' nodes will not notice that the others have ended."
     const payee = yield* readPayee(subject, toAddress(to))
     const { debts, fees, fund, reserve, shares } = yield* readUnearned(subject)
     return [
@@ -190,6 +244,7 @@ const describeWindDown = Effect.fnUntraced(
       `  fees of unproven blocks ${ether(fees)}, redundancy shares ${ether(shares)}`,
       "Provers keep their credits and bonds. Bridges can still open the blocks that are proven by then, and no others.",
       yield* describeNewestOpen(subject),
+      ...systems < known ? [unnoticed] : [],
       ...debts > 0n ? [`WARNING: the vault owes ${ether(debts)} to provers, which the wind-down does not pay.`] : []
     ]
   }
@@ -206,10 +261,7 @@ export const describeSuccessor = Effect.fnUntraced(function*(subject: Subject): 
   }
   const data = yield* onL1Step(step, () => creationOf(subject, contract))
   const build = yield* compiledContracts
-  if (data.startsWith(build.contracts.StateUpdate.bytecode)) {
-    const inheritance = yield* describeInheritance(subject, build)
-    return yield* onL1Step(step, () => describeUpgrade(subject, build, data, inheritance))
-  }
+  if (data.startsWith(build.contracts.StateUpdate.bytecode)) return yield* describeUpgrade(subject, build, data)
   if (subject.built.length > 0)
     return yield* refuse(`${contract} is not known to be lignum's state update, so --keys cannot be compared`)
   if ((yield* onL1Step(step, () => isWindDown(client, contract))) && data.startsWith(yield* windDownCode)) {

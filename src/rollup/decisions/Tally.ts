@@ -22,7 +22,10 @@ export interface Tally {
 }
 
 /** Signatures do not cover URLs and proofs of possession. So equal digests are not enough: one file could change these. */
-const textOf = (proposal: Proposal): string => JSON.stringify(proposal)
+const textOf = (proposal: Proposal): string => {
+  // Only the review reads the header.
+  return JSON.stringify(proposal, (key, value: unknown) => key === "header" ? undefined : value)
+}
 
 const isSigned = ({ proposal, signature, validator }: Approval): boolean => {
   const alone = new ValidatorSet({ epoch: 0n, publicKeys: [validator] })

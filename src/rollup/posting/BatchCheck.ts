@@ -9,13 +9,17 @@ import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { Batch } from "../../domain/source/Batch.ts"
 import { type Difference, differences } from "../../domain/source/Standing.ts"
 
-/** Returns the differences, or undefined if the validator does not answer with a batch of that number. */
+/** Undefined if the validator does not answer with a batch of that number. */
+export const askBatch = (url: string, number: number): Effect.Effect<Batch | undefined, never, HttpClient.HttpClient> =>
+  askJson(url, `batches?from=${number}`, Schema.Array(Batch)).pipe(
+    Effect.timeout("10 seconds"),
+    Effect.map(([batch]) => batch?.header.number === number ? batch : undefined),
+    Effect.orElseSucceed(() => undefined)
+  )
+
+/** Returns the differences, or undefined if the validator does not answer with the batch. */
 export const compareWithValidator = (
   url: string,
   checkpoint: Checkpoint
 ): Effect.Effect<ReadonlyArray<Difference> | undefined, never, HttpClient.HttpClient> =>
-  askJson(url, `batches?from=${checkpoint.number}`, Schema.Array(Batch)).pipe(
-    Effect.timeout("10 seconds"),
-    Effect.map(([batch]) => batch?.header.number === checkpoint.number ? differences(checkpoint, batch) : undefined),
-    Effect.orElseSucceed(() => undefined)
-  )
+  Effect.map(askBatch(url, checkpoint.number), (batch) => batch && differences(checkpoint, batch))

@@ -37,6 +37,8 @@ deployed(
       edit({ validators })
       assert.include(await refused(deploying), "lignum propose hand-over")
     }
+    await its.register(1, 1, 2, 3)
+    assert.isTrue(await its.settle(1))
   }
 )
 
@@ -97,7 +99,7 @@ deployed("ST-10: an upgrade installs another program, and pays no block twice", 
   assert.deepStrictEqual(await freshNode(url, old), { tip: 2, proves: false })
 })
 
-deployed("ST-11: a switch-off, a withdrawal, and a successor that resumes at a checkpoint", {}, async (its) => {
+deployed("ST-11: a switch-off, a withdrawal, and a successor that resumes at a checkpoint", { ledger: undefined }, async (its) => {
   const { approve, at, checking, deploying, json, ok, pass, proposing, refused } = its
   for (const number of [1, 2]) await its.register(number)
   assert.include(await refused(proposing("switch-off", "groth16")), "one of these: stand-in")
@@ -107,7 +109,7 @@ deployed("ST-11: a switch-off, a withdrawal, and a successor that resumes at a c
   assert.include(await ok(checking()), "stand-in is switched off")
 
   const withdrawn = await pass("upgrade", "--resume-at", "1")
-  assert.match(withdrawn.shown, /SKIPS PROOFS.*block 0.*block 1 [^]*DISOWNS ALL EARLIER BLOCKS[^]*may accept any proof/)
+  assert.match(withdrawn.shown, /SKIPS PROOFS.*block 0.*block 1 [^]*BLOCK IS UNKNOWN[^]*DISOWNS ALL EARLIER BLOCKS[^]*may accept any proof/)
   const { contract } = json("proposal.json").decision
   assert.include(await ok(checking()), `${contract} will skip the proofs up to block 1`)
   assert.match((await lignumHere(["watch", ...its.joined, "--once"])).stdout, /skips\s+the\s+proofs\s+up\s+to\s+block\s+1/)
@@ -144,6 +146,9 @@ deployed("a wind-down returns all that no prover has earned", { market }, async 
   assert.isTrue(await its.settle(1))
   const [held, credit] = [await chain.getBalance(vault), await its.read(vault, "creditOf", prover)]
   assert.include(await refused(proposing("wind-down", "--to", vault.address)), "takes no ether")
+  const stopped = await pass("wind-down", "--to", team)
+  await pass("upgrade", "--withdraw")
+  assert.include(await refused(stopped.deciding), "stale")
   const { deciding, shown } = await pass("wind-down", "--to", team)
   assert.match(shown, /WIND-DOWN[^]*0x2{40} gets all[^]*unproven blocks 0.01 ETH/)
   await its.passDays(7)

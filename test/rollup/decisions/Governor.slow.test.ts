@@ -110,6 +110,7 @@ governed("CP-5: the role moves to another Safe, and each command shows who gover
   await govern("governor", "--accept")
 
   assert.include(await ok(checking().slice(0, -2)), `the governor: ${next}, a Safe`)
+  assert.include(await govern("switch-off", "stand-in"), `${next}, a Safe`)
   assert.include(await refused(checking()), `the governor is ${next} instead of ${safe}`)
   assert.match(await refused(proposing("upgrade")), new RegExp(`no upgrade changes the governor.*${next}`))
   edit({ governor: `eth:${next}` })

@@ -24,25 +24,30 @@ const blocksOf = ({ chain, wallet }, join) => {
   const send = async (call) => chain.waitForTransactionReceipt({ hash: await wallet.writeContract(call), pollingInterval: 20 })
   const active = async () => ({ address: await read(registry, "stateUpdate"), abi: stateUpdateAbi })
   const checkpoints = []
-  const register = async (number, signer = 0) => {
-    const totals = { totalProverFees: BigInt(number) * fees, totalProverGas: 0n }
-    const parent = await read(registry, "headId")
-    const checkpoint = new Checkpoint({ parent, number, blockHash: word(number), stateRoot: word(number), ...totals })
+  /** Registers a child of L1's head without paying for it. `signers` are the pairs in the first seats. */
+  const certify = async (fields, ...signers) => {
+    const checkpoint = new Checkpoint({ parent: await read(registry, "headId"), ...fields })
     const digest = await read(registry, "checkpointDigest", checkpoint.id)
-    const { signature, signers } = certifyDigest(digest, new Map([[0, pairs[signer].secretKey]]))
-    checkpoints[number] = encodeCheckpoint(checkpoint)
-    await send({ ...vault, functionName: "fund", value: fees })
-    await send({ ...registry, functionName: "register", args: [checkpoints[number], signers, signature] })
+    const keys = (signers.length === 0 ? [0] : signers).map((signer, seat) => [seat, pairs[signer].secretKey])
+    const certificate = certifyDigest(digest, new Map(keys))
+    const args = [encodeCheckpoint(checkpoint), certificate.signers, certificate.signature]
+    await send({ ...registry, functionName: "register", args })
+    return checkpoints[checkpoint.number] = args[0]
   }
-  const settle = async (number, contract, checkpoint = number) => {
+  const register = async (number, ...signers) => {
+    const totals = { totalProverFees: BigInt(number) * fees, totalProverGas: 0n }
+    await send({ ...vault, functionName: "fund", value: fees })
+    return certify({ number, blockHash: word(number), stateRoot: word(number), ...totals }, ...signers)
+  }
+  const settle = async (number, contract, checkpoint = number, leaf = {}) => {
     const to = contract ?? await active()
     const [from] = await read(to, "tip")
-    const leaves = [{ blockHash: word(number), prover, proverFees: fees, proverGas: 0n }]
+    const leaves = [{ blockHash: word(number), prover, proverFees: fees, proverGas: 0n, ...leaf }]
     const update = { system: 1, submitter: prover, tooFew: 0, from, leaves, mergers: [], ancestry: [], proof: "0x" }
     const args = [{ ...update, checkpoints: [checkpoints[checkpoint]] }]
     return send({ ...to, functionName: "submit", args, gas: 2_000_000n }).then(({ status }) => status === "success")
   }
-  return { active, read, register, registry, send, settle, vault }
+  return { active, certify, read, register, registry, send, settle, vault }
 }
 
 /** What a node reads that starts with a `join.json`: from events, and from a snapshot. */

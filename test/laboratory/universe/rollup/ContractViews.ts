@@ -12,6 +12,7 @@ import {
 } from "viem"
 import * as Abi from "../../../../src/chains/l1/contracts/abi.ts"
 import { designations } from "../../../../src/domain/contracts/ProtocolParameters.ts"
+import { isLive } from "../../../../src/domain/contracts/Registry.ts"
 import { toAddress, zeroAddress } from "../../../../src/domain/Hash.ts"
 import { successorDigest } from "../../../../src/domain/QuorumCertificate.ts"
 import { type ModelBlock, modelContracts } from "../../../../src/laboratory/ModelChain.ts"
@@ -38,6 +39,7 @@ const registryViews = (blocks: Blocks) => {
     pendingGovernor: () => zeroAddress,
     validatorSet: () => [registry.epoch, BigInt(registry.validators)],
     validatorKeys: () => concat(validatorsIn(blocks).publicKeys),
+    isLive: (id) => isLive(registry, id),
     stateUpdate: () => office.stateUpdate,
     successor: () => [office.named?.stateUpdate ?? zeroAddress, office.named?.dueAt ?? 0n],
     successionDelay: () => parameters.successionDelay,
@@ -47,12 +49,13 @@ const registryViews = (blocks: Blocks) => {
 }
 
 const stateUpdateViews = (blocks: Blocks, address, successors) => {
-  const { office, parameters, systems, tip } = blocks.at(-1).state
+  const { claimed, office, parameters, systems, tip } = blocks.at(-1).state
   const successor = successors.get(address)
   const own = address === office.stateUpdate ? systems : successor?.systems
   return {
     ...Object.fromEntries(Object.entries(parameters).map(([name, value]) => [name, () => value])),
     designation: () => designations.indexOf(parameters.designation),
+    claimed: () => [claimed.fees, claimed.gas],
     tip: () => [tip.hash, BigInt(tip.number)],
     verifierOf: (id) => own?.has(id) ? verifier : zeroAddress,
     resumeAt: () => [successor?.resumeAt.id ?? zeroHash, BigInt(successor?.resumeAt.number ?? 0)]
@@ -61,6 +64,7 @@ const stateUpdateViews = (blocks: Blocks, address, successors) => {
 
 const contractAt = (blocks: Blocks, address, successors) => {
   if (address === modelContracts.registry) return [Abi.checkpointRegistryAbi, registryViews(blocks)]
+  if (address === vault) return [Abi.rewardVaultAbi, { owed: () => blocks.at(-1).state.vault.debts.owed }]
   if (address === verifier) return [Abi.groth16BatchVerifierAbi, { verifyingKeysHash: () => pad("0x01") }]
   return [Abi.stateUpdateAbi, stateUpdateViews(blocks, address, successors)]
 }

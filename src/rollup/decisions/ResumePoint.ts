@@ -1,0 +1,124 @@
+/**
+ * The block at which a successor resumes (ST-11), as the contract takes it.
+ *
+ * The contract goes on from a checkpoint's `blockHash`, `number` and totals, and ignores its `stateRoot`. L1 ties none
+ * of them to another, so stolen keys can put the true root beside another block. A header proves itself by its hash.
+ * So only a header's roots are shown, and it may come from any party.
+ */
+import { Effect, Option } from "effect"
+import { HttpClient } from "effect/http"
+import type { JoinFile } from "../../chains/JoinFile.ts"
+import { headerAt } from "../../chains/ledger/LedgerSource.ts"
+import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
+import { BlockNumber } from "../../domain/Amount.ts"
+import type { Header } from "../../domain/Block.ts"
+import type { Checkpoint, ProverTotals } from "../../domain/Checkpoint.ts"
+import { exactEther } from "../../domain/Ether.ts"
+import { explainDifferences } from "../../domain/source/Standing.ts"
+import { askBatch, compareWithValidator } from "../posting/BatchCheck.ts"
+import { type DecisionRefused, refuse } from "./Proposal.ts"
+
+/** The servers that the reader's own `join.json` names. */
+export type Servers = Partial<Pick<JoinFile, "ledger" | "validators">>
+
+/** Says why a header is not that of a checkpoint, in words that follow "the header". */
+export const headerFault = (checkpoint: Checkpoint, header: Header): string | undefined => {
+  const { blockHash, number, stateRoot } = checkpoint
+  if (header.hash !== blockHash) return `has the hash ${header.hash}, and the checkpoint has the blockHash ${blockHash}`
+  if (header.number !== number) return `has the number ${header.number}, and the checkpoint has ${number}`
+  if (header.stateRoot === stateRoot) return undefined
+  return `has the state root ${header.stateRoot}, and the checkpoint states ${stateRoot}`
+}
+
+/** Uses the caller's client, if that has one. */
+const overHttp = <A>(asking: Effect.Effect<A, never, HttpClient.HttpClient>): Effect.Effect<A> =>
+  Effect.flatMap(Effect.serviceOption(HttpClient.HttpClient), (given) => {
+    if (Option.isNone(given)) return Effect.provide(asking, RemoteLedger.layerHttp)
+    return Effect.provideService(asking, HttpClient.HttpClient, given.value)
+  })
+
+/** The header that each server has with a number. A validator that contradicts L1 serves batches, but no ledger. */
+const askHeaders = ({ ledger, validators = [] }: Servers, number: number): Effect.Effect<ReadonlyArray<Header>> => {
+  const ofValidators = validators.map(({ url }) => Effect.map(askBatch(url, number), (batch) => batch?.header))
+  const others = (ledger?.url.split(",") ?? []).filter((url) => !validators.some((each) => each.url === url))
+  const ofLedgers = others.map((url) => {
+    const asking = Effect.flatMap(RemoteLedger.make(url), (server) => headerAt(server, BlockNumber.make(number)))
+    return Effect.orElseSucceed(asking, () => undefined)
+  })
+  const asking = Effect.all([...ofValidators, ...ofLedgers], { concurrency: "unbounded" })
+  return Effect.map(overHttp(asking), (found) => found.filter((header) => header !== undefined))
+}
+
+/**
+ * The checkpoint's header: the given one, or else a server's. Undefined if no server answers. Fails if the header is
+ * not the checkpoint's, or if the servers have only other blocks.
+ */
+export const findHeader = Effect.fnUntraced(function*(
+  servers: Servers,
+  checkpoint: Checkpoint,
+  given?: Header
+): Effect.fn.Return<Header | undefined, DecisionRefused> {
+  const found = given === undefined ? yield* askHeaders(servers, checkpoint.number) : [given]
+  const header = found.find(({ hash }) => hash === checkpoint.blockHash) ?? found[0]
+  const fault = header && headerFault(checkpoint, header)
+  if (fault === undefined) return header
+  return yield* refuse(
+    `the checkpoint of block ${checkpoint.number} does not fit the header ` +
+      `${given === undefined ? "in the ledger" : "in the proposal"}. The header ${fault}. Approve no successor that ` +
+      "resumes there. Propose a later checkpoint with --resume-at, once your own validators have certified one"
+  )
+})
+
+export const describeHeader = (checkpoint: Checkpoint, header: Header | undefined): ReadonlyArray<string> =>
+  header === undefined
+    ? [
+      `  block hash ${checkpoint.blockHash}`,
+      "WARNING: THE STATE OF THAT BLOCK IS UNKNOWN, because neither the proposal nor a ledger in join.json has its " +
+      "header. Approve only if your own ledger has a block with that hash."
+    ]
+    : [
+      `  block hash ${header.hash}`,
+      "The header with that hash has these values. Compare them with your own chain:",
+      `  state root ${header.stateRoot}`,
+      `  transactions root ${header.transactionsRoot}`,
+      `  inbox ${header.inbox}`
+    ]
+
+const totalsText = ({ fees, gas }: ProverTotals): string => `${exactEther(fees)} of prover fees and ${gas} prover gas`
+
+/** @param claimed what L1 counts as claimed up to its tip (RW-8) */
+export const describeTotals = ({ totals }: Checkpoint, claimed: ProverTotals): ReadonlyArray<string> => {
+  const above = (one: ProverTotals, other: ProverTotals): ProverTotals => ({
+    fees: one.fees > other.fees ? one.fees - other.fees : 0n,
+    gas: one.gas > other.gas ? one.gas - other.gas : 0n
+  })
+  const excess = above(claimed, totals)
+  const tooLow = `WARNING: L1 has already settled ${totalsText(excess)} more than this checkpoint states. ` +
+    "It will refuse every update of a ledger with these totals. Restart the ledger, and resume at its new checkpoint."
+  return [
+    `The checkpoint states ${totalsText(totals)} since genesis.`,
+    `So it skips ${totalsText(above(totals, claimed))}, which no prover gets.`,
+    "These totals never go back. If they are above your ledger's, L1 will refuse its updates.",
+    ...excess.fees > 0n || excess.gas > 0n ? [tooLow] : []
+  ]
+}
+
+/** No header has the totals, so only a validator can confirm them. A thief may run the one that answers. */
+export const describeValidators = Effect.fnUntraced(function*(
+  { validators = [] }: Servers,
+  checkpoint: Checkpoint
+): Effect.fn.Return<ReadonlyArray<string>> {
+  if (validators.length === 0) return []
+  const asking = Effect.forEach(validators, ({ url }) => compareWithValidator(url, checkpoint), {
+    concurrency: "unbounded"
+  })
+  const findings = yield* overHttp(asking)
+  const same = findings.filter((differences) => differences?.length === 0).length
+  const warnings = findings.flatMap((differences = [], seat) => {
+    const { host } = new URL(validators[seat]!.url)
+    const warning = `WARNING: the validator at ${host} has another batch: ${explainDifferences(differences, "there")}.`
+    return differences.length === 0 ? [] : [warning]
+  })
+  const count = `Of the ${validators.length} validators in join.json, ${same} confirmed this block and these totals.`
+  return [count, ...warnings]
+})
