@@ -632,7 +632,7 @@ groups:
           severity: warning
         annotations:
           summary: "The vault owes prover fees for settled blocks."
-          description: "Run `lignum post` or the sequencer with the paying account. Any account can call `fund()` on the vault."
+          description: "Run `lignum post` or the sequencer with the paying account. Any account can call `fund()` on the vault. After a theft of keys, first read \"False fees\" in docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDown
         expr: "up{job=\"lignum\"} == 0"

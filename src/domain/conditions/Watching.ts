@@ -82,6 +82,8 @@ export const watchingConditions = {
     meaning: "The vault owes prover fees for settled blocks.",
     facts: { owed: Schema.BigIntFromString },
     message: ({ owed }) => `the vault owes ${ether(owed)} to provers for settled blocks`,
-    cure: () => "Run `lignum post` or the sequencer with the paying account. Any account can call `fund()` on the vault."
+    cure: () =>
+      "Run `lignum post` or the sequencer with the paying account. Any account can call `fund()` on the vault. " +
+      "After a theft of keys, first read \"False fees\" in docs/rollup/decisions.md."
   })
 } as const

@@ -1,5 +1,6 @@
 import { assert } from "@effect/vitest"
 import { Ref } from "effect"
+import { L1StepFailed } from "../../../src/chains/l1/account/AccountSteps.ts"
 import { budgetInMemory } from "../../../src/chains/l1/account/GasBudget.ts"
 import { Header } from "../../../src/domain/Block.ts"
 import { test, wait } from "../validator/committee.ts"
@@ -23,6 +24,23 @@ for (const [funds, daily] of [[3n, 5n], [3n, undefined], [2_000n, undefined]]) {
     assert.deepStrictEqual([(yield* poster.registered).at(-1).number, yield* poster.paid], [4, batches[4].totals.fees])
   })
 }
+
+test("a true head whose payment fails holds no checkpoint up", function*(committee) {
+  const poster = yield* openPoster(committee)
+  yield* committee.after(5, { final: 2 })
+  yield* committee.post(2)
+  const { sign } = poster.account
+  let failures = 0
+  poster.account.sign = (transaction, bid) => {
+    const isForHead = transaction.value === batches[2].totals.fees && ++failures > 0
+    return isForHead ? new L1StepFailed({ step: "signing", reason: "the signer refuses" }) : sign(transaction, bid)
+  }
+  yield* poster.start()
+  yield* wait(10)
+  yield* committee.after(30, { final: 4 })
+  assert.isAbove(failures, 0)
+  assert.deepStrictEqual([(yield* poster.registered).at(-1).number, yield* poster.paid], [4, batches[4].totals.fees])
+})
 
 test("a true head of another account is paid once the account can, without a further checkpoint", function*(committee) {
   const poster = yield* openPoster(committee)

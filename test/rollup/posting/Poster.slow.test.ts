@@ -1,17 +1,18 @@
 import { assert } from "@effect/vitest"
-import { Clock, Context, Duration, Effect, Layer, Option, Ref, Schema, Stream } from "effect"
+import { Clock, Context, Duration, Effect, Layer, Option, Ref, Schema, Stream, SubscriptionRef } from "effect"
 import { HttpClient } from "effect/http"
 import { budgetInMemory } from "../../../src/chains/l1/account/GasBudget.ts"
 import { L1Account } from "../../../src/chains/l1/account/L1Account.ts"
 import { TxManager } from "../../../src/chains/l1/account/TxManager.ts"
 import { RollupView } from "../../../src/chains/l1/RollupView.ts"
 import { LedgerSource, LedgerUnavailable } from "../../../src/chains/ledger/LedgerSource.ts"
-import { Checkpoint, checkpointDigest } from "../../../src/domain/Checkpoint.ts"
+import { CertifiedCheckpoint, Checkpoint, checkpointDigest } from "../../../src/domain/Checkpoint.ts"
 import { toHex32, zeroAddress } from "../../../src/domain/Hash.ts"
-import { signDigest } from "../../../src/domain/QuorumCertificate.ts"
+import { certifyDigest, signDigest } from "../../../src/domain/QuorumCertificate.ts"
 import { Offer, Signed } from "../../../src/domain/source/Offer.ts"
 import { validatorKeys } from "../../../src/laboratory/Certificates.ts"
 import { modelContracts } from "../../../src/laboratory/ModelChain.ts"
+import { ModelTransaction, rawOf } from "../../../src/laboratory/ModelTransaction.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { layerGatherer } from "../../../src/rollup/posting/Gatherer.ts"
 import { layerLedgerCheckpoints } from "../../../src/rollup/posting/LedgerCheckpoints.ts"
@@ -172,4 +173,43 @@ test("fees above the daily limit are paid as earlier payments become a day old, 
   yield* pass("7 minutes")
   assert.include(yield* state, { paid: 9n })
   assert.isEmpty(yield* unpaid)
+})
+
+const certified = ({ checkpoints: [checkpoint] }) => {
+  const digest = checkpointDigest({ chainId: 1n, registry, epoch: 0n }, checkpoint.id)
+  const certificate = certifyDigest(digest, new Map(keys.map(({ secretKey }, seat) => [seat, secretKey])))
+  return new CertifiedCheckpoint({ checkpoint, certificate })
+}
+
+/** A poster for a sequencer whose ledger has one checkpoint at a time. */
+const startForLedger = Effect.fnUntraced(function*(first) {
+  const newest = yield* SubscriptionRef.make(first)
+  const checkpoints = (after) => Stream.filter(SubscriptionRef.changes(newest), (each) => each?.checkpoint.number > after)
+  const ledger = Layer.succeed(LedgerSource, { checkpoints, blocks: () => Stream.never })
+  const poster = yield* start([], Layer.provide(layerLedgerCheckpoints(2), ledger))
+  return { ...poster, serve: (offer) => SubscriptionRef.set(newest, certified(offer)) }
+})
+
+test("a pending registration is cancelled when a sequencer's ledger replaces its checkpoint", function*() {
+  const { account, chain, expectRecovery, serve } = yield* startForLedger()
+  yield* pass(13)
+  yield* serve(offering(2, 5n))
+  yield* pass(2)
+  const usual = yield* Ref.getAndSet(chain.gasPrice, 150n * 10n ** 9n)
+  assert.strictEqual(yield* account.nonceAt("pending"), 2)
+  yield* serve(sound)
+  yield* pass(5)
+  yield* Ref.set(chain.gasPrice, usual)
+  yield* expectRecovery
+})
+
+test("another account's checkpoint is paid only once the sequencer's ledger has it", function*() {
+  const { account, chain, expectRecovery, serve } = yield* startForLedger()
+  const call = { kind: "checkpoint", ...certified(sound) }
+  const fees = { maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 1n }
+  yield* chain.send(rawOf(new ModelTransaction({ sender: registry, nonce: 0, gas: 10n ** 6n, ...fees, call })))
+  yield* pass("1 minute")
+  assert.strictEqual(yield* account.nonceAt("pending"), 0)
+  yield* serve(sound)
+  yield* expectRecovery
 })

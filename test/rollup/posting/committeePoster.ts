@@ -46,6 +46,7 @@ export const openPoster = Effect.fnUntraced(function*({ client, join, l1: chain 
   })
   const events = Effect.map(chain.blocks, (blocks) => blocks.flatMap((block) => block.events))
   return {
+    account,
     start,
     stop,
     log,

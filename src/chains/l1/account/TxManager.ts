@@ -324,6 +324,9 @@ class Manager {
           this.#due.at = now + this.replaceAfter
           isOverdue = true
           yield* offerAll(isOverdue)
+        } else if (cancels) {
+          // A transaction that is not replaced would follow the first cancellation into its block.
+          for (const each of later) if (each.turnedAway !== undefined) yield* Effect.ignore(each.offer(true))
         }
       }
     })

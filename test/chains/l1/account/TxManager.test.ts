@@ -163,3 +163,18 @@ for (const [reason, seconds] of [["txpool is full", 60], ["invalid sender", 0]])
     assert.closeTo(Duration.toSeconds(time), seconds, 5)
   })
 }
+
+test("a cancellation replaces each pending transaction, also one for which the mempool has no room at first", function*() {
+  const { account, chain, manager, paid } = yield* open()
+  const usual = yield* Ref.getAndSet(chain.gasPrice, 150n * gwei)
+  const fees = { maxFeePerGas: 5n * gwei, maxPriorityFeePerGas: gwei }
+  for (const nonce of [0, 1]) yield* account.send(yield* account.sign({ nonce, ...payment }, { gas: 70_000n, fees }))
+  const { send } = account
+  account.send = (signed) => signed.nonce === 1 ? new TransactionRefused({ reason: "txpool is full" }) : send(signed)
+  const cancelling = yield* Effect.forkChild(manager.cancel("cancelling"))
+  yield* pass(10)
+  account.send = send
+  yield* pass(10)
+  yield* Effect.andThen(Ref.set(chain.gasPrice, usual), Fiber.join(cancelling))
+  assert.deepStrictEqual([yield* account.nonceAt("latest"), yield* paid], [2, 0n])
+})
