@@ -12,10 +12,13 @@ const unreadable = "If all validators fail at one block, follow \"A block that c
 /** The first batch that L1 lacks, at which a ledger would restart. */
 const next = Schema.optionalKey(Schema.Int)
 
-const withNext = (message: string, batch: number | undefined): string => batch === undefined ? message : `${message}; the first batch that L1 lacks is ${batch}`
+const withNext = (message: string, batch: number | undefined): string => {
+  return batch === undefined ? message : `${message}; the first batch that L1 lacks is ${batch}`
+}
 
 const restartCure = (batch: number | string = "BATCH", height: number | string = "HEIGHT"): string =>
-  `follow "Restart the ledger" in docs/rollup/recovery.md, where all validators get \`--restart-at ${batch}:${height}\`.` +
+  "follow \"Restart the ledger\" in docs/rollup/recovery.md, " +
+  `where all validators get \`--restart-at ${batch}:${height}\`.` +
   (height === "HEIGHT" ? " They agree on HEIGHT, a final block of the chain." : "")
 
 const forkCure = (batch?: number): string =>

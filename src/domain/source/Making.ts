@@ -131,11 +131,17 @@ export const startMaking = (newest: Batch): Making => ({
   lostSince: undefined
 })
 
-export const parentNumber = (work: Work): number => work._tag === "Restarting" ? work.anchor.number : work.parent.header.number
+export const parentNumber = (work: Work): number => {
+  return work._tag === "Restarting" ? work.anchor.number : work.parent.header.number
+}
 
-export const droppedIn = ({ agreement }: Making): number | undefined => agreement._tag === "Disputed" ? agreement.dropped : undefined
+export const droppedIn = ({ agreement }: Making): number | undefined => {
+  return agreement._tag === "Disputed" ? agreement.dropped : undefined
+}
 
-export const isAtNewest = ({ work }: Making, { newest }: Standing): boolean => work._tag !== "Restarting" && work.parent.header.hash === newest.header.hash
+export const isAtNewest = ({ work }: Making, { newest }: Standing): boolean => {
+  return work._tag !== "Restarting" && work.parent.header.hash === newest.header.hash
+}
 
 /** The first number that L1 has neither checkpointed nor settled. A restart belongs there. */
 export const nextOnL1 = ({ head, tip }: Pick<LedgerFacts, "head" | "tip">): number => Math.max(head, tip) + 1
@@ -167,7 +173,8 @@ export const outOfStep = (state: Making): Making => ({
 const computeAgain = (state: Making, facts: Facts): Decision => {
   const work = firstOpenWork(facts)
   const last = parentNumber(work) + 2 * Math.max(facts.pace.checkpointInterval, facts.pace.maxBlocks)
-  return { state: { ...state, work, checkUpTo: droppedIn(state) === undefined ? last : Infinity }, step: { _tag: "Forget" } }
+  const checkUpTo = droppedIn(state) === undefined ? last : Infinity
+  return { state: { ...state, work, checkUpTo }, step: { _tag: "Forget" } }
 }
 
 /** What L1, the terms and the operator demand before any further block. */

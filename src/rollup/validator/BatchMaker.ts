@@ -46,6 +46,9 @@ export interface MakerParts extends ReaderParts {
 
 export const makingBatches = "make the next batch"
 
+const verifiersOn = "no verifier is switched off, so L1 can revert the restart's checkpoints, or settle dropped " +
+  "batches before them. Follow \"Restart the ledger\" in docs/rollup/recovery.md from its first step"
+
 const pauseAfterFault = Duration.seconds(2)
 
 /** Each condition has a source of its own, because each ends with another success. */
@@ -108,8 +111,9 @@ export class BatchMaker {
     // It would take hours to compute a long history that no prover asks for.
     const isFarBehind = rollup.behind.number > store.standing.newest.header.number + keptBatches
     // Those who made a restart know its totals even if L1 no longer shows how they came about.
-    const hasMissedRestart = restart !== undefined && restart.batch < next && restartedAt(store.standing) < restart.batch
-    if (hasMissedRestart || (isFarBehind && restart?.batch !== next)) yield* copyFromPeers(rollup)
+    const named = restart?.batch ?? 0
+    const hasMissedRestart = restartedAt(store.standing) < named && named < next
+    if (hasMissedRestart || (isFarBehind && named !== next)) yield* copyFromPeers(rollup)
     this.#goOnFromNewest()
   })
 
@@ -193,7 +197,8 @@ export class BatchMaker {
     )
   })
 
-  readonly #restart = Effect.fnUntraced(function*(this: BatchMaker, { anchor, height, isNew }: StepOf<"Restart">): Doing {
+  readonly #restart = Effect.fnUntraced(function*(this: BatchMaker, step: StepOf<"Restart">): Doing {
+    const { anchor, height, isNew } = step
     const { follower, signal, source } = this.#parts
     const final = yield* source.finalHeight
     if (final < height) return yield* behind(`its final block is ${final}, and --restart-at names block ${height}`)
@@ -209,6 +214,7 @@ export class BatchMaker {
     yield* Effect.logInfo(
       `the ledger restarts after L1's batch ${anchor.number}, from totals of ${totals.fees} wei and ${totals.gas} gas`
     )
+    if (rollup.tip.number <= anchor.number && rollup.switchedOff.length === 0) yield* Effect.logWarning(verifiersOn)
   })
 
   readonly #look = Effect.fnUntraced(function*(this: BatchMaker, { compare }: StepOf<"Look">): Doing {
@@ -306,13 +312,17 @@ export class BatchMaker {
     { code, height, reason }: SourceFault
   ): Doing<void, StoreFault> {
     const facts = yield* this.#facts()
-    const restart = code === "SourceRestarted" && { next: Making.nextOnL1(facts), ...height !== undefined && { height } }
+    const restart = height !== undefined && { next: Making.nextOnL1(facts), height }
     yield* see({ _tag: code, reason, ...restart })
     if (code === "SourceBehind" && (yield* this.#copyIfLost(facts))) this.#goOnFromNewest()
   })
 
   /** Says where the node has left the stored batches, and goes back to compute them again from there. */
-  readonly #findFork = Effect.fnUntraced(function*(this: BatchMaker, rollup: Rollup, sign: string): Doing<void, StoreFault> {
+  readonly #findFork = Effect.fnUntraced(function*(
+    this: BatchMaker,
+    rollup: Rollup,
+    sign: string
+  ): Doing<void, StoreFault> {
     const { signal, source, store } = this.#parts
     const search = firstDropped(source, store, Math.max(rollup.tip.number, restartedAt(store.standing)))
     const dropped = yield* Effect.catchTag(search, "SourceFault", () => Effect.succeed(Making.droppedIn(this.#state)))
@@ -344,7 +354,10 @@ export class BatchMaker {
   })
 
   /** Returns whether the store has other batches now. */
-  readonly #copyIfLost = Effect.fnUntraced(function*(this: BatchMaker, facts: Making.Facts): Doing<boolean, StoreFault> {
+  readonly #copyIfLost = Effect.fnUntraced(function*(
+    this: BatchMaker,
+    facts: Making.Facts
+  ): Doing<boolean, StoreFault> {
     const { copyFromPeers, follower, store } = this.#parts
     const { isDue, state } = Making.searchPeers(this.#state, facts)
     this.#state = state

@@ -28,7 +28,7 @@ export class CheckpointCheck {
     })
   }
 
-  /** Beyond the confirmed batch, another hash stops the validator with `SourceForked`. A restart disowns all before it. */
+  /** Another hash beyond the confirmed batch is `SourceForked`, and a restart disowns all batches before it. */
   readonly #firstDifference = Effect.fnUntraced(function*(
     this: CheckpointCheck,
     { behind, beyond, tip }: Rollup

@@ -72,7 +72,7 @@ export class LedgerReader {
     return Effect.map(state, (found) => found && { fees: found.settledFees, gas: found.settledGas })
   }
 
-  /** Only a successor that resumes at a checkpoint raises the claims above the proven batches. So L1 is seldom asked. */
+  /** Only a successor that resumes at a checkpoint raises the claims without a proof. So L1 is seldom asked. */
   readonly #shortfallOf = Effect.fnUntraced(function*(
     this: LedgerReader,
     settled: Batch,

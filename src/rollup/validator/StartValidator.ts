@@ -109,7 +109,8 @@ export const startValidator = Effect.fn("startValidator")(function*(options: Val
     Effect.provideService(RollupMemory, yield* viewFile(resolve(options.data, "l1-view.json"))),
     Effect.catchTag("LedgerMismatch", ({ differences }) => {
       const reason = `${resolve(options.data, "batches.db")} is of another ledger: ${differences.join("; ")}. ` +
-        "Name the former file. If that one was wrong, delete batches.db, and keep signed.db"
+        "Name the former file. If that one was wrong, follow \"A wrong join.json\" in docs/rollup/recovery.md: " +
+        "delete batches.db while another validator still has L1's batches, and keep signed.db"
       return new ConfigurationUnusable({ path: options.join, reason })
     })
   )

@@ -125,8 +125,11 @@ test("warns of a restart beyond L1's next batch, as when batch and height are sw
   const lines = []
   const logger = Logger.layer([Logger.make(({ message }) => void lines.push(message))])
   const start = (restartAt) => Effect.provide(Effect.gen(() => validator.start({ restartAt })), logger)
-  yield* start({ batch: 1, height: 500 })
+  yield* start({ batch: 1, height: 50 })
   assert.notInclude(lines.join(), "Check BATCH:HEIGHT")
+  validator.node.final = 50
+  yield* wait(5)
+  assert.include(lines.join(), "no verifier is switched off")
   yield* start({ batch: 500, height: 1 })
   assert.include(lines.join(), "names batch 500, but the first batch that L1 lacks is 1")
 })

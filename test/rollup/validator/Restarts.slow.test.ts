@@ -100,6 +100,45 @@ test("terms that L1 has overtaken: a validator that has lost its batches restart
   yield* finish(world, [validator])
 })
 
+function* settleWithWrongFile(world, ...all) {
+  const { rollup } = world.join
+  world.join.rollup = { ...rollup, blockTime: Duration.seconds(20) }
+  loseBatches(...all)
+  for (const member of all) yield* member.start()
+  yield* world.after(5, { final: 8 })
+  yield* world.settleNext()
+  world.join.rollup = rollup
+  assert.include(yield* refusal(Effect.gen(() => all[0].start())), "`blockTime` was 20 seconds")
+}
+
+test("a quorum has settled with a wrong join.json: one after the other takes the right one, without a restart", function*(world, ...all) {
+  yield* settleWithWrongFile(world, ...all)
+  for (const member of all) {
+    loseBatches(member)
+    yield* member.start()
+    yield* wait(30)
+    assert.isEmpty(yield* member.codes())
+  }
+  const { number } = yield* world.settleNext()
+  assert.deepStrictEqual([number, (yield* all[0].stored())[4].height], [4, 6])
+}, { size: 2 })
+
+test("a wrong join.json, and all have deleted their batches: they restart", function*(world, validator) {
+  yield* settleWithWrongFile(world, validator)
+  loseBatches(validator)
+  yield* validator.start()
+  yield* validator.start(yield* flagOf(validator, 5))
+  yield* finish(world, [validator])
+})
+
+test("dropped batches have a checkpoint: a restart at once keeps them from settling", function*(world, validator) {
+  yield* world.after(5, { final: 4 })
+  yield* world.post(4)
+  yield* world.after(5, { final: 6, fork: 3 })
+  yield* validator.start({ restartAt: { batch: 5, height: 3 } })
+  yield* finish(world, [validator])
+})
+
 test("the fork has settled between two checkpoints, and the later one was reverted", function*(world, validator, ...others) {
   yield* world.after(5, { final: 8 })
   yield* world.steal(fork[2])
@@ -195,6 +234,17 @@ for (const [field, value] of [["stateRoot", toHex32(666n)], ["totalProverFees", 
     assert.isEmpty(yield* validator.codes())
   })
 }
+
+test("a false batch has settled below a true checkpoint: it is named, and the ledger resumes without a restart", function*(world, validator) {
+  yield* world.after(5, { final: 8 })
+  yield* world.steal(fork[4])
+  yield* world.steal(right[6])
+  yield* world.settle(fork, 4)
+  const [{ cure, message }] = yield* validator.alarms()
+  assert.match(message, /batch 4 differs.*blockHash is .*has settled/)
+  assert.include(cure, "Recover from a false tip")
+  yield* finish(world, [validator])
+})
 
 test("a successor has resumed at false fees: the validator stops, and a restart goes on from L1's claims", function*(world, validator) {
   yield* world.after(5, { final: 8 })

@@ -20,6 +20,7 @@ test("unsigned: it signs and offers nothing that its node contradicts, and then 
   assert.isEmpty(yield* validator.offered())
   yield* wait(35)
   assertKept(yield* world.post(4))
+  yield* world.settle(kept, 4)
   assert.isEmpty(yield* validator.codes())
 })
 
@@ -39,6 +40,7 @@ for (const [signers, maxBlocks, way] of [[2, 6, [5, 6]], [4, 2, [3, 5]]]) {
     yield* world.after(75, { final: 6, fork: 3 })
     assert.include(yield* refusal(members[0].sign(world.live[1].id, 4)), "has signed another block 4")
     for (const number of way) assertKept(yield* world.post(number))
+    yield* world.settle(kept, way.at(-1))
   }, { size: 4, maxBlocks })
 }
 
@@ -119,6 +121,9 @@ for (const tip of [3, 4]) {
     yield* mirror.start()
     yield* wait(310)
     assert.strictEqual((yield* mirror.header(6)).hash, world.live.at(-1).blockHash)
+    yield* world.resume()
+    yield* world.after(5, { final: 12 })
+    yield* world.settleNext()
   })
 }
 

@@ -2,11 +2,15 @@
 /** `deploy`, validators and `post` in one process, with real contracts and a source behind a command. */
 import { assert } from "@effect/vitest"
 import { Effect, Schedule, Stream } from "effect"
+import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { renameSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
+import { toHex } from "viem/utils"
 import { writeStandIn } from "../../../bench/rig/StandIn.ts"
 import { provePossession } from "../../../src/domain/QuorumCertificate.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
+import { listenHttp } from "../../../src/platform/net/HttpListener.ts"
+import { streamLimits } from "../../../src/platform/net/JsonAnswers.ts"
 import { deployRollup, postRollup, startValidator } from "../../../src/rollup/index.ts"
 import { openSource } from "../../../src/rollup/sources/openSource.ts"
 import { provideValidatorKey } from "../../../src/rollup/ValidatorKeyFile.ts"
@@ -104,4 +108,46 @@ live("a chain behind a command gets checkpoints, and a mirror has the same ledge
     set({ answer: `{"error": "the disk is full"}` })
     yield* answerWith(`${own}/readyz`, "the chain's node is down")
     assert.include(yield* answerWith(`${post.url}/status`, "QuorumMissing"), "the disk is full")
+  }))
+
+/** The chain of `chain.mjs` as an EVM node, which gives block 107 in a form that lignum cannot read. */
+const oddNode = (state) =>
+  HttpRouter.add(
+    "POST",
+    "/",
+    Effect.gen(function*() {
+      const { id, method, params } = yield* (yield* HttpServerRequest.HttpServerRequest).json
+      if (method !== "eth_getBlockByNumber") return HttpServerResponse.jsonUnsafe({ id, error: { message: "Method not found" } })
+      const height = Number(params[0]) || state.final
+      const [hash, parentHash, stateRoot] = [height, height - 1, 7 * height].map((word) => toHex(word, { size: 32 }))
+      const gasUsed = height === 107 ? { execution: "0x64" } : "0x64"
+      const result = { number: toHex(height), hash, parentHash, stateRoot, gasUsed, timestamp: toHex(6 * height) }
+      return HttpServerResponse.jsonUnsafe({ id, result })
+    })
+  )
+
+live("a block that cannot be read: a program replaces the reader, and checkpoints go on", ({ at, configure, url: l1 }) =>
+  Effect.gen(function*() {
+    const { command, set } = chainIn(at)
+    const state = { final: 100 }
+    const host = "127.0.0.1"
+    const node = yield* listenHttp(oddNode(state), { host, port: 0 }, streamLimits)
+    const [port] = yield* freePorts(1)
+    const pair = yield* provideValidatorKey(at("validator.key"))
+    const validators = [{ publicKey: pair.publicKey, possession: provePossession(pair), url: `http://${host}:${port}` }]
+    writeStandIn(at("keys"))
+    configure({ genesis: undefined, ledger: undefined, source: { kind: "evm" }, validators, proofSystems: [{ keys: "keys" }] })
+    set(state)
+    yield* deployRollup(at("rollup.json"), false, `command:${command}`)
+    set(Object.assign(state, { final: 116 }))
+
+    const start = (source) => startValidator({ join: at("join.json"), source, l1, data: at("own"), keyFile: at("validator.key"), listen: { host, port } })
+    yield* Effect.scoped(Effect.gen(function*() {
+      const own = yield* start(node)
+      assert.include(yield* answerWith(`${own}/status`, "SourceDown"), "A block that cannot be read")
+      assert.include(yield* answerWith(`${own}/offer`, ""), `"newest":3`)
+    }))
+    yield* start(`command:${command}`)
+    const post = yield* postRollup(at("rollup.json"), { host, port: 0 })
+    yield* Stream.runHead(Stream.filter(post.view.changes, ({ beyond }) => beyond.at(-1)?.checkpoint.number === 8))
   }))

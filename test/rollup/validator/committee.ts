@@ -229,7 +229,8 @@ class Committee {
     const leaves = batches.slice(this.tip.number + 1, last + 1).map(({ header }) => {
       return { blockHash: header.hash, prover: sender, proverFees: header.proverFees, proverGas: header.proverGasUsed }
     })
-    const checkpoints = this.live.filter(({ number }) => number > this.tip.number)
+    const end = this.live.find(({ number }) => number >= last).number
+    const checkpoints = this.live.filter(({ number }) => number > this.tip.number && number <= end)
     const update = { system: 1, submitter: sender, tooFew: 0, from: this.tip.blockHash, leaves, mergers: [], checkpoints }
     yield* this.call({ _tag: "SubmitUpdate", update, proofHolds: true, baseFee: 1n })
     this.tip = { number: last, blockHash: batches[last].header.hash }
