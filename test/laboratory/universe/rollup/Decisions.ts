@@ -14,7 +14,7 @@ import { provePossession, quorumOf } from "../../../../src/domain/QuorumCertific
 import { decide } from "../../../../src/rollup/decisions/Decide.ts"
 import { proposalOf, readRegistry } from "../../../../src/rollup/decisions/Progress.ts"
 import { Approval } from "../../../../src/rollup/decisions/Proposal.ts"
-import { draftNaming, draftSwitchOff } from "../../../../src/rollup/decisions/Propose.ts"
+import { draftSuccessor, draftSwitchOff } from "../../../../src/rollup/decisions/Propose.ts"
 import { approvalOf, reviewProposal } from "../../../../src/rollup/decisions/Review.ts"
 import { safeFileOf } from "../../../../src/rollup/decisions/SafeFile.ts"
 import { withPromises } from "../Promises.ts"
@@ -52,7 +52,9 @@ export class Decisions {
 
   /** `propose upgrade --resume-at`. Returns the `decide` that installs the successor when it is due. */
   resumeAt(checkpoint: Checkpoint) {
-    return this.#pass((_, registry) => Effect.map(this.#l1.create(checkpoint), ({ contract, fromBlock }) => draftNaming(registry, contract, fromBlock)))
+    return this.#pass((rollup, registry) =>
+      Effect.flatMap(this.#l1.create(checkpoint), (made) => draftSuccessor(rollup, registry, made.contract, made.fromBlock))
+    )
   }
 
   get #rollup() {
