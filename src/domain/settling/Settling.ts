@@ -97,7 +97,7 @@ export interface SettlingMemory {
   readonly revertible?: FirstSeen | undefined
   /** How long the last measured update took to assemble in milliseconds, and the tip that it continued. */
   readonly assembly?: { readonly of: string; readonly took: number }
-  /** When the last assembly failed, and the tip that it continued. Undefined after a success. */
+  /** When the last assembly failed or exceeded its checkpoint's totals, and its tip. Undefined after a success. */
   readonly failedAssembly?: FirstSeen | undefined
   readonly hold?: RaiseHold | undefined
   readonly lostRaces?: LostRaces | undefined
