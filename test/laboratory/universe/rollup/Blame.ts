@@ -32,7 +32,7 @@ const wordsFor = ({ _tag, parties }: Fault, poster: Party): RegExp | undefined =
   }[_tag]
 }
 
-/** @param since the second of L1's last new checkpoint */
+/** @param since the second of L1's last new checkpoint, or of the team's last procedure */
 export const unnamedCause = ({ journal: { now }, plan }: World, poster: Party, since: number): string | undefined => {
   const faults = plan.faults.filter((fault) => fault.at <= now && (lingers(fault) || now < endOf(fault) + patience))
   // A node that stands still looks like a chain without users, which gets its warning after 15 minutes.

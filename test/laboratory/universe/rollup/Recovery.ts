@@ -61,6 +61,7 @@ export const expectRecovery = Effect.fnUntraced(function*(world: World, parties:
   while (true) {
     const blocks = yield* l1.blocks
     const found = yield* look(blocks)
+    if (!team.isIdle) found.open.push("the team has work left")
     if (found.open.length === 0) return journal.write("END", "all is well")
     const reverts = Math.min(eventsIn(blocks, "CheckpointsReverted").length, 2)
     const deadline = end + recoveryTime + reverts * revertTime + Math.min(team.begun, 4) * procedureTime

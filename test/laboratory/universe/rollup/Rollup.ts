@@ -28,7 +28,7 @@ const beyondLimit = ({ signed }: World, blocks): string | undefined => {
 }
 
 /** Returns the checks that follow each L1 block. */
-const monitor = (world: World, posters: ReadonlyArray<PosterParty>, signatures: Signatures) => {
+const monitor = (world: World, posters: ReadonlyArray<PosterParty>, signatures: Signatures, team: Team) => {
   const { journal, l1, plan } = world
   const report = (invariant: Invariant, found: string | undefined) => found && journal.violate(invariant, found)
   const firstFault = Math.min(...plan.faults.map(({ at }) => at))
@@ -48,7 +48,7 @@ const monitor = (world: World, posters: ReadonlyArray<PosterParty>, signatures: 
     report("once", doneTwice(blocks) ?? signatures.overpaid(blocks))
     report("limits", beyondLimit(world, blocks))
     for (const poster of posters) {
-      const unnamed = unnamedCause(world, poster, head.since)
+      const unnamed = unnamedCause(world, poster, Math.max(head.since, team.actedAt))
       // When a fault ends, its alarms end, and the next checkpoint still takes some L1 blocks.
       const isCatchingUp = plan.faults.some((fault) => endOf(fault) <= journal.now && journal.now < endOf(fault) + 120)
       if (!isCatchingUp) report("silent stall", unnamed)
@@ -70,7 +70,8 @@ export const playRollup = Effect.fnUntraced(function*(plan: RollupPlan, journal:
   const provers = yield* Effect.forEach(proverNames, (name) => ProverParty.make(world, name))
   const parties = [...validators, ...posters, ...provers]
 
-  const check = monitor(world, posters, signatures)
+  const team = new Team(world, { posters, provers, validators }, signatures)
+  const check = monitor(world, posters, signatures, team)
   const life = Effect.all([
     // Processes do not start in step.
     Effect.forEach(parties, (party) => Effect.delay(party.restart(), 700)),
@@ -78,6 +79,5 @@ export const playRollup = Effect.fnUntraced(function*(plan: RollupPlan, journal:
     ...validators.map(({ operate }) => operate),
     Stream.runForEach(world.l1.changes, () => check)
   ], { concurrency: "unbounded" })
-  const team = new Team(world, { posters, provers, validators }, signatures)
   yield* Effect.raceAllFirst([life, journal.violation, expectRecovery(world, { posters, provers, validators }, team)])
 }, Effect.scoped)

@@ -67,6 +67,33 @@ test("batches of a wrong join.json settle, and the ledger restarts although no v
   assert.deepStrictEqual(proceduresIn(await play(stored("wrong-first-file"))), ["use another batches.db", "restart the ledger"])
 })
 
+test("the chain drops a signed batch during a spike of gas, and that batch never reaches L1", async () => {
+  const log = await play(stored("spike-rollback"))
+  assert.match(log, /signs batch 2[^]*CHAIN +rolls back[^]*checkpoint 3 by/)
+  assert.notMatch(log, /checkpoint 2 by|: revert by| TEAM /)
+})
+
+test("a thief settles a fork with false fees, and the team replaces the keys, restarts the ledger and accepts the debt", async () => {
+  const log = await play({ faults: [{ _tag: "Theft", at: 130, lasts: 60, ahead: 2, forges: "dearFork" }], governor: true })
+  assert.deepStrictEqual(proceduresIn(log), ["recover from stolen keys", "restart the ledger", "accept the debt"])
+  assert.match(log, /review +WARNING: the vault OWES 1 ETH/)
+  assert.notInclude(log, "UNKNOWN")
+})
+
+test("a thief certifies fees that no account can pay, and they hold up no true checkpoint", async () => {
+  const log = await play({ faults: [{ _tag: "Theft", at: 0, lasts: 70, ahead: 1, forges: "highFees" }], governor: true })
+  assert.match(log, /THIEF +RegisterCheckpoint 2: done[^]*checkpoint 4 by[^]* TEAM +recover from stolen keys/)
+})
+
+test("a thief certifies too little gas for true batches, and the provers revert what they cannot settle", async () => {
+  assert.match(await play(stored("totals-too-low")), /: revert by[^]*all is well/)
+})
+
+test("blocks settle while a limit cuts their fees, and the provers get the rest once the team has raised it", async () => {
+  const log = await play({ faults: [{ _tag: "PaymentLimit", at: 30, milliEther: 1 }] })
+  assert.match(log, /PaymentsLimited[^]*update by .*: tip 4[^]* TEAM +raise the limit on payments/)
+})
+
 test("two validators disagree with two others, and all still sign the batches before that", async () => {
   const split = { _tag: "Source", at: 130, lasts: 30, parties: ["validator-3", "validator-4"], how: "wrongGas" }
   const log = await play({ faults: [split, { _tag: "Kill", at: 0, lasts: 200, parties: posterNames }] })

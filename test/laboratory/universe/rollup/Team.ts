@@ -24,15 +24,17 @@ const restart = (parties, meanwhile = (_party) => Effect.void) =>
 const deleting = (files?: ReadonlyArray<string>) => (validator: ValidatorParty) =>
   Effect.map(copyFiles(files), (empty) => Object.assign(validator.folder, empty))
 
-const names = (procedure: string) => ({ cure }) => cure.includes(`"${procedure}"`)
-
 const causeAt = (parties, code: string) => parties.flatMap(({ alarms }) => alarms).find(({ cause }) => cause._tag === code)?.cause
 
 export class Team {
   /** The procedures that it has begun. */
   begun = 0
+  /** The second at which it began the last one. That ends the alarms, and the next checkpoint takes its usual time. */
+  actedAt = 0
   /** The chain's height when it finished the last one. Infinite during one. */
   doneAt = 0
+  /** Whether its last look found nothing to do. */
+  isIdle = false
   readonly #world: World
   readonly #parties: Parties
   readonly #signatures: Signatures
@@ -62,11 +64,12 @@ export class Team {
         return Effect.map(look(blocks), (steps) => ({ name, steps }))
       })
       const due = all.filter(({ steps }) => steps !== undefined)
+      this.isIdle = due.length === 0
       const { name, steps } = due.find((each) => before.includes(each.name)) ?? {}
       before = steps === undefined ? due.map((each) => each.name) : []
       if (steps !== undefined) {
         journal.write("TEAM", name)
-        Object.assign(this, { begun: this.begun + 1, doneAt: Infinity })
+        Object.assign(this, { begun: this.begun + 1, actedAt: journal.now, doneAt: Infinity })
         yield* Effect.catch(steps, ({ message }) => Effect.sync(() => journal.violate("reaction", `cannot ${name}: ${message}`)))
         this.doneAt = source.blocks.length
       }
@@ -89,7 +92,8 @@ export class Team {
     const isForged = ({ at, checkpoint }) =>
       checkpoint.number > 0 && !this.#signatures.hasSigned(checkpoint) &&
       blocks[at.block].state.registry.epoch >= (this.#world.team.safeFrom ?? 0n)
-    const isNamed = this.#validators.some(({ alarms }) => alarms.some(names("Recover from stolen keys")))
+    // The keys stay stolen when the alarm ends, so the team reads the logs.
+    const isNamed = this.#world.journal.lines.some((line) => line.includes(`"Recover from stolen keys"`))
     if (!isNamed || !eventsIn(blocks, "CheckpointRegistered").some(isForged)) return Effect.undefined
     return Effect.succeed(Effect.gen({ self: this }, function*() {
       const world = this.#world
@@ -102,10 +106,10 @@ export class Team {
   /** If a validator has the settled batch, and its node agrees, then the others must go on without a restart. */
   readonly #restartLedger = Effect.fnUntraced(function*(this: Team, blocks) {
     const { tip } = blocks.at(-1).state
-    const isStuck = ({ cause, message }) => cause._tag !== "SourceForked" || message.includes("has settled")
-    const stuck = this.#validators.filter(({ alarms }) => {
-      return alarms.some((alarm) => alarm.severity === "blocking" && names("Restart the ledger")(alarm) && isStuck(alarm))
-    })
+    const asksForRestart = ({ cause, cure, message, severity }) =>
+      severity === "blocking" && cure.includes(`"Restart the ledger"`) &&
+      (cause._tag !== "SourceForked" || message.includes("has settled"))
+    const stuck = this.#validators.filter(({ alarms }) => alarms.some(asksForRestart))
     if (stuck.length < 2) return undefined
     for (const validator of this.#validators) {
       const header = yield* validator.headerOf(tip.number)
