@@ -81,7 +81,9 @@ test("a thief settles a fork with false fees, and the team replaces the keys, re
 })
 
 test("a thief certifies fees that no account can pay, and they hold up no true checkpoint", async () => {
-  const log = await play({ faults: [{ _tag: "Theft", at: 0, lasts: 70, ahead: 1, forges: "highFees" }], governor: true })
+  // A poster that only registers would hide that the payer is stuck.
+  const theft = { _tag: "Theft", at: 0, lasts: 70, ahead: 1, forges: "highFees" }
+  const log = await play({ faults: [theft], sharedAccount: true, governor: true })
   assert.match(log, /THIEF +RegisterCheckpoint 2: done[^]*checkpoint 4 by[^]* TEAM +recover from stolen keys/)
 })
 
