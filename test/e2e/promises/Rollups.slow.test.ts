@@ -28,12 +28,21 @@ const checkpointsUpTo = (view, last) =>
     within: "90 seconds"
   })
 
-const succeeding = (...words) => Effect.tap(Effect.promise(() => lignumHere(words)), (ended) => Effect.sync(() => expect(ended).toMatchObject({ code: 0 })))
+const succeeding = (...words) => Effect.promise(async () => {
+  const ended = await lignumHere(words)
+  expect(ended).toMatchObject({ code: 0 })
+  return ended
+})
 
-const passAWeek = (chain) => Effect.promise(() => chain.increaseTime({ seconds: 7 * 86_400 + 60 }).then(() => chain.mine({ blocks: 1 })))
+const passAWeek = (chain) => Effect.promise(async () => {
+  await chain.increaseTime({ seconds: 7 * 86_400 + 60 })
+  await chain.mine({ blocks: 1 })
+})
 
-const validating = ({ at, l1, port, source }, key = "validator.key", data = "data") =>
-  startValidator({ join: at("join.json"), source, l1, data: at(data), keyFile: at(key), listen: { host: "127.0.0.1", port } })
+const validating = ({ at, l1, port, source }, key = "validator.key", data = "data") => {
+  const listen = { host: "127.0.0.1", port }
+  return startValidator({ join: at("join.json"), source, l1, data: at(data), keyFile: at(key), listen })
+}
 
 const posting = ({ at }) => postRollup(at("rollup.json"), { host: "127.0.0.1", port: 0 })
 
@@ -96,7 +105,7 @@ describe("format 3", () => {
     )).toMatchObject({ header: { proverPrice: "200000000000" }, data: { from: 117, to: 120 } })
   })
 
-  stored("a Safe's pending hand-over lets a new validator sign on", restoreRollup(3, "governed", "then"), function*(stage) {
+  stored("a Safe's pending hand-over seats a new validator", restoreRollup(3, "governed", "then"), function*(stage) {
     yield* govern(stage, "hand-over.json")
     stage.setHeight(108)
     yield* validating(stage, "next.key", "next")
@@ -108,11 +117,12 @@ describe("format 3", () => {
     yield* govern(stage, "resume.json")
     yield* passAWeek(chain)
     yield* succeeding("decide", at("resume.json"), "--config", at("rollup.json"))
-    const watched = yield* Effect.promise(() => lignumHere(["watch", "--join", at("join.json"), "--l1", l1, "--once", "--json"]))
+    const words = ["watch", "--join", at("join.json"), "--l1", l1, "--once", "--json"]
+    const watched = yield* Effect.promise(() => lignumHere(words))
     expect(lastLine(watched).rollup.settling).toMatchObject({ settledBlock: 2 })
   })
 
-  stored("a rehearsal settles by the team's edited files, and leaves its first run alone", openStage(), function*(stage) {
+  stored("a rehearsal settles by the team's edited files, and keeps its first run", openStage(), function*(stage) {
     const { at } = stage
     restoreFolder(3, "rehearsal", { ...stage, folder: at("rehearsal") })
     const before = hashesOf(at("rehearsal"))

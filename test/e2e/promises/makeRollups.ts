@@ -63,7 +63,12 @@ const saveSequencer = Effect.fnUntraced(function*(checkout) {
   yield* saveRollup(format, "sequencer", stage)
 })
 
-const withSource = { source: { kind: "command" }, validators: ["validator.json"], blockGas: 22_000, blockTime: "12 seconds" }
+const withSource = {
+  source: { kind: "command" },
+  validators: ["validator.json"],
+  blockGas: 22_000,
+  blockTime: "12 seconds"
+}
 
 /** Deploys a rollup with one validator, which runs beside `post` while `work` does. */
 const validating = Effect.fnUntraced(function*(stage, fields, work) {
@@ -73,7 +78,14 @@ const validating = Effect.fnUntraced(function*(stage, fields, work) {
   setHeight(100)
   yield* lignum("deploy --config rollup.json --source", source)
   const listen = { host: "127.0.0.1", port }
-  yield* library.startValidator({ join: at("join.json"), source, l1, data: at("data"), keyFile: at("validator.key"), listen })
+  yield* library.startValidator({
+    join: at("join.json"),
+    source,
+    l1,
+    data: at("data"),
+    keyFile: at("validator.key"),
+    listen
+  })
   const { view } = yield* library.postRollup(at("rollup.json"), { ...listen, port: 0 })
   setHeight(104)
   yield* checkpointed(view, 2)
@@ -83,7 +95,9 @@ const validating = Effect.fnUntraced(function*(stage, fields, work) {
   yield* Effect.sleep("20 seconds")
 }, Effect.scoped)
 
-const witnessed = ({ ledger }, batch) => until(`batch ${batch} has a witness`, async () => (await fetch(`${ledger}/witness-file?block=${batch}`)).ok)
+const witnessed = ({ ledger }, batch) => {
+  return until(`batch ${batch} has a witness`, async () => (await fetch(`${ledger}/witness-file?block=${batch}`)).ok)
+}
 
 /** Five batches have witnesses, and two of them checkpoints. An upgrade is proposed and approved. */
 const saveValidator = Effect.fnUntraced(function*(checkout) {
@@ -105,7 +119,7 @@ const saveValidator = Effect.fnUntraced(function*(checkout) {
   yield* saveRollup(format, "validator", stage)
 })
 
-/** Five batches have compressed witnesses. From batch 3 on, they have four blocks in place of two, and another price. */
+/** Five batches have compressed witnesses. From batch 3 on, they have four blocks and another price. */
 const saveTerms = Effect.fnUntraced(function*(checkout) {
   const stage = yield* prepare(checkout)
   const { ledger, lignum, setHeight } = stage
@@ -113,7 +127,8 @@ const saveTerms = Effect.fnUntraced(function*(checkout) {
     stage,
     {},
     Effect.fnUntraced(function*(view) {
-      yield* lignum("terms change --config rollup.json --from-batch 3 --block-time 24s --block-gas 50000 --floor", "200 gwei")
+      const change = "terms change --config rollup.json --from-batch 3 --block-time 24s --block-gas 50000"
+      yield* lignum(change, "--floor", "200 gwei")
       const shown = lignum("terms show --config rollup.json --json")
       yield* until(`${ledger} has the terms`, shown, { holds: (text) => JSON.parse(text).agreeing === 1 })
       setHeight(116)

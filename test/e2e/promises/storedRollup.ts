@@ -69,7 +69,7 @@ export const openStage = Effect.fnUntraced(function*(l1State) {
   }
 })
 
-/** Rehearses in the folder `rehearsal` until an update settles, while the chain grows. `run` takes the command's words. */
+/** Rehearses in the folder `rehearsal` until an update settles, while the chain grows. */
 export const rehearsing = ({ at, setHeight, source }, run) => {
   let height = 100
   setHeight(height)
@@ -81,7 +81,9 @@ export const rehearsing = ({ at, setHeight, source }, run) => {
 /** Leaves out what no program reads: logs, which are full of paths, and the sources for explorers. */
 export const saveFolder = (format, name, { folder, l1, ledger }) => {
   const place = placeOf(format, name)
-  const portable = (text) => text.replaceAll(l1, storedL1).replaceAll(ledger, storedLedger).replaceAll(folder, storedFolder)
+  const portable = (text) => {
+    return text.replaceAll(l1, storedL1).replaceAll(ledger, storedLedger).replaceAll(folder, storedFolder)
+  }
   rmSync(place, { recursive: true, force: true })
   for (const file of filesIn(folder).filter((each) => !/-(wal|shm)$|^keys\/|\.log$|\bexplorer\//.test(each))) {
     const from = join(folder, file)
@@ -101,7 +103,9 @@ export const saveRollup = Effect.fnUntraced(function*(format, name, stage) {
 
 export const restoreFolder = (format, name, { folder, l1, ledger }) => {
   const place = placeOf(format, name)
-  const local = (text) => text.replaceAll(storedL1, l1).replaceAll(storedLedger, ledger).replaceAll(storedFolder, folder)
+  const local = (text) => {
+    return text.replaceAll(storedL1, l1).replaceAll(storedLedger, ledger).replaceAll(storedFolder, folder)
+  }
   for (const file of filesIn(place)) {
     const stored = readFileSync(join(place, file))
     const target = join(folder, file)

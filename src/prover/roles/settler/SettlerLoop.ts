@@ -216,8 +216,10 @@ export class SettlerLoop {
     const draft = yield* state.draft
     // Blocks that were proven meanwhile wait for the next update. Otherwise a slow proof for L1 would never be used.
     const step = decision.step._tag === "Submit" ? { ...decision.step, plan: state.step.plan } : state.step
-    const measuring = this.#estimates.measure(draft)
-    if (!(yield* Effect.tapErrorTag(measuring, "CallRefused", ({ error }) => this.#noteRefusal(error, draft.plan)))) return
+    const measuring = this.#estimates.measure(draft).pipe(
+      Effect.tapErrorTag("CallRefused", ({ error }) => this.#noteRefusal(error, draft.plan))
+    )
+    if (!(yield* measuring)) return
     const { plan, price } = yield* this.#estimates.choose(step)
     if (plan.end.hash !== draft.plan.end.hash || price === undefined || !(yield* this.#mayGo(price, decision))) return
 
@@ -233,10 +235,12 @@ export class SettlerLoop {
     this.#state = { _tag: "Offered", at: yield* uptime }
   })
 
-  /** No prover can settle blocks whose checkpoint certifies too little (RW-8). So that update must not put off a revert. */
+  /** No prover can settle blocks whose checkpoint certifies too little (RW-8), so they must not put off a revert. */
   #noteRefusal(error: string, plan: UpdatePlan): Effect.Effect<void> {
     if (!error.startsWith("RW8_")) return Effect.void
-    return Effect.map(uptime, (at) => void (this.#memory = { ...this.#memory, failedAssembly: { of: startOf(plan), at } }))
+    return Effect.map(uptime, (at) => {
+      this.#memory = { ...this.#memory, failedAssembly: { of: startOf(plan), at } }
+    })
   }
 
   /** Fails if the update must wait. An update that the price of gas has held back waits for its head start again. */

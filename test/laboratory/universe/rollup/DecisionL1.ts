@@ -10,7 +10,7 @@ import { ProviderError } from "../../../../src/chains/l1/providers/Provider.ts"
 import { type Checkpoint, QuorumCertificate } from "../../../../src/domain/Checkpoint.ts"
 import { step } from "../../../../src/domain/contracts/Settlement.ts"
 import { toAddress } from "../../../../src/domain/Hash.ts"
-import { handOverDigest, successorDigest, switchOffDigest, verifyQuorum } from "../../../../src/domain/QuorumCertificate.ts"
+import * as Quorum from "../../../../src/domain/QuorumCertificate.ts"
 import { modelContracts } from "../../../../src/laboratory/ModelChain.ts"
 import { errorOf } from "../../../../src/laboratory/ModelExecution.ts"
 import { simulatedAccount } from "../../../../src/laboratory/Simulation.ts"
@@ -45,7 +45,8 @@ export class DecisionL1 {
       if (method === "eth_getCode") return this.#codeOf(toAddress(params[0]))
       if (method === "eth_sendRawTransaction") return this.#mine(params[0])
       const answer = this.#answers(blocks)[method]
-      return answer === undefined ? Effect.die(new Error(`the model lacks ${method}`)) : Effect.sync(() => answer(...params))
+      if (answer === undefined) return Effect.die(new Error(`the model lacks ${method}`))
+      return Effect.sync(() => answer(...params))
     })
 
   /** Stands in for the deployment of a successor, which needs an EVM. L1 shows the real data of its creation. */
@@ -58,12 +59,13 @@ export class DecisionL1 {
     const verifiers = [{ contracts: [{ name: "verifier", data: () => "0x" }] }]
     const note = (input) => {
       const creation = { from: creator, to: null, nonce: numberToHex(nonce), input }
-      this.#successors.set(stateUpdate, { stateUpdate, systems: blocks[0].state.systems, resumeAt, fromBlock, creation })
+      const { systems } = blocks[0].state
+      this.#successors.set(stateUpdate, { stateUpdate, systems, resumeAt, fromBlock, creation })
       return stateUpdate
     }
     const options = { contracts: yield* build, deployment, parameters, resumeAt, verifiers }
-    const contract = yield* createSuccessor(options, (name, data) => Effect.sync(() => name === "verifier" ? verifier : note(data)))
-    return { contract, fromBlock }
+    const deploy = (name, data) => Effect.sync(() => name === "verifier" ? verifier : note(data))
+    return { contract: yield* createSuccessor(options, deploy), fromBlock }
   })
 
   /** Executes a call of the registry, and returns the number of its block. */
@@ -72,7 +74,9 @@ export class DecisionL1 {
     const blocks = yield* l1.blocks
     const event = { ...this.#eventOf(blocks, data), sender: toAddress(sender) }
     const tried = step(blocks.at(-1).state, { ...event, at: blocks.at(-1).timestamp + 1n })
-    if (Result.isFailure(tried)) return yield* new ProviderError({ reason: `execution reverted: ${errorOf(tried.failure)}`, code: 3 })
+    if (Result.isFailure(tried)) {
+      return yield* new ProviderError({ reason: `execution reverted: ${errorOf(tried.failure)}`, code: 3 })
+    }
     yield* l1.amend((state, at) => Result.getOrThrow(step(state, { ...event, at })))
     const { number } = yield* l1.head
     journal.write("L1", `block ${number}: ${event._tag} by …${sender.slice(-4).toLowerCase()}`)
@@ -87,8 +91,9 @@ export class DecisionL1 {
 
   #mine(raw) {
     const hash = keccak256(raw)
-    const mining = Effect.map(this.execute(this.#payer, parseTransaction(raw).data), (block) => this.#mined.set(hash, block))
-    return this.#mined.has(hash) ? Effect.succeed(hash) : Effect.as(mining, hash)
+    if (this.#mined.has(hash)) return Effect.succeed(hash)
+    const mining = this.execute(this.#payer, parseTransaction(raw).data)
+    return Effect.as(Effect.map(mining, (block) => this.#mined.set(hash, block)), hash)
   }
 
   #eventOf(blocks, data) {
@@ -98,19 +103,20 @@ export class DecisionL1 {
     const certificate = new QuorumCertificate({ signers, signature })
     const domain = domainIn(blocks)
     const signed = (digest) => {
-      return { validUntil, certificate, signatureHolds: Result.isSuccess(verifyQuorum(validatorsIn(blocks), digest, certificate)) }
+      const signatureHolds = Result.isSuccess(Quorum.verifyQuorum(validatorsIn(blocks), digest, certificate))
+      return { validUntil, certificate, signatureHolds }
     }
     if (functionName === "handOver") {
       const { publicKeys } = decodeValidators({ epoch: 0n, keys: args[0] })
       const validators = publicKeys.map((key) => ({ key, possessionHolds: true }))
-      return { _tag: "HandOver", validators, ...signed(handOverDigest(domain, publicKeys, validUntil)) }
+      return { _tag: "HandOver", validators, ...signed(Quorum.handOverDigest(domain, publicKeys, validUntil)) }
     }
     const contract = toAddress(args[0])
     if (functionName === "switchOff") {
-      const digest = switchOffDigest(domain, contract, args[1], validUntil)
+      const digest = Quorum.switchOffDigest(domain, contract, args[1], validUntil)
       return { _tag: "SwitchOff", stateUpdate: contract, system: args[1], ...signed(digest) }
     }
-    const digest = successorDigest(domain, contract, blocks.at(-1).state.office.decisions, validUntil)
+    const digest = Quorum.successorDigest(domain, contract, blocks.at(-1).state.office.decisions, validUntil)
     return { _tag: "NameSuccessor", successor: this.#successors.get(contract), ...signed(digest) }
   }
 
@@ -121,7 +127,7 @@ export class DecisionL1 {
       eth_blockNumber: () => numberToHex(blocks.length - 1),
       eth_getBlockByNumber: (tag, withTransactions) => {
         const { baseFee, hash, number, timestamp } = blocks[numberOf(tag)]
-        const created = [...this.#successors.values()].filter(({ fromBlock }) => withTransactions && fromBlock === number)
+        const created = [...this.#successors.values()].filter(({ fromBlock }) => fromBlock === number)
         return {
           hash,
           parentHash: blocks[Math.max(number - 1, 0)].hash,
@@ -129,18 +135,21 @@ export class DecisionL1 {
           timestamp: numberToHex(timestamp),
           baseFeePerGas: numberToHex(baseFee),
           gasLimit: numberToHex(60_000_000),
-          transactions: created.map(({ creation }) => creation)
+          transactions: withTransactions ? created.map(({ creation }) => creation) : []
         }
       },
       eth_call: (call, tag) => answerCall(blocks.slice(0, numberOf(tag) + 1), this.#successors, call),
       eth_getBalance: () => numberToHex(10n ** 20n),
-      eth_getTransactionCount: (_, tag) => numberToHex([...this.#mined.values()].filter((at) => at <= numberOf(tag)).length),
+      eth_getTransactionCount: (_, tag) => {
+        return numberToHex([...this.#mined.values()].filter((at) => at <= numberOf(tag)).length)
+      },
       eth_maxPriorityFeePerGas: () => "0x1",
       eth_estimateGas: () => gas,
       eth_getTransactionReceipt: (transactionHash) => {
         const block = blocks[this.#mined.get(transactionHash)]
-        const place = block && { transactionHash, blockHash: block.hash, blockNumber: numberToHex(block.number) }
-        return place ? { ...place, status: "0x1", gasUsed: gas, effectiveGasPrice: numberToHex(block.gasPrice), logs: [] } : null
+        if (block === undefined) return null
+        const place = { transactionHash, blockHash: block.hash, blockNumber: numberToHex(block.number) }
+        return { ...place, status: "0x1", gasUsed: gas, effectiveGasPrice: numberToHex(block.gasPrice), logs: [] }
       }
     }
   }

@@ -41,7 +41,11 @@ export class Decisions {
 
   /** `propose hand-over`, with these entries in `rollup.json`. */
   handOver(next) {
-    const validators = next.map(({ pair, url }) => ({ publicKey: pair.publicKey, possession: provePossession(pair), url }))
+    const validators = next.map(({ pair, url }) => ({
+      publicKey: pair.publicKey,
+      possession: provePossession(pair),
+      url
+    }))
     return this.#pass(() => Effect.succeed({ kind: "hand-over", validators }))
   }
 
@@ -53,7 +57,9 @@ export class Decisions {
   /** `propose upgrade --resume-at`. Returns the `decide` that installs the successor when it is due. */
   resumeAt(checkpoint: Checkpoint) {
     return this.#pass((rollup, registry) =>
-      Effect.flatMap(this.#l1.create(checkpoint), (made) => draftSuccessor(rollup, registry, made.contract, made.fromBlock))
+      Effect.flatMap(this.#l1.create(checkpoint), ({ contract, fromBlock }) => {
+        return draftSuccessor(rollup, registry, contract, fromBlock)
+      })
     )
   }
 
@@ -98,7 +104,9 @@ export class Decisions {
     const none = FileSystem.makeNoop({})
     const fileSystem = FileSystem.makeNoop({
       exists: (path) => Effect.succeed(files.has(path)),
-      stat: (path) => files.has(path) ? Effect.succeed({ type: "File", size: files.get(path).length }) : none.stat(path),
+      stat: (path) => {
+        return files.has(path) ? Effect.succeed({ type: "File", size: files.get(path).length }) : none.stat(path)
+      },
       readFile: (path) => Effect.succeed(files.get(path))
     })
     return withPromises(withL1Client(work, this.#rollup)).pipe(

@@ -20,7 +20,16 @@ export const folderFiles = ["signed.db", "batches.db", "witnesses", "l1-view.jso
 export const joinFields = ["checkpointInterval", "blockGas", "blockTime", "validators"] as const
 
 /** What is false in a thief's checkpoint. `Thief.ts` has each of them. */
-export const forgeries = ["blockHash", "stateRoot", "highFees", "lowFees", "highGas", "lowGas", "fork", "dearFork"] as const
+export const forgeries = [
+  "blockHash",
+  "stateRoot",
+  "highFees",
+  "lowFees",
+  "highGas",
+  "lowGas",
+  "fork",
+  "dearFork"
+] as const
 
 const some = { ...lasting, parties: Schema.Array(PartyName) }
 const someValidators = { ...lasting, parties: Schema.Array(Schema.Literals(validatorNames)) }

@@ -44,13 +44,14 @@ export class PosterParty extends Party {
         if (call.kind === "checkpoint") withdrawals.check(call.checkpoint)
         return account.send(signed)
       })
+    const watched = { ...account, send }
     const terms = yield* KnownTerms.follow(join.rollup, world.termsOf(name))
     const gatherer = layerGatherer({ ...settings, terms, validators: Effect.sync(() => world.joinOf(name).validators) })
     const ledger = Layer.effect(LedgerSource, RemoteLedger.make(join.validators.map(({ url }) => url).join()))
     yield* Poster.layer(settings).pipe(
       Layer.provide([gatherer, TxManager.layer({})]),
       Layer.provide(Layer.fresh(RollupView.layer)),
-      Layer.provide([l1, ledger, Layer.succeed(L1Account, { ...account, send }), Layer.succeed(PostingGetters, getters)]),
+      Layer.provide([l1, ledger, Layer.succeed(L1Account, watched), Layer.succeed(PostingGetters, getters)]),
       Layer.build,
       Effect.provideService(RollupMemory, this.#memory)
     )

@@ -19,7 +19,11 @@ const procedureTime = 420
 
 /** The fees of the blocks that a successor has skipped, which nobody gets. */
 const skippedFees = (blocks): bigint =>
-  sumOf(eventsIn(blocks, "Resumed").map(({ at }) => blocks[at.block].state.claimed.fees - blocks[at.block - 1].state.claimed.fees))
+  sumOf(
+    eventsIn(blocks, "Resumed").map(({ at }) => {
+      return blocks[at.block].state.claimed.fees - blocks[at.block - 1].state.claimed.fees
+    })
+  )
 
 const openAfterSettling = Effect.fnUntraced(function*(blocks, { posters, validators }) {
   const head = headIn(blocks)
@@ -45,16 +49,19 @@ export const expectRecovery = Effect.fnUntraced(function*(world: World, parties:
   yield* sleepUntil(world, end + 15)
   const faultsEnded = source.blocks.length
   const validators = parties.validators.filter(({ isWanted }) => isWanted)
-  yield* Effect.forkScoped(team.run().pipe(Effect.catchDefect((defect) => Effect.sync(() => journal.violate("defect", defect.stack)))))
+  const report = (defect) => Effect.sync(() => journal.violate("defect", defect.stack))
+  yield* Effect.forkScoped(Effect.catchDefect(team.run(), report))
 
   const look = Effect.fnUntraced(function*(blocks) {
     const { tip } = blocks.at(-1).state
     const header = provers.map(({ proven }) => proven.get(tip.hash)).find(Boolean)
     const height = header === undefined ? -1 : source.heightOf(header)
     const goal = Math.max(faultsEnded, team.doneAt)
-    if (height >= goal) return { invariant: "agreement", open: yield* openAfterSettling(blocks, { posters, validators }) }
+    if (height >= goal) {
+      return { invariant: "agreement", open: yield* openAfterSettling(blocks, { posters, validators }) }
+    }
     const settled = height < 0 ? `no true batch after batch ${tip.number}` : `block ${height}`
-    const wanted = goal === Infinity ? "the team's procedure does not end" : `faults and procedures ended at block ${goal}`
+    const wanted = goal === Infinity ? "a procedure does not end" : `faults and procedures ended at block ${goal}`
     return { invariant: "progress", open: [`L1 has settled ${settled}, and ${wanted}`] }
   })
 

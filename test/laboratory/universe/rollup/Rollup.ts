@@ -18,8 +18,8 @@ import { openWorld, seats, type World } from "./World.ts"
 /** A run is shorter than a day. Each poster counts its own payments, from the moment that it has a limit. */
 const beyondLimit = ({ signed }: World, blocks): string | undefined => {
   const payments = blocks.flatMap(({ transactions }) => transactions)
-    .filter(({ error, hash, transaction }) => !error && transaction.call.amount > 0n && signed.get(hash)?.limit !== undefined)
-    .map(({ hash, transaction }) => ({ ...signed.get(hash), amount: transaction.call.amount }))
+    .filter(({ error, hash }) => !error && signed.get(hash)?.limit !== undefined)
+    .map(({ hash, transaction }) => ({ ...signed.get(hash), amount: transaction.call.amount ?? 0n }))
   for (const [poster, own] of Map.groupBy(payments, ({ by }) => by)) {
     const paid = sumOf(own.map(({ amount }) => amount))
     if (paid > own.at(-1).limit) return `${poster} has paid ${paid} wei, and its limit is ${own.at(-1).limit}`

@@ -48,7 +48,9 @@ export class Signatures {
       const { blockHash, number, stateRoot, totalProverFees, totalProverGas } = checkpoint
       const key = keyOf(validator).publicKey
       const finalReverts = generationOf(finalIn(blocks).state.registry)
-      const binding = this.#all.filter((each) => each.key === key && each.number === number && each.finalReverts >= finalReverts)
+      const binding = this.#all.filter((each) => {
+        return each.key === key && each.number === number && each.finalReverts >= finalReverts
+      })
       if (binding.some((each) => each.blockHash === blockHash && !each.isLost)) return
       journal.write(validator, `signs batch ${number}: ${blockHash.slice(0, 10)}`)
       for (const other of binding.filter((each) => each.blockHash !== blockHash)) {
@@ -64,7 +66,8 @@ export class Signatures {
   /** Whether any validator has signed a checkpoint's batch with these values. */
   hasSigned({ blockHash, stateRoot, totalProverFees, totalProverGas }): boolean {
     return this.#all.some((each) =>
-      each.blockHash === blockHash && each.stateRoot === stateRoot && each.fees === totalProverFees && each.gas === totalProverGas
+      each.blockHash === blockHash && each.stateRoot === stateRoot &&
+      each.fees === totalProverFees && each.gas === totalProverGas
     )
   }
 
@@ -78,8 +81,11 @@ export class Signatures {
    * it signed on a fork which L1 has dropped. Such a surplus must pay for later batches, which `Recovery.ts` checks.
    */
   overpaid(blocks: ReadonlyArray<ModelBlock>): string | undefined {
-    const paid = feesPaidIn(blocks, (payment) => blocks.some(({ hash }) => hash === this.#world.signed.get(payment.hash).on))
-    if (paid >= forkFees && this.#world.team.acceptedDebt === undefined) return "the posters have paid a thief's fees without the team's word"
+    const { signed, team } = this.#world
+    const paid = feesPaidIn(blocks, (payment) => blocks.some(({ hash }) => hash === signed.get(payment.hash).on))
+    if (paid >= forkFees && team.acceptedDebt === undefined) {
+      return "the posters have paid a thief's fees without the team's word"
+    }
     const batches = Map.groupBy(this.#all.filter(({ fees }) => fees >= paid), ({ blockHash }) => blockHash)
     const isOwed = paid === 0n || batches.values().some((all) => new Set(all.map(({ validator }) => validator)).size >= 3)
     return isOwed ? undefined : `the posters have paid ${paid} wei, which is more than any certified checkpoint's fees`

@@ -63,8 +63,9 @@ test("the chain drops settled blocks, and the team restarts the ledger", async (
   assert.deepStrictEqual(proceduresIn(log), ["restart the ledger"])
 })
 
-test("batches of a wrong join.json settle, and the ledger restarts although no validator has their headers", async () => {
-  assert.deepStrictEqual(proceduresIn(await play(stored("wrong-first-file"))), ["use another batches.db", "restart the ledger"])
+test("batches of a wrong join.json settle, and the ledger restarts without their headers", async () => {
+  const log = await play(stored("wrong-first-file"))
+  assert.deepStrictEqual(proceduresIn(log), ["use another batches.db", "restart the ledger"])
 })
 
 test("the chain drops a signed batch during a spike of gas, and that batch never reaches L1", async () => {
@@ -73,8 +74,9 @@ test("the chain drops a signed batch during a spike of gas, and that batch never
   assert.notMatch(log, /checkpoint 2 by|: revert by| TEAM /)
 })
 
-test("a thief settles a fork with false fees, and the team replaces the keys, restarts the ledger and accepts the debt", async () => {
-  const log = await play({ faults: [{ _tag: "Theft", at: 130, lasts: 60, ahead: 2, forges: "dearFork" }], governor: true })
+test("a thief settles a fork with false fees, and the team recovers and accepts the debt", async () => {
+  const theft = { _tag: "Theft", at: 130, lasts: 60, ahead: 2, forges: "dearFork" }
+  const log = await play({ faults: [theft], governor: true })
   assert.deepStrictEqual(proceduresIn(log), ["recover from stolen keys", "restart the ledger", "accept the debt"])
   assert.match(log, /review +WARNING: the vault OWES 1 ETH/)
   assert.notInclude(log, "UNKNOWN")
@@ -91,7 +93,7 @@ test("a thief certifies too little gas for true batches, and the provers revert 
   assert.match(await play(stored("totals-too-low")), /: revert by[^]*all is well/)
 })
 
-test("blocks settle while a limit cuts their fees, and the provers get the rest once the team has raised it", async () => {
+test("blocks settle while a limit cuts their fees, and the rest is paid once the team has raised it", async () => {
   const log = await play({ faults: [{ _tag: "PaymentLimit", at: 30, milliEther: 1 }] })
   assert.match(log, /PaymentsLimited[^]*update by .*: tip 4[^]* TEAM +raise the limit on payments/)
 })

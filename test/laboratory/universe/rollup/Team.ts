@@ -24,7 +24,9 @@ const restart = (parties, meanwhile = (_party) => Effect.void) =>
 const deleting = (files?: ReadonlyArray<string>) => (validator: ValidatorParty) =>
   Effect.map(copyFiles(files), (empty) => Object.assign(validator.folder, empty))
 
-const causeAt = (parties, code: string) => parties.flatMap(({ alarms }) => alarms).find(({ cause }) => cause._tag === code)?.cause
+const causeAt = (parties, code: string) => {
+  return parties.flatMap(({ alarms }) => alarms).find(({ cause }) => cause._tag === code)?.cause
+}
 
 export class Team {
   /** The procedures that it has begun. */
@@ -70,7 +72,8 @@ export class Team {
       if (steps !== undefined) {
         journal.write("TEAM", name)
         Object.assign(this, { begun: this.begun + 1, actedAt: journal.now, doneAt: Infinity })
-        yield* Effect.catch(steps, ({ message }) => Effect.sync(() => journal.violate("reaction", `cannot ${name}: ${message}`)))
+        const report = ({ message }) => Effect.sync(() => journal.violate("reaction", `cannot ${name}: ${message}`))
+        yield* Effect.catch(steps, report)
         this.doneAt = source.blocks.length
       }
       yield* Effect.sleep("30 seconds")
@@ -97,7 +100,8 @@ export class Team {
     if (!isNamed || !eventsIn(blocks, "CheckpointRegistered").some(isForged)) return Effect.undefined
     return Effect.succeed(Effect.gen({ self: this }, function*() {
       const world = this.#world
-      yield* this.#decisions.handOver(world.seated().map((name) => ({ pair: world.keyOf(name, true), url: `http://${name}` })))
+      const next = world.seated().map((name) => ({ pair: world.keyOf(name, true), url: `http://${name}` }))
+      yield* this.#decisions.handOver(next)
       world.team.safeFrom = epoch + 1n
       yield* restart(this.#validators, deleting())
     }))

@@ -41,7 +41,15 @@ const settle = (head: Checkpoint, checkpoint: Checkpoint, fault) => {
     proverFees: number === checkpoint.number ? checkpoint.totalProverFees - head.totalProverFees : 0n,
     proverGas: 0n
   }))
-  const update = { system: 1, submitter: thief, tooFew: 0, from: head.blockHash, leaves, mergers: [], checkpoints: [checkpoint] }
+  const update = {
+    system: 1,
+    submitter: thief,
+    tooFew: 0,
+    from: head.blockHash,
+    leaves,
+    mergers: [],
+    checkpoints: [checkpoint]
+  }
   return { _tag: "SubmitUpdate", update, proofHolds: true, baseFee: 0n }
 }
 
@@ -76,11 +84,14 @@ export const steal = Effect.fnUntraced(function*(world: World, validators: Reado
     if (checkpoint === undefined) continue
     const send = (before, call, at) => {
       const done = step(before.state, { ...call, sender: thief, at })
-      journal.write("THIEF", `${call._tag} ${checkpoint.number}: ${Result.isSuccess(done) ? "done" : errorOf(done.failure)}`)
+      const outcome = Result.isSuccess(done) ? "done" : errorOf(done.failure)
+      journal.write("THIEF", `${call._tag} ${checkpoint.number}: ${outcome}`)
       if (Result.isFailure(done)) return before
       return { state: done.success.state, effects: [...before.effects, ...done.success.effects] }
     }
     const calls = [registration(world, blocks, checkpoint), ...more]
-    return yield* l1.amend((state, at) => calls.reduce((before, call) => send(before, call, at), { state, effects: [] }))
+    return yield* l1.amend((state, at) => {
+      return calls.reduce((before, call) => send(before, call, at), { state, effects: [] })
+    })
   }
 })

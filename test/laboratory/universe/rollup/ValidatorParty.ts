@@ -84,7 +84,10 @@ export class ValidatorParty extends Party {
 
   /** Asks its service, as anyone can. Undefined if there is no answer. */
   #ask(question) {
-    return Effect.suspend(() => this.runsSince === Infinity ? Effect.undefined : Effect.orElseSucceed(question(this.service), () => undefined))
+    return Effect.suspend(() => {
+      if (this.runsSince === Infinity) return Effect.undefined
+      return Effect.orElseSucceed(question(this.service), () => undefined)
+    })
   }
 
   readonly offer = this.#ask(({ offer }) => offer)

@@ -1,4 +1,4 @@
-/** What the validators have told a poster's process, and the invariant that it sends nothing that they have withdrawn. */
+/** What the validators have told a poster's process. It must send nothing that they have withdrawn. */
 import type { Checkpoint } from "../../../../src/domain/Checkpoint.ts"
 import type { World } from "./World.ts"
 
@@ -8,7 +8,7 @@ const grace = 2
 /** Two of four validators leave no quorum. */
 const blocking = 2
 
-/** Only an answer withdraws a batch: one that has another batch with its number, or says that the chain has dropped it. */
+/** Only an answer withdraws a batch: it has another batch with that number, or calls the number dropped. */
 const withdraws = ({ checkpoints, taken = [], withdrawn = [] }, { blockHash, number }: Checkpoint): boolean =>
   [...taken, ...withdrawn].includes(number) ||
   checkpoints.some((offered) => offered.number === number && offered.blockHash !== blockHash)
@@ -27,7 +27,8 @@ export class Withdrawals {
   hear(validator: string, offer): void {
     const { now } = this.#world.journal
     const answers = [...this.#answers.get(validator) ?? [], { second: now, offer }]
-    this.#answers.set(validator, answers.slice(Math.max(answers.findLastIndex(({ second }) => second <= now - grace), 0)))
+    const known = answers.findLastIndex(({ second }) => second <= now - grace)
+    this.#answers.set(validator, answers.slice(Math.max(known, 0)))
   }
 
   /** Checks a checkpoint at the moment when the poster sends it. */
@@ -38,6 +39,7 @@ export class Withdrawals {
       return answers[0]?.second <= journal.now - grace && answers.every(({ offer }) => withdraws(offer, checkpoint))
     })
     if (against.length < blocking) return
-    journal.violate("consent", `${this.#poster} sends checkpoint ${checkpoint.number}, which ${against.join(", ")} have withdrawn`)
+    const sending = `${this.#poster} sends checkpoint ${checkpoint.number}`
+    journal.violate("consent", `${sending}, which ${against.join(", ")} have withdrawn`)
   }
 }

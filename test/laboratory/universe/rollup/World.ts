@@ -105,7 +105,7 @@ export const openWorld = Effect.fnUntraced(function*(plan: RollupPlan, journal: 
   /** The validators as the team has last told them. */
   const seated = () => faultsAt(plan, "HandOver").some((fault) => endOf(fault) <= journal.now) ? seats.after : seats.before
   const changes = []
-  /** What the team has set in `rollup.json`, and the epoch of L1 from which the validators have keys that no thief has. */
+  /** What the team has set in `rollup.json`, and the first epoch with keys that no thief has. */
   const team = { dailyPayments: undefined, acceptedDebt: undefined, safeFrom: undefined }
   const keyOf = (name: PartyName, isNew = team.safeFrom !== undefined) =>
     validatorKeys(isNew ? "after the theft" : "universe", validatorNames.length)[validatorNames.indexOf(name)]
@@ -121,7 +121,7 @@ export const openWorld = Effect.fnUntraced(function*(plan: RollupPlan, journal: 
     source,
     active,
     seated,
-    /** For each transaction of a poster, who signed it first, under which limit, and the hash of L1's newest block then. */
+    /** For each transaction of a poster, who signed it first, under which limit, and on which L1 block. */
     signed: new Map<string, { readonly by: string; readonly limit: bigint | undefined; readonly on: string }>(),
     l1: Context.get(models, ModelChain),
     gossip: Context.get(models, MemoryNetwork),
