@@ -87,6 +87,13 @@ it("gives up a certificate whose signers have replaced the batch", () => {
   const digest = checkpointDigest(domain, dropped.id)
   for (const seat of [0, 1, 2]) gathering.add(seat, dropped, signDigest(pairs[seat].secretKey, digest))
   assert.lengthOf(gathering.certified(), 1)
-  for (const seat of [0, 1, 2]) gathering.hear(seat, offerOf(4, 1).slice(1))
+  // A validator that has signed the dropped batch 2 no longer offers that number.
+  const checkpoints = offerOf(4, 1).slice(1)
+  for (const seat of [0, 1, 2]) gathering.hear(seat, checkpoints)
+  assert.lengthOf(gathering.certified(), 1)
+  for (const seat of [0, 1, 2]) {
+    gathering.hearObjections(seat, { checkpoints, taken: [2] })
+    gathering.hear(seat, checkpoints)
+  }
   assert.deepStrictEqual([gathering.certified(), goalOf(gathering)], [[], [4]])
 })
