@@ -124,10 +124,13 @@ const fundCostOf = (events: Events): bigint | null => {
  * would need old state, and a top-up would hide it. The account's payments would count an advance as a daily cost.
  */
 const costOf = ({ account, events, samples }: Reading): bigint | null => {
-  const totals = only(events, "CheckpointRegistered").map(({ checkpoint }) => checkpoint.totalProverFees)
-  if (totals.length < 2 || samples.length === 0) return null
-  const fees = totals.reduce((most, each) => each > most ? each : most) - totals[0]!
-  const checkpoints = BigInt(totals.length - 1)
+  const registered = only(events, "CheckpointRegistered").map(({ checkpoint }) => checkpoint)
+  if (registered.length < 2 || samples.length === 0) return null
+  // A reverted checkpoint may be ahead of the newest one. One before it has a higher total only if that is false.
+  const furthest = registered.filter(({ number }) => number >= registered.at(-1)!.number)
+  const before = registered[0]!.totalProverFees
+  const fees = furthest.reduce((most, { totalProverFees: each }) => each > most ? each : most, before) - before
+  const checkpoints = BigInt(registered.length - 1)
   const paymentGas = depositGas * BigInt(only(events, "Funded").filter(({ by }) => by === account?.address).length)
   const gas = samples.reduce((sum, each) => sum + (checkpoints * each.gasUsed + paymentGas) * each.effectiveGasPrice, 0n)
   return fees + (fundCostOf(events) ?? 0n) + gas / BigInt(samples.length)

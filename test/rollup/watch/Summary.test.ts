@@ -56,6 +56,13 @@ it.for([
   ]
 ])("%s", ([, changes, expected]) => expect(summaryOf(changes)).toMatchObject(expected))
 
+it("a false total of fees is no cost once a true checkpoint has followed it", () => {
+  const isFalse = ({ checkpoint }) => checkpoint?.number === 4
+  const falsify = (event) => ({ ...event, checkpoint: { ...event.checkpoint, totalProverFees: 1_000n * eth } })
+  const shown = events.map((event) => isFalse(event) ? falsify(event) : event)
+  expect(summaryOf({ shown }).account).toEqual(summaryOf().account)
+})
+
 it("an old reading is never well", () => expect(statusOf({}, true).verdict.text).toBe("L1 cannot be read"))
 
 it("the page gets all amounts back from JSON", () => expect(parseStatus(statusJson(statusOf()))).toEqual(statusOf()))
