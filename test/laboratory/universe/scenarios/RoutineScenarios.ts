@@ -120,8 +120,8 @@ const usedTurn: Scenario = Effect.fnUntraced(function*(stage) {
 const wrongBalances: Scenario = Effect.fnUntraced(function*(stage) {
   let wrongAnswers = 1
   stage.quirks = (honest) => ({
-    balances: (block) => Effect.map(honest.balances(block), (vault) => {
-      return wrongAnswers-- > 0 ? { ...vault, balance: vault.balance - 1n } : vault
+    factsAt: (...asked) => Effect.map(honest.factsAt(...asked), (facts) => {
+      return facts.ether !== undefined && wrongAnswers-- > 0 ? { ...facts, ether: facts.ether - 1n } : facts
     })
   })
   stage.allow()
