@@ -65,7 +65,8 @@ export const findHeader = Effect.fnUntraced(function*(
   return yield* refuse(
     `the checkpoint of block ${checkpoint.number} does not fit the header ` +
       `${given === undefined ? "in the ledger" : "in the proposal"}. The header ${fault}. Approve no successor that ` +
-      "resumes there. Propose a later checkpoint with --resume-at, once your own validators have certified one"
+      "resumes there. Propose a later checkpoint with --resume-at, once your own validators have certified one" +
+      (given === undefined ? "" : ". If the proposal may have been edited, first ask its proposer for the original")
   )
 })
 
