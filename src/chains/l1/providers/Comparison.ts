@@ -22,7 +22,9 @@ const receiptParts = ["blockHash", "status", "gasUsed", "effectiveGasPrice"]
 
 const isReceipt = ({ method }: RpcRequest): boolean => method === "eth_getTransactionReceipt"
 
-const isForFinalized = (request: RpcRequest): boolean => request.method === "eth_getBlockByNumber" && paramsOf(request)[0] === "finalized"
+const isForFinalized = (request: RpcRequest): boolean => {
+  return request.method === "eth_getBlockByNumber" && paramsOf(request)[0] === "finalized"
+}
 
 const comparable = (request: RpcRequest, answer: Answer): string =>
   answer._tag === "Refusal"
@@ -85,7 +87,8 @@ export class Comparison {
   #oldestBlock(request: RpcRequest): ReturnType<Ask> {
     return Effect.gen({ self: this }, function*() {
       const heard = yield* this.#hear(request, false)
-      const blocks = heard.flatMap(({ reply }) => reply._tag === "Result" && reply.value ? [reply.value as RpcBlock] : [])
+      const results = heard.flatMap(({ reply }) => reply._tag === "Result" ? [reply.value as RpcBlock | null] : [])
+      const blocks = results.filter((block) => block !== null)
       if (blocks.length < 2) return yield* resultOf(yield* this.#alone(request, heard, false))
       return blocks.reduce((oldest, block) => Number(block.number) < Number(oldest.number) ? block : oldest)
     })

@@ -27,7 +27,9 @@ export interface LogProviders {
 /** How long a provider rests, and how long a trial lasts after the last refutation. */
 const rest = Duration.minutes(15)
 
-const isWithinRest = (since: number | undefined, now: number): boolean => since !== undefined && now - since < Duration.toMillis(rest)
+const isWithinRest = (since: number | undefined, now: number): boolean => {
+  return since !== undefined && now - since < Duration.toMillis(rest)
+}
 
 const sourceOf = ({ name }: Upstream): string => `the logs of ${name}`
 

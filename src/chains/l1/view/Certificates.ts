@@ -2,11 +2,12 @@
  * Verifies the certificates of waiting checkpoints. L1 has checked them too, but does not store them (CP-2).
  */
 import { Context, Effect, Result } from "effect"
+import type { BlockNumber } from "../../../domain/Amount.ts"
 import type { CertificateDomain } from "../../../domain/Checkpoint.ts"
 import { verifyCertificate } from "../../../domain/QuorumCertificate.ts"
 import type { LiveCheckpoint, RollupState } from "../RollupState.ts"
 
-/** Verifies a certificate. Simulations with many nodes in one process replace it, to verify each certificate only once. */
+/** Verifies a certificate. Simulations with many nodes replace it, to verify each one only once. */
 export const CertificateCheck = Context.Reference<typeof verifyCertificate>("lignum/CertificateCheck", {
   defaultValue: () => verifyCertificate
 })
@@ -15,7 +16,7 @@ export const CertificateCheck = Context.Reference<typeof verifyCertificate>("lig
 export const checkedAhead = 256
 
 /** Returns the numbers of the waiting checkpoints whose certificates are invalid. */
-export type Uncertified = (state: RollupState) => Effect.Effect<ReadonlyArray<number>>
+export type Uncertified = (state: RollupState) => Effect.Effect<ReadonlyArray<BlockNumber>>
 
 export const makeUncertified = Effect.fnUntraced(function*(
   { chainId, registry }: Omit<CertificateDomain, "epoch">
@@ -29,7 +30,8 @@ export const makeUncertified = Effect.fnUntraced(function*(
     if (known !== undefined) return !known
     const { certificate, checkpoint, epoch } = live
     const set = validators.find((each) => each.epoch === epoch)
-    const holds = set !== undefined && Result.isSuccess(check(set, { chainId, registry, epoch }, checkpoint, certificate))
+    const domain = { chainId, registry, epoch }
+    const holds = set !== undefined && Result.isSuccess(check(set, domain, checkpoint, certificate))
     verdicts.set(live, holds)
     // A check takes tens of milliseconds, and after a long stop there may be hundreds. Yield to other roles.
     if (++checked % 4 === 0) yield* Effect.yieldNow

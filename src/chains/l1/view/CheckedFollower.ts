@@ -165,7 +165,10 @@ export class CheckedFollower {
         this.#refutations = undefined
         yield* l1.logProviders?.confirmed ?? Effect.void
         yield* base.confirmed(reading.base)
-      } else if (isRefuted) yield* this.#refute((older === undefined || isClean(older.findings) ? newest : older).findings)
+      } else if (isRefuted) {
+        const oldestWrong = older === undefined || isClean(older.findings) ? newest : older
+        yield* this.#refute(oldestWrong.findings)
+      }
     })
   }
 

@@ -7,6 +7,7 @@
  * Example: a provider adds a revert to its logs. The fold then has generation 1, and the registry has 0. The finding is
  * "the number of reverts is 0 in the contracts, and 1 by the logs".
  */
+import type { BlockNumber } from "../../../domain/Amount.ts"
 import { compareBalances, compareEther, type Difference, explainDifference, type VaultBalances } from "../../../domain/contracts/Audit.ts"
 import { decayedMultiplier } from "../../../domain/fees/FeeSignal.ts"
 import { signalOne } from "../../../domain/Block.ts"
@@ -48,12 +49,14 @@ export interface Findings {
   /** Differences in the vault's balances. A fault of the vault would cause them, too. */
   readonly balances: ReadonlyArray<Difference>
   /** The checkpoints whose certificates are invalid. A fault of the registry would cause that, too. */
-  readonly uncertified: ReadonlyArray<number>
+  readonly uncertified: ReadonlyArray<BlockNumber>
 }
 
 export const noFindings: Findings = { contradictions: [], balances: [], uncertified: [] }
 
-export const isClean = ({ balances, contradictions, uncertified }: Findings): boolean => contradictions.length + balances.length + uncertified.length === 0
+export const isClean = ({ balances, contradictions, uncertified }: Findings): boolean => {
+  return contradictions.length + balances.length + uncertified.length === 0
+}
 
 /** The gravest finding, as a sentence. */
 export const explain = ({ balances, contradictions, uncertified }: Findings): string =>
@@ -61,16 +64,21 @@ export const explain = ({ balances, contradictions, uncertified }: Findings): st
 
 type Row = readonly [subject: string, stored: unknown, logged: unknown]
 
-const isLinked = (chain: ReadonlyArray<Checkpoint>): boolean => chain.every(({ parent }, i) => i === 0 || parent === chain[i - 1]!.id)
+const isLinked = (chain: ReadonlyArray<Checkpoint>): boolean => {
+  return chain.every(({ parent }, i) => i === 0 || parent === chain[i - 1]!.id)
+}
 
-const isRising = (numbers: ReadonlyArray<number>): boolean => numbers.every((number, i) => i === 0 || number > numbers[i - 1]!)
+const isRising = (numbers: ReadonlyArray<number>): boolean => {
+  return numbers.every((number, i) => i === 0 || number > numbers[i - 1]!)
+}
 
 /** What holds for every fold of true and complete logs. */
 const inconsistenciesOf = ({ behind, beyond, tip, updates }: RollupState): ReadonlyArray<string> => {
   if (tip === null || behind === null) return ["the logs lack the deployment"]
   const waiting = beyond.map(({ checkpoint }) => checkpoint)
   const settled = updates.map(({ event }) => event.to.number)
-  const isChain = isLinked([behind, ...waiting]) && isRising([behind.number - 1, tip.number, waiting[0]?.number ?? Infinity])
+  const isAroundTip = behind.number <= tip.number && tip.number < (waiting[0]?.number ?? Infinity)
+  const isChain = isAroundTip && isLinked([behind, ...waiting])
   return [
     ...isChain ? [] : ["the checkpoints in the logs form no chain through the tip"],
     ...isRising([...settled, tip.number + 1]) ? [] : ["the updates in the logs do not lead to the tip"]
@@ -79,10 +87,13 @@ const inconsistenciesOf = ({ behind, beyond, tip, updates }: RollupState): Reado
 
 const multiplierBy = ({ raise }: RollupState, { decay, epoch }: Facts["signal"]): bigint | string => {
   if (raise === null) return signalOne
-  return raise.epoch > epoch ? "raised in the future" : decayedMultiplier(raise.multiplier, epoch - raise.epoch - 1n, decay)
+  if (raise.epoch > epoch) return "raised in the future"
+  return decayedMultiplier(raise.multiplier, epoch - raise.epoch - 1n, decay)
 }
 
-const successorText = (successor: RollupState["successor"]): string => successor === null ? "none" : `${successor.contract} from ${successor.dueAt} on`
+const successorText = (successor: RollupState["successor"]): string => {
+  return successor === null ? "none" : `${successor.contract} from ${successor.dueAt} on`
+}
 
 const rowsOf = (state: RollupState, facts: Facts): ReadonlyArray<Row> => {
   const { behind, beyond, counts, provers, tip } = state
@@ -118,7 +129,7 @@ const contradictionsOf = (state: RollupState, facts: Facts, earlier: Facts | und
   const differing = rowsOf(state, facts).filter(([, stored, logged]) => stored !== logged)
   const keys = state.validators.at(-1)?.publicKeys
   return [
-    ...differing.map(([subject, stored, logged]) => `${subject} is ${stored} in the contracts, and ${logged} by the logs`),
+    ...differing.map(([what, stored, logged]) => `${what} is ${stored} in the contracts, and ${logged} by the logs`),
     ...isSameList(facts.validatorKeys, keys) ? [] : ["the registry has other validators than the logs"],
     ...isSameList(facts.provers, state.provers) ? [] : ["the registry has other provers than the logs"],
     ...hasTrueSwitchOffs(state, facts, earlier) ? [] : ["other verifiers are switched off than the logs say"],

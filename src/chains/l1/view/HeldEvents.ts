@@ -7,7 +7,9 @@ import type { EventBlock } from "./RecentBlocks.ts"
 import type { Reading } from "./ViewCheck.ts"
 
 const certifying = (blocks: ReadonlyArray<EventBlock>): ReadonlyArray<L1Event> =>
-  blocks.flatMap(({ events }) => events).filter(({ _tag }) => _tag === "CheckpointRegistered" || _tag === "ValidatorSetChanged")
+  blocks
+    .flatMap(({ events }) => events)
+    .filter(({ _tag }) => _tag === "CheckpointRegistered" || _tag === "ValidatorSetChanged")
 
 export class HeldEvents {
   readonly #listener: (event: L1Event) => void

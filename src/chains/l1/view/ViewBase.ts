@@ -143,6 +143,7 @@ export const makeViewBase: Effect.Effect<ViewBase, never, L1> = Effect.gen(funct
     Option.filter(({ state }) => state.validators.length > 0)
   )
   const encode = Schema.encodeEffect(MarkJson)
-  const store = (base: Base) => Effect.flatMap(Effect.orDie(encode({ ...base, isConfirmed: true })), (text) => memory.remember(name, text))
+  const textOf = (base: Base) => Effect.orDie(encode({ ...base, isConfirmed: true }))
+  const store = (base: Base) => Effect.flatMap(textOf(base), (text) => memory.remember(name, text))
   return new ViewBase(l1, ledger, Option.getOrUndefined(stored), store)
 })

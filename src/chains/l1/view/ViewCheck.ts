@@ -113,7 +113,8 @@ export class ViewCheck {
     return Effect.gen({ self: this }, function*() {
       const { block, recent } = reading
       const oldest = block.number - lateBlocks
-      const logged = recent.findLast(({ events, number }) => events.length > 0 && number < block.number)?.number ?? oldest
+      const withLogs = recent.findLast(({ events, number }) => events.length > 0 && number < block.number)
+      const logged = withLogs?.number ?? oldest
       const first = logged > oldest ? yield* this.#compareAt(reading, logged) : undefined
       return first !== undefined && isClean(first.findings) ? first : yield* this.#compareAt(reading, oldest)
     })

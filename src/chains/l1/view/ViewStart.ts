@@ -96,15 +96,15 @@ export const chooseStart = (
   return Effect.gen(function*() {
     const latest = yield* l1.latest
     const isFirst = known.state.tip === null && origin === "base" && failures < patience
-    if (origin === "snapshot" ? failures > 0 : yield* isFirst ? isYoung(l1, latest) : hasEventsAfter(l1, known, latest)) {
-      return known
-    }
+    const isForced = origin === "snapshot"
+    const canReadOn = isFirst ? isYoung(l1, latest) : hasEventsAfter(l1, known, latest)
+    if (isForced ? failures > 0 : yield* canReadOn) return known
     if (origin === "events" && own !== undefined && (yield* hasEventsAfter(l1, own, latest))) return own
     const snapshot = yield* Effect.result(
       Effect.firstSuccessOf(depths.map((depth) => snapshotAt(l1, sources, latest.number - depth, before)))
     )
     // Without its ledger, a node has no work that a long reading would bring forward.
-    if (Result.isFailure(snapshot) && (origin === "snapshot" || snapshot.failure._tag !== "LedgerUnavailable")) failures++
+    if (Result.isFailure(snapshot) && (isForced || snapshot.failure._tag !== "LedgerUnavailable")) failures++
     return yield* Effect.fromResult(snapshot)
   }).pipe(
     retryForever({ what: "start from the contracts' state", pause: { first: "1 second", longest: "30 seconds" } })
