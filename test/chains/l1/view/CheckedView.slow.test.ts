@@ -24,6 +24,8 @@ const unconfirmed = ["UpdatedInTurn", "BondReturned", "TurnMissed", "RedundancyO
 /** If only these are false, the vault itself could be at fault. */
 const ofBalances = ["Funded", "Credited", "Reserved", "Released", "Claimed", "Lapsed"]
 
+const stranger = modelContracts.feeSignal
+
 const binding = (state) => ({
   ...Struct.pick(state, ["tip", "behind", "beyond", "validators", "generation", "reverts", "revertDueAt", "successor"]),
   ...Struct.pick(state, ["predecessors", "switchedOff", "provers", "raise", "counts"]),
@@ -137,7 +139,7 @@ const changingEvent = (tag, change) =>
 describe("the first of two providers is rested if it changes", () => {
   const changes = {
     "a certificate": changingEvent("CheckpointRegistered", ({ certificate }) => ({ certificate: { ...certificate, signers: 1n } })),
-    "a prover's address": changingEvent("ProverRegistered", () => ({ prover: modelContracts.vault })),
+    "a prover's address": changingEvent("ProverRegistered", () => ({ prover: stranger })),
     "the hash of a log's block": changingEvent("CheckpointRegistered", ({ at }) => ({ at: { ...at, blockHash: at.transaction } }))
   }
   for (const [what, change] of Object.entries(changes)) {
@@ -156,10 +158,10 @@ describe("the only provider is found out within 32 blocks if it hides", () => {
       effects: [{ _tag: "VerifierSwitchedOff", system: 1 }]
     }),
     "that one prover has replaced another": (state) => ({
-      state: { ...state, provers: { ...state.provers, order: [{ prover: modelContracts.vault, since: 0n }] } },
+      state: { ...state, provers: { ...state.provers, order: [{ prover: stranger, since: 0n }] } },
       effects: [
         { _tag: "ProverLeft", prover: account, moved: account, unlocksAt: 0n },
-        { _tag: "ProverRegistered", prover: modelContracts.vault, position: 0 }
+        { _tag: "ProverRegistered", prover: stranger, position: 0 }
       ]
     })
   }

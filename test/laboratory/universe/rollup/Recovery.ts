@@ -70,7 +70,8 @@ export const expectRecovery = Effect.fnUntraced(function*(world: World, parties:
     const found = yield* look(blocks)
     if (!team.isIdle) found.open.push("the team has work left")
     if (found.open.length === 0) return journal.write("END", "all is well")
-    const reverts = Math.min(eventsIn(blocks, "CheckpointsReverted").length, 2)
+    // A revert has taken most of its time when it is announced.
+    const reverts = Math.min(eventsIn(blocks, "RevertAnnounced").length, 2)
     const deadline = end + recoveryTime + reverts * revertTime + Math.min(team.begun, 4) * procedureTime
     if (journal.now > deadline) return journal.violate(found.invariant, found.open.join("; "))
     yield* Effect.sleep("5 seconds")
