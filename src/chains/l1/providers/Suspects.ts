@@ -83,7 +83,10 @@ export class Suspects implements LogProviders {
     })
 
   readonly confirmed: Effect.Effect<void> = Effect.gen({ self: this }, function*() {
-    const cleared = [...this.#sources].filter((upstream) => this.#convicted.delete(upstream))
+    const now = yield* uptime
+    // If all were refuted, the fault was probably none of theirs.
+    const wereAllRefuted = this.#upstreams.every((upstream) => this.#rests(upstream, now))
+    const cleared = [...wereAllRefuted ? this.#upstreams : this.#sources].filter((each) => this.#convicted.delete(each))
     this.#isReadingAgain = false
     this.#sources.clear()
     for (const upstream of cleared) yield* (yield* ProvidersWatch)(sourceOf(upstream), undefined)

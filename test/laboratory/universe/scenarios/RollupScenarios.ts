@@ -23,6 +23,8 @@ const vaultDiffers = (): Episode => ({
     factsAt: (...asked) => Effect.map(honest.factsAt(...asked), (facts) => ({ ...facts, ether: facts.ether && facts.ether - 1n }))
   }),
   alarms: ["MoneyDiffers"],
+  // The node cannot tell a faulty vault from a faulty provider.
+  mayRaise: ["ProviderFailing"],
   within: 3
 })
 

@@ -128,6 +128,8 @@ const wrongBalances: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.node.start
   yield* stage.during(60, "one wrong answer is no alarm", () => stage.node.alarms.length === 0)
   wrongAnswers = Infinity
+  // The node cannot tell a faulty vault from a faulty provider.
+  stage.allow("MoneyDiffers", "ProviderFailing")
   yield* stage.raises("MoneyDiffers", 0, 15 * 60)
   const audits = yield* record(stage.role(RewardAuditor).changes())
   yield* wait(60)
