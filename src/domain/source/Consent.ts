@@ -33,7 +33,7 @@ export const contradicts = (answer: Answer, checkpoint: Checkpoint): boolean =>
 /** So many validators leave no quorum. Fewer could all be faulty. */
 const blockingAmong = (answers: Answers): number => answers.length - quorumOf(answers.length) + 1
 
-/** The numbers for which no certificate has a quorum any more, whoever has signed it. */
+/** The numbers for which no certificate has a quorum any more, whichever validators have signed it. */
 export const withdrawnNumbers = (answers: Answers): ReadonlyArray<number> => {
   const all = answers.flatMap((answer) => answer === undefined ? [] : [...withdrawnBy(answer)])
   const byNumber = Map.groupBy(all, (number) => number)

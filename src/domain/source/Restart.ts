@@ -1,7 +1,7 @@
 /**
  * Decides whether and where a ledger restarts.
  *
- * A restart is the last resort, so it needs only L1 and a sound node. Whoever made the batches before it may never
+ * A restart is the last resort, so it needs only L1 and a sound node. A thief who made the batches before it may never
  * publish their headers. The restart's batch therefore takes no more from its parent than L1 has: an {@link Anchor}.
  */
 import { max } from "effect/BigInt"
